@@ -1,8 +1,10 @@
 /** Tests results, interruption, limits and closing of the engine with DuckDB itself. */
+
 import { mkdir, mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { SPILL_FOLDER } from '../../test/support/spill-folder.ts';
 import { type Engine, EngineError, openEngine, readRows } from './api.ts';
 
 let engine: Engine;
@@ -200,7 +202,7 @@ describe('errors', () => {
   test('of the memory limit are the same when a function meets it', async () => {
     const small = await openEngine({
       ...{ memoryLimitBytes: 2 ** 24, threads: 1 },
-      ...{ tempDirectory: 'unused', allowedDirectories: [] },
+      ...{ tempDirectory: SPILL_FOLDER, allowedDirectories: [] },
     });
     small.registerFunction({
       ...{ name: 'wide', parameters: ['bigint'], result: 'varchar', nulls: 'propagate' },
@@ -228,7 +230,7 @@ describe('openEngine()', () => {
 test('an engine has more threads while a large statement runs', async () => {
   const own = await openEngine({
     ...{ memoryLimitBytes: 2 ** 27, threads: 1, threadsMax: 3 },
-    ...{ tempDirectory: 'unused', allowedDirectories: [] },
+    ...{ tempDirectory: SPILL_FOLDER, allowedDirectories: [] },
   });
   const count = "SELECT current_setting('threads')::VARCHAR";
   const threads = async () => (await readRows(own, count))[0]?.[0];

@@ -2,6 +2,7 @@ import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { START_MS } from '../../test/support/new-catalog.ts';
 import { type IngestWorld, newIngest, readTile } from '../../test/support/new-ingest.ts';
 import { newMagnetic } from '../../test/support/new-magnetic.ts';
+import { SPILL_FOLDER } from '../../test/support/spill-folder.ts';
 import { known } from '../base/assert.ts';
 import type { Nanos } from '../base/brand.ts';
 import { DECODED_CELLS_MAX } from '../base/limits/query.ts';
@@ -65,7 +66,7 @@ function records(): object[] {
 beforeAll(async () => {
   magnetic = await newMagnetic();
   engine = await openEngine({
-    ...{ memoryLimitBytes: 256 * 1024 * 1024, threads: 2, tempDirectory: 'unused' },
+    ...{ memoryLimitBytes: 256 * 1024 * 1024, threads: 2, tempDirectory: SPILL_FOLDER },
     allowedDirectories: magnetic.engineFolders,
   });
   world = await newIngest();

@@ -2,6 +2,7 @@
  * UNLOAD as an SDK sees it: the files are read with other libraries than those that write them, and
  * have the same rows as the query alone.
  */
+
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -26,6 +27,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { type Engine, openEngine, readRows } from '../../src/engine/api.ts';
 import { formatTimestamp } from '../../src/query/functions/format-time.ts';
 import { sharedTessera } from '../support/shared-tessera.ts';
+import { SPILL_FOLDER } from '../support/spill-folder.ts';
 
 const server = sharedTessera();
 /** The files are read as users read them. */
@@ -43,7 +45,7 @@ beforeAll(async () => {
   await s3.send(new CreateBucketCommand({ Bucket: 'exports' }));
   folder = await mkdtemp(join(tmpdir(), 'tessera-unload-'));
   engine = await openEngine({
-    ...{ memoryLimitBytes: 256 * 1024 * 1024, threads: 1, tempDirectory: 'unused' },
+    ...{ memoryLimitBytes: 256 * 1024 * 1024, threads: 1, tempDirectory: SPILL_FOLDER },
     allowedDirectories: [folder],
   });
   await server.write.send(new CreateDatabaseCommand({ DatabaseName: 'lab' }));

@@ -2,6 +2,7 @@
  * A statement's answer when a kernel computes it, and when SQL does: of real rows, by a real engine,
  * and in the way that was asked for, or the test fails.
  */
+
 import { expect } from 'vitest';
 import { known } from '../../src/base/assert.ts';
 import type { GenerationId, Nanos } from '../../src/base/brand.ts';
@@ -50,6 +51,7 @@ import { OWNER, START_MS } from './new-catalog.ts';
 import type { IngestWorld } from './new-ingest.ts';
 import { newMagnetic } from './new-magnetic.ts';
 import { type Query, textOf } from './random-statements.ts';
+import { SPILL_FOLDER } from './spill-folder.ts';
 
 type Cell = string | null;
 type Answer = { readonly rows: readonly (readonly Cell[])[] } | { readonly failure: string };
@@ -85,7 +87,7 @@ export class BothWays {
     const engine = await openEngine({
       memoryLimitBytes: 256 * 1024 * 1024,
       threads: 2,
-      tempDirectory: 'unused',
+      tempDirectory: SPILL_FOLDER,
       allowedDirectories: magnetic.engineFolders,
     });
     registerFunctions(engine);

@@ -1,6 +1,7 @@
 /**
  * For tests: a query from its text to its rows, through DuckDB, with given rows for each table.
  */
+
 import { type Engine, openEngine, readRows, type VectorValue } from '../../src/engine/api.ts';
 import { analyse } from '../../src/query/analyse/api.ts';
 import type { LiteralValue } from '../../src/query/analyse/typed.ts';
@@ -9,6 +10,7 @@ import { lowerQuery } from '../../src/query/lower/api.ts';
 import { literalText } from '../../src/query/lower/text.ts';
 import { parseStatement } from '../../src/query/parse/api.ts';
 import { planQuery, type ScanPlan, sqlPlan } from '../../src/query/plan/api.ts';
+import { SPILL_FOLDER } from './spill-folder.ts';
 import { TEST_NOW, TEST_SCHEMA } from './test-schema.ts';
 
 export type TestRow = Readonly<Record<string, LiteralValue>>;
@@ -17,7 +19,7 @@ export async function openTestEngine(): Promise<Engine> {
   const engine = await openEngine({
     memoryLimitBytes: 256 * 1024 * 1024,
     threads: 2,
-    tempDirectory: 'unused',
+    tempDirectory: SPILL_FOLDER,
     allowedDirectories: [],
   });
   registerFunctions(engine);

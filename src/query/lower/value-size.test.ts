@@ -1,5 +1,7 @@
 /** Values whose memory the engine does not count are refused before they are made. */
+
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { SPILL_FOLDER } from '../../../test/support/spill-folder.ts';
 import { lowered, runLowered } from '../../../test/support/test-run.ts';
 import { VALUE_BYTES_UNASKED } from '../../base/limits/query.ts';
 import { type Engine, openEngine } from '../../engine/api.ts';
@@ -16,7 +18,7 @@ beforeAll(async () => {
   engine = await openEngine({
     memoryLimitBytes: 256 * 1024 * 1024,
     threads: 2,
-    tempDirectory: 'unused',
+    tempDirectory: SPILL_FOLDER,
     allowedDirectories: [],
   });
   registerFunctions(engine, (bytes) => {

@@ -1,7 +1,9 @@
 /**
  * Tests the engine room with threads that misbehave, which run scripts instead of the real code.
  */
+
 import { afterEach, describe, expect, test } from 'vitest';
+import { SPILL_FOLDER } from '../../../../test/support/spill-folder.ts';
 import { createLogger } from '../../../host/logger.ts';
 import { createRegistry } from '../../../host/metrics.ts';
 import type { Timers } from '../../../host/timers.ts';
@@ -99,7 +101,7 @@ async function openRoom(timers: ManualTimers, workers = 1): Promise<EngineRoom> 
       threads: 1,
       threadsMax: 1,
       allowedDirectories: [],
-      spillFolder: 'unused',
+      spillFolder: SPILL_FOLDER,
       spillLimit: new SharedArrayBuffer(8),
     },
     memory,

@@ -1,6 +1,8 @@
 /** Tests how the rows of a run are divided into pages. */
+
 import fc from 'fast-check';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { SPILL_FOLDER } from '../../../../test/support/spill-folder.ts';
 import { type Engine, openEngine } from '../../../engine/api.ts';
 import { Slabs } from '../../../memory/api.ts';
 import { TileDictionaries } from '../../../scan/read-part.ts';
@@ -13,7 +15,7 @@ beforeAll(async () => {
   engine = await openEngine({
     memoryLimitBytes: 256 * 1024 * 1024,
     threads: 1,
-    tempDirectory: 'unused',
+    tempDirectory: SPILL_FOLDER,
     allowedDirectories: [],
   });
 });

@@ -1,9 +1,11 @@
 /** Tests the files of UNLOAD: what readers of CSV and Parquet find in them, and when files end. */
+
 import { readFile } from 'node:fs/promises';
 import { gunzipSync } from 'node:zlib';
 import { parquetReadObjects } from 'hyparquet';
 import { compressors } from 'hyparquet-compressors';
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
+import { SPILL_FOLDER } from '../../../../test/support/spill-folder.ts';
 import { UNLOAD_DISK_BYTES_MAX } from '../../../base/limits/unload.ts';
 import { type Engine, openEngine } from '../../../engine/api.ts';
 import { nodeDisk } from '../../../host/node-disk.ts';
@@ -48,7 +50,7 @@ beforeAll(async () => {
   engine = await openEngine({
     memoryLimitBytes: 256 * 1024 * 1024,
     threads: 1,
-    tempDirectory: 'unused',
+    tempDirectory: SPILL_FOLDER,
     allowedDirectories: [],
   });
 });
