@@ -4,7 +4,7 @@
  *     scan ──► generations that are not held here ──► parts, one for each shard ──► their rows
  *
  * The rows become tiles in this process's memory until the statement has ended. If a kernel groups
- * many rows, their groups come instead.
+ * many rows, their groups come instead. These hold only as long as no other source has the same rows.
  */
 import { known } from '../base/assert.ts';
 import type { GenerationId, ShardId } from '../base/brand.ts';
@@ -12,7 +12,14 @@ import type { TableEntry } from '../catalog/api.ts';
 import type { BroughtTile, MemoryStore, SnapshotRequest, TileSnapshot } from '../memory/api.ts';
 import { canHold, generationsOf, shardOf, type Tile, type TileIndex } from '../tiles/api.ts';
 import type { ScanKernel } from './kernel/scan-kernel.ts';
-import type { GenerationSource, Part, PartRows, PartTile, TimeSpan } from './part.ts';
+import {
+  type GenerationSource,
+  hasRivals,
+  type Part,
+  type PartRows,
+  type PartTile,
+  type TimeSpan,
+} from './part.ts';
 import { prunedTiles } from './tile-sources.ts';
 
 /** Says which rows and columns a scan reads of its table. */
@@ -26,6 +33,7 @@ export interface WantedRows {
 }
 
 interface Brought extends PartTile {
+  readonly scanId: number;
   /** Absent if groups have come instead of the rows. */
   readonly tile?: BroughtTile;
 }
@@ -72,6 +80,20 @@ export class BroughtRows {
     });
   }
 
+  /**
+   * Whether some rows of the groups that were brought may by now be in other sources as well: their
+   * generation was sealed, or another one has begun beside it.
+   */
+  hasOutdatedGroups({ scanId, table, request }: WantedRows, tiles: TileIndex): boolean {
+    const grouped = [...this.#rows.values()].filter((rows) => rows.scanId === scanId && !rows.tile);
+    if (grouped.length === 0) return false;
+    const found = prunedTiles(tiles, table, request).tiles;
+    return grouped.some(({ generation, statistics }) => {
+      const tile = found.find((each) => generationsOf(each).includes(generation));
+      return tile === undefined || hasRivals(statistics, rivalsIn(tile, request));
+    });
+  }
+
   async add({ scanId, sources }: Part, { groups, tiles }: PartRows): Promise<void> {
     this.#groups.set(scanId, [...(this.groupsOf(scanId) ?? []), ...groups]);
     const byGeneration = new Map(tiles.map((tile) => [tile.generation, tile]));
@@ -79,7 +101,7 @@ export class BroughtRows {
       if (source.kind !== 'generation') continue;
       const read = known(byGeneration.get(source.generation), 'the rows of a generation');
       const tile = read.image && (await this.#memory.bring(read.image));
-      this.#rows.set(keyOf(scanId, source.generation), { ...read, ...(tile && { tile }) });
+      this.#rows.set(keyOf(scanId, source.generation), { ...read, scanId, ...(tile && { tile }) });
     }
   }
 

@@ -129,6 +129,13 @@ export interface TimeSpan {
   readonly to: bigint;
 }
 
+/** Returns whether other sources may have versions of some of these rows. */
+export function hasRivals(rows: SnapshotStatistics, rivals: readonly TimeSpan[]): boolean {
+  const { minTime, maxTime } = rows;
+  if (minTime === undefined || maxTime === undefined) return false;
+  return rivals.some(({ from, to }) => from <= maxTime && minTime <= to);
+}
+
 /** The answer to a part: its groups, its rows, or some of both. */
 export interface PartRows {
   /** Blocks of groups, each encoded by encodeGroups(). */

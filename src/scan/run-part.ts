@@ -29,18 +29,18 @@ import { Places } from '../base/places.ts';
 import type { Catalog } from '../catalog/api.ts';
 import { abortAfter, nextTurn, type Timers } from '../host/timers.ts';
 import type { MagneticStore, ObjectPin } from '../magnetic/api.ts';
-import type { MemoryStore, SnapshotStatistics, TileSnapshot } from '../memory/api.ts';
+import type { MemoryStore, TileSnapshot } from '../memory/api.ts';
 import { dividedPart } from './divide-part.ts';
 import { fitsKernel } from './kernel-extents.ts';
 import type { PartRunnerMetrics } from './metrics.ts';
-import type {
-  GenerationSource,
-  ObjectSource,
-  Part,
-  PartRows,
-  PartsAnswer,
-  PartsRequest,
-  TimeSpan,
+import {
+  type GenerationSource,
+  hasRivals,
+  type ObjectSource,
+  type Part,
+  type PartRows,
+  type PartsAnswer,
+  type PartsRequest,
 } from './part.ts';
 import { readPart, TileDictionaries } from './read-part.ts';
 import type { ResidentObjects } from './resident-objects.ts';
@@ -323,12 +323,6 @@ function openHot(part: Part, memory: MemoryStore): readonly OpenPart[] {
 
 function generationsOf({ sources }: Part): readonly GenerationSource[] {
   return sources.flatMap((source) => (source.kind === 'generation' ? source : []));
-}
-
-/** Returns whether other sources may have versions of the same rows. */
-function hasRivals({ minTime, maxTime }: SnapshotStatistics, rivals: readonly TimeSpan[]): boolean {
-  if (minTime === undefined || maxTime === undefined) return false;
-  return rivals.some(({ from, to }) => from <= maxTime && minTime <= to);
 }
 
 function cellsOf(hot: readonly OpenGeneration[]): number {

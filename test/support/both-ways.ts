@@ -5,7 +5,7 @@
 
 import { expect } from 'vitest';
 import { known } from '../../src/base/assert.ts';
-import type { GenerationId, Nanos } from '../../src/base/brand.ts';
+import type { GenerationId, LogIndex, Nanos, ShardId } from '../../src/base/brand.ts';
 import { SUMMARIES_KEPT_BYTES_MAX } from '../../src/base/limits/query.ts';
 import { type Engine, openEngine } from '../../src/engine/api.ts';
 import { createRegistry } from '../../src/host/metrics.ts';
@@ -19,7 +19,11 @@ import {
   writeObject,
 } from '../../src/magnetic/api.ts';
 import type { SnapshotDescriptor } from '../../src/memory/api.ts';
-import { prepareStatement } from '../../src/query/execute/prepare/prepare-statement.ts';
+import {
+  prepareShared,
+  prepareStatement,
+} from '../../src/query/execute/prepare/prepare-statement.ts';
+import { RowsElsewhere } from '../../src/query/execute/prepare/rows-elsewhere.ts';
 import { type Statement, withRead } from '../../src/query/execute/run/statement.ts';
 import { ThreadRun } from '../../src/query/execute/run/thread-run.ts';
 import { searchParts } from '../../src/query/execute/run/who-reads.ts';
@@ -29,6 +33,7 @@ import {
   type GroupsPart,
   hotRelation,
   measuresOf,
+  type Others,
   openRows,
   type Part,
   type PartRows,
@@ -41,6 +46,7 @@ import {
   readPart,
   residentObject,
   type Source,
+  sentPartsMetrics,
   TileDictionaries,
   TileScanSource,
 } from '../../src/scan/api.ts';
@@ -194,12 +200,7 @@ export class BothWays {
     if (prepared.kind !== 'query') throw new Error(`${sql} is no query`);
     const thread = this.#thread(world);
     const signal = new AbortController().signal;
-    const runner = new PartRunner({
-      ...{ memory: world.memory, magnetic: this.#magnetic, residents, threads: 2 },
-      read: (part) => readPart(part, thread, { turn: async () => {}, signal }),
-      timers: systemTimers,
-      metrics: partRunnerMetrics(createRegistry()),
-    });
+    const runner = this.#runner(world, residents);
     const all = new Map<number, readonly PartRows[]>();
     for (const part of prepared.parts) {
       const read = await runner.run({ due: new Map(), parts: [part] }, signal);
@@ -210,6 +211,48 @@ export class BothWays {
     prepared.release();
     await residents.stop();
     return answer;
+  }
+
+  /**
+   * The answer of a member that holds no hot rows. `meanwhile` happens while the first answer of
+   * the member that does is on its way.
+   */
+  async broughtAnswer(world: IngestWorld, sql: string, meanwhile: () => Promise<unknown>) {
+    const parts = this.#parts(world);
+    const runner = this.#runner(world, parts.residents);
+    const happenings = [meanwhile];
+    const send: Others['readHere'] = async (request, signal) => {
+      const answer = await runner.run(request, signal);
+      await happenings.pop()?.();
+      return answer;
+    };
+    const due = new Map([[0 as ShardId, 0 as LogIndex]]);
+    const others: Others = {
+      ...{ shards: 1, readers: [], pass: async () => due, readHere: send },
+      ...{ isHeld: () => false, holdersOf: () => ['holder'] },
+      send: (_, request, signal) => send(request, signal),
+    };
+    const elsewhere = new RowsElsewhere({
+      ...{ ...world, others, due, timers: systemTimers, signal: new AbortController().signal },
+      logger: { warn: (what: unknown) => expect.fail(JSON.stringify(what)) },
+      metrics: sentPartsMetrics(createRegistry()),
+    });
+    const prepared = await prepareShared(sql, parts, elsewhere);
+    if (prepared.kind !== 'query') throw new Error(`${sql} is no query`);
+    const answer = await answerOf(this.#thread(world), prepared.statement);
+    prepared.release();
+    return answer;
+  }
+
+  #runner(world: IngestWorld, residents: ResidentObjects): PartRunner {
+    const { memory, catalog } = world;
+    const thread = this.#thread(world);
+    return new PartRunner({
+      ...{ memory, magnetic: this.#magnetic, residents, threads: 2, timers: systemTimers },
+      read: (part, signal) => readPart(part, thread, { turn: async () => {}, signal }),
+      metrics: partRunnerMetrics(createRegistry()),
+      hot: { catalog, isHeld: () => true },
+    });
   }
 
   #thread({ memory }: IngestWorld): ReadingThread {

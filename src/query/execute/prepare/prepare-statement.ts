@@ -34,7 +34,7 @@ import {
   type PlanningTimes,
   planStatement,
 } from './plan-statement.ts';
-import type { RowsElsewhere } from './rows-elsewhere.ts';
+import { type RowsElsewhere, wantedOf } from './rows-elsewhere.ts';
 import { ScannedTable } from './scanned-table.ts';
 
 export interface StatementParts extends Omit<PlanningParts, 'memory'>, ScanParts {
@@ -110,8 +110,8 @@ export async function prepareShared(
 }
 
 /**
- * Brings the hot rows that are elsewhere, or groups of them, and opens the scans. Resolves with
- * undefined if a generation is gone.
+ * Brings the hot rows that are elsewhere, or groups of them, and opens the scans. Where the groups
+ * turn out to be of no use, the rows are brought. Resolves with undefined if a generation is gone.
  */
 async function openShared(
   planned: PlannedQuery,
@@ -128,7 +128,9 @@ async function openShared(
       missing = elsewhere.missing(tables, brought);
     }
     // Nothing is awaited since the last missing(), so the snapshots have all rows that it found.
-    prepared = opened(planned, { ...parts, brought });
+    const { tiles } = parts.catalog.state;
+    const isOutdated = tables.some((table) => brought.hasOutdatedGroups(wantedOf(table), tiles));
+    if (!isOutdated) prepared = opened(planned, { ...parts, brought });
   } finally {
     if (prepared?.kind !== 'query') brought.drop();
   }

@@ -5,7 +5,13 @@
 import { ServiceError } from '../../../base/errors.ts';
 import type { Catalog } from '../../../catalog/api.ts';
 import type { MemoryStore } from '../../../memory/api.ts';
-import { type BroughtRows, type Part, type SendingOptions, sendParts } from '../../../scan/api.ts';
+import {
+  type BroughtRows,
+  type Part,
+  type SendingOptions,
+  sendParts,
+  type WantedRows,
+} from '../../../scan/api.ts';
 import type { ScannedTable } from './scanned-table.ts';
 
 export interface RowsElsewhereOptions extends SendingOptions {
@@ -30,12 +36,7 @@ export class RowsElsewhere {
       isHere: (shard: Parameters<MemoryStore['applied']>[0]) =>
         others.isHeld(shard) && memory.applied(shard) >= (due.get(shard) ?? 0),
     };
-    return tables.flatMap(({ plan, table, request, kernel, measures }) => {
-      const columns = measures.map(({ id }) => id);
-      const grouped = kernel?.window === undefined ? kernel : undefined;
-      const wanted = { scanId: plan.scan, table, request, columns, kernel: grouped };
-      return brought.missing(wanted, around);
-    });
+    return tables.flatMap((table) => brought.missing(wantedOf(table), around));
   }
 
   /**
@@ -53,6 +54,12 @@ export class RowsElsewhere {
     await catalog.catchUp();
     return false;
   }
+}
+
+export function wantedOf({ plan, table, request, kernel, measures }: ScannedTable): WantedRows {
+  const columns = measures.map(({ id }) => id);
+  const grouped = kernel?.window === undefined ? kernel : undefined;
+  return { scanId: plan.scan, table, request, columns, kernel: grouped };
 }
 
 function tooMany(): ServiceError {
