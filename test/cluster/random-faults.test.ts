@@ -74,7 +74,7 @@ beforeAll(async () => {
   const natsHomes = disks.size === CLUSTER_ZONES.length ? { natsHomes: homes } : {};
   cluster = await startCluster(SMALL, { network, ...natsHomes });
   await cluster.member('a').write.send(new CreateDatabaseCommand({ DatabaseName }));
-  for (const TableName of [...TABLES.map(({ name }) => name), 'texts']) {
+  for (const TableName of [...TABLES.map(({ name }) => name), 'texts', 'beside_full_disk']) {
     const table = { DatabaseName, TableName, ...TABLE_SETTINGS };
     await cluster.member('a').write.send(new CreateTableCommand(table));
   }
@@ -276,7 +276,7 @@ async function sample(all: readonly Traffic[]): Promise<void> {
 test('a full disk of a NATS server is mended by the health check', async ({ skip }) => {
   if (!hasNats) skip(`this needs nats-server ${NATS_VERSION_SAFE.join('.')} or newer`);
   if (disks.size < CLUSTER_ZONES.length) skip('no disk can be mounted');
-  const load = { writers: 2, database: DatabaseName, table: TABLES[0].name };
+  const load = { writers: 2, database: DatabaseName, table: 'beside_full_disk' };
   const traffic = new Traffic({ members: () => [cluster.member('a')], ...load });
   const off = async () => {
     while (await isJetStreamOn('b')) await writeTexts();

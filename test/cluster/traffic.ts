@@ -21,6 +21,7 @@ const AGE_MS = 3_600_000;
 export interface TrafficOptions {
   readonly members: () => readonly Tessera[];
   readonly database: string;
+  /** A table that no other clients write to, as all number their rows from 1. */
   readonly table: string;
   readonly writers: number;
   /** Time after which clients give up a write. */
