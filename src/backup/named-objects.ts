@@ -8,9 +8,9 @@ import type { CopiedObject } from './object-copies.ts';
 export function namedObjects(records: readonly LogEntry[]): readonly CopiedObject[] {
   return records.flatMap(({ index, payload }) => {
     const record = parseRecord(payload, index) as CatalogRecord;
-    if (record.kind === 'tile-sealed') return record.added.map(tileObjectFromJson);
-    if (record.kind !== 'rows-changed') return [];
-    return record.tiles.flatMap(({ added, deleted = [] }) =>
+    if (record.kind !== 'tile-sealed' && record.kind !== 'rows-changed') return [];
+    const tiles = record.kind === 'tile-sealed' ? [record] : record.tiles;
+    return tiles.flatMap(({ added, deleted = [] }) =>
       [...added, ...deleted.map(([, object]) => object)].map(tileObjectFromJson),
     );
   });

@@ -5,7 +5,7 @@
 import { assert, assertNever, known } from '../base/assert.ts';
 import type { Nanos, TileId } from '../base/brand.ts';
 import { type TileIndex, tileObjectFromJson } from '../tiles/api.ts';
-import type { TileRecord } from './records.ts';
+import type { TileRecord, TileSealedRecord } from './records.ts';
 
 /** The part of the catalog's state that records about tiles change. */
 interface TileState {
@@ -35,13 +35,12 @@ function changed(tiles: TileIndex, record: TileRecord): TileIndex {
         above: record.above,
       });
     case 'tile-sealed':
-      return tiles.withSealed({ ...record, added: record.added.map(tileObjectFromJson) });
+      return withSealed(tiles, record);
     case 'rows-changed':
-      return record.tiles.reduce((all, { tile, removed, added, deleted = [] }) => {
-        const rows = deleted.map(([atMs, json]) => ({ atMs, object: tileObjectFromJson(json) }));
-        const change = { tile, generations: [], removed, deleted: rows };
-        return all.withSealed({ ...change, added: added.map(tileObjectFromJson) });
-      }, tiles);
+      return record.tiles.reduce(
+        (all, each) => withSealed(all, { ...each, generations: [] }),
+        tiles,
+      );
     case 'tile-divided': {
       const cuts = record.cuts.map((cut) => BigInt(cut) as Nanos);
       return tiles.withDivided({ tile: record.tile, cuts, above: record.above });
@@ -51,6 +50,12 @@ function changed(tiles: TileIndex, record: TileRecord): TileIndex {
     default:
       return assertNever(record, 'tile record');
   }
+}
+
+function withSealed(tiles: TileIndex, change: Omit<TileSealedRecord, 'v' | 'kind'>): TileIndex {
+  const { added, deleted = [] } = change;
+  const rows = deleted.map(([atMs, json]) => ({ atMs, object: tileObjectFromJson(json) }));
+  return tiles.withSealed({ ...change, added: added.map(tileObjectFromJson), deleted: rows });
 }
 
 /** The ids of tiles and generations that the record uses for the first time. */

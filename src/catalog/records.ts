@@ -20,7 +20,7 @@ import type { UserEntry } from './user.ts';
  * of a cluster has to know before one of them may write it. Members tell each other which one they
  * know.
  */
-export const RECORDS_FORMAT = 3;
+export const RECORDS_FORMAT = 4;
 
 interface RecordOf<Kind extends string> {
   readonly v: 1;
@@ -220,6 +220,8 @@ export interface TileSealedRecord extends RecordOf<'tile-sealed'> {
   readonly generations: readonly GenerationId[];
   readonly removed: readonly string[];
   readonly added: readonly TileObjectJson[];
+  /** Rows that can be had back from now on. An object of them may be among `removed`, and stays. */
+  readonly deleted?: readonly DeletedRowsJson[];
 }
 
 /**
@@ -234,12 +236,7 @@ export interface RowsChanged extends RecordOf<'rows-changed'> {
   readonly atMs: number;
   /** The table whose rows are to go from all files, too, after a permanent DELETE. */
   readonly purged?: TableId;
-  readonly tiles: readonly TileRowsChanged[];
-}
-
-interface TileRowsChanged extends Pick<TileSealedRecord, 'tile' | 'removed' | 'added'> {
-  /** Deleted rows that can be had back. An object of them may be among `removed`, and stays. */
-  readonly deleted?: readonly DeletedRowsJson[];
+  readonly tiles: readonly Pick<TileSealedRecord, 'tile' | 'removed' | 'added' | 'deleted'>[];
 }
 
 /** A tile is divided in time, between its objects. */

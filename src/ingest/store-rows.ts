@@ -8,6 +8,7 @@
  *          │
  *          ▼
  *     store ──► refused because its tile or owner has changed?  route again
+ *          └──► refused because a load would replace hot rows?  open a generation, route again
  *
  * Nothing is awaited between routing a row and the store's accepting it, so a row never gets into a
  * tile that it does not belong to.
@@ -22,7 +23,13 @@ import type { GenerationId, ShardId, TableId, TileId } from '../base/brand.ts';
 import { ServiceError } from '../base/errors.ts';
 import { ROUTING_ATTEMPTS_MAX } from '../base/limits/write.ts';
 import { type Catalog, missingTable, type TableEntry } from '../catalog/api.ts';
-import { type MemoryStore, NotOwner, type RejectedRow, TileChanged } from '../memory/api.ts';
+import {
+  type MemoryStore,
+  NotOwner,
+  type RejectedRow,
+  TileChanged,
+  WouldReplace,
+} from '../memory/api.ts';
 import { shardOf, type Tile } from '../tiles/api.ts';
 import type { DecodedWrite } from './decoded-write.ts';
 import { fillBatches } from './fill-batch.ts';
@@ -93,8 +100,13 @@ export async function storeRows(
         rejected = [...rejected, ...outcome.value.rejected];
         for (const record of outcome.value.repeated) rows.isRepeat[record] = 1;
         if (outcomes.length > 1) markStored(rows, used[at]!.batch);
-      } else if (isToRouteAgain(outcome.reason)) isComplete = false;
-      else throw outcome.reason;
+        continue;
+      }
+      isComplete = false;
+      const { tile, generation } = used[at]!;
+      if (outcome.reason instanceof WouldReplace)
+        await openGeneration(catalog, tile.id, generation);
+      else if (!isToRouteAgain(outcome.reason)) throw outcome.reason;
     }
     if (isComplete) return rejected;
   }
@@ -139,12 +151,12 @@ function markStored(
   for (let row = 0; row < batch.rows; row++) rows.isStored[batch.recordIndex[row]!] = 1;
 }
 
-/** Opens a generation for the first write into a tile whose rows have all been sealed. */
-async function openGeneration(catalog: Catalog, tile: TileId): Promise<void> {
+/** Opens the first generation of a tile whose rows have all been sealed, or the one after another. */
+async function openGeneration(catalog: Catalog, tile: TileId, after?: GenerationId): Promise<void> {
   await catalog.changeTiles((state) => {
     const now = state.tiles.tile(tile);
-    // If the tile is gone, or has a generation by now, the row is simply routed again.
-    if (now === undefined || now.active !== undefined) return undefined;
+    // If the tile is gone, or has such a generation by now, the row is simply routed again.
+    if (now === undefined || now.active !== after) return undefined;
     const generation = state.next.tile as number as GenerationId;
     return { v: 1, kind: 'generation-opened', tile, generation };
   });

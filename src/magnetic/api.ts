@@ -13,7 +13,12 @@ export { ALL_TIMES_NANOS, type SummaryDetail } from './coarse-summary.ts';
 export { fileChecksum } from './file-checksum.ts';
 export { KeptSummaries } from './kept-summaries.ts';
 export { MagneticStore, type MagneticStoreOptions } from './magnetic-store.ts';
-export { type MergedSources, mergedRelation, rejectedRelation } from './merge-sources.ts';
+export {
+  type MergedSources,
+  mergedRelation,
+  rejectedRelation,
+  replacedRelation,
+} from './merge-sources.ts';
 export { type MagneticMetrics, type MagneticUsage, magneticMetrics } from './metrics.ts';
 export {
   type ColumnFacts,

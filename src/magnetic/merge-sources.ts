@@ -21,13 +21,16 @@
  * among those whose key another source has, which are few; that costs ten times as much as reading.
  */
 import { assert } from '../base/assert.ts';
-import { LOAD_COLUMN_ID } from '../base/load-column.ts';
+import { LOAD_COLUMN_ID, REPLACED_COLUMN_ID } from '../base/load-column.ts';
 import { objectColumn } from './object-layout.ts';
 
 /** Two rows have the same values whichever load has stored them. */
-const LOAD_COLUMN = objectColumn({
-  ...{ kind: 'measure', columnId: LOAD_COLUMN_ID, type: 'varchar' },
-}).name;
+const LOAD_COLUMN = textColumn(LOAD_COLUMN_ID);
+const REPLACED_COLUMN = textColumn(REPLACED_COLUMN_ID);
+
+function textColumn(columnId: number): string {
+  return objectColumn({ kind: 'measure', columnId, type: 'varchar' }).name;
+}
 
 export interface MergedSources {
   /** SELECTs with all columns named below, in the order in which their rows arrived. */
@@ -93,6 +96,24 @@ export function rejectedRelation(merge: MergedSources): string {
     'ORDER BY source) AS first_values ' +
     `FROM (${ranked(meeting)})) WHERE ts_version <> 0 AND (existing_version > ts_version OR ` +
     '(existing_version = ts_version AND own_values IS DISTINCT FROM first_values))'
+  );
+}
+
+/**
+ * A SELECT of the rows that imports and batch loads in one source replace. It has the columns of the
+ * merged relation, then the id of the load.
+ */
+export function replacedRelation(merge: MergedSources, at: number): string {
+  const earlier = mergedRelation({ ...merge, sources: merge.sources.slice(0, at) });
+  const loaded = `SELECT * FROM (${merge.sources[at]}) WHERE ${LOAD_COLUMN} IS NOT NULL AND ts_version > 1`;
+  const conditions = [
+    ...keyOf(merge).map((name) => `a.${name} IS NOT DISTINCT FROM b.${name}`),
+    'b.ts_version > a.ts_version',
+    `b.${LOAD_COLUMN} IS DISTINCT FROM a.${LOAD_COLUMN}`,
+  ];
+  return (
+    `SELECT a.*, b.${LOAD_COLUMN} AS ${REPLACED_COLUMN} ` +
+    `FROM (${earlier}) AS a JOIN (${loaded}) AS b ON ${conditions.join(' AND ')}`
   );
 }
 

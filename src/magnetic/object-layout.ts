@@ -9,6 +9,7 @@
  *   measure column c     100000 + c     measure_value::double …    c<c>            its type's
  *                                       or the attribute's
  *   import or load       900000         ts_load                    c800000         VARCHAR
+ *   replacing load       900001         ts_replaced_by             c800001         VARCHAR
  *
  * Tessera finds columns by their field id alone, which never changes. The names are for other
  * programs. Some of these, DuckDB among them, do not tell names apart that differ only in ASCII
@@ -23,7 +24,7 @@
  * Pure.
  */
 import { assert } from '../base/assert.ts';
-import { LOAD_COLUMN_ID, LOAD_COLUMN_NAME } from '../base/load-column.ts';
+import { LOAD_COLUMNS } from '../base/load-column.ts';
 import type { StoredType } from '../base/types.ts';
 import { ATTRIBUTE_COLUMN_FIRST, SCALAR_TYPES, type TableSchema } from '../catalog/api.ts';
 
@@ -124,7 +125,7 @@ export function objectColumn(holds: Held): ObjectColumn {
 }
 
 function measureTypeOf(schema: TableSchema, columnId: number): StoredType {
-  if (columnId === LOAD_COLUMN_ID) return 'varchar';
+  if (LOAD_COLUMNS.has(columnId)) return 'varchar';
   const scalar = SCALAR_TYPES[columnId];
   if (scalar !== undefined) return scalar;
   const attribute = schema.attributes[columnId - ATTRIBUTE_COLUMN_FIRST];
@@ -154,8 +155,7 @@ function namesInFile(schema: TableSchema): Names {
   };
   return {
     dimension: (id) => nameAt(dimensions, id),
-    measure: (columnId) =>
-      columnId === LOAD_COLUMN_ID ? LOAD_COLUMN_NAME : nameAt(measures, columnId),
+    measure: (columnId) => LOAD_COLUMNS.get(columnId) ?? nameAt(measures, columnId),
   };
 }
 

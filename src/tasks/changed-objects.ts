@@ -13,8 +13,12 @@
  *
  * An object without named rows stays as it is. Of a row that was deleted twice, only the newer one
  * comes back.
+ *
+ * Rows that a load has replaced are kept like deleted ones, in objects with the column that names
+ * the load. An UNDELETE is about these if its condition names that column, and else about the others.
  */
 import type { TileId } from '../base/brand.ts';
+import { REPLACED_COLUMN_ID } from '../base/load-column.ts';
 import { type CatalogState, missingTable } from '../catalog/api.ts';
 import { type Clock, nowNanos } from '../host/clock.ts';
 import type { MagneticStore, NamedRows } from '../magnetic/api.ts';
@@ -62,14 +66,22 @@ export function concerned(
   { tables, tiles }: CatalogState,
   change: RowsChange,
 ): readonly ConcernedObject[] {
-  const { kind, table, request, isPermanent } = change;
+  const { kind, table, request, isPermanent, namesReplaced } = change;
+  const isAlike = ({ object }: DeletedRows) => hasReplacedRows(object) === namesReplaced;
   if (!tables.has(table.id)) throw missingTable(table.name);
   return prunedTiles(tiles, table, request).tiles.flatMap((tile) => {
-    const all = kind === 'undelete' ? deletedIn(tile) : presentIn(tile);
+    const all =
+      kind === 'undelete'
+        ? deletedIn({ ...tile, deleted: tile.deleted?.filter(isAlike) ?? [] })
+        : presentIn(tile);
     // What was deleted before has to go, too.
     if (isPermanent) all.push(...deletedIn(tile).map((each) => ({ ...each, others: [] })));
     return all.filter(({ object }) => canHold(object, request));
   });
+}
+
+function hasReplacedRows({ columns }: TileObject): boolean {
+  return columns.includes(REPLACED_COLUMN_ID);
 }
 
 function presentIn({ id: tile, objects }: Tile): ConcernedObject[] {
@@ -154,8 +166,8 @@ export class ChangedObjects {
   ): Promise<Outcome> {
     const files = others.map((other) => this.#fileOf(other));
     const rows = await this.#change.find(this.#fileOf(object), returning, files);
-    const added =
-      rows === 0 ? [] : rows === object.rows ? [object] : await write('these', returning);
+    const isWhole = rows === object.rows && !hasReplacedRows(object);
+    const added = rows === 0 ? [] : isWhole ? [object] : await write('these', returning);
     const left = named === object.rows ? [] : await write('others');
     const deleted = left.map((each) => ({ object: each, atMs: deletedMs }));
     return { isChanged: true, rows, added, deleted, written };
@@ -167,9 +179,13 @@ export class ChangedObjects {
     named: NamedRows,
   ): Promise<readonly TileObject[] | undefined> {
     const { catalog, keeper } = this.#options;
+    const isReturning = this.#change.kind === 'undelete' && named.wanted === 'these';
+    const columns = object.columns.filter((id) => !isReturning || id !== REPLACED_COLUMN_ID);
     return await keeper.between(async (work) => {
       const isThere = concerned(catalog.state, this.#change).some((each) => each.basis === basis);
-      return isThere ? await work.rewrite(this.#change.table, object, named) : undefined;
+      return isThere
+        ? await work.rewrite(this.#change.table, { ...object, columns }, named)
+        : undefined;
     });
   }
 

@@ -205,8 +205,8 @@ class RowChange {
 
   /** Throws ValidationException for an UNDELETE that finds nothing as the rows are gone for good. */
   #checkPurged(): void {
-    const { kind, table } = this.#change;
-    if (kind !== 'undelete') return;
+    const { kind, table, namesReplaced } = this.#change;
+    if (kind !== 'undelete' || namesReplaced) return;
     const { changes } = this.#options.catalog.state;
     if (!changes.some(({ purged }) => purged === table.id)) return;
     throw validation(

@@ -6,6 +6,7 @@
  * Without frozen generations all objects of the tile are written anew: a compaction.
  */
 import type { GenerationId } from '../base/brand.ts';
+import { LOAD_COLUMN_ID, REPLACED_COLUMN_ID } from '../base/load-column.ts';
 import type { TableEntry } from '../catalog/api.ts';
 import { type MagneticStore, type ObjectLayout, objectLayout } from '../magnetic/api.ts';
 import type { TileSnapshot } from '../memory/api.ts';
@@ -18,6 +19,8 @@ export interface SealSources {
   readonly tile: Pick<Tile, 'objects' | 'frozen'>;
   /** Snapshots of all rows of the tile's frozen generations, the oldest first. */
   readonly snapshots: readonly TileSnapshot[];
+  /** Whether rows that imports and batch loads replace are kept. */
+  readonly keepsReplaced?: boolean;
 }
 
 export interface SealPlan {
@@ -28,7 +31,7 @@ export interface SealPlan {
   order(magnetic: MagneticStore, objectRowsMax: number): SealOrder | undefined;
 }
 
-export function planSeal({ table, tile, snapshots }: SealSources): SealPlan {
+export function planSeal({ table, tile, snapshots, keepsReplaced }: SealSources): SealPlan {
   const objects = snapshots.length === 0 ? tile.objects : overlapping(tile, snapshots);
   return {
     generations: tile.frozen,
@@ -38,7 +41,18 @@ export function planSeal({ table, tile, snapshots }: SealSources): SealPlan {
         snapshots.reduce((sum, { statistics }) => sum + statistics.rows, 0) +
         objects.reduce((sum, object) => sum + object.rows, 0);
       if (rows === 0) return undefined;
-      const layout = layoutOf(table, snapshots, objects);
+      const columns = [
+        ...snapshots.flatMap((snapshot) => snapshot.columns()),
+        ...objects.flatMap((object) => object.columns),
+      ];
+      const layout = layoutOf(table, columns);
+      const newDrafts = () =>
+        Array.from({ length: objectsFor(rows, objectRowsMax) }, () => magnetic.newDraft());
+      const displaced = keepsReplaced &&
+        snapshots.some(hasLoads) && {
+          layout: layoutOf(table, [...columns, REPLACED_COLUMN_ID]),
+          drafts: snapshots.map((snapshot) => (hasLoads(snapshot) ? newDrafts() : [])),
+        };
       const held = layout.map(({ holds }) => holds);
       return {
         layout,
@@ -49,7 +63,8 @@ export function planSeal({ table, tile, snapshots }: SealSources): SealPlan {
         }),
         sortFirst: sortKeyOf(table),
         objectRowsMax,
-        drafts: Array.from({ length: objectsFor(rows, objectRowsMax) }, () => magnetic.newDraft()),
+        drafts: newDrafts(),
+        ...(displaced && { displaced }),
       };
     },
   };
@@ -67,17 +82,14 @@ function overlapping(
   );
 }
 
-function layoutOf(
-  { schema }: TableEntry,
-  snapshots: readonly TileSnapshot[],
-  objects: readonly TileObject[],
-): ObjectLayout {
+function hasLoads(snapshot: TileSnapshot): boolean {
+  return snapshot.columns().includes(LOAD_COLUMN_ID);
+}
+
+function layoutOf({ schema }: TableEntry, columns: readonly number[]): ObjectLayout {
   return objectLayout(schema, {
     dimensions: schema.dimensions.keys(),
-    columns: [
-      ...snapshots.flatMap((snapshot) => snapshot.columns()),
-      ...objects.flatMap(({ columns }) => columns),
-    ].filter((column) => !schema.isDropped(column)),
+    columns: columns.filter((column) => !schema.isDropped(column)),
   });
 }
 

@@ -36,6 +36,12 @@ export interface SealOrder {
   readonly objectRowsMax: number;
   /** Paths for the new files, as many as can be needed. */
   readonly drafts: readonly string[];
+  /** Has the rows written that loads replace. Absent if they are not kept, or there is no load. */
+  readonly displaced?: {
+    readonly layout: ObjectLayout;
+    /** For each generation as many paths as `drafts`, or none if it has no rows of loads. */
+    readonly drafts: readonly (readonly string[])[];
+  };
   /**
    * Has objects of up to so many bytes handed over as queries read them, besides their files.
    * Absent if nobody wants them.
@@ -63,6 +69,8 @@ export interface SealResult {
   readonly replaced: readonly string[];
   /** The drafts that have rows. */
   readonly written: readonly WrittenDraft[];
+  /** The drafts with rows that loads have replaced, in the order in which that happened. */
+  readonly displaced: readonly WrittenDraft[];
   /**
    * Rows that lost against others, for the report. They have the columns of the layout, then
    * existing_version.

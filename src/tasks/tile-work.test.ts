@@ -23,6 +23,7 @@ async function partsOf(world: IngestWorld): Promise<TileWorkOptions> {
     reports: { write: async () => {} } as unknown as RejectedReports,
     settings: tileSettings({ hotRowsMax: 1000, shards: 1 }),
     metrics: undefined,
+    clock: world.clock,
     reached: () => {},
   };
 }

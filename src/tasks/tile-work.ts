@@ -17,6 +17,7 @@
 import { known } from '../base/assert.ts';
 import type { GenerationId, Nanos, TileId } from '../base/brand.ts';
 import type { Catalog, CatalogState, TableEntry, TileRecord } from '../catalog/api.ts';
+import type { Clock } from '../host/clock.ts';
 import type { Ingest } from '../ingest/api.ts';
 import {
   type MagneticStore,
@@ -52,6 +53,7 @@ export interface TileWorkOptions {
   /** Takes decoded objects, so that queries find new ones in memory at once. */
   readonly residents?: Pick<ResidentObjects, 'take' | 'forget' | 'objectBytesMax'>;
   readonly settings: TileSettings;
+  readonly clock: Pick<Clock, 'nowMs'>;
   /**
    * Whether this process may work on the tile; by default it may work on all. Where processes share
    * the tiles, the metadata must record the tile's shard as ours, and the memory store must own it
@@ -68,7 +70,12 @@ interface Replacement {
   readonly generations: readonly GenerationId[];
   readonly replaced: readonly TileObject[];
   readonly added: readonly TileObject[];
+  /** Objects with rows that loads have replaced. */
+  readonly displaced: readonly TileObject[];
 }
+
+/** The objects that an order has made. */
+type PutObjects = Pick<Replacement, 'added' | 'displaced'>;
 
 const ALL_TIME = { fromTime: -(2n ** 63n) as Nanos, untilTime: (2n ** 63n) as Nanos };
 
@@ -268,13 +275,13 @@ export class TileWork {
   ): Promise<void> {
     const { magnetic, settings, metrics } = this.#options;
     const { table, tile, snapshots } = sources;
-    const plan = planSeal(sources);
+    const plan = planSeal({ ...sources, keepsReplaced: settings.keepDeletedMs > 0 });
     const order = plan.order(magnetic, settings.objectRowsMax);
     const hotRows = snapshots.reduce((sum, { statistics }) => sum + statistics.rows, 0);
     await this.#write({ table, objects: plan.objects, order }, points, async (put, result) => {
       const replaced = plan.objects.filter(({ key }) => result?.replaced.includes(key));
-      await this.#record(tile.id, { generations: plan.generations, replaced, added: put });
-      metrics?.sealed({ hotRows, replaced, added: put });
+      await this.#record(tile.id, { generations: plan.generations, replaced, ...put });
+      metrics?.sealed({ hotRows, replaced, added: put.added });
       if (order && result) await this.#report(table, order, result);
     });
   }
@@ -297,7 +304,7 @@ export class TileWork {
     const points = ['change: written', 'change: put'] as const;
     let added: readonly TileObject[] = [];
     await this.#write({ table, objects, order: { ...order, named } }, points, (put) => {
-      added = put;
+      added = put.added;
       metrics?.sealed({ hotRows: 0, replaced: objects, added });
     });
     return added;
@@ -312,7 +319,7 @@ export class TileWork {
       readonly order: SealOrder | undefined;
     },
     points: readonly [written: CrashPoint, put: CrashPoint],
-    use: (put: readonly TileObject[], result: SealResult | undefined) => Promise<void> | void,
+    use: (put: PutObjects, result: SealResult | undefined) => Promise<void> | void,
   ): Promise<void> {
     const { magnetic, reached, residents, sealer } = this.#options;
     const { table, objects, order } = work;
@@ -324,16 +331,21 @@ export class TileWork {
       await pin.fetch?.();
       const result = order && (await sealer.seal({ ...order, ...(decoded && { decoded }) }));
       reached(points[0]);
-      const put = result === undefined ? [] : await this.#put(table, result);
+      const { written = [], displaced = [] } = result ?? {};
+      const put = await this.#put(table, [...written, ...displaced]);
       reached(points[1]);
-      await use(put, result);
+      await use(
+        { added: put.slice(0, written.length), displaced: put.slice(written.length) },
+        result,
+      );
     } finally {
-      for (const draft of order?.drafts ?? []) await magnetic.discard(draft);
+      const drafts = [order?.drafts ?? [], ...(order?.displaced?.drafts ?? [])].flat();
+      for (const draft of drafts) await magnetic.discard(draft);
       pin.release();
     }
   }
 
-  async #put(table: TableEntry, { written }: SealResult): Promise<TileObject[]> {
+  async #put(table: TableEntry, written: SealResult['written']): Promise<TileObject[]> {
     const { magnetic, reached, residents } = this.#options;
     const put: TileObject[] = [];
     try {
@@ -360,7 +372,9 @@ export class TileWork {
 
   /** Gives the new objects to the tile, or retires them when the tile is not what it was. */
   async #record(id: TileId, change: Replacement): Promise<void> {
-    const { generations, replaced, added } = change;
+    const { generations, replaced, added, displaced } = change;
+    const atMs = this.#options.clock.nowMs();
+    const deleted = displaced.map((object) => [atMs, tileObjectToJson(object)] as const);
     const removed = replaced.map(({ key }) => key);
     // After a failure the objects stay: the record may exist, and objects that no tile has do no
     // harm.
@@ -373,10 +387,18 @@ export class TileWork {
         removed.every((key) => keys.has(key));
       if (!isSame) return undefined;
       const json = added.map(tileObjectToJson);
-      return { v: 1, kind: 'tile-sealed', tile: id, generations, removed, added: json };
+      return {
+        v: 1,
+        kind: 'tile-sealed',
+        tile: id,
+        generations,
+        removed,
+        added: json,
+        ...(deleted.length > 0 && { deleted }),
+      };
     });
     const now = new Set(state.tiles.tile(id)?.objects.map(({ key }) => key));
-    if (added.some(({ key }) => !now.has(key))) this.retire(added);
+    if (added.some(({ key }) => !now.has(key))) this.retire([...added, ...displaced]);
   }
 
   async #report(table: TableEntry, { layout }: SealOrder, { rejected }: SealResult): Promise<void> {

@@ -25,6 +25,7 @@ import {
   objectOrder,
   objectsRelation,
   rejectedRelation,
+  replacedRelation,
   summariseObject,
   writeChangedGroups,
   writeObject,
@@ -138,6 +139,7 @@ async function writeParts(engine: Engine, sources: Sources): Promise<SealResult>
   const pieces = isMerge ? piecesOf(sources) : 1;
   const spans = await spansOf(engine, sources, pieces);
   const written: WrittenDraft[] = [];
+  const displaced: WrittenDraft[] = [];
   const rejected: VectorValue[][] = [];
   for (let at = 0; at < spans.length; at += pieces) {
     const merges = spans.slice(at, at + pieces).map((span) => mergeOf(sources, span));
@@ -148,7 +150,7 @@ async function writeParts(engine: Engine, sources: Sources): Promise<SealResult>
       ? await objectContents(engine, { ...changed, path: draft })
       : await writeObject(engine, {
           layout,
-          relation: merges.length > 1 ? await merged(engine, merges) : mergedRelation(merges[0]!),
+          relation: await gathered(engine, merges.map(mergedRelation)),
           path: draft,
           sortFirst: order.sortFirst,
           isSorted: hot.length === 1 && objects.length === 0,
@@ -158,13 +160,40 @@ async function writeParts(engine: Engine, sources: Sources): Promise<SealResult>
       const summary = await summariseObject(engine, { path: draft, contents, layout, sink });
       written.push({ ...contents, draft, summary, decoded: summary && sink?.decoded() });
     }
-    for (const merge of isMerge ? merges : []) {
+    if (!isMerge) continue;
+    displaced.push(...(await writeDisplaced(engine, order, { merges, part: at / pieces })));
+    for (const merge of merges) {
       const wanted = SEAL_REJECTED_ROWS_MAX - rejected.length;
       const losers = `SELECT * FROM (${rejectedRelation(merge)}) LIMIT ${wanted}`;
       if (wanted > 0) rejected.push(...(await readRows(engine, losers)));
     }
   }
-  return { written, rejected, replaced: objects.map(({ key }) => key) };
+  return { written, displaced, rejected, replaced: objects.map(({ key }) => key) };
+}
+
+/**
+ * Writes the rows that loads replace in the time of one new object. Each generation has a draft of
+ * its own, so that none has a key twice.
+ */
+async function writeDisplaced(
+  engine: Engine,
+  { displaced, generations, sortFirst }: SealOrder,
+  { merges, part }: { readonly merges: readonly MergedSources[]; readonly part: number },
+): Promise<readonly WrittenDraft[]> {
+  if (displaced === undefined) return [];
+  const written: WrittenDraft[] = [];
+  // Objects come before all generations, as one source.
+  const first = merges[0]!.sources.length - generations.length;
+  for (const [at, drafts] of displaced.drafts.entries()) {
+    const draft = drafts[part];
+    if (draft === undefined || first + at === 0) continue;
+    const pieces = merges.map((merge) => replacedRelation(merge, first + at));
+    const relation = await gathered(engine, pieces);
+    const plan = { layout: displaced.layout, relation, path: draft, sortFirst };
+    const contents = await writeObject(engine, plan);
+    if (contents !== undefined) written.push({ ...contents, draft, summary: undefined });
+  }
+  return written;
 }
 
 /** Writes what a statement changes in an object; undefined if all of it has to be written. */
@@ -198,10 +227,11 @@ function sizesOf({ order, objects }: Sources): {
 }
 
 /** Joins one piece after the other into a table, which the engine spills when it is too large. */
-async function merged(engine: Engine, merges: readonly MergedSources[]): Promise<string> {
-  for (const [at, merge] of merges.entries()) {
+async function gathered(engine: Engine, pieces: readonly string[]): Promise<string> {
+  if (pieces.length === 1) return pieces[0]!;
+  for (const [at, piece] of pieces.entries()) {
     const begin = at === 0 ? `CREATE OR REPLACE TEMP TABLE ${MERGED} AS` : `INSERT INTO ${MERGED}`;
-    await readRows(engine, `${begin} ${mergedRelation(merge)}`);
+    await readRows(engine, `${begin} ${piece}`);
   }
   return `SELECT * FROM ${MERGED}`;
 }

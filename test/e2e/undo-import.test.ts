@@ -1,4 +1,4 @@
-/** Imports and batch loads that are taken back: only what they have stored goes. */
+/** Imports and batch loads that are taken back: what they have stored goes, what they replaced returns. */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import {
@@ -32,12 +32,16 @@ const rows = () => life.rows('SELECT host, load FROM life.loads ORDER BY host');
 const csv = (lines: readonly (readonly [ageMs: number, host: string, load: number])[]) =>
   `time,host,load\n${lines.map(([age, ...rest]) => `${[now - age, ...rest]}\n`).join('')}`;
 
-async function imported(...lines: Parameters<typeof csv>[0]): Promise<string> {
+type Lines = Parameters<typeof csv>[0];
+
+const imported = (...lines: Lines) => importedWith(['--record-version', '1'], lines);
+
+async function importedWith(flags: readonly string[], lines: Lines): Promise<string> {
   const path = join(life.server.dataDir, 'rows.csv');
   writeFileSync(path, csv(lines));
   const { stderr } = await run(
     ...[path, '--table', 'life.loads', '--time-format', 'ms'],
-    ...['--dimensions', 'host', '--measures', 'load:bigint', '--record-version', '1'],
+    ...['--dimensions', 'host', '--measures', 'load:bigint', ...flags],
     ...['--progress', `${path}.progress`, '--rejected', `${path}.rejected`],
   );
   return stderr;
@@ -115,6 +119,47 @@ test('a batch load task is taken back by its id alone', async () => {
   const undone = await run('--undo', TaskId ?? '');
   expect(undone.stderr).toContain('2 rows removed from life.loads');
   expect(await rows()).toEqual(before);
+});
+
+/** Resolves with the id of the import. */
+async function replaced(...lines: Lines): Promise<string> {
+  return /--undo (\w+)/.exec(await importedWith(['--replace'], lines))?.[1] ?? '';
+}
+
+const undone = async (id: string) => (await run('--undo', id, '--table', 'life.loads')).stderr;
+
+test('what imports have replaced comes back, from memory and from objects', async () => {
+  await life.rows('DELETE FROM life.loads WHERE true');
+  await imported([50 * DAY_MS, 'old', 1]);
+  await life.advance('2h');
+  await imported([6, 'hot', 2], [7, 'kept', 3]);
+  const original = await rows();
+  const first = await replaced([50 * DAY_MS, 'old', 10], [6, 'hot', 20], [8, 'new', 40]);
+  const afterFirst = await rows();
+  expect(afterFirst.join(' ')).toBe('hot,20 kept,3 new,40 old,10');
+  const second = await replaced([6, 'hot', 200], [7, 'kept', 300]);
+  await life.advance('2h');
+  expect(await undone(second)).toContain('2 rows removed from life.loads, and 2 rows brought back');
+  expect(await rows()).toEqual(afterFirst);
+  expect(await undone(first)).toContain('3 rows removed from life.loads, and 2 rows brought back');
+  expect(await rows()).toEqual(original);
+  // The rows have their versions again, and nothing of the import is left in them.
+  expect(await imported([6, 'hot', 2])).toContain('0 new rows in life.loads, 1 equal');
+  await life.rows("DELETE FROM life.loads WHERE host = 'hot'");
+  expect(await undone(first)).toContain('has no rows of the import');
+  expect(await life.rows("UNDELETE FROM life.loads WHERE host = 'hot'")).toEqual([['1']]);
+  expect(await rows()).toEqual(original);
+});
+
+test('replaced rows return for no other UNDELETE, and not after a permanent DELETE', async () => {
+  const id = await replaced([6, 'hot', 21], [7, 'kept', 31]);
+  await life.rows("DELETE FROM life.loads WHERE host = 'hot'");
+  expect(await life.rows("UNDELETE FROM life.loads WHERE host = 'hot' AND load = 2")).toEqual([
+    ['0'],
+  ]);
+  await life.rows("DELETE FROM life.loads WHERE host = 'kept' PERMANENTLY");
+  expect(await undone(id)).toContain('and 1 row brought back');
+  expect((await rows()).join(' ')).toBe('hot,2 old,1');
 });
 
 test('an import that is not known is told', async () => {

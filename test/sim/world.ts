@@ -227,7 +227,7 @@ export async function openWorld(ground: Ground): Promise<World> {
     beat: () => {
       for (const callback of beats) callback();
     },
-    work: new TileWork({ ...parts, metrics: undefined }),
+    work: new TileWork({ clock, ...parts, metrics: undefined }),
     changeRows: rowChanges({
       ...{ ...parts, clock, keeper, timers, keepsDeleted: true, isOwned: () => true },
       ...{ olderMembers: () => [], told: async () => {} },

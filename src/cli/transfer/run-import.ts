@@ -77,8 +77,7 @@ export async function runImport(begun: ImportState, options: RunOptions): Promis
     await finishTable(client, target, options.settings);
   }
   removeImportState(progressFile);
-  const isReplacing = options.version !== undefined;
-  summarise(done.state, { seconds: progress.seconds, begun, target, isReplacing });
+  summarise(done.state, { seconds: progress.seconds, begun, target });
   tellFaults(done.faults, rejected, rejectedFile);
   if (done.faults.some(({ reason }) => LATE.test(reason))) tellOfLateRows(target);
   if (done.faults.some(({ reason }) => LOST.test(reason))) {
@@ -157,7 +156,6 @@ function summarise(
     readonly seconds: number;
     readonly begun: ImportState;
     readonly target: TableName;
-    readonly isReplacing: boolean;
   },
 ): void {
   const { seconds, begun, target } = run;
@@ -171,8 +169,7 @@ function summarise(
     : `${rowsText(stored + repeated)} in ${table}`;
   if (state.load !== undefined && stored > 0) {
     const undo = `tessera import --undo ${state.load} --table ${table}`;
-    const but = run.isReplacing ? ', but not what it has replaced' : '';
-    process.stderr.write(`${undo} takes it back${but}.\n`);
+    process.stderr.write(`${undo} takes it back.\n`);
   }
   const rate = numberText((all - doneIn(begun)) / seconds);
   const of = rejected === 0 ? '' : `Of ${numberText(all)}, `;

@@ -1,10 +1,11 @@
 /**
- * `tessera import --undo ID`: deletes the rows that one import or batch load task has stored, by the
- * column that has its id (base/load-column.ts).
+ * `tessera import --undo ID`: deletes the rows that one import or batch load task has stored, and
+ * brings back those that it has replaced (base/load-column.ts). If it is interrupted between the two
+ * statements, the same command finishes the work.
  */
 import { paginateQuery } from '@aws-sdk/client-timestream-query';
 import { DescribeBatchLoadTaskCommand } from '@aws-sdk/client-timestream-write';
-import { LOAD_COLUMN_NAME } from '../../base/load-column.ts';
+import { LOAD_COLUMN_NAME, REPLACED_COLUMN_NAME } from '../../base/load-column.ts';
 import { findServer, queryClient, tellTarget, writeClient } from '../client.ts';
 import type { TableName } from '../demo/write.ts';
 import { CommandError, EXIT, exitWith } from '../exit.ts';
@@ -20,20 +21,36 @@ export async function undoImport(id: string, flags: ImportFlags): Promise<void> 
       throw usage(`--undo is '${id}'; an import tells its id when it has ended`);
     tellTarget(server);
     const { database, table } = await targetOf(id, flags);
-    const of = `FROM ${quoted(database)}.${quoted(table)} WHERE ${LOAD_COLUMN_NAME} = '${id}'`;
-    const QueryString = `DELETE ${of}`;
-    let rows = 0;
-    for await (const page of paginateQuery({ client: queryClient(server) }, { QueryString })) {
-      rows += Number(page.Rows?.[0]?.Data?.[0]?.ScalarValue ?? 0);
+    const name = `${database}.${table}`;
+    const from = `FROM ${quoted(database)}.${quoted(table)} WHERE`;
+    const stored = `${from} ${LOAD_COLUMN_NAME} = '${id}'`;
+    const removed = await changedRows(server, `DELETE ${stored}`);
+    const returned = await changedRows(
+      server,
+      `UNDELETE ${from} ${REPLACED_COLUMN_NAME} = '${id}'`,
+    );
+    if (removed + returned === 0) {
+      throw new CommandError(EXIT.failed, `${name} has no rows of the import ${id}`);
     }
-    if (rows === 0) {
-      throw new CommandError(EXIT.failed, `${database}.${table} has no rows of the import ${id}`);
-    }
-    const text = `${rowsText(rows)} removed from ${database}.${table}. To have them back:\n`;
-    process.stderr.write(`${text}  tessera query "UNDELETE ${of.replaceAll('"', '\\"')}"\n`);
+    const next =
+      returned > 0
+        ? `, and ${rowsText(returned)} brought back that the import had replaced.`
+        : `. To have them back:\n  tessera query "UNDELETE ${stored.replaceAll('"', '\\"')}"`;
+    process.stderr.write(`${rowsText(removed)} removed from ${name}${next}\n`);
   } catch (error) {
     exitWith(explainFailure(error, server));
   }
+}
+
+async function changedRows(
+  server: ReturnType<typeof findServer>,
+  QueryString: string,
+): Promise<number> {
+  let rows = 0;
+  for await (const page of paginateQuery({ client: queryClient(server) }, { QueryString })) {
+    rows += Number(page.Rows?.[0]?.Data?.[0]?.ScalarValue ?? 0);
+  }
+  return rows;
 }
 
 /** A batch load task knows its table. */

@@ -6,6 +6,8 @@
  *            a stored one?                                      ──► decide against that
  *            neither                                            ──► accept
  *
+ * A row of an import or batch load never replaces a stored one here, where that would be lost.
+ *
  * Rows that amend others go to the log as completed rows (amendments.ts).
  *
  * The checks run without a pause before the append, and only while no row with the same series and
@@ -28,6 +30,14 @@ import {
 } from '../tile/version-rule.ts';
 import { hasStoredCells, isSameInBatch, isStoredValue, type StoredRow } from './stored-value.ts';
 import type { ColumnTypes, WriteBatch } from './write-batch.ts';
+
+/**
+ * Thrown when none of the rows was taken, because one of a load would replace a stored row. The next
+ * generation can take them, and the seal of both keeps what they replace.
+ */
+export class WouldReplace extends Error {
+  override readonly name = 'WouldReplace';
+}
 
 export interface TileRows {
   readonly series: SeriesTable;
@@ -82,6 +92,9 @@ export function checkBatch(tile: TileRows, batch: WriteBatch, types: ColumnTypes
         if (repeated === NONE) repeated = [];
         repeated.push(batch.recordIndex[row]!);
         continue;
+      }
+      if (decision === 'store' && typeof earlier === 'object' && batch.loadText !== undefined) {
+        throw new WouldReplace();
       }
       if (decision === 'amend') {
         amendments ??= new Amendments(batch, tile);

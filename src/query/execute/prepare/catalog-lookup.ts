@@ -4,7 +4,7 @@
  * passes here.
  */
 import { type Action, type Caller, tableResource } from '../../../base/caller.ts';
-import { LOAD_COLUMN_ID, LOAD_COLUMN_NAME } from '../../../base/load-column.ts';
+import { LOAD_COLUMNS } from '../../../base/load-column.ts';
 import type { AccountState, SchemaColumn, TableEntry } from '../../../catalog/api.ts';
 import type { SchemaLookup, TableRef } from '../../analyse/schema-lookup.ts';
 import type { SqlType } from '../../analyse/types.ts';
@@ -36,7 +36,7 @@ export class CatalogLookup implements SchemaLookup {
       readonly actions?: readonly Action[];
       /** The database of tables that are named without one. */
       readonly schema?: string | undefined;
-      /** Whether the statement can name the column that says which load has stored a row. */
+      /** Whether the statement can name the columns that tell of loads (base/load-column.ts). */
       readonly hasLoads?: boolean;
     } = {},
   ) {
@@ -80,7 +80,7 @@ export class CatalogLookup implements SchemaLookup {
     const { columns } = entry.schema;
     return {
       ref: { database, table },
-      columns: (this.#hasLoads ? [...columns, LOAD_COLUMN] : columns).map(
+      columns: (this.#hasLoads ? [...columns, ...HIDDEN_COLUMNS] : columns).map(
         ({ name, kind, type }) => ({
           name,
           kind,
@@ -96,7 +96,7 @@ export class CatalogLookup implements SchemaLookup {
   }
 }
 
-/** The schema does not have it (base/load-column.ts). */
-export const LOAD_COLUMN: SchemaColumn = {
-  ...{ kind: 'multi', name: LOAD_COLUMN_NAME, type: 'varchar', columnId: LOAD_COLUMN_ID },
-};
+/** No schema has these columns. */
+export const HIDDEN_COLUMNS = [...LOAD_COLUMNS].map(
+  ([columnId, name]): SchemaColumn => ({ kind: 'multi', name, type: 'varchar', columnId }),
+);

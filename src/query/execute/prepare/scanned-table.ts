@@ -26,7 +26,7 @@ import {
 import type { TileObject } from '../../../tiles/api.ts';
 import type { ColumnRef } from '../../analyse/api.ts';
 import type { DirectRows, ScanPlan } from '../../plan/api.ts';
-import { type CatalogLookup, LOAD_COLUMN } from './catalog-lookup.ts';
+import { type CatalogLookup, HIDDEN_COLUMNS } from './catalog-lookup.ts';
 
 const TIME_MIN = -(1n << 63n);
 const TIME_MAX = 1n << 63n;
@@ -78,7 +78,8 @@ export class ScannedTable {
 
   /** `column` is one that the catalog has given to the analyser. */
   sourceOf({ name }: ColumnRef): KernelColumn {
-    const column = name === LOAD_COLUMN.name ? LOAD_COLUMN : this.table.schema.column(name);
+    const column =
+      this.table.schema.column(name) ?? HIDDEN_COLUMNS.find((one) => one.name === name);
     return sourceOf(known(column, `column ${name}`));
   }
 }

@@ -9,6 +9,7 @@
  */
 import { assert, known } from '../../../base/assert.ts';
 import { MEASURE_VALUE_BYTES_MAX } from '../../../base/limits/write.ts';
+import { REPLACED_COLUMN_ID } from '../../../base/load-column.ts';
 import type { TableEntry } from '../../../catalog/api.ts';
 import {
   type Held,
@@ -34,11 +35,15 @@ export interface FileOfRows {
 
 export interface SelectedRows {
   readonly kind: AnalysedChange['kind'];
+  /** The table as the statement names it. */
   readonly name: TableRef;
   readonly table: TableEntry;
+  /** Whether a DELETE also removes its rows from all files, and those that were deleted before. */
   readonly isPermanent: boolean;
   /** All rows that the statement is about satisfy this. */
   readonly request: SnapshotRequest;
+  /** Whether the statement is about rows that loads have replaced, which its condition says. */
+  readonly namesReplaced: boolean;
   /** Ids of the measure columns that it changes. */
   readonly changed: readonly number[];
   /**
@@ -80,6 +85,7 @@ export function selectedRows(
   });
   return {
     ...{ kind, name, table, request, changed, isPermanent },
+    namesReplaced: scanned.measures.some(({ id }) => id === REPLACED_COLUMN_ID),
     sqlFor(object, file, others = []) {
       const read = {
         objects: [object],

@@ -3,25 +3,14 @@
  * objects a tile has; the query workers find the rows in each object.
  */
 import type { Caller } from '../../../base/caller.ts';
-import type { AlterTable, TableEntry } from '../../../catalog/api.ts';
-import type { SnapshotRequest } from '../../../memory/api.ts';
-import type { TableRef } from '../../analyse/api.ts';
+import type { AlterTable } from '../../../catalog/api.ts';
 import type { FileOfRows, SelectedRows } from '../prepare/selected-rows.ts';
 
-export interface RowsChange {
-  readonly kind: SelectedRows['kind'];
-  /** The table as the statement names it, and who has sent the statement. */
-  readonly name: TableRef;
+export interface RowsChange extends Omit<SelectedRows, 'sqlFor'> {
+  /** Who has sent the statement. */
   readonly caller: Pick<Caller, 'accountId' | 'accessKeyId'>;
   /** Where the statement came from, for the log. */
   readonly sentBy?: { readonly address: string; readonly requestId?: string };
-  readonly table: TableEntry;
-  /** Whether a DELETE also removes its rows from all files, and those that were deleted before. */
-  readonly isPermanent: boolean;
-  /** All rows that the statement is about satisfy this. */
-  readonly request: SnapshotRequest;
-  /** Ids of the measure columns that an UPDATE changes. */
-  readonly changed: readonly number[];
   /**
    * Writes a new file that names these rows in an object, and resolves with their number. Rows that
    * one of the others has as well are left out. All objects have to be at hand until then. Rejects

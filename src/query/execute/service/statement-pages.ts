@@ -140,17 +140,15 @@ export class StatementPages {
 
   #changing({ rows }: ChangeStatement, request: Asked['request']): PageSource {
     const { sql, caller, clientToken, sentBy } = request;
-    const { kind, name, table, request: wanted, changed, isPermanent } = rows;
+    const { sqlFor, ...about } = rows;
     const { accountId } = caller;
     const changeRows = known(this.#options.changeRows, 'what changes rows');
     const id = clientToken && `${caller.accessKeyId} ${clientToken} ${crc32(sql)}`;
     return new FetchedPages(async (signal) => {
       const find: RowsChange['find'] = (object, file, others) =>
-        this.#numberOf(rows.sqlFor(object, file, others), accountId, signal);
+        this.#numberOf(sqlFor(object, file, others), accountId, signal);
       const by = { caller, id, ...(sentBy && { sentBy }) };
-      const about = { kind, name, table, isPermanent, request: wanted, changed };
-      const change = { ...about, find, ...by };
-      const count = await changeRows(change, signal);
+      const count = await changeRows({ ...about, find, ...by }, signal);
       return new FixedPages({ columns: CHANGE_COLUMNS, rows: [[String(count)]] });
     });
   }
