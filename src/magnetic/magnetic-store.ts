@@ -231,6 +231,7 @@ export class MagneticStore {
     const orphans: string[] = [];
     const known = await live();
     const missing = new Set(known);
+    await this.#files?.dropStrays(() => [...known, ...this.#put]);
     await this.#aside.load(known);
     for await (const key of this.#objects.list(PREFIX)) {
       missing.delete(key);
@@ -254,6 +255,11 @@ export class MagneticStore {
     const isRead = [...this.#retired.keys()].some((key) => key.startsWith(prefix));
     await this.#aside.purge(prefix);
     return !isRead;
+  }
+
+  /** Removes the copies of deleted objects, in a process that no metadata tell of them. */
+  async dropStrayCopies(): Promise<void> {
+    await this.#files?.dropStrays(() => this.#objects.list(PREFIX));
   }
 
   /**

@@ -140,6 +140,17 @@ export class ObjectFiles {
     if (file !== undefined && isIdle(file)) this.#remove(file);
   }
 
+  /** Removes the idle files of all objects but the stored ones, which are listed if there are any. */
+  async dropStrays(stored: () => AsyncIterable<string> | Iterable<string>): Promise<void> {
+    const strays = new Map([...this.#files].filter(([, file]) => isIdle(file)));
+    if (strays.size === 0) return;
+    for await (const key of stored()) strays.delete(nameOf(key));
+    for (const [name, file] of strays) {
+      if (this.#files.get(name) === file && isIdle(file)) this.#remove(file);
+    }
+    await this.settled();
+  }
+
   /** Resolves when all removals that have begun are done. */
   async settled(): Promise<void> {
     await Promise.all(this.#removals.values());

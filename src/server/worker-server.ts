@@ -8,6 +8,7 @@
  */
 import { resolve } from 'node:path';
 import { assert, known } from '../base/assert.ts';
+import { STRAY_COPIES_MS_MAX } from '../base/limits/cluster.ts';
 import { systemClock } from '../host/clock.ts';
 import type { ClusterConfig, Config } from '../host/config/config.ts';
 import type { Logger } from '../host/logger.ts';
@@ -100,6 +101,7 @@ async function startOn(storage: Storage, parts: Parts): Promise<WorkerServer> {
   const { bus } = known(storage.cluster, 'a cluster');
   const announcing = { bus, clock: systemClock, timers: systemTimers };
   const leave = announceWorker(announcing, memberOf(cluster, url));
+  const stopSweeping = sweepCopies(magnetic, logger);
   readiness.ready();
   logger.info({ port }, 'ready, as a worker');
   return {
@@ -107,6 +109,7 @@ async function startOn(storage: Storage, parts: Parts): Promise<WorkerServer> {
     async stop() {
       readiness.draining();
       leave();
+      stopSweeping();
       await door.drain(AbortSignal.timeout(DRAIN_MS_MAX));
       const parts = {
         queries: () => Promise.all([residents.stop(), room.stop()]),
@@ -116,6 +119,17 @@ async function startOn(storage: Storage, parts: Parts): Promise<WorkerServer> {
       await stopInOrder(parts, logger);
     },
   };
+}
+
+/** Removes copies of objects that are gone from the bucket: now, and until the result is called. */
+function sweepCopies(magnetic: MagneticStore, logger: Logger): () => void {
+  const sweep = (): void => {
+    magnetic.dropStrayCopies().catch((err) => {
+      logger.warn({ err }, 'copies of deleted objects could not be looked for');
+    });
+  };
+  sweep();
+  return systemTimers.every(STRAY_COPIES_MS_MAX, sweep);
 }
 
 async function openObjects(

@@ -245,7 +245,7 @@ function newPurges(parts: Parts, stores: Stores, keeper: TileKeeper): Purges {
     ...{ ...parts, ...stores, memory, keeper, isOwned, timers: systemTimers },
     keptMs: parts.config.keepDeletedMs,
     isOurs: () => isFirst(memory),
-    renewMetadata: () => stores.metadata.renew(),
+    told: async () => await stores.rows.catalogBarrier?.pass(),
   });
 }
 

@@ -13,12 +13,13 @@
  */
 import type { GenerationId, TableId } from '../base/brand.ts';
 import { PURGE_POLL_MS, PURGES_REPEATED_MS_MAX } from '../base/limits/write.ts';
-import type { Catalog, CatalogState } from '../catalog/api.ts';
+import type { Catalog, CatalogRecord, CatalogState } from '../catalog/api.ts';
 import type { Clock } from '../host/clock.ts';
 import type { Logger } from '../host/logger.ts';
 import type { Timers } from '../host/timers.ts';
 import type { MagneticStore } from '../magnetic/api.ts';
 import type { MemoryStore } from '../memory/api.ts';
+import type { Metadata } from '../substrate/metadata/api.ts';
 import { generationsOf, type Tile } from '../tiles/api.ts';
 import type { TileKeeper } from './tile-keeper.ts';
 
@@ -31,8 +32,9 @@ export interface PurgesOptions {
   readonly magnetic: Pick<MagneticStore, 'purge'>;
   readonly keeper: Pick<TileKeeper, 'between'>;
   readonly isOwned: (tile: Tile['id']) => boolean;
-  /** Has the metadata forget what they were earlier. */
-  readonly renewMetadata: () => Promise<void>;
+  readonly metadata: Pick<Metadata<CatalogState, CatalogRecord>, 'renew'>;
+  /** Resolves when all other members know what is recorded. */
+  readonly told: () => Promise<void>;
   readonly clock: Clock;
   readonly timers: Pick<Timers, 'sleep' | 'every'>;
   /** Deleted tables can be had back for so long. */
@@ -107,18 +109,19 @@ export class Purges {
   }
 
   async #purge(id: TableId): Promise<void> {
-    const { catalog, clock, logger, magnetic, memory, timers } = this.#options;
+    const { catalog, clock, logger, magnetic, memory, metadata, timers } = this.#options;
     const startMs = clock.elapsedMs();
     const table = catalog.tableById(id);
     const areGone = await memory.giveUpEntries();
-    if (this.#options.isOurs()) await this.#options.renewMetadata();
+    const removeRecords = this.#options.isOurs() ? await metadata.renew() : async () => true;
+    await this.#options.told();
     const old = new Set(this.#hotTiles().flatMap(generationsOf));
     for (;;) {
       if (this.#isStopped) return;
       await this.#seal(old);
       await memory.trimLogs();
       const isDone = await magnetic.purge(id);
-      if (isDone && areGone()) break;
+      if (isDone && areGone() && (await removeRecords())) break;
       await timers.sleep(PURGE_POLL_MS);
     }
     const seconds = Math.round((clock.elapsedMs() - startMs) / 1000);

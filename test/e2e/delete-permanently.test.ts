@@ -1,9 +1,8 @@
 /** Rows that are deleted PERMANENTLY are in no file of the server soon afterwards. */
 import { randomBytes } from 'node:crypto';
-import { readdir, readFile } from 'node:fs/promises';
-import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { type Life, point, startLife } from '../support/life.ts';
+import { tracesInFolder } from '../support/traces.ts';
 
 /** Compression leaves texts as they are in which nothing repeats itself. */
 const SECRET = randomBytes(40).toString('base64url');
@@ -22,18 +21,7 @@ const secret = (timeMs: number) => ({
   ...{ MeasureName: 'note', MeasureValue: SECRET, MeasureValueType: 'VARCHAR' as const },
 });
 
-/** The files of the server that have the text. */
-async function traces(): Promise<readonly string[]> {
-  const { dataDir } = life.server;
-  const entries = await readdir(dataDir, { recursive: true, withFileTypes: true });
-  const found: string[] = [];
-  for (const entry of entries.filter((each) => each.isFile())) {
-    const path = join(entry.parentPath, entry.name);
-    const content = await readFile(path).catch(() => Buffer.of());
-    if (content.includes(SECRET)) found.push(path.slice(dataDir.length + 1));
-  }
-  return found;
-}
+const traces = () => tracesInFolder(life.server.dataDir, SECRET);
 
 test('a permanent DELETE leaves no trace in logs and objects, and no UNDELETE', async () => {
   const now = await life.now();

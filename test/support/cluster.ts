@@ -21,6 +21,8 @@ export interface Cluster {
   readonly another: Tessera | undefined;
   /** Processes that only read sealed rows, for the queries of members. */
   readonly workers: readonly Tessera[];
+  /** Starts a worker that has ended again, with its folder. */
+  startWorker(at: number): Promise<void>;
   /** One more, in zone a. */
   startGateway(args?: readonly string[]): Promise<Tessera>;
   /** Starts a member in the zone, with the folder that the last one there had. */
@@ -73,7 +75,7 @@ export async function startCluster(
   const startAnother = async (zone?: Zone) => {
     if (zone) another = await common.startProcess(`another-${zone}`, zone, argsIn(zone));
   };
-  const startWorker = async (_: unknown, at: number) => {
+  const startWorker = async (at: number) => {
     const own = ['--role', 'worker', ...args];
     workers[at] = await common.startProcess(`worker-${at + 1}`, 'a', own);
   };
@@ -83,14 +85,14 @@ export async function startCluster(
     await Promise.all([
       ...CLUSTER_ZONES.map(start),
       startAnother(options.another),
-      ...Array.from({ length: count }, startWorker),
+      ...Array.from({ length: count }, (_, at) => startWorker(at)),
     ]);
   } catch (error) {
     await dispose();
     throw error;
   }
   const member = (zone: Zone) => members.get(zone)!;
-  return { nats, s3, member, workers, startGateway, start, another, dispose };
+  return { nats, s3, member, workers, startWorker, startGateway, start, another, dispose };
 }
 
 /** What the processes of a cluster share. */

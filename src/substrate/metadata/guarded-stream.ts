@@ -226,10 +226,11 @@ class GuardedStream implements GuardedLog {
     }
   }
 
-  async trim(upTo: LogIndex): Promise<void> {
+  async trim(upTo: LogIndex, { areAllCurrent = false } = {}): Promise<void> {
     // The last entry stays, because it determines the position of the next one.
     const { connection, manager, keptRecords, keptFrom } = this.#parts;
-    const target = Math.min(upTo - keptRecords, this.#entries.next - 1, keptFrom());
+    const needless = areAllCurrent ? upTo : upTo - keptRecords;
+    const target = Math.min(needless, this.#entries.next - 1, keptFrom());
     const sequenceOf = (entry: number) =>
       known(this.#entries.at(entry as LogIndex), `entry ${entry}`).sequence;
     for (let entry: number = this.first; entry < target && this.#open; ) {

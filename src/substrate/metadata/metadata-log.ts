@@ -150,12 +150,18 @@ class MetadataLog<State, Rec extends MetadataRecord> implements Metadata<State, 
     return this.#snapshot;
   }
 
-  async renew(): Promise<void> {
+  async renew(): Promise<() => Promise<boolean>> {
+    const { log } = this.#options;
     await this.#snapshot?.catch(() => {});
-    await this.#options.log.divide?.();
+    const end = this.#position;
+    await log.divide?.();
     await this.takeSnapshot();
-    // This one removes all that the one before has made needless.
+    // This one removes the snapshots that the one before has made needless.
     await this.takeSnapshot();
+    return async () => {
+      await log.trim(end, { areAllCurrent: true });
+      return log.first >= end;
+    };
   }
 
   async save(): Promise<void> {

@@ -63,7 +63,8 @@ export interface GuardedLog {
    * reader is too far behind.
    */
   follow(): AsyncIterable<unknown>;
-  trim(upTo: LogIndex): Promise<void>;
+  /** A shared log keeps some more entries for readers that are behind, unless none may be. */
+  trim(upTo: LogIndex, options?: { readonly areAllCurrent: boolean }): Promise<void>;
   /** As in a Log. */
   divide?(): Promise<void>;
   close(): Promise<void>;
@@ -103,8 +104,11 @@ export interface Metadata<State, Rec extends MetadataRecord> {
   /** Writes a snapshot now and trims the log before the previous one. */
   takeSnapshot(): Promise<void>;
 
-  /** Keeps nothing of what was recorded before but the state that has come of it. */
-  renew(): Promise<void>;
+  /**
+   * Makes all earlier records needless. Resolves with a function that removes them, to be called
+   * when other processes have read them. It resolves with false while a backup still needs some.
+   */
+  renew(): Promise<() => Promise<boolean>>;
 
   /**
    * Writes a snapshot if anything has changed since the last one, so that the state is not lost

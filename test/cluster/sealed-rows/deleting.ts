@@ -1,8 +1,10 @@
 /** DELETE at one member takes rows of tiles that others own, and all members show it at once. */
+import { randomBytes } from 'node:crypto';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { CLUSTER_ZONES } from '../../support/cluster.ts';
 import { createDatabase, type Life, lifeOn, point } from '../../support/life.ts';
 import { rowsOf } from '../../support/rows.ts';
+import { tracesInCluster } from '../../support/traces.ts';
 import { advance, cluster } from '../shared-cluster.ts';
 
 const HOSTS = 4;
@@ -50,5 +52,43 @@ describe('DELETE in a cluster', () => {
       const rows = await rowsOf(cluster.member(zone).query, sql);
       expect(rows).toEqual([...[0, 1, 2].map((at) => [`h${at}`, '4']), ['h3', `${ROWS / 2}`]]);
     }
+  });
+
+  it('leaves no trace of rows that are deleted permanently', async () => {
+    // Compression leaves texts as they are in which nothing repeats itself.
+    const secret = randomBytes(40).toString('base64url');
+    const write = async () => {
+      const now = await life.now();
+      const rows = Array.from({ length: ROWS }, (_, at) => point(`h${at % HOSTS}`, now - at, at));
+      await life.write('people', [...rows, point(secret, now, 0)]);
+    };
+    await life.createTable('people');
+    await write();
+    await advance('1d');
+    await write();
+    // All processes that read the objects have copies of them.
+    const sum = 'SELECT count(*), approx_percentile(measure_value::bigint, 1) FROM life.people';
+    const answers = () =>
+      Promise.all(CLUSTER_ZONES.map((zone) => rowsOf(cluster.member(zone).query, sum)));
+    await answers();
+    const before = await tracesInCluster(cluster, secret);
+    for (const trace of [/^file /, /^object /, /^stream /]) {
+      expect(before).toContainEqual(expect.stringMatching(trace));
+    }
+    const statement = `DELETE FROM life.people WHERE host = '${secret}' PERMANENTLY`;
+    expect(await rowsOf(cluster.member('b').query, statement)).toEqual([['2']]);
+    for (const zone of CLUSTER_ZONES) {
+      const done = '"table":"life.people","seconds":';
+      await expect.poll(() => cluster.member(zone).log(), { timeout: 60_000 }).toContain(done);
+    }
+    const traces = () => tracesInCluster(cluster, secret);
+    expect((await traces()).filter((trace) => !trace.includes('/worker-'))).toEqual([]);
+    // Workers look for copies of deleted objects every ten minutes, and when they start.
+    for (const [at, worker] of cluster.workers.entries()) {
+      await worker.kill();
+      await cluster.startWorker(at);
+    }
+    await expect.poll(traces).toEqual([]);
+    expect(await answers()).toEqual(CLUSTER_ZONES.map(() => [[`${2 * ROWS}`, `${ROWS - 1}`]]));
   });
 });
