@@ -20,7 +20,7 @@ export { inOrder, sortedRows } from './kernel/results/row-order.ts';
 export type { OpenTile } from './kernel/rows/open-tile.ts';
 export { binStart, narrowed } from './kernel/rows/open-tile.ts';
 export { isInOrder } from './kernel/rows/preceding-rows.ts';
-export { RowSelection, type ScanFilters } from './kernel/rows/row-selection.ts';
+export type { ScanFilters } from './kernel/rows/row-selection.ts';
 export type {
   Arithmetic,
   Computed,
@@ -70,6 +70,7 @@ export {
   type ContestSource,
   type DueRows,
   type GroupsPart,
+  type NearestRows,
   type ObjectSource,
   PARTS_FORMAT,
   type Part,
@@ -106,7 +107,7 @@ export { Rivals, type RivalsOptions } from './rivals.ts';
 export { RunFailure, type RunFailureKind } from './run-failure.ts';
 export { PartRunner, type PartRunnerOptions } from './run-part.ts';
 export { type Others, type SendingOptions, sendParts } from './send-parts.ts';
-export { fillColumn, hotRelation, physicalType, TileScanSource } from './tile-scan-source.ts';
+export { hotRelation, TileScanSource } from './tile-scan-source.ts';
 export {
   type Contest,
   type MemorySource,

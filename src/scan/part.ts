@@ -29,7 +29,7 @@ import type { DecodableObject } from './resident-object.ts';
  * groups. Processes exchange parts only if they know the same number, so raise it with every change
  * of the form or its meaning. part-format.test.ts notices most of them.
  */
-export const PARTS_FORMAT = 8;
+export const PARTS_FORMAT = 9;
 
 export type Part = RowsPart | GroupsPart;
 
@@ -45,6 +45,13 @@ export interface RowsPart extends PartOfScan {
   readonly columns: readonly RowsColumn[];
   /** Leaves out rows that SQL would leave out. Absent if it needs all rows of the sources. */
   readonly filters?: ScanFilters;
+  /** Present if of the rows that pass the filters only those at one end of time are needed. */
+  readonly nearest?: NearestRows | undefined;
+}
+
+export interface NearestRows {
+  readonly count: number;
+  readonly isNewestFirst: boolean;
 }
 
 /** A column of rows, with the name that it has in the SQL text. */

@@ -22,6 +22,7 @@ import { TileCursor, type TileSnapshot } from '../memory/api.ts';
 import type { OpenTile } from './kernel/rows/open-tile.ts';
 import { RowSelection } from './kernel/rows/row-selection.ts';
 import { rowsOf } from './kernel-extents.ts';
+import { nearestTiles } from './nearest-rows.ts';
 import type { RowsColumn, RowsPart } from './part.ts';
 
 export class TileScanSource implements ScanSource {
@@ -35,8 +36,9 @@ export class TileScanSource implements ScanSource {
   /** `tiles` are those among the part's sources, opened by openRows(). */
   constructor(part: RowsPart, tiles: readonly OpenTile[]) {
     this.#part = part;
-    this.#tiles = tiles;
-    this.rowsEstimated = rowsOf(tiles.map(({ reader }) => reader.descriptor.statistics));
+    const { filters, nearest } = part;
+    this.#tiles = filters && nearest ? nearestTiles(tiles, filters, nearest) : tiles;
+    this.rowsEstimated = rowsOf(this.#tiles.map(({ reader }) => reader.descriptor.statistics));
     this.columns = part.columns.map(({ name, source }) => ({
       name,
       type: physicalType(source),
@@ -78,7 +80,7 @@ class TilesCursor implements ScanCursor {
     for (;;) {
       const tile = this.#tiles[this.#tile];
       if (!tile) return 0;
-      this.#cursor ??= new TileCursor(tile.reader, undefined, this.#selection(tile));
+      this.#cursor ??= new TileCursor(tile.reader, this.#selection(tile));
       const rows = this.#cursor.next(rowsMax, SCAN_RUNS_MAX);
       if (rows > 0) {
         if (this.#filters === undefined) this.#onRead(rows);
@@ -133,7 +135,7 @@ const PHYSICAL: Readonly<Record<StoredType, ColumnType>> = {
   boolean: 'boolean',
 };
 
-export function physicalType(source: RowsColumn['source']): ColumnType {
+function physicalType(source: RowsColumn['source']): ColumnType {
   switch (source.kind) {
     case 'time':
     case 'version':
@@ -157,7 +159,7 @@ export function isOfSeries({ kind }: RowsColumn['source']): boolean {
 let codes = new Int32Array(SCAN_ROWS_MAX);
 
 /** Copies a column of a cursor's rows into a column of a result or of the engine. */
-export function fillColumn(
+function fillColumn(
   tile: OpenTile,
   cursor: TileCursor,
   { source, column }: { readonly source: RowsColumn['source']; readonly column: ScanColumn },

@@ -44,10 +44,10 @@ export function trimmedSnapshot(
   let length = 0;
   let rows = 0;
   for (let at = 0; at < slices.length; at += SLICE_INTS) {
-    if (!filter.apply(at / SLICE_INTS)) continue;
-    const { mask, from, until } = filter;
-    const first = mask === undefined ? from : mask.indexOf(1, from);
-    const end = mask === undefined ? until : mask.lastIndexOf(1, until - 1) + 1;
+    const wanted = filter.rowsOf(at / SLICE_INTS);
+    if (wanted === undefined) continue;
+    const first = wanted.order[wanted.from]!;
+    const end = wanted.order[wanted.until - 1]! + 1;
     kept.set(slices.subarray(at, at + SLICE_INTS), length);
     kept[length + SLICE.rowFrom] = first;
     kept[length + SLICE.rowUntil] = end;

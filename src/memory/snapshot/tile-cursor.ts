@@ -15,17 +15,17 @@ import type { TileReader } from './tile-reader.ts';
 /** For fewer rows than this a loop is faster than creating views and copying between them. */
 const LOOP_ROWS_MAX = 24;
 
-/** Selects rows of a slice. It is asked once for each slice. */
-export interface SliceFilter {
-  /**
-   * Examines the slice; returns false when it has no wanted row. The other members are valid until
-   * the next call.
-   */
-  apply(slice: number): boolean;
+/** The rows that `order` has at the places [from, until), which ascend. */
+interface WantedRows {
+  readonly order: Int32Array;
   readonly from: number;
   readonly until: number;
-  /** Marks the wanted rows of [from, until) by 1; undefined when all of them are wanted. */
-  readonly mask: Uint8Array | undefined;
+}
+
+/** Selects rows of a slice. It is asked once for each slice. */
+export interface SliceFilter {
+  /** Returns undefined when no row is wanted. The rows are valid until the next call. */
+  rowsOf(slice: number): WantedRows | undefined;
 }
 
 export interface NullSink {
@@ -37,29 +37,19 @@ export class TileCursor {
   runs = 0;
   rows = 0;
   readonly #reader: TileReader;
-  readonly #until: number;
   readonly #filter: SliceFilter | undefined;
-  #slice: number;
-  /** The next row within the slice, or -1 when the slice has not been begun. */
+  #slice = 0;
+  #wanted: WantedRows | undefined;
+  /** The next row within the slice, or its place among the wanted ones; -1 when the slice has not been begun. */
   #row = -1;
   #runSlice = new Int32Array(64);
   #runRow = new Int32Array(64);
   /** The output index at which each run starts, with one more entry for the end. */
   #runAt = new Int32Array(65);
 
-  /** Reads all slices, or only those of [from, until), which are then one worker's share. */
-  constructor(
-    reader: TileReader,
-    slices: { readonly from: number; readonly until: number } = {
-      from: 0,
-      until: reader.sliceCount,
-    },
-    filter?: SliceFilter,
-  ) {
+  constructor(reader: TileReader, filter?: SliceFilter) {
     this.#filter = filter;
     this.#reader = reader;
-    this.#slice = slices.from;
-    this.#until = slices.until;
   }
 
   /**
@@ -70,7 +60,7 @@ export class TileCursor {
     this.runs = 0;
     this.rows = 0;
     if (this.#filter !== undefined) return this.#nextFiltered(this.#filter, rowsMax, runsMax);
-    while (this.rows < rowsMax && this.runs < runsMax && this.#slice < this.#until) {
+    while (this.rows < rowsMax && this.runs < runsMax && this.#slice < this.#reader.sliceCount) {
       const until = this.#reader.rowUntil(this.#slice);
       const row = this.#row < 0 ? this.#reader.rowFrom(this.#slice) : this.#row;
       const taken = Math.min(until - row, rowsMax - this.rows);
@@ -85,28 +75,24 @@ export class TileCursor {
     return this.rows;
   }
 
-  /** Moves to the given rows, each by its slice and row number, independently of earlier calls. */
-  take(slices: ArrayLike<number>, rows: ArrayLike<number>): void {
-    this.runs = 0;
-    this.rows = 0;
-    for (let at = 0; at < slices.length; at++) this.#addRun(slices[at]!, rows[at]!, 1);
-  }
-
   #nextFiltered(filter: SliceFilter, rowsMax: number, runsMax: number): number {
-    while (this.rows < rowsMax && this.runs < runsMax && this.#slice < this.#until) {
-      if (this.#row < 0) this.#row = filter.apply(this.#slice) ? filter.from : filter.until;
-      const { mask, until } = filter;
-      const found = mask === undefined ? this.#row : mask.indexOf(1, this.#row);
-      if (found < 0 || found >= until) {
+    while (this.rows < rowsMax && this.runs < runsMax && this.#slice < this.#reader.sliceCount) {
+      if (this.#row < 0) {
+        this.#wanted = filter.rowsOf(this.#slice);
+        this.#row = this.#wanted?.from ?? 0;
+      }
+      if (this.#wanted === undefined || this.#row === this.#wanted.until) {
         this.#slice += 1;
         this.#row = -1;
         continue;
       }
-      const most = Math.min(until, found + rowsMax - this.rows);
-      const end = mask?.indexOf(0, found) ?? -1;
-      const stop = end < 0 ? most : Math.min(end, most);
-      this.#addRun(this.#slice, found, stop - found);
-      this.#row = stop;
+      const { order, until } = this.#wanted;
+      const first = order[this.#row]!;
+      const most = Math.min(until - this.#row, rowsMax - this.rows);
+      let taken = order[this.#row + most - 1] === first + most - 1 ? most : 1;
+      while (taken < most && order[this.#row + taken] === first + taken) taken++;
+      this.#addRun(this.#slice, first, taken);
+      this.#row += taken;
     }
     return this.rows;
   }

@@ -2,7 +2,7 @@
  * The planner as other folders use it: it derives from an analysed query what has to be read and
  * computed. All of it is pure.
  */
-export type { DirectOrder, DirectResult, DirectRows } from './direct.ts';
+export type { DirectResult, DirectRows } from './direct.ts';
 export { type Constants, foldToNanos } from './fold.ts';
 export type { PlannedKernel } from './kernel-rule.ts';
 export { planQuery, type QueryPlan, sqlPlan } from './plan-query.ts';

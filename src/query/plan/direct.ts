@@ -8,11 +8,11 @@
  *         scan 1   (kernel)                    limit     5
  *
  * Or it is rows of a table as they are: some of the columns, with filters that a scan can decide.
- * The rows have no order, or a limited number of them is ordered by time.
+ * The rows have no order, or a limited number of them is ordered first of all by time.
  *
  *     sort time desc, limit 10                 outputs   host, cpu, time
  *       filter cpu > 90               ──►      filters   rows: cpu > 90
- *         scan 1                               order     newest first, limit 10
+ *         scan 1                               order     time descending, limit 10
  */
 import type { Computed, ResultRef } from '../../scan/api.ts';
 import type { ColumnRef } from '../analyse/schema-lookup.ts';
@@ -26,13 +26,13 @@ import type {
 } from '../analyse/typed.ts';
 import type { SqlType } from '../analyse/types.ts';
 import type { Kernels } from './choose-kernels.ts';
+import { columnOf } from './divided-grouping.ts';
 import type { Constants } from './fold.ts';
 import { type Filters, readFilters } from './kernel-filter.ts';
 import { KernelInput, resolved } from './kernel-input.ts';
 import { ValueReader } from './value-reader.ts';
 
 export interface DirectResult {
-  readonly scan: ScanId;
   /** Further columns, whose numbers follow those of the kernel. Each may read only the kernel's. */
   readonly computed: readonly Computed<ResultRef>[];
   /**
@@ -42,11 +42,11 @@ export interface DirectResult {
   readonly outputs: readonly number[];
   /** Sort keys, of which the first counts most. */
   readonly order: readonly DirectOrder[];
-  readonly limit?: bigint;
-  readonly offset?: bigint;
+  readonly limit: bigint | undefined;
+  readonly offset: bigint | undefined;
 }
 
-export interface DirectOrder {
+interface DirectOrder {
   /** Number of a column of the kernel, or of one that is computed. */
   readonly column: number;
   readonly descending: boolean;
@@ -61,7 +61,6 @@ export function directResult(
   outputs: readonly Column[],
   kernels: Kernels,
 ): DirectResult | undefined {
-  if (!outputs.every(({ type }) => TYPES.has(type.kind))) return undefined;
   const definitions = new Map<ColumnId, Expression>();
   let sort: Extract<Relation, { readonly kind: 'sort' }> | undefined;
   for (let at = relation; ; ) {
@@ -82,7 +81,10 @@ export function directResult(
         const planned = kernels.get(at.scan);
         if (planned === undefined) return undefined;
         const columns = new ResultColumns(planned.columns, definitions);
-        return resultOf(at.scan, { outputs, sort }, columns);
+        const result = resultOf({ outputs, sort }, (each) =>
+          each.kind === 'column' ? columns.numberOf(each.column) : undefined,
+        );
+        return result && { ...result, computed: columns.computedColumns };
       }
       default:
         return undefined;
@@ -99,7 +101,7 @@ class ResultColumns extends ValueReader<ResultRef> {
   readonly #computed = new Map<Expression, number>();
 
   constructor(kernel: readonly Column[], definitions: ReadonlyMap<ColumnId, Expression>) {
-    super((expression) => resolved(expression, definitions));
+    super((expression) => resolved(expression, definitions), false);
     this.#kernel = new Map(kernel.map(({ id, type }, at) => [id, { at, type }]));
     this.#definitions = definitions;
   }
@@ -131,86 +133,55 @@ class ResultColumns extends ValueReader<ResultRef> {
   }
 }
 
+/** `numberOf` gives undefined for what only SQL can compute. */
 function resultOf(
-  scan: ScanId,
-  query: {
-    readonly outputs: readonly Column[];
-    readonly sort: Extract<Relation, { readonly kind: 'sort' }> | undefined;
-  },
-  columns: ResultColumns,
-): DirectResult | undefined {
-  const outputs: number[] = [];
-  for (const { id } of query.outputs) {
-    const ordinal = columns.numberOf(id);
-    if (ordinal === undefined) return undefined;
-    outputs.push(ordinal);
-  }
-  const order: DirectOrder[] = [];
-  for (const { expression, descending, nullsFirst } of query.sort?.keys ?? []) {
-    const column = columnOf(expression, columns);
-    if (column === undefined) return undefined;
-    order.push({ column, descending, nullsFirst });
-  }
-  const { limit, offset } = query.sort ?? {};
-  return {
-    scan,
-    computed: columns.computedColumns,
+  {
     outputs,
-    order,
-    ...(limit === undefined ? {} : { limit }),
-    ...(offset === undefined ? {} : { offset }),
-  };
-}
-
-function columnOf(expression: Expression, columns: ResultColumns): number | undefined {
-  return expression.kind === 'column' && TYPES.has(expression.type.kind)
-    ? columns.numberOf(expression.column)
-    : undefined;
+    sort,
+  }: { readonly outputs: readonly Column[]; readonly sort: RelationOf<'sort'> | undefined },
+  numberOf: (expression: Expression) => number | undefined,
+): DirectResult | undefined {
+  const { keys = [], limit, offset } = sort ?? {};
+  const all = [...outputs.map(columnOf), ...keys.map(({ expression }) => expression)];
+  const numbers = all.flatMap((each) => (TYPES.has(each.type.kind) ? (numberOf(each) ?? []) : []));
+  if (numbers.length < all.length) return undefined;
+  const order = keys.map(({ descending, nullsFirst }, at) => {
+    return { column: numbers[outputs.length + at]!, descending, nullsFirst };
+  });
+  return { computed: [], outputs: numbers.slice(0, outputs.length), order, limit, offset };
 }
 
 export interface DirectRows {
-  readonly scan: ScanId;
   readonly input: KernelInput;
-  readonly outputs: readonly ColumnRef[];
+  /** The columns that are returned or sorted by. */
+  readonly columns: readonly ColumnRef[];
   readonly filters: Filters;
-  /** Says which of the rows that pass the filters are returned. */
-  readonly result: {
-    /** The order by time, which is only there together with a limit. */
-    readonly order?: 'oldest-first' | 'newest-first';
-    readonly limit?: bigint;
-    readonly offset?: bigint;
-  };
+  readonly result: DirectResult;
 }
 
-/** Rows that are put in order by time without SQL: all of them are kept in memory. */
-const ORDERED_ROWS_MAX = 100_000n;
-
+/** `isNear` tells whether a scan leaves out all but the rows at one end of time. */
 export function directRows(
   relation: Relation,
   outputs: readonly Column[],
-  constants: Constants,
+  {
+    constants,
+    isNear,
+  }: { readonly constants: Constants; readonly isNear: (scan: ScanId) => boolean },
 ): DirectRows | undefined {
   const { sort, input: below } = withoutSort(relation);
   const input = KernelInput.of(below);
   const filters = input && readFilters(input, constants);
-  if (input === undefined || filters === undefined) return undefined;
-  const sources = outputs.map((column) => input.sourceOf(input.column(column)));
-  const known = sources.filter((source) => source !== undefined);
-  if (known.length !== sources.length || known.length === 0) return undefined;
-  const rows = { scan: input.scan.scan, input, outputs: known, filters };
-  if (sort === undefined) return { ...rows, result: {} };
-  const { limit, offset } = sort;
-  const bounds = {
-    ...(limit === undefined ? {} : { limit }),
-    ...(offset === undefined ? {} : { offset }),
+  if (input === undefined || filters === undefined || outputs.length === 0) return undefined;
+  if (sort !== undefined && sort.keys.length > 0 && !isNear(input.scan.scan)) return undefined;
+  const columns: ColumnRef[] = [];
+  const numberOf = (expression: Expression): number | undefined => {
+    const source = input.sourceOf(expression);
+    return (
+      source && (columns.includes(source) ? columns.indexOf(source) : columns.push(source) - 1)
+    );
   };
-  const [key, ...others] = sort.keys;
-  if (key === undefined) return { ...rows, result: bounds };
-  const isTime = input.sourceOf(key.expression)?.kind === 'time';
-  const isBounded = limit !== undefined && limit + (offset ?? 0n) <= ORDERED_ROWS_MAX;
-  if (!isTime || others.length > 0 || !isBounded) return undefined;
-  const order = key.descending ? 'newest-first' : 'oldest-first';
-  return { ...rows, result: { ...bounds, order } };
+  const result = resultOf({ outputs, sort }, numberOf);
+  return result && { input, columns, filters, result };
 }
 
 /** Returns the topmost sort and its input. Relations above it may only choose columns. */

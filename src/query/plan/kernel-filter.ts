@@ -21,21 +21,21 @@ export type Filters = Pick<ScanKernel<ColumnRef>, 'time' | 'seriesFilters' | 'ro
 
 /** Returns undefined if one of the conditions can only be decided by SQL. */
 export function readFilters(input: KernelInput, constants: Constants): Filters | undefined {
-  const { filters, isComplete } = convertedFilters(input, constants);
+  const { filters, isComplete } = convertedFilters(input, constants, true);
   return isComplete ? filters : undefined;
 }
 
 /**
  * Returns filters that leave out rows before SQL reads them. SQL decides all conditions once more.
- * They are undefined if none would leave out any.
+ * They never fail, as SQL may not look at all rows, and are undefined if none would leave out any.
  */
 export function earlyFilters(input: KernelInput, constants: Constants): Filters | undefined {
-  const { filters } = convertedFilters(input, constants);
+  const { filters } = convertedFilters(input, constants, false);
   const { seriesFilters, rowFilters } = filters;
   return seriesFilters.length + rowFilters.length === 0 ? undefined : filters;
 }
 
-function convertedFilters(input: KernelInput, constants: Constants) {
+function convertedFilters(input: KernelInput, constants: Constants, mayFail: boolean) {
   let time: Filters['time'] = {};
   const seriesFilters: SeriesFilter<ColumnRef>[] = [];
   const rowFilters: RowFilter<ColumnRef>[] = [];
@@ -48,7 +48,7 @@ function convertedFilters(input: KernelInput, constants: Constants) {
     if (range !== undefined) time = narrowed(time, range);
     else if (series !== undefined) seriesFilters.push(series);
     else {
-      rows ??= new RowReader(input, constants);
+      rows ??= new RowReader(input, constants, mayFail);
       const filter = rows.filter(condition);
       if (filter === undefined) isComplete = false;
       else rowFilters.push(filter);
@@ -72,11 +72,9 @@ export class RowReader extends ValueReader<ColumnRef> {
   readonly #input: KernelInput;
   readonly #constants: Constants;
   readonly conditions: ConditionReader;
-  /** How many conditions are being read, one within the other. */
-  #depth = 0;
 
-  constructor(input: KernelInput, constants: Constants) {
-    super((expression) => input.resolve(expression));
+  constructor(input: KernelInput, constants: Constants, mayFail = true) {
+    super((expression) => input.resolve(expression), mayFail);
     this.#input = input;
     this.#constants = constants;
     this.conditions = new ConditionReader(input, constants);
@@ -84,17 +82,6 @@ export class RowReader extends ValueReader<ColumnRef> {
 
   /** Returns a filter that is true, false or NULL for the same rows as the condition. */
   filter(expression: Expression): Filter | undefined {
-    this.#depth += 1;
-    const filter = this.#filter(expression);
-    this.#depth -= 1;
-    return filter;
-  }
-
-  protected override mayFail(): boolean {
-    return this.#depth === 0;
-  }
-
-  #filter(expression: Expression): Filter | undefined {
     const condition = this.#input.resolve(expression);
     if (!this.hasRoom()) return undefined;
     const range = this.conditions.timeRange(condition);

@@ -22,6 +22,7 @@ interface InputWindow {
 /** A scan with the filters, projections and computed columns between it and the grouping. */
 export class KernelInput {
   readonly scan: RelationOf<'scan'>;
+  /** The conditions in the order in which they are decided, as one may guard the next. */
   readonly conditions: readonly Expression[];
   /** What is between the grouping and a window, whose calls look like functions of the row. */
   readonly window: InputWindow | undefined;
@@ -48,7 +49,7 @@ export class KernelInput {
     let window: InputWindow | undefined;
     let at = relation;
     while (at.kind !== 'scan') {
-      if (at.kind === 'filter') conditions.push(...conjunctsOf(at.condition));
+      if (at.kind === 'filter') conditions.unshift(...conjunctsOf(at.condition));
       else if (at.kind === 'extend') {
         for (const { column, expression } of at.additions) definitions.set(column.id, expression);
       } else if (at.kind === 'window') {

@@ -12,7 +12,7 @@ import { chooseKernels, type Kernels, withoutKernels } from './choose-kernels.ts
 import { type DirectResult, type DirectRows, directResult, directRows } from './direct.ts';
 import type { NewColumn } from './divided-grouping.ts';
 import type { Constants } from './fold.ts';
-import { earlyFilters } from './kernel-filter.ts';
+import { earlyFilters, readFilters } from './kernel-filter.ts';
 import { KernelInput } from './kernel-input.ts';
 import { conjunctsOf, isComparison, predicatesOf } from './predicate.ts';
 import { planScan, pushDown, type ScanPlan, scanColumns, scansOf } from './scan-plan.ts';
@@ -47,7 +47,8 @@ export function planQuery(
     ? chooseKernels(trimmed, constants, newColumns(query))
     : { relation: trimmed, kernels: new Map() satisfies Kernels };
   const direct = directResult(relation, outputs, kernels);
-  const rows = mayChoose ? directRows(trimmed, outputs, constants) : undefined;
+  const isNear = (scan: ScanId) => demands.get(scan)?.nearest !== undefined;
+  const rows = mayChoose ? directRows(trimmed, outputs, { constants, isNear }) : undefined;
   const scans = scansOf(trimmed).map((scan) => {
     const plan = planScan(scan, demands.get(scan.scan));
     const kernel = kernels.get(scan.scan);
@@ -83,10 +84,11 @@ export function sqlPlan(
   const read = new Map(scansOf(needed).map((scan) => [scan.scan, scanColumns(scan)]));
   const plans = scans.map((plan): ScanPlan => {
     if (running?.has(plan.scan)) return plan;
-    const { kernel: _, input, ...rows } = plan;
-    const filters = input && earlyFilters(input, constants);
+    const { kernel: _, input, nearest, ...rows } = plan;
+    const all = exactScans && input && nearest ? readFilters(input, constants) : undefined;
+    const filters = all ?? (input && earlyFilters(input, constants));
     const columns = read.get(plan.scan) ?? plan.columns;
-    return { ...rows, columns, ...(filters && { filters }) };
+    return { ...rows, columns, ...(filters && { filters }), ...(all && { nearest }) };
   });
   return { relation: needed, outputs, scans: plans };
 }

@@ -22,7 +22,7 @@
  * The conditions themselves stay in the tree, so the answer is right without any of this.
  */
 import { assertNever } from '../../base/assert.ts';
-import { narrowed } from '../../scan/api.ts';
+import { type NearestRows, narrowed } from '../../scan/api.ts';
 import type { ColumnRef, TableRef } from '../analyse/schema-lookup.ts';
 import { expressionsOf, inputsOf, operandsOf, subqueryOf } from '../analyse/tree.ts';
 import type {
@@ -78,6 +78,8 @@ export interface ScanPlan {
   readonly input?: KernelInput | undefined;
   /** Decides more of these conditions where that is quicker than leaving it to SQL. */
   readonly filters?: Filters;
+  /** Present if only those rows at one end of time are needed that satisfy all conditions. */
+  readonly nearest?: NearestRows | undefined;
   /** Present if the scan returns the groups of this kernel instead of the table's rows. */
   readonly kernel?: ChosenKernel;
 }
@@ -89,10 +91,17 @@ export function columnName(column: number): string {
 
 export function planScan(
   scan: Scan,
-  { predicates = [], input }: Partial<ScanDemand> = {},
+  { predicates = [], input, nearest }: Partial<ScanDemand> = {},
 ): ScanPlan {
   const columns = scanColumns(scan);
-  return { scan: scan.scan, table: scan.table, columns, input, ...pruning(scan, predicates) };
+  return {
+    scan: scan.scan,
+    table: scan.table,
+    columns,
+    input,
+    nearest,
+    ...pruning(scan, predicates),
+  };
 }
 
 export function scanColumns({ columns }: Scan): readonly ScanColumnPlan[] {
@@ -129,6 +138,9 @@ interface Demand {
   readonly definitions: ReadonlyMap<ColumnId, Expression>;
 }
 
+/** So many rows may be kept in memory to be put in order by time. */
+const NEAREST_ROWS_MAX = 100_000n;
+
 const EVERYTHING: Demand = {
   predicates: [],
   equalities: [],
@@ -140,6 +152,7 @@ const EVERYTHING: Demand = {
 export interface ScanDemand {
   readonly predicates: readonly SimplePredicate[];
   readonly input: KernelInput;
+  readonly nearest?: NearestRows;
 }
 
 export function pushDown(
@@ -196,6 +209,7 @@ class Pusher {
         return;
       case 'sort':
         this.push(relation.input, isLimited(relation) ? EVERYTHING : demand);
+        this.#limit(relation);
         return;
       case 'aggregate':
         this.push(relation.input, onlyOn(demand, keysOfAllSets(relation)));
@@ -219,11 +233,20 @@ class Pusher {
     }
   }
 
+  /** A sort that is first of all by time, and limited, needs few rows of the scan below it. */
+  #limit({ input, keys: [first], limit, offset = 0n }: RelationOf<'sort'>): void {
+    if (first === undefined || limit === undefined || limit + offset > NEAREST_ROWS_MAX) return;
+    const below = KernelInput.of(input);
+    if (below?.sourceOf(first.expression)?.kind !== 'time') return;
+    const nearest = { count: Number(limit + offset), isNewestFirst: first.descending };
+    this.scans.set(below.scan.scan, { ...this.scans.get(below.scan.scan)!, nearest });
+  }
+
   #and(demand: Demand, condition: Expression): Demand {
     const conjuncts = conjunctsOf(condition);
     return {
       ...demand,
-      conditions: [...demand.conditions, ...conjuncts],
+      conditions: [...conjuncts, ...demand.conditions],
       predicates: [
         ...demand.predicates,
         ...conjuncts.flatMap((conjunct) => predicatesOf(conjunct, this.#constants)),

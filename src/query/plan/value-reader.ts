@@ -1,7 +1,6 @@
 /**
  * Converts expressions to how a number is computed of columns. There is nothing for functions that
- * kernels do not know. Arithmetic of integers may overflow, so it is left out of conditions, which
- * may be decided for more rows than in SQL.
+ * kernels do not know.
  */
 import { KERNEL_PARTS_MAX } from '../../base/limits/query.ts';
 import type {
@@ -34,11 +33,16 @@ export type Choice = ExpressionOf<'case' | 'coalesce' | 'null-if'>;
 /** `C` names columns. */
 export abstract class ValueReader<C> {
   readonly #resolve: (expression: Expression) => Expression;
+  readonly #mayFail: boolean;
   #parts = 0;
 
-  /** `resolve` replaces a computed column by its definition. */
-  constructor(resolve: (expression: Expression) => Expression) {
+  /**
+   * `resolve` replaces a computed column by its definition. Without `mayFail` there is nothing for
+   * arithmetic of integers, which may overflow.
+   */
+  constructor(resolve: (expression: Expression) => Expression, mayFail: boolean) {
     this.#resolve = resolve;
+    this.#mayFail = mayFail;
   }
 
   computed(expression: Expression): Computed<C> | undefined {
@@ -53,11 +57,6 @@ export abstract class ValueReader<C> {
   ): { readonly column: C; readonly type: SqlType } | undefined;
 
   protected abstract choice(value: Choice, type: ComputedType): RowValue<C> | undefined;
-
-  /** Whether an overflow here is one in SQL as well. */
-  protected mayFail(): boolean {
-    return false;
-  }
 
   protected hasRoom(): boolean {
     this.#parts += 1;
@@ -102,7 +101,7 @@ export abstract class ValueReader<C> {
       const column = this.value(argument, type);
       return column?.kind === 'column' ? { ...column, kind: 'previous' } : undefined;
     }
-    if (overload.name === 'abs' && argument?.type.kind === 'bigint' && this.mayFail()) {
+    if (overload.name === 'abs' && argument?.type.kind === 'bigint' && this.#mayFail) {
       const operand = this.value(argument, 'bigint');
       const value = operand && ({ kind: 'function', name: 'abs', operand } as const);
       return value && type === 'double' ? { kind: 'from-bigint', operand: value } : value;
@@ -148,7 +147,7 @@ export abstract class ValueReader<C> {
   ): RowValue<C> | undefined {
     if (left === undefined || right === undefined) return undefined;
     const isInteger = result.type.kind === 'bigint';
-    if (isInteger ? !this.mayFail() || !/[-+*]/.test(operator) : result.type.kind !== 'double')
+    if (isInteger ? !this.#mayFail || !/[-+*]/.test(operator) : result.type.kind !== 'double')
       return undefined;
     const own = isInteger ? 'bigint' : type;
     const [a, b] = [this.value(left, own), this.value(right, own)];

@@ -13,7 +13,6 @@
 
 import { known } from '../../base/assert.ts';
 import { GroupTable } from '../../base/group-table.ts';
-import { CHUNK_ROWS_MAX } from '../../base/limits/store.ts';
 import { groupsMax } from '../kernel-extents.ts';
 import {
   binColumn,
@@ -26,7 +25,7 @@ import { NO_SEGMENT, SeriesGroups } from './groups/series-groups.ts';
 import { TimeBins } from './groups/time-bins.ts';
 import { ValueKeys } from './groups/value-keys.ts';
 import { edgeColumn, type ResultColumn, textResults } from './results/results.ts';
-import { type OpenTile, SliceRows, TimeClamp } from './rows/open-tile.ts';
+import { type OpenTile, SliceRows } from './rows/open-tile.ts';
 import { cutApart, PrecedingRows } from './rows/preceding-rows.ts';
 import { RowFilters } from './rows/row-selection.ts';
 import type { KernelAggregate, KernelKey, ScanKernel } from './scan-kernel.ts';
@@ -40,7 +39,6 @@ const BLOCK_SLOTS = 16_384;
 const BINNED_INTS = 3;
 /** The runs of the current slice. All kernels of a thread share them, as none keeps them. */
 const RUNS = new Runs();
-const ORDER = new Int32Array(CHUNK_ROWS_MAX);
 /** The cost of a slice without its rows, counted in cells. */
 const SLICE_CELLS = 64;
 
@@ -62,8 +60,7 @@ export class KernelRun implements GroupBlocks {
   #isReady = false;
   readonly #kernel: ScanKernel;
   readonly #groups: SeriesGroups;
-  readonly #times: TimeClamp;
-  readonly #filters: RowFilters | undefined;
+  readonly #filters: RowFilters;
   readonly #preceding: PrecedingRows | undefined;
   readonly #states: States;
   readonly #bins: TimeBins | undefined;
@@ -75,10 +72,6 @@ export class KernelRun implements GroupBlocks {
   /** The next slice of the segment, or -1 before its first one. */
   #slice = -1;
   #reserved = 0;
-  /** Whether rows may be put in order. Time series refer to them where they lie. */
-  readonly #isOrdered: boolean;
-  /** How many rows of the slice have been put in order. */
-  #passing = 0;
   #hasMoved = false;
 
   constructor(kernel: ScanKernel, opened: readonly OpenTile[]) {
@@ -92,13 +85,9 @@ export class KernelRun implements GroupBlocks {
     this.slots = new GroupTable(this.#slotKeys.length, expected);
     if (values.length > 0) this.#values = new ValueKeys(values, this.slots, this.#slotKeys);
     this.#groups = new SeriesGroups(kernel, tiles);
-    this.#times = new TimeClamp(kernel.time);
-    if (kernel.rowFilters.length > 0) {
-      this.#filters = new RowFilters(kernel.rowFilters, { isKept: false });
-    }
+    this.#filters = new RowFilters(kernel);
     if (kernel.window !== undefined) this.#preceding = new PrecedingRows(kernel, tiles);
     this.#states = new States(kernel.aggregates, tiles);
-    this.#isOrdered = kernel.aggregates.every(({ kind }) => kind !== 'time-series');
     const bin = kernel.keys.find((key) => key.kind === 'bin');
     this.#bins = bin && new TimeBins(bin.nanos, this.#slotKeys);
     const [tile] = tiles;
@@ -106,26 +95,10 @@ export class KernelRun implements GroupBlocks {
     this.columns = [...this.#keyColumns(kernel.keys), ...this.#states.columns];
   }
 
-  /** Adds rows of the bin that #slotKeys has. Some of them pass the mask. */
+  /** Adds rows of the bin that #slotKeys has. */
   readonly #addRun = (from: number, until: number): void => {
-    if (this.#values !== undefined) {
-      this.#values.group(from, until, RUNS);
-      return;
-    }
-    const slot = this.slots.slotOf(this.#slotKeys);
-    const { mask, order } = known(this.#rows, 'rows of a tile');
-    if (mask === undefined || order === undefined) {
-      RUNS.push(slot, from, until);
-      return;
-    }
-    const first = this.#passing;
-    let place = first;
-    for (let row = from; row < until; row++) {
-      order[place] = row;
-      place += mask[row]!;
-    }
-    this.#passing = place;
-    RUNS.push(slot, first, place);
+    if (this.#values === undefined) RUNS.push(this.slots.slotOf(this.#slotKeys), from, until);
+    else this.#values.group(from, until, RUNS);
   };
 
   /** Reads about so many cells. Returns true once a block is complete. */
@@ -188,29 +161,19 @@ export class KernelRun implements GroupBlocks {
 
   /** Returns the cost, counted in cells. */
   #addSlice(segment: number, slice: number): number {
-    const rows = known(this.#rows, 'rows of a tile');
-    const tile = this.#groups.tileOf(segment);
-    rows.tile = tile;
-    rows.series = this.#groups.seriesOf(segment);
-    rows.slice = slice;
-    rows.from = tile.reader.rowFrom(slice);
-    rows.until = tile.reader.rowUntil(slice);
-    rows.mask = undefined;
-    this.rowsRead += rows.until - rows.from;
-    this.#times.clamp(rows);
-    if (rows.from < rows.until && this.#filters?.apply(rows) !== false) this.#addRows(rows);
-    return SLICE_CELLS + (rows.until - rows.from) * (1 + this.#states.accumulators.length);
+    const rows = known(this.#rows, 'rows of a tile').begin(this.#groups.tileOf(segment), slice);
+    const count = rows.until - rows.from;
+    this.rowsRead += count;
+    if (this.#filters.apply(rows) && this.#preceding?.enter(rows) !== false) this.#addRows(rows);
+    return SLICE_CELLS + count * (1 + this.#states.accumulators.length);
   }
 
   #addRows(rows: SliceRows): void {
-    if (this.#preceding?.enter(rows) === false) return;
     RUNS.count = 0;
-    this.#passing = 0;
-    // Aggregates read the rows that pass without looking at the others.
-    rows.order = rows.mask && this.#isOrdered ? ORDER : undefined;
     this.#values?.bind(rows);
     if (this.#bins) this.#bins.cut(rows, this.#addRun);
     else this.#addRun(rows.from, rows.until);
+    this.#values?.arrange(rows);
     this.#reserve(this.slots.count - 1);
     this.#states.add(rows, RUNS);
   }
@@ -268,11 +231,7 @@ export class States {
   }
 
   add(rows: SliceRows, runs: Runs): void {
-    const count = runs.until[runs.count - 1] ?? 0;
-    for (const view of this.#states.views.values()) {
-      view.bind(rows);
-      if (rows.order !== undefined) view.arrange(rows, count);
-    }
+    for (const view of this.#states.views.values()) view.bind(rows);
     for (const accumulator of this.accumulators) {
       accumulator.bind(rows);
       accumulator.add(runs);

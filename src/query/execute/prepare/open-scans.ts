@@ -127,11 +127,11 @@ export class OpenScans {
    */
   add(scanned: ScannedTable): boolean {
     const { magnetic, brought } = this.#around;
-    const { scan: scanId } = scanned.plan;
+    const { scan: scanId, nearest } = scanned.plan;
     if (brought?.groupsOf(scanId) !== undefined) return false;
     const { sources: found } = this.#open(scanned);
     const isFile = (object: TileObject): boolean =>
-      isQuickerAsFile(object, scanned.request, scanned.earlyFilters);
+      nearest === undefined && isQuickerAsFile(object, scanned.request, scanned.earlyFilters);
     // Decoded objects of which hot rows may be other versions are compared in memory.
     const files = found.hot.flatMap(({ object }) =>
       object && magnetic.isAtHand(object) && isFile(object) ? object : [],
@@ -142,10 +142,8 @@ export class OpenScans {
     if (others.length > 0) this.#want(scanned, others);
     this.#scans.set(scanId, { scanned, sources });
     this.#asFiles.set(scanId, files.length);
-    this.sqlRows += rowsOf([
-      ...hotOf(sources).map(({ statistics }) => statistics),
-      ...objectsOf(sources),
-    ]);
+    const hot = nearest ? [] : hotOf(sources).map(({ statistics }) => statistics);
+    this.sqlRows += rowsOf([...hot, ...objectsOf(sources)]);
     if (sources.objects.length === 0 && sources.contests.length === 0) {
       this.tasks.push(this.#sqlPart(scanned, sources));
     } else this.#addRelation(scanned, sources);
@@ -215,12 +213,13 @@ export class OpenScans {
    * Returns what is read for a statement whose result is rows as they are, or undefined if not all
    * of them are in memory.
    */
-  rows(scanned: ScannedTable, { outputs, filters }: DirectRows): RowsPart | undefined {
+  rows(scanned: ScannedTable, { columns, filters }: DirectRows): RowsPart | undefined {
     const scan = this.#open(scanned);
     if (!this.#isInMemory(scan)) return undefined;
     return this.#rowsPart(scanned, scan.sources, {
-      columns: outputs.map((column, at) => ({ name: `r${at}`, source: scanned.sourceOf(column) })),
+      columns: columns.map((column, at) => ({ name: `r${at}`, source: scanned.sourceOf(column) })),
       filters: scanned.filtersOf(filters),
+      nearest: scanned.plan.nearest,
     });
   }
 
@@ -363,7 +362,7 @@ export class OpenScans {
       columns: scanned.columns,
       sources: read,
       ...(decided && { decided }),
-      filters: this.#filtersOf(scanned),
+      narrowing: this.#narrowing(scanned),
       rows: scanned.request,
       pathOf: (key) => magnetic.path(key),
       newScanId: () => {
@@ -387,25 +386,24 @@ export class OpenScans {
 
   /** Returns what SQL reads of sources that are in memory. */
   #sqlPart(scanned: ScannedTable, sources: TileSources): RowsPart {
-    const filters = this.#filtersOf(scanned);
     return this.#rowsPart(scanned, sources, {
       columns: scanned.columns,
-      ...(filters && { filters }),
+      ...this.#narrowing(scanned),
     });
   }
 
   #rowsPart(
     scanned: ScannedTable,
     { hot, contests }: TileSources,
-    wanted: Pick<RowsPart, 'columns' | 'filters'>,
+    wanted: Pick<RowsPart, 'columns' | 'filters' | 'nearest'>,
   ): RowsPart {
     const described = this.#described(scanned);
     const sources = [...described.tiles(hot), ...described.contests(contests)];
     return { kind: 'part', scanId: scanned.plan.scan, sources, ...wanted };
   }
 
-  #filtersOf({ earlyFilters }: ScannedTable): RowsPart['filters'] {
-    return this.#around.kernels === false ? undefined : earlyFilters;
+  #narrowing({ earlyFilters: filters, plan }: ScannedTable): Pick<RowsPart, 'filters' | 'nearest'> {
+    return this.#around.kernels === false || !filters ? {} : { filters, nearest: plan.nearest };
   }
 
   /**

@@ -136,9 +136,9 @@ function boundPlan(
   const input = planned.with(planned.conditions.map(rewrite));
   const filters = readFilters(input, constants);
   if (filters === undefined) return undefined;
-  const { scan: id, table, columns, kernel } = known(plan.scans[0], 'a scan');
+  const { scan: id, table, columns, kernel, nearest } = known(plan.scans[0], 'a scan');
   const skipped = pruning(input.scan, predicatesOfAll(input.conditions, constants));
-  const scan = { scan: id, table, columns, input, ...skipped };
+  const scan = { scan: id, table, columns, input, nearest, ...skipped };
   if (plan.directRows !== undefined) {
     return { ...plan, scans: [scan], directRows: { ...plan.directRows, filters }, rewrite };
   }

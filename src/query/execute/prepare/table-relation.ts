@@ -37,8 +37,8 @@ export interface RelationRequest {
   /** A scan of further rows, which has the relation's columns. */
   readonly decided?: RowsPart;
   readonly rows: SnapshotRequest;
-  /** Leave out hot rows that cannot replace any others. */
-  readonly filters?: RowsPart['filters'] | undefined;
+  /** Leaves out hot rows that cannot replace any others. */
+  readonly narrowing?: Pick<RowsPart, 'filters' | 'nearest'>;
   /** Returns the path by which the engine finds an object. */
   readonly pathOf: (key: string) => string;
   readonly newScanId: () => number;
@@ -75,7 +75,7 @@ class RelationBuilder {
     if (stored !== undefined) branches.push(this.#named(stored));
     // At least one branch is needed, for the types of the columns.
     if (hot.length > 0 || branches.length === 0) {
-      branches.push(this.#named(this.#hot(hot, this.#held, this.#request.filters)));
+      branches.push(this.#named(this.#hot(hot, this.#held, this.#request.narrowing)));
     }
     return branches;
   }
@@ -115,10 +115,10 @@ class RelationBuilder {
   #hot(
     snapshots: readonly TileSnapshot[],
     held: readonly Held[],
-    filters?: RowsPart['filters'],
+    narrowing?: RelationRequest['narrowing'],
   ): string {
     const { text, scan } = hotRelation(held, snapshots, this.#request.newScanId());
-    this.scans.push({ ...scan, ...(filters && { filters }) });
+    this.scans.push({ ...scan, ...narrowing });
     return text;
   }
 

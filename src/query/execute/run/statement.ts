@@ -5,7 +5,7 @@
 
 import type { DecodeOrder, GroupsPart, Part, PartRows, RowsPart } from '../../../scan/api.ts';
 import type { SqlType } from '../../analyse/types.ts';
-import type { DirectResult, DirectRows } from '../../plan/api.ts';
+import type { DirectResult } from '../../plan/api.ts';
 import type { FilesTask } from '../unload/files-task.ts';
 
 export type Statement = SqlStatement | GroupsStatement | RowsStatement;
@@ -39,7 +39,7 @@ export interface GroupsStatement extends Typed {
 export interface RowsStatement extends Typed {
   readonly kind: 'rows';
   readonly scan: RowsPart;
-  readonly result: DirectRows['result'];
+  readonly result: DirectResult;
 }
 
 /**

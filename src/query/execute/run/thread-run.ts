@@ -27,7 +27,7 @@ import {
 import { queryErrorText } from '../../analyse/api.ts';
 import type { FilesPlace } from '../unload/files-task.ts';
 import { ResultFiles } from '../unload/result-files.ts';
-import { DirectStream, RowStream } from './direct-stream.ts';
+import { DirectStream } from './direct-stream.ts';
 import type { SparePages } from './page-buffer.ts';
 import { PageWriter } from './page-encoder.ts';
 import type { EncodedPage, PageRequest, PageSource } from './room-protocol.ts';
@@ -115,10 +115,8 @@ export class ThreadRun {
 
   async #streamOf(statement: Statement): Promise<ResultStream> {
     switch (statement.kind) {
-      case 'rows': {
-        const tiles = await this.#tiles(statement.scan);
-        return this.#counted(new RowStream(statement, tiles));
-      }
+      case 'rows':
+        return new DirectStream(await this.#source(statement.scan), statement.result);
       case 'groups':
         return new DirectStream(await this.#groups(statement), statement.result);
       case 'sql':

@@ -157,8 +157,8 @@ export function searchParts(
   threads: number,
   cellsMin?: number,
 ): readonly RowsPart[] {
-  const { filters, sources } = part;
-  const isSearched = filters && filters.rowFilters.length > 0;
+  const { filters, nearest, sources } = part;
+  const isSearched = filters && filters.rowFilters.length > 0 && nearest === undefined;
   if (!isSearched || sources.some(({ kind }) => kind === 'contest')) return [];
   return dividedPart(part, threads, cellsMin);
 }

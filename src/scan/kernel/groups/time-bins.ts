@@ -6,8 +6,7 @@
  * Bins are numbered from 1970 on. As they last a millisecond or more, their numbers are exact.
  */
 import { assert } from '../../../base/assert.ts';
-import type { SliceRows } from '../rows/open-tile.ts';
-import { hasRows } from '../rows/row-test.ts';
+import { IN_PLACE, type SliceRows } from '../rows/open-tile.ts';
 
 export const BIN_NANOS_MIN = 1_000_000n;
 export const BIN_NANOS_MAX = 1n << 52n;
@@ -15,7 +14,7 @@ export const BIN_NANOS_MAX = 1n << 52n;
 const LIMB = 2 ** 32;
 const EXACT_MAX = 2 ** 52;
 
-/** Takes the rows `from` up to, not including, `until`. */
+/** Takes the rows at the places `from` up to, not including, `until`. */
 type AddRun = (from: number, until: number) => void;
 
 export class TimeBins {
@@ -23,6 +22,7 @@ export class TimeBins {
   readonly #size: number;
   readonly #group: Int32Array;
   #ints: Int32Array = new Int32Array(0);
+  #order: Int32Array = IN_PLACE;
   #at = 0;
   #baseLow = 0;
   #baseHigh = 0;
@@ -38,12 +38,10 @@ export class TimeBins {
     this.#group = group;
   }
 
-  /**
-   * Adds the runs of the slice, each when the group has its bin. A run of which no row passes the
-   * mask is left out.
-   */
-  cut({ tile, slice, from, until, mask }: SliceRows, add: AddRun): void {
+  /** Adds the runs of the wanted rows, each when the group has its bin. Rows are named by places. */
+  cut({ tile, slice, order, from, until }: SliceRows, add: AddRun): void {
     const { reader } = tile;
+    this.#order = order;
     this.#ints = reader.slabs.i32[reader.slabOf(slice)]!;
     this.#at = reader.timeByte(slice) >>> 2;
     // The times of a table's slices are mostly near each other, so the base seldom changes.
@@ -57,10 +55,8 @@ export class TimeBins {
       const bin = Math.floor(since / this.#size);
       const end = this.#end(row, until, (bin + 1) * this.#size);
       this.#guess = end - row;
-      if (mask === undefined || hasRows(mask, { from: row, until: end })) {
-        this.#setBin(bin);
-        add(row, end);
-      }
+      this.#setBin(bin);
+      add(row, end);
       row = end;
     }
   }
@@ -79,14 +75,14 @@ export class TimeBins {
    * beyond.
    */
   #since(row: number): number {
-    const at = this.#at + row * 2;
+    const at = this.#at + this.#order[row]! * 2;
     return (
       (this.#ints[at + 1]! - this.#baseHigh) * LIMB + ((this.#ints[at]! >>> 0) - this.#baseLow)
     );
   }
 
   #rebase(row: number): void {
-    const at = this.#at + row * 2;
+    const at = this.#at + this.#order[row]! * 2;
     const time = (BigInt(this.#ints[at + 1]!) << 32n) | BigInt(this.#ints[at]! >>> 0);
     const rest = time % this.#nanos;
     const start = time - (rest < 0n ? rest + this.#nanos : rest);

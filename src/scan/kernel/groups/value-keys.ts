@@ -10,8 +10,8 @@ import { GroupTable, grownInts } from '../../../base/group-table.ts';
 import { CHUNK_ROWS_MAX } from '../../../base/limits/store.ts';
 import { type ColumnType, scanDictionary } from '../../../engine/api.ts';
 import { columnTypeOf, type ResultColumn } from '../results/results.ts';
-import type { ColumnView } from '../rows/column-view.ts';
-import type { OpenTile, SliceRows } from '../rows/open-tile.ts';
+import { type ColumnView, NO_INTS } from '../rows/column-view.ts';
+import type { SliceRows } from '../rows/open-tile.ts';
 import { viewOf } from '../rows/row-values.ts';
 import type { Operand } from '../scan-kernel.ts';
 import type { Runs } from '../states/accumulator.ts';
@@ -33,6 +33,11 @@ export class KeyValues {
 
   constructor(type: ColumnType) {
     this.#type = type;
+  }
+
+  /** The highest number. */
+  get count(): number {
+    return this.#numbers.size + this.#cells.count;
   }
 
   ofText(text: string): number {
@@ -110,8 +115,8 @@ function normalize(cell: Int32Array): void {
 /** Whole numbers from 0 to before this are found without a hash table. */
 const SMALL_MAX = 1024;
 
-/** A key with the numbers of its values in the rows of the current slice. */
-class ValueKey {
+/** A key with the numbers of its values, by the places of the wanted rows. */
+export class ValueKey {
   readonly values: KeyValues;
   readonly numbers = new Int32Array(CHUNK_ROWS_MAX);
   readonly #type: ColumnType;
@@ -128,56 +133,77 @@ class ValueKey {
   }
 
   bind(rows: SliceRows): void {
-    const { from, until, tile } = rows;
     const view = this.#view;
     view.bind(rows);
-    if (view.isAbsent) this.numbers.fill(NOTHING, from, until);
-    else if (this.#type === 'varchar') this.#numberTexts(tile, from, until);
-    else this.#numberCells(from, until);
+    if (view.isAbsent) {
+      this.numbers.fill(NOTHING, rows.from, rows.until);
+      return;
+    }
+    // The loops over known values call nothing, so that their arrays are looked up once.
+    const isText = this.#type === 'varchar';
+    for (let at = rows.from; at < rows.until; ) {
+      this.numbers[at] = view.valid?.[at] === 0 ? NOTHING : this.#numberAt(rows, at);
+      at = isText ? this.#knownTexts(rows, at + 1) : this.#knownSmall(rows, at + 1);
+    }
   }
 
-  #numberTexts(tile: OpenTile, from: number, until: number): void {
+  /** Numbers the value at a place, and makes it known if it is a text or a small whole number. */
+  #numberAt({ tile, order }: SliceRows, at: number): number {
+    const { doubles, ints, bytes, base } = this.#view;
+    if (this.#type === 'varchar') {
+      const code = ints[base + order[at]!]!;
+      let known = this.#ofCodes[tile.index] ?? NO_INTS;
+      if (code >= known.length) known = grownInts(known, (code + 32) * 2);
+      this.#ofCodes[tile.index] = known;
+      known[code] ||= this.values.ofText(tile.dictionary.text(code));
+      return known[code];
+    }
+    const isBoolean = this.#type === 'boolean';
+    const low = isBoolean ? bytes[base + order[at]!]! : ints[(base + at) * 2]!;
+    const high = isBoolean ? 0 : ints[(base + at) * 2 + 1]!;
+    const number = this.values.ofCell(low, high);
+    const value = this.#type === 'double' ? doubles[base + at]! : high === 0 ? low : -1;
+    if ((value & (SMALL_MAX - 1)) === value) this.#small[value | 0] = number;
+    return number;
+  }
+
+  /** Numbers values from a place on, and returns that of the first one that is not known. */
+  #knownTexts({ tile, order, until }: SliceRows, from: number): number {
     const { ints, base, valid } = this.#view;
     const { numbers } = this;
-    let known = this.#ofCodes[tile.index] ?? new Int32Array(0);
-    for (let row = from; row < until; row++) {
-      if (valid !== undefined && valid[row] === 0) {
-        numbers[row] = NOTHING;
-        continue;
-      }
-      const code = ints[base + row]!;
-      if (code >= known.length) known = grownInts(known, (code + 32) * 2);
-      if (known[code] === 0) known[code] = this.values.ofText(tile.dictionary.text(code));
-      numbers[row] = known[code]!;
+    const known = this.#ofCodes[tile.index] ?? NO_INTS;
+    for (let at = from; at < until; at++) {
+      // A row without a value may hold any code.
+      const has = valid === undefined ? 1 : valid[at]!;
+      const code = ints[(base + order[at]!) | 0]! & -has;
+      if (code >= known.length || (known[code] === 0 && has === 1)) return at;
+      numbers[at] = known[code]! & -has;
     }
-    this.#ofCodes[tile.index] = known;
+    return until;
   }
 
-  #numberCells(from: number, until: number): void {
+  #knownSmall({ order, until }: SliceRows, from: number): number {
     const { doubles, ints, bytes, base, valid } = this.#view;
-    const { numbers, values } = this;
+    const { numbers } = this;
     const known = this.#small;
-    const isDouble = this.#type === 'double';
-    const isBoolean = this.#type === 'boolean';
-    for (let row = from; row < until; row++) {
-      if (valid !== undefined && valid[row] === 0) {
-        numbers[row] = NOTHING;
-        continue;
-      }
-      const at = base + row;
-      const low = isBoolean ? bytes[at]! : ints[at * 2]!;
-      const high = isBoolean ? 0 : ints[at * 2 + 1]!;
-      const value = isDouble ? doubles[at]! : high === 0 ? low : -1;
-      const small = value | 0;
-      if (small !== value || small < 0 || small >= SMALL_MAX) {
-        numbers[row] = values.ofCell(low, high);
-      } else {
-        if (known[small] === 0) known[small] = values.ofCell(low, high);
-        numbers[row] = known[small]!;
-      }
+    const [isDouble, isBoolean] = [this.#type === 'double', this.#type === 'boolean'];
+    for (let at = from; at < until; at++) {
+      const has = valid === undefined ? 1 : valid[at]!;
+      const cell = (base + at) | 0;
+      let small = -1;
+      if (isBoolean) small = bytes[(base + order[at]!) | 0]!;
+      else if (!isDouble) small = ints[(cell << 1) | 1] === 0 ? ints[cell << 1]! : -1;
+      else if ((doubles[cell]! | 0) === doubles[cell]) small = doubles[cell]! | 0;
+      small &= -has;
+      if (small < 0 || small >= SMALL_MAX || (known[small] === 0 && has === 1)) return at;
+      numbers[at] = known[small]! & -has;
     }
+    return until;
   }
 }
+
+/** Rows stay in their places if so many of them, on average, follow each other with equal values. */
+const RUN_ROWS_MIN = 16;
 
 /**
  * Groups the rows of a slice by their values. Their combination of keys ends with a number that
@@ -190,10 +216,11 @@ export class ValueKeys {
   /** The numbers of several values that occur together have one number. */
   readonly #together: GroupTable;
   readonly #values: Int32Array;
-  /** The number of each row of the slice. */
+  /** The number of each wanted row, by its place. */
   readonly #ofRows: Int32Array;
   readonly #order = new Int32Array(CHUNK_ROWS_MAX);
-  #mask: Uint8Array | undefined;
+  /** The wanted rows as they were bound, if they are put in another order. */
+  #unordered: Int32Array | undefined;
   #count = 0;
   /** How many rows have each number, and then where the next one of them is put. */
   #places: Int32Array = new Int32Array(0);
@@ -210,50 +237,80 @@ export class ValueKeys {
     this.#ofRows = first && others.length === 0 ? first.numbers : new Int32Array(CHUNK_ROWS_MAX);
   }
 
-  /** Sets the slice whose rows are grouped next, and puts them in order. */
+  /** Sets the rows that are grouped next. */
   bind(rows: SliceRows): void {
-    this.#mask = rows.mask;
+    const { from, until } = rows;
     this.#count = 0;
-    rows.order = this.#order;
     for (const key of this.#keys) key.bind(rows);
-    if (this.#keys.length === 1) return;
+    if (this.#keys.length > 1) this.#combine(from, until);
+    const numbers = this.#ofRows;
+    const changesMax = (until - from) / RUN_ROWS_MIN;
+    let changes = 0;
+    for (let at = from + 1; at < until && changes <= changesMax; at++) {
+      changes += +(numbers[at] !== numbers[at - 1]);
+    }
+    this.#unordered = changes > changesMax ? rows.order : undefined;
+  }
+
+  #combine(from: number, until: number): void {
     const values = this.#values;
-    for (let row = rows.from; row < rows.until; row++) {
-      for (let at = 0; at < values.length; at++) values[at] = this.#keys[at]!.numbers[row]!;
-      this.#ofRows[row] = this.#together.slotOf(values);
+    for (let at = from; at < until; at++) {
+      let differing = at - from === 0 ? 1 : 0;
+      for (let key = 0; key < values.length; key++) {
+        const number = this.#keys[key]!.numbers[at]!;
+        differing |= values[key]! ^ number;
+        values[key] = number;
+      }
+      this.#ofRows[at] = differing === 0 ? this.#ofRows[at - 1]! : this.#together.slotOf(values);
     }
   }
 
-  /**
-   * Puts rows with the same values side by side, without those that the mask leaves out, and adds
-   * the runs that they then are.
-   */
+  /** Adds a run for each value of the rows at these places, or for each stretch of equal ones. */
   group(from: number, until: number, runs: Runs): void {
-    const mask = this.#mask;
+    if (this.#unordered !== undefined) {
+      this.#sort(this.#unordered, from, until, runs);
+      return;
+    }
+    const numbers = this.#ofRows;
+    for (let first = from, end = from; first < until; first = end) {
+      const number = numbers[first]!;
+      while (end < until && numbers[end] === number) end++;
+      runs.push(this.#slotOf(number), first, end);
+    }
+  }
+
+  /** Gives the rows the places that the runs name, once all of them are grouped. */
+  arrange(rows: SliceRows): void {
+    if (this.#unordered !== undefined) rows.select(this.#order, 0, this.#count);
+  }
+
+  /** Puts rows with the same values side by side, by counting them. */
+  #sort(rows: Int32Array, from: number, until: number, runs: Runs): void {
     const numbers = this.#ofRows;
     const order = this.#order;
     const found = this.#found;
-    let places = this.#places;
+    const most = this.#keys.length > 1 ? this.#together.count : this.#keys[0]!.values.count;
+    if (most >= this.#places.length) this.#places = new Int32Array((most + 32) * 2);
+    const places = this.#places;
     let count = 0;
-    for (let row = from; row < until; row++) {
-      if (mask !== undefined && mask[row] === 0) continue;
-      const number = numbers[row]!;
-      if (number >= places.length) places = grownInts(places, (number + 32) * 2);
+    for (let at = from; at < until; at++) {
+      const number = numbers[at]!;
       if (places[number]!++ === 0) found[count++] = number;
     }
-    this.#places = places;
     for (let at = 0; at < count; at++) {
       const number = found[at]!;
-      this.#combination[this.#combination.length - 1] = number;
       const first = this.#count;
       this.#count += places[number]!;
-      runs.push(this.#slots.slotOf(this.#combination), first, this.#count);
+      runs.push(this.#slotOf(number), first, this.#count);
       places[number] = first;
     }
-    for (let row = from; row < until; row++) {
-      if (mask === undefined || mask[row] === 1) order[places[numbers[row]!]!++] = row;
-    }
+    for (let at = from; at < until; at++) order[places[numbers[at]!]!++] = rows[at]!;
     for (let at = 0; at < count; at++) places[found[at]!] = 0;
+  }
+
+  #slotOf(number: number): number {
+    this.#combination[this.#combination.length - 1] = number;
+    return this.#slots.slotOf(this.#combination);
   }
 
   /** Returns the column of results for the key, given the number of each slot's values. */

@@ -32,7 +32,7 @@ export function computedColumn(
   for (let first = 0; first < rows; first += CHUNK_ROWS_MAX) {
     const until = Math.min(CHUNK_ROWS_MAX, rows - first);
     for (const source of sources) source.first = first;
-    values.bind({ from: 0, until, mask: undefined });
+    values.bind({ from: 0, until });
     const { isAbsent, valid, doubles, base } = values;
     if (isAbsent) filled.setNulls(0, until);
     else {

@@ -46,7 +46,7 @@ export function calculated<C extends Kinds, R extends RowRange>(
 }
 
 /** A constant of the statement, which all rows have as their value. */
-export class Constant<R extends RowRange> extends RowCells implements ComputedValues<R> {
+export class Constant extends RowCells implements ComputedValues<RowRange> {
   constructor(value: number | bigint | null) {
     super();
     this.isAbsent = value === null;
@@ -54,9 +54,7 @@ export class Constant<R extends RowRange> extends RowCells implements ComputedVa
     if (typeof value === 'bigint') new BigInt64Array(this.doubles.buffer).fill(value);
   }
 
-  bind({ mask }: R): void {
-    this.valid = mask;
-  }
+  bind(): void {}
 }
 
 class Calculation<R extends RowRange> extends RowCells implements ComputedValues<R> {
@@ -140,6 +138,7 @@ const OPERATIONS = {
 class IntegerCalculation<R extends RowRange> extends Calculation<R> {
   protected override calculate(left: BoundValues, right: BoundValues, rows: RowRange): void {
     const { ints: result, valid, operator } = this;
+    if (operator !== '*' && this.#addSmall(left, right, rows)) return;
     for (let row = rows.from; row < rows.until; row++) {
       if (valid !== undefined && valid[row] === 0) continue;
       const [a, b] = [(left.base + row) * 2, (right.base + row) * 2];
@@ -154,6 +153,26 @@ class IntegerCalculation<R extends RowRange> extends Calculation<R> {
         result[row * 2 + 1] = high;
       }
     }
+  }
+
+  /** Adds or subtracts the low halves alone. Returns false unless all numbers have at most 31 bits. */
+  #addSmall(left: BoundValues, right: BoundValues, { from, until }: RowRange): boolean {
+    const { ints: x, base: a } = left;
+    const { ints: y, base: b } = right;
+    const { ints: result } = this;
+    const sign = this.operator === '+' ? 1 : -1;
+    let differing = 0;
+    for (let row = from; row < until; row++) {
+      const first = x[(a + row) << 1]!;
+      const second = y[(b + row) << 1]!;
+      differing |=
+        (x[((a + row) << 1) | 1]! ^ (first >> 30)) | (y[((b + row) << 1) | 1]! ^ (second >> 30));
+      differing |= ((first >> 30) ^ (first >> 31)) | ((second >> 30) ^ (second >> 31));
+      const sum = (first + Math.imul(sign, second)) | 0;
+      result[row << 1] = sum;
+      result[(row << 1) | 1] = sum >> 31;
+    }
+    return differing === 0;
   }
 
   #calculateExactly(x: bigint, y: bigint, row: number): void {

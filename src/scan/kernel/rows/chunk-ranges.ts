@@ -88,8 +88,9 @@ class RangesOfColumn implements ColumnRanges {
     return passing === 'all' && reader.mayHaveNulls(slice, slot) ? 'some' : passing;
   }
 
-  passingBlock(block: number, operator: KernelComparison, value: number): Passing {
-    return compared(this.#blockEnds, this.#places[this.#last]! + 2 * block, operator, value);
+  mayPass(block: number, operator: KernelComparison, value: number): boolean {
+    const place = this.#places[this.#last]! + 2 * block;
+    return compared(this.#blockEnds, place, operator, value) !== 'none';
   }
 
   #numberOf(column: ChunkColumn): number {

@@ -1,24 +1,29 @@
 /**
- * Tells where the values of one column lie in the current slice, and which rows count.
+ * Tells where the values of one column lie for the wanted rows of a slice. They have the places of
+ * these rows: where some are left out, numbers are copied, so that all that follows reads no others.
  *
  *   bind(rows) ──►  isAbsent        no row of the slice has a value
- *                   valid[row]      1 where the row passes the filters and is not NULL;
- *                                   undefined: all rows do
- *                   doubles[base + row]                       double, and bigint as a double
- *                   ints[2 (base + row)] low, [… + 1] high    bigint, timestamp, double
- *                   ints[base + row]                          varchar: codes
- *                   bytes[base + row]                         boolean
+ *                   valid[place]    0 where the row is NULL; undefined if none is
+ *                   doubles[base + place]                       double, and bigint as a double
+ *                   ints[2 (base + place)] low, [… + 1] high    bigint, timestamp, double
+ *
+ * Texts and booleans are not copied. They are found by the number of the row:
+ *
+ *                   ints[base + row]                            varchar: codes
+ *                   bytes[base + row]                           boolean
  */
-import { assertNever, known } from '../../../base/assert.ts';
+import { assertNever } from '../../../base/assert.ts';
 import { CHUNK_ROWS_MAX } from '../../../base/limits/store.ts';
 import type { StoredType } from '../../../base/types.ts';
 import type { Operand } from '../scan-kernel.ts';
-import type { SliceRows } from './open-tile.ts';
+import { IN_PLACE, type SliceRows } from './open-tile.ts';
 import { seriesCode } from './series-filter.ts';
 
 const HIGH = 2 ** 32;
 export const NO_DOUBLES: Float64Array = new Float64Array(0);
 export const NO_INTS: Int32Array = new Int32Array(0);
+/** Stands for `valid` where that is undefined. */
+export const ALL_VALID = new Uint8Array(CHUNK_ROWS_MAX).fill(1);
 const NO_BYTES = new Uint8Array(0);
 
 /** Values of the rows of a slice. The members are those of ColumnView. */
@@ -30,96 +35,95 @@ export interface BoundValues {
   readonly ints: Int32Array;
 }
 
-export type RowRange = Pick<SliceRows, 'from' | 'until' | 'mask'>;
+export type RowRange = Pick<SliceRows, 'from' | 'until'>;
 
 /** Computes a column from others. */
 export interface ComputedValues<R extends RowRange = SliceRows> extends BoundValues {
   bind(rows: R): void;
 }
 
-export class ColumnView implements ComputedValues {
-  readonly column: Operand;
+/** Cells of 8 bytes for the rows of a slice. */
+export class RowCells {
+  isAbsent = false;
+  valid: Uint8Array | undefined;
+  base = 0;
+  doubles: Float64Array = new Float64Array(CHUNK_ROWS_MAX);
+  ints: Int32Array = new Int32Array(this.doubles.buffer);
+}
+
+/** Shows cells that lie elsewhere, or copies of those of the wanted rows. */
+export class ShownValues implements BoundValues {
   isAbsent = true;
   valid: Uint8Array | undefined;
   base = 0;
   doubles: Float64Array = NO_DOUBLES;
   ints: Int32Array = NO_INTS;
+  /** The memory for copies, which is allocated for the first one. */
+  #copies: RowCells | undefined;
+
+  protected show({ isAbsent, valid, base, doubles, ints }: BoundValues): void {
+    this.isAbsent = isAbsent;
+    this.valid = valid;
+    this.base = base;
+    this.doubles = doubles;
+    this.ints = ints;
+  }
+
+  /** Gives the cells that are shown, which lie by the numbers of their rows, the places of these. */
+  protected gather(rows: SliceRows, as: 'double' | 'integer' | 'integer as double'): void {
+    const { order, from, until } = rows;
+    if (order === IN_PLACE && as !== 'integer as double') return;
+    this.#copies ??= new RowCells();
+    const { doubles: ownDoubles, ints: ownInts } = this.#copies;
+    const { doubles, ints, base } = this;
+    if (as === 'double') {
+      for (let at = from; at < until; at++) ownDoubles[at] = doubles[(base + order[at]!) | 0]!;
+    } else if (as === 'integer') {
+      for (let at = from; at < until; at++) {
+        const cell = (base + order[at]!) << 1;
+        ownInts[at << 1] = ints[cell]!;
+        ownInts[(at << 1) | 1] = ints[cell | 1]!;
+      }
+    } else {
+      // The high half is exact, so only the sum rounds, to the nearest double.
+      for (let at = from; at < until; at++) {
+        const cell = (base + order[at]!) << 1;
+        ownDoubles[at] = ints[cell | 1]! * HIGH + (ints[cell]! >>> 0);
+      }
+    }
+    this.doubles = ownDoubles;
+    this.ints = ownInts;
+    this.base = 0;
+  }
+}
+
+export class ColumnView extends ShownValues implements ComputedValues {
+  readonly column: Operand;
   bytes: Uint8Array = NO_BYTES;
-  /** The values of a bigint column that is read as doubles. */
-  readonly #converted: Float64Array<ArrayBuffer> | undefined;
-  readonly #convertedInts: Int32Array = NO_INTS;
+  /** The number of the cell that the first row of a measure's chunk has in its slab. */
+  storedBase = 0;
+  readonly #isDouble: boolean;
   readonly #computed: ComputedValues | undefined;
   /** The memory of `valid`, which is allocated for the first slice with NULLs. */
   #valid: Uint8Array | undefined;
-  /** The memory for values in another order. */
-  #arranged: { readonly valid: Uint8Array; readonly cells: RowCells } | undefined;
 
   /** `computed` has the values of a computed column. */
   constructor(column: Operand, as: 'stored' | 'double' = 'stored', computed?: ComputedValues) {
+    super();
     this.column = column;
+    this.#isDouble = as === 'double';
     this.#computed = computed;
-    if (column.kind === 'measure' && column.type !== 'double' && as === 'double') {
-      this.#converted = new Float64Array(CHUNK_ROWS_MAX);
-      this.#convertedInts = new Int32Array(this.#converted.buffer);
-    }
   }
 
   bind(rows: SliceRows): void {
     const { column } = this;
-    this.valid = rows.mask;
-    switch (column.kind) {
-      case 'time':
-        this.isAbsent = false;
-        return;
-      case 'measure_name':
-      case 'dimension':
-        this.isAbsent = seriesCode(rows.tile, rows.series, column) < 0;
-        return;
-      case 'measure':
-        this.#bindMeasure(rows, column);
-        return;
-      case 'computed':
-        this.#bindComputed(rows, known(this.#computed, 'computed values'));
-        return;
-      default:
-        assertNever(column, 'column');
+    if (this.#computed !== undefined) {
+      this.#computed.bind(rows);
+      this.show(this.#computed);
+    } else if (column.kind === 'measure') this.#bindMeasure(rows, column);
+    else if (column.kind !== 'computed') {
+      this.isAbsent = column.kind !== 'time' && seriesCode(rows.tile, rows.series, column) < 0;
     }
-  }
-
-  /** Puts the values that were bound in the order of the rows, of which so many pass. */
-  arrange({ order, mask }: SliceRows, count: number): void {
-    if (this.isAbsent || order === undefined) return;
-    this.#arranged ??= { valid: new Uint8Array(CHUNK_ROWS_MAX), cells: new RowCells() };
-    const own = this.#arranged;
-    const { valid, base, doubles, ints } = this;
-    if (valid === mask) this.valid = undefined;
-    else if (valid !== undefined) {
-      for (let at = 0; at < count; at++) own.valid[at] = valid[order[at]!]!;
-      this.valid = own.valid;
-    }
-    const type = cellsOf(this.column);
-    if (type === undefined) return;
-    if (type === 'double' || this.#converted !== undefined) {
-      for (let at = 0; at < count; at++) own.cells.doubles[at] = doubles[base + order[at]!]!;
-    } else {
-      for (let at = 0; at < count; at++) {
-        const from = (base + order[at]!) * 2;
-        own.cells.ints[at * 2] = ints[from]!;
-        own.cells.ints[at * 2 + 1] = ints[from + 1]!;
-      }
-    }
-    this.doubles = own.cells.doubles;
-    this.ints = own.cells.ints;
-    this.base = 0;
-  }
-
-  #bindComputed(rows: SliceRows, computed: ComputedValues): void {
-    computed.bind(rows);
-    this.isAbsent = computed.isAbsent;
-    this.valid = computed.valid;
-    this.base = computed.base;
-    this.doubles = computed.doubles;
-    this.ints = computed.ints;
   }
 
   #bindMeasure(
@@ -133,20 +137,20 @@ export class ColumnView implements ComputedValues {
     if (slot < 0) return;
     const slab = reader.slabOf(slice);
     const byte = reader.columnByte(slice, slot);
+    this.ints = reader.slabs.i32[slab]!;
     switch (type) {
       case 'double':
-        this.doubles = reader.slabs.f64[slab]!;
-        this.ints = reader.slabs.i32[slab]!;
-        this.base = byte >>> 3;
-        break;
       case 'bigint':
       case 'timestamp':
-        this.ints = reader.slabs.i32[slab]!;
+        this.doubles = reader.slabs.f64[slab]!;
         this.base = byte >>> 3;
-        if (this.#converted !== undefined) this.#convert(this.#converted, rows);
+        this.storedBase = this.base;
+        this.gather(
+          rows,
+          type === 'double' ? type : this.#isDouble ? 'integer as double' : 'integer',
+        );
         break;
       case 'varchar':
-        this.ints = reader.slabs.i32[slab]!;
         this.base = byte >>> 2;
         break;
       case 'boolean':
@@ -156,46 +160,18 @@ export class ColumnView implements ComputedValues {
       default:
         assertNever(type, 'stored type');
     }
-    if (reader.mayHaveNulls(slice, slot)) this.#bindNulls(rows, slot);
+    this.valid = reader.mayHaveNulls(slice, slot) ? this.#validIn(rows, slot) : undefined;
   }
 
-  /** Rounds integers to the nearest doubles. The high half is exact, so only the sum rounds. */
-  #convert(converted: Float64Array<ArrayBuffer>, { from, until }: SliceRows): void {
-    const { ints, base } = this;
-    for (let row = from; row < until; row++) {
-      const at = (base + row) * 2;
-      converted[row] = ints[at + 1]! * HIGH + (ints[at]! >>> 0);
-    }
-    this.doubles = converted;
-    this.ints = this.#convertedInts;
-    this.base = 0;
-  }
-
-  #bindNulls({ tile, slice, from, until, mask }: SliceRows, slot: number): void {
+  #validIn({ tile, slice, order, from, until }: SliceRows, slot: number): Uint8Array {
     const bits = tile.reader.slabs.u8[tile.reader.slabOf(slice)]!;
     const first = tile.reader.nullsByte(slice, slot);
     this.#valid ??= new Uint8Array(CHUNK_ROWS_MAX);
     const valid = this.#valid;
-    for (let row = from; row < until; row++) {
-      valid[row] = ((bits[first + (row >>> 3)]! >>> (row & 7)) & 1) ^ 1;
+    for (let at = from; at < until; at++) {
+      const row = order[at]!;
+      valid[at] = ((bits[(first + (row >> 3)) | 0]! >> (row & 7)) & 1) ^ 1;
     }
-    if (mask !== undefined) for (let row = from; row < until; row++) valid[row]! &= mask[row]!;
-    this.valid = valid;
+    return valid;
   }
-}
-
-/** Cells of 8 bytes for the rows of a slice. */
-export class RowCells {
-  isAbsent = false;
-  valid: Uint8Array | undefined;
-  base = 0;
-  doubles: Float64Array = new Float64Array(CHUNK_ROWS_MAX);
-  ints: Int32Array = new Int32Array(this.doubles.buffer);
-}
-
-/** Returns what the cells of 8 bytes hold, if the column has such. */
-function cellsOf(column: Operand): 'double' | 'integer' | undefined {
-  if (column.kind !== 'measure' && column.kind !== 'computed') return undefined;
-  if (column.type === 'varchar' || column.type === 'boolean') return undefined;
-  return column.type === 'double' ? 'double' : 'integer';
 }

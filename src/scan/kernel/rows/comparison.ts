@@ -2,15 +2,12 @@
  * Compares two values of each row: columns, what is computed of them, and constants.
  */
 import type { KernelComparison } from '../scan-kernel.ts';
-import type { ColumnView, ComputedValues } from './column-view.ts';
-import {
-  BLOCK_ROWS,
-  type ColumnRanges,
-  type OpenTile,
-  type Passing,
-  type SliceRows,
-} from './open-tile.ts';
-import { keepValid, type RowTest } from './row-test.ts';
+import { ALL_VALID, type ColumnView, type ComputedValues } from './column-view.ts';
+import type { ColumnRanges, OpenTile, Passing, SliceRows } from './open-tile.ts';
+import type { RowTest } from './row-test.ts';
+
+/** Halves that are compared as if they had no sign have this bit inverted. */
+const SIGN = 1 << 31;
 
 interface ComparisonOptions {
   readonly operator: KernelComparison;
@@ -26,8 +23,7 @@ interface ComparisonOptions {
 
 /**
  * Compares two values of the same type. All operators are one of `<`, `<=` and `=`, with the sides
- * or the answers exchanged. The loops have no branches, because these are slow where the answers
- * differ from row to row. Every comparison with NaN is false, but for `<>`.
+ * or the answers exchanged. Every comparison with NaN is false, but for `<>`.
  */
 export class Comparison implements RowTest {
   readonly #sides: readonly [ComputedValues, ComputedValues];
@@ -43,7 +39,6 @@ export class Comparison implements RowTest {
   #layout: unknown;
   #slot = -1;
   #known: ColumnRanges | undefined;
-  #blockEnd = 0;
 
   constructor(
     [left, right]: readonly [ComputedValues, ComputedValues],
@@ -76,72 +71,60 @@ export class Comparison implements RowTest {
     return this.#known.passing(own, this.#range.operator, this.#value);
   }
 
-  exclude(rows: SliceRows, mask: Uint8Array): void {
-    for (let from = rows.from; from < rows.until; from = this.#blockEnd) {
-      if (this.#passingBlock(from, rows.until) === 'none') mask.fill(0, from, this.#blockEnd);
-    }
+  mayPass(block: number): boolean {
+    const range = this.#range;
+    return (
+      range === undefined || this.#known?.mayPass(block, range.operator, this.#value) !== false
+    );
   }
 
-  keep(rows: SliceRows, mask: Uint8Array): void {
-    for (const values of this.#sides) {
-      values.bind(rows);
-      if (!keepValid(values, rows, mask)) return;
-    }
-    for (let from = rows.from; from < rows.until; from = this.#blockEnd) {
-      const passing = this.#passingBlock(from, rows.until);
-      if (passing === 'none') mask.fill(0, from, this.#blockEnd);
-      else if (passing === 'some') this.#compare(from, this.#blockEnd, mask);
-    }
+  narrow(rows: SliceRows, out: Int32Array): void {
+    const [left, right] = this.#sides;
+    left.bind(rows);
+    right.bind(rows);
+    if (left.isAbsent || right.isAbsent) rows.select(out, 0, 0);
+    else
+      rows.select(
+        out,
+        0,
+        this.#isDouble ? this.#ofDoubles(rows, out) : this.#ofIntegers(rows, out),
+      );
   }
 
-  /**
-   * Tells what is known of the rows from this one to `#blockEnd`, which are all if nothing is known.
-   */
-  #passingBlock(from: number, until: number): Passing {
-    this.#blockEnd = until;
-    if (this.#known === undefined || this.#range === undefined) return 'some';
-    const block = Math.floor(from / BLOCK_ROWS);
-    this.#blockEnd = Math.min(until, (block + 1) * BLOCK_ROWS);
-    return this.#known.passingBlock(block, this.#range.operator, this.#value);
-  }
-
-  #compare(from: number, until: number, mask: Uint8Array): void {
-    if (this.#isDouble) this.#compareDoubles(from, until, mask);
-    else this.#compareIntegers(from, until, mask);
-  }
-
-  #compareDoubles(from: number, until: number, mask: Uint8Array): void {
-    const [{ doubles: x, base: a }, { doubles: y, base: b }] = this.#sides;
+  /** Writes the rows that pass, and returns their number. */
+  #ofDoubles({ order, from, until }: SliceRows, out: Int32Array): number {
+    const { doubles: x, base: a, valid: hasX = ALL_VALID } = this.#sides[0];
+    const { doubles: y, base: b, valid: hasY = ALL_VALID } = this.#sides[1];
     const flip = this.#flip;
-    if (this.#form === '<') {
-      for (let row = from; row < until; row++)
-        mask[row]! &= flip ^ +(x[(a + row) | 0]! < y[(b + row) | 0]!);
-    } else if (this.#form === '<=') {
-      for (let row = from; row < until; row++)
-        mask[row]! &= flip ^ +(x[(a + row) | 0]! <= y[(b + row) | 0]!);
-    } else {
-      for (let row = from; row < until; row++)
-        mask[row]! &= flip ^ +(x[(a + row) | 0]! === y[(b + row) | 0]!);
+    const [mayBeLess, mayBeEqual] = [+(this.#form !== '='), +(this.#form !== '<')];
+    let count = 0;
+    for (let at = from; at < until; at++) {
+      const left = x[(a + at) | 0]!;
+      const right = y[(b + at) | 0]!;
+      const holds = (mayBeLess & +(left < right)) | (mayBeEqual & +(left === right));
+      out[count] = order[at]!;
+      count = (count + ((holds ^ flip) & hasX[at]! & hasY[at]!)) | 0;
     }
+    return count;
   }
 
-  #compareIntegers(from: number, until: number, mask: Uint8Array): void {
-    const [{ ints: x, base: a }, { ints: y, base: b }] = this.#sides;
+  #ofIntegers({ order, from, until }: SliceRows, out: Int32Array): number {
+    const { ints: x, base: a, valid: hasX = ALL_VALID } = this.#sides[0];
+    const { ints: y, base: b, valid: hasY = ALL_VALID } = this.#sides[1];
     const flip = this.#flip;
-    if (this.#form === '=') {
-      for (let row = from; row < until; row++) {
-        const [at, other] = [((a + row) * 2) | 0, ((b + row) * 2) | 0];
-        mask[row]! &= flip ^ (+(x[at]! === y[other]!) & +(x[at + 1]! === y[other + 1]!));
-      }
-      return;
+    const [mayBeLess, mayBeEqual] = [+(this.#form !== '='), +(this.#form !== '<')];
+    let count = 0;
+    for (let at = from; at < until; at++) {
+      const left = (a + at) << 1;
+      const right = (b + at) << 1;
+      const isHighEqual = +(x[left | 1]! === y[right | 1]!);
+      const isLowLess = +((x[left]! ^ SIGN) < (y[right]! ^ SIGN));
+      const isLess = +(x[left | 1]! < y[right | 1]!) | (isHighEqual & isLowLess);
+      const isEqual = isHighEqual & +(x[left]! === y[right]!);
+      const holds = (mayBeLess & isLess) | (mayBeEqual & isEqual);
+      out[count] = order[at]!;
+      count = (count + ((holds ^ flip) & hasX[at]! & hasY[at]!)) | 0;
     }
-    const isEqual = +(this.#form === '<=');
-    for (let row = from; row < until; row++) {
-      const [at, other] = [((a + row) * 2) | 0, ((b + row) * 2) | 0];
-      const isHighEqual = +(x[at + 1]! === y[other + 1]!);
-      const isLowLess = +(x[at]! >>> 0 < y[other]! >>> 0);
-      const less = +(x[at + 1]! < y[other + 1]!) | (isHighEqual & isLowLess);
-      mask[row]! &= flip ^ (less | (isEqual & isHighEqual & +(x[at]! === y[other]!)));
-    }
+    return count;
   }
 }

@@ -2,6 +2,7 @@
  * Describes a tile that is open for reading, the rows of the slice that is being read, and ranges
  * of times, by which these are narrowed.
  */
+import { CHUNK_ROWS_MAX } from '../../../base/limits/store.ts';
 import type { ScanDictionary } from '../../../engine/api.ts';
 import type { TileReader } from '../../../memory/api.ts';
 import type { KernelComparison, TimeRange } from '../scan-kernel.ts';
@@ -49,38 +50,56 @@ export interface KnownRanges {
 
 export interface ColumnRanges {
   passing(column: ChunkColumn, operator: KernelComparison, value: number): Passing;
-  /**
-   * Tells the same of a block of the chunk that passing() was asked for last. Rows without a value
-   * count as if they had one.
-   */
-  passingBlock(block: number, operator: KernelComparison, value: number): Passing;
+  /** Returns false if no row passes in a block of the chunk that passing() was asked for last. */
+  mayPass(block: number, operator: KernelComparison, value: number): boolean;
 }
 
+/** The list in which each row has the place of its own number. It is never changed. */
+export const IN_PLACE = Int32Array.from({ length: CHUNK_ROWS_MAX }, (_, row) => row);
+
 /**
- * The rows `from` up to, not including, `until` of one slice, numbered as in their chunk. The
- * object is reused from slice to slice, as there may be millions.
+ * The wanted rows of one slice, numbered as in their chunk: those that `order` has at the places
+ * `from` up to, not including, `until`. The object is reused from slice to slice, as there may be
+ * millions.
  */
 export class SliceRows {
   tile: OpenTile;
   slice = 0;
   series = 0;
+  /** The rows ascend, until they are grouped by their values. */
+  order: Int32Array = IN_PLACE;
   from = 0;
   until = 0;
-  /** A row is 1 if it passes the row filters. Where the mask is undefined, all rows pass. */
-  mask: Uint8Array | undefined;
-  /**
-   * The rows that pass, with those of a group side by side. Runs then name places in this order.
-   * Where it is undefined, rows stay in their places.
-   */
-  order: Int32Array | undefined;
   /** The row before the first one that passes, if values of previous rows are read. */
   before: SliceRows | undefined;
-  /** The rows that count as previous ones, marked as in the mask. */
-  counted: Uint8Array | undefined;
+  /** The rows that count as previous ones. */
+  counted: SliceRows | undefined;
 
   constructor(tile: OpenTile) {
     this.tile = tile;
   }
+
+  /** Wants all rows of a slice. */
+  begin(tile: OpenTile, slice: number): this {
+    const { reader } = tile;
+    this.tile = tile;
+    this.slice = slice;
+    this.series = reader.seriesOf(slice);
+    this.select(IN_PLACE, reader.rowFrom(slice), reader.rowUntil(slice));
+    return this;
+  }
+
+  select(order: Int32Array, from: number, until: number): void {
+    this.order = order;
+    this.from = from;
+    this.until = until;
+  }
+}
+
+export function timeAt({ reader }: OpenTile, slice: number, row: number): bigint {
+  const ints = reader.slabs.i32[reader.slabOf(slice)]!;
+  const at = (reader.timeByte(slice) >>> 2) + row * 2;
+  return (BigInt(ints[at + 1]!) << 32n) | BigInt(ints[at]! >>> 0);
 }
 
 /** Returns the range of the times that are in both ranges. */
@@ -117,8 +136,8 @@ interface Limit {
 }
 
 /**
- * Narrows a slice to the rows within a range of times. Mostly all of them are, as snapshots are
- * taken of a range.
+ * Narrows rows that are in place to those within a range of times. Mostly all of them are, as
+ * snapshots are taken of a range.
  */
 export class TimeClamp {
   readonly #from: Limit | undefined;

@@ -14,9 +14,8 @@ import { known } from '../../../base/assert.ts';
 import { dividedSlices, TileReader } from '../../../memory/api.ts';
 import { NO_SEGMENT, SeriesGroups } from '../groups/series-groups.ts';
 import type { ScanKernel } from '../scan-kernel.ts';
-import { type OpenTile, SliceRows, TimeClamp } from './open-tile.ts';
+import { IN_PLACE, type OpenTile, SliceRows, TimeClamp, timeAt } from './open-tile.ts';
 import { RowFilters } from './row-selection.ts';
-import { hasRows } from './row-test.ts';
 
 const NONE = -1;
 const UNKNOWN = -2;
@@ -51,7 +50,7 @@ export function cutApart(kernel: ScanKernel, tiles: readonly OpenTile[]): readon
       const { tile, slice, from, end } = spans.pop()!;
       const next = spans.at(-1)!;
       if (end <= next.start) continue;
-      const rows = rowsAt(tile, slice);
+      const rows = new SliceRows(tile).begin(tile, slice);
       rows.from = from;
       new TimeClamp({ until: next.start + 1n }).clamp(rows);
       const own = cuts.get(tile) ?? new Map<number, number[]>();
@@ -98,23 +97,6 @@ function* partitionsOf(
   }
 }
 
-function timeAt({ reader }: OpenTile, slice: number, row: number): bigint {
-  const ints = reader.slabs.i32[reader.slabOf(slice)]!;
-  const at = (reader.timeByte(slice) >>> 2) + row * 2;
-  return (BigInt(ints[at + 1]!) << 32n) | BigInt(ints[at]! >>> 0);
-}
-
-/** Returns all rows of a slice. */
-function rowsAt(tile: OpenTile, slice: number, rows = new SliceRows(tile)): SliceRows {
-  rows.tile = tile;
-  rows.slice = slice;
-  rows.series = tile.reader.seriesOf(slice);
-  rows.from = tile.reader.rowFrom(slice);
-  rows.until = tile.reader.rowUntil(slice);
-  rows.mask = undefined;
-  return rows;
-}
-
 export class PrecedingRows {
   readonly #tiles: readonly OpenTile[];
   /** The number of each tile's first slice. Slices have one number in all tiles. */
@@ -124,10 +106,10 @@ export class PrecedingRows {
   readonly #earlier: Int32Array;
   /** The last row of each slice that passes the filters, or NONE, or UNKNOWN. */
   readonly #last: Int32Array;
-  readonly #times: TimeClamp;
   readonly #filters: RowFilters;
   readonly #laterFilters: RowFilters;
   #found: SliceRows | undefined;
+  #counted: SliceRows | undefined;
 
   constructor(kernel: ScanKernel, tiles: readonly OpenTile[]) {
     this.#tiles = tiles;
@@ -148,9 +130,8 @@ export class PrecedingRows {
       }
     }
     this.#last = new Int32Array(count).fill(UNKNOWN);
-    this.#times = new TimeClamp(kernel.time);
-    this.#filters = new RowFilters(kernel.rowFilters, { isKept: true });
-    this.#laterFilters = new RowFilters(kernel.window?.filters ?? [], { isKept: true });
+    this.#filters = new RowFilters(kernel);
+    this.#laterFilters = new RowFilters({ time: {}, rowFilters: kernel.window?.filters ?? [] });
   }
 
   /**
@@ -158,15 +139,11 @@ export class PrecedingRows {
    * fail a filter of the window. Returns false if no row is left.
    */
   enter(rows: SliceRows): boolean {
-    const { mask: counted } = rows;
     rows.before = this.#before(rows);
-    rows.counted = counted;
-    if (!this.#laterFilters.apply(rows)) return false;
-    if (counted === undefined) return true;
-    const { from, until, mask } = rows;
-    if (mask === undefined) rows.mask = counted;
-    else for (let row = from; row < until; row++) mask[row]! &= counted[row]!;
-    return mask === undefined || hasRows(mask, rows);
+    this.#counted ??= new SliceRows(rows.tile);
+    this.#counted.begin(rows.tile, rows.slice).select(rows.order, rows.from, rows.until);
+    rows.counted = this.#counted;
+    return this.#laterFilters.apply(rows);
   }
 
   /** Returns undefined if no row is before. The result is valid until the next call. */
@@ -179,8 +156,7 @@ export class PrecedingRows {
       const row = this.#last[earlier]!;
       if (row === NONE) continue;
       const found = this.#rowsOf(earlier);
-      found.from = row;
-      found.until = row + 1;
+      found.select(IN_PLACE, row, row + 1);
       return found;
     }
     return undefined;
@@ -189,21 +165,16 @@ export class PrecedingRows {
   /** Finds the last row that passes in a slice that has not been read yet. */
   #search(slice: number): number {
     const rows = this.#rowsOf(slice);
-    this.#times.clamp(rows);
-    const isPassing = rows.from < rows.until && this.#filters.apply(rows);
-    return isPassing ? lastOf(rows) : NONE;
+    return this.#filters.apply(rows) ? lastOf(rows) : NONE;
   }
 
   #rowsOf(number: number): SliceRows {
     const tile = known(this.#tiles[this.#tileOf[number]!], 'a tile');
-    this.#found = rowsAt(tile, number - this.#first[tile.index]!, this.#found);
-    return this.#found;
+    this.#found ??= new SliceRows(tile);
+    return this.#found.begin(tile, number - this.#first[tile.index]!);
   }
 }
 
-/** Returns the last row that the mask leaves. One does. */
-function lastOf({ until, mask }: SliceRows): number {
-  let row = until - 1;
-  while (mask !== undefined && mask[row] === 0) row--;
-  return row;
+function lastOf({ order, until }: SliceRows): number {
+  return order[until - 1]!;
 }

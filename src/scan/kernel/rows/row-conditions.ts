@@ -16,8 +16,8 @@ import type {
 import { Constant } from './calculations.ts';
 import type { ColumnView } from './column-view.ts';
 import { Comparison } from './comparison.ts';
-import { type Passing, SliceRows, TimeClamp } from './open-tile.ts';
-import { hasRows, isMissing, keepValid, type RowTest } from './row-test.ts';
+import { BLOCK_ROWS, IN_PLACE, type Passing, SliceRows, TimeClamp } from './open-tile.ts';
+import { keepMarked, keepValid, mark, type RowTest } from './row-test.ts';
 import { MATCH, NO_MATCH, type SeriesTest, seriesTest, TextTest } from './series-filter.ts';
 
 /** Makes the view of what is tested. */
@@ -72,17 +72,20 @@ abstract class ColumnTest implements RowTest {
     this.#view = view;
   }
 
-  passing(rows: SliceRows): Passing {
-    return isMissing(this.#view, rows) ? 'none' : 'some';
+  passing(): Passing {
+    return 'some';
   }
 
-  keep(rows: SliceRows, mask: Uint8Array): void {
-    this.#view.bind(rows);
-    if (keepValid(this.#view, rows, mask)) this.pass(this.#view, rows, mask);
+  narrow(rows: SliceRows, out: Int32Array): void {
+    const view = this.#view;
+    view.bind(rows);
+    if (view.isAbsent) rows.select(out, 0, 0);
+    else if (view.valid !== undefined) keepValid(rows, view.valid, 1, out);
+    if (rows.from < rows.until) this.pass(view, rows, out);
   }
 
-  /** Clears the mask of the rows that do not pass. Rows without a value have been cleared before. */
-  protected abstract pass(view: ColumnView, rows: SliceRows, mask: Uint8Array): void;
+  /** Narrows rows that all have a value. */
+  protected abstract pass(view: ColumnView, rows: SliceRows, out: Int32Array): void;
 }
 
 class OfText extends ColumnTest {
@@ -95,37 +98,36 @@ class OfText extends ColumnTest {
     this.#passing = wanted ? MATCH : NO_MATCH;
   }
 
-  protected pass({ ints, base }: ColumnView, rows: SliceRows, mask: Uint8Array): void {
-    const { tile, from, until } = rows;
-    const test = this.#test;
+  protected pass({ ints, base }: ColumnView, rows: SliceRows, out: Int32Array): void {
+    const { tile, order, from, until } = rows;
     const passing = this.#passing;
-    let answers = test.answersOf(tile);
-    for (let row = from; row < until; row++) {
-      // Rows that have been removed may hold no valid code.
-      if (mask[row] === 0) continue;
-      const code = ints[(base + row) | 0]!;
-      let answer = code < answers.length ? answers[code]! : 0;
-      if (answer === 0) {
-        answer = test.learn(tile, code);
-        answers = test.answersOf(tile);
+    let count = 0;
+    // The inner loop calls nothing, so that its arrays are looked up once.
+    for (let at = from; at < until; ) {
+      this.#test.matches(tile, ints[base + order[at]!]!);
+      const answers = this.#test.answersOf(tile);
+      for (; at < until; at++) {
+        const row = order[at]!;
+        const code = ints[(base + row) | 0]!;
+        if (code >= answers.length || answers[code] === 0) break;
+        out[count] = row;
+        count = (count + +(answers[code] === passing)) | 0;
       }
-      if (answer !== passing) mask[row] = 0;
     }
+    rows.select(out, 0, count);
   }
 }
 
 class OfFlag extends ColumnTest {
-  /** The flag is 1 if rows pass whose value is false. */
-  readonly #flip: number;
+  readonly #wanted: 0 | 1;
 
   constructor(view: ColumnView, wanted: boolean) {
     super(view);
-    this.#flip = wanted ? 0 : 1;
+    this.#wanted = wanted ? 1 : 0;
   }
 
-  protected pass({ bytes, base }: ColumnView, { from, until }: SliceRows, mask: Uint8Array): void {
-    const flip = this.#flip;
-    for (let row = from; row < until; row++) mask[row]! &= bytes[(base + row) | 0]! ^ flip;
+  protected pass(view: ColumnView, rows: SliceRows, out: Int32Array): void {
+    keepMarked(rows, view, this.#wanted, out);
   }
 }
 
@@ -148,16 +150,11 @@ class NullTest implements RowTest {
     return this.#isNull ? 'none' : 'all';
   }
 
-  keep(rows: SliceRows, mask: Uint8Array): void {
+  narrow(rows: SliceRows, out: Int32Array): void {
     this.#view.bind(rows);
-    if (!this.#isNull) {
-      keepValid(this.#view, rows, mask);
-      return;
-    }
     const { isAbsent, valid } = this.#view;
-    if (isAbsent) return;
-    if (valid === undefined) mask.fill(0, rows.from, rows.until);
-    else for (let row = rows.from; row < rows.until; row++) mask[row]! &= valid[row]! ^ 1;
+    if (!isAbsent && valid !== undefined) keepValid(rows, valid, this.#isNull ? 0 : 1, out);
+    else if (isAbsent !== this.#isNull) rows.select(out, 0, 0);
   }
 }
 
@@ -165,32 +162,36 @@ class NullTest implements RowTest {
 class TimeTest implements RowTest {
   readonly #times: TimeClamp;
   readonly #isInside: boolean;
-  #from = 0;
-  #until = 0;
+  /** The rows of the slice that are inside of the range. */
+  #inside: SliceRows | undefined;
 
   constructor(times: TimeClamp, isInside: boolean) {
     this.#times = times;
     this.#isInside = isInside;
   }
 
-  passing({ tile, slice, from, until }: SliceRows): Passing {
-    const inside = new SliceRows(tile);
-    inside.slice = slice;
-    inside.from = from;
-    inside.until = until;
+  passing({ tile, slice }: SliceRows): Passing {
+    this.#inside ??= new SliceRows(tile);
+    const inside = this.#inside.begin(tile, slice);
+    const all = inside.until - inside.from;
     this.#times.clamp(inside);
-    this.#from = inside.from;
-    this.#until = inside.until;
-    if (this.#from === this.#until) return this.#isInside ? 'none' : 'all';
-    if (this.#from !== from || this.#until !== until) return 'some';
-    return this.#isInside ? 'all' : 'none';
+    const count = inside.until - inside.from;
+    if (count > 0 && count < all) return 'some';
+    return count > 0 === this.#isInside ? 'all' : 'none';
   }
 
-  keep({ from, until }: SliceRows, mask: Uint8Array): void {
-    if (this.#isInside) mask.fill(0, from, this.#from).fill(0, this.#until, until);
-    else mask.fill(0, this.#from, this.#until);
+  narrow(rows: SliceRows, out: Int32Array): void {
+    const { from, until } = this.#inside!;
+    keepMarked(
+      rows,
+      { bytes: INSIDE.fill(0).fill(1, from, until), base: 0 },
+      this.#isInside ? 1 : 0,
+      out,
+    );
   }
 }
+
+const INSIDE = new Uint8Array(CHUNK_ROWS_MAX);
 
 /** Tests the series of the slice, to which all its rows belong. */
 class OfSeriesTest implements RowTest {
@@ -206,77 +207,94 @@ class OfSeriesTest implements RowTest {
     return this.#answer(tile, series) === this.#wanted ? 'all' : 'none';
   }
 
-  keep(): void {
+  narrow(): void {
     assert(false, 'rows of a series do not differ');
   }
 }
 
-/** Keeps the rows that pass all of its tests. */
-export class AllTest implements RowTest {
+/** Several tests, of which one may decide for all rows of a slice. */
+abstract class Tests {
   readonly #tests: readonly RowTest[];
+  readonly #deciding: Passing;
   /** The first ones of these tests have to read the current rows. */
-  readonly #undecided: RowTest[] = [];
-  #undecidedCount = 0;
+  protected readonly undecided: RowTest[] = [];
+  protected undecidedCount = 0;
 
-  constructor(tests: readonly RowTest[]) {
+  constructor(tests: readonly RowTest[], deciding: 'all' | 'none') {
     this.#tests = tests;
+    this.#deciding = deciding;
   }
 
   passing(rows: SliceRows): Passing {
-    this.#undecidedCount = 0;
+    this.undecidedCount = 0;
     for (const test of this.#tests) {
       const passing = test.passing(rows);
-      if (passing === 'none') return 'none';
-      if (passing === 'some') this.#undecided[this.#undecidedCount++] = test;
+      if (passing === this.#deciding) return passing;
+      if (passing === 'some') this.undecided[this.undecidedCount++] = test;
     }
-    return this.#undecidedCount === 0 ? 'all' : 'some';
-  }
-
-  /** The blocks that any test excludes need not be read for the others. */
-  keep(rows: SliceRows, mask: Uint8Array): void {
-    const count = this.#undecidedCount;
-    for (let at = 0; at < count && count > 1; at++) this.#undecided[at]!.exclude?.(rows, mask);
-    for (let at = 0; at < count; at++) {
-      if (at > 0 && !hasRows(mask, rows)) return;
-      this.#undecided[at]!.keep(rows, mask);
-    }
+    if (this.undecidedCount > 0) return 'some';
+    return this.#deciding === 'all' ? 'none' : 'all';
   }
 }
 
-/** Keeps the rows that pass at least one of its tests. */
-class AnyTest implements RowTest {
-  readonly #tests: readonly RowTest[];
-  /** Some of the current rows may pass the first ones of these tests. */
-  readonly #undecided: RowTest[] = [];
-  #undecidedCount = 0;
-  readonly #kept = new Uint8Array(CHUNK_ROWS_MAX);
-  readonly #ofTest = new Uint8Array(CHUNK_ROWS_MAX);
+/** Keeps the rows that pass all of its tests. */
+export class AllTest extends Tests implements RowTest {
+  constructor(tests: readonly RowTest[]) {
+    super(tests, 'none');
+  }
+
+  mayPass(block: number): boolean {
+    for (let at = 0; at < this.undecidedCount; at++) {
+      if (this.undecided[at]!.mayPass?.(block) === false) return false;
+    }
+    return true;
+  }
+
+  narrow(rows: SliceRows, out: Int32Array): void {
+    if (rows.order === IN_PLACE) this.#skipBlocks(rows, out);
+    for (let at = 0; at < this.undecidedCount && rows.from < rows.until; at++) {
+      this.undecided[at]!.narrow(rows, out);
+    }
+  }
+
+  /** The blocks that any test excludes need not be read for the others. */
+  #skipBlocks(rows: SliceRows, out: Int32Array): void {
+    const { from, until } = rows;
+    let blocks = 0;
+    let passing = 0;
+    for (let block = Math.floor(from / BLOCK_ROWS); block * BLOCK_ROWS < until; block++) {
+      blocks |= 1 << block;
+      if (this.mayPass(block)) passing |= 1 << block;
+    }
+    if (passing === blocks) return;
+    let count = 0;
+    for (let block = 0; passing >> block !== 0; block++) {
+      const end = (passing >> block) & 1 ? Math.min(until, (block + 1) * BLOCK_ROWS) : 0;
+      for (let row = Math.max(from, block * BLOCK_ROWS); row < end; row++) out[count++] = row;
+    }
+    rows.select(out, 0, count);
+  }
+}
+
+/** Keeps the rows that pass at least one of its tests. Each reads those that the others have left. */
+class AnyTest extends Tests implements RowTest {
+  readonly #passed = { bytes: new Uint8Array(CHUNK_ROWS_MAX), base: 0 };
+  readonly #tested = new Int32Array(CHUNK_ROWS_MAX);
 
   constructor(tests: readonly RowTest[]) {
-    this.#tests = tests;
+    super(tests, 'all');
   }
 
-  passing(rows: SliceRows): Passing {
-    this.#undecidedCount = 0;
-    for (const test of this.#tests) {
-      const passing = test.passing(rows);
-      if (passing === 'all') return 'all';
-      if (passing === 'some') this.#undecided[this.#undecidedCount++] = test;
+  narrow(rows: SliceRows, out: Int32Array): void {
+    const { order, from, until } = rows;
+    this.#passed.bytes.fill(0);
+    for (let at = 0; at < this.undecidedCount; at++) {
+      if (at > 0) keepMarked(rows, this.#passed, 0, this.#tested);
+      this.undecided[at]!.narrow(rows, this.#tested);
+      mark(rows, this.#passed.bytes);
+      rows.select(order, from, until);
     }
-    return this.#undecidedCount === 0 ? 'none' : 'some';
-  }
-
-  keep(rows: SliceRows, mask: Uint8Array): void {
-    const { from, until } = rows;
-    const kept = this.#kept.fill(0, from, until);
-    const ofTest = this.#ofTest;
-    for (let at = 0; at < this.#undecidedCount; at++) {
-      const test = this.#undecided[at]!;
-      for (let row = from; row < until; row++) ofTest[row] = mask[row]!;
-      test.keep(rows, ofTest);
-      for (let row = from; row < until; row++) kept[row]! |= ofTest[row]!;
-    }
-    for (let row = from; row < until; row++) mask[row] = kept[row]!;
+    keepMarked(rows, this.#passed, 1, out);
   }
 }
 

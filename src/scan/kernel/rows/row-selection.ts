@@ -5,90 +5,60 @@
  */
 import { CHUNK_ROWS_MAX } from '../../../base/limits/store.ts';
 import type { SliceFilter } from '../../../memory/api.ts';
-import type { RowFilter, ScanKernel } from '../scan-kernel.ts';
+import type { ScanKernel } from '../scan-kernel.ts';
 import { type OpenTile, SliceRows, TimeClamp } from './open-tile.ts';
 import { AllTest, rowTest } from './row-conditions.ts';
-import { hasRows } from './row-test.ts';
 import { viewOf } from './row-values.ts';
 import { type SeriesTest, seriesTest } from './series-filter.ts';
 
 export type ScanFilters = Pick<ScanKernel, 'time' | 'seriesFilters' | 'rowFilters'>;
 
 export class RowSelection implements SliceFilter {
-  readonly #times: TimeClamp;
+  readonly #tile: OpenTile;
   readonly #isPassing: SeriesTest;
-  readonly #rowFilters: RowFilters;
+  readonly #filters: RowFilters;
   readonly #rows: SliceRows;
   #series = -1;
   #isSeriesPassing = false;
 
   constructor(tile: OpenTile, filters: ScanFilters) {
-    this.#times = new TimeClamp(filters.time);
+    this.#tile = tile;
     this.#isPassing = seriesTest(filters.seriesFilters);
-    this.#rowFilters = new RowFilters(filters.rowFilters, { isKept: true });
+    this.#filters = new RowFilters(filters);
     this.#rows = new SliceRows(tile);
   }
 
-  get from(): number {
-    return this.#rows.from;
-  }
-
-  get until(): number {
-    return this.#rows.until;
-  }
-
-  get mask(): Uint8Array | undefined {
-    return this.#rows.mask;
-  }
-
-  apply(slice: number): boolean {
-    const rows = this.#rows;
-    const { reader } = rows.tile;
-    const series = reader.seriesOf(slice);
-    if (series !== this.#series) {
-      this.#series = series;
-      this.#isSeriesPassing = this.#isPassing(rows.tile, series) === true;
+  rowsOf(slice: number): SliceRows | undefined {
+    const rows = this.#rows.begin(this.#tile, slice);
+    if (rows.series !== this.#series) {
+      this.#series = rows.series;
+      this.#isSeriesPassing = this.#isPassing(rows.tile, rows.series) === true;
     }
-    rows.mask = undefined;
-    rows.series = series;
-    rows.slice = slice;
-    rows.from = reader.rowFrom(slice);
-    rows.until = reader.rowUntil(slice);
-    if (!this.#isSeriesPassing) {
-      rows.from = rows.until;
-      return false;
-    }
-    this.#times.clamp(rows);
-    return rows.from < rows.until && this.#rowFilters.apply(rows);
+    return this.#isSeriesPassing && this.#filters.apply(rows) ? rows : undefined;
   }
 }
 
-/**
- * The mask of the current slice for readers that are done with it before anybody else in the thread
- * reads.
- */
-const SHARED_MASK = new Uint8Array(CHUNK_ROWS_MAX);
-
-/** Filters the rows of a slice by the conditions of a kernel or of a scan. */
+/** Filters the rows of a slice by their times and measures. */
 export class RowFilters {
-  readonly #test: AllTest;
-  readonly #mask: Uint8Array;
+  readonly #times: TimeClamp;
+  readonly #test: AllTest | undefined;
+  #passing: Int32Array | undefined;
 
-  /** `isKept`: the mask stays until the next slice, while others in the thread read. */
-  constructor(filters: readonly RowFilter[], { isKept }: { readonly isKept: boolean }) {
-    this.#test = new AllTest(filters.map((filter) => rowTest(filter, viewOf)));
-    this.#mask = isKept && filters.length > 0 ? new Uint8Array(CHUNK_ROWS_MAX) : SHARED_MASK;
+  constructor({ time, rowFilters }: Pick<ScanFilters, 'time' | 'rowFilters'>) {
+    this.#times = new TimeClamp(time);
+    if (rowFilters.length === 0) return;
+    this.#test = new AllTest(rowFilters.map((filter) => rowTest(filter, viewOf)));
   }
 
-  /** Sets the mask of the rows. Returns false if no row is left. */
+  /** Narrows the rows, which stay valid until the next call. Returns false if none is left. */
   apply(rows: SliceRows): boolean {
-    rows.mask = undefined;
+    this.#times.clamp(rows);
+    if (rows.from === rows.until) return false;
+    if (this.#test === undefined) return true;
     const passing = this.#test.passing(rows);
     if (passing !== 'some') return passing === 'all';
-    const mask = this.#mask.fill(1, rows.from, rows.until);
-    this.#test.keep(rows, mask);
-    if (!hasRows(mask, rows)) return false;
-    rows.mask = mask;
-    return true;
+    this.#passing ??= new Int32Array(CHUNK_ROWS_MAX);
+    this.#test.narrow(rows, this.#passing);
+    return rows.from < rows.until;
   }
 }

@@ -1,53 +1,60 @@
 /**
- * What tests of rows have in common. A test first says what it knows without reading rows, and then
- * removes the rows that do not pass from a mask, which marks the rows of a slice by bytes, 0 or 1.
+ * What tests of rows have in common. A test first says what it knows of a slice without reading
+ * rows, and then narrows the wanted rows to those that pass. So each further test reads fewer.
+ *
+ * Loops that narrow write every row, and move on only behind one that passes. They have no branch,
+ * which would be slow where the answers differ from row to row.
  */
-import type { BoundValues, ColumnView } from './column-view.ts';
 import type { Passing, SliceRows } from './open-tile.ts';
 
 export interface RowTest {
   /** Tells which rows of the slice pass, as far as is known without reading them. */
   passing(rows: SliceRows): Passing;
+  /** Returns false if no row passes in a block of the slice that passing() was asked for last. */
+  mayPass?(block: number): boolean;
   /**
-   * Clears the mask of blocks of which no row passes, as far as that is known without reading them.
-   * It is for the same rows as keep(), which may be called without it.
+   * Leaves the rows that pass, in their order. They are written to `out`, which may be the list that
+   * they are in. It may only be called after passing() has returned `some` for the slice.
    */
-  exclude?(rows: SliceRows, mask: Uint8Array): void;
-  /**
-   * Clears the mask of the rows that do not pass. It may only be called after passing() has
-   * returned `some` for the same rows.
-   */
-  keep(rows: SliceRows, mask: Uint8Array): void;
+  narrow(rows: SliceRows, out: Int32Array): void;
 }
 
-/** Tells whether no row of the slice has a value in the column, without reading any. */
-export function isMissing({ column }: ColumnView, { tile, slice }: SliceRows): boolean {
-  return column.kind === 'measure' && tile.reader.layoutOf(slice).slotOf(column.columnId) < 0;
-}
-
-/** Clears the mask where the view has no value. Returns false if it has none at all. */
-export function keepValid(
-  { isAbsent, valid }: BoundValues,
-  { from, until }: SliceRows,
-  mask: Uint8Array,
-): boolean {
-  if (isAbsent) mask.fill(0, from, until);
-  else if (valid !== undefined) {
-    for (let row = from; row < until; row++) mask[row]! &= valid[row]!;
+/** Leaves the rows whose byte, which is 0 or 1 and lies at `base + row`, is the wanted one. */
+export function keepMarked(
+  rows: SliceRows,
+  { bytes, base }: { readonly bytes: Uint8Array; readonly base: number },
+  wanted: 0 | 1,
+  out: Int32Array,
+): void {
+  const { order, from, until } = rows;
+  const flip = wanted ^ 1;
+  let count = 0;
+  for (let at = from; at < until; at++) {
+    const row = order[at]!;
+    out[count] = row;
+    count = (count + (bytes[(base + row) | 0]! ^ flip)) | 0;
   }
-  return !isAbsent;
+  rows.select(out, 0, count);
 }
 
-/** With more rows before the first mark, looking it up takes less time than a loop. */
-const LOOKED_AT = 32;
+/** Leaves the rows that have a value (`wanted` is 1), or those that have none. */
+export function keepValid(
+  rows: SliceRows,
+  valid: Uint8Array,
+  wanted: 0 | 1,
+  out: Int32Array,
+): void {
+  const { order, from, until } = rows;
+  const flip = wanted ^ 1;
+  let count = 0;
+  for (let at = from; at < until; at++) {
+    out[count] = order[at]!;
+    count = (count + (valid[at]! ^ flip)) | 0;
+  }
+  rows.select(out, 0, count);
+}
 
-export function hasRows(
-  marks: Uint8Array,
-  { from, until }: Pick<SliceRows, 'from' | 'until'>,
-): boolean {
-  const near = Math.min(until, from + LOOKED_AT);
-  for (let row = from; row < near; row++) if (marks[row] === 1) return true;
-  if (near === until) return false;
-  const first = marks.indexOf(1, near);
-  return first >= 0 && first < until;
+/** Sets the bytes of the wanted rows to 1. */
+export function mark({ order, from, until }: SliceRows, bytes: Uint8Array): void {
+  for (let at = from; at < until; at++) bytes[order[at]!] = 1;
 }

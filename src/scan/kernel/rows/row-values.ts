@@ -7,11 +7,17 @@
 import { known } from '../../../base/assert.ts';
 import { CHUNK_ROWS_MAX } from '../../../base/limits/store.ts';
 import type { ComputedType, Operand, RowValue } from '../scan-kernel.ts';
-import { calculated } from './calculations.ts';
-import { ColumnView, type ComputedValues, NO_DOUBLES, NO_INTS, RowCells } from './column-view.ts';
-import type { SliceRows } from './open-tile.ts';
+import { Constant, calculated } from './calculations.ts';
+import {
+  type BoundValues,
+  ColumnView,
+  type ComputedValues,
+  RowCells,
+  ShownValues,
+} from './column-view.ts';
+import { IN_PLACE, type SliceRows } from './open-tile.ts';
 import { rowTest } from './row-conditions.ts';
-import type { RowTest } from './row-test.ts';
+import { keepMarked, mark, type RowTest } from './row-test.ts';
 
 /** Makes the view of a column, also of one that is computed. */
 export function viewOf(operand: Operand, as: 'stored' | 'double' = 'stored'): ColumnView {
@@ -37,45 +43,66 @@ function valuesOf(value: RowValue, type: ComputedType): ComputedValues {
   });
 }
 
+/** Values that are first put down by the numbers of their rows. */
+class ValuesOfRows extends ShownValues {
+  protected readonly cells = new RowCells();
+  protected readonly hasValue = new Uint8Array(CHUNK_ROWS_MAX);
+  readonly #valid = new Uint8Array(CHUNK_ROWS_MAX);
+
+  /** Gives the rows the values from the place `first` on, one after the other. */
+  protected put(
+    { isAbsent, valid, base, ints }: BoundValues,
+    first: number,
+    { order, from, until }: Pick<SliceRows, 'order' | 'from' | 'until'>,
+  ): void {
+    const { hasValue } = this;
+    const own = this.cells.ints;
+    if (isAbsent) for (let at = from; at < until; at++) hasValue[order[at]!] = 0;
+    else {
+      for (let at = from, place = first; at < until; at++, place++) {
+        const row = order[at]!;
+        const cell = (base + place) << 1;
+        hasValue[row] = valid === undefined ? 1 : valid[place]!;
+        own[row << 1] = ints[cell]!;
+        own[(row << 1) | 1] = ints[cell | 1]!;
+      }
+    }
+  }
+
+  /** Shows the values of the wanted rows. */
+  protected showFor(rows: SliceRows): void {
+    const { order, from, until } = rows;
+    const { hasValue } = this;
+    this.show(this.cells);
+    this.gather(rows, 'integer');
+    const valid = order === IN_PLACE ? hasValue : this.#valid;
+    if (valid !== hasValue) for (let at = from; at < until; at++) valid[at] = hasValue[order[at]!]!;
+    const missing = valid.indexOf(0, from);
+    this.valid = missing < 0 || missing >= until ? undefined : valid;
+  }
+}
+
 /** Has the value of a column in the row before, among the rows that pass the filters. */
-class Previous extends RowCells implements ComputedValues {
+class Previous extends ValuesOfRows implements ComputedValues {
   readonly #column: ColumnView;
 
   constructor(column: ColumnView) {
     super();
     this.#column = column;
-    this.valid = new Uint8Array(CHUNK_ROWS_MAX);
   }
 
   bind(rows: SliceRows): void {
-    const { from, until, mask, counted, before } = rows;
-    const isValid = known(this.valid, 'marks');
-    const own = this.ints;
-    let [carried, low, high] = [0, 0, 0];
-    if (before !== undefined) {
-      const { isAbsent, valid, ints, base } = this.#bound(before);
-      carried = isAbsent || valid?.[before.from] === 0 ? 0 : 1;
-      [low, high] = [ints[(base + before.from) * 2]!, ints[(base + before.from) * 2 + 1]!];
-    }
     // A row that fails a filter of the window is still a previous one.
-    rows.mask = counted;
-    const { isAbsent, valid, ints, base } = this.#bound(rows);
-    rows.mask = mask;
-    for (let row = from; row < until; row++) {
-      isValid[row] = 0;
-      if (counted !== undefined && counted[row] === 0) continue;
-      if (mask === undefined || mask[row] === 1) isValid[row] = carried;
-      own[row * 2] = low;
-      own[row * 2 + 1] = high;
-      carried = isAbsent || (valid !== undefined && valid[row] === 0) ? 0 : 1;
-      low = ints[(base + row) * 2]!;
-      high = ints[(base + row) * 2 + 1]!;
+    const counted = known(rows.counted, 'the rows of a window');
+    const { order, from, until } = counted;
+    this.hasValue[order[from]!] = 0;
+    if (rows.before !== undefined) {
+      this.#column.bind(rows.before);
+      this.put(this.#column, rows.before.from, { order, from, until: from + 1 });
     }
-  }
-
-  #bound(rows: SliceRows): ColumnView {
-    this.#column.bind(rows);
-    return this.#column;
+    this.#column.bind(counted);
+    this.put(this.#column, from, { order, from: from + 1, until });
+    this.showFor(rows);
   }
 }
 
@@ -84,79 +111,64 @@ interface Branch {
   readonly values: ComputedValues;
 }
 
-class Choice implements ComputedValues {
-  isAbsent = true;
-  valid: Uint8Array | undefined;
-  base = 0;
-  doubles = NO_DOUBLES;
-  ints = NO_INTS;
+/** A branch is computed for its own rows alone, as it may fail in others. */
+class Choice extends ValuesOfRows implements ComputedValues {
   readonly #branches: readonly Branch[];
   readonly #otherwise: ComputedValues;
-  readonly #own = new RowCells();
-  readonly #valid = new Uint8Array(CHUNK_ROWS_MAX);
-  /** The rows that no branch has taken yet. */
-  readonly #open = new Uint8Array(CHUNK_ROWS_MAX);
-  readonly #taken = new Uint8Array(CHUNK_ROWS_MAX);
+  /** Marks the rows that a branch has taken. */
+  readonly #taken = { bytes: new Uint8Array(CHUNK_ROWS_MAX), base: 0 };
+  readonly #rows = new Int32Array(CHUNK_ROWS_MAX);
 
   constructor(branches: readonly Branch[], otherwise: ComputedValues) {
+    super();
     this.#branches = branches;
     this.#otherwise = otherwise;
   }
 
   bind(rows: SliceRows): void {
-    let areAllOpen = true;
+    const { order, from, until } = rows;
+    let rest = this.#otherwise;
+    let isDivided = false;
     for (const { test, values } of this.#branches) {
       const passing = test.passing(rows);
       if (passing === 'none') continue;
       if (passing === 'all') {
-        this.#end(values, rows, areAllOpen);
-        return;
+        rest = values;
+        break;
       }
-      if (areAllOpen) this.#begin(rows);
-      areAllOpen = false;
-      this.#taken.set(this.#open.subarray(rows.from, rows.until), rows.from);
-      test.keep(rows, this.#taken);
-      this.#copy(values, this.#taken, rows);
-      for (let row = rows.from; row < rows.until; row++) this.#open[row]! ^= this.#taken[row]!;
+      if (isDivided) keepMarked(rows, this.#taken, 0, this.#rows);
+      else this.#begin(rows);
+      isDivided = true;
+      test.narrow(rows, this.#rows);
+      this.#put(values, rows);
+      mark(rows, this.#taken.bytes);
+      rows.select(order, from, until);
     }
-    this.#end(this.#otherwise, rows, areAllOpen);
+    if (!isDivided) {
+      rest.bind(rows);
+      this.show(rest);
+      return;
+    }
+    if (rest !== this.#otherwise || !(rest instanceof Constant)) {
+      keepMarked(rows, this.#taken, 0, this.#rows);
+      this.#put(rest, rows);
+      rows.select(order, from, until);
+    }
+    this.showFor(rows);
   }
 
-  #begin(rows: SliceRows): void {
-    const { from, until, mask } = rows;
-    this.#valid.fill(0, from, until);
-    if (mask === undefined) this.#open.fill(1, from, until);
-    else this.#open.set(mask.subarray(from, until), from);
+  /** A constant for all other rows is there first, so that these need not be looked for. */
+  #begin({ tile, slice }: SliceRows): void {
+    const otherwise = this.#otherwise;
+    const [from, until] = [tile.reader.rowFrom(slice), tile.reader.rowUntil(slice)];
+    this.#taken.bytes.fill(0, from, until);
+    if (!(otherwise instanceof Constant)) return;
+    this.hasValue.fill(otherwise.isAbsent ? 0 : 1, from, until);
+    if (!otherwise.isAbsent) this.cells.ints.set(otherwise.ints.subarray(0, until * 2));
   }
 
-  /** Gives the rows that are still open the same value. */
-  #end(values: ComputedValues, rows: SliceRows, areAllOpen: boolean): void {
-    if (areAllOpen) values.bind(rows);
-    else this.#copy(values, this.#open, rows);
-    const { isAbsent, base, doubles, ints } = areAllOpen ? values : this.#own;
-    this.isAbsent = isAbsent;
-    this.valid = areAllOpen ? values.valid : this.#valid;
-    this.base = base;
-    this.doubles = doubles;
-    this.ints = ints;
-  }
-
-  /** Copies the values of the rows that are taken. */
-  #copy(values: ComputedValues, taken: Uint8Array, rows: SliceRows): void {
-    // Calculations may fail in the rows of other branches.
-    const { mask } = rows;
-    rows.mask = taken;
+  #put(values: ComputedValues, rows: SliceRows): void {
     values.bind(rows);
-    rows.mask = mask;
-    const { isAbsent, valid, base, ints } = values;
-    if (isAbsent) return;
-    const { ints: own } = this.#own;
-    const ownValid = this.#valid;
-    for (let row = rows.from; row < rows.until; row++) {
-      if (taken[row] === 0 || (valid !== undefined && valid[row] === 0)) continue;
-      ownValid[row] = 1;
-      own[row * 2] = ints[(base + row) * 2]!;
-      own[row * 2 + 1] = ints[(base + row) * 2 + 1]!;
-    }
+    this.put(values, rows.from, rows);
   }
 }

@@ -88,7 +88,7 @@ export class TextTest {
   }
 
   matches(tile: SeriesSource, code: number): boolean {
-    return (this.answersOf(tile)[code] || this.learn(tile, code)) === MATCH;
+    return (this.answersOf(tile)[code] || this.#learn(tile, code)) === MATCH;
   }
 
   /** Returns the answers for the texts of a tile, as long as no more are learned. */
@@ -97,7 +97,7 @@ export class TextTest {
     return this.#answers[index];
   }
 
-  learn(tile: SeriesSource, code: number): number {
+  #learn(tile: SeriesSource, code: number): number {
     let answers = this.answersOf(tile);
     if (code >= answers.length) {
       const more = new Uint8Array(2 * code + 1);

@@ -24,7 +24,7 @@ export interface Accumulator {
   clear(slots: number): void;
   /** Sets the slice whose rows are added next. */
   bind(rows: SliceRows): void;
-  /** Adds rows of the bound slice, without those that its mask leaves out. */
+  /** Adds rows of the bound slice. */
   add(runs: Runs): void;
   /**
    * Returns the state of the first `slots` slots, for another accumulator to merge. The arrays are
@@ -81,7 +81,7 @@ export abstract class ColumnAccumulator<S extends SlotState> implements MergingA
 }
 
 /**
- * Runs of consecutive rows of a slice, each of which belongs to one slot. They are reused from
+ * Runs of places among the wanted rows of a slice, each of which belongs to one slot. They are reused from
  * slice to slice.
  */
 export class Runs {

@@ -54,7 +54,6 @@ export class DistinctTexts implements MergingAccumulator {
     this.#number = code < 0 ? -1 : this.#numberOf(tile.dictionary.text(code));
   }
 
-  /** Some row of each run passes the mask. */
   add({ count, slots }: Runs): void {
     if (this.#number < 0) return;
     for (let i = 0; i < count; i++) this.#add(slots[i]!, this.#number);

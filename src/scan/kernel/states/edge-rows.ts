@@ -50,14 +50,7 @@ export class EdgeRows implements Accumulator {
 
   #add(slot: number, from: number, until: number): void {
     const rows = this.#rows!;
-    const { mask, order } = rows;
-    let row = this.#isLast ? until - 1 : from;
-    if (order !== undefined) row = order[row]!;
-    else if (mask !== undefined) {
-      const step = this.#isLast ? -1 : 1;
-      while (row >= from && row < until && mask[row] === 0) row += step;
-      if (row < from || row === until) return;
-    }
+    const row = rows.order[this.#isLast ? until - 1 : from]!;
     const low = this.#ints[this.#base + row * 2]!;
     const high = this.#ints[this.#base + row * 2 + 1]!;
     if (this.tile[slot]! >= 0) {

@@ -1,9 +1,10 @@
 /**
  * Computes statistics of two columns, such as their correlation, in one pass over the rows that
- * have both values. Means and deviations follow Welford's recurrence. A deviation or variance is
- * that of a column beside itself.
+ * have both values. Means and deviations follow Welford's recurrence, as in SQL. That divides for each
+ * row, so a long run is added up instead, as distances from its first row. A deviation or variance
+ * is that of a column beside itself.
  */
-import { type ColumnView, NO_DOUBLES } from '../rows/column-view.ts';
+import { ALL_VALID, type ColumnView, NO_DOUBLES } from '../rows/column-view.ts';
 import type { Moment, PairStatistic } from '../scan-kernel.ts';
 import { ColumnAccumulator, type Runs } from './accumulator.ts';
 
@@ -18,20 +19,60 @@ type MomentState = {
   readonly products: Float64Array;
 };
 
+/** The state of one run, as that of a slot. */
+const RUN: MomentState = stateOf(new Float64Array(6));
+const SUMMED_ROWS_MIN = 32;
+
+function stateOf(cells: Float64Array): MomentState {
+  const part = (at: number) => cells.subarray(at, at + 1);
+  return {
+    ...{ counts: part(0), meansY: part(1), meansX: part(2) },
+    ...{ squaresY: part(3), squaresX: part(4), products: part(5) },
+  };
+}
+
 export class Moments extends ColumnAccumulator<MomentState> {
   readonly #x: ColumnView;
 
   constructor(y: ColumnView, x: ColumnView) {
-    super(y, {
-      ...{ counts: NO_DOUBLES, meansY: NO_DOUBLES, meansX: NO_DOUBLES },
-      ...{ squaresY: NO_DOUBLES, squaresX: NO_DOUBLES, products: NO_DOUBLES },
-    });
+    super(y, stateOf(NO_DOUBLES));
     this.#x = x;
   }
 
   add({ count, slots, from, until }: Runs): void {
     if (this.view.isAbsent || this.#x.isAbsent) return;
-    for (let i = 0; i < count; i++) this.#add(slots[i]!, from[i]!, until[i]!);
+    for (let i = 0; i < count; i++) {
+      if (until[i]! - from[i]! < SUMMED_ROWS_MIN) this.#add(slots[i]!, from[i]!, until[i]!);
+      else this.#addSummed(slots[i]!, from[i]!, until[i]!);
+    }
+  }
+
+  #addSummed(slot: number, from: number, until: number): void {
+    const { doubles: ys, base: baseY, valid: validY = ALL_VALID } = this.view;
+    const { doubles: xs, base: baseX, valid: validX = ALL_VALID } = this.#x;
+    let row = from;
+    while (row < until && (validY[row]! & validX[row]!) === 0) row++;
+    if (row === until) return;
+    const [firstY, firstX] = [ys[baseY + row]!, xs[baseX + row]!];
+    let [count, sumY, sumX, squaresY, squaresX, products] = [0, 0, 0, 0, 0, 0];
+    for (; row < until; row++) {
+      if ((validY[row]! & validX[row]!) === 0) continue;
+      const y = ys[(baseY + row) | 0]! - firstY;
+      const x = xs[(baseX + row) | 0]! - firstX;
+      count++;
+      sumY += y;
+      sumX += x;
+      squaresY += y * y;
+      squaresX += x * x;
+      products += x * y;
+    }
+    RUN.counts[0] = count;
+    RUN.meansY[0] = firstY + sumY / count;
+    RUN.meansX[0] = firstX + sumX / count;
+    RUN.squaresY[0] = squaresY - sumY * (sumY / count);
+    RUN.squaresX[0] = squaresX - sumX * (sumX / count);
+    RUN.products[0] = products - sumX * (sumY / count);
+    this.#mergeOne(slot, RUN, 0);
   }
 
   #add(slot: number, from: number, until: number): void {
@@ -47,8 +88,10 @@ export class Moments extends ColumnAccumulator<MomentState> {
     for (let row = from; row < until; row++) {
       if (validY !== undefined && validY[row] === 0) continue;
       if (validX !== undefined && validX[row] === 0) continue;
-      const [y, x] = [ys[(baseY + row) | 0]!, xs[(baseX + row) | 0]!];
-      const [farY, farX] = [y - meanY, x - meanX];
+      const y = ys[(baseY + row) | 0]!;
+      const x = xs[(baseX + row) | 0]!;
+      const farY = y - meanY;
+      const farX = x - meanX;
       count++;
       meanY += farY / count;
       meanX += farX / count;
@@ -64,27 +107,28 @@ export class Moments extends ColumnAccumulator<MomentState> {
     own.products[slot] = products;
   }
 
-  /** Combines two samples by the formulas of Chan, Golub and LeVeque. */
   merge(other: MomentState, slotOf: Int32Array): void {
+    for (let at = 0; at < other.counts.length; at++) this.#mergeOne(slotOf[at]!, other, at);
+  }
+
+  /** Combines two samples by the formulas of Chan, Golub and LeVeque. */
+  #mergeOne(slot: number, other: MomentState, at: number): void {
     const own = this.state;
-    for (let at = 0; at < other.counts.length; at++) {
-      const slot = slotOf[at]!;
-      const [before, added] = [own.counts[slot]!, other.counts[at]!];
-      if (added === 0) continue;
-      const count = before + added;
-      // Where there was nothing before, the distances must not count, even if they are not finite.
-      const weight = before === 0 ? 0 : (before * added) / count;
-      const farY = before === 0 ? 0 : other.meansY[at]! - own.meansY[slot]!;
-      const farX = before === 0 ? 0 : other.meansX[at]! - own.meansX[slot]!;
-      own.counts[slot] = count;
-      own.meansY[slot] =
-        before === 0 ? other.meansY[at]! : own.meansY[slot]! + farY * (added / count);
-      own.meansX[slot] =
-        before === 0 ? other.meansX[at]! : own.meansX[slot]! + farX * (added / count);
-      own.squaresY[slot]! += other.squaresY[at]! + farY * farY * weight;
-      own.squaresX[slot]! += other.squaresX[at]! + farX * farX * weight;
-      own.products[slot]! += other.products[at]! + farX * farY * weight;
-    }
+    const [before, added] = [own.counts[slot]!, other.counts[at]!];
+    if (added === 0) return;
+    const count = before + added;
+    // Where there was nothing before, the distances must not count, even if they are not finite.
+    const weight = before === 0 ? 0 : (before * added) / count;
+    const farY = before === 0 ? 0 : other.meansY[at]! - own.meansY[slot]!;
+    const farX = before === 0 ? 0 : other.meansX[at]! - own.meansX[slot]!;
+    own.counts[slot] = count;
+    own.meansY[slot] =
+      before === 0 ? other.meansY[at]! : own.meansY[slot]! + farY * (added / count);
+    own.meansX[slot] =
+      before === 0 ? other.meansX[at]! : own.meansX[slot]! + farX * (added / count);
+    own.squaresY[slot]! += other.squaresY[at]! + farY * farY * weight;
+    own.squaresX[slot]! += other.squaresX[at]! + farX * farX * weight;
+    own.products[slot]! += other.products[at]! + farX * farY * weight;
   }
 
   /** Returns undefined where the result is NULL, and NaN for a deviation that is not finite. */

@@ -13,7 +13,7 @@ import { known } from '../../../base/assert.ts';
 import { grownInts } from '../../../base/group-table.ts';
 import type { ResultColumn } from '../results/results.ts';
 import type { ColumnView } from '../rows/column-view.ts';
-import type { SliceRows } from '../rows/open-tile.ts';
+import { IN_PLACE, type SliceRows } from '../rows/open-tile.ts';
 import type { MergingAccumulator, Runs } from './accumulator.ts';
 
 /** A run consists of five integers, which have this order. */
@@ -43,6 +43,7 @@ export class TimeSeries implements MergingAccumulator {
    */
   #memory = 0;
   #times = 0;
+  #order: Int32Array = IN_PLACE;
 
   constructor(view: ColumnView) {
     this.#view = view;
@@ -57,7 +58,8 @@ export class TimeSeries implements MergingAccumulator {
   }
 
   /** The times and columns of a slice lie in one slab. */
-  bind({ tile, slice }: SliceRows): void {
+  bind({ tile, slice, order }: SliceRows): void {
+    this.#order = order;
     const { reader } = tile;
     const slab = known(reader.slabs.i32[reader.slabOf(slice)], 'a slab');
     this.#times = reader.timeByte(slice) >>> 2;
@@ -70,23 +72,28 @@ export class TimeSeries implements MergingAccumulator {
     const { isAbsent, valid } = this.#view;
     if (isAbsent) return;
     for (let i = 0; i < count; i++) {
-      if (valid === undefined) this.#addRows(slots[i]!, from[i]!, until[i]!);
-      else this.#addValid(valid, slots[i]!, from[i]!, until[i]!);
+      if (valid === undefined && this.#order === IN_PLACE)
+        this.#addRows(slots[i]!, from[i]!, until[i]!);
+      else this.#addStretches(slots[i]!, from[i]!, until[i]!);
     }
   }
 
-  #addValid(valid: Uint8Array, slot: number, from: number, until: number): void {
-    for (let row = from; row < until; row++) {
-      if (valid[row] === 0) continue;
-      const first = row;
-      while (row < until && valid[row] === 1) row++;
-      this.#addRows(slot, first, row);
+  /** Adds the rows with a value at these places, as many at once as lie side by side. */
+  #addStretches(slot: number, from: number, until: number): void {
+    const { valid } = this.#view;
+    const order = this.#order;
+    for (let at = from; at < until; ) {
+      const first = order[at]!;
+      let end = first;
+      for (; at < until && order[at] === end && valid?.[at] !== 0; at++) end++;
+      if (end === first) at++;
+      else this.#addRows(slot, first, end);
     }
   }
 
   #addRows(slot: number, from: number, until: number): void {
     const time = this.#times + from * 2;
-    const value = (this.#view.base + from) * 2;
+    const value = (this.#view.storedBase + from) * 2;
     this.#push({ slot, memory: this.#memory, time, value, points: until - from });
   }
 
