@@ -70,7 +70,7 @@ export class BenchServer {
       child.once('exit', (code) => reject(new Error(`the server ended with ${code}`)));
       child.stdout?.on('data', (text) => {
         banner += String(text);
-        if (banner.includes('npx tessera demo')) resolve();
+        if (banner.includes('SHOW DATABASES')) resolve();
       });
     });
     const server = new BenchServer(child, banner, performance.now() - fromMs);

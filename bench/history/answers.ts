@@ -45,9 +45,12 @@ function keyOf(row: readonly unknown[], keys: number): string {
   return row.slice(0, keys).map(textOf).join(' ');
 }
 
-/** NULL is undefined, null or an empty text, and numbers may have a fraction of zero or none. */
+/**
+ * NULL is undefined, null or an empty text, or NaN, which peers have for a correlation of equal
+ * values. Numbers may have a fraction of zero or none.
+ */
 function textOf(value: unknown): string {
-  const text = String(value ?? '');
+  const text = String(value ?? '').replace(/^-?nan$/i, '');
   if (!TIME.test(text)) return NUMBER.test(text) ? String(Number(text)) : text;
   return new Date(`${text.slice(0, MILLISECONDS_END).replace(' ', 'T')}Z`).toISOString();
 }
