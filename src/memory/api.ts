@@ -50,7 +50,12 @@ export { spaceOf } from './series/series-key.ts';
 export { TextNumbers } from './series/text-numbers.ts';
 export { NotOwner } from './shard.ts';
 export { copiedTile } from './snapshot/copied-tile.ts';
-export { cutSnapshot, dividedSlices, trimmedSnapshot } from './snapshot/cut-snapshot.ts';
+export {
+  cutSnapshot,
+  dividedSlices,
+  sampledSnapshot,
+  trimmedSnapshot,
+} from './snapshot/cut-snapshot.ts';
 export { newestVersions, rowsApart } from './snapshot/newest-versions.ts';
 export { type NullSink, type SliceFilter, TileCursor } from './snapshot/tile-cursor.ts';
 export { TileReader } from './snapshot/tile-reader.ts';

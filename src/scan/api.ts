@@ -106,6 +106,7 @@ export { ResidentObjects } from './resident-objects.ts';
 export { Rivals, type RivalsOptions } from './rivals.ts';
 export { RunFailure, type RunFailureKind } from './run-failure.ts';
 export { PartRunner, type PartRunnerOptions } from './run-part.ts';
+export { sampledValues } from './sampled-values.ts';
 export { type Others, type SendingOptions, sendParts } from './send-parts.ts';
 export { hotRelation, TileScanSource } from './tile-scan-source.ts';
 export {

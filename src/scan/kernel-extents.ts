@@ -39,19 +39,35 @@ export interface Extent {
   readonly maxTime: bigint | undefined;
 }
 
+/** How many different values keys have in a sample of the rows, and how many more in all of them. */
+export interface SampledValues {
+  readonly seen: number;
+  readonly unseen: number;
+}
+
+/** With a value of its own for more than this share of the rows, SQL groups them in less time. */
+const RARE_SHARE_MAX = 1 / 16;
+
 /**
  * Returns whether the kernel keeps no more states than it may. It keeps the states of all groups in
  * memory until it has read the last row, whereas SQL can spill to disk.
  */
-export function fitsKernel(kernel: ScanKernel, extents: readonly Extent[]): boolean {
+export function fitsKernel(
+  kernel: ScanKernel,
+  extents: readonly Extent[],
+  values?: SampledValues,
+): boolean {
   const { keys, aggregates } = kernel;
   const rows = rowsOf(extents);
+  if (values !== undefined && values.unseen > rows * RARE_SHARE_MAX) return false;
   // Each row adds at most one group, and one state, value and point for each aggregate.
   if (rows * (1 + 3 * aggregates.length) <= KERNEL_STATES_MAX) return true;
-  const counted = aggregates.reduce((sum, each) => sum + countedOf(each, kernel, extents), 0);
-  // Nobody knows how many different values a measure has.
+  const counted =
+    aggregates.reduce((sum, each) => sum + countedOf(each, kernel, extents), 0) *
+    Math.max(1, (values?.seen ?? 0) / VALUES_GUESSED);
   const hasValues = keys.some(({ kind }) => kind === 'value');
-  const groups = hasValues ? rows : Math.min(rows, binsMax(keys, extents));
+  const { seen, unseen } = values ?? { seen: 1, unseen: hasValues ? rows : 0 };
+  const groups = Math.min(rows, binsMax(keys, extents) * seen + unseen);
   const states = groups * (1 + aggregates.length);
   return states + counted + rows * pointsOf(aggregates) <= KERNEL_STATES_MAX;
 }

@@ -31,7 +31,8 @@ import { abortAfter, nextTurn, type Timers } from '../host/timers.ts';
 import type { MagneticStore, ObjectPin } from '../magnetic/api.ts';
 import type { MemoryStore, TileSnapshot } from '../memory/api.ts';
 import { dividedPart } from './divide-part.ts';
-import { fitsKernel } from './kernel-extents.ts';
+import type { ScanKernel } from './kernel/scan-kernel.ts';
+import { extentsOf, fitsKernel } from './kernel-extents.ts';
 import type { PartRunnerMetrics } from './metrics.ts';
 import {
   type GenerationSource,
@@ -45,6 +46,7 @@ import {
 import { readPart, TileDictionaries } from './read-part.ts';
 import type { ResidentObjects } from './resident-objects.ts';
 import { RunFailure } from './run-failure.ts';
+import { sampledValues } from './sampled-values.ts';
 
 /**
  * Has a thread read a part whose sources are open. The promise settles when nothing reads them any
@@ -303,9 +305,13 @@ function openHot(part: Part, memory: MemoryStore): readonly OpenPart[] {
     const isSent = kernel === undefined || hasRivals(snapshot.statistics, source.rivals);
     (isSent ? sent : grouped).push({ source, snapshot });
   }
-  const extents = grouped.map(({ snapshot }) => snapshot.statistics);
   const isWorthIt = cellsOf(grouped) >= ROWS_GROUPED_CELLS_MIN;
-  if (kernel && !(isWorthIt && fitsKernel(kernel, extents))) sent.push(...grouped.splice(0));
+  const tiles = grouped.map(
+    ({ snapshot }, place) => ({ kind: 'tile', tile: snapshot.descriptor, place }) as const,
+  );
+  const fits = (own: ScanKernel) =>
+    fitsKernel(own, extentsOf(tiles), sampledValues(own, tiles, memory.slabs));
+  if (kernel && !(isWorthIt && fits(kernel))) sent.push(...grouped.splice(0));
   return [
     { part, hot: grouped, isSent: false },
     { part, hot: sent, isSent: true },

@@ -175,7 +175,7 @@ const CONDITIONS = [
   ...["(NOT o OR v = 'x')", `(d > 2 OR time < ${at(1500)})`, `NOT (b = 7 OR time < ${at(900)})`],
   ...['b IN (7, 12)', 'b NOT IN (7, 12)', 'coalesce(d, 3) > 2', 'd + b IS NULL', 'd / 0 > 1'],
   ...["host LIKE '_'", "host LIKE 'ä%'", "host NOT LIKE '%a%'", "v LIKE 'gr_n'", "v LIKE '%n'"],
-  'mod(d, 2) > 0',
+  ...['mod(d, 2) > 0', 'b + 1 < 9', '(b - 7 = 0 OR abs(b) * 2 > 20)', 'NOT (b + b >= 14)'],
   ...["region LIKE 'e!%' ESCAPE '!'", "(region LIKE 'e%' OR v LIKE '')", 'o <> true'],
 ] as const;
 
@@ -211,11 +211,6 @@ export const AROUND: readonly string[] = [
   `SELECT max(time) - min(time), sum(big) FROM iot.sensors WHERE host = 'nobody'`,
 ];
 
-/** Whether a kernel can compute the aggregate of rows that do not lie side by side. */
-function isOfAnyRows(aggregate: string): boolean {
-  return !/create_time_series|approx_percentile/.test(aggregate);
-}
-
 export const query: fc.Arbitrary<Query> = fc
   .record({
     keys: fc.subarray([...KEYS]),
@@ -226,7 +221,7 @@ export const query: fc.Arbitrary<Query> = fc
   })
   .map(({ keys, values, bin, aggregates, conditions }) => ({
     keys: [...keys, ...values, ...(bin === null ? [] : [bin])],
-    aggregates: values.length === 0 ? aggregates : ['max(time)', ...aggregates.filter(isOfAnyRows)],
+    aggregates,
     conditions: ["host <> 'none'", ...conditions],
   }));
 
@@ -278,6 +273,7 @@ export const rowQuery = fc
     order: fc.constantFrom(
       ...['', ' ORDER BY time DESC LIMIT 5', ' ORDER BY time LIMIT 7', ' ORDER BY time LIMIT 0'],
       ...[' ORDER BY time DESC LIMIT 1000', ' ORDER BY time DESC OFFSET 3 LIMIT 4'],
+      ...[' ORDER BY time, d DESC, host LIMIT 6'],
     ),
   })
   .map(({ columns, conditions, order }) => ({

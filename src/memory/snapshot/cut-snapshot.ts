@@ -57,6 +57,29 @@ export function trimmedSnapshot(
   return pieceOf(descriptor, kept.slice(0, length), rows);
 }
 
+/**
+ * Returns one row of every `step`. The distances between them vary, so that they follow no rhythm
+ * that the values may have.
+ */
+export function sampledSnapshot(descriptor: SnapshotDescriptor, step: number): SnapshotDescriptor {
+  const { slices } = descriptor;
+  const sample: number[] = [];
+  let ahead = step >> 1;
+  for (let at = 0; at < slices.length; at += SLICE_INTS) {
+    const until = slices[at + SLICE.rowUntil]!;
+    let row = slices[at + SLICE.rowFrom]! + ahead;
+    for (
+      ;
+      row < until;
+      row += 1 + ((Math.imul(sample.length, 0x9e3779b1) >>> 8) % (2 * step - 1))
+    ) {
+      sample.push(...slices.subarray(at, at + SLICE.rowFrom), row, row + 1);
+    }
+    ahead = row - until;
+  }
+  return pieceOf(descriptor, Int32Array.from(sample), sample.length / SLICE_INTS);
+}
+
 /** Cuts slices before these rows, which are ascending in each slice. */
 export function dividedSlices(
   descriptor: SnapshotDescriptor,

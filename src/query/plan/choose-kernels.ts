@@ -12,10 +12,10 @@
  */
 import { mapInputs } from '../analyse/tree.ts';
 import type { Expression, Relation, ScanId } from '../analyse/typed.ts';
-import type { NewColumn } from './divided-grouping.ts';
 import { dividedGrouping } from './divided-grouping.ts';
 import type { Constants } from './fold.ts';
 import { kernelOf, type PlannedKernel } from './kernel-rule.ts';
+import type { NewColumn } from './new-expressions.ts';
 
 export interface ChosenKernel extends PlannedKernel {
   /** The relation that stands for what the kernel replaces. */
@@ -49,8 +49,11 @@ class Chooser {
   relation(relation: Relation): Relation {
     const planned = kernelOf(relation, this.#constants);
     // A key that has one value in each series and bin need not be computed for each row.
-    const isOfRows = planned?.kernel.keys.some(({ kind }) => kind === 'value') ?? true;
-    const divided = isOfRows ? this.#divided(relation) : undefined;
+    const possible =
+      valueKeysOf(planned) > 0
+        ? dividedGrouping(relation, this.#constants, this.#newColumn)
+        : undefined;
+    const divided = valueKeysOf(possible?.kernel) < valueKeysOf(planned) ? possible : undefined;
     const kernel = divided?.kernel ?? planned;
     if (kernel === undefined) return mapInputs(relation, (input) => this.relation(input));
     const { scan, table } = kernel.input.scan;
@@ -62,10 +65,13 @@ class Chooser {
     this.kernels.set(scan, { ...kernel, place, ...(divided && { whole: relation }) });
     return place;
   }
+}
 
-  #divided(relation: Relation) {
-    return dividedGrouping(relation, this.#constants, this.#newColumn);
-  }
+/** Returns how many keys a kernel computes for each row. Any number is better than no kernel. */
+function valueKeysOf(planned: PlannedKernel | undefined): number {
+  return (
+    planned?.kernel.keys.filter(({ kind }) => kind === 'value').length ?? Number.POSITIVE_INFINITY
+  );
 }
 
 /**

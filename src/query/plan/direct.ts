@@ -26,10 +26,10 @@ import type {
 } from '../analyse/typed.ts';
 import type { SqlType } from '../analyse/types.ts';
 import type { Kernels } from './choose-kernels.ts';
-import { columnOf } from './divided-grouping.ts';
 import type { Constants } from './fold.ts';
 import { type Filters, readFilters } from './kernel-filter.ts';
 import { KernelInput, resolved } from './kernel-input.ts';
+import { columnOf } from './new-expressions.ts';
 import { ValueReader } from './value-reader.ts';
 
 export interface DirectResult {

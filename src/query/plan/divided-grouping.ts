@@ -1,6 +1,6 @@
 /**
- * Divides a grouping that no kernel can compute into two. A kernel groups the rows by dimensions
- * and bins of time, and SQL groups these groups, of which there are far fewer:
+ * Divides a grouping that no kernel can compute into two. A kernel groups the rows by dimensions,
+ * bins of time and values of measures, and SQL groups these groups, of which there are far fewer:
  *
  *     aggregate [hour]  avg(cpu)              aggregate [hour]  sum(s) / sum(n)
  *       extend hour := hour(time)    ──►        extend hour := hour(start)
@@ -13,11 +13,7 @@
  * (group-reader.ts), and aggregates that can be made of those of its parts (AggregateDivider).
  */
 
-import { assert } from '../../base/assert.ts';
-import { coerce, conjunction, literal } from '../analyse/build.ts';
-import { resolveOperator } from '../analyse/functions/operators.ts';
-import { resolveFunction } from '../analyse/functions/registry.ts';
-import type { ResolvedCall } from '../analyse/functions/resolve.ts';
+import { conjunction, literal } from '../analyse/build.ts';
 import type {
   AggregateCall,
   Column,
@@ -26,12 +22,13 @@ import type {
   Relation,
   RelationOf,
 } from '../analyse/typed.ts';
-import { BIGINT, INTERVAL_DAY_SECOND, type SqlType, TIMESTAMP } from '../analyse/types.ts';
+import { BIGINT, INTERVAL_DAY_SECOND, TIMESTAMP } from '../analyse/types.ts';
 import type { Constants } from './fold.ts';
 import { GroupReader } from './group-reader.ts';
 import { readFilters } from './kernel-filter.ts';
 import { KernelInput } from './kernel-input.ts';
-import { complete, kernelOf, type PlannedKernel } from './kernel-rule.ts';
+import { complete, groupingOf, kernelOf, type PlannedKernel } from './kernel-rule.ts';
+import { aggregateOf, callOf, columnOf, type NewColumn, operationOf } from './new-expressions.ts';
 import { conjunctsOf } from './predicate.ts';
 import { trim } from './trim.ts';
 
@@ -55,14 +52,15 @@ export function dividedGrouping(
   const input = grouping && KernelInput.of(grouping.input);
   if (grouping === undefined || input === undefined) return undefined;
   const start = newColumn(TIMESTAMP);
-  const groups = new GroupReader(input, constants, start);
+  const groups = new GroupReader(input, constants, { start, newColumn });
   const isOfKernel = (condition: Expression): boolean =>
-    readFilters(input.with([condition]), constants) !== undefined;
-  const left = input.conditions.filter((condition) => !isOfKernel(condition));
-  const conditions = complete(left.map((condition) => groups.read(condition)));
+    readFilters(input.with([condition]), constants, false) !== undefined;
+  const isWhole = readFilters(input, constants) !== undefined;
+  const left = isWhole ? [] : input.conditions.filter((condition) => !isOfKernel(condition));
+  const conditions = complete(left.map((condition) => groups.read(condition, 'rows')));
   const keys = complete(
     grouping.keys.map((column) => {
-      const expression = groups.read(input.column(column));
+      const expression = groups.read(input.column(column), 'rows');
       return expression && { column, expression };
     }),
   );
@@ -83,6 +81,7 @@ export function dividedGrouping(
       columns.map(({ id }) => id),
     ),
     constants,
+    isWhole,
   );
   // A group of all rows would be there even if there are no rows.
   if (kernel === undefined || kernel.kernel.keys.length === 0) return undefined;
@@ -97,21 +96,13 @@ export function dividedGrouping(
   return { kernel, above };
 }
 
-function groupingOf(relation: Relation): Grouping | undefined {
-  if (relation.kind === 'aggregate') return relation;
-  if (relation.kind !== 'distinct') return undefined;
-  const { input, columns: keys } = relation;
-  const sets = [keys.map(({ id }) => id)];
-  return { kind: 'aggregate', input, keys, sets, aggregates: [], groupings: [] };
-}
-
 function isColumn(expression: Expression, { id }: Column): boolean {
   return expression.kind === 'column' && expression.column === id;
 }
 
-/** The groups that the kernel makes: one for each series that matters, and each bin of time. */
+/** The groups that the kernel makes: one for each series and value that matters, and each bin. */
 function smallerGroups(
-  { columns, span }: GroupReader,
+  { columns, computed, span }: GroupReader,
   { scan }: KernelInput,
   { start, input, aggregates }: Pick<Grouping, 'input' | 'aggregates'> & { readonly start: Column },
 ): Grouping {
@@ -121,7 +112,10 @@ function smallerGroups(
   const keys = isBinned ? [...columns.values(), start] : [...columns.values()];
   return {
     kind: 'aggregate',
-    input: extended(input, isBinned ? [{ column: start, expression: bin }] : []),
+    input: extended(input, [
+      ...computed,
+      ...(isBinned ? [{ column: start, expression: bin }] : []),
+    ]),
     keys,
     sets: [keys.map(({ id }) => id)],
     aggregates,
@@ -170,7 +164,7 @@ const OF_DIFFERENT_VALUES: ReadonlySet<string> = new Set([
  *
  * There is nothing for percentiles, deviations and the like, whose parts do not make the whole.
  */
-export class AggregateDivider {
+class AggregateDivider {
   /** The aggregates of the small groups, which a kernel computes. */
   readonly within: AggregateCall[] = [];
   /** The aggregates of the groups that the statement asks for, which SQL computes. */
@@ -200,7 +194,11 @@ export class AggregateDivider {
   #whole(call: AggregateCall): Expression | undefined {
     if (!call.distinct && !OF_DIFFERENT_VALUES.has(call.overload.name)) return undefined;
     if (call.arguments.length === 0 || call.orderBy.length > 0) return undefined;
-    const args = call.arguments.map((each) => this.#groups.read(each));
+    // Kernels aggregate numbers themselves, but neither texts nor different values.
+    const args = call.arguments.map((each) => {
+      const isGrouped = call.distinct || /varchar|boolean/.test(each.type.kind);
+      return this.#groups.read(each, isGrouped ? 'rows' : 'series');
+    });
     const filter = call.filter && this.#groups.read(call.filter);
     const known = args.filter((each) => each !== undefined);
     if (known.length < args.length || (call.filter && filter === undefined)) return undefined;
@@ -229,7 +227,7 @@ export class AggregateDivider {
         if (value?.type.kind !== 'double') return undefined;
         const sum = this.#combined('sum', call, [this.#aggregate('sum', [value])]);
         const count = this.#combined('sum', call, [this.#aggregate('count', [value])]);
-        return sum && count && quotientOf(sum, count);
+        return sum && count && operationOf('/', sum, count);
       }
       case 'max_by':
       case 'min_by': {
@@ -266,55 +264,4 @@ export class AggregateDivider {
     this.above.push({ ...combining, ...(outside && { filter: outside }) });
     return columnOf(combining.column);
   }
-}
-
-/** Makes a column with a number of its own. */
-export type NewColumn = (type: SqlType) => Column;
-
-export function columnOf({ id, type }: Column): Expression {
-  return { kind: 'column', column: id, type };
-}
-
-export function callOf(name: string, args: readonly Expression[]): Expression {
-  const { overload, result, values } = resolved(name, args);
-  return { kind: 'call', overload, arguments: values, type: result };
-}
-
-export function quotientOf(dividend: Expression, divisor: Expression): Expression {
-  const operands = [dividend, divisor];
-  const found = resolveOperator(
-    '/',
-    operands.map(({ type }) => type),
-  );
-  assert(found.kind === 'resolved', 'numbers can be divided');
-  return {
-    kind: 'operation',
-    operator: '/',
-    overload: found.overload,
-    type: found.result,
-    operands: operands.map((operand, at) => coerce(operand, found.arguments[at] ?? operand.type)),
-  };
-}
-
-export function aggregateOf(
-  name: string,
-  args: readonly Expression[],
-  newColumn: NewColumn,
-): AggregateCall {
-  const { overload, result, values } = resolved(name, args);
-  const column = newColumn(result);
-  return { column, overload, arguments: values, distinct: false, orderBy: [] };
-}
-
-function resolved(
-  name: string,
-  args: readonly Expression[],
-): Pick<ResolvedCall, 'overload' | 'result'> & { readonly values: readonly Expression[] } {
-  const found = resolveFunction(
-    name,
-    args.map(({ type }) => type),
-  );
-  assert(found.kind === 'resolved', `${name} takes such arguments`);
-  const { overload, result, arguments: types } = found;
-  return { overload, result, values: args.map((arg, at) => coerce(arg, types[at] ?? arg.type)) };
 }

@@ -9,14 +9,24 @@
  *
  * The expressions are rewritten over the start of the bin in the place of the time. Bins are
  * counted from 1970, as those of `bin()`.
+ *
+ * What differs from row to row can become a key of the groups, too. The key is as large a part of
+ * the expression as a kernel can compute, because that has the fewest different values:
+ *
+ *     upper(state)                                    state
+ *     CASE WHEN cpu > 90 THEN 'high' ELSE 'low' END   the number of the branch
  */
 import { KERNEL_PARTS_MAX } from '../../base/limits/query.ts';
 import { BIN_NANOS_MAX } from '../../scan/api.ts';
-import { mapOperands, subqueryOf } from '../analyse/tree.ts';
-import type { Column, ColumnId, Expression } from '../analyse/typed.ts';
+import { literal } from '../analyse/build.ts';
+import { mapOperands, operandsOf, subqueryOf } from '../analyse/tree.ts';
+import type { Column, ColumnId, ComputedColumn, Expression } from '../analyse/typed.ts';
+import { BIGINT, BOOLEAN } from '../analyse/types.ts';
 import { NANOS_PER_DAY } from '../functions/calendar.ts';
 import { type Constants, foldToNanos, foldToText, TRUNCATIONS } from './fold.ts';
-import { belongsToSeries, type KernelInput } from './kernel-input.ts';
+import { RowReader } from './kernel-filter.ts';
+import { belongsToSeries, isMeasure, type KernelInput } from './kernel-input.ts';
+import { columnOf, type NewColumn, operationOf } from './new-expressions.ts';
 
 const DAY = NANOS_PER_DAY;
 const HOUR = 3_600_000_000_000n;
@@ -51,31 +61,42 @@ interface Notes {
   span: bigint;
   parts: number;
   readonly columns: Map<ColumnId, Column>;
+  /** The keys that are computed for each row; undefined if measures may not be read. */
+  readonly computed: ComputedColumn[] | undefined;
 }
 
 export class GroupReader {
   /** The longest bins that do for everything read so far, or 0 if nothing depends on the time. */
   span = 0n;
-  /** The dimensions, and perhaps measure_name, that everything read so far depends on. */
+  /** The columns that everything read so far depends on, and the definitions of computed ones. */
   readonly columns = new Map<ColumnId, Column>();
+  readonly computed: ComputedColumn[] = [];
   readonly #input: KernelInput;
   readonly #constants: Constants;
   readonly #start: Column;
+  readonly #newColumn: NewColumn;
 
   /** `start` is the column with the start of the bin. */
-  constructor(input: KernelInput, constants: Constants, start: Column) {
+  constructor(
+    input: KernelInput,
+    constants: Constants,
+    { start, newColumn }: { readonly start: Column; readonly newColumn: NewColumn },
+  ) {
     this.#input = input;
     this.#constants = constants;
     this.#start = start;
+    this.#newColumn = newColumn;
   }
 
-  /** Returns undefined if rows of one series and bin can have different values. */
-  read(expression: Expression): Expression | undefined {
-    const notes: Notes = { span: 0n, parts: 0, columns: new Map() };
+  /** Returns undefined if rows of one group can have different values. With `rows`, measures are keys. */
+  read(expression: Expression, of: 'series' | 'rows' = 'series'): Expression | undefined {
+    const computed = of === 'rows' ? [] : undefined;
+    const notes: Notes = { span: 0n, parts: 0, columns: new Map(), computed };
     const rewritten = this.#rewrite(expression, notes);
     if (rewritten === undefined) return undefined;
     this.span = commonDivisor(this.span, notes.span);
     for (const [id, column] of notes.columns) this.columns.set(id, column);
+    this.computed.push(...(computed ?? []));
     return rewritten;
   }
 
@@ -83,12 +104,18 @@ export class GroupReader {
     const value = this.#input.resolve(expression);
     notes.parts += 1;
     if (notes.parts > KERNEL_PARTS_MAX || !isRepeatable(value)) return undefined;
+    // Both zeros are in one group, and a function could tell them apart.
+    const mayBeKey =
+      notes.computed !== undefined && (value.type.kind !== 'double' || notes.parts === 1);
     if (value.kind === 'column') {
       const source = this.#input.sourceOf(value);
-      if (source === undefined || !belongsToSeries(source)) return undefined;
+      if (!source || !(belongsToSeries(source) || (mayBeKey && isMeasure(source))))
+        return undefined;
       notes.columns.set(value.column, { id: value.column, type: value.type });
       return value;
     }
+    const key = mayBeKey && this.#readsMeasure(value) ? this.#overKey(value, notes) : undefined;
+    if (key !== undefined) return key;
     const span = this.#spanOf(value);
     if (span !== undefined) {
       notes.span = commonDivisor(notes.span, span);
@@ -101,6 +128,38 @@ export class GroupReader {
       return read ?? operand;
     });
     return isRead ? rewritten : undefined;
+  }
+
+  #readsMeasure(expression: Expression): boolean {
+    const source = this.#input.sourceOf(expression);
+    if (source !== undefined) return isMeasure(source);
+    return operandsOf(this.#input.resolve(expression)).some((each) => this.#readsMeasure(each));
+  }
+
+  /** Makes a key of a number, or of the branch that a CASE or a condition takes, if a kernel can. */
+  #overKey(value: Expression, notes: Notes): Expression | undefined {
+    const keyOf = (expression: Expression): Expression | undefined => {
+      const rows = new RowReader(this.#input, this.#constants, false);
+      if (expression.type.kind === 'integer' || !rows.computed(expression)) return undefined;
+      const column = this.#newColumn(expression.type);
+      notes.computed?.push({ column, expression });
+      notes.columns.set(column.id, column);
+      return columnOf(column);
+    };
+    const choice = value.type.kind === 'boolean' && value.kind !== 'case' ? asCase(value) : value;
+    const own = keyOf(value);
+    if (own !== undefined || choice.kind !== 'case') return own;
+    const numberOf = (at: number) => literal(BigInt(at), BIGINT);
+    const numbered = choice.branches.map(({ when }, at) => ({ when, result: numberOf(at + 1) }));
+    const key = keyOf({ kind: 'case', type: BIGINT, branches: numbered, otherwise: numberOf(0) });
+    const otherwise = key && this.#rewrite(choice.otherwise, notes);
+    const branches = choice.branches.flatMap((branch, at) => {
+      const result = key && this.#rewrite(branch.result, notes);
+      return key && result ? { when: operationOf('=', key, numberOf(at + 1)), result } : [];
+    });
+    return otherwise && branches.length === numbered.length
+      ? { ...choice, branches, otherwise }
+      : undefined;
   }
 
   /** Returns how long a function of the time keeps its value, if the expression is one. */
@@ -163,6 +222,14 @@ export class GroupReader {
     }
     return mapOperands(this.#input.resolve(expression), (operand) => this.#overStart(operand));
   }
+}
+
+function asCase(when: Expression): Expression {
+  const branches = [
+    { when, result: literal(true, BOOLEAN) },
+    { when: { kind: 'not', type: BOOLEAN, value: when } as const, result: literal(false, BOOLEAN) },
+  ];
+  return { kind: 'case', type: BOOLEAN, branches, otherwise: literal(null, BOOLEAN) };
 }
 
 /** Whether the expression has the same value each time that it is computed of the same columns. */

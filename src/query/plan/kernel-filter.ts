@@ -20,8 +20,12 @@ import { type Choice, ValueReader } from './value-reader.ts';
 export type Filters = Pick<ScanKernel<ColumnRef>, 'time' | 'seriesFilters' | 'rowFilters'>;
 
 /** Returns undefined if one of the conditions can only be decided by SQL. */
-export function readFilters(input: KernelInput, constants: Constants): Filters | undefined {
-  const { filters, isComplete } = convertedFilters(input, constants, true);
+export function readFilters(
+  input: KernelInput,
+  constants: Constants,
+  mayFail = true,
+): Filters | undefined {
+  const { filters, isComplete } = convertedFilters(input, constants, mayFail);
   return isComplete ? filters : undefined;
 }
 
@@ -149,9 +153,7 @@ export class RowReader extends ValueReader<ColumnRef> {
     const { operator, operands } = condition;
     const [left, right] = operands.map((each) => this.computed(each));
     if (left === undefined || right === undefined || left.type !== right.type) return undefined;
-    const [a, b] = [asDouble(left), asDouble(right)];
-    const columns = a && b ? ([a, b] as const) : ([left, right] as const);
-    return { kind: 'compare-two', operator, columns };
+    return { kind: 'compare-two', operator, columns: [left, right] };
   }
 
   #comparedValue({ operator, value, constant }: Compared): Filter | undefined {
@@ -169,10 +171,6 @@ export class RowReader extends ValueReader<ColumnRef> {
     const integer = foldToNanos(constant, this.#constants);
     if (integer === undefined || (kind !== 'bigint' && kind !== 'timestamp')) return undefined;
     const column = this.operand(value);
-    const double = column?.kind === 'computed' ? asDouble(column) : undefined;
-    if (double !== undefined && Number.isSafeInteger(Number(integer))) {
-      return { kind: 'compare', column: double, operator, value: Number(integer) };
-    }
     const type = column?.kind === 'computed' ? column.type : column?.type.kind;
     return column && type === kind
       ? { kind: 'compare', column, operator, value: integer }
@@ -217,15 +215,6 @@ export class RowReader extends ValueReader<ColumnRef> {
     if (last === undefined || branches.length !== known.length) return undefined;
     return { kind: 'case', branches, otherwise: last };
   }
-}
-
-/** Returns the same integer as the double that it is computed as, because that compares faster. */
-function asDouble({ type, value }: Computed<ColumnRef>): Computed<ColumnRef> | undefined {
-  if (value.kind !== 'constant' || type !== 'bigint') return undefined;
-  const number = Number(value.value ?? 0);
-  return Number.isSafeInteger(number) && value.value !== null
-    ? { kind: 'computed', type: 'double', value: { kind: 'constant', value: number } }
-    : undefined;
 }
 
 const NOTHING: Value = { kind: 'constant', value: null };

@@ -40,15 +40,15 @@ test.each([
   `SELECT count(*) FROM db.cpu WHERE NOT ${D} > 1`,
   `SELECT floor(${D} / 2) * 2, host, max_by(${D}, time) FROM db.cpu GROUP BY 1, 2`,
   `SELECT DISTINCT ${D} FROM db.cpu`,
+  `SELECT floor(${D}), approx_percentile(${D}, 0.5) FROM db.cpu GROUP BY 1`,
+  `SELECT round(${D}) > 1, count(*) FROM db.cpu GROUP BY 1`,
+  `SELECT count(DISTINCT ${D}) FROM db.cpu`,
 ])('%s is computed by a kernel', (sql) => {
   expect(kernels(sql)).toEqual([true]);
 });
 
 test.each([
   'SELECT host, time, count(*) FROM db.cpu GROUP BY host, time',
-  `SELECT floor(${D}), approx_percentile(${D}, 0.5) FROM db.cpu GROUP BY 1`,
-  `SELECT round(${D}) > 1, count(*) FROM db.cpu GROUP BY 1`,
-  `SELECT count(DISTINCT ${D}) FROM db.cpu`,
   'SELECT sum(hour(time)) FROM db.cpu',
   `SELECT sum(power(${D}, 2)) FROM db.cpu`,
   `SELECT count(*) FROM db.cpu WHERE sin(${D}) > 0.5`,

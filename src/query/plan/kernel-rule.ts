@@ -45,35 +45,34 @@ export interface PlannedKernel {
   readonly readsClock: boolean;
 }
 
-/** Returns the kernel that computes this relation, if there is one. */
-export function kernelOf(relation: Relation, constants: Constants): PlannedKernel | undefined {
-  if (relation.kind === 'distinct') {
-    return planKernel(relation, { keys: relation.columns, aggregates: [] }, constants);
-  }
-  if (relation.kind !== 'aggregate' || relation.groupings.length > 0) return undefined;
-  const [set, ...others] = relation.sets;
-  if (set === undefined || others.length > 0 || set.length !== relation.keys.length) {
-    return undefined;
-  }
-  return planKernel(relation, relation, constants);
-}
-
 type Aggregate = KernelAggregate<ColumnRef>;
 
-interface Grouping {
-  readonly keys: readonly Column[];
-  readonly aggregates: readonly AggregateCall[];
+/** DISTINCT is a grouping without aggregates. */
+export function groupingOf(relation: Relation): RelationOf<'aggregate'> | undefined {
+  if (relation.kind === 'aggregate') return relation;
+  if (relation.kind !== 'distinct') return undefined;
+  const { input, columns: keys } = relation;
+  const sets = [keys.map(({ id }) => id)];
+  return { kind: 'aggregate', input, keys, sets, aggregates: [], groupings: [] };
 }
 
-function planKernel(
-  relation: RelationOf<'aggregate' | 'distinct'>,
-  { keys, aggregates }: Grouping,
+/**
+ * Returns the kernel that computes this relation, if there is one. Without `mayFail` it computes
+ * nothing that can overflow, as it reads rows that the statement leaves out later.
+ */
+export function kernelOf(
+  relation: Relation,
   constants: Constants,
+  mayFail = true,
 ): PlannedKernel | undefined {
-  const source = KernelInput.of(relation.input, true);
+  const grouping = groupingOf(relation);
+  if (grouping === undefined || grouping.groupings.length > 0) return undefined;
+  const { keys, aggregates, sets } = grouping;
+  if (sets.length !== 1 || sets[0]?.length !== keys.length) return undefined;
+  const source = KernelInput.of(grouping.input, true);
   const columns = [...keys, ...aggregates.map((call) => call.column)];
   if (source === undefined || columns.length === 0) return undefined;
-  const filters = readFilters(source, constants);
+  const filters = readFilters(source, constants, mayFail);
   let readsClock = false;
   const watched: Constants = {
     get nowNanos() {
@@ -81,7 +80,7 @@ function planKernel(
       return constants.nowNanos;
     },
   };
-  const rows = new RowReader(source, watched);
+  const rows = new RowReader(source, watched, mayFail);
   const kernelKeys = complete(
     keys.map((key) => {
       const expression = source.column(key);
@@ -92,12 +91,6 @@ function planKernel(
   const calls = complete(aggregates.map((call) => reader.read(call)));
   if (filters === undefined || kernelKeys === undefined || calls === undefined) return undefined;
   if (kernelKeys.filter((key) => key.kind === 'bin').length > 1) return undefined;
-  // Rows of a group that lie far apart take longer to be counted value by value than SQL needs to
-  // sort them. Time series refer to rows that lie side by side.
-  const hasValues = kernelKeys.some(({ kind }) => kind === 'value');
-  if (hasValues && calls.some(({ kind }) => kind === 'time-series' || kind === 'percentile')) {
-    return undefined;
-  }
   const window = source.window && windowOf(source, source.window, constants);
   if (source.window !== undefined && window === undefined) return undefined;
   return {

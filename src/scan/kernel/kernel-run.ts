@@ -79,11 +79,11 @@ export class KernelRun implements GroupBlocks {
     this.#kernel = kernel;
     const extents = tiles.map(({ reader }) => reader.descriptor.statistics);
     this.groupsExpected = groupsMax(kernel, extents);
-    const values = kernel.keys.flatMap((key) => (key.kind === 'value' ? [key.column] : []));
-    this.#slotKeys = new Int32Array(BINNED_INTS + Math.min(1, values.length));
+    const hasValues = kernel.keys.some(({ kind }) => kind === 'value');
+    this.#slotKeys = new Int32Array(BINNED_INTS + Number(hasValues));
     const expected = Math.min(this.groupsExpected, BLOCK_SLOTS);
     this.slots = new GroupTable(this.#slotKeys.length, expected);
-    if (values.length > 0) this.#values = new ValueKeys(values, this.slots, this.#slotKeys);
+    if (hasValues) this.#values = new ValueKeys(kernel, this.slots, this.#slotKeys);
     this.#groups = new SeriesGroups(kernel, tiles);
     this.#filters = new RowFilters(kernel);
     if (kernel.window !== undefined) this.#preceding = new PrecedingRows(kernel, tiles);

@@ -3,7 +3,7 @@
  * answers of SQL over all rows. The rows and the statements are random.
  */
 import fc from 'fast-check';
-import { afterAll, beforeAll, test } from 'vitest';
+import { afterAll, beforeAll, expect, test } from 'vitest';
 import { BothWays } from '../../../../test/support/both-ways.ts';
 import { newIngest } from '../../../../test/support/new-ingest.ts';
 import {
@@ -27,6 +27,8 @@ const KEYS = [
   ...['bin(time + 25m, 1h)', "date_format(time - 7m, '%H:%i')", 'concat(host, region)'],
   ...["CASE WHEN host = 'a' THEN 'first' ELSE region END", 'minute(time) / 10', 'region'],
   ...['CAST(time + 3h AS date)', 'measure_name', "if(hour(time) < 21, host, 'late')"],
+  ...['upper(v)', 'o', 'd > 1', 'b % 2', 'floor(d / 2) + 1', "concat(host, coalesce(v, '-'))"],
+  ...["CASE WHEN d > 3 THEN 'high' WHEN b > 0 THEN v WHEN o THEN host END", "if(b = 7, 'x', 'y')"],
 ];
 const AGGREGATES = [
   ...['count(*)', 'count(d)', 'sum(d)', 'avg(d)', 'min(d)', 'max(b)', 'sum(b)', 'avg(b)'],
@@ -35,12 +37,13 @@ const AGGREGATES = [
   ...['count_if(d > 1)', 'sum(d * 2)', 'count(*) FILTER (WHERE hour(time) = 20)'],
   ...["avg(d) FILTER (WHERE upper(region) = 'EU')", 'sum(b) FILTER (WHERE d > 0)'],
   ...["bool_or(region = 'us')", 'approx_distinct(upper(host))', "count_if(region = 'eu')"],
+  ...['count(DISTINCT v)', 'count(DISTINCT b)', 'max(v)', 'bool_and(o)', 'sum(DISTINCT b)'],
 ];
 const CONDITIONS = [
   ...['hour(time) = 20', 'minute(time) BETWEEN 10 AND 40', "upper(host) IN ('A', 'Ä')"],
   ...["regexp_like(host, '[a-c]')", 'region = host', "coalesce(region, host) <> 'eu'", 'd > 0'],
   ...[`time >= ${at(1000)}`, "host = 'a'", "(hour(time) = 21 OR host = 'b')", 'b IS NOT NULL'],
-  ...['host = region', 'hour(time) = 3'],
+  ...['host = region', 'hour(time) = 3', "regexp_like(v, '^[xg]')", '(length(v) = 1 OR d > 2)'],
 ];
 
 const statement = fc
@@ -73,4 +76,16 @@ test('groups made of smaller groups are those of SQL', { timeout: 120_000 }, asy
     ),
     { numRuns: 20 },
   );
+});
+
+test('nothing overflows in rows that a condition of SQL leaves out', async () => {
+  const world = await newIngest();
+  const row = (host: string, Value: string) => ({
+    ...{ ...FIRST, host },
+    cells: [{ Name: 'big', Type: 'BIGINT', Value }],
+  });
+  await write(world, [row('a', '1'), row('b', '9223372036854775807')], 1);
+  const sql = "SELECT region, sum(big * 2) FROM iot.sensors WHERE upper(host) = 'A' GROUP BY 1";
+  const answer = await ways.summedAnswer(world, sql);
+  expect(answer).toEqual({ rows: [[FIRST.region, '2']] });
 });

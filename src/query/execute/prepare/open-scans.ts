@@ -38,6 +38,7 @@ import {
   rowsOf,
   type ScanKernel,
   type Sharing,
+  sampledValues,
   shareObjects,
   TileDictionaries,
   type TileSources,
@@ -152,7 +153,7 @@ export class OpenScans {
 
   /** Returns what a thread reads for the scan's kernel, or undefined if the kernel cannot run. */
   kernel(scanned: ScannedTable): GroupsPart | undefined {
-    const { readsParts = false, brought, sharing } = this.#around;
+    const { readsParts = false, brought, memory, sharing } = this.#around;
     const { scan: scanId, kernel: planned } = scanned.plan;
     const kernel = known(scanned.kernel, 'a kernel');
     const scan = this.#open(scanned);
@@ -170,7 +171,9 @@ export class OpenScans {
             isRest: answered !== undefined,
           });
     if (before === undefined || !(readsParts || here.every(isInMemory))) return undefined;
-    if (!fitsKernel(kernel, extentsOf([...here, ...before.flat()]))) return undefined;
+    const all = [...here, ...before.flat()];
+    const values = sampledValues(kernel, all, memory.slabs);
+    if (!fitsKernel(kernel, extentsOf(all), values)) return undefined;
 
     if (answered) {
       this.#unread.set(scanId, answered.objects);

@@ -11,9 +11,9 @@ import { CHUNK_ROWS_MAX } from '../../../base/limits/store.ts';
 import { type ColumnType, scanDictionary } from '../../../engine/api.ts';
 import { columnTypeOf, type ResultColumn } from '../results/results.ts';
 import { type ColumnView, NO_INTS } from '../rows/column-view.ts';
-import type { SliceRows } from '../rows/open-tile.ts';
+import { IN_PLACE, type SliceRows } from '../rows/open-tile.ts';
 import { viewOf } from '../rows/row-values.ts';
-import type { Operand } from '../scan-kernel.ts';
+import type { Operand, ScanKernel } from '../scan-kernel.ts';
 import type { Runs } from '../states/accumulator.ts';
 import type { PartialColumn } from './partial-groups.ts';
 
@@ -171,13 +171,14 @@ export class ValueKey {
   #knownTexts({ tile, order, until }: SliceRows, from: number): number {
     const { ints, base, valid } = this.#view;
     const { numbers } = this;
-    const known = this.#ofCodes[tile.index] ?? NO_INTS;
+    const [known, isInPlace] = [this.#ofCodes[tile.index] ?? NO_INTS, order === IN_PLACE];
     for (let at = from; at < until; at++) {
       // A row without a value may hold any code.
       const has = valid === undefined ? 1 : valid[at]!;
-      const code = ints[(base + order[at]!) | 0]! & -has;
-      if (code >= known.length || (known[code] === 0 && has === 1)) return at;
-      numbers[at] = known[code]! & -has;
+      const code = ints[(base + (isInPlace ? at : order[at]!)) | 0]! & -has;
+      const number = code < known.length ? known[code]! & -has : 0;
+      if (number < has) return at;
+      numbers[at] = number;
     }
     return until;
   }
@@ -195,15 +196,16 @@ export class ValueKey {
       else if (!isDouble) small = ints[(cell << 1) | 1] === 0 ? ints[cell << 1]! : -1;
       else if ((doubles[cell]! | 0) === doubles[cell]) small = doubles[cell]! | 0;
       small &= -has;
-      if (small < 0 || small >= SMALL_MAX || (known[small] === 0 && has === 1)) return at;
-      numbers[at] = known[small]! & -has;
+      const number = small >>> 0 < SMALL_MAX ? known[small]! & -has : 0;
+      if (number < has) return at;
+      numbers[at] = number;
     }
     return until;
   }
 }
 
 /** Rows stay in their places if so many of them, on average, follow each other with equal values. */
-const RUN_ROWS_MIN = 16;
+const RUN_ROWS_MIN = 6;
 
 /**
  * Groups the rows of a slice by their values. Their combination of keys ends with a number that
@@ -227,7 +229,12 @@ export class ValueKeys {
   /** The numbers that occur. */
   readonly #found = new Int32Array(CHUNK_ROWS_MAX);
 
-  constructor(columns: readonly Operand[], slots: GroupTable, combination: Int32Array) {
+  /** Rows that are only counted need no order. */
+  readonly #areRowsRead: boolean;
+
+  constructor({ keys, aggregates }: ScanKernel, slots: GroupTable, combination: Int32Array) {
+    const columns = keys.flatMap((key) => (key.kind === 'value' ? [key.column] : []));
+    this.#areRowsRead = aggregates.some(({ kind }) => kind !== 'count-rows');
     this.#keys = columns.map((column) => new ValueKey(column));
     this.#slots = slots;
     this.#combination = combination;
@@ -304,7 +311,9 @@ export class ValueKeys {
       runs.push(this.#slotOf(number), first, this.#count);
       places[number] = first;
     }
-    for (let at = from; at < until; at++) order[places[numbers[at]!]!++] = rows[at]!;
+    if (this.#areRowsRead) {
+      for (let at = from; at < until; at++) order[places[numbers[at]!]!++] = rows[at]!;
+    }
     for (let at = 0; at < count; at++) places[found[at]!] = 0;
   }
 

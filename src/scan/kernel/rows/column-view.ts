@@ -86,9 +86,12 @@ export class ShownValues implements BoundValues {
       }
     } else {
       // The high half is exact, so only the sum rounds, to the nearest double.
+      const isInPlace = order === IN_PLACE;
       for (let at = from; at < until; at++) {
-        const cell = (base + order[at]!) << 1;
-        ownDoubles[at] = ints[cell | 1]! * HIGH + (ints[cell]! >>> 0);
+        const cell = (base + (isInPlace ? at : order[at]!)) << 1;
+        const low = ints[cell]!;
+        const high = ints[cell | 1]!;
+        ownDoubles[at] = high === low >> 31 ? low : high * HIGH + (low >>> 0);
       }
     }
     this.doubles = ownDoubles;

@@ -3,11 +3,27 @@
  */
 import type { KernelComparison } from '../scan-kernel.ts';
 import { ALL_VALID, type ColumnView, type ComputedValues } from './column-view.ts';
-import type { ColumnRanges, OpenTile, Passing, SliceRows } from './open-tile.ts';
+import {
+  type ColumnRanges,
+  IN_PLACE,
+  type OpenTile,
+  type Passing,
+  type SliceRows,
+} from './open-tile.ts';
 import type { RowTest } from './row-test.ts';
 
 /** Halves that are compared as if they had no sign have this bit inverted. */
 const SIGN = 1 << 31;
+/** An outcome has one bit for `<=` and one for `>=`. Beside NaN, it has neither. */
+const [UNORDERED, LESS, GREATER, EQUAL] = [0, 1, 2, 3];
+const HOLDS: Readonly<Record<KernelComparison, number>> = {
+  '<': 1 << LESS,
+  '<=': (1 << LESS) | (1 << EQUAL),
+  '=': 1 << EQUAL,
+  '<>': (1 << LESS) | (1 << GREATER) | (1 << UNORDERED),
+  '>=': (1 << GREATER) | (1 << EQUAL),
+  '>': 1 << GREATER,
+};
 
 interface ComparisonOptions {
   readonly operator: KernelComparison;
@@ -21,16 +37,13 @@ interface ComparisonOptions {
   };
 }
 
-/**
- * Compares two values of the same type. All operators are one of `<`, `<=` and `=`, with the sides
- * or the answers exchanged. Every comparison with NaN is false, but for `<>`.
- */
+/** Compares two values of the same type. */
 export class Comparison implements RowTest {
   readonly #sides: readonly [ComputedValues, ComputedValues];
-  readonly #form: '<' | '<=' | '=';
-  /** The flag is 1 if rows pass for which the comparison is false. */
-  readonly #flip: number;
+  /** Has a bit for each outcome with which a row passes. */
+  readonly #passes: number;
   readonly #isDouble: boolean;
+  readonly #isSmall: boolean;
   readonly #range: ComparisonOptions['range'];
   /** The constant that `range` compares with. */
   readonly #value: number;
@@ -41,15 +54,15 @@ export class Comparison implements RowTest {
   #known: ColumnRanges | undefined;
 
   constructor(
-    [left, right]: readonly [ComputedValues, ComputedValues],
+    sides: readonly [ComputedValues, ComputedValues],
     { operator, isNegated, isDouble, range }: ComparisonOptions,
   ) {
-    this.#sides = operator.startsWith('>') ? [right, left] : [left, right];
-    this.#form = operator === '<>' ? '=' : (operator.replace('>', '<') as '<' | '<=' | '=');
-    this.#flip = (operator === '<>') === isNegated ? 0 : 1;
+    this.#sides = sides;
+    this.#passes = isNegated ? ~HOLDS[operator] : HOLDS[operator];
     this.#isDouble = isDouble;
     this.#range = range;
     this.#value = Number(range?.value);
+    this.#isSmall = (this.#value | 0) === this.#value;
   }
 
   passing({ tile, slice }: SliceRows): Passing {
@@ -82,28 +95,49 @@ export class Comparison implements RowTest {
     const [left, right] = this.#sides;
     left.bind(rows);
     right.bind(rows);
-    if (left.isAbsent || right.isAbsent) rows.select(out, 0, 0);
-    else
-      rows.select(
-        out,
-        0,
-        this.#isDouble ? this.#ofDoubles(rows, out) : this.#ofIntegers(rows, out),
-      );
+    let count = 0;
+    if (!left.isAbsent && !right.isAbsent) {
+      if (this.#isDouble) count = this.#ofDoubles(rows, out);
+      else count = this.#isSmall ? this.#ofSmall(rows, out) : this.#ofIntegers(rows, out);
+    }
+    rows.select(out, 0, count);
   }
 
   /** Writes the rows that pass, and returns their number. */
   #ofDoubles({ order, from, until }: SliceRows, out: Int32Array): number {
-    const { doubles: x, base: a, valid: hasX = ALL_VALID } = this.#sides[0];
-    const { doubles: y, base: b, valid: hasY = ALL_VALID } = this.#sides[1];
-    const flip = this.#flip;
-    const [mayBeLess, mayBeEqual] = [+(this.#form !== '='), +(this.#form !== '<')];
+    const { doubles: x, base: a, valid: hasX } = this.#sides[0];
+    const { doubles: y, base: b, valid: hasY } = this.#sides[1];
+    const [isInPlace, isConstant] = [order === IN_PLACE, this.#range !== undefined];
+    const [passes, constant] = [this.#passes, this.#value];
     let count = 0;
     for (let at = from; at < until; at++) {
       const left = x[(a + at) | 0]!;
-      const right = y[(b + at) | 0]!;
-      const holds = (mayBeLess & +(left < right)) | (mayBeEqual & +(left === right));
-      out[count] = order[at]!;
-      count = (count + ((holds ^ flip) & hasX[at]! & hasY[at]!)) | 0;
+      const right = isConstant ? constant : y[(b + at) | 0]!;
+      let holds = passes >> (+(left <= right) | (+(left >= right) << 1));
+      if (hasX !== undefined) holds &= hasX[at]!;
+      if (hasY !== undefined) holds &= hasY[at]!;
+      out[count] = isInPlace ? at : order[at]!;
+      count = (count + (holds & 1)) | 0;
+    }
+    return count;
+  }
+
+  /** Compares with a constant of 32 bits. All values beyond these are on one side of it. */
+  #ofSmall({ order, from, until }: SliceRows, out: Int32Array): number {
+    const { ints, base, valid } = this.#sides[0];
+    const isInPlace = order === IN_PLACE;
+    const [passes, constant] = [this.#passes, this.#value | 0];
+    let count = 0;
+    for (let at = from; at < until; at++) {
+      const cell = (base + at) << 1;
+      const low = ints[cell]!;
+      const high = ints[cell | 1]!;
+      let outcome = +(low <= constant) | (+(low >= constant) << 1);
+      if (high !== low >> 31) outcome = high < 0 ? LESS : GREATER;
+      let holds = passes >> outcome;
+      if (valid !== undefined) holds &= valid[at]!;
+      out[count] = isInPlace ? at : order[at]!;
+      count = (count + (holds & 1)) | 0;
     }
     return count;
   }
@@ -111,19 +145,18 @@ export class Comparison implements RowTest {
   #ofIntegers({ order, from, until }: SliceRows, out: Int32Array): number {
     const { ints: x, base: a, valid: hasX = ALL_VALID } = this.#sides[0];
     const { ints: y, base: b, valid: hasY = ALL_VALID } = this.#sides[1];
-    const flip = this.#flip;
-    const [mayBeLess, mayBeEqual] = [+(this.#form !== '='), +(this.#form !== '<')];
+    const passes = this.#passes;
     let count = 0;
     for (let at = from; at < until; at++) {
-      const left = (a + at) << 1;
-      const right = (b + at) << 1;
-      const isHighEqual = +(x[left | 1]! === y[right | 1]!);
-      const isLowLess = +((x[left]! ^ SIGN) < (y[right]! ^ SIGN));
-      const isLess = +(x[left | 1]! < y[right | 1]!) | (isHighEqual & isLowLess);
-      const isEqual = isHighEqual & +(x[left]! === y[right]!);
-      const holds = (mayBeLess & isLess) | (mayBeEqual & isEqual);
+      const [first, second] = [(a + at) << 1, (b + at) << 1];
+      let [left, right] = [x[first | 1]!, y[second | 1]!];
+      if (left === right) {
+        left = x[first]! ^ SIGN;
+        right = y[second]! ^ SIGN;
+      }
+      const holds = passes >> (+(left <= right) | (+(left >= right) << 1));
       out[count] = order[at]!;
-      count = (count + ((holds ^ flip) & hasX[at]! & hasY[at]!)) | 0;
+      count = (count + (holds & hasX[at]! & hasY[at]!)) | 0;
     }
     return count;
   }

@@ -100,18 +100,19 @@ class OfText extends ColumnTest {
 
   protected pass({ ints, base }: ColumnView, rows: SliceRows, out: Int32Array): void {
     const { tile, order, from, until } = rows;
-    const passing = this.#passing;
+    const [passing, isInPlace] = [this.#passing, order === IN_PLACE];
     let count = 0;
     // The inner loop calls nothing, so that its arrays are looked up once.
     for (let at = from; at < until; ) {
       this.#test.matches(tile, ints[base + order[at]!]!);
       const answers = this.#test.answersOf(tile);
       for (; at < until; at++) {
-        const row = order[at]!;
+        const row = isInPlace ? at : order[at]!;
         const code = ints[(base + row) | 0]!;
-        if (code >= answers.length || answers[code] === 0) break;
+        const answer = code < answers.length ? answers[code]! : 0;
+        if (answer === 0) break;
         out[count] = row;
-        count = (count + +(answers[code] === passing)) | 0;
+        count = (count + +(answer === passing)) | 0;
       }
     }
     rows.select(out, 0, count);

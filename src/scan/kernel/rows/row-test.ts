@@ -5,7 +5,7 @@
  * Loops that narrow write every row, and move on only behind one that passes. They have no branch,
  * which would be slow where the answers differ from row to row.
  */
-import type { Passing, SliceRows } from './open-tile.ts';
+import { IN_PLACE, type Passing, type SliceRows } from './open-tile.ts';
 
 export interface RowTest {
   /** Tells which rows of the slice pass, as far as is known without reading them. */
@@ -27,10 +27,10 @@ export function keepMarked(
   out: Int32Array,
 ): void {
   const { order, from, until } = rows;
-  const flip = wanted ^ 1;
+  const [flip, isInPlace] = [wanted ^ 1, order === IN_PLACE];
   let count = 0;
   for (let at = from; at < until; at++) {
-    const row = order[at]!;
+    const row = isInPlace ? at : order[at]!;
     out[count] = row;
     count = (count + (bytes[(base + row) | 0]! ^ flip)) | 0;
   }

@@ -151,7 +151,7 @@ export class DoubleSums extends ColumnAccumulator<DoubleSumState> {
     const { sums, counts } = this.state;
     let sum = sums[slot]!;
     if (valid === undefined) {
-      for (let row = from; row < until; row++) sum += doubles[base + row]!;
+      for (let at = base + from, end = base + until; at < end; at++) sum += doubles[at]!;
       counts[slot]! += until - from;
     } else {
       let count = 0;

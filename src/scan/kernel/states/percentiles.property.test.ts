@@ -46,12 +46,12 @@ test('values are counted alike in any order, and however they are divided', () =
     fc.property(data, fc.double({ min: 0, max: 1, noNaN: true }), (each, share) => {
       const values = numbers(each.count, each.seed, each.spread).map((value) => each.sign * value);
       const cut = Math.floor(share * values.length);
-      const whole = countsOf(each.type, values).values(0, 1);
-      const backwards = countsOf(each.type, values.toReversed()).values(0, 1);
+      const whole = countsOf(each.type, values).values(0, 1, 'ascending');
+      const backwards = countsOf(each.type, values.toReversed()).values(0, 1, 'ascending');
       const merged = countsOf(each.type, values.slice(cut));
-      merged.merge(countsOf(each.type, values.slice(0, cut)).values(0, 1), Int32Array.of(0));
+      merged.merge(countsOf(each.type, values.slice(0, cut)).values(0, 1, 'any'), Int32Array.of(0));
       expect(backwards).toEqual(whole);
-      expect(merged.values(0, 1)).toEqual(whole);
+      expect(merged.values(0, 1, 'ascending')).toEqual(whole);
     }),
     { numRuns: 40 },
   );
@@ -62,7 +62,7 @@ test('a value that stands for others differs from them by less than 0.8 %', () =
     fc.property(data, ({ type, sign, spread, count, seed }) => {
       const values = numbers(count, seed, spread).map((value) => sign * value);
       const sorted = Float64Array.from(values).sort();
-      const counted = countsOf(type, values).values(0, 1);
+      const counted = countsOf(type, values).values(0, 1, 'ascending');
       expect(counted.counts.reduce((sum, each) => sum + each, 0)).toBe(count);
       let [rank, error] = [0, 0];
       for (const [place, own] of counted.counts.entries()) {

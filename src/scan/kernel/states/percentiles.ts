@@ -52,7 +52,7 @@ export class Percentiles implements MergingAccumulator {
   }
 
   shared(slots: number): CountedValues {
-    return this.#values.values(0, slots);
+    return this.#values.values(0, slots, 'any');
   }
 
   merge(state: CountedValues, slotOf: Int32Array): void {
@@ -87,7 +87,7 @@ export class Percentiles implements MergingAccumulator {
 
   #valuesOf(from: number, until: number): CountedValues {
     if (this.#written?.from !== from || this.#written.until !== until) {
-      this.#written = { from, until, ...this.#values.values(from, until) };
+      this.#written = { from, until, ...this.#values.values(from, until, 'ascending') };
     }
     return this.#written;
   }

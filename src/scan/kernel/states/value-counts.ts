@@ -38,7 +38,7 @@ export interface CountedCells {
   readonly valid: Uint8Array | undefined;
 }
 
-/** The values of slots, one slot after the other, and ascending within a slot. */
+/** The values of slots, one slot after the other. */
 export type CountedValues = {
   /** How many values each slot has. */
   readonly sizes: Int32Array;
@@ -179,7 +179,7 @@ export class ValueCounts {
   }
 
   /** Returns the values of the slots `from` up to, not including, `until`. */
-  values(from: number, until: number): CountedValues {
+  values(from: number, until: number, order: 'ascending' | 'any'): CountedValues {
     for (let slot = from; slot < until; slot++) this.#settle(slot);
     const sizes = this.#taken.slice(from, until);
     const all = sizes.reduce((sum, size) => sum + size, 0);
@@ -189,7 +189,8 @@ export class ValueCounts {
     for (let slot = from; slot < until; slot++) {
       const end = this.#copy(slot, { cells, counts }, first);
       const Values = this.#hasIntegers(slot) ? BigInt64Array : Float64Array;
-      new Values(cells.buffer, first * 8, end - first).sort();
+      if (order === 'any') first = end;
+      else new Values(cells.buffer, first * 8, end - first).sort();
       for (; first < end; first++) {
         const place = this.#placeOf(slot, cells[first * 2]!, cells[first * 2 + 1]!);
         counts[first] = this.#counts[place]!;
@@ -251,7 +252,10 @@ export class ValueCounts {
     const size = this.#taken[slot]!;
     const old = { cells: new Int32Array(2 * size), counts: new Float64Array(size) };
     this.#copy(slot, old, 0);
-    this.#giveTable(slot, Math.max(PLACES_MIN, this.#places[slot]! * 2));
+    const places = this.#places[slot]!;
+    // Tables of a medium size grow in fewer steps, as each step puts all values anew.
+    const isMedium = places >= 64 && places <= VALUES_EXACT_MAX;
+    this.#giveTable(slot, Math.max(PLACES_MIN, places * (isMedium ? 4 : 2)));
     for (let at = 0; at < size; at++) {
       this.#add(slot, old.cells[at * 2]!, old.cells[at * 2 + 1]!, old.counts[at]!);
     }
