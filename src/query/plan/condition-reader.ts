@@ -14,7 +14,7 @@ import {
 import type { ColumnRef } from '../analyse/schema-lookup.ts';
 import type { Expression, ExpressionOf } from '../analyse/typed.ts';
 import { type Constants, fold, foldToNanos, foldToText } from './fold.ts';
-import { belongsToSeries, type KernelInput } from './kernel-input.ts';
+import { belongsToSeries, complete, type KernelInput } from './kernel-input.ts';
 import { isComparison, MIRRORED, timesWhere } from './predicate.ts';
 
 /** A comparison of an expression with a constant. */
@@ -50,13 +50,9 @@ export class ConditionReader {
     switch (condition.kind) {
       case 'and':
       case 'or': {
-        const operands = condition.operands.map((each) =>
-          this.seriesFilter(this.#input.resolve(each)),
-        );
-        const known = operands.filter((each) => each !== undefined);
-        return known.length === operands.length
-          ? { kind: condition.kind, operands: known }
-          : undefined;
+        const resolved = condition.operands.map((each) => this.#input.resolve(each));
+        const operands = complete(resolved.map((each) => this.seriesFilter(each)));
+        return operands && { kind: condition.kind, operands };
       }
       case 'not': {
         const operand = this.seriesFilter(this.#input.resolve(condition.value));

@@ -13,7 +13,7 @@ import type { ColumnRef } from '../analyse/schema-lookup.ts';
 import type { Expression, ExpressionOf } from '../analyse/typed.ts';
 import { type Compared, ConditionReader, isBoolean, numberOf } from './condition-reader.ts';
 import { type Constants, foldToNanos } from './fold.ts';
-import { isMeasure, type KernelInput } from './kernel-input.ts';
+import { complete, isMeasure, type KernelInput } from './kernel-input.ts';
 import { isComparison } from './predicate.ts';
 import { type Choice, ValueReader } from './value-reader.ts';
 
@@ -93,14 +93,12 @@ export class RowReader extends ValueReader<ColumnRef> {
     const series = this.conditions.seriesFilter(condition);
     if (series !== undefined) return { kind: 'series', filter: series };
     const texts = this.conditions.textFilters(condition);
-    if (texts !== undefined) return texts.every(isOfMeasure) ? allOf(texts) : undefined;
+    if (texts !== undefined) return allOf(texts);
     switch (condition.kind) {
       case 'and':
       case 'or': {
-        const operands = condition.operands.map((each) => this.filter(each));
-        const known = operands.filter((each) => each !== undefined);
-        if (known.length !== operands.length) return undefined;
-        return { kind: condition.kind, operands: known };
+        const operands = complete(condition.operands.map((each) => this.filter(each)));
+        return operands && { kind: condition.kind, operands };
       }
       case 'not': {
         const operand = this.filter(condition.value);
@@ -116,11 +114,9 @@ export class RowReader extends ValueReader<ColumnRef> {
       }
       case 'in-list': {
         const { value, options } = condition;
-        const operands = options.map((constant) =>
-          this.#comparedValue({ operator: '=', value, constant }),
-        );
-        const known = operands.filter((each) => each !== undefined);
-        return known.length === options.length ? { kind: 'or', operands: known } : undefined;
+        const equal = (constant: Expression) => this.#compared({ operator: '=', value, constant });
+        const operands = complete(options.map(equal));
+        return operands && { kind: 'or', operands };
       }
       case 'between':
       case 'operation':
@@ -145,9 +141,8 @@ export class RowReader extends ValueReader<ColumnRef> {
   #comparison(condition: ExpressionOf<'between' | 'operation'>): Filter | undefined {
     const compared = this.conditions.compared(condition);
     if (compared !== undefined) {
-      const filters = compared.map((each) => this.#comparedValue(each));
-      const known = filters.filter((each) => each !== undefined);
-      return known.length === filters.length ? allOf(known) : undefined;
+      const filters = complete(compared.map((each) => this.#compared(each)));
+      return filters && allOf(filters);
     }
     if (condition.kind !== 'operation' || !isComparison(condition.operator)) return undefined;
     const { operator, operands } = condition;
@@ -156,7 +151,7 @@ export class RowReader extends ValueReader<ColumnRef> {
     return { kind: 'compare-two', operator, columns: [left, right] };
   }
 
-  #comparedValue({ operator, value, constant }: Compared): Filter | undefined {
+  #compared({ operator, value, constant }: Compared): Filter | undefined {
     if (isBoolean(constant)) {
       const flag = operator === '=' || operator === '<>' ? this.filter(value) : undefined;
       const isPlain = (operator === '=') === constant.value;
@@ -218,10 +213,6 @@ export class RowReader extends ValueReader<ColumnRef> {
 }
 
 const NOTHING: Value = { kind: 'constant', value: null };
-
-function isOfMeasure({ column }: { readonly column: ColumnRef }): boolean {
-  return isMeasure(column);
-}
 
 function allOf(filters: readonly Filter[]): Filter | undefined {
   const [first, ...others] = filters;

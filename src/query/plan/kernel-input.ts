@@ -118,3 +118,11 @@ export function isMeasure({ kind }: ColumnRef): boolean {
 export function belongsToSeries({ kind }: ColumnRef): boolean {
   return kind === 'dimension' || kind === 'measure_name';
 }
+
+/** Returns undefined if one of the parts is missing. */
+export function complete<T extends object>(
+  parts: readonly (T | undefined)[],
+): readonly T[] | undefined {
+  const known = parts.filter((part) => part !== undefined);
+  return known.length === parts.length ? known : undefined;
+}

@@ -29,7 +29,7 @@ import type { AggregateCall, Column, Expression, Relation, RelationOf } from '..
 import { numberOf } from './condition-reader.ts';
 import { type Constants, foldToNanos, foldToText, TRUNCATIONS } from './fold.ts';
 import { RowReader, readFilters } from './kernel-filter.ts';
-import { belongsToSeries, isMeasure, KernelInput } from './kernel-input.ts';
+import { belongsToSeries, complete, isMeasure, KernelInput } from './kernel-input.ts';
 
 /** That of approx_distinct, if the call names no other. */
 const STANDARD_ERROR = 0.023;
@@ -130,14 +130,6 @@ function windowOf(
     );
   });
   return isKnown ? { partition, filters } : undefined;
-}
-
-/** Returns undefined if one of the parts is missing. */
-export function complete<T extends object>(
-  parts: readonly (T | undefined)[],
-): readonly T[] | undefined {
-  const known = parts.filter((part) => part !== undefined);
-  return known.length === parts.length ? known : undefined;
 }
 
 function keyOf(

@@ -43,7 +43,7 @@ export function predicatesOf(
     case 'and':
       return expression.operands.flatMap((operand) => predicatesOf(operand, constants));
     case 'or':
-      return alternatives(expression.operands, constants);
+      return union(expression.operands.map((operand) => predicatesOf(operand, constants)));
     case 'operation': {
       const { operator, operands } = expression;
       const [left, right] = operands;
@@ -57,8 +57,10 @@ export function predicatesOf(
         ...comparison('<=', value, high, constants),
       ];
     }
-    case 'in-list':
-      return inList(expression.value, expression.options, constants);
+    case 'in-list': {
+      const { value, options } = expression;
+      return union(options.map((option) => comparison('=', value, option, constants)));
+    }
     default:
       return [];
   }
@@ -117,73 +119,32 @@ export function timesWhere(operator: Comparison, nanos: bigint): TimeRange | und
   }
 }
 
-function inList(
-  value: Expression,
-  options: readonly Expression[],
-  constants: Constants,
-): readonly SimplePredicate[] {
-  const equalities = options.map((option) => comparison('=', value, option, constants)[0]);
-  return union(equalities.map((equality) => (equality ? [equality] : [])));
-}
-
-/**
- * Returns what all alternatives have in common. One that is always NULL matches no row and could be
- * left out, but counts here as one without predicates.
- */
-function alternatives(
-  operands: readonly Expression[],
-  constants: Constants,
-): readonly SimplePredicate[] {
-  return union(operands.map((operand) => predicatesOf(operand, constants)));
-}
-
 /** Returns what holds if any branch does: predicates on columns that all branches restrict. */
-function union(branches: readonly (readonly SimplePredicate[])[]): readonly SimplePredicate[] {
-  const [first, ...others] = branches.map(mergePredicates);
-  if (first === undefined) return [];
-  return first.flatMap((predicate) => {
-    const alike = [predicate];
-    for (const other of others) {
-      const same = other.find(
-        (candidate) => candidate.column === predicate.column && candidate.kind === predicate.kind,
-      );
-      if (same === undefined) return [];
-      alike.push(same);
+export function union(
+  branches: readonly (readonly SimplePredicate[])[],
+): readonly SimplePredicate[] {
+  const merged = branches.map(mergePredicates);
+  return (merged[0] ?? []).flatMap(({ kind, column }): readonly SimplePredicate[] => {
+    const alike = merged.flat().filter((each) => each.column === column && each.kind === kind);
+    if (alike.length < merged.length) return [];
+    if (kind === 'one-of') {
+      const values = alike.flatMap((each) => (each.kind === 'one-of' ? each.values : []));
+      return [{ kind, column, values: [...new Set(values)] }];
     }
-    return widenAll(alike);
+    const range = alike.filter((each) => each.kind === 'range').reduce<TimeRange>(widened, NEVER);
+    return range.from === undefined && range.until === undefined
+      ? []
+      : [{ kind, column, ...range }];
   });
 }
 
-/**
- * Combines predicates of one kind. Texts are gathered in one step, because lists can have
- * thousands.
- */
-function widenAll(alike: readonly SimplePredicate[]): readonly SimplePredicate[] {
-  const [first, ...others] = alike;
-  if (first?.kind === 'one-of') {
-    const values = alike.flatMap((each) => (each.kind === 'one-of' ? each.values : []));
-    return [{ ...first, values: [...new Set(values)] }];
-  }
-  let widened: SimplePredicate | undefined = first;
-  for (const other of others) widened = widened && widen(widened, other);
-  return widened === undefined ? [] : [widened];
-}
+const NEVER = { from: 2n ** 64n, until: -(2n ** 64n) };
 
-/** Returns the strictest predicate that follows from either of the two, or undefined. */
-export function widen(a: SimplePredicate, b: SimplePredicate): SimplePredicate | undefined {
-  if (a.kind === 'one-of' && b.kind === 'one-of') {
-    return { ...a, values: [...new Set([...a.values, ...b.values])] };
-  }
-  if (a.kind !== 'range' || b.kind !== 'range') return undefined;
-  const from = a.from !== undefined &&
-    b.from !== undefined && {
-      from: a.from < b.from ? a.from : b.from,
-    };
-  const until = a.until !== undefined &&
-    b.until !== undefined && {
-      until: a.until > b.until ? a.until : b.until,
-    };
-  return from || until ? { kind: 'range', column: a.column, ...from, ...until } : undefined;
+function widened({ from: a, until: c }: TimeRange, { from: b, until: d }: TimeRange): TimeRange {
+  return {
+    ...(a !== undefined && b !== undefined && { from: a < b ? a : b }),
+    ...(c !== undefined && d !== undefined && { until: c > d ? c : d }),
+  };
 }
 
 /** Combines predicates that all hold into one for each column and kind. */

@@ -44,13 +44,7 @@ function collectNames(relation: Relation, names: Map<ColumnId, string>): void {
   if (relation.kind === 'scan') {
     for (const { column, source } of relation.columns) names.set(column.id, source.name);
   }
-  for (const input of allInputs(relation)) collectNames(input, names);
-}
-
-function allInputs(relation: Relation): readonly Relation[] {
-  const ctes = relation.kind === 'with' ? relation.ctes.map((cte) => cte.relation) : [];
-  const inputs = inputsOf(relation).filter((input) => !ctes.includes(input));
-  return [...ctes, ...inputs];
+  for (const input of inputsOf(relation)) collectNames(input, names);
 }
 
 function printRelation(relation: Relation, printing: Printing): void {
@@ -63,7 +57,7 @@ function printRelation(relation: Relation, printing: Printing): void {
     return;
   }
   lines.push('  '.repeat(depth) + describeRelation(relation, names));
-  for (const input of allInputs(relation)) printRelation(input, inside);
+  for (const input of inputsOf(relation)) printRelation(input, inside);
 }
 
 function describeRelation(relation: Relation, names: ColumnNames): string {

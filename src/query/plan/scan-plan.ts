@@ -46,7 +46,7 @@ import {
   mergePredicates,
   predicatesOf,
   type SimplePredicate,
-  widen,
+  union,
 } from './predicate.ts';
 
 export interface ScanColumnPlan {
@@ -189,7 +189,7 @@ class Pusher {
       case 'with':
         this.push(relation.input, demand);
         for (const { cte, relation: body } of relation.ctes.toReversed()) {
-          this.push(body, { ...EVERYTHING, predicates: commonTo(this.#uses.get(cte) ?? []) });
+          this.push(body, { ...EVERYTHING, predicates: union(this.#uses.get(cte) ?? []) });
         }
         return;
       case 'filter':
@@ -361,22 +361,6 @@ function renamed(demand: Demand, set: RelationOf<'set'>, branch: readonly Column
     return column === undefined ? [] : [{ ...predicate, column }];
   });
   return { ...EVERYTHING, predicates };
-}
-
-/** Returns the predicates that hold for every row that any of the uses needs. */
-function commonTo(uses: readonly (readonly SimplePredicate[])[]): readonly SimplePredicate[] {
-  const [first, ...others] = uses;
-  if (first === undefined) return [];
-  return first.flatMap((predicate) => {
-    let common: SimplePredicate | undefined = predicate;
-    for (const other of others) {
-      const same = other.find(
-        (candidate) => candidate.kind === predicate.kind && candidate.column === predicate.column,
-      );
-      common = common && same && widen(common, same);
-    }
-    return common === undefined ? [] : [common];
-  });
 }
 
 /** Returns all scans of the tree, including those of sub-queries. */

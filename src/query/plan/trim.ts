@@ -9,8 +9,7 @@
  * Columns that determine which rows there are, are always needed: grouping keys, and the columns of
  * DISTINCT and of set operations other than UNION ALL.
  */
-import { assertNever } from '../../base/assert.ts';
-import { mapAggregate, mapOperands, mapWindow, operandsOf, subqueryOf } from '../analyse/tree.ts';
+import { mapInputs, mapOperands, subqueryOf } from '../analyse/tree.ts';
 import type { Column, ColumnId, Cte, Expression, Relation, RelationOf } from '../analyse/typed.ts';
 
 /** What is left of a filter's condition; undefined if it leaves out no rows. */
@@ -37,58 +36,47 @@ class Trimmer {
 
   trim(relation: Relation): Relation {
     switch (relation.kind) {
-      case 'single-row':
-        return relation;
       case 'scan':
         return this.#scan(relation);
-      case 'values': {
-        const rows = relation.rows.map((row) => row.map((value) => this.#expression(value)));
-        return { ...relation, rows };
-      }
       case 'cte-scan':
         return this.#cteScan(relation);
       case 'with':
         return this.#with(relation);
-      case 'filter': {
-        const remaining = this.#remaining(relation);
-        if (remaining === undefined) return this.trim(relation.input);
-        const condition = this.#expression(remaining);
-        return { ...relation, condition, input: this.trim(relation.input) };
-      }
-      case 'project': {
-        const columns = relation.columns.filter((column) => this.#needs(column));
-        return { ...relation, columns, input: this.trim(relation.input) };
-      }
-      case 'extend':
-        return this.#extend(relation);
-      case 'aggregate':
-        return this.#aggregate(relation);
-      case 'window':
-        return this.#window(relation);
       case 'join':
         return this.#join(relation);
-      case 'unnest': {
-        const arrays = relation.arrays.map((unnested) => ({
-          ...unnested,
-          array: this.#expression(unnested.array),
-        }));
-        return { ...relation, arrays };
-      }
       case 'set':
         return this.#set(relation);
+      case 'filter': {
+        const condition = this.#remaining(relation);
+        return condition ? this.#below({ ...relation, condition }) : this.trim(relation.input);
+      }
+      case 'project':
+        return this.#below({ ...relation, columns: relation.columns.filter(this.#needs) });
+      case 'extend': {
+        const additions = this.#neededOf(relation.additions);
+        return additions[0] ? this.#below({ ...relation, additions }) : this.trim(relation.input);
+      }
+      case 'window': {
+        const calls = this.#neededOf(relation.calls);
+        return calls[0] ? this.#below({ ...relation, calls }) : this.trim(relation.input);
+      }
+      case 'aggregate': {
+        for (const key of relation.keys) this.needed.add(key.id);
+        const aggregates = this.#neededOf(relation.aggregates);
+        const groupings = this.#neededOf(relation.groupings);
+        return this.#below({ ...relation, aggregates, groupings });
+      }
       case 'distinct':
         for (const column of relation.columns) this.needed.add(column.id);
-        return { ...relation, input: this.trim(relation.input) };
-      case 'sort': {
-        const keys = relation.keys.map((key) => ({
-          ...key,
-          expression: this.#expression(key.expression),
-        }));
-        return { ...relation, keys, input: this.trim(relation.input) };
-      }
+        return this.#below(relation);
       default:
-        return assertNever(relation, 'relation');
+        return this.#below(relation);
     }
+  }
+
+  /** Notes what the expressions of the relation read, and then trims its input. */
+  #below(relation: Relation): Relation {
+    return mapInputs(relation, (input) => this.trim(input), this.#expression);
   }
 
   /**
@@ -96,33 +84,31 @@ class Trimmer {
    * that is there.
    */
   #scan(scan: RelationOf<'scan'>): Relation {
-    const columns = scan.columns.filter((each) => this.#needs(each.column));
+    const columns = this.#neededOf(scan.columns);
     if (columns.length > 0) return { ...scan, columns };
     const time = scan.columns.filter(({ source }) => source.kind === 'time');
     return { ...scan, columns: time.length > 0 ? time : scan.columns.slice(0, 1) };
   }
 
-  #needs(column: Column): boolean {
-    return this.needed.has(column.id);
+  readonly #needs = (column: Column): boolean => this.needed.has(column.id);
+
+  #neededOf<T extends { readonly column: Column }>(all: readonly T[]): readonly T[] {
+    return all.filter(({ column }) => this.#needs(column));
   }
 
   /** Marks the columns that the expression reads as needed, and trims its sub-queries. */
-  #expression(expression: Expression): Expression {
+  readonly #expression = (expression: Expression): Expression => {
     if (expression.kind === 'column') this.needed.add(expression.column);
-    const operands = operandsOf(expression);
-    const mapped =
-      operands.length === 0
-        ? expression
-        : mapOperands(expression, (operand) => this.#expression(operand));
+    const mapped = mapOperands(expression, this.#expression);
     const query = subqueryOf(mapped);
     if (query === undefined) return mapped;
     if (mapped.kind !== 'exists') this.needed.add(query.column.id);
     return { ...mapped, query: { ...query, relation: this.trim(query.relation) } } as Expression;
-  }
+  };
 
   #cteScan(relation: RelationOf<'cte-scan'>): Relation {
     this.#usedCtes.add(relation.cte);
-    const columns = relation.columns.filter((each) => this.#needs(each.column));
+    const columns = this.#neededOf(relation.columns);
     for (const { source } of columns) this.needed.add(source);
     return { ...relation, columns };
   }
@@ -136,31 +122,6 @@ class Trimmer {
       ctes.unshift({ ...cte, columns, relation: this.trim(cte.relation) });
     }
     return ctes.length === 0 ? input : { ...relation, ctes, input };
-  }
-
-  #extend(relation: RelationOf<'extend'>): Relation {
-    const additions = relation.additions
-      .filter((addition) => this.#needs(addition.column))
-      .map(({ column, expression }) => ({ column, expression: this.#expression(expression) }));
-    const input = this.trim(relation.input);
-    return additions.length === 0 ? input : { ...relation, additions, input };
-  }
-
-  #aggregate(relation: RelationOf<'aggregate'>): Relation {
-    for (const key of relation.keys) this.needed.add(key.id);
-    const aggregates = relation.aggregates
-      .filter((call) => this.#needs(call.column))
-      .map((call) => mapAggregate(call, (each) => this.#expression(each)));
-    const groupings = relation.groupings.filter((call) => this.#needs(call.column));
-    return { ...relation, aggregates, groupings, input: this.trim(relation.input) };
-  }
-
-  #window(relation: RelationOf<'window'>): Relation {
-    const calls = relation.calls
-      .filter((call) => this.#needs(call.column))
-      .map((call) => mapWindow(call, (each) => this.#expression(each)));
-    const input = this.trim(relation.input);
-    return calls.length === 0 ? input : { ...relation, calls, input };
   }
 
   #join(relation: RelationOf<'join'>): Relation {
@@ -180,14 +141,6 @@ class Trimmer {
     const rightColumns = pick(relation.rightColumns);
     for (const column of [...leftColumns, ...rightColumns]) this.needed.add(column);
     const columns = pick(relation.columns);
-    const right = this.trim(relation.right);
-    return {
-      ...relation,
-      columns,
-      leftColumns,
-      rightColumns,
-      right,
-      left: this.trim(relation.left),
-    };
+    return this.#below({ ...relation, columns, leftColumns, rightColumns });
   }
 }

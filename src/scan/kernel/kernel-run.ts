@@ -233,7 +233,7 @@ export class States {
   add(rows: SliceRows, runs: Runs): void {
     for (const view of this.#states.views.values()) view.bind(rows);
     for (const accumulator of this.accumulators) {
-      accumulator.bind(rows);
+      accumulator.bind?.(rows);
       accumulator.add(runs);
     }
   }

@@ -3,8 +3,7 @@
  * the catalog.
  */
 import type { ResultColumn } from '../../analyse/types.ts';
-import type { EncodedPage, PageRequest } from '../run/room-protocol.ts';
-import type { PageSource } from './room-protocol.ts';
+import type { EncodedPage, PageRequest, PageSource } from './room-protocol.ts';
 
 /** A text, NULL, or a list of rows of texts, as SHOW MEASURES has for the dimensions. */
 export type FixedValue = string | null | readonly (readonly string[])[];

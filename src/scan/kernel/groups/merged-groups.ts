@@ -127,16 +127,16 @@ function cellsOf(key: KernelKey): number {
   return key.kind === 'bin' ? 2 : 1;
 }
 
-/**
- * Finds the first or last row of each group among those that several kernels have found. Of rows
- * with the same time that of the first tile stays, as it does where one kernel reads all tiles.
- */
 interface Part {
   readonly values: PartialGroups['values'];
   /** The texts of those values that are texts. */
   readonly dictionaries: readonly (ScanDictionary | undefined)[];
 }
 
+/**
+ * Finds the first or last row of each group among those that several kernels have found. Of rows
+ * with the same time that of the first tile stays, as it does where one kernel reads all tiles.
+ */
 export class MergedEdges {
   #timeLow: Int32Array = new Int32Array(0);
   #timeHigh: Int32Array = new Int32Array(0);

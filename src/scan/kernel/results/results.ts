@@ -6,7 +6,7 @@ import type { TileReader } from '../../../memory/api.ts';
 import type { OpenTile } from '../rows/open-tile.ts';
 import { seriesCode } from '../rows/series-filter.ts';
 import type { KernelColumn, Moment, Operand, PairStatistic } from '../scan-kernel.ts';
-import type { Counts, DoubleSums } from '../states/accumulator.ts';
+import type { DoubleSums } from '../states/accumulator.ts';
 import type { EdgeRows } from '../states/edge-rows.ts';
 import type { DoubleExtremes, IntegerExtremes } from '../states/extremes.ts';
 import type { IntegerSums } from '../states/integer-sums.ts';
@@ -26,13 +26,12 @@ function setInteger(cells32: Int32Array, row: number, low: number, high: number)
   cells32[row * 2 + 1] = high;
 }
 
-export function countColumn({ state }: Counts): ResultColumn {
+export function countColumn(countOf: (slot: number) => number): ResultColumn {
   return {
-    write(out, from, until) {
-      const { cells32 } = out;
+    write({ cells32 }, from, until) {
       for (let slot = from; slot < until; slot++) {
-        const count = state.counts[slot]!;
-        setInteger(cells32, slot - from, count % LIMB, Math.floor(count / LIMB));
+        const count = countOf(slot);
+        setInteger(cells32, slot - from, count, Math.floor(count / LIMB));
       }
     },
   };
@@ -204,10 +203,7 @@ function textColumn(
   states: EdgeRows,
   codeOf: (tile: OpenTile, slot: number) => number,
 ): ResultColumn {
-  return textResults(
-    (slot) => states.tiles[states.tile[slot]!],
-    (tile, slot) => codeOf(tile, slot),
-  );
+  return textResults((slot) => states.tiles[states.tile[slot]!], codeOf);
 }
 
 /**

@@ -4,12 +4,7 @@
  */
 import { assert, assertNever } from '../../../base/assert.ts';
 import { likeMatcher } from '../../../base/like-matcher.ts';
-import type {
-  KernelColumn,
-  KernelComparison,
-  SeriesFilter,
-  TextCondition,
-} from '../scan-kernel.ts';
+import type { KernelColumn, SeriesFilter, TextCondition } from '../scan-kernel.ts';
 import type { SeriesSource } from './open-tile.ts';
 
 export type SeriesTest = (tile: SeriesSource, series: number) => boolean | undefined;
@@ -121,25 +116,8 @@ function matcherOf(condition: TextCondition): (text: string) => boolean {
   if (operator === '=') return (text) => text === constant;
   if (operator === '<>') return (text) => text !== constant;
   const bytes = Buffer.from(constant);
-  return (text) => holds(operator, Buffer.compare(Buffer.from(text), bytes));
-}
-
-/** Tells whether `a` and `b` fulfil the comparison, given the sign of `a - b`. */
-function holds(operator: KernelComparison, sign: number): boolean {
-  switch (operator) {
-    case '=':
-      return sign === 0;
-    case '<>':
-      return sign !== 0;
-    case '<':
-      return sign < 0;
-    case '<=':
-      return sign <= 0;
-    case '>':
-      return sign > 0;
-    case '>=':
-      return sign >= 0;
-    default:
-      return assertNever(operator, 'comparison');
-  }
+  return (text) => {
+    const sign = Buffer.compare(Buffer.from(text), bytes);
+    return operator.includes(sign < 0 ? '<' : sign > 0 ? '>' : '=');
+  };
 }

@@ -22,8 +22,8 @@ export interface Accumulator {
   reserve(slots: number): void;
   /** Resets the slots from 0 up to, not including, `slots` to their state before the first row. */
   clear(slots: number): void;
-  /** Sets the slice whose rows are added next. */
-  bind(rows: SliceRows): void;
+  /** Sets the slice whose rows are added next. Views are bound elsewhere, as they are shared. */
+  bind?(rows: SliceRows): void;
   /** Adds rows of the bound slice. */
   add(runs: Runs): void;
   /**
@@ -66,9 +66,6 @@ export abstract class ColumnAccumulator<S extends SlotState> implements MergingA
   clear(slots: number): void {
     for (const cells of Object.values(this.state)) cells.fill(0, 0, slots);
   }
-
-  /** The view is bound elsewhere, once for all accumulators that share it. */
-  bind(): void {}
 
   abstract add(runs: Runs): void;
 

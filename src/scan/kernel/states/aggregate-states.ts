@@ -76,9 +76,11 @@ export class AggregateStates {
     const { kind } = aggregate;
     switch (kind) {
       case 'count-rows':
-        return countColumn(this.#state(key, () => new Counts(this.#view({ kind: 'time' }))));
-      case 'count':
-        return countColumn(this.#state(key, () => new Counts(this.#view(aggregate.column))));
+      case 'count': {
+        const view = this.#view(kind === 'count' ? aggregate.column : { kind: 'time' });
+        const { state } = this.#state(key, () => new Counts(view));
+        return countColumn((slot) => state.counts[slot]!);
+      }
       case 'sum':
       case 'avg': {
         const view = this.#view(aggregate.column, 'double');
@@ -188,11 +190,6 @@ const STATES: Readonly<Partial<Record<KernelAggregate['kind'], string>>> = {
   stddev_pop: 'moments',
   var_samp: 'moments',
   var_pop: 'moments',
-  corr: 'moments',
-  covar_samp: 'moments',
-  covar_pop: 'moments',
-  regr_slope: 'moments',
-  regr_intercept: 'moments',
 };
 
 /**
@@ -202,8 +199,8 @@ const STATES: Readonly<Partial<Record<KernelAggregate['kind'], string>>> = {
 export function stateKeyOf(aggregate: KernelAggregate): string | undefined {
   if (aggregate.kind === 'count-rows') return 'rows';
   if (edgeOf(aggregate) !== undefined) return undefined;
-  const x = 'x' in aggregate ? ` ${keyOf(aggregate.x)}` : '';
-  return `${STATES[aggregate.kind] ?? aggregate.kind} ${keyOf(aggregate.column)}${x}`;
+  if ('x' in aggregate) return `moments ${keyOf(aggregate.column)} ${keyOf(aggregate.x)}`;
+  return `${STATES[aggregate.kind] ?? aggregate.kind} ${keyOf(aggregate.column)}`;
 }
 
 /**

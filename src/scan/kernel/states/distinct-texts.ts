@@ -7,7 +7,7 @@
  */
 
 import { GroupTable, grownInts } from '../../../base/group-table.ts';
-import type { ResultColumn } from '../results/results.ts';
+import { countColumn } from '../results/results.ts';
 import type { SliceRows } from '../rows/open-tile.ts';
 import { seriesCode } from '../rows/series-filter.ts';
 import type { KernelColumn } from '../scan-kernel.ts';
@@ -86,12 +86,5 @@ export class DistinctTexts implements MergingAccumulator {
     for (let at = 0; at < slots.length; at++) this.#add(slotOf[slots[at]!]!, own[numbers[at]!]!);
   }
 
-  readonly column: ResultColumn = {
-    write: ({ cells32 }, from, until) => {
-      for (let slot = from; slot < until; slot++) {
-        cells32[(slot - from) * 2] = this.#counts[slot]!;
-        cells32[(slot - from) * 2 + 1] = 0;
-      }
-    },
-  };
+  readonly column = countColumn((slot) => this.#counts[slot]!);
 }

@@ -10,12 +10,11 @@
  */
 
 import { GroupTable, grownInts } from '../../../base/group-table.ts';
-import type { ResultColumn } from '../results/results.ts';
+import { countColumn } from '../results/results.ts';
 import type { ColumnView } from '../rows/column-view.ts';
 import type { MergingAccumulator, Runs } from './accumulator.ts';
 
 const VALUES_MAX = 4096;
-const LIMB = 2 ** 32;
 /** How many values are kept at hand: a power of two. */
 const RECENT = 1024;
 /** A hash begins with 0 to 32 zeros. */
@@ -67,9 +66,6 @@ export class DistinctValues implements MergingAccumulator {
     this.#found.fill(0, 0, slots);
     this.#byLevel.fill(0, 0, slots * LEVELS);
   }
-
-  /** The view is bound elsewhere, once for all accumulators that share it. */
-  bind(): void {}
 
   add({ count, slots, from, until }: Runs): void {
     const { ints, base, valid, isAbsent } = this.#view;
@@ -132,15 +128,7 @@ export class DistinctValues implements MergingAccumulator {
     for (let at = 0; at < slots.length; at++) this.#add(slotOf[slots[at]!]!, low[at]!, high[at]!);
   }
 
-  readonly column: ResultColumn = {
-    write: ({ cells32 }, from, until) => {
-      for (let slot = from; slot < until; slot++) {
-        const count = this.#found[slot]! * 2 ** this.#levels[slot]!;
-        cells32[(slot - from) * 2] = count % LIMB;
-        cells32[(slot - from) * 2 + 1] = Math.floor(count / LIMB);
-      }
-    },
-  };
+  readonly column = countColumn((slot) => this.#found[slot]! * 2 ** this.#levels[slot]!);
 }
 
 /** All of its bits depend on all of the value's. */

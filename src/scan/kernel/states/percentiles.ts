@@ -40,9 +40,6 @@ export class Percentiles implements MergingAccumulator {
     this.#values.clear(slots);
   }
 
-  /** The view is bound elsewhere, once for all accumulators that share it. */
-  bind(): void {}
-
   add({ count, slots, from, until }: Runs): void {
     this.#written = undefined;
     if (this.#view.isAbsent) return;
