@@ -12,12 +12,14 @@ x-nats: &nats
   logging: { driver: local }
   command: [-c, /etc/nats/nats-server.conf]
   restart: unless-stopped
-  # After its disk was full, JetStream stays off until the server is started again. Docker does that when
-  # the server ends, which is what this check is for.
+  # After its disk was full, JetStream or single streams stay off until the server is started again. Docker
+  # does that when the server ends, which is what this check is for. This wget does not show why a page fails.
   healthcheck:
     test: >-
       for try in 1 2 3; do
-      wget -T 5 -qO /dev/null 'http://127.0.0.1:8222/healthz?js-enabled-only=true' && exit; sleep 3;
+      wget -T 5 -qO /dev/null 'http://127.0.0.1:8222/healthz?js-enabled-only=true' &&
+      ! { printf 'GET /healthz HTTP/1.0\r\n\r\n'; sleep 1; } | nc -w 3 127.0.0.1 8222 | grep -q 'write error' &&
+      exit; sleep 3;
       done; kill 1
     interval: 15s
     timeout: 40s

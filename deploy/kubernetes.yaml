@@ -76,11 +76,17 @@ spec:
           startupProbe:
             { httpGet: { path: /varz, port: 8222 }, periodSeconds: 1, failureThreshold: 60 }
           readinessProbe: { httpGet: { path: /healthz, port: 8222 }, periodSeconds: 2 }
-          # After its disk was full, JetStream stays off until the server is started again.
+          # After its disk was full, JetStream or single streams stay off until the server is started again.
           livenessProbe:
-            httpGet: { path: "/healthz?js-enabled-only=true", port: 8222 }
+            exec:
+              command:
+                - sh
+                - -c
+                - >-
+                  wget -T 5 -qO /dev/null 'http://127.0.0.1:8222/healthz?js-enabled-only=true' &&
+                  ! { printf 'GET /healthz HTTP/1.0\r\n\r\n'; sleep 1; } | nc -w 3 127.0.0.1 8222 | grep -q 'write error'
             periodSeconds: 10
-            timeoutSeconds: 5
+            timeoutSeconds: 10
           resources: { requests: { cpu: "1", memory: 1Gi }, limits: { memory: 2Gi } }
           volumeMounts:
             - { name: streams, mountPath: /streams }

@@ -65,6 +65,7 @@ let cluster: Cluster;
 
 beforeAll(async () => {
   if (!hasNats) return;
+  await run(process.execPath, ['scripts/packages.mjs', 'busybox', 'busybox']);
   for (const zone of CLUSTER_ZONES) {
     const disk = await PowerDisk.make().catch((error: unknown) => error);
     if (disk instanceof PowerDisk) disks.set(zone, disk);
@@ -185,9 +186,18 @@ async function fillDisk(zone: Zone, over: Promise<void>): Promise<void> {
   } finally {
     await rm(ballast);
   }
-  const isOff = !(await isJetStreamOn(zone));
-  await run('sh', ['-c', healthCheckOf(zone)]);
-  if (!isOff) return;
+  await checkHealth(zone);
+}
+
+/** Runs the health check with the programs that the image of NATS has, and does what Docker does. */
+async function checkHealth(zone: Zone): Promise<void> {
+  const programs = ['wget', 'nc', 'grep'].map((name) => `${name}() { busybox ${name} "$@"; };`);
+  const { stdout } = await run('busybox', [
+    'sh',
+    '-c',
+    `${programs.join(' ')} ${healthCheckOf(zone)}`,
+  ]);
+  if (!stdout.includes('ends')) return;
   await cluster.nats.ended(zone);
   await cluster.nats.stop(zone);
   await cluster.nats.start(zone);
@@ -202,7 +212,8 @@ function healthCheckOf(zone: Zone): string {
   return text
     .replaceAll('\n', ' ')
     .replace('http://127.0.0.1:8222', monitor)
-    .replace('kill 1', `kill ${cluster.nats.pid(zone)}`);
+    .replace('127.0.0.1 8222', new URL(monitor).host.replace(':', ' '))
+    .replace('kill 1', `kill ${cluster.nats.pid(zone)} && echo ends`);
 }
 
 /** Writes 200 KB, if they are taken, so that the servers need more of their disks. */
@@ -221,11 +232,12 @@ async function writeTexts(): Promise<void> {
     .catch(() => {});
 }
 
-async function isJetStreamOn(zone: Zone): Promise<boolean> {
-  const monitor = cluster.nats.monitors[CLUSTER_ZONES.indexOf(zone)];
-  const signal = AbortSignal.timeout(ANSWER_MS_MAX);
-  const answer = await fetch(`${monitor}/healthz?js-enabled-only=true`, { signal });
-  return answer.ok;
+/** Writes until the NATS server says this of itself. */
+async function writeUntil(zone: Zone, fault: RegExp): Promise<void> {
+  const url = `${cluster.nats.monitors[CLUSTER_ZONES.indexOf(zone)]}/healthz`;
+  const told = async () =>
+    (await fetch(url, { signal: AbortSignal.timeout(ANSWER_MS_MAX) })).text();
+  while (!fault.test(await told())) await writeTexts();
 }
 
 async function allWell(): Promise<void> {
@@ -273,15 +285,17 @@ async function sample(all: readonly Traffic[]): Promise<void> {
   console.log(`  ${(await Promise.all(parts)).join('; ')}; p50 ${half} ms, p99 ${most} ms; ${all}`);
 }
 
-test('a full disk of a NATS server is mended by the health check', async ({ skip }) => {
+test('the health check mends a NATS server that could not write', async ({ skip }) => {
   if (!hasNats) skip(`this needs nats-server ${NATS_VERSION_SAFE.join('.')} or newer`);
   if (disks.size < CLUSTER_ZONES.length) skip('no disk can be mounted');
   const load = { writers: 2, database: DatabaseName, table: 'beside_full_disk' };
   const traffic = new Traffic({ members: () => [cluster.member('a')], ...load });
-  const off = async () => {
-    while (await isJetStreamOn('b')) await writeTexts();
-  };
-  await fillDisk('b', off());
+  await fillDisk('b', writeUntil('b', /not enabled|write error/i));
+  await allWell();
+  // JetStream stays on after an error of another kind, such as a file that may not grow.
+  await run('prlimit', ['--pid', `${cluster.nats.pid('c')}`, '--fsize=1']);
+  await writeUntil('c', /write error|not enabled/i);
+  await checkHealth('c');
   await allWell();
   await traffic.stop();
   expect(await traffic.faultsAt(cluster.member('b'))).toEqual([]);
