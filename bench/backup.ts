@@ -1,22 +1,24 @@
 /**
  * `npm run bench -- backup [--rounds N]`: what a backup costs the writes, and what a restore takes.
+ * A round has 500,000 records.
  *
- * Two servers get the same load in turn, one with a backup in a folder, so that both meet the same
- * neighbours on the machine. CPU seconds include the copying, which lags behind by seconds.
+ * Two servers get the same load at once, one with a backup in a folder, so that both meet the same
+ * neighbours on the machine. CPU seconds include all background work, and the copying.
  */
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { numberFlag } from './flags.ts';
 import { sendAll } from './load.ts';
-import { describeMachine, median } from './machine.ts';
+import { describeMachine } from './machine.ts';
 import { RequestSource } from './request-source.ts';
 import { BenchServer, logBytes } from './server.ts';
 import { RECORDS_PER_REQUEST } from './signed-requests.ts';
 
-const ROUNDS = numberFlag('rounds', 8);
-const REQUESTS = 2000;
+const ROUNDS = numberFlag('rounds', 19);
+const REQUESTS = 5000;
 const CONNECTIONS = 16;
 /** Time after which everything is copied. */
 const COPIED_MS = 6000;
@@ -26,7 +28,6 @@ const folder = mkdtempSync(join(tmpdir(), 'tessera-bench-'));
 interface Side {
   readonly server: BenchServer;
   readonly source: RequestSource;
-  readonly recordsPerCpuSecond: number[];
 }
 
 async function start(dataDir: string, options: readonly string[]): Promise<Side> {
@@ -40,7 +41,7 @@ async function start(dataDir: string, options: readonly string[]): Promise<Side>
       MagneticStoreRetentionPeriodInDays: 30,
     },
   });
-  return { server, source: new RequestSource(server.target), recordsPerCpuSecond: [] };
+  return { server, source: new RequestSource(server.target) };
 }
 
 /** Runs a command, and returns the processor time that it took, which the shell tells. */
@@ -63,18 +64,21 @@ try {
   const backup = `${folder}/backup`;
   const without = await start(`${folder}/without`, []);
   const withBackup = await start(`${folder}/with`, ['--backup', backup]);
-  for (let round = 0; round <= ROUNDS; round++) {
-    for (const side of round % 2 === 0 ? [without, withBackup] : [withBackup, without]) {
-      const requests = side.source.next(REQUESTS);
-      const cpuBefore = side.server.cpuSeconds();
-      await sendAll(side.server.port, requests, CONNECTIONS);
-      await new Promise((resolve) => setTimeout(resolve, COPIED_MS));
-      const cpu = side.server.cpuSeconds() - cpuBefore;
-      // The first round warms the compiler up.
-      if (round > 0) side.recordsPerCpuSecond.push((REQUESTS * RECORDS_PER_REQUEST) / cpu);
+  const sides = [without, withBackup];
+  const write = async (rounds: number): Promise<readonly number[]> => {
+    for (let round = 0; round < rounds; round++) {
+      const loads = sides.map(
+        ({ server, source }) => [server.port, source.next(REQUESTS)] as const,
+      );
+      await Promise.all(loads.map(([port, requests]) => sendAll(port, requests, CONNECTIONS)));
     }
-  }
-  const [plain, backed] = [without, withBackup].map((side) => median(side.recordsPerCpuSecond));
+    await sleep(COPIED_MS);
+    return sides.map(({ server }) => server.cpuSeconds());
+  };
+  // The first round warms the compiler up.
+  const before = await write(1);
+  const records = ROUNDS * REQUESTS * RECORDS_PER_REQUEST;
+  const [plain, backed] = (await write(ROUNDS)).map((cpu, at) => records / (cpu - before[at]!));
   const cost = 100 * (1 - (backed ?? 0) / (plain ?? 1));
   const bytes = await withBackup.server.metric('tessera_backup_copied_bytes_total');
   const share = bytes / logBytes(`${folder}/with`);
@@ -90,10 +94,8 @@ try {
   const cpuSeconds = cpuSecondsOf([process.execPath, PROGRAM, ...command]);
   const seconds = (performance.now() - fromMs) / 1000;
   const rows = withBackup.source.written * RECORDS_PER_REQUEST;
-  const ofTenMillion = (1e7 / rows) * cpuSeconds;
   console.log(
-    `restore   ${rows} records in ${seconds.toFixed(1)} s and ${cpuSeconds.toFixed(1)} CPU-seconds, ` +
-      `so 10 million take ${ofTenMillion.toFixed(0)} CPU-seconds`,
+    `restore   ${rows} records in ${seconds.toFixed(1)} s and ${cpuSeconds.toFixed(1)} CPU-seconds`,
   );
 } finally {
   rmSync(folder, { recursive: true, force: true });

@@ -1,7 +1,7 @@
 /**
  * `npm run bench -- history [--hosts 100] [--days 1] [--interval 10] [--runs 5] [--objects]
  *                           [--by-host] [--ahead] [--memory-limit SIZE] [--data DIR] [--alone]
- *                           [--json FILE]`
+ *                           [--delete] [--json FILE]`
  *
  * Nine questions about all rows of a history, asked of Tessera and of ClickHouse (as the library
  * chdb). Hosts report ten values every `--interval` seconds for `--days` days, which end before the
@@ -14,6 +14,7 @@
  * loads quicker, but takes a processor from the server. `--memory-limit` is that of the server.
  * `--data` keeps Tessera's rows in that folder. The next run with it does not load them again, and
  * also tells how long the first answers after the start take. `--alone` leaves ClickHouse out.
+ * `--delete` ends with deleting one row in a hundred of all hosts, also from a folder that is kept.
  *
  * Answers are compared, and the benchmark fails when two differ.
  */
@@ -121,10 +122,38 @@ async function measureTessera(
   const hotRows = await tessera.metric('tessera_memory_rows');
   if (hotRows > 0) throw new Error(`${hotRows} rows are in no object`);
   const asked = await askAll(tessera, TESSERA, { questions, runs: RUNS });
+  if (switchFlag('delete')) others.push(...(await deleteSome(tessera, questions)));
   await stage.stop();
   if (isLoaded) others.push({ name: 'tessera, first answer', asked: first });
   if (switchFlag('objects')) others.push(await measureObjects(dataDir, questions));
   return { ...history, tessera: { name: 'tessera', ...loaded, asked }, others };
+}
+
+/** Asks the questions right after a DELETE, and when background work has nothing left to do. */
+async function deleteSome(tessera: Tessera, questions: History['questions']): Promise<Answered[]> {
+  const written = () => tessera.metric('tessera_magnetic_written_bytes_total');
+  const [bytesBefore, cpuBefore, size] = [
+    await written(),
+    tessera.cpuSeconds(),
+    tessera.objectBytes(),
+  ];
+  const condition = `to_milliseconds(time) / ${SCOPE.intervalMs} % 100 = 7`;
+  const { ms, rows } = await tessera.askSql(`DELETE FROM bench.cpu WHERE ${condition}`);
+  const megabytes = (bytes: number) => `${(bytes / 1e6).toFixed(0)} MB`;
+  console.log(
+    `delete    ${rows[0]?.[0]} rows in ${(ms / 1000).toFixed(1)} s and ` +
+      `${(tessera.cpuSeconds() - cpuBefore).toFixed(1)} CPU-seconds; ` +
+      `${megabytes((await written()) - bytesBefore)} written, of a table of ${megabytes(size)}`,
+  );
+  const first = await askAll(tessera, TESSERA, { questions, runs: 0 });
+  await tessera.advance(SETTLE_HOURS);
+  await askAll(tessera, TESSERA, { questions, runs: 0 });
+  await tessera.settle();
+  const asked = await askAll(tessera, TESSERA, { questions, runs: RUNS });
+  return [
+    { name: 'first after DELETE', isPartial: true, asked: first },
+    { name: 'after DELETE', isPartial: true, asked },
+  ];
 }
 
 async function firstMsIn(tessera: Tessera): Promise<number> {

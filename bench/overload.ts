@@ -64,30 +64,48 @@ interface Counts {
 
 const sleep = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
 
-async function benchmark(dataDir: string): Promise<void> {
-  const server = await BenchServer.start(dataDir, ['--auth', 'none']);
-  const [serverCore, loadCore] = textFlag('cores')?.split(',') ?? [];
-  if (serverCore !== undefined) pin(serverCore, server.pid);
-  if (loadCore !== undefined) pin(loadCore, process.pid);
-  await server.call('CreateDatabase', { DatabaseName: 'bench' });
-  await server.call('CreateTable', { DatabaseName: 'bench', TableName: 'cpu' });
+async function benchmark(): Promise<void> {
   const only = textFlag('only');
-  // Queries need rows.
-  const writers = Array.from({ length: CONNECTIONS }, (_, number) => records().sender(number));
-  await best(server, writers, 2);
-  for (const kind of [lines(), records(), queries()]) {
-    if (only !== undefined && only !== kind.name) continue;
-    const first = Array.from({ length: CONNECTIONS }, (_, number) => kind.sender(number));
-    await best(server, first, 2);
-    const { rate } = await best(server, first, SECONDS / 2);
-    console.log(`${kind.name}: ${Math.round(rate * kind.size)} ${kind.unit} for ${CONNECTIONS}`);
+  for (const kindOf of [lines, records, queries]) {
+    const { name, size, unit } = kindOf();
+    if (only !== undefined && only !== name) continue;
+    const { rate } = await withServer(kindOf(), (server, first) =>
+      best(server, first, SECONDS / 2),
+    );
+    console.log(`${name}: ${Math.round(rate * size)} ${unit} for ${CONNECTIONS}`);
     console.log(
       '| offered | at best | done | of the best | per CPU-second | refused | given up | p50 | p99 |',
     );
     console.log('| ---: | ---: | ---: | ---: | ---: | ---: | ---: | ---: | ---: |');
-    for (const over of OVER) await press(server, kind, { rate, over });
+    for (const over of OVER) {
+      const kind = kindOf();
+      await withServer(kind, (server) => press(server, kind, { rate, over }));
+    }
   }
-  await server.stop('SIGTERM');
+}
+
+/** Each load has a new server, so that it does not pay for the rows of those before. */
+async function withServer<T>(
+  kind: Kind,
+  work: (server: BenchServer, first: readonly Sender[]) => Promise<T>,
+): Promise<T> {
+  const dataDir = mkdtempSync(join(tmpdir(), 'tessera-bench-'));
+  const server = await BenchServer.start(dataDir, ['--auth', 'none']);
+  try {
+    const [serverCore, loadCore] = textFlag('cores')?.split(',') ?? [];
+    if (serverCore !== undefined) pin(serverCore, server.pid);
+    if (loadCore !== undefined) pin(loadCore, process.pid);
+    await server.call('CreateDatabase', { DatabaseName: 'bench' });
+    await server.call('CreateTable', { DatabaseName: 'bench', TableName: 'cpu' });
+    const sendersOf = ({ sender }: Kind) =>
+      Array.from({ length: CONNECTIONS }, (_, at) => sender(at));
+    if (kind.name === 'queries') await best(server, sendersOf(records()), 2);
+    await best(server, sendersOf(kind), 2);
+    return await work(server, sendersOf(kind));
+  } finally {
+    await server.stop('SIGKILL');
+    rmSync(dataDir, { recursive: true, force: true });
+  }
 }
 
 function pin(core: string, pid: number): void {
@@ -321,10 +339,5 @@ function target(operation: string): string {
   );
 }
 
-const dataDir = mkdtempSync(join(tmpdir(), 'tessera-bench-'));
 console.log(`machine   ${describeMachine()}`);
-try {
-  await benchmark(dataDir);
-} finally {
-  rmSync(dataDir, { recursive: true, force: true });
-}
+await benchmark();
