@@ -77,11 +77,14 @@ class RowChange {
   #recordBytes = 0;
   /** Whether the record has been given to the metadata, and they have not answered. */
   #isRecording = false;
+  /** Later changes with the same id are the same statement, however long this one takes. */
+  readonly #sinceMs: number;
 
   constructor(options: RowChangesOptions, change: RowsChange, signal: AbortSignal) {
     this.#options = options;
     this.#change = change;
     this.#signal = signal;
+    this.#sinceMs = options.clock.nowMs() - CHANGE_REPEATED_MS_MAX;
     this.#objects = new ChangedObjects(options, change);
   }
 
@@ -111,8 +114,7 @@ class RowChange {
   #earlierRows({ changes }: CatalogState): number | undefined {
     const { id } = this.#change;
     if (id === undefined) return undefined;
-    const sinceMs = this.#options.clock.nowMs() - CHANGE_REPEATED_MS_MAX;
-    return changes.findLast((change) => change.id === id && change.atMs > sinceMs)?.rows;
+    return changes.findLast((change) => change.id === id && change.atMs > this.#sinceMs)?.rows;
   }
 
   /**
