@@ -5,6 +5,8 @@ import { nameOf, type SimCell, ZONES, type Zone } from './sim-cell.ts';
 
 /** Members whose clocks differ by more get no requests. */
 const DRIFT_MS_MAX = 25_000;
+/** A clock that is more than a quarter of an hour behind has recent rows refused. */
+export const JUMP_MINUTES_MAX = 12;
 const HOUR_MS = 3_600_000;
 const PAUSE_MS_MAX = 12_000;
 const AWAY_MS_MAX = 10_000;
@@ -42,6 +44,8 @@ export class CellFaults {
       [4, 'something is slow', () => this.#slow()],
       [4, 'clocks drift', () => this.#drift()],
       [4, 'a machine loses power', () => this.#cutPower()],
+      [3, 'a clock jumps', () => this.#jump()],
+      [3, 'a member seems older', () => this.#age()],
     ];
     const wanted = only && [...HARMLESS, ...only];
     this.#happenings = all.filter(([, name]) => wanted?.includes(name) ?? true);
@@ -65,6 +69,7 @@ export class CellFaults {
     const { ground, machines } = this.#cell;
     ground.network.heal();
     ground.network.lostOneIn = 0;
+    ground.network.older = undefined;
     ground.refusesOneIn = 0;
     for (const machine of machines.values()) machine.setClock({ aheadMs: 0, haste: 0 });
   }
@@ -137,6 +142,25 @@ export class CellFaults {
     const haste = (this.#random.integer(3) - 1) / 1000;
     this.#cell.machines.get(zone)!.setClock({ aheadMs, haste });
     return `the clock of zone ${zone} is ${aheadMs} ms ahead, and runs ${haste * 1000} ‰ too fast`;
+  }
+
+  /** One clock is minutes off for a while. Of two wrong ones, nobody could tell which is right. */
+  #jump(): string {
+    const { machines, ground } = this.#cell;
+    if (ZONES.some((zone) => this.#cell.hasWrongClock(zone))) return 'nothing, as a clock is wrong';
+    const zone = this.#anyZone;
+    const aheadMs = (2 + this.#random.integer(JUMP_MINUTES_MAX - 1)) * 60_000;
+    const sign = this.#random.integer(2) === 0 ? 1 : -1;
+    const forMs = this.#random.integer(3 * AWAY_MS_MAX);
+    machines.get(zone)!.setClock({ aheadMs: sign * aheadMs, haste: 0 });
+    ground.time.after(forMs, () => machines.get(zone)!.setClock({ aheadMs: 0, haste: 0 }));
+    return `the clock of zone ${zone} is ${sign * aheadMs} ms ahead for ${forMs} ms`;
+  }
+
+  #age(): string {
+    const { network } = this.#cell.ground;
+    network.older = network.older === undefined ? nameOf(this.#anyZone) : undefined;
+    return `${network.older ?? 'no member'} is taken for one of an older version`;
   }
 
   /** The disk of a member has only copies, of which any may be torn or lost. */

@@ -8,7 +8,7 @@
  * Each client knows what it may expect of an answer, and says when it gets something else. When the
  * faults have ended, every member serves again within RECOVERY_MS_MAX.
  */
-import './zlib-at-once.ts';
+import './at-once.ts';
 import type { Random } from '../../../src/host/random.ts';
 import { seededRandom } from '../../support/seeded-random.ts';
 import { CellFaults } from './cell-faults.ts';

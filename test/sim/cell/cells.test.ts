@@ -28,3 +28,13 @@ test(`a cell keeps its promises (seed ${testSeed}, ${steps} steps)`, {
   if (isVerbose) process.stderr.write(`${JSON.stringify(report)}\n`);
   expect(report.rowsCompared).toBeGreaterThan(steps);
 });
+
+test('a seed has the same story each time', { timeout: 600_000 }, async () => {
+  const story = async (): Promise<readonly string[]> => {
+    const lines: string[] = [];
+    await liveInCell({ seed: testSeed, steps: 15, tell: (line) => lines.push(line) });
+    // Ids that nobody may guess do not follow from the seed.
+    return lines.map((line) => line.replace(/[A-Z0-9]{50,}|[0-9a-f]{12,}|\/tmp\/[\w-]+/g, 'id'));
+  };
+  expect(await story()).toEqual(await story());
+});

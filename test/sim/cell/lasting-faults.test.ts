@@ -1,5 +1,5 @@
-/** Members whose logs of rows vanish say so. They neither begin anew nor answer without the rows. */
-import { afterAll, beforeAll, expect, test } from 'vitest';
+/** Faults that do not end by themselves, so that a random life cannot have them. */
+import { afterEach, beforeEach, expect, test } from 'vitest';
 import { seededRandom } from '../../support/seeded-random.ts';
 import { SimCell, ZONES } from './sim-cell.ts';
 import { type CellGround, leaveGround, newGround } from './sim-ground.ts';
@@ -9,40 +9,78 @@ import { TableClients } from './table-clients.ts';
 const SHARDS = [0, 1, 2, 3];
 /** Queries are refused after twelve seconds. */
 const ANSWER_MS_MAX = 20_000;
+const HOUR_MS = 3_600_000;
+const LONG = { timeout: 120_000 };
 
 let ground: CellGround;
-const logged: string[] = [];
-beforeAll(async () => {
-  const log = (_member: string, _level: string, what: unknown) =>
-    logged.push(`${(what as { readonly err?: Error }).err?.message}`);
-  ground = await newGround({ seed: 1, log, notify: () => {} });
-}, 60_000);
-afterAll(() => leaveGround(ground));
+let cell: SimCell;
+let told: string[];
+const random = seededRandom(1);
 
-test('members do without a log of rows that has vanished', { timeout: 120_000 }, async () => {
-  const { time, nats } = ground;
-  const random = seededRandom(1);
-  const cell = new SimCell(ground, () => {});
+beforeEach(async () => {
+  told = [];
+  const log = (_member: string, _level: string, what: unknown, text?: string) =>
+    told.push(`${text}: ${(what as { readonly err?: Error }).err?.message}`);
+  ground = await newGround({ seed: 1, log, notify: () => {} });
+  const { time } = ground;
+  cell = new SimCell(ground, (line) => told.push(line));
   await cell.settle();
   const sdk = new SimSdk({ time, random, door: () => cell.doorFor(random), tell: () => {} });
-  const clients = new TableClients(sdk);
-  await time.until(clients.begin(), ANSWER_MS_MAX);
-  const refusal = async () => {
-    const body = Buffer.from(JSON.stringify({ QueryString: 'SELECT count(*) FROM sim.cell' }));
-    const asked = cell.doorFor(random)!.ask('Query', body, new AbortController().signal);
-    return (await time.until(asked, ANSWER_MS_MAX)).status;
-  };
-  expect(await refusal()).toBe(200);
-  for (const shard of SHARDS) nats.vanish(`shard-${shard}`, time.nowMs);
-  await time.until(time.sleep(ANSWER_MS_MAX), 2 * ANSWER_MS_MAX);
-  expect(await refusal()).toBe(503);
-  expect(logged.join('\n')).toContain('the log of rows is not complete: its NATS streams are gone');
-  // Members that have started since know nothing of the rows.
+  await time.until(new TableClients(sdk).begin(), ANSWER_MS_MAX);
+  expect(await statusOfQuery()).toBe(200);
+}, 60_000);
+
+afterEach(async () => {
+  cell.end();
+  await leaveGround(ground);
+});
+
+async function statusOfQuery(): Promise<number> {
+  const body = Buffer.from(JSON.stringify({ QueryString: 'SELECT count(*) FROM sim.cell' }));
+  const asked = cell.doorFor(random)!.ask('Query', body, new AbortController().signal);
+  return (await ground.time.until(asked, ANSWER_MS_MAX)).status;
+}
+
+function aWhile(): Promise<void> {
+  return ground.time.until(ground.time.sleep(ANSWER_MS_MAX), 2 * ANSWER_MS_MAX);
+}
+
+async function startAllAgain(): Promise<void> {
   for (const zone of ZONES) {
     cell.kill(zone);
     cell.start(zone);
   }
-  await time.until(time.sleep(ANSWER_MS_MAX), 2 * ANSWER_MS_MAX);
+  await aWhile();
+}
+
+test('members neither answer nor begin anew without the logs of rows', LONG, async () => {
+  for (const shard of SHARDS) ground.nats.vanish(`shard-${shard}`, ground.time.nowMs);
+  await aWhile();
+  expect(await statusOfQuery()).toBe(503);
+  expect(told.join('\n')).toContain('the log of rows is not complete: its NATS streams are gone');
+  await startAllAgain();
   expect(cell.members).toEqual([]);
-  cell.end();
+});
+
+test('members neither go on nor begin anew without the log of the metadata', LONG, async () => {
+  ground.time.leaptMs += 30 * HOUR_MS;
+  await aWhile();
+  ground.nats.vanish('metadata', ground.time.nowMs);
+  await aWhile();
+  // A server ends when it says this.
+  expect(told.filter((line) => line.startsWith('the metadata cannot be followed'))).toHaveLength(3);
+  await startAllAgain();
+  expect(cell.members).toEqual([]);
+  expect(told.at(-1)).toMatch(/does not start: .*metadata/);
+});
+
+test('a member owns no shards for as long as its clock is wrong', LONG, async () => {
+  const owned = () => cell.members[0]!.rows.members().find(({ name }) => name === 'm-b')!.shards;
+  expect(owned()).toBeGreaterThan(0);
+  cell.machines.get('b')!.setClock({ aheadMs: HOUR_MS / 3, haste: 0 });
+  await aWhile();
+  expect([owned(), await statusOfQuery()]).toEqual([0, 200]);
+  cell.machines.get('b')!.setClock({ aheadMs: 0, haste: 0 });
+  await aWhile();
+  expect(owned()).toBeGreaterThan(0);
 });

@@ -1,5 +1,6 @@
 /** The processes of a simulated cell: a member and a gateway in each zone, which can be killed. */
 import type { Random } from '../../../src/host/random.ts';
+import { isOff } from '../../../src/nodes/api.ts';
 import { type ApiDoor, doorOf, SimGateway } from './sim-gateway.ts';
 import type { CellGround } from './sim-ground.ts';
 import { openMember, type SimMember } from './sim-member.ts';
@@ -44,6 +45,10 @@ export class SimCell {
     const members = this.members.map(({ name }) => doorOf(this.ground.network, name));
     const doors = random.integer(3) === 0 ? members : this.gateways;
     return doors[random.integer(Math.max(1, doors.length))];
+  }
+
+  hasWrongClock(zone: Zone): boolean {
+    return isOff(this.machines.get(zone)!.aheadMs);
   }
 
   processOf(zone: Zone): SimProcess {

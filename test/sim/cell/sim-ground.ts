@@ -2,6 +2,7 @@
  * What outlives the members of a simulated cell: time, network, NATS servers, object store, the
  * target of the backup, and the engine that all members use.
  */
+import './at-once.ts';
 import { type Engine, openEngine } from '../../../src/engine/api.ts';
 import { nodeDisk } from '../../../src/host/node-disk.ts';
 import type { Random } from '../../../src/host/random.ts';
@@ -55,7 +56,7 @@ export interface GroundOptions extends CellEars {
 export async function newGround({ seed, slip, ...ears }: GroundOptions): Promise<CellGround> {
   const folder = await newTemporaryFolder();
   const engine = await openEngine({
-    ...{ memoryLimitBytes: 256 * MB, threads: 1, tempDirectory: `${folder}/spill` },
+    ...{ memoryLimitBytes: 2048 * MB, threads: 1, tempDirectory: `${folder}/spill` },
     allowedDirectories: [folder],
   });
   registerFunctions(engine);

@@ -99,7 +99,7 @@ export async function openMember(ground: CellGround, self: MemberIdentity): Prom
   });
   const rows = slippedRows(sharing, slip);
   const { memory } = rows;
-  const room = new SimRoom(engine, memory, time);
+  const room = new SimRoom(engine, memory, time, process);
   const residents = new ResidentObjects({
     ...{ memory, magnetic, bytesMax: MB },
     decode: (object, lent) => room.decode(object, lent),

@@ -46,6 +46,10 @@ class Stream {
 
   push(entry: Uint8Array): void {
     this.#entries.push(entry);
+    this.wake();
+  }
+
+  wake(): void {
     for (const resolve of this.#waiting) resolve();
     this.#waiting.clear();
   }
@@ -102,6 +106,7 @@ export class SimNats {
   /** Deletes a stream with all that it has. */
   vanish(name: string, atMs: number): void {
     this.stream(name).goneMs = atMs;
+    if (name === METADATA) this.stream(name).wake();
     this.#streams.delete(name);
   }
 
@@ -328,6 +333,8 @@ class Follower implements LogFollower {
     for (let next: number = from; this.#isOpen; ) {
       await Promise.race([this.#stream.grown(next), this.#closed]);
       if (!this.#isOpen) return;
+      // Followers of the metadata look whether their stream exists.
+      if (this.#stream.end === next) await this.#client.ask(() => {}, this.#stream);
       const found = await this.#client.ask(() => between(this.#stream, next, this.#stream.end));
       for (const entry of found) {
         if (!this.#isOpen) return;

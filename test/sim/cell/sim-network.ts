@@ -48,6 +48,11 @@ export class SimNetwork {
   readonly #cuts = new Set<string>();
   /** One in so many heartbeats is lost, and as many come twice, or late; 0 for none. */
   lostOneIn = 0;
+  /**
+   * The heartbeats of this member lack what those of older versions lack. So others ask it for rows
+   * instead of groups, and do not learn how far its logs are.
+   */
+  older: string | undefined;
   /** The longest that a place takes for a request, as when its disk is slow. */
   readonly #slowMs = new Map<string, number>();
 
@@ -99,8 +104,10 @@ export class SimNetwork {
   }
 
   /** Heartbeats go over the NATS servers to all places, and are not sent again. */
-  beat(from: string, heartbeat: Heartbeat): void {
+  beat(from: string, sent: Heartbeat): void {
     if (this.isCut(from, 'nats')) return;
+    const { partsFormat: _, applied: __, ...status } = sent.status;
+    const heartbeat = from === this.older ? { ...sent, status } : sent;
     const delayMs = this.#delayMs();
     const inTime: Place[] = [];
     for (const [name, place] of this.#places) {
@@ -168,6 +175,7 @@ export class SimNetwork {
   async post(from: string, request: SimRequest): Promise<HttpPage> {
     const { url, body, signal, headers = {}, onConnected } = request;
     const { hostname: to, pathname, searchParams: query } = new URL(url);
+    const { leaptMs } = this.#time;
     const answered = async (): Promise<HttpPage> => {
       await this.reach(from, to);
       const place = this.#places.get(to);
@@ -177,6 +185,8 @@ export class SimNetwork {
       onConnected?.();
       const { broken, forget } = this.#broken(to, from, place.process);
       const answer = this.#inside(to, async () => {
+        // Signatures are good for a quarter of an hour.
+        if (this.#time.leaptMs !== leaptMs) throw new Error(`ECONNRESET ${to}: hours have passed`);
         try {
           return await route.handle(body, { query, headers }, () => signal);
         } catch (error) {

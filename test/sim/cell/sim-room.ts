@@ -13,6 +13,7 @@ import {
   RunFailure,
   TileDictionaries,
 } from '../../../src/scan/api.ts';
+import type { SimProcess } from './sim-process.ts';
 import type { SimTime } from './sim-time.ts';
 
 const WHOLE = { rowsMax: Number.POSITIVE_INFINITY, bytesMax: Number.POSITIVE_INFINITY };
@@ -23,7 +24,10 @@ export class SimRoom implements QueryRoom {
   readonly #thread: ReadingThread;
   readonly #time: SimTime;
 
-  constructor(engine: Engine, memory: MemoryStore, time: SimTime) {
+  readonly #process: SimProcess;
+
+  constructor(engine: Engine, memory: MemoryStore, time: SimTime, process: SimProcess) {
+    this.#process = process;
     this.#thread = { engine, slabs: memory.slabs, dictionaries: new TileDictionaries() };
     this.#time = time;
   }
@@ -48,9 +52,12 @@ export class SimRoom implements QueryRoom {
     const end = async (): Promise<void> => {
       if (isOver) return;
       isOver = true;
+      forget();
       await run.close();
       release();
     };
+    // All members use one engine, in which the results of those that are killed would stay.
+    const forget = this.#process.onEnd(() => void this.#time.during(() => run.close()));
     const page = async (request: Parameters<ThreadRun['page']>[0]): Promise<EncodedPage> => {
       if (isOver) throw new RunFailure('cancelled', 'cancelled');
       const answer = await run.page(request);
@@ -62,8 +69,8 @@ export class SimRoom implements QueryRoom {
       return answer.page;
     };
     return {
-      page: (request) => this.#time.during(page(request)),
-      cancel: () => void this.#time.during(end()),
+      page: (request) => this.#time.during(() => page(request)),
+      cancel: () => void this.#time.during(end),
     };
   }
 }

@@ -1,7 +1,7 @@
 /**
  * Simulated time. It passes only when nothing is left to do at the present moment:
  *
- *   a timer rings ─► callbacks and promises run ─► the engine and the disk finish ─► the next timer
+ *   a timer rings ─► callbacks and promises run ─► the engine does its work ─► the next timer
  *
  * So a run depends on its seed alone, and an idle hour takes as long as its timers do.
  */
@@ -15,16 +15,13 @@ interface Alarm {
   ring: (() => void) | undefined;
 }
 
-/** Requests to the disk, and callbacks that wait for the next turn of the event loop. */
-const UNDER_WAY = /^(FSReq|Immediate)/;
-
 export class SimTime {
   #nowMs = 0;
   #order = 0;
   /** A heap whose first alarm rings next. */
   readonly #alarms: Alarm[] = [];
-  /** What the engine is doing. */
-  readonly #work = new Set<Promise<unknown>>();
+  /** What the engine has to do. */
+  readonly #work: (() => Promise<void>)[] = [];
   /** Hours that have passed in a moment, in which nothing happened. */
   leaptMs = 0;
 
@@ -51,14 +48,12 @@ export class SimTime {
     return new Promise((resolve) => this.after(delayMs, resolve));
   }
 
-  /** No time passes until this work has ended. */
-  async during<T>(work: Promise<T>): Promise<T> {
-    this.#work.add(work);
-    try {
-      return await work;
-    } finally {
-      this.#work.delete(work);
-    }
+  /**
+   * Has the engine do this, when all else is at rest, and lets no time pass meanwhile. It does one
+   * thing after the other, as its threads would end them in any order.
+   */
+  during<T>(work: () => Promise<T>): Promise<T> {
+    return new Promise((resolve, reject) => this.#work.push(() => work().then(resolve, reject)));
   }
 
   /** Lets time pass until the work has ended, and returns what it does. */
@@ -93,15 +88,14 @@ export class SimTime {
 
   /** Resolves when nothing is left to do at this moment. */
   async #calm(): Promise<void> {
-    do {
+    for (;;) {
       await nextTurn();
-      if (this.#work.size > 0) await Promise.allSettled(this.#work);
-    } while (this.#work.size > 0 || process.getActiveResourcesInfo().some(isUnderWay));
+      if (process.getActiveResourcesInfo().includes('Immediate')) continue;
+      const work = this.#work.shift();
+      if (work === undefined) return;
+      await work();
+    }
   }
-}
-
-function isUnderWay(resource: string): boolean {
-  return UNDER_WAY.test(resource);
 }
 
 function isBefore(a: Alarm, b: Alarm): boolean {

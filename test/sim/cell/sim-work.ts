@@ -117,5 +117,5 @@ function newKeeper(
 }
 
 function sealerIn(time: SimTime, sealer: InPlaceSealer): Sealer {
-  return { seal: (order) => time.during(sealer.seal(order)), stop: () => sealer.stop() };
+  return { seal: (order) => time.during(() => sealer.seal(order)), stop: () => sealer.stop() };
 }

@@ -6,6 +6,7 @@
  *   - it has the newest version that was acknowledged by then, or a newer one that was sent;
  *   - no row is there that nobody has sent, or that the table keeps no longer.
  */
+import { JUMP_MINUTES_MAX } from './cell-faults.ts';
 import { SimError, type SimSdk } from './sim-sdk.ts';
 
 const HOSTS = 12;
@@ -13,8 +14,8 @@ const HOUR_MS = 3_600_000;
 const MEMORY_HOURS = 12;
 const MAGNETIC_DAYS = 1;
 const KEPT_MS = (MEMORY_HOURS + MAGNETIC_DAYS * 24) * HOUR_MS;
-/** What the clocks of members may differ from the true time before gateways avoid them. */
-const CLOCKS_DIFFER_MS = 70_000;
+/** What the clock of a member may differ from the true time. It decides what has expired for it. */
+const CLOCKS_DIFFER_MS = (JUMP_MINUTES_MAX + 1) * 60_000;
 const TABLE = { DatabaseName: 'sim', TableName: 'cell' };
 
 interface SentRow {
