@@ -5,7 +5,7 @@
  *
  * Rows of the past become objects when the manual clock has moved by two days; later ones stay in the
  * log, in a table with comments, renamed columns and a dropped one. Besides, there are tags, a
- * scheduled query that is off, a batch load, an UNLOAD, a user, and a database of another account.
+ * scheduled query that is off, two batch loads, an UNLOAD, a user, and a database of another account.
  */
 import { spawn, spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -125,7 +125,9 @@ async function fill(url) {
   }
   const nowMs = Date.now();
   for (let day = 0; day < 4; day++) await writeHosts(url, nowMs - day * 86_400_000);
-  await loadFile(url, nowMs - 3_600_000);
+  await loadFile(url, nowMs - 3_600_000, 1);
+  // What this one replaces is kept, so that it can be taken back.
+  await loadFile(url, nowMs - 3_600_000, 2);
   await call(url, 'Query', {
     QueryString: `UNLOAD (SELECT * FROM ${DATABASE}.loaded) TO 's3://files/out' WITH (format = 'CSV')`,
   });
@@ -158,13 +160,14 @@ async function writeHosts(url, endMs, TableName = 'hosts') {
   await call(url, 'WriteRecords', { DatabaseName: DATABASE, TableName, Records });
 }
 
-async function loadFile(url, timeMs) {
+async function loadFile(url, timeMs, RecordVersion) {
   await fetch(`${url}/files`, { method: 'PUT' });
-  const body = `time,site,value\n${timeMs},north,1.5\n${timeMs + 1},south,2.5\n`;
+  const body = `time,site,value\n${timeMs},north,${RecordVersion}.5\n${timeMs + 1},south,2.5\n`;
   await fetch(`${url}/files/in/rows.csv`, { method: 'PUT', body });
   const { TaskId } = await call(url, 'CreateBatchLoadTask', {
     TargetDatabaseName: DATABASE,
     TargetTableName: 'loaded',
+    RecordVersion,
     DataSourceConfiguration: {
       DataFormat: 'CSV',
       DataSourceS3Configuration: { BucketName: 'files', ObjectKeyPrefix: 'in/' },

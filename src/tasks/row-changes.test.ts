@@ -1,5 +1,7 @@
 import { expect, test } from 'vitest';
 import { newCatalog, OWNER } from '../../test/support/new-catalog.ts';
+import { newIngest } from '../../test/support/new-ingest.ts';
+import type { RowsChange } from '../query/execute/api.ts';
 import { type RowChangesOptions, rowChanges } from './row-changes.ts';
 import { tableChanges } from './table-changes.ts';
 
@@ -18,4 +20,23 @@ test('statements are refused while there are members that could not read of the 
   const request = { database: 'a', table: 'b', change: { kind: 'undelete' } } as const;
   const by = { caller: OWNER };
   await expect(tableChanges(options)(request, by)).rejects.toThrow(message);
+});
+
+test('a statement that takes hours notices that it was carried out elsewhere meanwhile', async () => {
+  const { catalog, clock, memory, table } = await newIngest();
+  const startMs = clock.nowMs();
+  let nowMs = startMs;
+  const changeTiles = async (decide: (state: object) => unknown) => {
+    nowMs += 2 * 3_600_000;
+    decide({ ...catalog.state, changes: [{ id: 'same', atMs: startMs + 1, rows: 7 }] });
+  };
+  const options = {
+    ...{ catalog: { state: catalog.state, changeTiles }, clock: { nowMs: () => nowMs } },
+    ...{ olderMembers: () => [], told: async () => {}, reached() {}, keeper: { retire() {} } },
+    ...{ isOwned: () => true, memory },
+  };
+  const request = { fromTime: 0n, untilTime: 2n ** 62n };
+  const change = { id: 'same', kind: 'update', table: table(), request } as unknown as RowsChange;
+  const { signal } = new AbortController();
+  expect(await rowChanges(options as unknown as RowChangesOptions)(change, signal)).toBe(7);
 });
