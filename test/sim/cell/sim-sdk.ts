@@ -8,7 +8,6 @@ import type { SimTime } from './sim-time.ts';
 
 /** The time after which a client gives up a request and sends it again. */
 const PATIENCE_MS = 5000;
-const TRIES_MAX = 40;
 /** A call that took longer may have been sent more than once, by a gateway or a member. */
 const CLEAN_MS_MAX = 400;
 const RETRIED = /Throttling|ServiceUnavailable|InternalServer/;
@@ -68,7 +67,7 @@ export class SimSdk {
     this.#options.tell(line);
   }
 
-  /** Sends a request until it is answered. Throws SimError. */
+  /** Sends a request until it is answered, however long faults last. Throws SimError. */
   async call(name: string, request: object): Promise<Called> {
     const { time, random, tell } = this.#options;
     const startMs = time.nowMs;
@@ -80,7 +79,7 @@ export class SimSdk {
         const { message } = error as Error;
         // A repeated request may find what the first one has made.
         if (tries > 1 && /already exists/.test(message)) return { answer: {}, isClean: false };
-        if (tries > TRIES_MAX || !RETRIED.test(message) || LOST_PAGE.test(message)) throw error;
+        if (!RETRIED.test(message) || LOST_PAGE.test(message)) throw error;
         tell(`${name} fails, and is sent again: ${message}`);
         await time.sleep(100 + random.integer(500));
       }
