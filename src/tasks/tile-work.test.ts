@@ -4,10 +4,14 @@ import { START_MS } from '../../test/support/new-catalog.ts';
 import { type IngestWorld, newIngest } from '../../test/support/new-ingest.ts';
 import { newMagnetic } from '../../test/support/new-magnetic.ts';
 import { known } from '../base/assert.ts';
+import type { ShardId } from '../base/brand.ts';
 import type { RejectedReports } from '../magnetic/api.ts';
+import { InMemoryLogs } from '../substrate/log/api.ts';
 import { TileKeeper } from './tile-keeper.ts';
 import { tileSettings } from './tile-settings.ts';
 import { TileWork, type TileWorkOptions } from './tile-work.ts';
+
+const SHARD = 0 as ShardId;
 
 async function partsOf(world: IngestWorld): Promise<TileWorkOptions> {
   const { catalog, ingest, memory } = world;
@@ -134,3 +138,29 @@ describe('a tile of another process', () => {
     expect(tiles()).toMatchObject([{ id, active, frozen: [] }]);
   });
 });
+
+describe.each(['before', 'after'])(
+  'a shard that is lost %s a seal begins, and taken again',
+  (when) => {
+    it('keeps its rows, as another owner may have added some that the seal has not read', async () => {
+      const log = await new InMemoryLogs().open('shard-0', { writer: 'test' });
+      const world = await newIngest({ log });
+      const { catalog, memory } = world;
+      await world.write([record(1, 1)]);
+      const { id } = known(catalog.state.tiles.within(world.table().id)[0], 'a tile');
+      await catalog.changeTiles(() => ({ v: 1, kind: 'generation-frozen', tile: id }));
+      if (when === 'before') await memory.disown(SHARD);
+      const seal = async () => {
+        await memory.own(SHARD, log);
+        return { written: [], displaced: [], replaced: [], rejected: [] };
+      };
+      const work = new TileWork({
+        ...(await partsOf(world)),
+        sealer: { seal, stop: async () => {} },
+        isOwned: () => memory.isOwned(SHARD),
+      });
+      await work.seal(id);
+      expect(catalog.state.tiles.tile(id)?.frozen).toHaveLength(1);
+    });
+  },
+);

@@ -12,7 +12,9 @@
  *
  * Each step is durable before the next begins. After a crash the next need of the tile takes up the
  * work (a frozen generation is sealed), and the next start collects what no record names (drafts,
- * objects). Only one process works on a tile: the one that owns it when the record is decided.
+ * objects). Only one process works on a tile: the one that owns it when the record is decided. Hot
+ * rows are sealed only by one that has owned them ever since it read them, as another owner may have
+ * added some.
  */
 import { known } from '../base/assert.ts';
 import type { GenerationId, Nanos, TileId } from '../base/brand.ts';
@@ -67,7 +69,8 @@ export interface TileWorkOptions {
 
 /** A change of a tile: generations and objects that leave it, and objects that come instead. */
 interface Replacement {
-  readonly generations: readonly GenerationId[];
+  /** Each has the tenure in which its rows were read. */
+  readonly generations: ReadonlyMap<GenerationId, number | undefined>;
   readonly replaced: readonly TileObject[];
   readonly added: readonly TileObject[];
   /** Objects with rows that loads have replaced. */
@@ -273,14 +276,15 @@ export class TileWork {
     },
     points: readonly [written: CrashPoint, put: CrashPoint],
   ): Promise<void> {
-    const { magnetic, settings, metrics } = this.#options;
+    const { magnetic, memory, settings, metrics } = this.#options;
     const { table, tile, snapshots } = sources;
     const plan = planSeal({ ...sources, keepsReplaced: settings.keepDeletedMs > 0 });
     const order = plan.order(magnetic, settings.objectRowsMax);
     const hotRows = snapshots.reduce((sum, { statistics }) => sum + statistics.rows, 0);
+    const generations = new Map(plan.generations.map((one) => [one, memory.tenureOf(one)]));
     await this.#write({ table, objects: plan.objects, order }, points, async (put, result) => {
       const replaced = plan.objects.filter(({ key }) => result?.replaced.includes(key));
-      await this.#record(tile.id, { generations: plan.generations, replaced, ...put });
+      await this.#record(tile.id, { generations, replaced, ...put });
       metrics?.sealed({ hotRows, replaced, added: put.added });
       if (order && result) await this.#report(table, order, result);
     });
@@ -372,8 +376,10 @@ export class TileWork {
 
   /** Gives the new objects to the tile, or retires them when the tile is not what it was. */
   async #record(id: TileId, change: Replacement): Promise<void> {
-    const { generations, replaced, added, displaced } = change;
-    const atMs = this.#options.clock.nowMs();
+    const { generations: tenures, replaced, added, displaced } = change;
+    const { clock, memory } = this.#options;
+    const generations = [...tenures.keys()];
+    const atMs = clock.nowMs();
     const deleted = displaced.map((object) => [atMs, tileObjectToJson(object)] as const);
     const removed = replaced.map(({ key }) => key);
     // After a failure the objects stay: the record may exist, and objects that no tile has do no
@@ -383,7 +389,8 @@ export class TileWork {
       const keys = new Set(tile?.objects.map(({ key }) => key));
       const isSame =
         tile !== undefined &&
-        generations.every((generation) => tile.frozen.includes(generation)) &&
+        generations.every((one) => tile.frozen.includes(one)) &&
+        generations.every((one) => memory.tenureOf(one) === tenures.get(one)) &&
         removed.every((key) => keys.has(key));
       if (!isSame) return undefined;
       const json = added.map(tileObjectToJson);
