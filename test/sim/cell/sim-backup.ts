@@ -13,6 +13,7 @@ import {
   type StoredBackup,
   serverOf,
 } from '../../../src/backup/api.ts';
+import { SPARE_OBJECT_KEPT_MS } from '../../../src/base/limits/store.ts';
 import { catalogModel } from '../../../src/catalog/api.ts';
 import { nodeDisk } from '../../../src/host/node-disk.ts';
 import { metadataCopy } from '../../../src/server/backup.ts';
@@ -72,7 +73,11 @@ export function openBackup(around: MemberAround, bus: SimPlace): SimBackup {
           copies: new ObjectCopies({
             ...{ disk: nodeDisk, random, onCopied: count },
             fetch: (key, path) => objects.getFile(key, path),
-            onLost: (key, what) => logger.fatal({ key }, `an object ${what}`),
+            onLost(key, what) {
+              // Objects that no tile has any more are kept for a day, however late the backup is.
+              const isOld = ground.time.dayMs - ground.putMs.get(key)! > SPARE_OBJECT_KEPT_MS;
+              logger[isOld ? 'error' : 'fatal']({ key }, `an object ${what}`);
+            },
           }),
         },
       });

@@ -33,6 +33,8 @@ export interface CellGround extends CellEars {
   readonly network: SimNetwork;
   readonly nats: SimNats;
   readonly objects: Objects;
+  /** When each file was put into a store. */
+  readonly putMs: Map<string, number>;
   /** Where the backup is. */
   readonly backup: Objects;
   readonly random: Random;
@@ -82,6 +84,7 @@ function newCell(
     nats: new SimNats({ isFenced }),
     objects: new InMemoryObjects(nodeDisk),
     backup: new InMemoryObjects(nodeDisk),
+    putMs: new Map(),
     shards: SHARDS,
     settings: {
       ...tileSettings({ hotRowsMax: 200, shards: SHARDS }),

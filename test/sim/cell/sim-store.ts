@@ -30,6 +30,8 @@ export class StoreClient implements Objects {
   }
 
   putFileIfAbsent(key: string, path: string): Promise<PutOutcome> {
+    const { putMs, time } = this.#options.ground;
+    putMs.set(key, time.dayMs);
     return this.#ask(({ objects }) => objects.putFileIfAbsent(key, path));
   }
 
