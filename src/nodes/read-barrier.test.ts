@@ -18,9 +18,11 @@ import { CatalogBarrier } from './catalog-barrier.ts';
 import { Members } from './members.ts';
 import { ReadBarrier } from './read-barrier.ts';
 
+const stateWith = (tile: number) => ({ owners: new Map([[SHARD, 'owner']]), next: { tile } });
+
 it('does not wait for a copy that lags, because other members have the rows', async () => {
   const bus = new InProcessBus(systemTimers);
-  const catalog = { state: { owners: new Map([[SHARD, 'owner']]) } } as unknown as Catalog;
+  const catalog = { state: stateWith(1) } as unknown as Catalog;
   const [owner, copy] = ['owner', 'copy'].map((self) => {
     const memory = createMemoryStore({ memoryLimitBytes: 2 ** 26 });
     memory.openGeneration(TILE, TABLE, SHARD);
@@ -39,9 +41,32 @@ it('does not wait for a copy that lags, because other members have the rows', as
   for (const { barrier } of [owner!, copy!]) barrier.stop();
 });
 
+it('knows all generations that the owner knows, before it asks others for their rows', async () => {
+  const bus = new InProcessBus(systemTimers);
+  const lagging = {
+    state: stateWith(1),
+    async catchUp() {
+      this.state = stateWith(2);
+    },
+  };
+  const memory = createMemoryStore({ memoryLimitBytes: 2 ** 26 });
+  await memory.own(SHARD, await new InMemoryLogs().open('shard-0', { writer: 'owner' }));
+  const catalogs = { owner: { state: stateWith(2) }, other: lagging };
+  const barriers = Object.entries(catalogs).map(([self, catalog]) => {
+    return new ReadBarrier({
+      ...{ shards: 1, self, bus, memory, clock: systemClock, timers: systemTimers },
+      ...{ isHeld: () => self === 'owner', isOurs: async () => true },
+      ...{ catalog: catalog as unknown as Catalog, untilCurrent: () => undefined },
+    });
+  });
+  await barriers[1]!.pass();
+  expect(lagging.state.next.tile).toBe(2);
+  for (const barrier of barriers) barrier.stop();
+});
+
 it('lets a member that was silent read what others have recorded meanwhile', async () => {
   const bus = new InProcessBus(systemTimers);
-  const state = { owners: new Map([[SHARD, 'owner']]) };
+  const state = stateWith(1);
   let recorded = 0;
   let known = 0;
   const catalog = {

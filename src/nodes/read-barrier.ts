@@ -4,7 +4,8 @@
  *   query ──► all owners: how far have you acknowledged? ──► wait until as much is applied ──► read
  *
  * Rows of shards that are not held here are read at another member, where as much has to be
- * applied. The same is done if the copy here lags for longer than COPY_LAG_MS_MAX.
+ * applied. The same is done if the copy here lags for longer than COPY_LAG_MS_MAX. The query then has
+ * to know all generations that the owner knows, or it would not ask for their rows.
  *
  * An owner that was overtaken without noticing would name too early an entry. So each owner first
  * makes sure that it still is the owner, also for its own queries.
@@ -57,8 +58,11 @@ export interface ReadBarrierOptions {
   readonly timers: Timers;
 }
 
-/** How far each shard is applied that the member owns for certain. */
-type Applied = readonly (readonly [ShardId, LogIndex])[];
+/**
+ * How far each shard is applied that the member owns for certain, and the id that the next tile or
+ * generation gets by its metadata, which older members do not tell.
+ */
+type Applied = readonly (readonly [ShardId, LogIndex, number?])[];
 
 export class ReadBarrier {
   readonly #options: ReadBarrierOptions;
@@ -121,13 +125,22 @@ export class ReadBarrier {
     const applied = await this.#appliedAt(owner, clock.elapsedMs() - startMs);
     const signal = abortAfter(timers, COPY_LAG_MS_MAX);
     await Promise.all(
-      applied.map(async ([shard, index]) => {
+      applied.map(async ([shard, index, nextTile]) => {
         if (!left.has(shard)) return;
-        if (isHeld(shard)) await memory.waitApplied(shard, index, signal);
+        const isHere = isHeld(shard) && (await memory.waitApplied(shard, index, signal));
+        if (!isHere && !(await this.#knows(nextTile))) return;
         left.delete(shard);
         due.set(shard, index);
       }),
     );
+  }
+
+  /** Whether all tiles and generations below this id are known here, or soon become so. */
+  async #knows(nextTile = Number.POSITIVE_INFINITY): Promise<boolean> {
+    const { catalog, timers } = this.#options;
+    if (catalog.state.next.tile >= nextTile) return true;
+    const known = catalog.catchUp().then(() => true);
+    return await within(timers, { limitMs: COPY_LAG_MS_MAX, late: () => false }, known);
   }
 
   /**
@@ -161,13 +174,14 @@ export class ReadBarrier {
   }
 
   async #own(agoMs: number): Promise<Applied> {
-    const { memory, isOurs, timers } = this.#options;
+    const { catalog, memory, isOurs, timers } = this.#options;
     const owned = this.#shards().filter((shard) => memory.isOwned(shard));
     const limit = { limitMs: CONFIRM_MS_MAX, late: () => false };
     const ours = await Promise.all(
       owned.map((shard) => within(timers, limit, isOurs(shard, agoMs))),
     );
-    return owned.filter((_, at) => ours[at]).map((shard) => [shard, memory.applied(shard)]);
+    const { tile } = catalog.state.next;
+    return owned.filter((_, at) => ours[at]).map((shard) => [shard, memory.applied(shard), tile]);
   }
 
   #shards(): readonly ShardId[] {
