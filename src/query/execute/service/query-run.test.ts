@@ -1,16 +1,22 @@
 /** How long calls for a page wait, and when its memory is given back. */
 import { expect, test } from 'vitest';
+import { ServiceError, validation } from '../../../base/errors.ts';
+import { RunFailure } from '../../../scan/api.ts';
 import { QueryRun } from './query-run.ts';
 
 const FOREVER = new Promise<void>(() => {});
 const LIMITS = { rowsMax: 10, bytesMax: 1000 };
 
 /** Makes a run of three pages. `freed` has the numbers of those whose memory was given back. */
-function newRun(isRepeatable = true): { readonly run: QueryRun; readonly freed: number[] } {
+function newRun(
+  isRepeatable = true,
+  failure?: Error,
+): { readonly run: QueryRun; readonly freed: number[] } {
   const freed: number[] = [];
   let made = 0;
   const source = {
     page: () => {
+      if (failure !== undefined) return Promise.reject(failure);
       const number = made++;
       const free = () => void freed.push(number);
       const rows = new Uint8Array(1);
@@ -65,4 +71,15 @@ test('a client with a token can ask for more, and one without cannot', async () 
   await run.page(0, LIMITS, FOREVER);
   expect(run.isWorthKeeping).toBe(true);
   expect(newRun(true).run.isWorthKeeping).toBe(true);
+});
+
+test.each([
+  [new RunFailure('internal', 'the store does not answer'), true],
+  [new ServiceError('ServiceUnavailableException', 'An object cannot be had.'), true],
+  [new RunFailure('user', 'Division by zero'), false],
+  [validation('No such column'), false],
+])('after %s, the same call runs the query again: %s', async (failure, isAgain) => {
+  const { run } = newRun(true, failure);
+  await expect(run.page(0, LIMITS, FOREVER)).rejects.toBe(failure);
+  expect(run.beginsAnew).toBe(isAgain);
 });

@@ -17,6 +17,7 @@ import { ServiceError, validation } from '../../../base/errors.ts';
 import { QUERY_CALL_WAIT_MS_MAX, QUERY_DURATION_MS_MAX } from '../../../base/limits/query.ts';
 import type { Clock } from '../../../host/clock.ts';
 import type { Timers } from '../../../host/timers.ts';
+import { RunFailure } from '../../../scan/api.ts';
 import type { Reader, Use } from '../prepare/catalog-lookup.ts';
 import type { EncodedPage, PageRequest, PageSource } from '../run/room-protocol.ts';
 import type { UnloadedSize } from '../unload/files-task.ts';
@@ -45,6 +46,7 @@ interface MadePage {
 
 type State = 'running' | 'finished' | 'failed' | 'cancelled';
 
+const RETRIED = /^(Throttling|ServiceUnavailable|InternalServer)Exception$/;
 const NO_ROWS = new Uint8Array(0);
 
 export interface RunFacts {
@@ -143,11 +145,12 @@ export class QueryRun {
     return this.#canBeAskedFor || this.#state === 'cancelled';
   }
 
-  /** Whether the same call runs the query again: it was cancelled, or refused for lack of room. */
+  /** Whether the same call runs the query again: it was cancelled, or failed as SDKs retry. */
   get beginsAnew(): boolean {
     const failure = this.#failure;
-    const isRefused = failure instanceof ServiceError && failure.name === 'ThrottlingException';
-    return isRefused || this.#state === 'cancelled';
+    if (failure instanceof RunFailure) return failure.kind === 'internal';
+    if (failure instanceof ServiceError) return RETRIED.test(failure.name);
+    return this.#state === 'cancelled' || this.#state === 'failed';
   }
 
   get state(): State {
