@@ -115,6 +115,31 @@ describe.each(Object.entries(kinds))('objects of %s that no tile has', (_, creat
     expect(await world.keys('')).toEqual([]);
   });
 
+  it('stay for a day as well if the clock is believed meanwhile', async () => {
+    const world = await newWorld();
+    const { store } = await world.start();
+    const { key } = await world.put(store);
+    world.live.clear();
+    Object.assign(world.clock, { doubtedMs: () => SPARE_OBJECT_KEPT_MS });
+    store.retire([key], 'replaced');
+    expect(await world.after(2 * SPARE_OBJECT_KEPT_MS - 1, store)).toEqual([key]);
+    expect(await world.after(1, store)).toEqual([]);
+  });
+
+  it('are not as old as others that are recorded with them', async () => {
+    const world = await newWorld();
+    const { store } = await world.start();
+    const [early, late] = [await world.put(store), await world.put(store)];
+    world.live.clear();
+    store.retire([early.key], 'replaced');
+    world.clock.advance(SPARE_OBJECT_KEPT_MS / 2);
+    store.retire([late.key], 'replaced');
+    await store.settled();
+    world.end();
+    const next = await world.start();
+    expect(await world.after(SPARE_OBJECT_KEPT_MS - 1, next.store)).toContain(late.key);
+  });
+
   it('are counted from the day on which they were retired, by later processes too', async () => {
     const world = await newWorld();
     const { store } = await world.start();

@@ -109,7 +109,8 @@ export class SetAsideObjects {
   add(keys: readonly string[], reason: SetAsideReason): void {
     const { clock, timers } = this.#options;
     if (keys.length === 0) return;
-    const sinceMs = clock.nowMs();
+    // The time that is believed may leap to that of the clock, which must not make them older.
+    const sinceMs = clock.nowMs() + Math.min(clock.doubtedMs?.() ?? 0, UNIQUE_OBJECT_KEPT_MS);
     const added = keys.map(
       (key) => this.#entries.get(key) ?? { key, reason, sinceMs, record: undefined },
     );
@@ -241,9 +242,10 @@ export class SetAsideObjects {
     const { objects, clock, random } = this.#options;
     this.#recordedMs = clock.elapsedMs();
     const entries = [...this.#entries.values()].filter(({ record }) => record === undefined);
-    const [first] = entries;
-    if (first === undefined) return;
-    const since = new Date(first.sinceMs).toISOString();
+    if (entries.length === 0) return;
+    // Hours lie between them if earlier records could not be written, and none may go too soon.
+    const lastMs = entries.reduce((last, { sinceMs }) => Math.max(last, sinceMs), 0);
+    const since = new Date(lastMs).toISOString();
     const lists = REASON_NAMES.map((reason) => [
       reason,
       entries.filter((entry) => entry.reason === reason).map(({ key }) => key),

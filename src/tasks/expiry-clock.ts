@@ -155,8 +155,10 @@ export async function believedClock(options: ExpiryClockOptions): Promise<Clock>
   const { clock } = options;
   const expiry = new ExpiryClock(options);
   await expiry.open(() => undefined);
+  const nowMs = () => Number(expiry.now() / 1_000_000n);
   return {
-    nowMs: () => Number(expiry.now() / 1_000_000n),
+    nowMs,
+    doubtedMs: () => Math.max(0, clock.nowMs() - nowMs()),
     elapsedMs: () => clock.elapsedMs(),
   };
 }
