@@ -82,8 +82,8 @@ export function differencesOf({ question, ...asked }: QuestionResult): readonly 
   if (errors.length > 0) return errors;
   // Percentiles of the other systems are not those of Timestream.
   return Object.entries(exact ? own : { ...own, ...others }).flatMap(([name, answer]) => {
-    // ClickHouse finds deviations by sums of squares, which lose digits.
-    const isRough = name === 'clickhouse' && asked.sql.includes('stddev');
+    // ClickHouse finds deviations and correlations by sums of squares, which lose digits.
+    const isRough = name === 'clickhouse' && /stddev|corr/.test(asked.sql);
     const allowed = isRough ? { ...question, tolerance: 1e-5 } : question;
     const difference = answer && differenceOf(allowed, (exact ?? stored).rows, answer.rows);
     return difference === undefined ? [] : `${name} has ${difference}`;
