@@ -279,6 +279,19 @@ describe('an owner that gives up its shard', () => {
     expect(store.isOwned(SHARD)).toBe(false);
   });
 
+  it('keeps entries of the next owner that come before those that the log refused', async () => {
+    const [log, logs] = [new HandLog(), new InMemoryLogs()];
+    const [store, next] = [newStore(), newStore()];
+    store.openGeneration(OTHER, TABLE, SHARD);
+    await store.own(SHARD, log);
+    const refused = [write(store, [row('a', 1)], OTHER), write(store, [row('a', 1)])];
+    await Promise.allSettled([...refused, log.failAll(new StaleWriter('taken over'))]);
+    await next.own(SHARD, await openLog(logs, 'next'));
+    await write(next, [row('b', 1)]);
+    await store.own(SHARD, await openLog(logs, 'first'));
+    expect(store.usageOf(TILE)?.firstEntry).toBe(0);
+  });
+
   it('still applies and acknowledges what the log takes', async () => {
     const log = new HandLog();
     const store = newStore();

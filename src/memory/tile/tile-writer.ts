@@ -112,7 +112,9 @@ export class TileWriter {
   /** Counts an entry of the log that has rows of the tile. */
   countEntry(entry: LogIndex, bytes: number): void {
     const { logged } = this.#shard;
-    this.#first ??= { entry, bytesBefore: logged.bytes };
+    // The log may have refused the one that was counted first, and another owner's come before it.
+    const isFirst = this.#first === undefined || entry < this.#first.entry;
+    if (isFirst) this.#first = { entry, bytesBefore: logged.bytes };
     logged.bytes += bytes;
   }
 
