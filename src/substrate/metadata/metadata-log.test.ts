@@ -54,6 +54,20 @@ describe('metadata', () => {
   });
 });
 
+it('refuses a change only if the records of others leave a reason to', async () => {
+  const openLog = newSharedLog();
+  const metadata = await openMetadata({
+    log: Object.create(await openLog(), { follow: { value: undefined } }),
+    ...{ objects: new InMemoryObjects(new FaultyDisk()), model, prefix: 'meta' },
+    ...{ onSnapshotFailed: () => {}, onLost: () => {} },
+  });
+  await (await openLog()).appendAt(0 as LogIndex, encodeRecord(add('a')));
+  expect(metadata.state).toEqual({});
+  const changed = metadata.change((state) => ('a' in state ? add('b') : new Error('no a')));
+  expect(await changed).toEqual({ a: 1, b: 1 });
+  await metadata.close();
+});
+
 it('all who want to catch up while the log does not answer do so together', async () => {
   const openLog = newSharedLog();
   let asked = 0;

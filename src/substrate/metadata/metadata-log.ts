@@ -114,7 +114,9 @@ class MetadataLog<State, Rec extends MetadataRecord> implements Metadata<State, 
   #change(decide: (state: State) => Rec | SnapshotMark | Error | undefined): Promise<State> {
     return this.#enqueue(async () => {
       for (let attempt = 0; attempt < METADATA_CHANGE_TRIES_MAX; attempt++) {
-        const decided = decide(this.#state);
+        let decided = decide(this.#state);
+        // The reason of a refusal may be gone, by records of others that are not known here yet.
+        if (decided instanceof Error && (await this.#hasLagged())) decided = decide(this.#state);
         if (decided === undefined) return this.#state;
         if (decided instanceof Error) throw decided;
         if ((await this.#appendNow(decided, this.#position)) === 'appended') return this.#state;
@@ -127,11 +129,18 @@ class MetadataLog<State, Rec extends MetadataRecord> implements Metadata<State, 
   catchUp(): Promise<State> {
     this.#catchingUp ??= this.#enqueue(async () => {
       this.#catchingUp = undefined;
-      await this.#options.log.catchUp();
-      await this.#foldTail();
+      await this.#hasLagged();
       return this.#state;
     });
     return this.#catchingUp;
+  }
+
+  /** Reads all that is recorded, and tells whether any of it was new. */
+  async #hasLagged(): Promise<boolean> {
+    const before = this.#position;
+    await this.#options.log.catchUp();
+    await this.#foldTail();
+    return this.#position !== before;
   }
 
   records(from: LogIndex): AsyncIterable<LogEntry> {
