@@ -7,6 +7,12 @@
  */
 import type { Called, SimSdk } from './sim-sdk.ts';
 
+/** Hours may pass while a write is under way. */
+const RetentionProperties = {
+  MemoryStoreRetentionPeriodInHours: 24,
+  MagneticStoreRetentionPeriodInDays: 3650,
+};
+
 export class DroppedTable {
   readonly faults: string[] = [];
   lives = 0;
@@ -35,7 +41,7 @@ export class DroppedTable {
     this.#rows = 0;
     if (!this.#isNameFree) this.#name = `brief-${this.lives}`;
     this.#isNameFree = true;
-    this.#note(await this.#sdk.call('CreateTable', this.#table));
+    this.#note(await this.#sdk.call('CreateTable', { ...this.#table, RetentionProperties }));
     this.#sdk.tell(`client: ${this.#name} is created, for its life ${this.lives}`);
     await this.#write();
   }
