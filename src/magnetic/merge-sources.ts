@@ -100,8 +100,8 @@ export function rejectedRelation(merge: MergedSources): string {
 }
 
 /**
- * A SELECT of the rows that imports and batch loads in one source replace. It has the columns of the
- * merged relation, then the id of the load.
+ * A SELECT of the rows that imports and batch loads in one source replace. It has the columns of
+ * the merged relation, then the id of the load.
  */
 export function replacedRelation(merge: MergedSources, at: number): string {
   const earlier = mergedRelation({ ...merge, sources: merge.sources.slice(0, at) });

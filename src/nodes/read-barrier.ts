@@ -4,8 +4,8 @@
  *   query ──► all owners: how far have you acknowledged? ──► wait until as much is applied ──► read
  *
  * Rows of shards that are not held here are read at another member, where as much has to be
- * applied. The same is done if the copy here lags for longer than COPY_LAG_MS_MAX. The query then has
- * to know all generations that the owner knows, or it would not ask for their rows.
+ * applied. The same is done if the copy here lags for longer than COPY_LAG_MS_MAX. The query then
+ * has to know all generations that the owner knows, or it would not ask for their rows.
  *
  * An owner that was overtaken without noticing would name too early an entry. So each owner first
  * makes sure that it still is the owner, also for its own queries.

@@ -4,7 +4,8 @@
  *     scan ──► generations that are not held here ──► parts, one for each shard ──► their rows
  *
  * The rows become tiles in this process's memory until the statement has ended. If a kernel groups
- * many rows, their groups come instead. These hold only as long as no other source has the same rows.
+ * many rows, their groups come instead. These hold only as long as no other source has the same
+ * rows.
  */
 import { known } from '../base/assert.ts';
 import type { GenerationId, ShardId } from '../base/brand.ts';

@@ -1,11 +1,13 @@
 /**
- * Finds the rows that ORDER BY time LIMIT n can return, without reading slices that cannot have any.
+ * Finds the rows that ORDER BY time LIMIT n can return, without reading slices that cannot have
+ * any.
  *
  *     slices    ├─·──·───·─┤        ├·───·─┤        the n-th nearest row that passes so far is
  *                 ├──·──┤     ├──·──·┆·─┤           the bound ┆, and slices beyond it are skipped
  *
  * "Near" means near to the wanted end of time. Distances are doubles, which round times. So some more
- * rows are left than n, and all that have the time of the last one. The caller sorts and limits them.
+ * rows are left than n, and all that have the time of the last one. The caller sorts and limits
+ * them.
  */
 import { TileReader, trimmedSnapshot } from '../memory/api.ts';
 import type { OpenTile } from './kernel/rows/open-tile.ts';

@@ -4,8 +4,8 @@
  *
  *     sample   idle idle error idle service      3 values are seen, 2 of them only once
  *
- * About as large a share of all rows has values that were not seen, as that of the sample whose value
- * was seen once (Good and Turing). At worst each of these rows has a value of its own.
+ * About as large a share of all rows has values that were not seen, as that of the sample whose
+ * value was seen once (Good and Turing). At worst each of these rows has a value of its own.
  */
 import { type Slabs, sampledSnapshot } from '../memory/api.ts';
 import { KernelRun } from './kernel/kernel-run.ts';
@@ -18,7 +18,7 @@ import { RunFailure } from './run-failure.ts';
 const SAMPLE_ROWS = 1024;
 /** With fewer rows even a value for each of them costs little. */
 const ROWS_MIN = 16 * SAMPLE_ROWS;
-/** So many rows of the sample count as seen once besides, as chance may have left them out. */
+/** Rows that count as seen once besides, as chance may have left them out of the sample. */
 const UNLUCKY_ROWS = 3;
 
 /** Returns undefined if there are no such keys, or few rows, or rows that are not in memory. */

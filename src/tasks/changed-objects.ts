@@ -15,7 +15,8 @@
  * comes back.
  *
  * Rows that a load has replaced are kept like deleted ones, in objects with the column that names
- * the load. An UNDELETE is about these if its condition names that column, and else about the others.
+ * the load. An UNDELETE is about these if its condition names that column, and else about the
+ * others.
  */
 import type { TileId } from '../base/brand.ts';
 import { REPLACED_COLUMN_ID } from '../base/load-column.ts';

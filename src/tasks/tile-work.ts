@@ -13,8 +13,8 @@
  * Each step is durable before the next begins. After a crash the next need of the tile takes up the
  * work (a frozen generation is sealed), and the next start collects what no record names (drafts,
  * objects). Only one process works on a tile: the one that owns it when the record is decided. Hot
- * rows are sealed only by one that has owned them ever since it read them, as another owner may have
- * added some.
+ * rows are sealed only by one that has owned them ever since it read them, as another owner may
+ * have added some.
  */
 import { known } from '../base/assert.ts';
 import type { GenerationId, Nanos, TileId } from '../base/brand.ts';

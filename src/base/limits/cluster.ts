@@ -90,8 +90,8 @@ export const ROWS_GROUPED_CELLS_MIN = 25_000;
 export const GATHER_TRIES_MAX = 10;
 
 /**
- * Interval at which a worker removes its copies of objects that are gone from the bucket, as after a
- * permanent DELETE. Each look lists the objects, which costs a request for every thousand.
+ * Interval at which a worker removes its copies of objects that are gone from the bucket, as after
+ * a permanent DELETE. Each look lists the objects, which costs a request for every thousand.
  */
 export const STRAY_COPIES_MS_MAX = 10 * 60_000;
 

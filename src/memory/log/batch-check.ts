@@ -32,8 +32,8 @@ import { hasStoredCells, isSameInBatch, isStoredValue, type StoredRow } from './
 import type { ColumnTypes, WriteBatch } from './write-batch.ts';
 
 /**
- * Thrown when none of the rows was taken, because one of a load would replace a stored row. The next
- * generation can take them, and the seal of both keeps what they replace.
+ * Thrown when none of the rows was taken, because one of a load would replace a stored row. The
+ * next generation can take them, and the seal of both keeps what they replace.
  */
 export class WouldReplace extends Error {
   override readonly name = 'WouldReplace';

@@ -138,7 +138,7 @@ interface Demand {
   readonly definitions: ReadonlyMap<ColumnId, Expression>;
 }
 
-/** So many rows may be kept in memory to be put in order by time. */
+/** The most rows that are kept in memory to be put in order by time. */
 const NEAREST_ROWS_MAX = 100_000n;
 
 const EVERYTHING: Demand = {

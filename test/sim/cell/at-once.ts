@@ -1,6 +1,7 @@
 /**
- * Has this thread do what Node.js leaves to others: files and compression. What other threads do has
- * no moment in simulated time, and ends in any order. To be imported before anything that uses them.
+ * Has this thread do what Node.js leaves to others: files and compression. What other threads do
+ * has no moment in simulated time, and ends in any order. To be imported before anything that uses
+ * them.
  *
  * Files are on the real disk, where the engine reads them. They are not synced.
  */

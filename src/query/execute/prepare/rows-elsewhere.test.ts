@@ -4,7 +4,7 @@ import { BothWays } from '../../../../test/support/both-ways.ts';
 import { type IngestWorld, newIngest } from '../../../../test/support/new-ingest.ts';
 import { type Row, write } from '../../../../test/support/random-statements.ts';
 
-/** So many rows are sent as groups. */
+/** Rows are sent as groups only if there are many. */
 const ROWS = Array.from({ length: 10_000 }, (_, at): Row => {
   const cells = [{ Name: 'b', Type: 'BIGINT', Value: '1' }];
   return { host: 'a', region: undefined, measure: 'm', second: at / 5, cells };

@@ -1,6 +1,7 @@
 /**
  * Tells where the values of one column lie for the wanted rows of a slice. They have the places of
- * these rows: where some are left out, numbers are copied, so that all that follows reads no others.
+ * these rows: where some are left out, numbers are copied, so that all that follows reads no
+ * others.
  *
  *   bind(rows) ──►  isAbsent        no row of the slice has a value
  *                   valid[place]    0 where the row is NULL; undefined if none is

@@ -78,8 +78,8 @@ export abstract class ColumnAccumulator<S extends SlotState> implements MergingA
 }
 
 /**
- * Runs of places among the wanted rows of a slice, each of which belongs to one slot. They are reused from
- * slice to slice.
+ * Runs of places among the wanted rows of a slice, each of which belongs to one slot. They are
+ * reused from slice to slice.
  */
 export class Runs {
   count = 0;
