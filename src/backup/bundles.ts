@@ -7,8 +7,8 @@
  *   4 bytes for each part, its length, little-endian; then the parts as they were
  *
  * The number of parts follows from the name. They are deleted when the bundle is there. Large parts
- * stay as they are, and so does the last one: a member of a cluster that does not know that another
- * one copies meets it, and puts no parts behind it.
+ * stay as they are, and so does the last one. The key of a bundled part is free again, so a member
+ * of a cluster that puts a part has to look whether another one has bundled a part of that number.
  */
 import { BACKUP_BUNDLE_BYTES, BACKUP_PARTS_AHEAD } from '../base/limits/substrate.ts';
 import type { Objects } from '../substrate/objects/api.ts';

@@ -21,7 +21,7 @@ import type { Logger } from '../host/logger.ts';
 import { type Timers, within } from '../host/timers.ts';
 import { LogDiverged, type LogEntry, LogTrimmed } from '../substrate/log/api.ts';
 import { BackupDamaged } from './backup-damaged.ts';
-import { bundleParts, isBundled } from './bundles.ts';
+import { bundleParts, isBundled, PackedParts } from './bundles.ts';
 import { readParts } from './chains.ts';
 import { type FileCopies, removeExpiredFiles } from './file-copies.ts';
 import { newChain, partKey, pointKey, proofKey, proofsOf } from './layout.ts';
@@ -232,11 +232,12 @@ export class Copier {
    */
   async #findCopied(target: Target, progress: Progress): Promise<Progress | undefined> {
     const isKnown = !this.#isFailing && this.#pointMs !== Number.NEGATIVE_INFINITY;
+    if (isKnown) return progress;
+    const parts = new PackedParts(target.objects, progress.chain);
     for (let found = progress; ; ) {
-      if (isKnown) return found;
       if (!(await this.#options.moments.has(found.after))) break;
       const key = partKey(found.chain, found.part);
-      const packed = await target.objects.get(key);
+      const packed = await parts.get(found.part);
       if (packed === undefined) return found;
       const part = await decodePart(key, packed);
       if (!(await this.#options.moments.has(part.after))) break;
@@ -309,12 +310,17 @@ export class Copier {
   }
 
   async #putPart(target: Target, progress: Progress, part: Part): Promise<Progress> {
-    const { copies, metadataLog, metrics } = this.#options;
+    const { copies, metadataLog, metrics, store } = this.#options;
     await copies.copy(target, namedObjects(part.logs.get(metadataLog) ?? []));
     const packed = await encodePart(part);
     const key = partKey(progress.chain, progress.part);
     if ((await target.objects.putIfAbsent(key, packed)) === 'present') {
       throw new OtherWriter(`another server writes to this backup, too: ${key} exists`);
+    }
+    // The key is also free when another member has put the part and has moved it into a bundle.
+    if (store.isShared && (await isBundled(target.objects, progress.chain, progress.part))) {
+      await target.objects.delete(key);
+      throw new OtherWriter(`another member copies, too: it has bundled ${key}`);
     }
     metrics.bytes.inc(packed.length);
     return await this.#remember(target, progress, { part, bytes: packed.length });

@@ -103,7 +103,8 @@ class Cluster {
       sleep: () => Promise.resolve(),
     };
     const clock = { nowMs: () => this.nowMs, elapsedMs: () => this.nowMs };
-    const machine = { disk: nodeDisk, random, clock, timers };
+    // Members draw numbers whenever the disk answers, which must not change the steps of the test.
+    const machine = { disk: nodeDisk, random: seededRandom(random.integer(1e9)), clock, timers };
     const { state, position } = this.#metadata;
     const readLog = (log: string, from: number): AsyncIterable<LogEntry> =>
       log === METADATA
@@ -198,7 +199,11 @@ it(`has only states that the cluster had (seed ${testSeed})`, async () => {
     if (chance % 3 === 0) await Promise.all(copying.map((member) => member.copy()));
     else if (chance % 3 === 1) await copying[random.integer(copying.length)]!.copy();
   }
-  for (let round = 0; round < 3; round++) for (const member of copying) await member.copy();
+  for (let round = 0; round < 3; round++) {
+    for (const member of copying) await member.copy();
+    // A member skips a look while it is still busy with the one before.
+    if (round === 0) for (const member of copying) member.look();
+  }
   const last = cluster.counts.at(-1)!;
   expect(await rowsAt(last.atMs)).toHaveLength(last.rows);
   for (const { atMs, rows } of cluster.counts.filter((_, at) => at % 10 === 9)) {
@@ -208,4 +213,27 @@ it(`has only states that the cluster had (seed ${testSeed})`, async () => {
   }
   const stored = await readTarget(place, { disk: nodeDisk, random } as never);
   expect((await listChains(stored)).size).toBe(1);
+});
+
+it('loses nothing to a member whose next part another one has put and bundled', async () => {
+  const cluster = await Cluster.start();
+  const write = async (times: number): Promise<void> => {
+    for (let count = 0; count < times; count++) await cluster.write();
+  };
+  const unaware = cluster.startCopying();
+  await unaware.copy();
+  const other = cluster.startCopying();
+  for (let round = 0; round < 8; round++) {
+    await write(6);
+    other.look();
+    await other.copy();
+  }
+  await write(6);
+  unaware.look();
+  await unaware.copy();
+  for (let count = 0; count < 10; count++) await cluster.trim();
+  other.look();
+  await other.copy();
+  const last = cluster.counts.at(-1)!;
+  expect(await rowsAt(last.atMs)).toHaveLength(last.rows);
 });
