@@ -245,6 +245,8 @@ class HotTiles implements MemoryStore {
     this.#replacedBefore += writer.tile.chunks.replaced;
     writer.tile.drop();
     writer.refuseWaiting(tableIsGone());
+    // Rows that a lost log has refused would keep a freeze waiting for ever.
+    writer.forgetInFlight();
   }
 
   async trimLogs(): Promise<void> {

@@ -279,6 +279,18 @@ describe('an owner that gives up its shard', () => {
     expect(store.isOwned(SHARD)).toBe(false);
   });
 
+  it('ends a freeze that waits for refused rows when the next owner has sealed them', async () => {
+    const log = new HandLog();
+    const store = newStore();
+    await store.own(SHARD, log);
+    const refused = expect(write(store, [row('a', 1)])).rejects.toThrow(NotOwner);
+    const frozen = store.freeze(TILE).then(() => 'drained');
+    await log.failAll(new StaleWriter('taken over'));
+    store.drop(TILE);
+    await Promise.all([refused, store.disown(SHARD)]);
+    expect(await Promise.race([frozen, nextTurn()])).toBe('drained');
+  });
+
   it('keeps entries of the next owner that come before those that the log refused', async () => {
     const [log, logs] = [new HandLog(), new InMemoryLogs()];
     const [store, next] = [newStore(), newStore()];

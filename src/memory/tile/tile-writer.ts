@@ -145,9 +145,7 @@ export class TileWriter {
     this.refuseWaiting(new TileChanged());
   }
 
-  /**
-   * Forgets the rows in flight, because the shard has given up its log and what the log refused.
-   */
+  /** Forgets the rows in flight, because the shard has given up its log, or the tile is dropped. */
   forgetInFlight(): void {
     this.#inFlight.clear();
     this.#tellDrained();
