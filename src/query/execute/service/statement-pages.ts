@@ -248,10 +248,9 @@ export class StatementPages {
     const work = [
       parts.length === 0 ? [] : preparer.send({ parts, account }, both),
       ownParts.length === 0 ? [] : readOwn(),
-    ];
+    ] as const;
     try {
-      const [sent, own] = await Promise.all(work);
-      await fetched;
+      const [sent, own] = await Promise.all([...work, fetched]);
       if (sent === undefined || own === undefined) return undefined;
       const scans = new Map<number, PartRows[]>(all.map(({ scanId }) => [scanId, []]));
       for (const [at, rows] of [...sent, ...own].entries()) scans.get(all[at]!.scanId)?.push(rows);
