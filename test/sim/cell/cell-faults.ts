@@ -44,6 +44,7 @@ export class CellFaults {
       [4, 'something is slow', () => this.#slow()],
       [4, 'clocks drift', () => this.#drift()],
       [4, 'a machine loses power', () => this.#cutPower()],
+      [4, 'a disk is full', () => this.#fill()],
       [3, 'a clock jumps', () => this.#jump()],
       [3, 'a member seems older', () => this.#age()],
     ];
@@ -71,6 +72,7 @@ export class CellFaults {
     ground.network.lostOneIn = 0;
     ground.network.older = undefined;
     ground.refusesOneIn = 0;
+    ground.full.clear();
     for (const machine of machines.values()) machine.setClock({ aheadMs: 0, haste: 0 });
   }
 
@@ -170,6 +172,15 @@ export class CellFaults {
     if (this.#cell.processOf(zone).isAlive) return told;
     const damaged = tearFiles(`${this.#cell.ground.folder}/${nameOf(zone)}`, this.#random);
     return `${told}, with ${damaged} files torn or lost`;
+  }
+
+  #fill(): string {
+    const { full, time } = this.#cell.ground;
+    const place = this.#random.integer(3) === 0 ? 'nats' : nameOf(this.#anyZone);
+    const forMs = this.#random.integer(3 * AWAY_MS_MAX);
+    full.add(place);
+    time.after(forMs, () => full.delete(place));
+    return `the disk of ${place} is full for ${forMs} ms`;
   }
 
   #elect(): string {

@@ -12,6 +12,8 @@ const HOUR_MS = 3_600_000;
 const TABLE = { DatabaseName: 'sim', TableName: 'edited' };
 /** Deleted rows can be had back for a day. */
 const DELETED_KEPT_MS = 23 * HOUR_MS;
+/** A statement whose answer is lost may still be carried out for so long. */
+const LINGERS_MS = 30_000;
 
 interface DeletedRow {
   readonly value: number;
@@ -27,6 +29,9 @@ export class RowEditor {
   readonly #deleted = new Map<string, DeletedRow>();
   /** Rows that may be there or not. */
   readonly #doubtful = new Set<string>();
+  /** Conditions of statements whose answers are lost, and until when they may take new rows. */
+  readonly #lingering: { readonly holds: (key: string) => boolean; readonly untilMs: number }[] =
+    [];
   #working: Promise<void> = Promise.resolve();
 
   constructor(sdk: SimSdk) {
@@ -75,6 +80,7 @@ export class RowEditor {
     ).filter((key) => !this.#rows.has(key) && !this.#deleted.has(key));
     if (keys.length === 0) return;
     const value = random.integer(1000);
+    const lingering = this.#lingering.filter(({ untilMs }) => untilMs > nowMs - this.#sdk.leaptMs);
     const { isClean } = await this.#sdk.call('WriteRecords', {
       ...TABLE,
       CommonAttributes: { MeasureName: 'v', MeasureValue: `${value}`, MeasureValueType: 'BIGINT' },
@@ -84,7 +90,7 @@ export class RowEditor {
       }),
     });
     for (const key of keys) {
-      if (isClean) this.#rows.set(key, value);
+      if (isClean && !lingering.some(({ holds }) => holds(key))) this.#rows.set(key, value);
       else this.#doubtful.add(key);
     }
   }
@@ -145,6 +151,8 @@ export class RowEditor {
     this.#sdk.tell(`client: ${sql}: ${count} rows`);
     // Members remember a token for an hour.
     if (this.#sdk.leaptMs !== leaptMs || Number.isNaN(count)) this.#doubt(holds);
+    const untilMs = this.#sdk.nowMs - this.#sdk.leaptMs + LINGERS_MS;
+    if (Number.isNaN(count)) this.#lingering.push({ holds, untilMs });
     return count;
   }
 

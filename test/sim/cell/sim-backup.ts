@@ -98,7 +98,15 @@ export async function restoreInto(ground: CellGround): Promise<Restored> {
   const moment = await findMoment(stored, Number.POSITIVE_INFINITY);
   if (moment === undefined) throw new Error('there is no backup');
   const process = new SimProcess(time);
-  const client = new NatsClient({ nats, network, time, process, name: 'restore', kept: undefined });
+  const client = new NatsClient({
+    nats,
+    network,
+    time,
+    process,
+    name: 'restore',
+    kept: undefined,
+    full: ground.full,
+  });
   const drafts = `${folder}/restore`;
   await nodeDisk.makeFolder(drafts);
   const log = await client.openMetadata();

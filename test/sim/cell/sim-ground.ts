@@ -46,6 +46,8 @@ export interface CellGround extends CellEars {
   leaderZone: string;
   /** One in so many requests to the object store is refused; 0 for none. */
   refusesOneIn: number;
+  /** Those whose disks are full: names of members, and `nats`. */
+  readonly full: Set<string>;
   /** A mistake that all members make. */
   readonly slip: Slip | undefined;
 }
@@ -92,6 +94,7 @@ function newCell(
     },
     leaderZone: 'a',
     refusesOneIn: 0,
+    full: new Set(),
   };
 }
 

@@ -36,6 +36,7 @@ import { ACCOUNT, OWNER } from '../../support/new-catalog.ts';
 import { NO_TRAIL } from '../../support/no-trail.ts';
 import { apiRoute } from './api-route.ts';
 import { openBackup, type SimBackup } from './sim-backup.ts';
+import { diskOf } from './sim-disk.ts';
 import type { CellGround } from './sim-ground.ts';
 import { NatsClient } from './sim-nats.ts';
 import type { SimProcess } from './sim-process.ts';
@@ -81,7 +82,7 @@ export async function openMember(ground: CellGround, self: MemberIdentity): Prom
   const around: MemberAround = { ...self, ground, objects, logger, folder };
   const backup = openBackup(around, place);
   const kept = slippedKept(backup.kept, slip);
-  const client = new NatsClient({ nats, network, time, process, name, kept });
+  const client = new NatsClient({ nats, network, time, process, name, kept, full: ground.full });
   const logs = slippedLogs(client, slip);
   const metadata = await openCatalog(around, client);
   const catalog = createCatalog({ metadata, clock, accountId: ACCOUNT });
@@ -161,12 +162,12 @@ function openCatalog(
 }
 
 async function openMagnetic(
-  { ground, process, objects, logger, folder }: MemberAround,
+  { ground, name, process, objects, logger, folder }: MemberAround,
   catalog: Catalog,
 ): Promise<MagneticStore> {
   const { timers, longClock } = process;
   await nodeDisk.makeFolder(folder);
-  const disk = nodeDisk;
+  const disk = diskOf({ ground, name });
   const magnetic = await MagneticStore.open({
     ...{ objects, folder, fileBytesMax: 2 ** 30, disk, timers, logger, random: ground.random },
     clock: await believedClock({ clock: longClock, keptIn: { disk, folder }, logger }),

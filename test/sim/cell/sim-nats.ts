@@ -7,6 +7,7 @@
  */
 import type { KeptForBackup } from '../../../src/backup/api.ts';
 import type { LogIndex } from '../../../src/base/brand.ts';
+import { ServiceError } from '../../../src/base/errors.ts';
 import {
   type FollowedLogs,
   LogClosed,
@@ -122,6 +123,8 @@ export interface NatsClientOptions {
   readonly process: SimProcess;
   /** The name of the member, as the network knows it. */
   readonly name: string;
+  /** Has `nats` while the disks of the servers are nearly full. */
+  readonly full: ReadonlySet<string>;
   /** Says which entries are not to be trimmed yet. */
   readonly kept: Pick<KeptForBackup, 'keptFrom'> | undefined;
 }
@@ -136,6 +139,11 @@ export class NatsClient implements FollowedLogs {
 
   isOwner(stream: Stream, owner: number): boolean {
     return this.#options.nats.isOwner(stream, owner);
+  }
+
+  /** Members then send no rows, so that there is room left for the metadata. */
+  get isFull(): boolean {
+    return this.#options.full.has('nats');
   }
 
   /**
@@ -263,6 +271,7 @@ class OwnedLog implements SharedLog {
 
   append(entry: Uint8Array): Promise<LogIndex> {
     if (this.#refusal !== undefined) return Promise.reject(this.#refusal);
+    if (this.#client.isFull) return Promise.reject(full());
     return new Promise((resolve, reject) => {
       this.#pending.push({ entry: new Uint8Array(entry), resolve, reject });
       this.#next += 1;
@@ -374,4 +383,5 @@ function settled<T>(work: () => T): { readonly value: T } | { readonly error: un
 }
 
 const gone = () => new LogIncomplete('of rows', 'its NATS streams are gone');
+const full = () => new ServiceError('ThrottlingException', 'The NATS servers have no room.');
 const stale = () => new StaleWriter('the log has another owner');

@@ -10,6 +10,7 @@ import type { SimTime } from './sim-time.ts';
 const PATIENCE_MS = 5000;
 /** A call that took longer may have been sent more than once, by a gateway or a member. */
 const CLEAN_MS_MAX = 400;
+const TRIES_MAX = 3;
 const RETRIED = /Throttling|ServiceUnavailable|InternalServer/;
 /** A page is gone with the member that had the query, or hours have passed since the first try. */
 export const LOST_PAGE = /Run it again|Invalid pagination token|can no longer be repeated/;
@@ -79,6 +80,9 @@ export class SimSdk {
         const { message } = error as Error;
         // A repeated request may find what the first one has made.
         if (tries > 1 && /already exists/.test(message)) return { answer: {}, isClean: false };
+        // A page that has failed inside fails each time, so an SDK soon gives up.
+        const isLast = tries >= TRIES_MAX && 'NextToken' in request;
+        if (isLast && /InternalServer/.test(message)) throw new Error(`${message} Run it again.`);
         if (!RETRIED.test(message) || LOST_PAGE.test(message)) throw error;
         tell(`${name} fails, and is sent again: ${message}`);
         await time.sleep(100 + random.integer(500));

@@ -3,6 +3,7 @@
  * for a while.
  */
 import type { Objects, PutOutcome } from '../../../src/substrate/objects/api.ts';
+import { checkRoom } from './sim-disk.ts';
 import type { CellGround } from './sim-ground.ts';
 import type { SimProcess } from './sim-process.ts';
 
@@ -40,7 +41,11 @@ export class StoreClient implements Objects {
   }
 
   getFile(key: string, path: string): Promise<boolean> {
-    return this.#ask(({ objects }) => objects.getFile(key, path));
+    return this.#ask(async ({ objects }) => {
+      const isThere = await objects.getFile(key, path);
+      if (isThere) checkRoom(this.#options, [path]);
+      return isThere;
+    });
   }
 
   async *list(prefix: string): AsyncGenerator<string> {

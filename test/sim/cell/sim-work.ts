@@ -1,7 +1,6 @@
 /** What a simulated member does by itself, as src/server/writing.ts starts it. */
 import type { Catalog } from '../../../src/catalog/api.ts';
 import { createRegistry, type Registry } from '../../../src/host/metrics.ts';
-import { nodeDisk } from '../../../src/host/node-disk.ts';
 import { Ingest } from '../../../src/ingest/api.ts';
 import {
   type MagneticStore,
@@ -24,8 +23,8 @@ import { writeRecords } from '../../../src/wire/api.ts';
 import { OWNER } from '../../support/new-catalog.ts';
 import { InPlaceSealer } from '../in-place-sealer.ts';
 import { CONTEXT } from './api-route.ts';
+import { checkRoom, diskOf } from './sim-disk.ts';
 import type { MemberAround } from './sim-member.ts';
-import type { SimTime } from './sim-time.ts';
 import { slippedChanges, slippedClock, slippedSchedules, slippedSealer } from './slips.ts';
 
 interface WorkParts {
@@ -95,17 +94,17 @@ export function startWork(around: MemberAround, parts: WorkParts): SimWork {
 }
 
 function newKeeper(
-  { ground, process, objects, logger, folder }: MemberAround,
+  { ground, name, process, objects, logger, folder }: MemberAround,
   { catalog, rows, magnetic, residents, ingest }: WorkParts & { readonly ingest: Ingest },
 ): TileKeeper {
-  const { time, engine, random, settings, slip } = ground;
+  const { engine, random, settings, slip } = ground;
   const { memory, shards } = rows;
   const { longClock, timers } = process;
-  const sealer = sealerIn(time, new InPlaceSealer(engine, memory.slabs));
+  const sealer = sealerIn({ ground, name }, new InPlaceSealer(engine, memory.slabs));
   return new TileKeeper({
     ...{ catalog, ingest, memory, magnetic, residents, settings, timers, logger },
     clock: slippedClock(longClock, slip),
-    keptIn: { disk: nodeDisk, folder },
+    keptIn: { disk: diskOf({ ground, name }), folder },
     isOwned: (tile) => memory.isOwned(shardOf(tile, shards)),
     sealer: slippedSealer(sealer, slip),
     reports: new RejectedReports({
@@ -116,6 +115,14 @@ function newKeeper(
   });
 }
 
-function sealerIn(time: SimTime, sealer: InPlaceSealer): Sealer {
-  return { seal: (order) => time.during(() => sealer.seal(order)), stop: () => sealer.stop() };
+function sealerIn(member: Pick<MemberAround, 'ground' | 'name'>, sealer: InPlaceSealer): Sealer {
+  return {
+    async seal(order) {
+      const result = await member.ground.time.during(() => sealer.seal(order));
+      const drafts = result.written.map(({ draft }) => draft);
+      checkRoom(member, drafts);
+      return result;
+    },
+    stop: () => sealer.stop(),
+  };
 }

@@ -1,0 +1,34 @@
+/** The disk of a simulated member. While it is full, whatever is written is cut off in the middle. */
+import { statSync, truncateSync } from 'node:fs';
+import type { Disk, DiskFile } from '../../../src/host/disk.ts';
+import { nodeDisk } from '../../../src/host/node-disk.ts';
+import type { CellGround } from './sim-ground.ts';
+
+interface Machine {
+  readonly ground: Pick<CellGround, 'full'>;
+  readonly name: string;
+}
+
+/** To be called when these files have been written without a Disk. Throws if there was no room. */
+export function checkRoom({ ground, name }: Machine, paths: readonly string[]): void {
+  if (!ground.full.has(name)) return;
+  for (const path of paths) truncateSync(path, Math.floor(statSync(path).size / 2));
+  throw Object.assign(new Error('ENOSPC: no space left on device'), { code: 'ENOSPC' });
+}
+
+export function diskOf(machine: Machine): Disk {
+  const open: Disk['open'] = async (path, mode) => {
+    const file = await nodeDisk.open(path, mode);
+    const write: DiskFile['write'] = async (buffers, position) => {
+      await file.write(buffers, position);
+      checkRoom(machine, [path]);
+    };
+    return new Proxy(file, {
+      get(_, key: keyof DiskFile) {
+        const own = key === 'write' ? write : file[key];
+        return typeof own === 'function' ? own.bind(file) : own;
+      },
+    });
+  };
+  return { ...nodeDisk, open };
+}
