@@ -1,13 +1,15 @@
 /** Imports and batch loads that are taken back: what they have stored goes, what they replaced returns. */
+import { spawn } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
 import {
   CreateBatchLoadTaskCommand,
   DescribeBatchLoadTaskCommand,
 } from '@aws-sdk/client-timestream-write';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { type Life, startLife } from '../support/life.ts';
-import { runCommand } from '../support/tessera.ts';
+import { PROGRAM, runCommand } from '../support/tessera.ts';
 
 const DAY_MS = 86_400_000;
 
@@ -165,4 +167,31 @@ test('replaced rows return for no other UNDELETE, and not after a permanent DELE
 test('an import that is not known is told', async () => {
   expect((await run('--undo', 'NOTHING')).stderr).toContain('--table says where the rows');
   expect((await run()).stderr).toContain("missing required argument 'files'");
+});
+
+test('an import that is stopped says how it is taken back, and then begins anew', async () => {
+  const path = join(life.server.dataDir, 'many.csv');
+  const progress = `${path}.progress`;
+  const lines = Array.from({ length: 100_000 }, (_, at) => [at, 'stopped', at] as const);
+  writeFileSync(path, csv(lines));
+  const args = [path, '--table', 'life.loads', '--time-format', 'ms', '--progress', progress];
+  args.push('--dimensions', 'host', '--measures', 'load:bigint', '--connections', '1');
+  const count = () => life.rows("SELECT count(*) FROM life.loads WHERE host = 'stopped'");
+  const child = spawn(process.execPath, [
+    PROGRAM,
+    'import',
+    ...args,
+    '--data',
+    life.server.dataDir,
+  ]);
+  const told = text(child.stderr);
+  await expect.poll(async () => Number(await count()), { interval: 5 }).toBeGreaterThan(1000);
+  child.kill('SIGINT');
+  const [, id = ''] =
+    /--undo (\w+) --table life.loads --progress '.+' takes/.exec(await told) ?? [];
+  const undone = await run('--undo', id, '--table', 'life.loads', '--progress', progress);
+  expect(undone).toMatchObject({ code: 0 });
+  expect(await count()).toEqual([['0']]);
+  expect((await run(...args)).stderr).not.toContain('Going on');
+  expect(await count()).toEqual([['100000']]);
 });

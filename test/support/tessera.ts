@@ -11,7 +11,7 @@ import { setTimeout } from 'node:timers/promises';
 import { TimestreamQueryClient } from '@aws-sdk/client-timestream-query';
 import { TimestreamWriteClient } from '@aws-sdk/client-timestream-write';
 
-const PROGRAM = join(process.cwd(), 'bin', 'tessera.cjs');
+export const PROGRAM = join(process.cwd(), 'bin', 'tessera.cjs');
 const START_MS_MAX = 100_000;
 const END_MS_MAX = 60_000;
 

@@ -10,6 +10,7 @@ import { readFileSync, rmSync } from 'node:fs';
 import type { Mapping } from '../../formats/api.ts';
 import type { ImportPlace, SourceFile } from '../../formats/import/api.ts';
 import { replaceFile } from '../../host/replace-file.ts';
+import type { TableName } from '../demo/write.ts';
 
 /** What has to be the same for a run to go on. */
 export interface ImportJob {
@@ -48,17 +49,29 @@ export interface ImportState extends ImportPlan {
 
 const FILE_MODE = 0o644;
 
+/** The name of the file unless a flag gives another. */
+export function progressFileOf({ database, table }: TableName): string {
+  return `${database}.${table}.import.json`;
+}
+
 export function readImportState(path: string, job: ImportJob): ImportState | undefined {
-  let text: string;
+  const state = stateIn(path);
+  const isSame = state?.version === 1 && JSON.stringify(state.job) === JSON.stringify(job);
+  return isSame ? state : undefined;
+}
+
+/** Removes the file if it belongs to this import, so that the next run begins with the first row. */
+export function forgetImport(path: string, load: string): void {
+  if (stateIn(path)?.load === load) removeImportState(path);
+}
+
+function stateIn(path: string): ImportState | undefined {
   try {
-    text = readFileSync(path, 'utf8');
+    return JSON.parse(readFileSync(path, 'utf8')) as ImportState;
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
     throw error;
   }
-  const state = JSON.parse(text) as ImportState;
-  const isSame = state.version === 1 && JSON.stringify(state.job) === JSON.stringify(job);
-  return isSame ? state : undefined;
 }
 
 export function saveImportState(path: string, state: ImportState): void {

@@ -17,7 +17,12 @@ import { explainFailure } from '../explain-failure.ts';
 import type { ImportFlags } from '../flags.ts';
 import { type ExportManifest, findExported, isFolder } from './export-manifest.ts';
 import { CONNECTIONS_MAX, sourceHints, usage, wholeNumber } from './import-flags.ts';
-import { type ImportJob, type ImportState, readImportState } from './import-state.ts';
+import {
+  type ImportJob,
+  type ImportState,
+  progressFileOf,
+  readImportState,
+} from './import-state.ts';
 import { openFile, openPlain } from './local-files.ts';
 import { filesWithRows, withInput } from './named-files.ts';
 import { planOf, toldMapping } from './plan-import.ts';
@@ -53,7 +58,7 @@ export async function storeFiles(
     return await showRecords(await planOf(opened, { flags, target, manifest, shape }));
   }
   const own = `${target.database}.${target.table}`;
-  const { progress: progressFile = `${own}.import.json` } = flags;
+  const { progress: progressFile = progressFileOf(target) } = flags;
   const { rejected: rejectedFile = `${own}.rejected.csv` } = flags;
   keepSources(opened, { '--progress': progressFile, '--rejected': rejectedFile });
   const client = writeClient(server);

@@ -12,7 +12,12 @@ import {
 import type { TableName } from '../demo/write.ts';
 import { CommandError, EXIT } from '../exit.ts';
 import type { TableSettings } from './export-manifest.ts';
-import { type ImportState, removeImportState, saveImportState } from './import-state.ts';
+import {
+  type ImportState,
+  progressFileOf,
+  removeImportState,
+  saveImportState,
+} from './import-state.ts';
 import { localFiles } from './local-files.ts';
 import { openSender } from './open-sender.ts';
 import { durationText, numberText, Progress, rowsText } from './progress.ts';
@@ -61,6 +66,7 @@ export async function runImport(begun: ImportState, options: RunOptions): Promis
       }),
     });
   } catch (error) {
+    tellUndo(done.state, options);
     process.stderr.write('tessera: stopped; the same command goes on from here.\n');
     throw error;
   } finally {
@@ -70,6 +76,7 @@ export async function runImport(begun: ImportState, options: RunOptions): Promis
   }
   const { rejected } = done.state;
   if (signal.aborted) {
+    tellUndo(done.state, options);
     const message = `stopped behind ${rowsText(doneIn(done.state))}; the same command goes on.`;
     throw new CommandError(EXIT.interrupted, message);
   }
@@ -77,6 +84,7 @@ export async function runImport(begun: ImportState, options: RunOptions): Promis
     await finishTable(client, target, options.settings);
   }
   removeImportState(progressFile);
+  tellUndo(done.state, { target });
   summarise(done.state, { seconds: progress.seconds, begun, target });
   tellFaults(done.faults, rejected, rejectedFile);
   if (done.faults.some(({ reason }) => LATE.test(reason))) tellOfLateRows(target);
@@ -146,6 +154,18 @@ function doneIn({ stored, repeated = 0, rejected, empty = 0 }: ImportState): num
   return stored + repeated + rejected + empty;
 }
 
+/** An import that has not ended is taken back together with its progress file. */
+function tellUndo(
+  { load, stored }: ImportState,
+  { target, progressFile }: { readonly target: TableName; readonly progressFile?: string },
+): void {
+  if (load === undefined || stored === 0) return;
+  const isUsual = progressFile === undefined || progressFile === progressFileOf(target);
+  const progress = isUsual ? '' : ` --progress '${progressFile}'`;
+  const undo = `tessera import --undo ${load} --table ${target.database}.${target.table}`;
+  process.stderr.write(`${undo}${progress} takes it back.\n`);
+}
+
 /**
  * Says how many rows are new, as `SELECT count(*)` shows it. A run that went on sends some rows
  * again that are its own, so that none of them counts as new or as known.
@@ -167,10 +187,6 @@ function summarise(
     ? `${numberText(stored)} new ${stored === 1 ? 'row' : 'rows'} in ${table}, ` +
       `${numberText(repeated)} equal to stored ones`
     : `${rowsText(stored + repeated)} in ${table}`;
-  if (state.load !== undefined && stored > 0) {
-    const undo = `tessera import --undo ${state.load} --table ${table}`;
-    process.stderr.write(`${undo} takes it back.\n`);
-  }
   const rate = numberText((all - doneIn(begun)) / seconds);
   const of = rejected === 0 ? '' : `Of ${numberText(all)}, `;
   const left = empty === 0 ? '' : `, ${rowsText(empty)} without values`;

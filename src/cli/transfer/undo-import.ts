@@ -12,18 +12,20 @@ import { CommandError, EXIT, exitWith } from '../exit.ts';
 import { explainFailure } from '../explain-failure.ts';
 import type { ImportFlags } from '../flags.ts';
 import { usage } from './import-flags.ts';
+import { forgetImport, progressFileOf } from './import-state.ts';
 import { rowsText } from './progress.ts';
 
 export async function undoImport(id: string, flags: ImportFlags): Promise<void> {
   const server = findServer(flags, 'QUERY');
   try {
     if (!/^\w+$/.test(id))
-      throw usage(`--undo is '${id}'; an import tells its id when it has ended`);
+      throw usage(`--undo is '${id}'; an import tells its id when it ends or is stopped`);
     tellTarget(server);
     const { database, table } = await targetOf(id, flags);
     const name = `${database}.${table}`;
     const from = `FROM ${quoted(database)}.${quoted(table)} WHERE`;
     const stored = `${from} ${LOAD_COLUMN_NAME} = '${id}'`;
+    forgetImport(flags.progress ?? progressFileOf({ database, table }), id);
     const removed = await changedRows(server, `DELETE ${stored}`);
     const returned = await changedRows(
       server,
