@@ -131,22 +131,28 @@ async function measureTessera(
 
 /** Asks the questions right after a DELETE, and when background work has nothing left to do. */
 async function deleteSome(tessera: Tessera, questions: History['questions']): Promise<Answered[]> {
+  const megabytes = (bytes: number) => `${(bytes / 1e6).toFixed(1)} MB`;
   const written = () => tessera.metric('tessera_magnetic_written_bytes_total');
-  const [bytesBefore, cpuBefore, size] = [
-    await written(),
-    tessera.cpuSeconds(),
-    tessera.objectBytes(),
-  ];
+  const measure = async (work: () => Promise<string>): Promise<void> => {
+    const [bytes, cpu, startMs] = [await written(), tessera.cpuSeconds(), performance.now()];
+    const what = await work();
+    console.log(
+      `delete    ${what} in ${((performance.now() - startMs) / 1000).toFixed(1)} s and ` +
+        `${(tessera.cpuSeconds() - cpu).toFixed(1)} CPU-seconds; ` +
+        `${megabytes((await written()) - bytes)} written`,
+    );
+  };
+  const size = megabytes(tessera.objectBytes());
   const condition = `to_milliseconds(time) / ${SCOPE.intervalMs} % 100 = 7`;
-  const { ms, rows } = await tessera.askSql(`DELETE FROM bench.cpu WHERE ${condition}`);
-  const megabytes = (bytes: number) => `${(bytes / 1e6).toFixed(0)} MB`;
-  console.log(
-    `delete    ${rows[0]?.[0]} rows in ${(ms / 1000).toFixed(1)} s and ` +
-      `${(tessera.cpuSeconds() - cpuBefore).toFixed(1)} CPU-seconds; ` +
-      `${megabytes((await written()) - bytesBefore)} written, of a table of ${megabytes(size)}`,
-  );
+  await measure(async () => {
+    const { rows } = await tessera.askSql(`DELETE FROM bench.cpu WHERE ${condition}`);
+    return `${rows[0]?.[0]} rows of a table of ${size}`;
+  });
   const first = await askAll(tessera, TESSERA, { questions, runs: 0 });
-  await tessera.advance(SETTLE_HOURS);
+  await measure(async () => {
+    await tessera.advance(SETTLE_HOURS);
+    return 'the background work that is left after these questions';
+  });
   await askAll(tessera, TESSERA, { questions, runs: 0 });
   await tessera.settle();
   const asked = await askAll(tessera, TESSERA, { questions, runs: RUNS });

@@ -69,12 +69,12 @@ try {
   await server.stop();
   // The clock of the machine is two days behind, which must not matter for what is stored.
   rmSync(join(folder, 'clock.json'), { force: true });
+  run('tar', ['-czf', join(target, 'data.tar.gz'), '-C', folder, '.']);
   // What is told is what the folder says when it is opened again.
   const again = await start([]);
   const answers = await ask(again.url);
   await again.stop();
   writeFileSync(join(target, 'answers.json'), `${JSON.stringify(answers, null, 1)}\n`);
-  run('tar', ['-czf', join(target, 'data.tar.gz'), '-C', folder, '.']);
   writeFileSync(join(target, 'flags.txt'), `${COMMANDS.flatMap(flagsOf).join('\n')}\n`);
 } finally {
   rmSync(folder, { recursive: true, force: true });
@@ -143,6 +143,8 @@ async function fill(url) {
   for (const change of ALTERATIONS) await call(url, 'Query', { QueryString: change });
   // A client that does not know the new names.
   await writeHosts(url, Date.now() - 500, 'recent');
+  // The server stops before its background work has applied the deletion lists.
+  await call(url, 'Query', { QueryString: `DELETE FROM ${DATABASE}.hosts WHERE note = 'ü6'` });
 }
 
 async function writeHosts(url, endMs, TableName = 'hosts') {

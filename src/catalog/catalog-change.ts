@@ -1,10 +1,10 @@
 /** Translates a record into the change that stores, caches and tasks are told about. */
 import { assertNever, known } from '../base/assert.ts';
 import type { GenerationId, TableId, TileId } from '../base/brand.ts';
-import { generationsOf, storedIn, type Tile } from '../tiles/api.ts';
+import { generationsOf, storedIn, type Tile, tileObjectFromJson, withBase } from '../tiles/api.ts';
 import type { CatalogChange, TileChanges } from './catalog.ts';
 import { type CatalogState, tableOf } from './catalog-state.ts';
-import type { CatalogRecord, TileRecord } from './records.ts';
+import type { CatalogRecord, TileRecord, TileSealedRecord } from './records.ts';
 
 /** Undefined for a record that concerns only the catalog itself. */
 export function changeOf(
@@ -106,17 +106,13 @@ function tilesChanged(before: CatalogState, record: TileRecord): TileChanges {
       return { ...changes, touched: [record.tile, ...record.above] };
     }
     case 'tile-sealed': {
-      const { tile, generations, removed } = record;
-      return { ...NOTHING, touched: [tile], dropped: generations, retired: removed };
+      const { tile, generations } = record;
+      const retired = retiredBy(record, tileBefore(tile));
+      return { ...NOTHING, touched: [tile], dropped: generations, retired };
     }
     case 'rows-changed': {
       const touched = record.tiles.map(({ tile }) => tile);
-      const retired = record.tiles.flatMap(({ removed, added, deleted = [] }) => {
-        // An object whose rows are all deleted, or all restored, stays as it is.
-        const now = [...added, ...deleted.map(([, object]) => object)];
-        const kept = new Set(now.map(([, key]) => key));
-        return removed.filter((key) => !kept.has(key));
-      });
+      const retired = record.tiles.flatMap((change) => retiredBy(change, tileBefore(change.tile)));
       return { ...NOTHING, touched, retired };
     }
     case 'tile-divided':
@@ -126,6 +122,22 @@ function tilesChanged(before: CatalogState, record: TileRecord): TileChanges {
     default:
       return assertNever(record, 'tile record');
   }
+}
+
+/**
+ * Returns the keys of the objects that the tile does not need any more. It still needs one whose
+ * rows are all deleted or all restored, and the base of a deletion list.
+ */
+function retiredBy(
+  { removed, added, deleted = [] }: Pick<TileSealedRecord, 'removed' | 'added' | 'deleted'>,
+  tile: Tile,
+): readonly string[] {
+  const now = [...added, ...deleted.map(([, object]) => object)].map(tileObjectFromJson);
+  const kept = new Set(now.flatMap(withBase).map(({ key }) => key));
+  const bases = tile.objects.flatMap(({ key, base }) =>
+    base !== undefined && removed.includes(key) ? base.key : [],
+  );
+  return [...new Set([...removed, ...bases])].filter((key) => !kept.has(key));
 }
 
 function present(generation: GenerationId | undefined): readonly GenerationId[] {

@@ -1,10 +1,10 @@
 /**
  * Describes the catalog to the metadata log: how records change the state, which versions of
- * records this program knows, and the form of snapshots. Snapshots have version 8. Version 7 has no
- * comments. Version 6 has no deleted rows, and does not know which statements have changed rows. In
- * version 5 and older ones all accounts have the same databases. Version 4 has no batch load tasks,
- * version 3 no scheduled queries either, and version 2 no shards either. Tiles have another form in
- * version 1, which is recognized by itself:
+ * records this program knows, and the form of snapshots. Snapshots have version 9. Version 8 has no
+ * deletion lists, and version 7 no comments. Version 6 has no deleted rows, and does not know which
+ * statements have changed rows. In version 5 and older ones all accounts have the same databases.
+ * Version 4 has no batch load tasks, version 3 no scheduled queries either, and version 2 no shards
+ * either. Tiles have another form in version 1, which is recognized by itself:
  *
  *     { databases: [DatabaseJson], account, scheduledQueries: [ScheduledQueryJson],
  *       batchLoads: [BatchLoadEntry], tables: [TableJson], tiles, next, shards, owners,
@@ -109,7 +109,7 @@ export const catalogModel: MetadataModel<CatalogState, CatalogRecord> = {
     'database-given': 1,
   },
   snapshot: {
-    version: 8,
+    version: 9,
     toJson,
     fromJson: (json) => fromJson(json as CatalogJson),
   },

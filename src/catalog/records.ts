@@ -20,7 +20,7 @@ import type { UserEntry } from './user.ts';
  * of a cluster has to know before one of them may write it. Members tell each other which one they
  * know.
  */
-export const RECORDS_FORMAT = 4;
+export const RECORDS_FORMAT = 5;
 
 interface RecordOf<Kind extends string> {
   readonly v: 1;

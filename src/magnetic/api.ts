@@ -22,8 +22,8 @@ export {
 export { type MagneticMetrics, type MagneticUsage, magneticMetrics } from './metrics.ts';
 export {
   type ColumnFacts,
-  earlierRowsStatement,
   type JoinedFile,
+  omittedRowsStatement,
   restOfTime,
   writeMicroTimes,
 } from './micro-times.ts';
@@ -41,10 +41,12 @@ export {
 } from './object-layout.ts';
 export { objectSeriesQuery, type SeriesQuery } from './object-series.ts';
 export {
+  listedRows,
   type NamedRows,
   type ObjectsRead,
   objectsRelation,
   positionsStatement,
+  type ReadableObject,
 } from './read-objects.ts';
 export {
   type ObjectSummary,

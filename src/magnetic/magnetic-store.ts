@@ -23,11 +23,13 @@ import { type Random, randomHex } from '../host/random.ts';
 import { emptyFolder } from '../host/scratch-folder.ts';
 import type { Timers } from '../host/timers.ts';
 import type { Objects } from '../substrate/objects/api.ts';
+import { type TileObject, withBase } from '../tiles/api.ts';
 import { fileChecksum } from './file-checksum.ts';
 import type { MagneticMetrics } from './metrics.ts';
 import { ObjectChecks, type StoredFile } from './object-checks.ts';
 import { ObjectFiles, type ObjectPin } from './object-files.ts';
 import { ObjectPatrol } from './object-patrol.ts';
+import type { ReadableObject } from './read-objects.ts';
 import { addSummary } from './read-summary.ts';
 import { SetAsideObjects, type SetAsideReason } from './set-aside.ts';
 import { spanOfSummary } from './summary-format.ts';
@@ -143,7 +145,7 @@ export class MagneticStore {
     table: TableId,
     draft: string,
     summary?: Uint8Array,
-  ): Promise<StoredFile & { readonly summarySpanNanos: bigint }> {
+  ): Promise<Omit<StoredFile, 'base'> & { readonly summarySpanNanos: bigint }> {
     const summarySpanNanos = summary === undefined ? 0n : spanOfSummary(summary);
     if (summary !== undefined) await addSummary(this.#disk, draft, summary);
     const sum = await fileChecksum(this.#disk, draft);
@@ -163,13 +165,19 @@ export class MagneticStore {
     return this.#files?.path(key) ?? this.#localPath(key);
   }
 
+  /** Returns where the engine reads the object's rows, once it is pinned and fetched. */
+  readable({ key, rows, base }: Pick<TileObject, 'key' | 'rows' | 'base'>): ReadableObject {
+    return { path: this.path(key), rows, ...(base && { base: this.readable(base) }) };
+  }
+
   /**
    * Keeps the objects until the pin is released. Throws ServiceError when there is no room for
    * them, and so does fetch() when an object is not what was stored. With `isDoubted` each file is
    * read to check that, which is needed before its rows are written anew. Otherwise only files are
    * read that were never found whole, or have changed since.
    */
-  pin(objects: readonly StoredFile[], { isDoubted = false } = {}): ObjectPin {
+  pin(pinned: readonly StoredFile[], { isDoubted = false } = {}): ObjectPin {
+    const objects = pinned.flatMap(withBase);
     const files = this.#files?.pin(objects, { isDoubted });
     const doubted =
       files === undefined ? objects.filter((one) => isDoubted || !this.isAtHand(one)) : [];
@@ -192,13 +200,14 @@ export class MagneticStore {
   /**
    * Whether the engine could read the object without a pin. Its file may be removed at any time.
    */
-  isAtHand({ key }: StoredFile): boolean {
+  isAtHand({ key, base }: StoredFile): boolean {
+    if (base !== undefined && !this.isAtHand(base)) return false;
     return this.#files?.isHere(key) ?? this.#checks.isTrusted(this.#localPath(key));
   }
 
   /** Whether a statement may pin all of these objects, and still read others in turn. */
   mayKeep(objects: readonly StoredFile[]): boolean {
-    return this.#files?.mayKeep(objects) ?? true;
+    return this.#files?.mayKeep(objects.flatMap(withBase)) ?? true;
   }
 
   async #check(objects: readonly StoredFile[]): Promise<void> {

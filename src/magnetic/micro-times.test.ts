@@ -14,7 +14,7 @@ import { known } from '../base/assert.ts';
 import type { Nanos } from '../base/brand.ts';
 import { readRows } from '../engine/api.ts';
 import { nodeDisk } from '../host/node-disk.ts';
-import { earlierRowsStatement, restOfTime, writeMicroTimes } from './api.ts';
+import { omittedRowsStatement, restOfTime, writeMicroTimes } from './api.ts';
 
 let bench: Workbench;
 beforeAll(async () => {
@@ -107,7 +107,7 @@ it('names the rows before a time by their positions', async () => {
   const { path } = await written(bench, rows);
   const names = `${bench.folder}/earlier.parquet`;
   const about = { before: 3n as Nanos, location: "s3://it's/a", path: names };
-  await readRows(bench.engine, earlierRowsStatement({ path, rows: 3 }, about));
+  await readRows(bench.engine, omittedRowsStatement({ path, rows: 3 }, about));
   const found = await readRows(bench.engine, `SELECT file_path, pos FROM '${names}' ORDER BY pos`);
   expect(found).toEqual([
     ["s3://it's/a", 0n],

@@ -18,13 +18,8 @@ import { createWhole, type Disk, readWhole, removeIfThere } from '../host/disk.t
 import type { NamedColumn } from './object-layout.ts';
 import { MEASURE_FIELD_FIRST, objectColumn } from './object-layout.ts';
 import { type Footer, footerBytes, footerOf, movedBy } from './parquet-footer.ts';
-import { objectSource, objectsRelation } from './read-objects.ts';
+import { listedRows, objectSource, objectsRelation, type ReadableObject } from './read-objects.ts';
 import { identifier, plainLiteral, timeLiteral } from './sql-text.ts';
-
-interface ReadableObject {
-  readonly path: string;
-  readonly rows: number;
-}
 
 /** The column with the rest of a time has the id and the name of the time with these before it. */
 const REST_FIELD_FIRST = 1_000_000;
@@ -72,16 +67,20 @@ function timesStatement(
 const DELETED_IN = 2_147_483_546;
 const DELETED_AT = 2_147_483_545;
 
-/** Writes a file that names the rows before a time, as Iceberg has it for deleted ones. */
-export function earlierRowsStatement(
+/**
+ * Writes a file that names the rows before a time and those of the object's deletion list, as
+ * Iceberg has it for deleted ones.
+ */
+export function omittedRowsStatement(
   object: ReadableObject,
   { before, location, path }: { before: Nanos; location: string; path: string },
 ): string {
   const time = objectColumn({ kind: 'time' });
-  const source = objectSource([object], [time], ['file_row_number = true']);
+  const source = objectSource([object.base ?? object], [time], ['file_row_number = true']);
+  const listed = object.base ? ` OR pos IN (${listedRows(object.path)})` : '';
   return (
     `COPY (SELECT ${textLiteral(location)} AS file_path, file_row_number AS pos FROM ${source} ` +
-    `WHERE raw_time < ${timeLiteral(before)} ORDER BY pos) TO ${plainLiteral(path)} ` +
+    `WHERE raw_time < ${timeLiteral(before)}${listed} ORDER BY pos) TO ${plainLiteral(path)} ` +
     `(FORMAT parquet, CODEC zstd, FIELD_IDS {file_path: ${DELETED_IN}, pos: ${DELETED_AT}})`
   );
 }

@@ -29,6 +29,8 @@ export interface StoredFile {
   readonly key: string;
   readonly bytes: number;
   readonly crc32: number;
+  /** If the file is a deletion list, the one with the rows. */
+  readonly base?: StoredFile | undefined;
 }
 
 export type ObjectState = 'whole' | 'damaged' | 'missing' | 'unreadable';

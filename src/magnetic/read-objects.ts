@@ -11,7 +11,9 @@
  * knows their statistics: opening one costs about 0.1 ms.
  *
  * Rows of one object can be named by their positions in it, which are in a file. A relation then
- * has these rows, or all others, or all rows with the new values that the file has for these.
+ * has these rows, or all others, or all rows with the new values that the file has for these. A
+ * deletion list is such a file that is kept. Its object is read as the other rows of its base, and
+ * positions are those in the base.
  */
 import { assert } from '../base/assert.ts';
 import type { ObjectPredicate } from '../tiles/api.ts';
@@ -19,8 +21,16 @@ import { INT64_MAX, INT64_MIN } from './int64-range.ts';
 import { type Held, type ObjectColumn, objectColumn } from './object-layout.ts';
 import { plainLiteral, textLiterals, timeLiteral } from './sql-text.ts';
 
+/** An object whose files are at hand. */
+export interface ReadableObject {
+  readonly path: string;
+  readonly rows: number;
+  /** If the file is a deletion list, the one with the rows. */
+  readonly base?: ReadableObject;
+}
+
 export interface ObjectsRead {
-  readonly objects: readonly { readonly path: string; readonly rows: number }[];
+  readonly objects: readonly ReadableObject[];
   /** The columns to read, in the order that the relation has; at least one. */
   readonly columns: readonly Held[];
   /** If given, only rows that satisfy this are read. */
@@ -47,8 +57,17 @@ const EXPECTED_SHARE = 5;
 
 /** A SELECT with the columns named as object-layout.ts says; undefined when there are no objects. */
 export function objectsRelation(read: ObjectsRead): string | undefined {
+  const plain = read.objects.filter(({ base }) => base === undefined);
+  const selects = read.objects.flatMap(({ path, base }) =>
+    base === undefined ? [] : selectOf({ ...read, objects: [base] }, path),
+  );
+  if (plain.length > 0) selects.push(selectOf({ ...read, objects: plain }));
+  return selects.length === 0 ? undefined : selects.join(' UNION ALL ');
+}
+
+/** `list` is the path of a deletion list for the only object. */
+function selectOf(read: ObjectsRead, list?: string): string {
   const { objects, where, expectsAll = false } = read;
-  if (objects.length === 0) return undefined;
   assert(read.columns.length > 0, 'a relation has columns');
   const columns = read.columns.map(objectColumn);
   const conditions = where === undefined ? [] : conditionsOf(where);
@@ -61,22 +80,23 @@ export function objectsRelation(read: ObjectsRead): string | undefined {
   const { hasPositions, named } = read;
   const items = columns.map((column) => `${valueText(column, named)} AS ${column.name}`);
   if (hasPositions) items.push('file_row_number AS position');
-  const options = hasPositions || named ? ['file_row_number = true'] : [];
+  const options = hasPositions || named || list ? ['file_row_number = true'] : [];
   const condition = conditions.map(({ text }) => text).join(' AND ');
   const factor = expectsAll ? EXPECTED_SHARE ** conditions.length : 1;
   const expected = objects.map(({ path, rows }) => ({ path, rows: rows * factor }));
   return (
-    `SELECT ${items.join(', ')} FROM ${objectSource(expected, [...stored.values()], options)}` +
-    (named === undefined ? '' : joinText(named)) +
+    `SELECT ${items.join(', ')} FROM ${objectSource(expected, [...stored.values()], options)} AS o` +
+    (list === undefined ? '' : joinText({ path: list, wanted: 'others' }, 'd')) +
+    (named === undefined ? '' : joinText(named, 'n')) +
     (condition === '' ? '' : ` WHERE ${condition}`)
   );
 }
 
 const JOINS = { these: 'SEMI', others: 'ANTI', all: 'LEFT' } as const;
 
-function joinText({ path, wanted }: NamedRows): string {
+function joinText({ path, wanted }: NamedRows, alias: string): string {
   const file = `read_parquet(${plainLiteral(path)})`;
-  return ` AS o ${JOINS[wanted]} JOIN ${file} AS n ON o.file_row_number = n.position`;
+  return ` ${JOINS[wanted]} JOIN ${file} AS ${alias} ON o.file_row_number = ${alias}.position`;
 }
 
 function valueText(column: ObjectColumn, named: NamedRows | undefined): string {
@@ -88,15 +108,25 @@ function valueText(column: ObjectColumn, named: NamedRows | undefined): string {
 
 /**
  * Writes the result of a SELECT into a file that names rows, and answers with their number. Its
- * columns are the positions, and the new values of measures.
+ * columns are the positions, and the new values of measures. The rows of a deletion list are added,
+ * if its path is given.
  */
 export function positionsStatement(
   select: string,
   { path, changed = [] }: Pick<NamedRows, 'path' | 'changed'>,
+  list?: string,
 ): string {
   const names = ['position', ...changed.map((id) => `new_c${id}`)];
   const rows = `SELECT * FROM (${select}) AS n(${names.join(', ')})`;
-  return `COPY (${rows}) TO ${plainLiteral(path)} (FORMAT parquet)`;
+  const listed = list === undefined ? '' : ` UNION ALL ${listedRows(list)}`;
+  // Positions that ascend are stored as their differences, which take a byte or less.
+  const form = 'FORMAT parquet, PARQUET_VERSION v2, CODEC zstd';
+  return `COPY (${rows}${listed} ORDER BY position) TO ${plainLiteral(path)} (${form})`;
+}
+
+/** A SELECT of the positions in a deletion list. */
+export function listedRows(list: string): string {
+  return `SELECT position FROM read_parquet(${plainLiteral(list)}, hive_partitioning = false)`;
 }
 
 /** A FROM item with the objects' columns as they are stored. */

@@ -97,10 +97,10 @@ export {
   type DecodableObject,
   type DecodedObject,
   type DecodeOrder,
+  decodableObject,
   measuresOf,
   type ResidentObject,
   residentBytes,
-  residentObject,
 } from './resident-object.ts';
 export { ResidentObjects } from './resident-objects.ts';
 export { Rivals, type RivalsOptions } from './rivals.ts';

@@ -6,6 +6,7 @@
  *            └─► its rows, in order, wanted columns ┴──► SealedTile ──► image
  *
  * The summary tells the series, and how many rows each has. Objects without one are grouped by SQL.
+ * Both describe the base of an object with a deletion list, whose rows are then left out.
  */
 import { known } from '../base/assert.ts';
 import type { Nanos } from '../base/brand.ts';
@@ -33,6 +34,7 @@ import {
   sealedBytes,
   type TileImage,
 } from '../memory/api.ts';
+import { type Stretch, withoutListed } from './deletion-list.ts';
 import type { ObjectSource } from './part.ts';
 import { type ResidentObject, residentBytes } from './resident-object.ts';
 import { RunFailure } from './run-failure.ts';
@@ -53,13 +55,15 @@ export async function decodeObject(
   object: ResidentObject,
   { memory, ...options }: DecodeOptions = {},
 ): Promise<TileImage> {
-  const summary = await readSummary(nodeDisk, object.path, KEYS_ONLY);
-  const series = summary ? summedSeries(summary, object) : await seriesOf(engine, object, options);
+  const { path, rows } = object.base ?? object;
+  const summary = await readSummary(nodeDisk, path, KEYS_ONLY);
+  const all = summary ? summedSeries(summary, object) : await seriesOf(engine, object, options);
+  const whole = { series: all, stretches: [{ from: 0, until: rows }] };
+  const { series, stretches } = await withoutListed(whole, { engine, object, options });
   const lent = memory && new LentChunks(memory.slabs, memory.lent);
   const isRoomy = lent?.hasRoom(sealedBytes(object.columns, series));
   const tile = new SealedTile(object.table, object.columns, lent && isRoomy ? { lent } : {});
   tile.begin(series);
-  const stretches = [{ from: 0, until: object.rows }];
   await fillTile(tile, object, { stretches, hasVersions: true, signal: options.signal });
   return tile.image();
 }
@@ -97,9 +101,10 @@ function textOf(column: SeriesTexts | undefined): (series: number) => string | u
 /** Finds the series of an object by SQL. */
 export async function seriesOf(
   engine: Engine,
-  { path, rows, dimensions }: ResidentObject,
+  { dimensions, ...object }: ResidentObject,
   options: RunOptions,
 ): Promise<readonly SealedSeries[]> {
+  const { path, rows } = object.base ?? object;
   const ids = dimensions.map(({ id }) => id);
   const query = objectSeriesQuery({ path, rows, dimensions: ids });
   const found = await readRows(engine, query, options);
@@ -114,19 +119,13 @@ export async function seriesOf(
   }));
 }
 
-/** Positions of rows that follow each other in an object. */
-export interface Stretch {
-  readonly from: number;
-  readonly until: number;
-}
-
 /**
  * Adds the rows of some stretches of an object to the tile. Throws RunFailure if cancelled. Then,
  * and if the object cannot be read, the tile is dropped.
  */
 export async function fillTile(
   tile: SealedTile,
-  { path, columns }: ResidentObject,
+  { path, base, columns }: ResidentObject,
   rows: {
     readonly stretches: readonly Stretch[];
     /** Whether the versions of the rows will be read. */
@@ -142,7 +141,7 @@ export async function fillTile(
   ];
   let file: ObjectColumns | undefined;
   try {
-    file = await ObjectColumns.open(nodeDisk, path);
+    file = await ObjectColumns.open(nodeDisk, base?.path ?? path);
     for (const group of file.groups) {
       const own = stretches.filter(({ from, until }) => from < group.until && group.from < until);
       if (own.length === 0) continue;
@@ -188,18 +187,20 @@ export async function extractRows(
   { hasVersions = false, ...options }: RunOptions & { readonly hasVersions?: boolean },
 ): Promise<ReturnType<SealedTile['open']>> {
   const kept = thread.summaries ?? new KeptSummaries(nodeDisk, 0);
-  const found = await kept.read(object.path, { columns: [] }, (summary) => {
+  const file = object.base ?? object;
+  const found = await kept.read(file.path, { columns: [] }, (summary) => {
     if (summary === undefined) return undefined;
     const { stretches, rows } = extractOf(summary, request);
     const series = summedSeries(summary, object);
     const own = [...rows].map(([id, count]) => ({ ...known(series[id], 'it'), rows: count }));
     return { stretches, series: own };
   });
-  const extract: { series: readonly SealedSeries[]; stretches: readonly Stretch[] } = found ?? {
-    series: await seriesOf(known(thread.engine, 'an engine'), object, options),
-    stretches: [{ from: 0, until: object.rows }],
+  const { engine } = thread;
+  const extract = found ?? {
+    series: await seriesOf(known(engine, 'an engine'), object, options),
+    stretches: [{ from: 0, until: file.rows }],
   };
-  const { series, stretches } = extract;
+  const { series, stretches } = await withoutListed(extract, { engine, object, options });
   const rows = stretches.reduce((sum, { from, until }) => sum + until - from, 0);
   const bytes = residentBytes({ rows, columns: object.columns });
   const tile = new SealedTile(object.table, object.columns, { bytes });

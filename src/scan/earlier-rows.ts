@@ -22,7 +22,7 @@ import {
   spaceOf,
 } from '../memory/api.ts';
 import type { TileObject } from '../tiles/api.ts';
-import { measuresOf, residentBytes, residentObject } from './resident-object.ts';
+import { decodableObject, measuresOf, residentBytes } from './resident-object.ts';
 import type { ResidentObjects } from './resident-objects.ts';
 import type { Rivals } from './rivals.ts';
 import { RunFailure } from './run-failure.ts';
@@ -115,11 +115,10 @@ export class EarlierRows {
   ): Promise<void> {
     const { magnetic, residents, onFailed } = this.#options;
     const { rows, met, fates, table } = judged;
-    const path = magnetic.path(object.key);
-    const resident = residentObject(object, table, { path, columns: measuresOf(table) });
-    if (residentBytes(resident) > residents.bytesMax) return;
+    const decodable = decodableObject(object, { table, magnetic, columns: measuresOf(table) });
+    if (residentBytes(decodable.resident) > residents.bytesMax) return;
     try {
-      await residents.read({ file: object, resident }, (tile) => {
+      await residents.read(decodable, (tile) => {
         for (const at of met) fates[at] = worse(fates[at], tile.fateOf(rows[at]!));
       });
     } catch (error) {

@@ -31,8 +31,10 @@ export function knownGroups(
   request: SnapshotRequest,
 ): KnownGroups | undefined {
   if (!asksForKnown(kernel, request)) return undefined;
-  const isWhole = ({ minTime, maxTime }: TileObject): boolean =>
-    request.fromTime <= minTime && maxTime < request.untilTime;
+  // The first or last time of an object with a deletion list may be that of a deleted row.
+  const isCount = kernel.aggregates.every(({ kind }) => kind === 'count-rows');
+  const isWhole = ({ minTime, maxTime, base }: TileObject): boolean =>
+    request.fromTime <= minTime && maxTime < request.untilTime && (isCount || base === undefined);
   const whole = objects.filter(isWhole);
   if (whole.length === 0) return undefined;
   const rest = objects.filter((object) => !isWhole(object));

@@ -6,15 +6,13 @@ import { known } from '../base/assert.ts';
 import type { TableId } from '../base/brand.ts';
 import type { StoredType } from '../base/types.ts';
 import type { TableEntry } from '../catalog/api.ts';
-import type { StoredFile } from '../magnetic/api.ts';
+import type { MagneticStore, ReadableObject, StoredFile } from '../magnetic/api.ts';
 import type { LentMemory, TileImage } from '../memory/api.ts';
 import type { TileObject } from '../tiles/api.ts';
 
 /** An object to be decoded into the form of a hot tile, with the columns that are wanted. */
-export interface ResidentObject {
-  readonly path: string;
+export interface ResidentObject extends ReadableObject {
   readonly table: TableId;
-  readonly rows: number;
   readonly minTime: bigint;
   readonly maxTime: bigint;
   /** The dimensions that the object has, with their series keys. */
@@ -42,22 +40,36 @@ export interface DecodedObject {
   readonly columns: ResidentObject['columns'];
 }
 
-export function residentObject(
+export function decodableObject(
   object: TileObject,
-  table: TableEntry,
-  wanted: Pick<ResidentObject, 'columns' | 'path'>,
-): ResidentObject {
+  around: Pick<ResidentObject, 'columns'> & {
+    readonly table: TableEntry;
+    readonly magnetic: Pick<MagneticStore, 'readable'>;
+  },
+): DecodableObject {
+  const { table, columns, magnetic } = around;
+  const dimensions = object.dimensions.map((id) => ({
+    id,
+    name: known(table.schema.seriesKey(id), `dimension ${id}`),
+  }));
+  const { minTime, maxTime } = object;
+  const about = { table: table.id, minTime, maxTime, dimensions };
+  const resident = { ...magnetic.readable(object), ...about, columns: columnsIn(object, columns) };
+  return { file: fileOf(object), resident };
+}
+
+/** Leaves out what other processes do not need to find the file. */
+function fileOf({ key, bytes, crc32, base }: StoredFile): StoredFile {
+  return { key, bytes, crc32, ...(base && { base: fileOf(base) }) };
+}
+
+/** Returns the object with the paths that its files have in this process. */
+export function withOwnPaths<O extends DecodableObject>(object: O, magnetic: MagneticStore): O {
+  const { file, resident } = object;
+  const base = resident.base && { ...resident.base, path: magnetic.path(file.base!.key) };
   return {
-    path: wanted.path,
-    table: table.id,
-    rows: object.rows,
-    minTime: object.minTime,
-    maxTime: object.maxTime,
-    dimensions: object.dimensions.map((id) => ({
-      id,
-      name: known(table.schema.seriesKey(id), `dimension ${id}`),
-    })),
-    columns: columnsIn(object, wanted.columns),
+    ...object,
+    resident: { ...resident, path: magnetic.path(file.key), ...(base && { base }) },
   };
 }
 

@@ -14,9 +14,9 @@ import { decodeObject, extractRows } from './decode-object.ts';
 import { openRows, TileDictionaries } from './read-part.ts';
 import {
   type DecodableObject,
+  decodableObject,
   type ResidentObject,
   residentBytes,
-  residentObject,
 } from './resident-object.ts';
 import { ResidentObjects, type ResidentObjectsOptions } from './resident-objects.ts';
 import { hotRelation, TileScanSource } from './tile-scan-source.ts';
@@ -126,11 +126,7 @@ async function sealed(): Promise<(...names: string[]) => DecodableObject> {
         ? [{ id: column.columnId, type: column.type }]
         : [],
     );
-  const path = magnetic.path(file.key);
-  return (...names) => ({
-    file,
-    resident: residentObject(file, table, { columns: columnsOf(names), path }),
-  });
+  return (...names) => decodableObject(file, { table, magnetic, columns: columnsOf(names) });
 }
 
 /** Returns the rows as texts. Both zeros have one text, as objects do not tell them apart. */

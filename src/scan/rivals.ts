@@ -99,7 +99,11 @@ export class Rivals {
     const schema = table === undefined ? undefined : catalog.tableById(table)?.schema;
     if (schema === undefined || this.#times.has(object.key) || !magnetic.isAtHand(object)) return;
     try {
-      const summary = await readSummary(disk, magnetic.path(object.key), EVERYTHING);
+      const summary = await readSummary(
+        disk,
+        magnetic.path((object.base ?? object).key),
+        EVERYTHING,
+      );
       if (summary === undefined) this.#untold.set(object.key, true);
       else this.#times.set(object.key, seriesTimesOf(summary, schema));
     } catch {

@@ -44,6 +44,7 @@ import {
   type PartsRequest,
 } from './part.ts';
 import { readPart, TileDictionaries } from './read-part.ts';
+import { withOwnPaths } from './resident-object.ts';
 import type { ResidentObjects } from './resident-objects.ts';
 import { RunFailure } from './run-failure.ts';
 import { sampledValues } from './sampled-values.ts';
@@ -231,10 +232,7 @@ export class PartRunner {
       await fetch?.();
       const rows = await this.#objects.run(async () => {
         signal.throwIfAborted();
-        const own = objects.map((object) => {
-          const path = magnetic.path(object.file.key);
-          return { ...object, resident: { ...object.resident, path } };
-        });
+        const own = objects.map((object) => withOwnPaths(object, magnetic));
         // All objects of a part are wanted alike.
         const { rows: wanted, reading: way } = known(own[0], 'an object');
         const snapshots = way === 'decoded' ? await residents.open(own, wanted) : [];

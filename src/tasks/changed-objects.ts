@@ -3,7 +3,7 @@
  * place:
  *
  *   statement   rows of the object    in its place              kept as deleted
- *   DELETE      some are named        the others                those that are named
+ *   DELETE      some are named        a deletion list for it    those that are named
  *               all are named         nothing                   the object itself
  *   PERMANENTLY some are named        the others                nothing; of an object with deleted
  *                                                               rows, the others
@@ -12,7 +12,8 @@
  *               named                 tile does not have
  *
  * An object without named rows stays as it is. Of a row that was deleted twice, only the newer one
- * comes back.
+ * comes back. An object has one deletion list at most, which background work soon applies
+ * (tile-needs.ts).
  *
  * Rows that a load has replaced are kept like deleted ones, in objects with the column that names
  * the load. An UNDELETE is about these if its condition names that column, and else about the
@@ -25,7 +26,7 @@ import { type Clock, nowNanos } from '../host/clock.ts';
 import type { MagneticStore, NamedRows } from '../magnetic/api.ts';
 import type { RowsChange } from '../query/execute/api.ts';
 import { prunedTiles } from '../scan/api.ts';
-import { canHold, type DeletedRows, type Tile, type TileObject } from '../tiles/api.ts';
+import { canHold, type DeletedRows, type Tile, type TileObject, thinned } from '../tiles/api.ts';
 import type { TileKeeper } from './tile-keeper.ts';
 
 export interface ChangedObjectsOptions {
@@ -122,17 +123,20 @@ export class ChangedObjects {
     let outcome: Outcome | undefined;
     try {
       await pin.fetch?.();
-      const rows = await this.#change.find(this.#fileOf(object), named);
-      if (rows === 0) return UNCHANGED;
+      const { kind, isPermanent, changed } = this.#change;
+      const listed = kind === 'delete' ? (object.base ?? object).rows - object.rows : 0;
+      const rows = (await this.#change.find(this.#fileOf(object), named)) - listed;
+      // The rows of a list are still in a file, and some may be among those that have to be gone.
+      if (rows === 0 && !(isPermanent && listed > 0)) return UNCHANGED;
       const write = async (wanted: NamedRows['wanted'], path = named) => {
-        const objects = await this.#write(concern, { path, wanted, changed: this.#change.changed });
+        const objects = await this.#write(concern, { path, wanted, changed });
         if (objects === undefined) throw new Replaced();
         written.push(...objects);
         return objects;
       };
       const change = { ...concern, rows, write, written };
-      if (this.#change.kind === 'undelete') outcome = await this.#restored(change, returning);
-      else if (this.#change.kind === 'delete') outcome = await this.#deleted(change);
+      if (kind === 'undelete') outcome = await this.#restored(change, returning);
+      else if (kind === 'delete') outcome = await this.#deleted(change, named);
       else outcome = { ...UNCHANGED, isChanged: true, rows, added: await write('all'), written };
       return outcome;
     } catch (error) {
@@ -145,17 +149,23 @@ export class ChangedObjects {
     }
   }
 
-  async #deleted(change: ObjectChange): Promise<Outcome> {
+  /** The file `named` has the positions of all rows that the object's base has lost. */
+  async #deleted(change: ObjectChange, named: string): Promise<Outcome> {
     const { object, rows, write, written, deletedMs } = change;
-    const { clock, keepsDeleted } = this.#options;
+    const { clock, keepsDeleted, magnetic } = this.#options;
+    const { table, isPermanent } = this.#change;
     const isWhole = rows === object.rows;
-    const added = isWhole ? [] : await write('others');
-    if (deletedMs !== undefined) {
-      const left = added.map((each) => ({ object: each, atMs: deletedMs }));
-      return { isChanged: true, rows, added: [], deleted: left, written };
+    if (isPermanent) {
+      const left = isWhole ? [] : await write('others');
+      const outcome = { ...UNCHANGED, isChanged: true, rows, written };
+      if (deletedMs === undefined) return { ...outcome, added: left };
+      return { ...outcome, deleted: left.map((each) => ({ object: each, atMs: deletedMs })) };
     }
-    const isKept = keepsDeleted && !this.#change.isPermanent;
-    const gone = !isKept ? [] : isWhole ? [object] : await write('these');
+    const isSame = isWhole && object.base === undefined;
+    const gone = !keepsDeleted ? [] : isSame ? [object] : await write('these');
+    const list = isWhole ? undefined : await magnetic.put(table.id, named);
+    const added = list ? [thinned(object.base ?? object, list, object.rows - rows)] : [];
+    written.push(...added);
     const atMs = Number(nowNanos(clock) / 1_000_000n);
     const deleted = gone.map((each) => ({ object: each, atMs }));
     return { isChanged: true, rows, added, deleted, written };
@@ -182,16 +192,18 @@ export class ChangedObjects {
     const { catalog, keeper } = this.#options;
     const isReturning = this.#change.kind === 'undelete' && named.wanted === 'these';
     const columns = object.columns.filter((id) => !isReturning || id !== REPLACED_COLUMN_ID);
+    // What a DELETE names includes the rows of the list, so the others are those of the base.
+    const source = named.wanted === 'others' ? (object.base ?? object) : object;
     return await keeper.between(async (work) => {
       const isThere = concerned(catalog.state, this.#change).some((each) => each.basis === basis);
       return isThere
-        ? await work.rewrite(this.#change.table, { ...object, columns }, named)
+        ? await work.rewrite(this.#change.table, { ...source, columns }, named)
         : undefined;
     });
   }
 
-  #fileOf({ key, rows, dimensions }: TileObject) {
-    return { path: this.#options.magnetic.path(key), rows, dimensions };
+  #fileOf(object: TileObject) {
+    return { ...this.#options.magnetic.readable(object), dimensions: object.dimensions };
   }
 }
 
@@ -202,5 +214,5 @@ interface ObjectChange extends ConcernedObject {
   /** How many rows of the object are named. */
   readonly rows: number;
   readonly write: (wanted: NamedRows['wanted'], path?: string) => Promise<readonly TileObject[]>;
-  readonly written: readonly TileObject[];
+  readonly written: TileObject[];
 }

@@ -1,14 +1,13 @@
 /**
  * Carries out statements that change rows (DELETE, UNDELETE, UPDATE): the objects with such rows
- * are written anew, and one record has all tiles take the new ones.
+ * get a deletion list or are written anew, and one record has all tiles take the new ones.
  *
  *   hot rows of the tiles concerned ─► sealed, as when memory is short
  *   each object that may have such rows ─► what becomes of it? (changed-objects.ts)
  *   all objects known ─► record ──(others have replaced some meanwhile)──► these, once more
  *
- * So readers meet nothing new: neither rows to leave out, nor summaries that are wrong. Background
- * work goes on between the steps. Before the record nothing has changed, and a crash leaves only
- * objects that no tile has.
+ * Background work goes on between the steps. Before the record nothing has changed, and a crash
+ * leaves only objects that no tile has.
  *
  * Rows that are written while the statement runs may count as earlier or as later ones.
  */

@@ -56,7 +56,7 @@ export function planSeal({ table, tile, snapshots, keepsReplaced }: SealSources)
       const held = layout.map(({ holds }) => holds);
       return {
         layout,
-        objects: objects.map(({ key, rows }) => ({ key, rows, path: magnetic.path(key) })),
+        objects: objects.map((object) => ({ key: object.key, ...magnetic.readable(object) })),
         generations: snapshots.map((snapshot, at) => {
           const { text: relation, scan } = hotRelation(held, [snapshot], at + 1);
           return { relation, scan };

@@ -7,15 +7,19 @@
  */
 import type { TableId } from '../base/brand.ts';
 import type { VectorValue } from '../engine/api.ts';
-import type { NamedRows, ObjectContents, ObjectLayout, SortKey } from '../magnetic/api.ts';
+import type {
+  NamedRows,
+  ObjectContents,
+  ObjectLayout,
+  ReadableObject,
+  SortKey,
+} from '../magnetic/api.ts';
 import type { SlabHandle } from '../memory/api.ts';
 import type { DecodedObject, RowsPart } from '../scan/api.ts';
 
 /** An object of the tile that has rows of the same times as the generations. */
-export interface SealedObject {
+export interface SealedObject extends ReadableObject {
   readonly key: string;
-  readonly path: string;
-  readonly rows: number;
 }
 
 /** Rows to be written as objects, which follow each other in time when they are several. */

@@ -82,9 +82,19 @@ export function tileNeed(tile: Tile, facts: TileFacts): TileNeed | undefined {
   const { active } = tile;
   if (active !== undefined) {
     const need = rectangle.timeHi <= memory ? lateNeed : hotNeed;
-    return need(tile, active, facts) ?? compactNeed(smallObjects(objects, facts.settings));
+    return (
+      need(tile, active, facts) ??
+      listNeed(tile) ??
+      compactNeed(smallObjects(objects, facts.settings))
+    );
   }
-  return coldNeed(tile, facts);
+  return listNeed(tile) ?? coldNeed(tile, facts);
+}
+
+/** An object with a deletion list takes room for deleted rows, and no summary answers for it. */
+function listNeed({ objects }: Tile): TileNeed | undefined {
+  const listed = objects.find(({ base }) => base !== undefined);
+  return listed && { kind: 'compact', keys: [listed.key] };
 }
 
 function forgottenIn(

@@ -196,12 +196,20 @@ async function writeDisplaced(
   return written;
 }
 
-/** Writes what a statement changes in an object; undefined if all of it has to be written. */
+/**
+ * Writes what a statement or a deletion list changes in the only object; undefined if all of it has
+ * to be written.
+ */
 async function changedGroups(engine: Engine, order: SealOrder, draft: string) {
-  const { named, objects, layout, sortFirst } = order;
+  const { objects, generations, layout, sortFirst } = order;
   const [object] = objects;
-  if (named === undefined || named.wanted === 'these' || object === undefined) return undefined;
-  const change = { path: object.path, layout, named, sortFirst, draft };
+  if (object === undefined || objects.length + generations.length > 1) return undefined;
+  const { path, base } = object;
+  const listed =
+    base && order.named === undefined ? ({ path, wanted: 'others' } as const) : undefined;
+  const named = base ? listed : order.named;
+  if (named === undefined || named.wanted === 'these') return undefined;
+  const change = { path: (base ?? object).path, layout, named, sortFirst, draft };
   return await writeChangedGroups(engine, nodeDisk, change);
 }
 

@@ -30,7 +30,7 @@ export {
   tileIndexFromJson,
   tileIndexToJson,
 } from './tile-index-json.ts';
-export type { TileObject } from './tile-object.ts';
+export { type TileObject, thinned, withBase } from './tile-object.ts';
 export {
   type DeletedRowsJson,
   type TileObjectJson,

@@ -38,7 +38,7 @@ describe('the tile index as JSON', () => {
     );
   });
 
-  test('holds each list once (version 3)', () => {
+  test('holds each list once (version 4)', () => {
     const object = (key: string, minTime: string, span: number) => {
       return [1, key, 1000, 12_345, 0xfedcba98, minTime, span, 0, 1, 1, 3, 0];
     };
@@ -46,7 +46,7 @@ describe('the tile index as JSON', () => {
     const deleted = [{ atMs: 99, object: newObject('tiles/7/b', 10n, 10n) }];
     const change = { tile: 1 as TileId, generations: [], removed, added: [], deleted };
     expect(throughText(tileIndexToJson(halves.withSealed(change)))).toEqual({
-      v: 3,
+      v: 4,
       numbers: [
         [0, 3],
         [4, 5, 6],
@@ -109,8 +109,8 @@ describe('the tile index as JSON', () => {
     expect(() => tileIndexFromJson(json('t5', 1, 't5', 2, 3))).toThrow('outside its place');
     expect(() => tileIndexFromJson(json('t5', 1))).toThrow('lacks its end');
     expect(() => tileIndexFromJson(json('t5', 1, 2, 3))).toThrow('after its end');
-    const version = { ...json(1), v: 4 } as unknown as TileIndexJson;
-    expect(() => tileIndexFromJson(version)).toThrow('version 4');
+    const version = { ...json(1), v: 5 } as unknown as TileIndexJson;
+    expect(() => tileIndexFromJson(version)).toThrow('version 5');
   });
 });
 
@@ -133,7 +133,7 @@ describe('an object as JSON', () => {
 
   test('is refused in another version', () => {
     const [, ...rest] = tileObjectToJson(newObject('x', 0n, 1n));
-    const json = [2, ...rest] as unknown as TileObjectJson;
-    expect(() => tileObjectFromJson(json)).toThrow('version 2');
+    const json = [3, ...rest] as unknown as TileObjectJson;
+    expect(() => tileObjectFromJson(json)).toThrow('version 3');
   });
 });

@@ -1,7 +1,7 @@
 /**
- * The tile index as a JSON value, for metadata snapshots (version 3):
+ * The tile index as a JSON value, for metadata snapshots (version 4):
  *
- *     index        { v: 3, numbers: [list, …], texts: [list, …],
+ *     index        { v: 4, numbers: [list, …], texts: [list, …],
  *                    tables: [[table id, [node, …]], …] }
  *     node         in preorder: a cut, what is below it, what is above it
  *       cut        "s" or "t" for the axis, then the coordinate as decimal text, in one string
@@ -14,9 +14,9 @@
  * The nodes are one flat list, so that no reader recurses. Rectangles are not written: they follow
  * from the cuts above a tile, so a snapshot cannot hold tiles that overlap or leave a gap.
  *
- * Version 2 has no deleted rows. Version 1 is read too. It is [[table id, tree], …], where a tree is ["space" | "time",
- * "coordinate", below, above] or a tile [id, state]. In that version a tile had no objects, and one
- * generation with the tile's number.
+ * Version 3 has no deletion lists, and version 2 no deleted rows either. Version 1 is read too. It
+ * is [[table id, tree], …], where a tree is ["space" | "time", "coordinate", below, above] or a tile
+ * [id, state]. In that version a tile had no objects, and one generation with the tile's number.
  */
 import { assert } from '../base/assert.ts';
 import type { GenerationId, TableId, TileId } from '../base/brand.ts';
@@ -51,7 +51,7 @@ type TileJson = readonly [
 type NodeJson = string | number | TileJson;
 
 export interface TileIndexJson {
-  readonly v: 2 | 3;
+  readonly v: 2 | 3 | 4;
   readonly numbers: readonly (readonly number[])[];
   readonly texts: readonly (readonly string[])[];
   readonly tables: readonly (readonly [table: number, nodes: readonly NodeJson[]])[];
@@ -82,7 +82,7 @@ export function tileIndexToJson(index: TileIndex): TileIndexJson {
     }
     return [table, nodes] as const;
   });
-  return { v: 3, numbers: numbers.all, texts: texts.all, tables };
+  return { v: 4, numbers: numbers.all, texts: texts.all, tables };
 }
 
 export function tileIndexFromJson(json: TileIndexJson | TileIndexJsonV1): TileIndex {
@@ -92,7 +92,7 @@ export function tileIndexFromJson(json: TileIndexJson | TileIndexJsonV1): TileIn
       SharedLists.reader([], []),
     );
   }
-  assert(json.v === 2 || json.v === 3, `the tile index is written in version ${json.v}`);
+  assert([2, 3, 4].includes(json.v), `the tile index is written in version ${json.v}`);
   return treesFromNodes(json.tables, SharedLists.reader(json.numbers, json.texts));
 }
 

@@ -1,5 +1,5 @@
 /**
- * A tile's object as a JSON value, in metadata records and in snapshots (version 1):
+ * A tile's object as a JSON value, in metadata records and in snapshots:
  *
  *     [1, key, rows, bytes, CRC-32, first time, last time - first time,
  *      dimension ids, column ids, measure names or null, (dimension id, its values)…]
@@ -8,17 +8,30 @@
  *     it take it for a dimension that no table has, and hand it on.
  *     time   decimal text        span   a number where it is exact, else decimal text
  *
+ *     [2, key, rows, bytes, CRC-32, base]     a deletion list; its base is an object of version 1
+ *
  * A list is itself, or in a snapshot its number in a table of lists: most objects of a table have
  * the same columns.
  */
 import { assert } from '../base/assert.ts';
 import type { Nanos } from '../base/brand.ts';
-import type { TileObject } from './tile-object.ts';
+import { type TileObject, thinned } from './tile-object.ts';
 
 type NumbersJson = readonly number[] | number;
 type TextsJson = readonly string[] | number;
 
-export type TileObjectJson = readonly [
+export type TileObjectJson = PlainObjectJson | ThinnedObjectJson;
+
+type ThinnedObjectJson = readonly [
+  version: 2,
+  key: string,
+  rows: number,
+  bytes: number,
+  crc32: number,
+  base: TileObjectJson,
+];
+
+type PlainObjectJson = readonly [
   version: 1,
   key: string,
   rows: number,
@@ -68,6 +81,8 @@ export function tileObjectFromJson(json: TileObjectJson): TileObject {
 
 /** Returns the form that snapshots hold. */
 export function objectToJson(object: TileObject, lists: ListWriter): TileObjectJson {
+  const { key, rows, bytes, crc32, base } = object;
+  if (base !== undefined) return [2, key, rows, bytes, crc32, objectToJson(base, lists)];
   const span = object.maxTime - object.minTime;
   const values: TextsJson[] = [];
   for (const [id, list] of object.dimensionValues) values.push(id, lists.texts(list));
@@ -75,10 +90,10 @@ export function objectToJson(object: TileObject, lists: ListWriter): TileObjectJ
   if (summarySpanNanos !== undefined) values.push(SPAN_ID, lists.texts([`${summarySpanNanos}`]));
   return [
     1,
-    object.key,
-    object.rows,
-    object.bytes,
-    object.crc32,
+    key,
+    rows,
+    bytes,
+    crc32,
     String(object.minTime),
     span <= Number.MAX_SAFE_INTEGER ? Number(span) : String(span),
     lists.numbers(object.dimensions),
@@ -89,6 +104,10 @@ export function objectToJson(object: TileObject, lists: ListWriter): TileObjectJ
 }
 
 export function objectFromJson(json: TileObjectJson, lists: ListReader): TileObject {
+  if (json[0] === 2) {
+    const [, key, rows, bytes, crc32, base] = json;
+    return thinned(objectFromJson(base, lists), { key, bytes, crc32 }, rows);
+  }
   const [version, key, rows, bytes, crc32, first, span, dimensions, columns, names, ...values] =
     json;
   assert(version === 1, `object ${key} is written in version ${version}`);

@@ -33,4 +33,25 @@ export interface TileObject {
    * not known of objects that version 0.3.0 or an earlier one has written.
    */
   readonly summarySpanNanos?: bigint;
+  /**
+   * Present if the object's own file is a deletion list. The list has positions of rows in this
+   * other object, and the object has all rows but these. Its times, names and values may then
+   * include some that only deleted rows have.
+   */
+  readonly base?: TileObject;
+}
+
+/** Returns what is left of an object without the rows that a deletion list names. */
+export function thinned(
+  base: TileObject,
+  list: Pick<TileObject, 'key' | 'bytes' | 'crc32'>,
+  rows: number,
+): TileObject {
+  const { key, bytes, crc32 } = list;
+  return { ...base, key, bytes, crc32, rows, summarySpanNanos: 0n, base };
+}
+
+/** Returns the objects whose files are needed to read this one. */
+export function withBase<O extends { readonly base?: O | undefined }>(object: O): readonly O[] {
+  return object.base === undefined ? [object] : [object, object.base];
 }

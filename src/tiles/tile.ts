@@ -16,7 +16,7 @@
  * has, and the memory store computes the coordinate of a series.
  */
 import type { GenerationId, Nanos, TableId, TileId } from '../base/brand.ts';
-import type { TileObject } from './tile-object.ts';
+import { type TileObject, withBase } from './tile-object.ts';
 
 export interface Rectangle {
   readonly spaceLo: bigint;
@@ -56,7 +56,7 @@ export interface DeletedRows {
 
 /** Returns all objects that the tile needs: those with its rows, and those with deleted ones. */
 export function storedIn({ objects, deleted = [] }: Tile): readonly TileObject[] {
-  return deleted.length === 0 ? objects : [...objects, ...deleted.map(({ object }) => object)];
+  return [...objects.flatMap(withBase), ...deleted.map(({ object }) => object)];
 }
 
 /** Returns the generations of a tile, the oldest first. */

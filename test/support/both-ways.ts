@@ -7,7 +7,7 @@ import { expect } from 'vitest';
 import { known } from '../../src/base/assert.ts';
 import type { GenerationId, LogIndex, Nanos, ShardId } from '../../src/base/brand.ts';
 import { SUMMARIES_KEPT_BYTES_MAX } from '../../src/base/limits/query.ts';
-import { type Engine, openEngine } from '../../src/engine/api.ts';
+import { type Engine, openEngine, readRows } from '../../src/engine/api.ts';
 import { createRegistry } from '../../src/host/metrics.ts';
 import { nodeDisk } from '../../src/host/node-disk.ts';
 import { systemTimers } from '../../src/host/timers.ts';
@@ -15,6 +15,8 @@ import {
   KeptSummaries,
   type MagneticStore,
   objectLayout,
+  objectsRelation,
+  positionsStatement,
   summariseObject,
   writeObject,
 } from '../../src/magnetic/api.ts';
@@ -29,6 +31,7 @@ import { ThreadRun } from '../../src/query/execute/run/thread-run.ts';
 import { searchParts } from '../../src/query/execute/run/who-reads.ts';
 import { registerFunctions } from '../../src/query/functions/register-functions.ts';
 import {
+  decodableObject,
   dividedPart,
   type GroupsPart,
   hotRelation,
@@ -44,7 +47,6 @@ import {
   Rivals,
   type RowsPart,
   readPart,
-  residentObject,
   type Source,
   sentPartsMetrics,
   TileDictionaries,
@@ -52,7 +54,7 @@ import {
 } from '../../src/scan/api.ts';
 import { decodeObject } from '../../src/scan/decode-object.ts';
 import { decodingSink } from '../../src/tasks/sealed-image.ts';
-import { tileObjectToJson } from '../../src/tiles/api.ts';
+import { thinned, tileObjectToJson } from '../../src/tiles/api.ts';
 import { OWNER, START_MS } from './new-catalog.ts';
 import type { IngestWorld } from './new-ingest.ts';
 import { newMagnetic } from './new-magnetic.ts';
@@ -143,6 +145,23 @@ export class BothWays {
     const { id: tile } = known(catalog.state.tiles.within(id)[0], 'the tile');
     const change = { v: 1, kind: 'tile-sealed', tile, removed: [], added } as const;
     await catalog.changeTiles(() => ({ ...change, generations: [generation] }));
+  }
+
+  /** Gives each object of the only tile a deletion list. The condition is about `d0` and `time`. */
+  async thin({ catalog, table }: IngestWorld, condition: string): Promise<void> {
+    const { id: tile, objects } = known(catalog.state.tiles.within(table().id)[0], 'the tile');
+    const columns = [{ kind: 'dimension', dimensionId: 0 }, { kind: 'time' }] as const;
+    for (const object of objects) {
+      const read = { objects: [this.#magnetic.readable(object)], columns };
+      const relation = objectsRelation({ ...read, hasPositions: true });
+      const path = this.#magnetic.newDraft();
+      const select = `SELECT position FROM (${relation}) WHERE ${condition}`;
+      const [[rows] = []] = await readRows(this.#engine, positionsStatement(select, { path }));
+      const list = await this.#magnetic.put(table().id, path);
+      const added = [tileObjectToJson(thinned(object, list, object.rows - Number(rows)))];
+      const change = { v: 1, kind: 'tile-sealed', tile, generations: [], added } as const;
+      await catalog.changeTiles(() => ({ ...change, removed: [object.key] }));
+    }
   }
 
   async answer(world: IngestWorld, sql: string, way: Way): Promise<Answer> {
@@ -333,13 +352,8 @@ export class BothWays {
     for (const table of catalog.state.tables.values()) {
       const columns = measuresOf(table);
       const objects = catalog.state.tiles.within(table.id).flatMap((tile) => tile.objects);
-      const own = objects.map((object) => ({
-        file: object,
-        resident: residentObject(object, table, {
-          columns,
-          path: this.#magnetic.path(object.key),
-        }),
-      }));
+      const around = { table, columns, magnetic: this.#magnetic };
+      const own = objects.map((object) => decodableObject(object, around));
       for (const snapshot of await this.#residentsOf(world).open(own, EVERYTHING)) {
         snapshot.release();
       }

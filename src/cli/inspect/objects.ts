@@ -170,8 +170,10 @@ function faultOf(
     return `its checksum is ${hex(checked.crc32)} instead of ${hex(known.crc32)}`;
   }
   if (typeof checked.footer === 'string') return checked.footer;
-  if (checked.footer.rows === known.rows) return undefined;
-  return `it has ${checked.footer.rows} rows instead of ${known.rows}`;
+  // A deletion list has a row for each one that the object lacks.
+  const rows = known.base === undefined ? known.rows : known.base.rows - known.rows;
+  if (checked.footer.rows === rows) return undefined;
+  return `it has ${checked.footer.rows} rows instead of ${rows}`;
 }
 
 function objectItem(found: FoundObject): Item {

@@ -6,7 +6,8 @@
  *     hot rows, and objects that have some of the same ──► merged, as a seal would write them
  *
  * All of them get their times in microseconds (magnetic/micro-times.ts). Rows beyond the retention
- * that are still in a file are named in another one, by their positions, as deleted.
+ * that are still in a file, and those of a deletion list, are named in another one, by their
+ * positions, as deleted.
  */
 import { known } from '../../base/assert.ts';
 import type { Nanos, TableId, TileId } from '../../base/brand.ts';
@@ -17,10 +18,11 @@ import { type Clock, nowNanos } from '../../host/clock.ts';
 import { type Disk, writeWhole } from '../../host/disk.ts';
 import { randomId } from '../../host/random-id.ts';
 import {
-  earlierRowsStatement,
   type JoinedFile,
   type MagneticStore,
   type ObjectPin,
+  omittedRowsStatement,
+  type ReadableObject,
   writeMicroTimes,
 } from '../../magnetic/api.ts';
 import type { MemoryStore, TileSnapshot } from '../../memory/api.ts';
@@ -71,9 +73,7 @@ interface TakenTile {
   readonly pins: Map<string, ObjectPin>;
 }
 
-interface Written {
-  readonly path: string;
-  readonly rows: number;
+interface Written extends ReadableObject {
   readonly minTime: bigint;
 }
 
@@ -143,8 +143,8 @@ export class TableFiles {
       for (const id of this.#ofTiles.keys()) if (!tiles.has(id)) this.#ofTiles.delete(id);
       const deleted: TableFile[] = [];
       for (const [file, written] of made) {
-        if (written.minTime >= oldest) continue;
-        deleted.push(await this.#earlierRows(file, written, oldest as Nanos));
+        if (written.minTime >= oldest && written.base === undefined) continue;
+        deleted.push(await this.#omittedRows(file, written, oldest as Nanos));
       }
       return { atMs, data: made.map(([file]) => file), deleted };
     } finally {
@@ -249,8 +249,7 @@ export class TableFiles {
     const files = [...merged.files];
     for (const object of tile.objects) {
       if (merged.replaced.includes(object.key)) continue;
-      const { rows, minTime } = object;
-      const written = { path: this.#parts.magnetic.path(object.key), rows, minTime };
+      const written = { ...this.#parts.magnetic.readable(object), minTime: object.minTime };
       files.push([await this.#ofObject(table, { object, written, pins }), written]);
     }
     return files;
@@ -297,7 +296,7 @@ export class TableFiles {
   /** `drop` gives up the file with the rows. */
   async #withTimes(table: TableEntry, written: Written, drop: () => void): Promise<TableFile> {
     const { magnetic, sealer, disk } = this.#parts;
-    const { path, rows } = written;
+    const { path, rows } = written.base ?? written;
     const times = magnetic.newDraft();
     const dropAll = () => {
       drop();
@@ -306,7 +305,7 @@ export class TableFiles {
     try {
       const run = (statement: string) => sealer.run(statement);
       const wanted = { columns: timesIn(table), path: times };
-      const joined = await writeMicroTimes({ disk, run }, written, wanted);
+      const joined = await writeMicroTimes({ disk, run }, { path, rows }, wanted);
       return this.#new({ ...joined, rows, paths: [path, times] }, { drop: dropAll });
     } catch (error) {
       dropAll();
@@ -314,11 +313,11 @@ export class TableFiles {
     }
   }
 
-  async #earlierRows(of: TableFile, written: Written, before: Nanos): Promise<TableFile> {
+  async #omittedRows(of: TableFile, written: Written, before: Nanos): Promise<TableFile> {
     const { magnetic, sealer, disk } = this.#parts;
     const path = magnetic.newDraft();
     const { location } = of;
-    const rows = await sealer.run(earlierRowsStatement(written, { before, location, path }));
+    const rows = await sealer.run(omittedRowsStatement(written, { before, location, path }));
     const file = await disk.open(path, 'read');
     const bytes = await file.size().finally(() => file.close());
     return this.#new({ bytes, rows, columns: new Map(), paths: [path] });

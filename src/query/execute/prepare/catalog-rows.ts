@@ -10,7 +10,7 @@ import { type LikePattern, likeMatcher } from '../../../base/like-matcher.ts';
 import { quotedName, quotedText } from '../../../base/sql-quotes.ts';
 import type { AccountState, SchemaColumn, TableEntry } from '../../../catalog/api.ts';
 import type { MemoryStore } from '../../../memory/api.ts';
-import { generationsOf, type Tile, WHOLE_PLANE } from '../../../tiles/api.ts';
+import { generationsOf, type Tile, WHOLE_PLANE, withBase } from '../../../tiles/api.ts';
 import {
   arrayOf,
   CATALOG,
@@ -221,7 +221,7 @@ function tileRow(tile: Tile, hot: HotTiles | undefined): readonly FixedValue[] {
     sum(used.map(({ usage }) => usage.bytes)),
     String(tile.objects.length),
     sum(tile.objects.map(({ rows }) => rows)),
-    sum(tile.objects.map(({ bytes }) => bytes)),
+    sum(tile.objects.flatMap(withBase).map(({ bytes }) => bytes)),
   ];
 }
 

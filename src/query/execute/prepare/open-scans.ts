@@ -34,7 +34,6 @@ import {
   readersOf,
   readingOfObjects,
   residentBytes,
-  residentObject,
   rowsOf,
   type ScanKernel,
   type Sharing,
@@ -307,7 +306,7 @@ export class OpenScans {
   }
 
   #described(scanned: ScannedTable): DescribedSources {
-    return new DescribedSources(scanned, (key) => this.#around.magnetic.path(key));
+    return new DescribedSources(scanned, this.#around.magnetic);
   }
 
   /** Whether the statement itself has the missing objects decoded, and others then find them. */
@@ -348,10 +347,9 @@ export class OpenScans {
     // With more cells, other processes would share the reading.
     const cellsMax = sharing?.readers().length ? sharing.cellsMax : undefined;
     const wanted = this.#described(scanned).objects(objects);
-    residents?.want(wanted, cellsMax, ({ resident }) => {
-      const stored = known(objects[wanted.findIndex((one) => one.resident === resident)], 'it');
-      const columns = measuresOf(scanned.table);
-      return residentObject(stored, scanned.table, { columns, path: resident.path });
+    residents?.want(wanted, cellsMax, (object) => {
+      const stored = known(objects[wanted.indexOf(object as ObjectSource)], 'a wanted object');
+      return { ...object.resident, columns: columnsIn(stored, measuresOf(scanned.table)) };
     });
   }
 
@@ -367,7 +365,7 @@ export class OpenScans {
       ...(decided && { decided }),
       narrowing: this.#narrowing(scanned),
       rows: scanned.request,
-      pathOf: (key) => magnetic.path(key),
+      magnetic,
       newScanId: () => {
         this.#lastScanId += 1;
         return this.#lastScanId;

@@ -5,10 +5,12 @@
 import { assertNever, known } from '../../../base/assert.ts';
 import type { Nanos } from '../../../base/brand.ts';
 import type { SchemaColumn, TableEntry } from '../../../catalog/api.ts';
+import type { MagneticStore } from '../../../magnetic/api.ts';
 import type { SnapshotRequest } from '../../../memory/api.ts';
 import {
   type Contest,
   type ContestSource,
+  decodableObject,
   dividesBins,
   isSummable,
   type KernelColumn,
@@ -17,7 +19,6 @@ import {
   type ObjectSource,
   type ResidentObject,
   type RowsColumn,
-  residentObject,
   type ScanFilters,
   type ScanKernel,
   type TileSource,
@@ -177,12 +178,12 @@ export function largeObjects(hot: readonly MemorySource[]): readonly TileObject[
 /** Describes the sources of one scan, and numbers them in the order in which it is asked. */
 export class DescribedSources {
   readonly #scanned: ScannedTable;
-  readonly #pathOf: (key: string) => string;
+  readonly #magnetic: MagneticStore;
   #place = 0;
 
-  constructor(scanned: ScannedTable, pathOf: (key: string) => string) {
+  constructor(scanned: ScannedTable, magnetic: MagneticStore) {
     this.#scanned = scanned;
-    this.#pathOf = pathOf;
+    this.#magnetic = magnetic;
   }
 
   tiles(hot: readonly MemorySource[]): readonly TileSource[] {
@@ -201,10 +202,8 @@ export class DescribedSources {
   ): readonly ObjectSource[] {
     const { table, measures: columns, request: rows } = this.#scanned;
     return objects.map((object) => {
-      const { key, bytes, crc32 } = object;
-      const resident = residentObject(object, table, { columns, path: this.#pathOf(key) });
-      const place = this.#place++;
-      return { kind: 'object', file: { key, bytes, crc32 }, resident, rows, reading, place };
+      const decodable = decodableObject(object, { table, columns, magnetic: this.#magnetic });
+      return { kind: 'object', ...decodable, rows, reading, place: this.#place++ };
     });
   }
 

@@ -16,6 +16,7 @@ import {
   objectColumn,
   objectsRelation,
   positionsStatement,
+  type ReadableObject,
 } from '../../../magnetic/api.ts';
 import type { SnapshotRequest } from '../../../memory/api.ts';
 import type { AnalysedChange, TableRef } from '../../analyse/api.ts';
@@ -26,9 +27,7 @@ import { ScannedTable } from './scanned-table.ts';
 import { heldBy } from './table-relation.ts';
 
 /** An object whose file is at hand. */
-export interface FileOfRows {
-  readonly path: string;
-  readonly rows: number;
+export interface FileOfRows extends ReadableObject {
   /** Ids of the dimensions that its rows have. */
   readonly dimensions: readonly number[];
 }
@@ -48,7 +47,8 @@ export interface SelectedRows {
   readonly changed: readonly number[];
   /**
    * Returns SQL that writes a file which names the rows, and answers with their number. Rows that
-   * one of the other objects has as well are left out.
+   * one of the other objects has as well are left out. A DELETE also names the rows of the object's
+   * deletion list.
    */
   sqlFor(object: FileOfRows, file: string, others?: readonly FileOfRows[]): string;
 }
@@ -100,7 +100,8 @@ export function selectedRows(
         values.map(({ column }) => column.type.kind),
       );
       const left = others.length === 0 ? select : withoutRowsOf(others, object, select);
-      return positionsStatement(left, { path: file, changed });
+      const list = kind === 'delete' && object.base ? object.path : undefined;
+      return positionsStatement(left, { path: file, changed }, list);
     },
   };
 }

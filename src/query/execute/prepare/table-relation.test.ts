@@ -148,7 +148,7 @@ async function read(
   let scanId = 100;
   const { text, scans } = tableRelation({
     ...{ table, columns, sources, rows },
-    pathOf: (key) => magnetic.path(key),
+    magnetic,
     newScanId: () => scanId++,
   });
   const dictionaries = new TileDictionaries();

@@ -16,7 +16,13 @@
 
 import type { Nanos } from '../../../base/brand.ts';
 import type { TableEntry } from '../../../catalog/api.ts';
-import { type Held, mergedRelation, objectColumn, objectsRelation } from '../../../magnetic/api.ts';
+import {
+  type Held,
+  type MagneticStore,
+  mergedRelation,
+  objectColumn,
+  objectsRelation,
+} from '../../../magnetic/api.ts';
 import type { SnapshotRequest, TileSnapshot } from '../../../memory/api.ts';
 import type { Contest, RowsColumn, RowsPart, TileSources } from '../../../scan/api.ts';
 import { hotRelation } from '../../../scan/api.ts';
@@ -39,8 +45,7 @@ export interface RelationRequest {
   readonly rows: SnapshotRequest;
   /** Leaves out hot rows that cannot replace any others. */
   readonly narrowing?: Pick<RowsPart, 'filters' | 'nearest'>;
-  /** Returns the path by which the engine finds an object. */
-  readonly pathOf: (key: string) => string;
+  readonly magnetic: Pick<MagneticStore, 'readable'>;
   readonly newScanId: () => number;
 }
 
@@ -128,7 +133,7 @@ class RelationBuilder {
     columns: readonly Held[],
     expectsAll = false,
   ): string | undefined {
-    const { rows, pathOf } = this.#request;
+    const { rows, magnetic } = this.#request;
     const whole = objects.filter(
       ({ minTime, maxTime }) => rows.fromTime <= minTime && maxTime < rows.untilTime,
     );
@@ -140,7 +145,7 @@ class RelationBuilder {
           object.measureNames?.every((name) => measureNames?.includes(name)),
         );
         const relation = objectsRelation({
-          objects: some.map(({ key, rows: count }) => ({ path: pathOf(key), rows: count })),
+          objects: some.map((object) => magnetic.readable(object)),
           ...{ columns, expectsAll },
           where: isNamed ? others : where,
         });

@@ -11,11 +11,7 @@ export interface RowsChange extends Omit<SelectedRows, 'sqlFor'> {
   readonly caller: Pick<Caller, 'accountId' | 'accessKeyId'>;
   /** Where the statement came from, for the log. */
   readonly sentBy?: { readonly address: string; readonly requestId?: string };
-  /**
-   * Writes a new file that names these rows in an object, and resolves with their number. Rows that
-   * one of the others has as well are left out. All objects have to be at hand until then. Rejects
-   * with RunFailure.
-   */
+  /** Runs the SQL of sqlFor(), until when all objects have to be at hand. Rejects with RunFailure. */
   readonly find: (
     object: FileOfRows,
     file: string,

@@ -1,0 +1,62 @@
+/**
+ * Leaves the rows of a deletion list out of what is decoded of an object's base:
+ *
+ *     series      ├── a: 6 rows ──┤├─ b: 4 ─┤        ├ a: 4 ┤ ├ b: 3 ┤
+ *     stretches   [0 ...................... 10)  ──►  [0, 2) [4, 9)
+ *     list              2 3               9
+ */
+import { known } from '../base/assert.ts';
+import { type Engine, type RunOptions, readRows } from '../engine/api.ts';
+import { listedRows, type ReadableObject } from '../magnetic/api.ts';
+import type { SealedSeries } from '../memory/api.ts';
+
+/** Positions of rows that follow each other in an object. */
+export interface Stretch {
+  readonly from: number;
+  readonly until: number;
+}
+
+/** Rows of an object. The series follow each other in the stretches, and fill them. */
+interface Extract {
+  readonly series: readonly SealedSeries[];
+  readonly stretches: readonly Stretch[];
+}
+
+export async function withoutListed(
+  extract: Extract,
+  from: { engine: Engine | undefined; object: ReadableObject; options: RunOptions },
+): Promise<Extract> {
+  if (from.object.base === undefined) return extract;
+  const runs = await readRows(
+    known(from.engine, 'an engine'),
+    'SELECT min(position), max(position) + 1 FROM (SELECT position, position - row_number() ' +
+      `OVER (ORDER BY position) AS run FROM (${listedRows(from.object.path)})) GROUP BY run ORDER BY 1`,
+    from.options,
+  );
+  return without(
+    extract,
+    runs.map(([first, end]) => ({ from: Number(first), until: Number(end) })),
+  );
+}
+
+/** The gaps ascend. */
+function without({ series, stretches }: Extract, gaps: readonly Stretch[]): Extract {
+  const kept: Stretch[] = [];
+  const counts = series.map(() => 0);
+  let [gap, current, left] = [0, -1, 0];
+  for (const stretch of stretches) {
+    for (let from = stretch.from; from < stretch.until; ) {
+      while (left === 0) left = known(series[++current], 'a series').rows;
+      while ((gaps[gap]?.until ?? Infinity) <= from) gap++;
+      const next = gaps[gap] ?? { from: Infinity, until: Infinity };
+      const isKept = from < next.from;
+      const until = Math.min(stretch.until, from + left, isKept ? next.from : next.until);
+      if (isKept) kept.push({ from, until });
+      if (isKept) counts[current]! += until - from;
+      left -= until - from;
+      from = until;
+    }
+  }
+  const counted = series.map((each, at) => ({ ...each, rows: counts[at]! }));
+  return { series: counted.filter(({ rows }) => rows > 0), stretches: kept };
+}
