@@ -81,13 +81,19 @@ export class RowEditor {
     if (keys.length === 0) return;
     const value = random.integer(1000);
     const lingering = this.#lingering.filter(({ untilMs }) => untilMs > nowMs - this.#sdk.leaptMs);
-    const { isClean } = await this.#sdk.call('WriteRecords', {
+    const { leaptMs } = this.#sdk;
+    const writing = this.#sdk.call('WriteRecords', {
       ...TABLE,
       CommonAttributes: { MeasureName: 'v', MeasureValue: `${value}`, MeasureValueType: 'BIGINT' },
       Records: keys.map((key) => {
         const [Value, Time] = key.split(' ');
         return { Dimensions: [{ Name: 'host', Value }], Time };
       }),
+    });
+    const { isClean } = await writing.catch((error: Error) => {
+      // Rows get too old for the memory store while their request is repeated for hours.
+      if (this.#sdk.leaptMs === leaptMs || !/RejectedRecords/.test(error.message)) throw error;
+      return { isClean: false };
     });
     for (const key of keys) {
       if (isClean && !lingering.some(({ holds }) => holds(key))) this.#rows.set(key, value);
