@@ -2,16 +2,16 @@
  * What a server stores and answers when it is offered more than it can take: lines, WriteRecords
  * and queries, from half to ten times of its best.
  *
- *   npm run bench -- overload [--seconds 10] [--only lines|records|queries] [--over 2,5]
+ *   npm run bench -- overload [--seconds 20] [--only lines|records|queries] [--over 2,5]
  *
  * Its best is what a few connections get that send as fast as they can. Then many clients have a
  * request each half second, and behave as SDKs and agents do: a client has one request under way,
  * gives up after 5 s, sends a request three times at most, and waits between. What falls due
  * meanwhile is lost, but counts as offered.
  *
- * More clients have more series, and more rows are stored after a while, which cost more by
- * themselves. So the best is measured before and after each load, with the requests of the same
- * clients.
+ * More clients have more series, which cost more by themselves, and seals begin after a certain
+ * number of rows. So the best is measured for each load, on a server of its own that gets the
+ * requests of the same clients for as long.
  *
  * Load and server share the machine. So the share of the best per CPU-second of the server says
  * more than that per second: it falls when work is done in vain. The load is cheap, without
@@ -27,7 +27,7 @@ import { describeMachine, quantile } from './machine.ts';
 import { BenchServer } from './server.ts';
 import { type PreparedRequest, RECORDS_PER_REQUEST } from './signed-requests.ts';
 
-const SECONDS = numberFlag('seconds', 10);
+const SECONDS = numberFlag('seconds', 20);
 const OVER = textFlag('over')?.split(',').map(Number) ?? [0.5, 1, 2, 5, 10];
 /** Time between two requests of a client. */
 const INTERVAL_MS = 500;
@@ -69,17 +69,24 @@ async function benchmark(): Promise<void> {
   for (const kindOf of [lines, records, queries]) {
     const { name, size, unit } = kindOf();
     if (only !== undefined && only !== name) continue;
-    const { rate } = await withServer(kindOf(), (server, first) =>
-      best(server, first, SECONDS / 2),
-    );
+    const { rate } = await withServer(kindOf(), (server, first) => best(server, first, SECONDS));
     console.log(`${name}: ${Math.round(rate * size)} ${unit} for ${CONNECTIONS}`);
     console.log(
       '| offered | at best | done | of the best | per CPU-second | refused | given up | p50 | p99 |',
     );
     console.log('| ---: | ---: | ---: | ---: | ---: | ---: | ---: | ---: | ---: |');
     for (const over of OVER) {
-      const kind = kindOf();
-      await withServer(kind, (server) => press(server, kind, { rate, over }));
+      const length = Math.max(1, Math.round((rate * over * INTERVAL_MS) / 1000));
+      const atBest = await withClients(kindOf(), length, (server, clients) => {
+        const senders = clients.map(({ sender }) => sender);
+        return best(server, senders, SECONDS);
+      });
+      const cells = await withClients(kindOf(), length, (server, clients) =>
+        press(server, clients, { atBest, size }),
+      );
+      console.log(
+        `| ${over} × (${Math.round(over * rate * size)} ${unit}) | ${cells.join(' | ')} |`,
+      );
     }
   }
 }
@@ -106,6 +113,21 @@ async function withServer<T>(
     await server.stop('SIGKILL');
     rmSync(dataDir, { recursive: true, force: true });
   }
+}
+
+function withClients<T>(
+  kind: Kind,
+  count: number,
+  work: (server: BenchServer, clients: readonly Client[]) => Promise<T>,
+): Promise<T> {
+  return withServer(kind, async (server) => {
+    const clients = await connected(server, kind, count);
+    try {
+      return await work(server, clients);
+    } finally {
+      for (const { connection } of clients) connection.close();
+    }
+  });
 }
 
 function pin(core: string, pid: number): void {
@@ -140,16 +162,13 @@ async function best(
   return { rate: answered / seconds, perCpu: answered / (server.cpuSeconds() - cpuBefore) };
 }
 
+/** Resolves with the cells of a row of the table. */
 async function press(
   server: BenchServer,
-  kind: Kind,
-  { rate: first, over }: { readonly rate: number; readonly over: number },
-): Promise<void> {
-  const length = Math.max(1, Math.round((first * over * INTERVAL_MS) / 1000));
+  clients: readonly Client[],
+  { atBest, size }: { readonly atBest: Speed; readonly size: number },
+): Promise<readonly (string | number)[]> {
   const counts: Counts = { stored: 0, refused: 0, givenUp: 0, latenciesMs: [] };
-  const clients = await connected(server, kind, length);
-  const senders = clients.map(({ sender }) => sender);
-  const before = await best(server, senders, SECONDS / 2);
   const cpuBefore = server.cpuSeconds();
   const untilMs = performance.now() + SECONDS * 1000;
   const work = clients.map((one) => client(one, server.port, { untilMs, counts }));
@@ -158,25 +177,17 @@ async function press(
   const cpu = server.cpuSeconds() - cpuBefore;
   const latenciesMs = [...counts.latenciesMs];
   await Promise.all(work);
-  const after = await best(server, senders, SECONDS / 2);
-  const [rate, perCpu] = [mean(before.rate, after.rate), mean(before.perCpu, after.perCpu)];
   const done = stored / SECONDS;
-  const cells = [
-    `${over} × (${Math.round(over * first * kind.size)} ${kind.unit})`,
-    Math.round(rate * kind.size),
-    Math.round(done * kind.size),
-    `${Math.round((done / rate) * 100)} %`,
-    `${Math.round((stored / cpu / perCpu) * 100)} %`,
+  return [
+    Math.round(atBest.rate * size),
+    Math.round(done * size),
+    `${Math.round((done / atBest.rate) * 100)} %`,
+    `${Math.round((stored / cpu / atBest.perCpu) * 100)} %`,
     refused,
     givenUp,
     `${Math.round(quantile(latenciesMs, 0.5))} ms`,
     `${Math.round(quantile(latenciesMs, 0.99))} ms`,
   ];
-  console.log(`| ${cells.join(' | ')} |`);
-}
-
-function mean(one: number, other: number): number {
-  return (one + other) / 2;
 }
 
 interface Client {
