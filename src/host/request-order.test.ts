@@ -18,6 +18,7 @@ function ordered(underWayMax?: number) {
   const taking: (() => void)[] = [];
   return {
     done,
+    order,
     /** Sends a request, which takes its time from the next call of `finish` on. */
     async send(name: string, { client = new AbortController(), account = 'a' } = {}) {
       await order.admit(account);
@@ -101,4 +102,22 @@ test('only so many requests are under way', async () => {
   first?.leave();
   await Promise.all([waiting[2], finish(1)]);
   expect(done).toEqual(['a', 'b', 'c']);
+});
+
+test('behind a line that is too long, bodies are dropped at once and refused later', async () => {
+  const { order, send, finish, giveUp } = ordered();
+  await Promise.all([send('first'), finish(1)]);
+  const dropped: number[] = [];
+  const refused: number[] = [];
+  for (let at = 0; at < 1000; at++) {
+    order.admit('a', () => dropped.push(at))?.catch(() => refused.push(at));
+  }
+  await turn();
+  expect(dropped[0]).toBeGreaterThanOrEqual(500);
+  expect(dropped.at(-1)).toBe(999);
+  expect(refused).toEqual([]);
+  expect(order.admit('b')).toBeUndefined();
+  giveUp();
+  await turn();
+  expect(refused).toEqual(expect.arrayContaining(dropped));
 });

@@ -48,6 +48,8 @@ const REQUEST_BYTES = 16 * 1024;
  * body that takes longer to come than this does not count any more, as others can go before it.
  */
 const SENT_MS_MAX = REQUEST_WAIT_MS_MAX / 4;
+/** So many requests of an account may wait at the door, however slow the last ones were. */
+const DOOR_LINE_MIN = 500;
 /** Interval at which requests are let in when none begins. */
 const LOOK_MS = 50;
 /** The speed is that of about so many milliseconds. */
@@ -88,12 +90,28 @@ export class RequestOrder {
 
   /**
    * Resolves when a request may send its body, or gives undefined if it may at once. Throws
-   * ThrottlingException if it would have to wait for too long.
+   * ThrottlingException if it would have to wait for too long. `drop` is called at once if that is
+   * certain, so that the beginning of the body takes no memory meanwhile.
    */
-  admit(account: string): Promise<void> | undefined {
+  admit(account: string, drop?: () => unknown): Promise<void> | undefined {
+    if (this.#isHopeless(account)) return this.#refuseLater(drop);
     if (this.#atDoor.has(account) || !this.#isOpenFor(account)) return this.#waitAtDoor(account);
     this.#letSend(account);
     return undefined;
+  }
+
+  #isHopeless(account: string): boolean {
+    const ahead = this.#atDoor.get(account)?.size ?? 0;
+    const { ms, requests } = this.#taken;
+    return ahead >= DOOR_LINE_MIN && ahead * ms > REQUEST_WAIT_MS_MAX * requests;
+  }
+
+  /** Clients that were refused at once would send so often that refusing took all the time. */
+  #refuseLater(drop: (() => unknown) | undefined): Promise<void> {
+    drop?.();
+    return new Promise((_, reject) => {
+      this.#options.timers.after(REQUEST_WAIT_MS_MAX, () => reject(CROWDED));
+    });
   }
 
   async #waitAtDoor(account: string): Promise<void> {

@@ -225,7 +225,8 @@ export class ApiServer {
     } finally {
       checked?.release();
       cancellation?.end();
-      body.release();
+      // Bodies that have waited are old by now, and only a collection of everything would free them.
+      body.release({ isFreed: begun !== undefined && order === this.#writes });
       begun?.leave();
     }
   }
@@ -247,12 +248,17 @@ export class ApiServer {
     { claim, account, order }: { claim: Claim; account: string; order: RequestOrder },
     request: IncomingMessage,
   ): Promise<void> {
+    let discarded: Promise<void> | undefined;
+    const discard = () => {
+      discarded ??= discardBody(request);
+      return discarded;
+    };
     try {
       this.#options.guard?.admit(claim);
-      const admission = this.#isBusy ? order.admit(account) : undefined;
+      const admission = this.#isBusy ? order.admit(account, discard) : undefined;
       if (admission !== undefined) await admission;
     } catch (error) {
-      await discardBody(request);
+      await discard();
       throw error;
     }
   }

@@ -9,21 +9,22 @@ import { promisify } from 'node:util';
 import { gunzip } from 'node:zlib';
 import { ServiceError } from '../base/errors.ts';
 import { REQUEST_BODY_BYTES_MAX, REQUEST_DISCARD_BYTES_MAX } from '../base/limits/doors.ts';
-import { BodyBuffers, freePiece } from './body-buffers.ts';
+import { type BodyBuffers, freePiece } from './body-buffers.ts';
 
 export interface RequestBody {
   /** The bytes as sent, which the signature covers. */
   readonly raw: Uint8Array;
   /** The decoded bytes, which the operation reads. */
   readonly content: Uint8Array;
-  /** Gives the memory back. To be called once, when the request has been answered or refused. */
-  release(): void;
+  /**
+   * Gives the memory back. To be called once, when the request has been answered or refused. With
+   * `isFreed` none is left to the garbage collector, so no socket may still be sending the bytes.
+   */
+  release(options?: { readonly isFreed: boolean }): void;
 }
 
 const gunzipAsync = promisify(gunzip);
 const NOTHING = Buffer.alloc(0);
-/** For bodies of which nothing is kept. */
-const NO_BUFFERS = new BodyBuffers();
 
 export interface BodyRules {
   readonly bytesMax?: number | undefined;
@@ -58,7 +59,7 @@ async function decode(
 ): Promise<RequestBody> {
   const body = await reading;
   const { raw } = body;
-  const release = () => body.release();
+  const release: RequestBody['release'] = (options) => body.release(options);
   try {
     if (encoding === 'gzip' || encoding === 'x-gzip') {
       return { raw, content: await decompress(raw, bytesMax), release };
@@ -75,8 +76,18 @@ async function decode(
 
 /** Reads a body that nobody wants, within reason, so that its sender gets to read the answer. */
 export async function discardBody(request: IncomingMessage): Promise<void> {
-  // A request that breaks off, or is too large even for that, has been refused already.
-  await new BodyReader(request, NO_BUFFERS, 0).read().catch(() => undefined);
+  const declared = Number(request.headers['content-length'] ?? 0);
+  if (declared > REQUEST_DISCARD_BYTES_MAX || request.destroyed || request.readableEnded) return;
+  let length = 0;
+  await new Promise((resolve) => {
+    request.on('data', (piece: Buffer) => {
+      length += piece.length;
+      freePiece(piece);
+      if (length > REQUEST_DISCARD_BYTES_MAX) request.destroy();
+    });
+    // A request that breaks off has been refused already.
+    request.on('end', resolve).on('error', resolve).on('close', resolve);
+  });
 }
 
 /**
@@ -125,8 +136,9 @@ class BodyReader implements RequestBody {
     });
   }
 
-  release(): void {
+  release({ isFreed = false } = {}): void {
     if (this.#pooled !== undefined) this.#buffers.giveBack(this.#pooled);
+    if (isFreed && this.#first !== undefined) freePiece(this.#first);
     this.#pooled = undefined;
     this.#first = undefined;
   }
@@ -139,9 +151,8 @@ class BodyReader implements RequestBody {
     const at = this.#length;
     this.#length = at + piece.length;
     if (this.#length > this.#bytesMax) {
-      if (this.#first !== undefined) freePiece(this.#first);
       freePiece(piece);
-      this.release();
+      this.release({ isFreed: true });
       if (this.#length > this.#discardedMax) this.#request.destroy(tooLarge(this.#bytesMax));
     } else if (at === 0) {
       this.#first = piece;
