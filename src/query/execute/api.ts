@@ -1,7 +1,7 @@
 /** The execution of queries as other folders use it. */
 
 export { CHANGE_ACTIONS } from './prepare/analyse-allowed.ts';
-export { type PreparedQuery, validateStatement } from './prepare/plan-statement.ts';
+export { type ValidatedStatement, validateStatement } from './prepare/plan-statement.ts';
 export type { BackupReport, MemberReport } from './prepare/present-rows.ts';
 export { EngineRoom, type EngineRoomOptions } from './run/engine-room.ts';
 export type { ChangeRows, ChangeTable, RowsChange } from './service/change-rows.ts';

@@ -216,7 +216,7 @@ function fixedResult(
   }
 }
 
-export interface PreparedColumn {
+export interface ValidatedColumn {
   readonly name: string;
   readonly type: WireType;
   /** The table that the column comes from, if it is a plain column of a table. */
@@ -224,8 +224,8 @@ export interface PreparedColumn {
   readonly aliased: boolean;
 }
 
-export interface PreparedQuery {
-  readonly columns: readonly PreparedColumn[];
+export interface ValidatedStatement {
+  readonly columns: readonly ValidatedColumn[];
   readonly parameters: readonly { readonly name: string; readonly type: WireType }[];
   /** Present for UNLOAD, whose columns are those of its own answer. */
   readonly isUnload?: true;
@@ -243,7 +243,7 @@ export function validateStatement(
   sql: string,
   { catalog, caller, clock }: Pick<PlanningParts, 'catalog' | 'caller' | 'clock'>,
   options: PrepareOptions = {},
-): PreparedQuery {
+): ValidatedStatement {
   const around = { state: catalog.state, caller, ...options };
   const now = nowNanos(clock);
   const { statement, lookup } = analysed(parseStatement(sql), around, { nowNanos: now });
@@ -276,7 +276,7 @@ export function validateStatement(
   };
 }
 
-function described(columns: readonly ResultColumn[]): readonly PreparedColumn[] {
+function described(columns: readonly ResultColumn[]): readonly ValidatedColumn[] {
   return columns.map(({ name, type }) => ({
     name,
     type: wireType(type),
@@ -285,7 +285,7 @@ function described(columns: readonly ResultColumn[]): readonly PreparedColumn[] 
   }));
 }
 
-function parametersOf({ parameters }: AnalysedQuery): PreparedQuery['parameters'] {
+function parametersOf({ parameters }: AnalysedQuery): ValidatedStatement['parameters'] {
   return parameters.map(({ name, type }) => ({ name, type: wireType(type) }));
 }
 

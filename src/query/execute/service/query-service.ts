@@ -18,8 +18,8 @@ import { RunFailure } from '../../../scan/api.ts';
 import { BucketError, type BucketsOf } from '../../../substrate/buckets/api.ts';
 import {
   type FixedStatement,
-  type PreparedQuery,
   type PrepareOptions,
+  type ValidatedStatement,
   validateStatement,
 } from '../prepare/plan-statement.ts';
 import type { PreparedStatement } from '../prepare/prepare-statement.ts';
@@ -82,7 +82,7 @@ export interface QueryService {
   query(request: QueryRequest): Promise<QueryAnswer>;
   /** Returns the CancellationMessage. Throws ValidationException if there is nothing to cancel. */
   cancel(queryId: string, caller: Caller): string;
-  prepare(sql: string, caller: Caller, options?: PrepareOptions): PreparedQuery;
+  prepare(sql: string, caller: Caller, options?: PrepareOptions): ValidatedStatement;
   /** Cancels all open queries, and forgets the client tokens. */
   stop(): void;
 }
@@ -182,7 +182,7 @@ class Queries implements QueryService {
     throw validation(`The query ${queryId} does not exist or has already finished.`);
   }
 
-  prepare(sql: string, caller: Caller, options?: PrepareOptions): PreparedQuery {
+  prepare(sql: string, caller: Caller, options?: PrepareOptions): ValidatedStatement {
     const { catalog: all, clock } = this.#options;
     const catalog = all.forAccount(caller.accountId);
     return validateStatement(sql, { clock, catalog, caller }, options);
