@@ -14,7 +14,7 @@ import { known } from '../base/assert.ts';
 import type { Nanos } from '../base/brand.ts';
 import { readRows } from '../engine/api.ts';
 import { nodeDisk } from '../host/node-disk.ts';
-import { omittedRowsStatement, restOfTime, writeMicroTimes } from './api.ts';
+import { omittedRowsStatement, positionsStatement, restOfTime, writeMicroTimes } from './api.ts';
 
 let bench: Workbench;
 beforeAll(async () => {
@@ -113,4 +113,15 @@ it('names the rows before a time by their positions', async () => {
     ["s3://it's/a", 0n],
     ["s3://it's/a", 1n],
   ]);
+});
+
+it('names the rows of a deletion list as well, each once', async () => {
+  const times = [1n, 2n, 3n, 4n];
+  const rows = times.map((time) => ({ d1: 'a', measure_name: 'm', time, ts_version: 1n }));
+  const base = { path: (await written(bench, rows)).path, rows: 4 };
+  const [list, names] = [`${bench.folder}/list.parquet`, `${bench.folder}/listed.parquet`];
+  await readRows(bench.engine, positionsStatement('SELECT unnest([3, 0])::BIGINT', { path: list }));
+  const about = { before: 3n as Nanos, location: 'a', path: names };
+  await readRows(bench.engine, omittedRowsStatement({ path: list, rows: 2, base }, about));
+  expect(await readRows(bench.engine, `SELECT pos FROM '${names}'`)).toEqual([[0n], [1n], [3n]]);
 });

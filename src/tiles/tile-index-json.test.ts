@@ -9,6 +9,7 @@ import {
   tileIndexFromJson,
   tileIndexToJson,
 } from './tile-index-json.ts';
+import { thinned } from './tile-object.ts';
 import { type TileObjectJson, tileObjectFromJson, tileObjectToJson } from './tile-object-json.ts';
 
 const throughText = <T>(json: T): T => JSON.parse(JSON.stringify(json));
@@ -129,6 +130,14 @@ describe('an object as JSON', () => {
       ...[1, 'x1', 1000, 12_345, 0xfedcba98, '-5', 10, [0, 3], [4, 5, 6], null],
       ...[3, ['a', 'ü']],
     ]);
+  });
+
+  test('has its base if it is a deletion list', () => {
+    const base = newObject('base', 0n, 1n);
+    const object = thinned(base, { key: 'list', bytes: 240, crc32: 7 }, 990);
+    const json = throughText(tileObjectToJson(object));
+    expect(json).toEqual([2, 'list', 990, 240, 7, tileObjectToJson(base)]);
+    expect(tileObjectFromJson(json)).toEqual(object);
   });
 
   test('is refused in another version', () => {

@@ -169,6 +169,30 @@ test('an UPDATE changes measures, and is carried out once for a repeated call', 
   await expectLeft();
 });
 
+test('statements that follow each other at once meet deletion lists, which then go', async () => {
+  const value = 'measure_value::bigint';
+  const change = (sql: string, remainder: number, how = '') =>
+    life.rows(`${sql} WHERE ${value} > 0 AND ${value} % 7 = ${remainder}${how}`);
+  await change('DELETE FROM life.loads', 1);
+  await change('DELETE FROM life.loads', 2);
+  await change('DELETE FROM life.loads', 3);
+  await change(`UPDATE life.loads SET ${value} = ${value} + 700`, 4);
+  await change('DELETE FROM life.loads', 5);
+  await change('UNDELETE FROM life.loads', 2);
+  await change('DELETE FROM life.loads', 5, ' PERMANENTLY');
+  await change('DELETE FROM life.loads', 6);
+  for (const [key, row] of left) {
+    if ([1, 3, 5, 6].includes(row.value % 7)) left.delete(key);
+    if (row.value % 7 === 4) left.set(key, { ...row, value: row.value + 700 });
+  }
+  await expectLeft();
+  await life.advance('25h');
+  await expectLeft();
+  const tiles = await life.rows('SHOW TILES FROM life.loads');
+  const objects = tiles.reduce((sum, tile) => sum + Number(tile[9]), 0);
+  expect(await life.metric('tessera_magnetic_objects')).toBe(objects);
+});
+
 test.each([
   ['DELETE FROM life.loads', /syntax is invalid at line 1:23/],
   ['DELETE FROM life.nowhere WHERE true', /Table life.nowhere does not exist/],
