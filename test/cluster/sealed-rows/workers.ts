@@ -140,23 +140,23 @@ describe('a query over sealed rows', () => {
 
   it('stops its fragments when the client hangs up', async () => {
     const client = cluster.member('a').query;
-    // Clients hang up after this time, which has to fall into the run of the fragments. It is doubled
-    // in each round until it does.
-    let waitMs = 25;
     const stopped = async () => {
-      waitMs *= 2;
+      const name = 'tessera_fragments_run_total{outcome="cancelled"}';
+      const counts = await Promise.all(cluster.workers.map(({ url }) => metric(url, name)));
+      return counts.reduce((sum, count) => sum + count, 0);
+    };
+    const before = await stopped();
+    // Clients have to hang up while fragments run, so they wait for another time in each round.
+    let round = 0;
+    const hangUp = async () => {
+      const abortSignal = AbortSignal.timeout(10 * 2 ** (round++ % 6));
       const asked = Array.from({ length: 30 }, () =>
-        client.send(new QueryCommand({ QueryString: QUERIES[1] }), {
-          abortSignal: AbortSignal.timeout(waitMs),
-        }),
+        client.send(withoutToken(QUERIES[1]!), { abortSignal }),
       );
       await Promise.allSettled(asked);
-      const counts = cluster.workers.map(({ url }) =>
-        metric(url, 'tessera_fragments_run_total{outcome="cancelled"}'),
-      );
-      return Math.max(...(await Promise.all(counts)));
+      return await stopped();
     };
-    await expect.poll(stopped).toBeGreaterThan(0);
+    await expect.poll(hangUp, { timeout: 60_000 }).toBeGreaterThan(before);
   });
 
   it('no query fails when workers are killed or stand still', async () => {
@@ -193,3 +193,16 @@ describe('a query over sealed rows', () => {
     expect(await metric(cluster.member('a').url, lost)).toBeGreaterThan(0);
   });
 });
+
+/** A query with a ClientToken would go on for a minute, as its client may come back for it. */
+function withoutToken(QueryString: string): QueryCommand {
+  const command = new QueryCommand({ QueryString });
+  command.middlewareStack.add(
+    (next) => (call) => {
+      Object.assign(call.request as object, { body: JSON.stringify({ QueryString }) });
+      return next(call);
+    },
+    { step: 'build', priority: 'high' },
+  );
+  return command;
+}
