@@ -48,7 +48,7 @@ const REQUEST_BYTES = 16 * 1024;
  * body that takes longer to come than this does not count any more, as others can go before it.
  */
 const SENT_MS_MAX = REQUEST_WAIT_MS_MAX / 4;
-/** So many requests of an account may wait at the door, however slow the last ones were. */
+/** An account may have this many requests at the door, however slow the last ones were. */
 const DOOR_LINE_MIN = 500;
 /** Interval at which requests are let in when none begins. */
 const LOOK_MS = 50;

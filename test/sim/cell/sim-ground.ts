@@ -46,7 +46,7 @@ export interface CellGround extends CellEars {
   leaderZone: string;
   /** One in so many requests to the object store is refused; 0 for none. */
   refusesOneIn: number;
-  /** Those whose disks are full: names of members, and `nats`. */
+  /** The set names the members whose disks are full, and has `nats` if the servers' are. */
   readonly full: Set<string>;
   /** A mistake that all members make. */
   readonly slip: Slip | undefined;

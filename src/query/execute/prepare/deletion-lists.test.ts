@@ -41,7 +41,7 @@ beforeAll(async () => {
     }
   }
   await ways.thin(listed, DELETED);
-  // Of these rows some were deleted with a higher version, and others lose to those that are there.
+  // Some of these rows were deleted with a higher version. Others lose to those that are there.
   const again = rowsOf({ from: 1000, until: 1010 });
   for (const world of [listed, without]) await write(world, again, 1);
 }, 120_000);
