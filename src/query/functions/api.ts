@@ -3,4 +3,4 @@
  * units.
  */
 export { UNIT_NANOS } from './calendar.ts';
-export { parseDate, parseTime, parseTimestamp } from './parse-time.ts';
+export { PARSING, parseDate, parseTime, parseTimestamp } from './parse-time.ts';

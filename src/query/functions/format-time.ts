@@ -3,13 +3,7 @@
  * zone. Casts use it, and so does the encoder of result pages, which has 64-bit values as two
  * halves.
  */
-import {
-  civilFromDays,
-  SECONDS_PER_DAY,
-  type SplitNanos,
-  splitCells,
-  splitNanos,
-} from './calendar.ts';
+import { civilFromDays, SECONDS_PER_DAY, splitCells, splitNanos } from './calendar.ts';
 
 export function pad(value: number, width: number): string {
   return String(value).padStart(width, '0');
@@ -45,25 +39,11 @@ function formatClock(secondOfDay: number, nanos: number): string {
   return `${pair(hour)}:${pair(minute)}:${pair(second)}.${String(1_000_000_000 + nanos).slice(1)}`;
 }
 
-function formatSplit({ seconds, nanos }: SplitNanos, separator: string): string {
-  const days = Math.floor(seconds / SECONDS_PER_DAY);
-  const clock = formatClock(seconds - days * SECONDS_PER_DAY, nanos);
-  return `${formatDate(days)}${separator}${clock}`;
-}
-
 /** `YYYY-MM-DD HH:MM:SS.nnnnnnnnn` of nanoseconds since the epoch. */
-export function formatTimestamp(nanos: bigint): string {
-  return formatSplit(splitNanos(nanos), ' ');
-}
-
-/** As formatTimestamp, from the two halves of the 64-bit value. */
-export function formatTimestampCells(lo: number, hi: number): string {
-  return formatSplit(splitCells(lo, hi), ' ');
-}
-
-/** `YYYY-MM-DDTHH:MM:SS.nnnnnnnnnZ` */
-export function formatIsoTimestamp(nanos: bigint): string {
-  return `${formatSplit(splitNanos(nanos), 'T')}Z`;
+export function formatTimestamp(time: bigint): string {
+  const { seconds, nanos } = splitNanos(time);
+  const days = Math.floor(seconds / SECONDS_PER_DAY);
+  return `${formatDate(days)} ${formatClock(seconds - days * SECONDS_PER_DAY, nanos)}`;
 }
 
 /** `HH:MM:SS.nnnnnnnnn` of nanoseconds of the day. */
@@ -82,8 +62,7 @@ export function formatIntervalDaySecond(interval: bigint): string {
   const magnitude = interval < 0n ? -interval : interval;
   const { seconds, nanos } = splitNanos(magnitude);
   const days = Math.floor(seconds / SECONDS_PER_DAY);
-  const rest = BigInt(seconds - days * SECONDS_PER_DAY) * 1_000_000_000n + BigInt(nanos);
-  return `${interval < 0n ? '-' : ''}${days} ${formatTime(rest)}`;
+  return `${interval < 0n ? '-' : ''}${days} ${formatClock(seconds % SECONDS_PER_DAY, nanos)}`;
 }
 
 export function formatIntervalYearMonth(months: number): string {

@@ -20,6 +20,9 @@ import {
 } from './calendar.ts';
 import { utcTime } from './zones.ts';
 
+/** Functions that read texts. Each has a twin, `try_fn_…`, that gives NULL where it would fail. */
+export const PARSING = /^fn_(?:parse_|from_iso8601_|from_base$|date_parse$|json_parse$)/;
+
 const SECOND = 1_000_000_000n;
 const CLOCK = String.raw`(\d{1,2}):(\d{1,2})(?::(\d{1,2})(?:\.(\d{1,12}))?)?`;
 const ZONE = String.raw`\s*(Z|UTC|GMT|[+-]\d{2}(?::?\d{2})?|[A-Z]\w+/[\w/+-]+)?`;
@@ -163,4 +166,13 @@ export function parseDuration(text: string): bigint {
   const nanos = scaled / 10n ** BigInt(fraction.length);
   if (nanos >= 2n ** 63n) throw new Error(`duration is out of range: ${text}`);
   return nanos;
+}
+
+/** Returns undefined if the text cannot be read. */
+export function attempt<T>(read: () => T): T | undefined {
+  try {
+    return read();
+  } catch {
+    return undefined;
+  }
 }

@@ -4,6 +4,7 @@ import type { SqlFunction } from './define-functions.ts';
 import { hashFunctions } from './hash-functions.ts';
 import { jsonCastFunctions, jsonFunctions } from './json-functions.ts';
 import { numberFunctions } from './number-functions.ts';
+import { attempt, PARSING } from './parse-time.ts';
 import { percentileFunctions } from './percentile-functions.ts';
 import { regexpFunctions } from './regexp-functions.ts';
 import { seriesCalculusFunctions } from './series-calculus.ts';
@@ -38,5 +39,8 @@ const FUNCTIONS: readonly SqlFunction[] = [
 export function registerFunctions(engine: Engine, askMemory: AskMemory = () => {}): void {
   for (const each of [...sizeFunctions(askMemory), ...FUNCTIONS]) {
     engine.registerFunction('apply' in each ? perRow(each) : each);
+    if (!('apply' in each && PARSING.test(each.name))) continue;
+    const apply: typeof each.apply = (...values) => attempt(() => each.apply(...values)) ?? null;
+    engine.registerFunction(perRow({ ...each, name: `try_${each.name}`, apply }));
   }
 }

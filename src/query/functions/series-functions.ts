@@ -15,7 +15,7 @@ import {
   type VectorType,
   viewOf,
 } from '../../engine/api.ts';
-import { formatTimestampCells } from './format-time.ts';
+import { formatTimestamp } from './format-time.ts';
 import {
   forEachWanted,
   isAt,
@@ -160,16 +160,14 @@ const timesDiffer: ScalarFunction = {
   /** Fails if two points of a series, which is in ascending order, have the same time. */
   run(args, rows, out) {
     const series = viewOf(args[0], 'list');
-    const { cells32 } = viewOf(viewOf(series.child, 'struct').fields[0], 'bigint');
+    const { cells32, bigints } = viewOf(viewOf(series.child, 'struct').fields[0], 'bigint');
     for (let row = 0; row < rows; row++) {
       const start = series.offset(row);
       const end = start + series.length(row);
       for (let at = start + 1; at < end; at++) {
-        const [low, high] = [cells32[2 * at]!, cells32[2 * at + 1]!];
-        if (low !== cells32[2 * at - 2] || high !== cells32[2 * at - 1]) continue;
-        throw new Error(
-          `create_time_series() has two values for ${formatTimestampCells(low, high)}`,
-        );
+        if (cells32[2 * at] !== cells32[2 * at - 2]) continue;
+        if (cells32[2 * at + 1] !== cells32[2 * at - 1]) continue;
+        throw new Error(`create_time_series() has two values for ${formatTimestamp(bigints[at]!)}`);
       }
       out.bytes[row] = 1;
     }

@@ -23,7 +23,6 @@ import {
   formatDate,
   formatIntervalDaySecond,
   formatIntervalYearMonth,
-  formatIsoTimestamp,
   formatTime,
   formatTimestamp,
 } from './format-time.ts';
@@ -153,7 +152,6 @@ export const timeFunctions = defineFunctions({
   'fn_date_text(integer) -> varchar': formatDate,
   'fn_time_text(bigint) -> varchar': formatTime,
   'fn_timestamp_text(bigint) -> varchar': formatTimestamp,
-  'fn_iso_timestamp_text(bigint) -> varchar': formatIsoTimestamp,
   'fn_day_second_text(bigint) -> varchar': formatIntervalDaySecond,
   'fn_year_month_text(integer) -> varchar': formatIntervalYearMonth,
   'fn_parse_date(varchar) -> integer': parseDate,

@@ -11,7 +11,7 @@ import {
 import { printDate, readDate } from './date-pattern.ts';
 import { jodaPattern } from './date-pattern-joda.ts';
 import { mysqlPattern } from './date-pattern-mysql.ts';
-import { formatTimestamp, formatTimestampCells } from './format-time.ts';
+import { formatTimestamp } from './format-time.ts';
 import { parseTimestamp } from './parse-time.ts';
 
 const anyNanos = fc.bigInt({ min: -(2n ** 63n), max: 2n ** 63n - 1n });
@@ -22,15 +22,6 @@ describe('time texts', () => {
     fc.assert(
       fc.property(anyNanos, (nanos) => {
         expect(parseTimestamp(formatTimestamp(nanos))).toBe(nanos);
-      }),
-    );
-  });
-
-  it('formatTimestampCells agrees with formatTimestamp', () => {
-    fc.assert(
-      fc.property(anyNanos, (nanos) => {
-        const [lo, hi] = [Number(BigInt.asIntN(32, nanos)), Number(nanos >> 32n)];
-        expect(formatTimestampCells(lo, hi)).toBe(formatTimestamp(nanos));
       }),
     );
   });

@@ -17,7 +17,7 @@ import { BOOLEAN, physicalFieldNames, physicalType, type SqlType } from '../anal
 import { columnName } from '../plan/api.ts';
 import { addedUpText } from './added-up.ts';
 import { Captures } from './captures.ts';
-import { coalesceInTry, holdsFailingConstant } from './guards.ts';
+import { coalesceInTry, holdsFailingConstant, quietText } from './guards.ts';
 import { type Item, inSteps } from './select.ts';
 import { checkLength, fieldText, literalText } from './text.ts';
 
@@ -204,7 +204,8 @@ function tryText(value: Expression, context: ExpressionContext): string {
       return text.replaceAll('random()', bind);
     },
   };
-  const tried = hidden(value, inner, (within) => `TRY(${expressionText(value, within)})`);
+  const triedIn = (within: ExpressionContext) => quietText(value, expressionText(value, within));
+  const tried = hidden(value, inner, (within) => `TRY(${triedIn(within)})`);
   // A call may be an operand of a later one, so the first is bound outermost.
   const text = calls.reduceRight(
     (body, call) => `list_transform([${call.text}], lambda ${call.name}: ${body})[1]`,

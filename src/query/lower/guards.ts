@@ -10,9 +10,11 @@
  *   - If a failure interrupts a coalesce() inside a TRY, the coalesce() gives wrong values when TRY
  *     evaluates the rows again one by one. A CASE does not, so it is used instead inside a TRY.
  */
-import { bound } from '../analyse/functions/sql-text.ts';
-import { operandsOf } from '../analyse/tree.ts';
+import { bound, ERROR_MARK } from '../analyse/functions/sql-text.ts';
+import { anyWithin, operandsOf } from '../analyse/tree.ts';
 import type { Expression, ExpressionOf } from '../analyse/typed.ts';
+import { innerTypes } from '../analyse/types.ts';
+import { PARSING } from '../functions/api.ts';
 import { type Constants, foldToNanos } from '../plan/api.ts';
 
 /** Whether a part of the expression is the same for all rows and may fail. */
@@ -80,4 +82,27 @@ export function coalesceInTry(texts: readonly string[]): string {
   return texts.reduceRight((rest, text) =>
     bound(text, (value) => `(CASE WHEN ${value} IS NOT NULL THEN ${value} ELSE ${rest} END)`),
   );
+}
+
+/** Quoted texts and names, casts that raise an error, and names of functions. */
+const FAILING = new RegExp(`'[^']*'|"[^"]*"|CAST(?=\\(+'${ERROR_MARK})|\\bfn_\\w+`, 'g');
+
+/**
+ * The text of what is tried, with NULL in the place of failures if that gives the same. DuckDB takes
+ * fifty microseconds for each row that fails in a TRY, a thousand times as long as for others.
+ */
+export function quietText(tried: Expression, text: string): string {
+  // A lambda over a list would make one element NULL.
+  if (anyWithin(tried, mayHideNull) || /\blambda (?!bound_)/.test(text)) return text;
+  return text.replace(FAILING, (word) => {
+    return word === 'CAST' || PARSING.test(word) ? `try_${word}` : word;
+  });
+}
+
+/** Whether the expression can have a value although an operand, or a part of it, has failed. */
+function mayHideNull(expression: Expression): boolean {
+  if ('overload' in expression) return expression.overload.nulls !== 'propagate';
+  if (expression.kind !== 'cast')
+    return !['literal', 'column', 'argument'].includes(expression.kind);
+  return [expression, expression.value].some(({ type }) => innerTypes(type).length > 0);
 }

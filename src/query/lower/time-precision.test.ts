@@ -1,7 +1,10 @@
-/** TIME(p) and TIMESTAMP(p) in casts, which round half up to p digits. */
+/** TIME(p) and TIMESTAMP(p) in casts, which round half up to p digits, and times as texts. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { lowered, openTestEngine, runLowered } from '../../../test/support/test-run.ts';
 import type { Engine } from '../../engine/api.ts';
+import { printDate } from '../functions/date-pattern.ts';
+import { mysqlPattern } from '../functions/date-pattern-mysql.ts';
+import { formatTimestamp } from '../functions/format-time.ts';
 
 let engine: Engine;
 
@@ -47,4 +50,22 @@ describe('a cast to a precision', () => {
       'TIMESTAMP precision must be in range [0, 12]: 13',
     );
   });
+});
+
+test('times have the same texts whether DuckDB or a function in TypeScript writes them', async () => {
+  const times = [0n, 1n, -1n, 999_999_999n, 951_825_661_000_001_000n, 1_709_251_199_999_999_999n];
+  const edges = [2n ** 63n - 1n, 2n ** 63n - 2n, 1n - 2n ** 63n];
+  const format = "%a %b %d %f %H %I %i %j %m %p %S %s %Y %y %% ''é'' %%i";
+  const sql = `SELECT t, CAST(t AS varchar), to_iso8601(t), date_format(t, '${format}')
+    FROM (SELECT from_nanoseconds(n) AS t FROM UNNEST(ARRAY[${[...times, ...edges]}]) AS u (n))`;
+  const rows = await runLowered(engine, lowered(sql), () => []);
+  const pattern = mysqlPattern(format.replaceAll("''", "'"));
+  expect(rows).toEqual(
+    [...times, ...edges].map((t) => [
+      t,
+      formatTimestamp(t),
+      `${formatTimestamp(t).replace(' ', 'T')}Z`,
+      printDate(pattern, t),
+    ]),
+  );
 });

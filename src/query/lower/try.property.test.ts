@@ -166,3 +166,43 @@ test('casts that fail in many rows are tried one by one', async () => {
     FROM (SELECT ${values} AS x FROM UNNEST(sequence(1, 9000)) AS s (i)))`;
   expect(await runLowered(engine, lowered(sql), () => [])).toEqual([[7013n, 7013n, 0n]]);
 });
+
+const TEXTS = [
+  ...['', '1', '-7', '+3', ' 4 ', '0', '1.5', '1e400', 'NaN', '99999999999999999999', '0x10'],
+  ...['true', 'yes', 'a-2', 'a-b', '2024-02-29', '2023-02-29 10:00:00', '10:15', '5m', '{"a": 1}'],
+  ...["CAST(''tessera:", 'fn_parse_date('],
+];
+const OF_TEXTS = `(VALUES (NULL), ${TEXTS.map((text) => `('${text}')`).join(', ')}) AS t (x)`;
+
+test.each([
+  ...['integer', 'bigint', 'double', 'boolean', 'date', 'time', 'timestamp', 'timestamp(3)'].map(
+    (type) => `CAST(x AS ${type})`,
+  ),
+  'CAST(CAST(x AS double) AS bigint)',
+  '100 / CAST(x AS bigint) + 1',
+  "CAST(split(x, '-')[2] AS bigint)",
+  'substr(x, CAST(x AS bigint) * 0)',
+  "substr(CAST(CAST(x AS date) AS varchar), 0) || 'fn_parse_date('",
+  "date_parse(x, '%Y-%m-%d')",
+  "parse_datetime(x, 'HH:mm')",
+  'from_iso8601_timestamp(x)',
+  'parse_duration(x)',
+  'from_base(x, 16)',
+  "json_extract_scalar(json_parse(x), '$.a')",
+])('TRY(%s) gives NULL without failing first, which would take far longer', async (text) => {
+  const query = (tried: string) => lowered(`SELECT TRY(${tried}) FROM ${OF_TEXTS} ORDER BY x`);
+  const quiet = query(text);
+  const failing = query(`IF(x IS NOT NULL, ${text})`);
+  const [expression] = quiet.sql.replaceAll("'fn_parse_date('", '').split(' FROM ');
+  expect(expression).not.toMatch(/\b(CAST\(\(?'tessera:|fn_(date_|json_)?parse|fn_from_)/);
+  expect(await runLowered(engine, quiet, () => [])).toEqual(
+    await runLowered(engine, failing, () => []),
+  );
+});
+
+test('a failure makes all of a TRY NULL, also where a NULL would not', async () => {
+  const sql = `SELECT TRY(coalesce(CAST(x AS bigint), 1)), TRY(CAST(x AS bigint) IS NULL),
+    TRY(CAST(split(x, '-') AS array(bigint))), TRY(CAST(x AS bigint) IS DISTINCT FROM 1)
+    FROM (VALUES ('1-a')) AS t (x)`;
+  expect(await runLowered(engine, lowered(sql), () => [])).toEqual([[null, null, null, null]]);
+});

@@ -8,7 +8,7 @@
 
 import type { Expression, ExpressionOf, LiteralValue } from '../analyse/typed.ts';
 import { addMonthsToDays, NANOS_PER_DAY } from '../functions/calendar.ts';
-import { parseIsoTimestamp, parseTimestamp } from '../functions/parse-time.ts';
+import { attempt, parseIsoTimestamp, parseTimestamp } from '../functions/parse-time.ts';
 
 export interface Constants {
   /** The value of now() in this query. */
@@ -43,24 +43,8 @@ export function fold(expression: Expression, constants: Constants): Constant | u
   }
 }
 
-/**
- * Returns undefined if the text cannot be read. The query fails with the error of the reader when
- * it runs.
- */
-function attempt(read: () => bigint): bigint | undefined {
-  try {
-    return read();
-  } catch {
-    return undefined;
-  }
-}
-
-function fitsInt64(value: bigint): boolean {
-  return BigInt.asIntN(64, value) === value;
-}
-
-function inRange<T extends number | bigint>(value: T): T | undefined {
-  return typeof value === 'bigint' && !fitsInt64(value) ? undefined : value;
+function inRange(value: bigint): bigint | undefined {
+  return BigInt.asIntN(64, value) === value ? value : undefined;
 }
 
 function foldCast(cast: ExpressionOf<'cast'>, constants: Constants): Constant | undefined {

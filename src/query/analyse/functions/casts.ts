@@ -29,6 +29,7 @@ import {
   NANOS_PER_DAY,
   nanosOfDay,
   raiseComputed,
+  timeText,
 } from './sql-text.ts';
 
 /** `text` has the type `from`, and the caller has checked that the cast is allowed. */
@@ -147,7 +148,7 @@ const TEXTS: Readonly<Partial<Record<SqlType['kind'], CastOf>>> = {
   double: (text) => `fn_double_text(${text})`,
   date: (text) => `fn_date_text(${text})`,
   time: (text) => `fn_time_text(${text})`,
-  timestamp: (text) => `fn_timestamp_text(${text})`,
+  timestamp: (text) => timeText(text, '%Y-%m-%d %H:%M:%S.%n', (x) => `fn_timestamp_text(${x})`),
   'interval-day-second': (text) => `fn_day_second_text(${text})`,
   'interval-year-month': (text) => `fn_year_month_text(${text})`,
 };

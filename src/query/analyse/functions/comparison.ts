@@ -13,7 +13,7 @@
 import { physicalFieldNames, physicalType, type RowField, type SqlType } from '../types.ts';
 import { SPECIAL, scalars, sql } from './define.ts';
 import type { FunctionOverload, SqlTextOf } from './overload.ts';
-import { bound, boundBoth, freshName, isNumberText, raise } from './sql-text.ts';
+import { bound, boundAll, boundBoth, freshName, isNumberText, raise } from './sql-text.ts';
 
 export type Ordering = '<' | '<=' | '>' | '>=';
 
@@ -199,20 +199,17 @@ function listsInOrder(x: string, y: string, sign: Ordering, element: SqlType): s
 }
 
 /**
- * greatest and least. The list of all arguments is bound once. A NULL among them gives NULL, and a
- * NaN is an error. DuckDB sorts NaN last, so if there is one it is the list's maximum.
+ * greatest and least. A NULL among the arguments gives NULL, and a NaN is an error. DuckDB sorts NaN
+ * last, so if there is one it is the greatest.
  */
-function extreme(name: 'greatest' | 'least', pick: 'list_max' | 'list_min'): SqlTextOf {
-  return (args, types) => {
-    const physical = physicalType(types.result);
-    return bound(`[${args.join(', ')}]`, (list) => {
-      const failure = raise(`Invalid argument to ${name}(): NaN`, physical);
-      const tested = types.result.kind === 'double';
-      const nan = tested ? `WHEN isnan(list_max(${list})) THEN ${failure} ` : '';
-      const missing = `list_count(${list}) < len(${list})`;
-      return `CASE WHEN ${missing} THEN NULL ${nan}ELSE ${pick}(${list}) END`;
+function extreme(name: 'greatest' | 'least'): SqlTextOf {
+  return (args, { result }) =>
+    boundAll(args, (all) => {
+      const failure = raise(`Invalid argument to ${name}(): NaN`, physicalType(result));
+      const nan = result.kind === 'double' ? `WHEN isnan(greatest(${all})) THEN ${failure} ` : '';
+      const missing = all.map((each) => `${each} IS NULL`).join(' OR ');
+      return `CASE WHEN ${missing} THEN NULL ${nan}ELSE ${name}(${all}) END`;
     });
-  };
 }
 
 /**
@@ -245,11 +242,11 @@ export const conditionalFunctions: readonly FunctionOverload[] = scalars({
   'greatest<T orderable>(T, T...) -> T': {
     doc: 'The largest argument; NULL if any is NULL.',
     errors: ['Invalid argument to greatest(): NaN'],
-    lower: sql(extreme('greatest', 'list_max')),
+    lower: sql(extreme('greatest')),
   },
   'least<T orderable>(T, T...) -> T': {
     doc: 'The smallest argument; NULL if any is NULL.',
     errors: ['Invalid argument to least(): NaN'],
-    lower: sql(extreme('least', 'list_min')),
+    lower: sql(extreme('least')),
   },
 });

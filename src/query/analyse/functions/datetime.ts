@@ -6,7 +6,7 @@
  * expression is passed to a function of query/functions that handles all units.
  */
 import { UNIT_NANOS } from '../../functions/api.ts';
-import { DATE, type SqlType, TIMESTAMP } from '../types.ts';
+import { DATE, type SqlType, TIMESTAMP, VARCHAR } from '../types.ts';
 import { calendarDate, castText } from './casts.ts';
 import { sameAs, scalars, sql } from './define.ts';
 import type { FunctionOverload, LoweringContext, SqlTextOf } from './overload.ts';
@@ -17,6 +17,7 @@ import {
   literalText,
   NANOS_PER_DAY,
   nanosOfDay,
+  timeText,
   writtenNumber,
 } from './sql-text.ts';
 
@@ -216,11 +217,10 @@ const conversion = scalars({
   to_iso8601: {
     signatures: ['(date) -> varchar', '(timestamp) -> varchar'],
     doc: 'The text in ISO 8601 format.',
-    lower: sql(([value], types) =>
-      (types.arguments[0] ?? TIMESTAMP).kind === 'date'
-        ? `fn_date_text(${value})`
-        : `fn_iso_timestamp_text(${value})`,
-    ),
+    lower: sql(([value = ''], { arguments: [type = DATE] }) => {
+      const text = castText(value, type, VARCHAR);
+      return type.kind === 'date' ? text : `(replace(${text}, ' ', 'T') || 'Z')`;
+    }),
   },
 });
 
@@ -245,12 +245,24 @@ const zones = scalars({
   },
 });
 
+/** Formats whose specifiers are those of strftime, but for the minute and the second. */
+const PLAIN_FORMAT = /^(?:[^%]|%[abdfHIijmpSsYy%])+$/;
+const STRFTIME: Readonly<Record<string, string>> = { '%i': '%M', '%s': '%S' };
+
+const formatted: SqlTextOf = ([time = '', format = '']) => {
+  const otherwise = (nanos: string) => `fn_date_format(${nanos}, ${format})`;
+  const own = PLAIN_FORMAT.exec(literalText(format) ?? '')?.[0];
+  const translated = own?.replace(/%./g, (specifier) => STRFTIME[specifier] ?? specifier);
+  return translated === undefined ? otherwise(time) : timeText(time, translated, otherwise);
+};
+
 const texts = scalars({
   'date_format(timestamp, varchar) -> varchar': {
     doc: "Formats a time by MySQL's specifiers (%Y, %m, …).",
     example:
       "date_format(TIMESTAMP '2019-10-20 10:20:20', '%Y-%m-%d %H:%i:%s') → 2019-10-20 10:20:20",
     errors: ['%D not supported in date format string'],
+    lower: sql(formatted),
   },
   'date_parse(varchar, varchar) -> timestamp': {
     doc: "Reads a time by MySQL's specifiers.",

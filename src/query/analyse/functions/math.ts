@@ -55,13 +55,10 @@ const sign: SqlTextOf = ([a = ''], types) => {
 
 /** In C, pow(1, NaN) and pow(-1, ±Infinity) are 1. In Java they are NaN. */
 const power: SqlTextOf = ([a = '', b = '']) =>
-  bound(a, (x) =>
-    bound(
-      b,
-      (p) =>
-        `CASE WHEN isnan(${p}) OR (abs(${x}) = 1 AND isinf(${p})) THEN ${NAN} ELSE pow(${x}, ${p}) END`,
-    ),
-  );
+  boundBoth(a, b, (x, p) => {
+    const isOpen = `abs(${x}) = 1 AND NOT isfinite(${p})`;
+    return `CASE WHEN ${isOpen} THEN ${NAN} ELSE pow(${x}, ${p}) END`;
+  });
 
 const modulo: readonly FunctionOverload[] = scalars({
   mod: {

@@ -34,7 +34,7 @@ const REPEATED_LENGTH_MAX = 80;
 
 /** Whether an expression may be repeated. */
 export function isCheap(text: string): boolean {
-  return text.length <= REPEATED_LENGTH_MAX && !/\bfn_|\blambda\b|random\(/.test(text);
+  return text.length <= REPEATED_LENGTH_MAX && !/\b(try_)?fn_|\blambda\b|random\(/.test(text);
 }
 
 /**
@@ -169,6 +169,18 @@ export function dateOfDays(days: string): string {
 
 export function nanosOfDay(nanos: string): string {
   return bound(nanos, (x) => `((${x} % ${NANOS_PER_DAY} + ${NANOS_PER_DAY}) % ${NANOS_PER_DAY})`);
+}
+
+/**
+ * A timestamp as text, in a format of DuckDB's strftime, which is several times faster than
+ * `otherwise`. It is not used for times before 1970, nor for the last one, which is infinite there.
+ * DuckDB writes nanoseconds (`%n`) right only at the end of a format.
+ */
+export function timeText(nanos: string, format: string, otherwise: (x: string) => string): string {
+  return bound(nanos, (x) => {
+    const text = `strftime(make_timestamp_ns(${x}), ${quotedText(format)})`;
+    return `CASE WHEN ${x} BETWEEN 0 AND ${2n ** 63n - 2n} THEN ${text} ELSE ${otherwise(x)} END`;
+  });
 }
 
 export const NAN = `CAST('NaN' AS DOUBLE)`;

@@ -28,10 +28,14 @@ const WHITESPACE = quotedText(
 /** A longer padded text is refused, because it could not be returned on a page anyway. */
 const PAD_LENGTH_MAX = 1_048_576;
 
+/** DuckDB makes a set of the blanks for each row, so texts with plain ends are passed by. */
 const trimWith =
   (call: string): SqlTextOf =>
-  ([s]) =>
-    `${call}(${s}, ${WHITESPACE})`;
+  ([text = '']) =>
+    bound(text, (s) => {
+      const ends = [s, `right(${s}, 1)`].map((end) => `unicode(${end}) BETWEEN 33 AND 5759`);
+      return `CASE WHEN ${ends.join(' AND ')} THEN ${s} ELSE ${call}(${s}, ${WHITESPACE}) END`;
+    });
 
 const padWith =
   (call: string): SqlTextOf =>
@@ -60,8 +64,8 @@ const substr: SqlTextOf = (args) => {
   return boundAll(args, ([s = '', at = '', count]) => {
     const outside = `${at} = 0 OR ${at} > length(${s}) OR ${at} < -length(${s})`;
     const rest = count === undefined ? '' : `, greatest(${count}, 0)`;
-    const none = count === undefined ? '' : `WHEN ${count} IS NULL THEN NULL `;
-    return `CASE WHEN ${outside} THEN '' ${none}ELSE substring(${s}, ${at}${rest}) END`;
+    const missing = `WHEN ${s} IS NULL OR ${count ?? at} IS NULL THEN NULL`;
+    return `CASE ${missing} WHEN ${outside} THEN '' ELSE substring(${s}, ${at}${rest}) END`;
   });
 };
 
@@ -90,7 +94,7 @@ const replaceText: SqlTextOf = (args, { result }) =>
 const splitText: SqlTextOf = ([text, delimiter = ''], types) =>
   bound(delimiter, (d) => {
     const failure = raise('The delimiter may not be the empty string', physicalType(types.result));
-    return `CASE WHEN ${d} = '' THEN ${failure} ELSE string_split(${text}, ${d}) END`;
+    return `CASE WHEN ${d} = '' THEN ${failure} WHEN ${d} <> '' THEN string_split(${text}, ${d}) END`;
   });
 
 const splitPart: SqlTextOf = (args) =>
@@ -100,7 +104,7 @@ const splitPart: SqlTextOf = (args) =>
     const first = `CASE WHEN ${delimiter} <> '' AND ${n} = 1 THEN '' END`;
     return (
       `CASE WHEN ${n} <= 0 THEN ${failure} WHEN ${whole} = '' THEN ${first} ` +
-      `ELSE list_extract(string_split(${whole}, ${delimiter}), ${n}) END`
+      `WHEN ${delimiter} IS NOT NULL THEN string_split(${whole}, ${delimiter})[${n}] END`
     );
   });
 
