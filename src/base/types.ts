@@ -1,8 +1,12 @@
 /**
  * The types of stored values. `MULTI` is not one of them, because it is a type of records.
  */
+import type { Nanos } from './brand.ts';
 export const STORED_TYPES = ['double', 'bigint', 'varchar', 'boolean', 'timestamp'] as const;
 export type StoredType = (typeof STORED_TYPES)[number];
 
 /** The type that a measure name gets with its first record in a table, and keeps. */
 export type MeasureType = Exclude<StoredType, 'timestamp'> | 'multi';
+
+/** A range that has all times. */
+export const ALL_TIMES = { fromTime: -(2n ** 63n) as Nanos, untilTime: (2n ** 63n) as Nanos };

@@ -82,7 +82,7 @@ export {
   SUMMARY_SPANS_NANOS,
   summariseObject,
 } from './summarise-object.ts';
-export { floorDivided, type MeasureStatistics, type SummaryCells } from './summary-cells.ts';
+export type { MeasureStatistics, SummaryCells } from './summary-cells.ts';
 export {
   objectOrder,
   type SortKey,

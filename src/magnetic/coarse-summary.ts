@@ -9,9 +9,10 @@
  * so sums are the same every time. What has been added up is of use without the fine summary, which
  * takes much more memory.
  */
+import { floorDiv } from '../base/arithmetic.ts';
 import { known } from '../base/assert.ts';
 import { bytesOfTexts, type ObjectSummary, type SeriesTexts } from './read-summary.ts';
-import { floorDivided, type MeasureStatistics } from './summary-cells.ts';
+import type { MeasureStatistics } from './summary-cells.ts';
 
 /** The length of a span that has all times since 1970. */
 export const ALL_TIMES_NANOS = 2n ** 63n;
@@ -271,7 +272,7 @@ function coarseCells(
     const fine = spans[cell]!;
     let span = coarseSpans.get(fine);
     if (span === undefined) {
-      span = Number(floorDivided(BigInt(fine) * fineNanos, spanNanos));
+      span = Number(floorDiv(BigInt(fine) * fineNanos, spanNanos));
       coarseSpans.set(fine, span);
     }
     let at = bySpan.get(span);

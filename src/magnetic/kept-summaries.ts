@@ -9,14 +9,13 @@
  * first, and of each form those that were not used for longest. So what takes little memory stays
  * when a statement reads the summaries of very many objects.
  */
+
 import { LRUCache } from 'lru-cache';
-import type { Nanos } from '../base/brand.ts';
+import { ALL_TIMES } from '../base/types.ts';
 import type { Disk } from '../host/disk.ts';
 import { CoarseSummary, type SummaryDetail } from './coarse-summary.ts';
 import { type ObjectSummary, readSummary } from './read-summary.ts';
 import type { SummaryArray } from './summary-format.ts';
-
-const EVERYTHING = { fromTime: -(2n ** 63n) as Nanos, untilTime: (2n ** 63n) as Nanos };
 
 interface Kept {
   readonly columns: readonly number[];
@@ -102,7 +101,7 @@ export class KeptSummaries {
       get: (name: string) => this.#arrays.get(`${path} ${name}`),
       set: (name: string, array: SummaryArray) => this.#arrays.set(`${path} ${name}`, array),
     };
-    const request = { ...EVERYTHING, columns: all };
+    const request = { ...ALL_TIMES, columns: all };
     const summary = await readSummary(this.#disk, path, request, arrays);
     if (summary !== undefined) this.#packed.set(path, { columns: all, summary });
     return summary;

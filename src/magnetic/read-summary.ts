@@ -14,12 +14,13 @@
  * A cell holds the rows of this object alone. Other objects may have rows of the same series and
  * span. A reader adds them in the order of the tile index, so that sums are always the same.
  */
+import { floorDiv } from '../base/arithmetic.ts';
 import { known } from '../base/assert.ts';
 import type { Nanos } from '../base/brand.ts';
 import type { Disk } from '../host/disk.ts';
 import { readTail } from './file-tail.ts';
 import { objectColumn } from './object-layout.ts';
-import { floorDivided, type MeasureStatistics, type SummaryCells } from './summary-cells.ts';
+import type { MeasureStatistics, SummaryCells } from './summary-cells.ts';
 import {
   decodeArray,
   decodeDirectory,
@@ -256,8 +257,8 @@ function cellsWithin(
   spanNanos: bigint,
   { fromTime, untilTime }: SummaryRequest,
 ): Int32Array | undefined {
-  const first = Number(-floorDivided(-fromTime, spanNanos));
-  const end = Number(floorDivided(untilTime, spanNanos));
+  const first = Number(-floorDiv(-fromTime, spanNanos));
+  const end = Number(floorDiv(untilTime, spanNanos));
   const positions = new Int32Array(spans.length);
   let found = 0;
   for (let cell = 0; cell < spans.length; cell++) {

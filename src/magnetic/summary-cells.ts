@@ -8,6 +8,7 @@
  * Rows come in the order of the object, series by series and ascending in time. Values are added in
  * that order, so an object has the same sums whenever it is read. Pure.
  */
+import { floorDiv } from '../base/arithmetic.ts';
 import { assert, known } from '../base/assert.ts';
 import type { VectorView } from '../engine/api.ts';
 
@@ -109,7 +110,7 @@ export class CellBuilder {
 
   #begin(series: number, time: bigint): void {
     if (this.#cells === this.#room) this.#grow();
-    const span = floorDivided(time, this.#spanNanos);
+    const span = floorDiv(time, this.#spanNanos);
     this.#untilTime = (span + 1n) * this.#spanNanos;
     this.#series[this.#cells] = series;
     this.#spans[this.#cells] = Number(span);
@@ -126,12 +127,6 @@ export class CellBuilder {
     this.#lastTimes = grown(this.#lastTimes, new BigInt64Array(this.#room));
     for (const measure of this.#measures) measure.grow(this.#room);
   }
-}
-
-/** Divides and rounds towards the past, also before 1970. */
-export function floorDivided(time: bigint, by: bigint): bigint {
-  const quotient = time / by;
-  return time % by < 0n ? quotient - 1n : quotient;
 }
 
 interface RowRange {

@@ -18,7 +18,7 @@ export { FilledColumn } from './kernel/results/filled-column.ts';
 export { computedColumn, type ResultRef } from './kernel/results/result-values.ts';
 export { inOrder, sortedRows } from './kernel/results/row-order.ts';
 export type { OpenTile } from './kernel/rows/open-tile.ts';
-export { binStart, narrowed } from './kernel/rows/open-tile.ts';
+export { narrowed } from './kernel/rows/open-tile.ts';
 export { isInOrder } from './kernel/rows/preceding-rows.ts';
 export type { ScanFilters } from './kernel/rows/row-selection.ts';
 export type {

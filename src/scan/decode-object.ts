@@ -8,13 +8,13 @@
  * The summary tells the series, and how many rows each has. Objects without one are grouped by SQL.
  * Both describe the base of an object with a deletion list, whose rows are then left out.
  */
+import { floorDiv, sumOf } from '../base/arithmetic.ts';
 import { known } from '../base/assert.ts';
-import type { Nanos } from '../base/brand.ts';
 import { EXTRACT_GAP_ROWS_MAX } from '../base/limits/query.ts';
+import { ALL_TIMES } from '../base/types.ts';
 import { type AbortSignalLike, type Engine, type RunOptions, readRows } from '../engine/api.ts';
 import { nodeDisk } from '../host/node-disk.ts';
 import {
-  floorDivided,
   type Held,
   KeptSummaries,
   ObjectColumns,
@@ -39,11 +39,7 @@ import type { ObjectSource } from './part.ts';
 import { type ResidentObject, residentBytes } from './resident-object.ts';
 import { RunFailure } from './run-failure.ts';
 
-const KEYS_ONLY = {
-  fromTime: -(2n ** 63n) as Nanos,
-  untilTime: (2n ** 63n) as Nanos,
-  columns: [],
-};
+const KEYS_ONLY = { ...ALL_TIMES, columns: [] };
 
 interface DecodeOptions extends RunOptions {
   /** Memory for the rows. If it is too small, the image gets memory of its own. */
@@ -201,7 +197,7 @@ export async function extractRows(
     stretches: [{ from: 0, until: file.rows }],
   };
   const { series, stretches } = await withoutListed(extract, { engine, object, options });
-  const rows = stretches.reduce((sum, { from, until }) => sum + until - from, 0);
+  const rows = sumOf(stretches, ({ from, until }) => until - from);
   const bytes = residentBytes({ rows, columns: object.columns });
   const tile = new SealedTile(object.table, object.columns, { bytes });
   tile.begin(series);
@@ -213,8 +209,8 @@ export async function extractRows(
 function extractOf(summary: ObjectSummary, request: SnapshotRequest): Extract {
   const { series, spans, rows, spanNanos } = summary;
   const isWanted = seriesTest(summary, request);
-  const firstSpan = floorDivided(request.fromTime, spanNanos);
-  const lastSpan = floorDivided(request.untilTime - 1n, spanNanos);
+  const firstSpan = floorDiv(request.fromTime, spanNanos);
+  const lastSpan = floorDiv(request.untilTime - 1n, spanNanos);
   const stretches: { from: number; until: number }[] = [];
   const counts = new Map<number, number>();
   let at = 0;

@@ -27,7 +27,7 @@ export function dividedPart<P extends Part>(
   if (kernel === undefined || threads < 2) return [part];
   const read = { keys: [], aggregates: [], ...kernel };
   const sizes = part.sources.map((source) => kernelCells(read, [source]));
-  const cells = sizes.reduce((sum, size) => sum + size, 0);
+  const cells = kernelCells(read, part.sources);
   if (cells < 2 * cellsMin) return [part];
   const rounds = Math.ceil(cells / PART_CELLS_MAX / threads);
   const count = Math.min(Math.floor(cells / cellsMin), rounds * threads);

@@ -2,6 +2,7 @@
  * Estimates what a kernel will read, and how many groups and states it will make, before it reads
  * any rows. Pure.
  */
+import { sumOf } from '../base/arithmetic.ts';
 import { KERNEL_STATES_MAX, SUMMED_CELLS } from '../base/limits/query.ts';
 import { SUMMARY_ROWS_PER_CELL_MIN } from '../magnetic/api.ts';
 import { columnsRead } from './kernel/map-columns.ts';
@@ -63,7 +64,7 @@ export function fitsKernel(
   // Each row adds at most one group, and one state, value and point for each aggregate.
   if (rows * (1 + 3 * aggregates.length) <= KERNEL_STATES_MAX) return true;
   const counted =
-    aggregates.reduce((sum, each) => sum + countedOf(each, kernel, extents), 0) *
+    sumOf(aggregates, (each) => countedOf(each, kernel, extents)) *
     Math.max(1, (values?.seen ?? 0) / VALUES_GUESSED);
   const hasValues = keys.some(({ kind }) => kind === 'value');
   const { seen, unseen } = values ?? { seen: 1, unseen: hasValues ? rows : 0 };
@@ -132,15 +133,12 @@ export function kernelCells(kernel: ScanKernel, sources: readonly Source[]): num
         if (source.isWhole) return summedCells(source) * perSummed;
         return residentCells(source.resident) * DECODED_CELLS;
       case 'contest':
-        return [...source.objects, ...source.tiles].reduce(
-          (sum, each) => sum + cellsOf(each),
-          contestCells([source]),
-        );
+        return contestCells([source]) + sumOf([...source.objects, ...source.tiles], cellsOf);
       case 'generation':
         return 0;
     }
   };
-  return sources.reduce((sum, source) => sum + cellsOf(source), 0);
+  return sumOf(sources, cellsOf);
 }
 
 /** Returns the most cells that the summary of an object has. */
@@ -151,9 +149,7 @@ export function summedCells({ resident }: ObjectSource): number {
 /** Returns how many cells are read at most to find the newest versions of rows that tiles share. */
 export function contestCells(sources: readonly Source[]): number {
   const tiles = sources.flatMap((source) => (source.kind === 'contest' ? source.tiles : []));
-  return tiles.reduce((sum, { tile: { statistics } }) => {
-    return sum + statistics.rows + SLICE_CELLS * statistics.slices;
-  }, 0);
+  return sumOf(tiles, ({ tile }) => tile.statistics.rows + SLICE_CELLS * tile.statistics.slices);
 }
 
 /** Returns how large the sources are that this process reads. */
@@ -166,7 +162,7 @@ export function extentsOf(sources: readonly Source[]): readonly Extent[] {
 }
 
 export function rowsOf(extents: readonly Pick<Extent, 'rows'>[]): number {
-  return extents.reduce((sum, { rows }) => sum + rows, 0);
+  return sumOf(extents, ({ rows }) => rows);
 }
 
 /** Returns the first and the last time of the rows; undefined if there are none. */

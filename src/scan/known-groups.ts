@@ -6,6 +6,7 @@
  *     objects ─┬ all rows are wanted ──► one group, merged with what is read
  *              └ the others ───────────► read
  */
+import { sumOf } from '../base/arithmetic.ts';
 import { known } from '../base/assert.ts';
 import type { SnapshotRequest } from '../memory/api.ts';
 import type { TileObject } from '../tiles/api.ts';
@@ -55,7 +56,7 @@ function asksForKnown(kernel: ScanKernel, { dimensions, measureNames }: Snapshot
 function groupOf({ aggregates }: ScanKernel, objects: readonly TileObject[]): PartialGroups {
   const first = objects.reduce((a, b) => (b.minTime < a.minTime ? b : a)).minTime;
   const last = objects.reduce((a, b) => (b.maxTime > a.maxTime ? b : a)).maxTime;
-  const rows = objects.reduce((sum, object) => sum + object.rows, 0);
+  const rows = sumOf(objects, (object) => object.rows);
   const isCounted = aggregates.some(({ kind }) => kind === 'count-rows');
   const isAsked = (kind: 'min' | 'max') => aggregates.some((each) => each.kind === kind);
   return {

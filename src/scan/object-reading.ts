@@ -18,6 +18,7 @@
  * An object goes to the same process each time, as long as that one is there (rendezvous hashing).
  * So caches stay warm, and few objects move when a process comes or goes. Pure.
  */
+import { sumOf } from '../base/arithmetic.ts';
 import { hash32 } from '../base/hash.ts';
 import { EXTRACTED_ROWS_MAX, SQL_VALUES_MAX } from '../base/limits/query.ts';
 import type { SnapshotRequest } from '../memory/api.ts';
@@ -59,7 +60,7 @@ export function readingOfObjects(
   request: SnapshotRequest,
   bytesMax: number,
 ): 'extracted' | 'decoded' | 'by-sql' {
-  const wanted = objects.reduce((sum, object) => sum + wantedRows(object, request), 0);
+  const wanted = sumOf(objects, (object) => wantedRows(object, request));
   if (wanted <= EXTRACTED_ROWS_MAX) return 'extracted';
   const keepsValues = kernel.aggregates.some(
     ({ kind, ...aggregate }) =>
@@ -67,7 +68,7 @@ export function readingOfObjects(
       (kind === 'distinct' && 'column' in aggregate && aggregate.column.kind === 'measure'),
   );
   if (!keepsValues) return 'by-sql';
-  const rows = objects.reduce((sum, object) => sum + object.rows, 0);
+  const rows = sumOf(objects, (object) => object.rows);
   const columns = kernel.aggregates.map((_, id) => ({ id, type: 'double' as const }));
   if (residentCells({ rows, columns }) <= SQL_VALUES_MAX) return 'by-sql';
   return residentBytes({ rows, columns }) <= bytesMax ? 'decoded' : 'extracted';
@@ -124,7 +125,7 @@ export function isWorthSharing(
   },
 ): boolean {
   const { sharing, isSelective, residents } = around;
-  const cells = objects.reduce((sum, { resident }) => sum + residentCells(resident), 0);
+  const cells = sumOf(objects, ({ resident }) => residentCells(resident));
   if (cells <= sharing.cellsMax || sharing.readers().length === 0) return false;
   if (objects.some(({ resident }) => residentBytes(resident) > residents.bytesMax)) return false;
   // SQL reads only the few rows that are wanted. Other processes would decode whole objects.

@@ -14,7 +14,9 @@
  * Decoding takes several times as long as SQL, so it does not pay for objects that are wanted once.
  * Nor does it pay for objects that exceed the budget together, as they would push each other out.
  */
+
 import { LRUCache } from 'lru-cache';
+import { sumOf } from '../base/arithmetic.ts';
 import { known } from '../base/assert.ts';
 import { DECODED_CELLS_MAX, OBJECTS_COUNTED_MAX, RESIDENT_USES_MIN } from '../base/limits/query.ts';
 import { MEMORY_SLAB_BYTES } from '../base/limits/store.ts';
@@ -224,7 +226,7 @@ export class ResidentObjects {
   }
 
   #bytesOfAll(objects: readonly ResidentObject[]): number {
-    return objects.reduce((sum, object) => sum + this.#bytesOf(object), 0);
+    return sumOf(objects, (object) => this.#bytesOf(object));
   }
 
   #bytesOf(object: ResidentObject): number {
@@ -358,5 +360,5 @@ function united(columns: Columns, others: Columns = []): Columns {
 }
 
 function cellsOf(objects: readonly DecodableObject[]): number {
-  return objects.reduce((sum, { resident }) => sum + residentCells(resident), 0);
+  return sumOf(objects, ({ resident }) => residentCells(resident));
 }

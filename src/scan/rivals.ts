@@ -13,12 +13,13 @@
 
 import { LRUCache } from 'lru-cache';
 import { known } from '../base/assert.ts';
-import type { GenerationId, Nanos, TileId } from '../base/brand.ts';
+import type { GenerationId, TileId } from '../base/brand.ts';
 import {
   OBJECTS_COUNTED_MAX,
   RIVAL_SERIES_MAX,
   SERIES_TIMES_BYTES_MAX,
 } from '../base/limits/query.ts';
+import { ALL_TIMES } from '../base/types.ts';
 import type { Catalog, TableSchema } from '../catalog/api.ts';
 import type { Disk } from '../host/disk.ts';
 import { type MagneticStore, type ObjectSummary, readSummary } from '../magnetic/api.ts';
@@ -32,11 +33,7 @@ export interface RivalsOptions {
   readonly disk: Disk;
 }
 
-const EVERYTHING = {
-  fromTime: -(2n ** 63n) as Nanos,
-  untilTime: (2n ** 63n) as Nanos,
-  columns: [],
-};
+const KEYS_ONLY = { ...ALL_TIMES, columns: [] };
 
 export class Rivals {
   readonly #options: RivalsOptions;
@@ -102,7 +99,7 @@ export class Rivals {
       const summary = await readSummary(
         disk,
         magnetic.path((object.base ?? object).key),
-        EVERYTHING,
+        KEYS_ONLY,
       );
       if (summary === undefined) this.#untold.set(object.key, true);
       else this.#times.set(object.key, seriesTimesOf(summary, schema));

@@ -12,6 +12,7 @@
  * Each worker reads one part at a time. A request gets no more places in the line than there are
  * workers, so the parts of several statements take turns, and accounts do so, too (places.ts).
  */
+import { sumOf } from '../base/arithmetic.ts';
 import { known } from '../base/assert.ts';
 import type { ShardId } from '../base/brand.ts';
 import { ServiceError } from '../base/errors.ts';
@@ -179,7 +180,7 @@ export class PartRunner {
     const rows = joined(await Promise.all(hot.map((each) => this.#readHot(each, reading))));
     const slabs = rows?.tiles.flatMap(({ image }) => image?.slabs ?? []) ?? [];
     const sent = [...(rows?.groups ?? []), ...slabs];
-    const bytes = sent.reduce((sum, { byteLength }) => sum + byteLength, 0);
+    const bytes = sumOf(sent, ({ byteLength }) => byteLength);
     this.#options.metrics.hotBytes.inc(bytes);
     return rows;
   }
@@ -330,14 +331,15 @@ function generationsOf({ sources }: Part): readonly GenerationSource[] {
 }
 
 function cellsOf(hot: readonly OpenGeneration[]): number {
-  return hot.reduce((sum, { source, snapshot }) => {
-    return sum + snapshot.statistics.rows * (2 + source.columns.length);
-  }, 0);
+  return sumOf(
+    hot,
+    ({ source, snapshot }) => snapshot.statistics.rows * (2 + source.columns.length),
+  );
 }
 
 function bytesOf(parts: readonly OpenPart[]): number {
   const snapshots = parts.flatMap((part) => part.snapshots);
-  return snapshots.reduce((sum, { statistics }) => sum + statistics.bytes, 0);
+  return sumOf(snapshots, ({ statistics }) => statistics.bytes);
 }
 
 function releaseAll(snapshots: readonly TileSnapshot[]): void {

@@ -8,6 +8,7 @@
  * So a query does not fail when a process fails that it has asked. All parts under way are stopped
  * when the statement is cancelled, or when an answer shows that it has to run in another way.
  */
+import { sumOf } from '../base/arithmetic.ts';
 import { known } from '../base/assert.ts';
 import type { ShardId } from '../base/brand.ts';
 import { ServiceError } from '../base/errors.ts';
@@ -183,7 +184,7 @@ class Sending {
         for (const [at, part] of parts.entries()) {
           const rows = known(answer.parts[at], 'the rows of a part');
           this.rows.set(part, { ...rows, readers: [reader] });
-          const bytes = rows.groups.reduce((sum, { length }) => sum + length, 0);
+          const bytes = sumOf(rows.groups, ({ length }) => length);
           this.#options.metrics.bytes.inc(bytes);
           this.#groupsBytes += bytes;
           const { groupsBytesMax = Number.POSITIVE_INFINITY } = 'kernel' in part ? part : {};

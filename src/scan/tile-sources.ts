@@ -13,6 +13,8 @@
  *
  * Decoded objects are read as tiles in memory, like generations.
  */
+
+import { larger, smaller } from '../base/arithmetic.ts';
 import { known } from '../base/assert.ts';
 import type { GenerationId, Nanos } from '../base/brand.ts';
 import { PARTITION_KEYS_PRUNED_MAX } from '../base/limits/write.ts';
@@ -27,6 +29,7 @@ import {
   type TileIndex,
   type TileObject,
 } from '../tiles/api.ts';
+import type { TimeSpan } from './part.ts';
 
 /** Rows in memory, which belong to a generation or to a decoded object. */
 export interface MemorySource extends TileSnapshot {
@@ -93,7 +96,7 @@ export function tileSources(
       plain.hot.push(only.snapshot);
       continue;
     }
-    const cut = (generation: GenerationId, span: Span): MemorySource => {
+    const cut = (generation: GenerationId, span: TimeSpan): MemorySource => {
       const [fromTime, untilTime] = [span.from as Nanos, (span.to + 1n) as Nanos];
       return taken(around.hotRows(generation, { ...request, fromTime, untilTime }));
     };
@@ -134,19 +137,14 @@ function partitionKeys(
   return id === undefined ? undefined : request.dimensions?.get(id);
 }
 
-interface Span {
-  readonly from: bigint;
-  readonly to: bigint;
-}
-
 /** An object or a generation. It has a snapshot if its rows are in memory. */
 interface Source {
   readonly object?: TileObject;
   readonly snapshot?: MemorySource;
-  readonly span: Span;
+  readonly span: TimeSpan;
 }
 
-function spanOf({ minTime, maxTime }: TileObject): Span {
+function spanOf({ minTime, maxTime }: TileObject): TimeSpan {
   return { from: minTime, to: maxTime };
 }
 
@@ -163,7 +161,7 @@ interface Sorting {
   readonly contests: Contest[];
   readonly mayMeet: SourcesAround['mayMeet'];
   /** Takes a snapshot of a part of the rows that the scan wants of a generation. */
-  readonly cut: (generation: GenerationId, span: Span) => MemorySource;
+  readonly cut: (generation: GenerationId, span: TimeSpan) => MemorySource;
 }
 
 /**
@@ -175,13 +173,10 @@ function sort(
   { plain, contests, mayMeet = () => true, cut }: Sorting,
 ): void {
   /** The times at which each contested source has rivals. */
-  const contested = new Map<Source, Span>();
+  const contested = new Map<Source, TimeSpan>();
   const meet = (source: Source, { span }: Source): void => {
     const known = contested.get(source) ?? span;
-    contested.set(source, {
-      from: span.from < known.from ? span.from : known.from,
-      to: span.to > known.to ? span.to : known.to,
-    });
+    contested.set(source, { from: smaller(span.from, known.from), to: larger(span.to, known.to) });
   };
   const generations = sources.filter(({ object }) => object === undefined);
   for (const generation of generations) {
@@ -219,18 +214,10 @@ function sort(
   if (contest.hot.length > 0) contests.push(contest);
 }
 
-function isWithin(inner: Span, outer: Span): boolean {
+function isWithin(inner: TimeSpan, outer: TimeSpan): boolean {
   return outer.from <= inner.from && inner.to <= outer.to;
 }
 
-function larger(a: bigint, b: bigint): bigint {
-  return a > b ? a : b;
-}
-
-function smaller(a: bigint, b: bigint): bigint {
-  return a < b ? a : b;
-}
-
-function isAtOnce(a: Span, b: Span): boolean {
+function isAtOnce(a: TimeSpan, b: TimeSpan): boolean {
   return a.from <= b.to && b.from <= a.to;
 }

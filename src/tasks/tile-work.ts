@@ -16,8 +16,10 @@
  * rows are sealed only by one that has owned them ever since it read them, as another owner may
  * have added some.
  */
+
 import { known } from '../base/assert.ts';
 import type { GenerationId, Nanos, TileId } from '../base/brand.ts';
+import { ALL_TIMES } from '../base/types.ts';
 import type { Catalog, CatalogState, TableEntry, TileRecord } from '../catalog/api.ts';
 import type { Clock } from '../host/clock.ts';
 import type { Ingest } from '../ingest/api.ts';
@@ -80,8 +82,6 @@ interface Replacement {
 /** The objects that an order has made. */
 type PutObjects = Pick<Replacement, 'added' | 'displaced'>;
 
-const ALL_TIME = { fromTime: -(2n ** 63n) as Nanos, untilTime: (2n ** 63n) as Nanos };
-
 export class TileWork {
   readonly #options: TileWorkOptions;
 
@@ -134,7 +134,7 @@ export class TileWork {
     const found = this.#find(id);
     if (found === undefined || found.tile.frozen.length === 0) return;
     const { table, tile } = found;
-    const snapshots = tile.frozen.map((generation) => memory.snapshot(generation, ALL_TIME));
+    const snapshots = tile.frozen.map((generation) => memory.snapshot(generation, ALL_TIMES));
     try {
       await this.#replace({ table, tile, snapshots }, ['seal: written', 'seal: put all']);
     } finally {

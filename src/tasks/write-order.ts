@@ -11,9 +11,11 @@
  * order in which they are written, and go from the shared memory to the file as they are. Others
  * are joined and sorted by the engine.
  */
+
 import { known } from '../base/assert.ts';
 import type { Nanos } from '../base/brand.ts';
 import { SEAL_REJECTED_ROWS_MAX } from '../base/limits/write.ts';
+import { ALL_TIMES } from '../base/types.ts';
 import { type Engine, readRows, type VectorValue } from '../engine/api.ts';
 import { nodeDisk } from '../host/node-disk.ts';
 import {
@@ -62,7 +64,6 @@ interface Span {
   readonly untilTime: Nanos;
 }
 
-const ALL_TIME: Span = { fromTime: -(2n ** 63n) as Nanos, untilTime: (2n ** 63n) as Nanos };
 /** The number of times that are looked at to find where the parts begin. */
 const TIMES_SAMPLED = 1_000_000;
 /**
@@ -252,9 +253,9 @@ async function spansOf(engine: Engine, sources: Sources, pieces: number): Promis
   const { hotRows, storedRows } = sizesOf(sources);
   const rows = hotRows + storedRows;
   const parts = objectsFor(rows, sources.order.objectRowsMax) * pieces;
-  if (parts === 1) return [ALL_TIME];
+  if (parts === 1) return [ALL_TIMES];
   const shares = Array.from({ length: parts - 1 }, (_, at) => (at + 1) / parts);
-  const times = relationsIn(sources, ALL_TIME, [{ kind: 'time' }])
+  const times = relationsIn(sources, ALL_TIMES, [{ kind: 'time' }])
     .map((relation) => `SELECT time FROM (${relation})`)
     .join(' UNION ALL ');
   const percent = (100 * TIMES_SAMPLED) / rows;
@@ -265,9 +266,9 @@ async function spansOf(engine: Engine, sources: Sources, pieces: number): Promis
   );
   const found = known(row, 'a row of quantiles')[0] as readonly Nanos[] | null;
   const bounds = [...new Set(found ?? [])].sort((a, b) => (a < b ? -1 : 1));
-  return [ALL_TIME.fromTime, ...bounds].map((fromTime, at) => ({
+  return [ALL_TIMES.fromTime, ...bounds].map((fromTime, at) => ({
     fromTime,
-    untilTime: bounds[at] ?? ALL_TIME.untilTime,
+    untilTime: bounds[at] ?? ALL_TIMES.untilTime,
   }));
 }
 
@@ -293,8 +294,8 @@ function relationsIn(
 ): readonly string[] {
   const stored = objectsRelation({ objects, columns, where: span, ...(named && { named }) });
   const conditions = [
-    ...(span.fromTime === ALL_TIME.fromTime ? [] : [`time >= CAST('${span.fromTime}' AS BIGINT)`]),
-    ...(span.untilTime === ALL_TIME.untilTime
+    ...(span.fromTime === ALL_TIMES.fromTime ? [] : [`time >= CAST('${span.fromTime}' AS BIGINT)`]),
+    ...(span.untilTime === ALL_TIMES.untilTime
       ? []
       : [`time < CAST('${span.untilTime}' AS BIGINT)`]),
   ];

@@ -1,16 +1,14 @@
 /** Copies rows out of memory that will soon be used for others. */
-import type { Nanos } from '../../base/brand.ts';
+import { ALL_TIMES } from '../../base/types.ts';
 import { SharedArena } from '../chunks/arena.ts';
 import { imageOf, tileOf } from '../tile/tile-image.ts';
 import { takeSnapshot } from './snapshot.ts';
 import { TileReader } from './tile-reader.ts';
-
-const EVERYTHING = { fromTime: -(2n ** 63n) as Nanos, untilTime: (2n ** 63n) as Nanos };
 
 /** Returns the same rows in memory of their own, which is freed with the reader. */
 export async function copiedTile(reader: TileReader): Promise<TileReader> {
   const columns = new Set(reader.layouts.flatMap((layout) => layout.columns.map(({ id }) => id)));
   const arena = new SharedArena();
   const tile = await tileOf(imageOf(reader, columns), arena);
-  return new TileReader(arena.slabs, takeSnapshot(arena, tile, EVERYTHING).descriptor);
+  return new TileReader(arena.slabs, takeSnapshot(arena, tile, ALL_TIMES).descriptor);
 }

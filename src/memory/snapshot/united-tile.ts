@@ -7,8 +7,10 @@
  *
  * The tile is made where the tiles are read, in memory of its own that is freed with the reader.
  */
-import type { GenerationId, Nanos, TableId } from '../../base/brand.ts';
+
+import type { GenerationId, TableId } from '../../base/brand.ts';
 import type { StoredType } from '../../base/types.ts';
+import { ALL_TIMES } from '../../base/types.ts';
 import { SharedArena } from '../chunks/arena.ts';
 import type { Block } from '../chunks/block.ts';
 import { EntryEncoder } from '../log/entry-encoder.ts';
@@ -27,7 +29,6 @@ export interface TileRow {
 /** The memory store gives no generation this number. */
 const NO_GENERATION = 0 as GenerationId;
 const NOWHERE = { high: 0, low: 0 };
-const EVERYTHING = { fromTime: -(2n ** 63n) as Nanos, untilTime: (2n ** 63n) as Nanos };
 /** Number of rows that are added to the tile at once. */
 const BATCH_ROWS = 4096;
 
@@ -75,7 +76,7 @@ export class UnitedTile {
   /** Reads all rows. No row can be added after this call. */
   reader(): TileReader {
     this.#apply();
-    const { descriptor } = takeSnapshot(this.#arena, this.#tile, EVERYTHING);
+    const { descriptor } = takeSnapshot(this.#arena, this.#tile, ALL_TIMES);
     return new TileReader(this.#arena.slabs, descriptor);
   }
 

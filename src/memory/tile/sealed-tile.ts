@@ -8,8 +8,10 @@
  * has lent. The image goes to the main thread, which makes the rows readable for all threads
  * (`MemoryStore.bring`).
  */
+
 import { assert, known } from '../../base/assert.ts';
-import type { GenerationId, Nanos, TableId } from '../../base/brand.ts';
+import type { GenerationId, TableId } from '../../base/brand.ts';
+import { ALL_TIMES } from '../../base/types.ts';
 import type { VectorView } from '../../engine/api.ts';
 import { byteOf, SharedArena, type Slabs, slabOf } from '../chunks/arena.ts';
 import { type Block, setNull } from '../chunks/block.ts';
@@ -64,8 +66,6 @@ const NO_GENERATION = 0 as GenerationId;
 
 /** Coordinates matter only for cutting tiles of a table, which does not happen to this one. */
 const NOWHERE = { high: 0, low: 0 };
-
-const EVERYTHING = { fromTime: -(2n ** 63n) as Nanos, untilTime: (2n ** 63n) as Nanos };
 
 /**
  * A tile of at most so many bytes uses memory that others of its thread have used before. The
@@ -151,7 +151,7 @@ export class SealedTile {
   /** Call this when all columns have been filled. */
   image(): TileImage {
     this.#publish();
-    const { descriptor, release } = takeSnapshot(this.#arena, this.#tile, EVERYTHING);
+    const { descriptor, release } = takeSnapshot(this.#arena, this.#tile, ALL_TIMES);
     const image = wholeImageOf(new TileReader(this.#arena.slabs, descriptor));
     if (this.#lent === undefined) return image;
     release();

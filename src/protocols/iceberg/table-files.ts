@@ -9,10 +9,12 @@
  * that are still in a file, and those of a deletion list, are named in another one, by their
  * positions, as deleted.
  */
+
 import { known } from '../../base/assert.ts';
 import type { Nanos, TableId, TileId } from '../../base/brand.ts';
 import { ServiceError } from '../../base/errors.ts';
 import { SNAPSHOT_FILES_MAX } from '../../base/limits/doors.ts';
+import { ALL_TIMES } from '../../base/types.ts';
 import type { Catalog, TableEntry } from '../../catalog/api.ts';
 import { type Clock, nowNanos } from '../../host/clock.ts';
 import { type Disk, writeWhole } from '../../host/disk.ts';
@@ -96,7 +98,6 @@ export function locationOf(table: TableId): string {
 }
 
 const HOUR_NANOS = 3_600_000_000_000n;
-const ALL_TIME = { fromTime: -(2n ** 63n) as Nanos, untilTime: (2n ** 63n) as Nanos };
 
 export class TableFiles {
   readonly #parts: TableFilesParts;
@@ -124,7 +125,7 @@ export class TableFiles {
     }
     const elsewhere = shared && (await RowsElsewhere.begin(shared));
     for (;;) {
-      const bringing = elsewhere?.bring(table, ALL_TIME);
+      const bringing = elsewhere?.bring(table, ALL_TIMES);
       if (bringing === undefined) break;
       await bringing;
     }
@@ -225,8 +226,8 @@ export class TableFiles {
       const pinned = objects.filter((object) => this.#isFresh(object));
       const pins = new Map(pinned.map((object) => [object.key, magnetic.pin([object])]));
       const generations = generationsOf(tile);
-      const brought = generations.map((each) => elsewhere?.snapshot(each, ALL_TIME));
-      const hot = generations.map((each, at) => brought[at] ?? memory.snapshot(each, ALL_TIME));
+      const brought = generations.map((each) => elsewhere?.snapshot(each, ALL_TIMES));
+      const hot = generations.map((each, at) => brought[at] ?? memory.snapshot(each, ALL_TIMES));
       // Nobody tells whether rows of other members have changed, so these count as new each time.
       const states = generations.map((each, at) =>
         brought[at] ? `brought ${++this.#broughtTimes}` : memory.usageOf(each)?.state,

@@ -10,6 +10,7 @@
  * rewriting.
  */
 
+import { sumOf } from '../../base/arithmetic.ts';
 import { assertNever } from '../../base/assert.ts';
 import { GROUPING_KEYS_MAX, GROUPING_SETS_MAX } from '../../base/limits/query.ts';
 import { textOf } from '../parse/api.ts';
@@ -209,7 +210,7 @@ function setsOf(element: ast.GroupingElement, key: (node: ast.Expression) => Exp
 
 /** Checks how many keys the product of two lists of sets would have. */
 function checkKeys({ at }: ast.GroupingElement, left: Sets, right: Sets): void {
-  const keysOf = (sets: Sets): number => sets.reduce((sum, set) => sum + set.length, 0);
+  const keysOf = (sets: Sets): number => sumOf(sets, (set) => set.length);
   const count = keysOf(left) * right.length + keysOf(right) * left.length;
   if (count <= GROUPING_KEYS_MAX) return;
   const text = `The grouping sets of GROUP BY have ${count} keys in all but can have at most`;

@@ -7,6 +7,7 @@
  * Names of options, and words such as 'csv', are accepted in any case. Options for CSV have no
  * effect on Parquet. Encryption is accepted and has no effect, because the bucket decides about it.
  */
+import { sumOf } from '../../base/arithmetic.ts';
 import { type ServiceError, validation } from '../../base/errors.ts';
 import { BUCKET_KEY_BYTES_MAX } from '../../base/limits/buckets.ts';
 import {
@@ -157,7 +158,7 @@ function checkPartitions(
 function checkKeyLength(prefix: string, partitions: readonly string[]): void {
   const room = BUCKET_KEY_BYTES_MAX - UNLOAD_NAME_BYTES - 'results/'.length;
   const ofPrefix = utf8Bytes(prefix);
-  const ofPartitions = partitions.reduce((sum, name) => sum + utf8Bytes(name) + '=/'.length, 0);
+  const ofPartitions = sumOf(partitions, (name) => utf8Bytes(name) + '=/'.length);
   const names = partitions.join(', ');
   const using =
     ofPrefix > room

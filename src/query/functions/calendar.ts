@@ -137,17 +137,9 @@ export function splitNanos(nanos: bigint): SplitNanos {
   return splitCells(halves[0] ?? 0, halves[1] ?? 0);
 }
 
-export function floorDiv(a: bigint, b: bigint): bigint {
-  const quotient = a / b;
-  return a % b !== 0n && a < 0n !== b < 0n ? quotient - 1n : quotient;
-}
-
-const INT64_MIN = -(2n ** 63n);
-const INT64_MAX = 2n ** 63n - 1n;
-
 /** Returns the value if it is a timestamp, from 1677-09-21 to 2262-04-11, and fails otherwise. */
 export function checkedNanos(nanos: bigint): bigint {
-  if (nanos < INT64_MIN || nanos > INT64_MAX) throw new Error('timestamp out of range');
+  if (BigInt.asIntN(64, nanos) !== nanos) throw new Error('timestamp out of range');
   return nanos;
 }
 

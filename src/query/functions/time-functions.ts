@@ -3,13 +3,13 @@
  * named by text. What plain arithmetic on 64-bit numbers can do is SQL
  * (analyse/functions/datetime.ts).
  */
+import { floorDiv, floorTo } from '../../base/arithmetic.ts';
 import { SEQUENCE_ENTRIES_MAX } from '../../base/limits/query.ts';
 import {
   addMonthsToDays,
   checkedNanos,
   civilFromDays,
   daysFromCivil,
-  floorDiv,
   isoDayOfWeek,
   NANOS_PER_DAY,
   nanosOf,
@@ -72,7 +72,7 @@ function truncateTo(unit: string, nanos: bigint, kind = 'Timestamp'): bigint {
   }
   if (size === undefined || size < 1_000_000n) throw badUnit(unit, kind);
   if (lower === 'week') return nanosOf(days - isoDayOfWeek(days) + 1, 0n);
-  return checkedNanos(floorDiv(nanos, size) * size);
+  return checkedNanos(floorTo(nanos, size));
 }
 
 function addUnits(unit: string, count: bigint, nanos: bigint, kind = 'Timestamp'): bigint {
@@ -179,7 +179,7 @@ export const timeFunctions = defineFunctions({
     monthSequence({ start, stop, months }, addMonthsToDays),
   'fn_bin(bigint, bigint) -> bigint': (nanos, interval) => {
     if (interval <= 0n) throw new Error('bin interval must be positive');
-    return checkedNanos(floorDiv(nanos, interval) * interval);
+    return checkedNanos(floorTo(nanos, interval));
   },
   'fn_timestamp_trunc(varchar, bigint) -> bigint': (unit, nanos) => truncateTo(unit, nanos),
   'fn_date_trunc(varchar, integer) -> integer': (unit, days) => {

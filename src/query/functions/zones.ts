@@ -2,8 +2,8 @@
  * Times in other zones than UTC. A timestamp has no zone: one that was moved shows what clocks in
  * the zone show.
  */
+import { floorDiv } from '../../base/arithmetic.ts';
 import { zoneNamed } from '../../formats/api.ts';
-import { floorDiv } from './calendar.ts';
 import { keepingPatterns } from './keeping-patterns.ts';
 
 const SECOND = 1_000_000_000n;

@@ -6,6 +6,7 @@
  * decided there, so rare expressions and those that could fail are left out. Nothing here throws.
  */
 
+import { floorDiv, floorTo } from '../../base/arithmetic.ts';
 import type { Expression, ExpressionOf, LiteralValue } from '../analyse/typed.ts';
 import { addMonthsToDays, NANOS_PER_DAY } from '../functions/calendar.ts';
 import { attempt, parseIsoTimestamp, parseTimestamp } from '../functions/parse-time.ts';
@@ -59,7 +60,7 @@ function foldCast(cast: ExpressionOf<'cast'>, constants: Constants): Constant | 
   }
   if (to === 'bigint' && from === 'integer' && typeof value === 'number') return BigInt(value);
   if (to === 'date' && from === 'timestamp' && typeof value === 'bigint') {
-    return Number(floorTo(value, NANOS_PER_DAY) / NANOS_PER_DAY);
+    return Number(floorDiv(value, NANOS_PER_DAY));
   }
   return undefined;
 }
@@ -140,7 +141,7 @@ function foldCall(
     case 'localtimestamp':
       return type.kind === 'timestamp' ? constants.nowNanos : undefined;
     case 'current_date':
-      return Number(floorTo(constants.nowNanos, NANOS_PER_DAY) / NANOS_PER_DAY);
+      return Number(floorDiv(constants.nowNanos, NANOS_PER_DAY));
     case 'ago': {
       const interval = foldTyped(args[0], 'interval-day-second', constants);
       return interval === undefined ? undefined : inRange(constants.nowNanos - interval);
@@ -201,9 +202,4 @@ function foldTruncation(args: readonly Expression[], constants: Constants): bigi
   const nanos = typeof unit === 'string' ? TRUNCATIONS[unit.toLowerCase()] : undefined;
   if (time === undefined || nanos === undefined) return undefined;
   return inRange(floorTo(time, nanos));
-}
-
-function floorTo(value: bigint, step: bigint): bigint {
-  const remainder = value % step;
-  return value - (remainder < 0n ? remainder + step : remainder);
 }

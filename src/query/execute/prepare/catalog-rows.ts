@@ -5,6 +5,7 @@
  * Rows are sorted by name, except for the columns of a table, which have the order of SELECT *.
  */
 
+import { sumOf } from '../../../base/arithmetic.ts';
 import { assertNever, known } from '../../../base/assert.ts';
 import { type LikePattern, likeMatcher } from '../../../base/like-matcher.ts';
 import { quotedName, quotedText } from '../../../base/sql-quotes.ts';
@@ -231,5 +232,5 @@ function share(place: bigint): string {
 }
 
 function sum(numbers: readonly number[]): string {
-  return String(numbers.reduce((total, number) => total + number, 0));
+  return String(sumOf(numbers, (number) => number));
 }

@@ -7,6 +7,7 @@
  *   with ANALYZE: the time of each step, and the number of rows and pages (fetched-pages.ts)
  */
 
+import { sumOf } from '../../../base/arithmetic.ts';
 import type { TableEntry } from '../../../catalog/api.ts';
 import type { SnapshotRequest } from '../../../memory/api.ts';
 import { prunedTiles, type TileSources } from '../../../scan/api.ts';
@@ -118,7 +119,7 @@ export function reportOf(
   const { hot, objects } = kindsOf(sources);
   const all = index.within(table.id);
   const sum = (of: 'rows' | 'bytes' | 'series'): number =>
-    hot.reduce((total, { statistics }) => total + statistics[of], 0);
+    sumOf(hot, ({ statistics }) => statistics[of]);
   const ids = prunedTiles(index, table, request).tiles.map(({ id }) => id);
   return {
     ...{ plan, table, ...facts },
@@ -127,11 +128,11 @@ export function reportOf(
     tiles: { read: sources.tiles, all: all.length, ids: ids.sort((a, b) => a - b) },
     objects: {
       read: objects.length,
-      all: all.reduce((total, tile) => total + tile.objects.length, 0),
+      all: sumOf(all, (tile) => tile.objects.length),
     },
     merged: sources.contests.length,
     hotSeries: sum('series'),
-    rows: sum('rows') + objects.reduce((total, object) => total + object.rows, 0),
-    bytes: sum('bytes') + objects.reduce((total, object) => total + object.bytes, 0),
+    rows: sum('rows') + sumOf(objects, (object) => object.rows),
+    bytes: sum('bytes') + sumOf(objects, (object) => object.bytes),
   };
 }

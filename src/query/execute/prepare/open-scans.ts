@@ -7,6 +7,7 @@
  *                              ├ in memory ────► a part, for SQL or for rows as they are
  *                              └ objects too ──► a relation of several branches, for SQL
  */
+import { sumOf } from '../../../base/arithmetic.ts';
 import { known } from '../../../base/assert.ts';
 import type { GenerationId } from '../../../base/brand.ts';
 import { ORDERED_SERIES_MAX } from '../../../base/limits/query.ts';
@@ -301,7 +302,7 @@ export class OpenScans {
     const reading = readingOfObjects(kernel, scan.sources.objects, request, residents.bytesMax);
     if (reading === 'extracted') return extractingShares(objects);
     if (reading === 'by-sql' && !isRest && !this.#isWorthWaiting(scan)) return undefined;
-    const bytes = objects.reduce((sum, { resident }) => sum + residentBytes(resident), 0);
+    const bytes = sumOf(objects, ({ resident }) => residentBytes(resident));
     return bytes > residents.bytesMax ? undefined : objects.map((object) => [object]);
   }
 
@@ -326,8 +327,7 @@ export class OpenScans {
   #isInOrder(scan: OpenScan, kernel: ScanKernel): boolean {
     if (!this.#isInMemory(scan)) return false;
     const hot = hotOf(scan.sources);
-    if (hot.reduce((sum, { statistics }) => sum + statistics.series, 0) > ORDERED_SERIES_MAX)
-      return false;
+    if (sumOf(hot, ({ statistics }) => statistics.series) > ORDERED_SERIES_MAX) return false;
     const late = scan.sources.contests.reduce((sum, contest) => {
       const sizes = contest.hot.map(({ statistics }) => statistics.rows);
       return sum + rowsOf(contest.hot.map(({ statistics }) => statistics)) - Math.max(...sizes);

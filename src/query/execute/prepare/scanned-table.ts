@@ -2,8 +2,10 @@
  * Describes what a planned scan reads of its table to those who read it: columns by ids of the
  * catalog instead of names, and sources by what they are.
  */
+import { larger } from '../../../base/arithmetic.ts';
 import { assertNever, known } from '../../../base/assert.ts';
 import type { Nanos } from '../../../base/brand.ts';
+import { ALL_TIMES } from '../../../base/types.ts';
 import type { SchemaColumn, TableEntry } from '../../../catalog/api.ts';
 import type { MagneticStore } from '../../../magnetic/api.ts';
 import type { SnapshotRequest } from '../../../memory/api.ts';
@@ -29,8 +31,6 @@ import type { ColumnRef } from '../../analyse/api.ts';
 import type { DirectRows, ScanPlan } from '../../plan/api.ts';
 import { type CatalogLookup, HIDDEN_COLUMNS } from './catalog-lookup.ts';
 
-const TIME_MIN = -(1n << 63n);
-const TIME_MAX = 1n << 63n;
 const HOUR_NANOS = 3_600_000_000_000n;
 
 export class ScannedTable {
@@ -88,11 +88,11 @@ export class ScannedTable {
 function requestOf(plan: ScanPlan, table: TableEntry, nowNanos: bigint): SnapshotRequest {
   const { memoryHours, magneticDays } = table.retention;
   const oldest = nowNanos - BigInt(memoryHours + magneticDays * 24) * HOUR_NANOS;
-  const { from = TIME_MIN, until = TIME_MAX } = plan.time;
-  const fromTime = (from > oldest ? from : oldest) as Nanos;
+  const { from = ALL_TIMES.fromTime, until = ALL_TIMES.untilTime } = plan.time;
+  const fromTime = larger(from, oldest) as Nanos;
   return {
     fromTime,
-    untilTime: (until > fromTime ? until : fromTime) as Nanos,
+    untilTime: larger(until, fromTime) as Nanos,
     ...(plan.measureNames && { measureNames: plan.measureNames }),
     dimensions: new Map(
       plan.dimensionEquals.map(({ dimension, values }) => [

@@ -14,7 +14,7 @@
  * own columns have the names that the lowering gives them.
  */
 
-import type { Nanos } from '../../../base/brand.ts';
+import { ALL_TIMES } from '../../../base/types.ts';
 import type { TableEntry } from '../../../catalog/api.ts';
 import {
   type Held,
@@ -48,8 +48,6 @@ export interface RelationRequest {
   readonly magnetic: Pick<MagneticStore, 'readable'>;
   readonly newScanId: () => number;
 }
-
-const ANY_TIME = { fromTime: -(2n ** 63n) as Nanos, untilTime: (2n ** 63n) as Nanos };
 
 export function tableRelation(request: RelationRequest): RelationParts {
   const builder = new RelationBuilder(request);
@@ -138,7 +136,7 @@ class RelationBuilder {
       ({ minTime, maxTime }) => rows.fromTime <= minTime && maxTime < rows.untilTime,
     );
     const cut = objects.filter((object) => !whole.includes(object));
-    const relations = [[whole, { ...rows, ...ANY_TIME }] as const, [cut, rows] as const].flatMap(
+    const relations = [[whole, { ...rows, ...ALL_TIMES }] as const, [cut, rows] as const].flatMap(
       ([some, where]) => {
         const { measureNames, ...others } = where;
         const isNamed = some.every((object) =>

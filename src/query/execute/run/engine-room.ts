@@ -12,6 +12,7 @@
  *
  * statement-pages.ts limits how many statements run at once.
  */
+import { sumOf } from '../../../base/arithmetic.ts';
 import { known } from '../../../base/assert.ts';
 import { ROOM_STOP_MS_MAX, WORKERS_RETIRED_MAX } from '../../../base/limits/query.ts';
 import type { Logger } from '../../../host/logger.ts';
@@ -192,10 +193,7 @@ export class EngineRoom {
   }
 
   #stopForMemory(bytes: number): void {
-    const stopped = this.#allWorkers().reduce(
-      (count, worker) => count + worker.stopMaking('out-of-memory'),
-      0,
-    );
+    const stopped = sumOf(this.#allWorkers(), (worker) => worker.stopMaking('out-of-memory'));
     this.#options.metrics.memoryStops.inc(stopped);
     this.#options.logger.error({ bytes, stopped }, 'queries hold too much memory; stopping them');
   }

@@ -10,6 +10,7 @@
  * The queries that dashboards ask most are little. They never wait for a free worker, so long
  * queries do not delay them.
  */
+import { floorDiv, sumOf } from '../../../base/arithmetic.ts';
 import {
   IN_PLACE_CELLS_GUESSED_MAX,
   IN_PLACE_CELLS_MAX,
@@ -17,7 +18,6 @@ import {
   PART_CELLS_MIN,
 } from '../../../base/limits/query.ts';
 import {
-  binStart,
   columnsRead,
   contestCells,
   dividedPart,
@@ -93,15 +93,13 @@ function readCells(scan: GroupsPart, result: DirectResult): number {
 
 /** Returns about how many columns there are in all groups that were made elsewhere. */
 function mergedColumns({ groups = [] }: GroupsPart): number {
-  return groups.reduce((sum, { length }) => sum + length, 0) / MERGED_BYTES;
+  return sumOf(groups, ({ length }) => length) / MERGED_BYTES;
 }
 
 /** Returns about how many groups a kernel makes in this thread. */
 function groupsIn({ kernel, sources }: GroupsPart): number {
   const made = groupsMax(kernel, extentsOf(sources.filter(isInMemory)));
-  const summed = sources.reduce((sum, source) => {
-    return isSummed(source) ? sum + summedCells(source) : sum;
-  }, 0);
+  const summed = sumOf(sources.filter(isSummed), summedCells);
   if (summed === 0 || kernel.keys.length === 0) return made;
   return made + summed / (isBySeriesAndTime(kernel) ? 1 : CELLS_PER_GROUP);
 }
@@ -226,8 +224,8 @@ export function* nearBins(part: GroupsPart, direct: DirectResult): Generator<Nea
   const times = timesOf(extentsOf(sources));
   if (times === undefined) return;
   const wanted = limit + offset;
-  const oldestBin = binStart(times.first, key.nanos) / key.nanos;
-  const newestBin = binStart(times.last, key.nanos) / key.nanos;
+  const oldestBin = floorDiv(times.first, key.nanos);
+  const newestBin = floorDiv(times.last, key.nanos);
   for (let bins = wanted; bins > 0n && bins <= (newestBin - oldestBin) / 2n; bins *= WIDENING) {
     const near = first?.descending
       ? { from: (newestBin - bins + 1n) * key.nanos }

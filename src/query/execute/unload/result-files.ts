@@ -14,6 +14,7 @@
  * holds most rows in memory writes them when all files together hold too much.
  */
 
+import { sumOf } from '../../../base/arithmetic.ts';
 import { assert } from '../../../base/assert.ts';
 import { UNLOAD_MEMORY_BYTES_MAX, UNLOAD_PARTITIONS_MAX } from '../../../base/limits/unload.ts';
 import type { ResultChunk, ResultStream } from '../../../engine/api.ts';
@@ -164,7 +165,7 @@ export class ResultFiles {
     reduce: (largest: OpenFile) => Promise<void>,
   ): Promise<void> {
     const files = [...this.#open.values()].map((file) => ({ file, size: sizeOf(file) }));
-    let sum = files.reduce((total, { size }) => total + size, 0);
+    let sum = sumOf(files, ({ size }) => size);
     if (sum <= most) return;
     files.sort((a, b) => b.size - a.size);
     for (const { file, size } of files) {
@@ -197,7 +198,7 @@ export class ResultFiles {
       if ((error as NodeJS.ErrnoException).code !== 'ENOSPC') throw error;
       throw new RunFailure('out-of-disk', String(error));
     }
-    const written = bytes.reduce((sum, { length }) => sum + length, 0);
+    const written = sumOf(bytes, ({ length }) => length);
     open.bytes += written;
     this.#place.takenBytes += written;
   }

@@ -9,6 +9,7 @@
  * If the statement fails, the files that are in the bucket stay there, as in the service.
  */
 
+import { sumOf } from '../../../base/arithmetic.ts';
 import { known } from '../../../base/assert.ts';
 import { BUCKET_KEY_BYTES_MAX } from '../../../base/limits/buckets.ts';
 import { UNLOAD_UPLOADS_MAX } from '../../../base/limits/unload.ts';
@@ -127,8 +128,8 @@ export class UnloadPages implements PageSource {
     const files = this.#files;
     return {
       partitions: this.#folders.size,
-      rows: files.reduce((sum, { rows }) => sum + rows, 0),
-      bytes: files.reduce((sum, { bytes }) => sum + bytes, 0),
+      rows: sumOf(files, ({ rows }) => rows),
+      bytes: sumOf(files, ({ bytes }) => bytes),
     };
   }
 }
@@ -152,8 +153,8 @@ export function manifestJson(files: readonly ManifestFile[], format: Unload['for
       file_metadata: { content_length_in_bytes: bytes, row_count: rows },
     })),
     query_metadata: {
-      content_length_in_bytes: files.reduce((sum, { bytes }) => sum + bytes, 0),
-      total_row_count: files.reduce((sum, { rows }) => sum + rows, 0),
+      content_length_in_bytes: sumOf(files, ({ bytes }) => bytes),
+      total_row_count: sumOf(files, ({ rows }) => rows),
       result_format: format,
       result_version: 'Amazon Timestream version 1.0.0',
     },

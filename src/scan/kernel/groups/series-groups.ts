@@ -8,6 +8,7 @@
  * they are kept in one array of integers instead of objects.
  */
 
+import { sumOf } from '../../../base/arithmetic.ts';
 import { known } from '../../../base/assert.ts';
 import { GroupTable } from '../../../base/group-table.ts';
 import { TextNumbers } from '../../../memory/api.ts';
@@ -37,10 +38,7 @@ export class SeriesGroups {
   constructor(kernel: ScanKernel, tiles: readonly OpenTile[]) {
     this.#tiles = tiles;
     this.#columns = kernel.keys.flatMap((key) => (key.kind === 'series' ? [key.column] : []));
-    const seriesMax = tiles.reduce(
-      (sum, { reader }) => sum + reader.descriptor.statistics.series,
-      0,
-    );
+    const seriesMax = sumOf(tiles, ({ reader }) => reader.descriptor.statistics.series);
     this.#ofSegment = new Int32Array(SEGMENT_INTS * seriesMax);
     this.#first = new Int32Array(seriesMax + 1).fill(NO_SEGMENT);
     this.#last = new Int32Array(seriesMax + 1);

@@ -5,6 +5,7 @@
  *     host a, 02:00: 360 rows, sum(cpu) 41.5  ──►  group (a, bin of 02:00): count 360, sum 41.5
  *     host a, 03:00: 360 rows, sum(cpu) 39.0  ──►  group (a, bin of 03:00): count 360, sum 39.0
  */
+import { floorTo } from '../../../base/arithmetic.ts';
 import { assert, known } from '../../../base/assert.ts';
 import {
   ALL_TIMES_NANOS,
@@ -15,7 +16,6 @@ import {
   type SummaryDetail,
 } from '../../../magnetic/api.ts';
 import type { SeriesSource } from '../rows/open-tile.ts';
-import { binStart } from '../rows/open-tile.ts';
 import { seriesTest } from '../rows/series-filter.ts';
 import type {
   Computed,
@@ -137,7 +137,7 @@ class SummedCells {
       const span = spans[this.#cell(at)]!;
       let start = starts.get(span);
       if (start === undefined) {
-        start = binStart(BigInt(span) * spanNanos, key.nanos);
+        start = floorTo(BigInt(span) * spanNanos, key.nanos);
         starts.set(span, start);
       }
       times[at] = start;

@@ -2,6 +2,7 @@
  * Describes a tile that is open for reading, the rows of the slice that is being read, and ranges
  * of times, by which these are narrowed.
  */
+import { larger, smaller } from '../../../base/arithmetic.ts';
 import { CHUNK_ROWS_MAX } from '../../../base/limits/store.ts';
 import type { ScanDictionary } from '../../../engine/api.ts';
 import type { TileReader } from '../../../memory/api.ts';
@@ -104,26 +105,9 @@ export function timeAt({ reader }: OpenTile, slice: number, row: number): bigint
 
 /** Returns the range of the times that are in both ranges. */
 export function narrowed(a: TimeRange, b: TimeRange): TimeRange {
-  const froms = [a.from, b.from].filter((from) => from !== undefined);
-  const untils = [a.until, b.until].filter((until) => until !== undefined);
-  return {
-    ...(froms.length > 0 && { from: latest(froms) }),
-    ...(untils.length > 0 && { until: earliest(untils) }),
-  };
-}
-
-function earliest(times: readonly bigint[]): bigint {
-  return times.reduce((first, time) => (time < first ? time : first));
-}
-
-function latest(times: readonly bigint[]): bigint {
-  return times.reduce((last, time) => (time > last ? time : last));
-}
-
-/** Returns the start of the bin that holds the time. */
-export function binStart(time: bigint, nanos: bigint): bigint {
-  const rest = time % nanos;
-  return time - (rest < 0n ? rest + nanos : rest);
+  const from = a.from === undefined ? b.from : larger(a.from, b.from ?? a.from);
+  const until = a.until === undefined ? b.until : smaller(a.until, b.until ?? a.until);
+  return { ...(from !== undefined && { from }), ...(until !== undefined && { until }) };
 }
 
 /**
