@@ -16,7 +16,7 @@
 export { type Engine, openEngine, type RunOptions } from './engine.ts';
 export { EngineError, type EngineErrorKind } from './engine-error.ts';
 export type { EngineOptions } from './open-database.ts';
-export { perRow, type RowFunction, readRows } from './per-row.ts';
+export { perRow, type RowFunction, readerOf, readRows } from './per-row.ts';
 export type { AbortSignalLike, ResultChunk, ResultStream } from './query-stream.ts';
 export type { ArgumentType, ScalarFunction, VectorValue } from './scalar-function.ts';
 export {

@@ -39,6 +39,7 @@ export type {
   TextCondition,
   TimeRange,
 } from './kernel/scan-kernel.ts';
+export { valueKeyOf } from './kernel/scan-kernel.ts';
 export {
   contestCells,
   extentsOf,

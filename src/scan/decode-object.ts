@@ -8,6 +8,7 @@
  * The summary tells the series, and how many rows each has. Objects without one are grouped by SQL.
  * Both describe the base of an object with a deletion list, whose rows are then left out.
  */
+
 import { floorDiv, sumOf } from '../base/arithmetic.ts';
 import { known } from '../base/assert.ts';
 import { EXTRACT_GAP_ROWS_MAX } from '../base/limits/query.ts';
@@ -35,6 +36,7 @@ import {
   type TileImage,
 } from '../memory/api.ts';
 import { type Stretch, withoutListed } from './deletion-list.ts';
+import { passingCells, wantedSeries } from './kernel/groups/summed-groups.ts';
 import type { ObjectSource } from './part.ts';
 import { type ResidentObject, residentBytes } from './resident-object.ts';
 import { RunFailure } from './run-failure.ts';
@@ -208,7 +210,8 @@ export async function extractRows(
 /** Finds the cells whose series and spans are wanted, and where their rows are. */
 function extractOf(summary: ObjectSummary, request: SnapshotRequest): Extract {
   const { series, spans, rows, spanNanos } = summary;
-  const isWanted = seriesTest(summary, request);
+  const passing = passingCells(wantedSeries(request), summary);
+  let next = 0;
   const firstSpan = floorDiv(request.fromTime, spanNanos);
   const lastSpan = floorDiv(request.untilTime - 1n, spanNanos);
   const stretches: { from: number; until: number }[] = [];
@@ -219,7 +222,9 @@ function extractOf(summary: ObjectSummary, request: SnapshotRequest): Extract {
   for (let cell = 0; cell < series.length; cell++) {
     const from = at;
     at += rows[cell]!;
-    const isIn = spans[cell]! >= firstSpan && spans[cell]! <= lastSpan && isWanted(series[cell]!);
+    const isPassing = passing[next] === cell;
+    if (isPassing) next++;
+    const isIn = isPassing && spans[cell]! >= firstSpan && spans[cell]! <= lastSpan;
     if (!isIn) {
       between.push(cell);
       continue;
@@ -237,25 +242,4 @@ function extractOf(summary: ObjectSummary, request: SnapshotRequest): Extract {
 
 function add(counts: Map<number, number>, series: number, rows: number): void {
   counts.set(series, (counts.get(series) ?? 0) + rows);
-}
-
-function seriesTest(
-  { dimensions, measureNames }: ObjectSummary,
-  request: SnapshotRequest,
-): (series: number) => boolean {
-  const tests = [...(request.dimensions ?? [])].map(([id, values]) =>
-    textTest(dimensions.get(id), values),
-  );
-  if (request.measureNames !== undefined) tests.push(textTest(measureNames, request.measureNames));
-  return (series) => tests.every((test) => test(series));
-}
-
-function textTest(
-  texts: SeriesTexts | undefined,
-  values: readonly string[],
-): (series: number) => boolean {
-  const wanted = new Set(values.map((value) => texts?.texts.indexOf(value) ?? -1));
-  wanted.delete(-1);
-  const codes = texts?.codes;
-  return (series) => wanted.has(codes?.[series] ?? -1);
 }

@@ -10,6 +10,7 @@
  * this, or that cannot be read, judges no row: rows that lose to it drop out when their tile is
  * merged.
  */
+import { larger, smaller } from '../base/arithmetic.ts';
 import type { GenerationId, TileId } from '../base/brand.ts';
 import type { TableEntry } from '../catalog/api.ts';
 import type { MagneticStore } from '../magnetic/api.ts';
@@ -132,12 +133,8 @@ function overlapping(
   times: readonly bigint[],
   objects: readonly TileObject[],
 ): readonly TileObject[] {
-  const [first = 0n, ...others] = times;
-  let [from, to] = [first, first];
-  for (const time of others) {
-    if (time < from) from = time;
-    else if (time > to) to = time;
-  }
+  if (times.length === 0) return [];
+  const [from, to] = [times.reduce(smaller), times.reduce(larger)];
   return objects.filter(({ minTime, maxTime }) => minTime <= to && from <= maxTime);
 }
 

@@ -2,11 +2,11 @@
  * Estimates what a kernel will read, and how many groups and states it will make, before it reads
  * any rows. Pure.
  */
-import { sumOf } from '../base/arithmetic.ts';
+import { larger, smaller, sumOf } from '../base/arithmetic.ts';
 import { KERNEL_STATES_MAX, SUMMED_CELLS } from '../base/limits/query.ts';
 import { SUMMARY_ROWS_PER_CELL_MIN } from '../magnetic/api.ts';
 import { columnsRead } from './kernel/map-columns.ts';
-import type { KernelAggregate, ScanKernel } from './kernel/scan-kernel.ts';
+import { type KernelAggregate, type ScanKernel, valueKeyOf } from './kernel/scan-kernel.ts';
 import { readsEdgesOnly } from './kernel/states/aggregate-states.ts';
 import { VALUES_EXACT_MAX } from './kernel/states/value-counts.ts';
 import type { ObjectSource, Source } from './part.ts';
@@ -66,8 +66,7 @@ export function fitsKernel(
   const counted =
     sumOf(aggregates, (each) => countedOf(each, kernel, extents)) *
     Math.max(1, (values?.seen ?? 0) / VALUES_GUESSED);
-  const hasValues = keys.some(({ kind }) => kind === 'value');
-  const { seen, unseen } = values ?? { seen: 1, unseen: hasValues ? rows : 0 };
+  const { seen, unseen } = values ?? { seen: 1, unseen: valueKeyOf(kernel) ? rows : 0 };
   const groups = Math.min(rows, binsMax(keys, extents) * seen + unseen);
   const states = groups * (1 + aggregates.length);
   return states + counted + rows * pointsOf(aggregates) <= KERNEL_STATES_MAX;
@@ -92,7 +91,7 @@ export function groupsMax({ keys }: Pick<ScanKernel, 'keys'>, extents: readonly 
   if (keys.length === 0) return 1;
   const isBySeries = keys.some(({ kind }) => kind === 'series');
   const series = isBySeries ? extents.reduce((most, each) => Math.max(most, each.series), 0) : 1;
-  const values = VALUES_GUESSED ** keys.filter(({ kind }) => kind === 'value').length;
+  const values = valueKeyOf({ keys }) ? VALUES_GUESSED : 1;
   return Math.min(rowsOf(extents), series * binsMax(keys, extents) * values);
 }
 
@@ -201,7 +200,7 @@ function extentOf({ resident, rows: { fromTime, untilTime } }: ObjectSource): Ex
   return {
     rows,
     series: Math.ceil(rows / ROWS_PER_SERIES),
-    minTime: minTime < fromTime ? fromTime : minTime,
-    maxTime: maxTime < untilTime ? maxTime : untilTime - 1n,
+    minTime: larger(minTime, fromTime),
+    maxTime: smaller(maxTime, untilTime - 1n),
   };
 }

@@ -18,7 +18,7 @@
  * An object goes to the same process each time, as long as that one is there (rendezvous hashing).
  * So caches stay warm, and few objects move when a process comes or goes. Pure.
  */
-import { sumOf } from '../base/arithmetic.ts';
+import { larger, smaller, sumOf } from '../base/arithmetic.ts';
 import { hash32 } from '../base/hash.ts';
 import { EXTRACTED_ROWS_MAX, SQL_VALUES_MAX } from '../base/limits/query.ts';
 import type { SnapshotRequest } from '../memory/api.ts';
@@ -89,15 +89,12 @@ export function extractingShares(
 /** Estimates how many rows of the object are wanted. */
 function wantedRows(object: TileObject, request: SnapshotRequest): number {
   const { minTime, maxTime, rows, dimensionValues } = object;
-  const from = minTime > request.fromTime ? minTime : request.fromTime;
-  const until = maxTime < request.untilTime ? maxTime + 1n : request.untilTime;
+  const from = larger(minTime, request.fromTime);
+  const until = smaller(maxTime + 1n, request.untilTime);
   let share = Number(until - from) / Number(maxTime - minTime + 1n);
   for (const [id, values] of request.dimensions ?? []) {
     const all = dimensionValues.get(id);
-    share *= Math.min(
-      1,
-      all === undefined ? values.length * VALUE_SHARE : values.length / all.length,
-    );
+    share *= Math.min(1, all ? values.length / all.length : values.length * VALUE_SHARE);
   }
   return rows * share;
 }

@@ -29,7 +29,7 @@ import type { DecodableObject } from './resident-object.ts';
  * groups. Processes exchange parts only if they know the same number, so raise it with every change
  * of the form or its meaning. part-format.test.ts notices most of them.
  */
-export const PARTS_FORMAT = 10;
+export const PARTS_FORMAT = 11;
 
 export type Part = RowsPart | GroupsPart;
 

@@ -41,7 +41,7 @@ import {
 import { decodeObject, extractRows } from './decode-object.ts';
 import { MergedGroups } from './kernel/groups/merged-groups.ts';
 import type { GroupBlocks, PartialGroups } from './kernel/groups/partial-groups.ts';
-import { detailOf, summedGroups } from './kernel/groups/summed-groups.ts';
+import { detailOf, summedGroups, wantedSeries } from './kernel/groups/summed-groups.ts';
 import { KernelRun } from './kernel/kernel-run.ts';
 import { rangesOf } from './kernel/rows/chunk-ranges.ts';
 import type { OpenTile } from './kernel/rows/open-tile.ts';
@@ -258,11 +258,13 @@ class ObjectReader {
     yield* kernelBlocks(this.#kernel, newest, this.#reading);
   }
 
-  #summed({ resident, place }: ObjectSource): Promise<PartialGroups | undefined> {
+  #summed({ resident, place, rows }: ObjectSource): Promise<PartialGroups | undefined> {
     const columns = resident.columns.map(({ id }) => id);
-    const detail = detailOf(this.#kernel);
+    const seriesFilters = [...this.#kernel.seriesFilters, ...wantedSeries(rows)];
+    const kernel = { ...this.#kernel, seriesFilters };
+    const detail = detailOf(kernel);
     return this.#summaries.read(resident.path, { columns, detail }, (summary) => {
-      return summary && summedGroups(this.#kernel, { summary, columns, place });
+      return summary && summedGroups(kernel, { summary, columns, place });
     });
   }
 

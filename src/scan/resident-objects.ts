@@ -17,7 +17,7 @@
 
 import { LRUCache } from 'lru-cache';
 import { sumOf } from '../base/arithmetic.ts';
-import { known } from '../base/assert.ts';
+import { assert } from '../base/assert.ts';
 import { DECODED_CELLS_MAX, OBJECTS_COUNTED_MAX, RESIDENT_USES_MIN } from '../base/limits/query.ts';
 import { MEMORY_SLAB_BYTES } from '../base/limits/store.ts';
 import type { Timers } from '../host/timers.ts';
@@ -134,7 +134,9 @@ export class ResidentObjects {
     wholeOf: (object: DecodableObject) => ResidentObject = ({ resident }) => resident,
   ): void {
     const missing = this.#missing(objects);
-    for (const { resident } of missing) this.#count(resident);
+    for (const { path } of missing.map(({ resident }) => resident)) {
+      this.#uses.set(path, (this.#uses.get(path) ?? 0) + 1);
+    }
     if (cellsOf(objects) > cellsMax || !this.#isWorthDecoding(objects, missing)) return;
     const isRoomy = this.#bytesOfAll(objects.map(wholeOf)) <= this.bytesMax;
     for (const object of missing) {
@@ -181,7 +183,9 @@ export class ResidentObjects {
   ): Promise<readonly TileSnapshot[]> {
     const snapshots: TileSnapshot[] = [];
     try {
-      for (const object of objects) snapshots.push(await this.#snapshot(object, rows));
+      for (const each of objects)
+        await this.read(each, (tile) => snapshots.push(tile.snapshot(rows)));
+      assert(snapshots.length === objects.length, 'all objects have rows');
       return snapshots;
     } catch (error) {
       for (const snapshot of snapshots) snapshot.release();
@@ -215,10 +219,6 @@ export class ResidentObjects {
     this.#stopTrimming?.();
     this.forget([...this.#wanted.keys()]);
     await this.#working;
-  }
-
-  #count({ path }: ResidentObject): void {
-    this.#uses.set(path, (this.#uses.get(path) ?? 0) + 1);
   }
 
   #missing(objects: readonly DecodableObject[]): readonly DecodableObject[] {
@@ -287,19 +287,8 @@ export class ResidentObjects {
     else await this.#decode(object, use);
   }
 
-  async #snapshot(object: DecodableObject, rows: SnapshotRequest): Promise<TileSnapshot> {
-    let snapshot: TileSnapshot | undefined;
-    await this.read(object, (tile) => {
-      snapshot = tile.snapshot(rows);
-    });
-    return known(snapshot, 'the rows of an object');
-  }
-
   /** Calls `onTile` before the tile may be dropped again to make room for others. */
-  async #decode(
-    object: DecodableObject,
-    onTile: (tile: BroughtTile) => void = () => {},
-  ): Promise<void> {
+  async #decode(object: DecodableObject, onTile: (tile: BroughtTile) => void): Promise<void> {
     const { path } = object.resident;
     const decoding = this.#bring(object, onTile);
     this.#decoding.set(path, decoding);

@@ -12,6 +12,7 @@
  */
 
 import { LRUCache } from 'lru-cache';
+import { larger, smaller } from '../base/arithmetic.ts';
 import { known } from '../base/assert.ts';
 import type { GenerationId, TileId } from '../base/brand.ts';
 import {
@@ -128,7 +129,8 @@ function seriesTimesOf(summary: ObjectSummary, schema: TableSchema): SeriesTimes
     const place = placeOf(summary, schema, series);
     const others = byPlace.get(place);
     // Two series of one place are so rare that one stretch for both is exact enough.
-    byPlace.set(place, others === undefined ? times : spanOf([...others, ...times]));
+    const both = others && [...others, ...times];
+    byPlace.set(place, both ? [both.reduce(smaller), both.reduce(larger)] : times);
   }
   const places = Uint32Array.from(byPlace.keys()).sort();
   const starts = new Int32Array(places.length + 1);
@@ -168,9 +170,4 @@ function placeOf(summary: ObjectSummary, schema: TableSchema, series: number): n
   const measureName = known(measureNames.texts[measureNames.codes[series]!], 'a measure name');
   // The partition key has no part in the lower half.
   return spaceOf({ dimensions: values, measureName, partitionKey: '' }).low;
-}
-
-function spanOf(times: readonly bigint[]): bigint[] {
-  const sorted = [...times].sort((a, b) => (a < b ? -1 : 1));
-  return [sorted[0]!, sorted.at(-1)!];
 }

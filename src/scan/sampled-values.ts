@@ -1,5 +1,5 @@
 /**
- * Estimates how many different values the keys of a kernel have that differ within a series, by
+ * Estimates how many different values the key of a kernel has that differs within a series, by
  * grouping a sample of the rows.
  *
  *     sample   idle idle error idle service      3 values are seen, 2 of them only once
@@ -9,7 +9,7 @@
  */
 import { type Slabs, sampledSnapshot } from '../memory/api.ts';
 import { KernelRun } from './kernel/kernel-run.ts';
-import type { ScanKernel } from './kernel/scan-kernel.ts';
+import { type ScanKernel, valueKeyOf } from './kernel/scan-kernel.ts';
 import { extentsOf, isInMemory, rowsOf, type SampledValues } from './kernel-extents.ts';
 import type { Source } from './part.ts';
 import { openTile, TileDictionaries } from './read-part.ts';
@@ -21,14 +21,14 @@ const ROWS_MIN = 16 * SAMPLE_ROWS;
 /** Rows that count as seen once besides, as chance may have left them out of the sample. */
 const UNLUCKY_ROWS = 3;
 
-/** Returns undefined if there are no such keys, or few rows, or rows that are not in memory. */
+/** Returns undefined if there is no such key, or few rows, or rows that are not in memory. */
 export function sampledValues(
   kernel: ScanKernel,
   sources: readonly Source[],
   slabs: Slabs,
 ): SampledValues | undefined {
-  const keys = kernel.keys.filter(({ kind }) => kind === 'value');
-  if (keys.length === 0 || kernel.window !== undefined) return undefined;
+  const key = valueKeyOf(kernel);
+  if (key === undefined || kernel.window !== undefined) return undefined;
   const rows = rowsOf(extentsOf(sources));
   if (rows < ROWS_MIN || !sources.every(isInMemory)) return undefined;
   const step = Math.ceil(rows / SAMPLE_ROWS);
@@ -37,7 +37,10 @@ export function sampledValues(
     .flatMap((source) => (source.kind === 'contest' ? source.tiles : source))
     .flatMap((source) => (source.kind === 'tile' ? sampledSnapshot(source.tile, step) : []))
     .map((tile, place) => ({ ...openTile(thread, { tile, place }, place), ranges: undefined }));
-  const run = new KernelRun({ ...kernel, keys, aggregates: [{ kind: 'count-rows' }] }, tiles);
+  const run = new KernelRun(
+    { ...kernel, keys: [key], aggregates: [{ kind: 'count-rows' }] },
+    tiles,
+  );
   try {
     run.nextBlock();
   } catch (error) {

@@ -48,56 +48,26 @@ export class TileScanSource implements ScanSource {
 
   open(projected: readonly number[]): ScanCursor {
     const sources = projected.map((at) => known(this.#part.columns[at], 'a scan column').source);
-    return new TilesCursor(this.#tiles, { sources, filters: this.#part.filters }, (rows) => {
-      this.rowsRead += rows;
-    });
-  }
-}
-
-class TilesCursor implements ScanCursor {
-  readonly #tiles: readonly OpenTile[];
-  readonly #sources: readonly RowsColumn['source'][];
-  readonly #filters: RowsPart['filters'];
-  #tile = 0;
-  #cursor: TileCursor | undefined;
-  readonly #onRead: (rows: number) => void;
-
-  constructor(
-    tiles: readonly OpenTile[],
-    wanted: {
-      readonly sources: readonly RowsColumn['source'][];
-      readonly filters: RowsPart['filters'];
-    },
-    onRead: (rows: number) => void,
-  ) {
-    this.#tiles = tiles;
-    this.#sources = wanted.sources;
-    this.#filters = wanted.filters;
-    this.#onRead = onRead;
-  }
-
-  next(out: readonly ScanColumn[], rowsMax: number): number {
-    for (;;) {
-      const tile = this.#tiles[this.#tile];
-      if (!tile) return 0;
-      this.#cursor ??= new TileCursor(tile.reader, this.#selection(tile));
-      const rows = this.#cursor.next(rowsMax, SCAN_RUNS_MAX);
-      if (rows > 0) {
-        if (this.#filters === undefined) this.#onRead(rows);
-        for (let i = 0; i < this.#sources.length; i++) {
-          const column = known(out[i], 'a column to fill');
-          fillColumn(tile, this.#cursor, { source: known(this.#sources[i], 'a source'), column });
+    const { filters } = this.#part;
+    let at = 0;
+    let cursor: TileCursor | undefined;
+    const next = (out: readonly ScanColumn[], rowsMax: number): number => {
+      for (let tile = this.#tiles[at]; tile !== undefined; tile = this.#tiles[++at]) {
+        cursor ??= new TileCursor(tile.reader, filters && new RowSelection(tile, filters));
+        const rows = cursor.next(rowsMax, SCAN_RUNS_MAX);
+        if (rows > 0) {
+          if (filters === undefined) this.rowsRead += rows;
+          for (const [k, source] of sources.entries()) {
+            fillColumn(tile, cursor, { source, column: known(out[k], 'a column to fill') });
+          }
+          return rows;
         }
-        return rows;
+        if (filters !== undefined) this.rowsRead += tile.reader.descriptor.statistics.rows;
+        cursor = undefined;
       }
-      if (this.#filters !== undefined) this.#onRead(tile.reader.descriptor.statistics.rows);
-      this.#tile++;
-      this.#cursor = undefined;
-    }
-  }
-
-  #selection(tile: OpenTile): RowSelection | undefined {
-    return this.#filters && new RowSelection(tile, this.#filters);
+      return 0;
+    };
+    return { next };
   }
 }
 

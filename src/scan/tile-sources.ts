@@ -85,7 +85,8 @@ export function tileSources(
     for (const object of tile.objects) {
       if (!canHold(object, request)) continue;
       const resident = around.residentOf?.(object)?.snapshot(request);
-      if (resident === undefined) sources.push({ object, span: spanOf(object) });
+      if (resident === undefined)
+        sources.push({ object, span: { from: object.minTime, to: object.maxTime } });
       else sources.push(...inMemory(taken({ ...resident, object })));
     }
     for (const generation of generationsOf(tile)) {
@@ -111,7 +112,8 @@ export function prunedTiles(
   table: TableEntry,
   request: SnapshotRequest,
 ): { readonly tiles: readonly Tile[]; readonly space: TileSources['space'] } {
-  const space = spaceFor(table, request);
+  const keys = partitionKeys(table, request);
+  const space = keys && keys.length <= PARTITION_KEYS_PRUNED_MAX ? spaceRangesOf(keys) : undefined;
   const times = { timeLo: request.fromTime, timeHi: request.untilTime };
   if (space === undefined) return { tiles: index.within(table.id, times), space };
   const found = new Map<number, Tile>();
@@ -119,12 +121,6 @@ export function prunedTiles(
     for (const tile of index.within(table.id, { ...times, ...range })) found.set(tile.id, tile);
   }
   return { tiles: [...found.values()], space };
-}
-
-function spaceFor(table: TableEntry, request: SnapshotRequest): TileSources['space'] {
-  const keys = partitionKeys(table, request);
-  const isPruned = keys !== undefined && keys.length <= PARTITION_KEYS_PRUNED_MAX;
-  return isPruned ? spaceRangesOf(keys) : undefined;
 }
 
 /** Returns the values of the partition key that wanted rows can have; undefined if any. */
@@ -142,10 +138,6 @@ interface Source {
   readonly object?: TileObject;
   readonly snapshot?: MemorySource;
   readonly span: TimeSpan;
-}
-
-function spanOf({ minTime, maxTime }: TileObject): TimeSpan {
-  return { from: minTime, to: maxTime };
 }
 
 /** Returns the source of a snapshot, or an empty list if it has no rows. */

@@ -11,6 +11,7 @@
  *
  * The server does not know what operations mean, nor which routes there are.
  */
+
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { CallerOf, Claim, KeyGuard } from '../access/api.ts';
 import { ServiceError } from '../base/errors.ts';
@@ -31,7 +32,7 @@ import type { OwnCertificate } from '../host/tls/certificate.ts';
 import type { MemberAnswer } from './ask-member.ts';
 import { BodyBuffers } from './body-buffers.ts';
 import { Cancellation } from './cancellation.ts';
-import { claimOf, originOf } from './claim-of.ts';
+import { claimOf, isForRoot, originOf, signedRequest, targetOf } from './claim-of.ts';
 import type { Gateway } from './gateway.ts';
 import { HttpServer, type HttpServerOptions } from './http-server.ts';
 import { inTime } from './in-time.ts';
@@ -39,7 +40,6 @@ import type { Answer, Operation, RequestContext } from './operation.ts';
 import type { OtherDoor } from './other-door.ts';
 import { discardBody, readBody } from './read-body.ts';
 import { CONTENT_TYPE, errorResponse, REQUEST_ID_LENGTH, unknownOperation } from './respond.ts';
-import { QueryParameters } from './sigv4/query-parameters.ts';
 import type { Principal, SignatureVerifier, SignedRequest } from './sigv4/sigv4.ts';
 import type { CheckedWrite } from './write-threads/write-threads.ts';
 
@@ -60,6 +60,7 @@ export interface ApiServerOptions extends HttpServerOptions {
 }
 
 const TARGET_PREFIX = 'Timestream_20181101.';
+const OWN_SCOPE = '/timestream/aws4_request';
 /** A client of WriteRecords that sends the one header is answered with the other as well. */
 const OUTCOMES_WANTED = 'x-tessera-outcomes';
 const REPEATED_RECORDS = 'x-tessera-repeated-records';
@@ -318,6 +319,8 @@ export class ApiServer {
   #otherDoorOf(request: IncomingMessage): OtherDoor | undefined {
     const { otherDoors = [] } = this.#options;
     const { headers, url } = request;
+    // Nearly all requests are for operations of the API, which are signed for it.
+    if (headers['x-amz-target'] && headers.authorization?.includes(OWN_SCOPE)) return undefined;
     return otherDoors.find((door) => {
       if (door.takes(request)) return true;
       const isRouted = routePaths(url).some((path) => this.#paths.has(path));
@@ -469,31 +472,6 @@ function bytesOf(body: Answer): number {
   return bytes;
 }
 
-/** The operation that is asked for; a presigned URL may name it in the query string. */
-function targetOf({ headers, url = '/' }: IncomingMessage): string | undefined {
-  const { 'x-amz-target': target } = headers;
-  if (target !== undefined) return String(target);
-  return url.startsWith('/?') ? new QueryParameters(url).getAnyCase('x-amz-target') : undefined;
-}
-
-function isForRoot({ url = '/' }: IncomingMessage): boolean {
-  return url === '/' || url.startsWith('/?');
-}
-
 function destroyIt(this: ServerResponse): void {
   this.destroy();
-}
-
-function signedRequest(request: IncomingMessage, body: Uint8Array): SignedRequest {
-  const { method = 'POST', url = '/', rawHeaders } = request;
-  let headers = request.headers as SignedRequest['headers'];
-  // A header came twice. Node.js keeps the first, or joins them with a blank that nobody signed.
-  if (rawHeaders.length > 2 * Object.keys(headers).length) {
-    const joined = Object.entries(request.headersDistinct).map(([name, values = []]) => [
-      name,
-      values.join(','),
-    ]);
-    headers = Object.fromEntries(joined);
-  }
-  return { method, url, headers, body };
 }

@@ -1,9 +1,12 @@
 /**
- * What a request says about who sends it, and from where. Nothing of it has been checked.
+ * What a request says about who sends it, from where, and for what. Nothing of it has been checked.
  */
+
 import type { IncomingMessage } from 'node:http';
 import type { Claim, Origin } from '../access/api.ts';
 import { claimedKey } from './sigv4/authorization.ts';
+import { QueryParameters } from './sigv4/query-parameters.ts';
+import type { SignedRequest } from './sigv4/sigv4.ts';
 
 /** `service` is logged for a request that names no operation in a header. */
 export function claimOf(request: IncomingMessage, requestId: string, service: string): Claim {
@@ -33,4 +36,29 @@ export function schemeOf({ headers, socket }: IncomingMessage): Origin['scheme']
   const forwarded = headers[FORWARDED_SCHEME];
   if (forwarded === 'http' || forwarded === 'https') return forwarded;
   return 'encrypted' in socket ? 'https' : 'http';
+}
+
+/** The operation that is asked for; a presigned URL may name it in the query string. */
+export function targetOf({ headers, url = '/' }: IncomingMessage): string | undefined {
+  const { 'x-amz-target': target } = headers;
+  if (target !== undefined) return String(target);
+  return url.startsWith('/?') ? new QueryParameters(url).getAnyCase('x-amz-target') : undefined;
+}
+
+export function isForRoot({ url = '/' }: IncomingMessage): boolean {
+  return url === '/' || url.startsWith('/?');
+}
+
+export function signedRequest(request: IncomingMessage, body: Uint8Array): SignedRequest {
+  const { method = 'POST', url = '/', rawHeaders } = request;
+  let headers = request.headers as SignedRequest['headers'];
+  // A header came twice. Node.js keeps the first, or joins them with a blank that nobody signed.
+  if (rawHeaders.length > 2 * Object.keys(headers).length) {
+    const joined = Object.entries(request.headersDistinct).map(([name, values = []]) => [
+      name,
+      values.join(','),
+    ]);
+    headers = Object.fromEntries(joined);
+  }
+  return { method, url, headers, body };
 }

@@ -4,6 +4,7 @@
  */
 
 import { expect } from 'vitest';
+import { larger, smaller } from '../../src/base/arithmetic.ts';
 import { known } from '../../src/base/assert.ts';
 import type { GenerationId, LogIndex, Nanos, ShardId } from '../../src/base/brand.ts';
 import { SUMMARIES_KEPT_BYTES_MAX } from '../../src/base/limits/query.ts';
@@ -20,12 +21,13 @@ import {
   summariseObject,
   writeObject,
 } from '../../src/magnetic/api.ts';
-import type { SnapshotDescriptor } from '../../src/memory/api.ts';
+import type { SnapshotDescriptor, SnapshotRequest } from '../../src/memory/api.ts';
 import {
   prepareShared,
   prepareStatement,
 } from '../../src/query/execute/prepare/prepare-statement.ts';
 import { RowsElsewhere } from '../../src/query/execute/prepare/rows-elsewhere.ts';
+import { ScannedTable } from '../../src/query/execute/prepare/scanned-table.ts';
 import { type Statement, withRead } from '../../src/query/execute/run/statement.ts';
 import { ThreadRun } from '../../src/query/execute/run/thread-run.ts';
 import { searchParts } from '../../src/query/execute/run/who-reads.ts';
@@ -179,8 +181,10 @@ export class BothWays {
     if (kernels && !isCold && statement.kind === 'sql' && !sql.includes('FULL')) {
       expect(statement.sql).not.toContain('FULL JOIN');
     }
-    const snapshot = way.beside ? memory.snapshot(secondTile(world), EVERYTHING) : undefined;
-    const [own, ...others] = way.cuts ? cutTiles(world, way.cuts) : [];
+    const { plan, lookup, nowNanos } = prepared.planned;
+    const { request } = new ScannedTable(plan.scans[0]!, lookup, nowNanos);
+    const snapshot = way.beside ? memory.snapshot(secondTile(world), request) : undefined;
+    const [own, ...others] = way.cuts ? cutTiles(world, way.cuts, request) : [];
     // SQL reads many rows in another form than few, so half of the statements have many.
     const engine = sql.length % 2 === 0 ? withManyRows(this.#engine) : this.#engine;
     const thread = { ...this.#thread(world), engine };
@@ -417,16 +421,23 @@ export class BothWays {
   }
 }
 
-/** Hot rows of the only table, cut by time. */
-function cutTiles({ catalog, memory, table }: IngestWorld, cuts: readonly number[]) {
+/** The wanted hot rows of the only table, cut by time. */
+function cutTiles(
+  { catalog, memory, table }: IngestWorld,
+  cuts: readonly number[],
+  wanted: SnapshotRequest,
+) {
   const tile = known(catalog.state.tiles.within(table().id)[0], 'the tile');
   const times = cuts
     .toSorted((a, b) => a - b)
     .map((second) => (BigInt(START_MS - 4_000_000 + second * 1000) * 1_000_000n) as Nanos);
-  const edges = [EVERYTHING.fromTime, ...times, EVERYTHING.untilTime];
+  const inside = times.map(
+    (time) => smaller(larger(time, wanted.fromTime), wanted.untilTime) as Nanos,
+  );
+  const edges = [wanted.fromTime, ...inside, wanted.untilTime];
   return edges.slice(1).map((untilTime, at) => {
     const fromTime = known(edges[at], 'an edge');
-    return memory.snapshot(known(tile.active, 'a generation'), { fromTime, untilTime });
+    return memory.snapshot(known(tile.active, 'a generation'), { ...wanted, fromTime, untilTime });
   });
 }
 

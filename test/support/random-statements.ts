@@ -214,7 +214,7 @@ export const AROUND: readonly string[] = [
 export const query: fc.Arbitrary<Query> = fc
   .record({
     keys: fc.subarray([...KEYS]),
-    values: fc.oneof(fc.constant([]), fc.subarray([...VALUE_KEYS], { maxLength: 2 })),
+    values: fc.oneof(fc.constant([]), fc.subarray([...VALUE_KEYS], { maxLength: 1 })),
     bin: fc.option(fc.constantFrom(...BINS), { freq: 3 }),
     aggregates: fc.subarray([...AGGREGATES], { minLength: 1, maxLength: 8 }),
     conditions: fc.uniqueArray(fc.constantFrom(...CONDITIONS), { maxLength: 3 }),

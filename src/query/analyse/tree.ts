@@ -91,14 +91,7 @@ export function mapOperands(expression: Expression, map: ExpressionMap): Express
 }
 
 export function subqueryOf(expression: Expression): Subquery | undefined {
-  switch (expression.kind) {
-    case 'scalar-subquery':
-    case 'exists':
-    case 'quantified':
-      return expression.query;
-    default:
-      return undefined;
-  }
+  return 'query' in expression ? expression.query : undefined;
 }
 
 /**

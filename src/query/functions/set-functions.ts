@@ -3,10 +3,12 @@
  * Elements of any type are told apart by a key: the value itself if it is one cell, and a text of
  * all parts for lists and structs. NaN equals NaN, 0.0 equals -0.0, and NULL equals NULL.
  */
+
 import { known } from '../../base/assert.ts';
 import { COMBINATIONS_MAX } from '../../base/limits/query.ts';
 import {
   type ResultVector,
+  readerOf,
   type ScalarFunction,
   type VectorView,
   type ViewOf,
@@ -18,36 +20,18 @@ type Key = string | number | bigint | boolean | null;
 type KeyOf = (row: number) => Key;
 
 function keyOf(view: VectorView): KeyOf {
-  const present = presentKeyOf(view);
-  return view.allValid ? present : (row) => (view.isNull(row) ? null : present(row));
-}
-
-function presentKeyOf(view: VectorView): KeyOf {
-  switch (view.kind) {
-    case 'boolean':
-      return (row) => view.bytes[row] === 1;
-    case 'integer':
-      return (row) => view.ints[row]!;
-    case 'bigint':
-      return (row) => view.bigints[row]!;
-    case 'double':
-      // A Set treats NaN as equal to itself and the two zeros as equal, which is what is needed.
-      return (row) => view.doubles[row]!;
-    case 'varchar':
-      return (row) => view.text(row);
-    case 'list': {
-      const entry = keyOf(view.child);
-      return (row) => {
-        const from = view.offset(row);
-        const keys = Array.from({ length: view.length(row) }, (_, at) => textOf(entry(from + at)));
-        return keys.join();
-      };
-    }
-    case 'struct': {
-      const fields = view.fields.map(keyOf);
-      return (row) => fields.map((field) => textOf(field(row))).join();
-    }
+  if (view.kind === 'list') {
+    const entry = keyOf(view.child);
+    return (row) => {
+      if (view.isNull(row)) return null;
+      const from = view.offset(row);
+      return Array.from({ length: view.length(row) }, (_, at) => textOf(entry(from + at))).join();
+    };
   }
+  // A Set treats NaN as equal to itself and the two zeros as equal, which is what is needed.
+  if (view.kind !== 'struct') return readerOf(view) as KeyOf;
+  const fields = view.fields.map(keyOf);
+  return (row) => (view.isNull(row) ? null : fields.map((field) => textOf(field(row))).join());
 }
 
 /**

@@ -44,14 +44,15 @@ type Call = Omit<AggregateCall, 'filter'> & { readonly filter?: Expression };
 function assembled(call: Call, context: ExpressionContext, over: string): string {
   const { lower } = call.overload;
   assert(lower.kind === 'aggregate-sql', `${call.overload.name} is an aggregate`);
-  const args = call.arguments.map((argument) => expressionText(argument, context));
-  const types = {
-    arguments: call.arguments.map((argument) => argument.type),
-    result: call.column.type,
-  };
-  const { parts, finish } = lower.call(args, types, context.lowering);
+  const { parts, finish } = lower.call(...argumentsOf(call, context));
   const texts = parts.map((part) => `${partText(part, call, context)}${over}`);
   return finish ? finish(texts) : (texts[0] ?? '');
+}
+
+/** What the lowering of a function is called with. */
+function argumentsOf({ arguments: args, column }: Call, context: ExpressionContext) {
+  const types = { arguments: args.map(({ type }) => type), result: column.type };
+  return [args.map((each) => expressionText(each, context)), types, context.lowering] as const;
 }
 
 function partText(part: AggregatePart, call: Call, context: ExpressionContext): string {
@@ -74,14 +75,7 @@ function partText(part: AggregatePart, call: Call, context: ExpressionContext): 
 function windowCallText(call: WindowCall, context: ExpressionContext): string {
   const { lower } = call.overload;
   assert(lower.kind === 'sql', `${call.overload.name} is a window function`);
-  const text = lower.text(
-    call.arguments.map((argument) => expressionText(argument, context)),
-    {
-      arguments: call.arguments.map((argument) => argument.type),
-      result: call.column.type,
-    },
-    context.lowering,
-  );
+  const text = lower.text(...argumentsOf(call, context));
   if (!call.ignoreNulls) return text;
   assert(text.endsWith(')'), 'a window call ends with its arguments');
   return `${text.slice(0, -1)} IGNORE NULLS)`;

@@ -88,8 +88,8 @@ export function coalesceInTry(texts: readonly string[]): string {
 const FAILING = new RegExp(`'[^']*'|"[^"]*"|CAST(?=\\(+'${ERROR_MARK})|\\bfn_\\w+`, 'g');
 
 /**
- * The text of what is tried, with NULL in the place of failures if that gives the same. DuckDB takes
- * fifty microseconds for each row that fails in a TRY, a thousand times as long as for others.
+ * The text of what is tried, with NULL in the place of failures if that gives the same. DuckDB
+ * takes fifty microseconds for each row that fails in a TRY, a thousand times the usual.
  */
 export function quietText(tried: Expression, text: string): string {
   // A lambda over a list would make one element NULL.

@@ -115,11 +115,7 @@ export class RelationLowering {
         const input = this.#fresh(this.#select(relation.input), isPlainStar);
         const expressions = additions.map(({ expression }) => expression);
         const { select, texts } = this.#texts(input, expressions);
-        const items = additions.map(({ column }, at) => ({
-          name: nameOf(column),
-          text: texts[at] ?? '',
-        }));
-        return { ...select, items };
+        return { ...select, items: itemsOf(additions, texts) };
       }
       case 'aggregate':
         return this.#aggregate(relation);
@@ -128,11 +124,7 @@ export class RelationLowering {
         const { select, texts } = this.#over(input, (_, deep) =>
           relation.calls.map((call) => windowText(call, deep)),
         );
-        const items = relation.calls.map(({ column }, at) => ({
-          name: nameOf(column),
-          text: texts[at] ?? '',
-        }));
-        return { ...select, items };
+        return { ...select, items: itemsOf(relation.calls, texts) };
       }
       case 'join':
         return selectFrom(this.#join(relation));
@@ -261,10 +253,8 @@ export class RelationLowering {
   }
 
   #cteScan({ cte, columns }: RelationOf<'cte-scan'>): Select {
-    const items = columns.map(({ column, source }) => ({
-      name: nameOf(column),
-      text: columnName(source),
-    }));
+    const sources = columns.map(({ source }) => columnName(source));
+    const items = itemsOf(columns, sources);
     const written = this.#correlated.get(cte);
     const from = written
       ? `(${this.query(written.relation, written.columns)}) AS ${this.#name('t')}`
@@ -288,9 +278,7 @@ export class RelationLowering {
       relation.aggregates.map((call) => aggregateText(call, deep)),
     );
     const items: Item[] = relation.keys.map((key) => ({ name: nameOf(key), text: nameOf(key) }));
-    for (const [at, call] of relation.aggregates.entries()) {
-      items.push({ name: nameOf(call.column), text: texts[at] ?? '' });
-    }
+    items.push(...itemsOf(relation.aggregates, texts));
     for (const { column, operands } of relation.groupings) {
       const text = `CAST(grouping(${operands.map(columnName).join(', ')}) AS BIGINT)`;
       items.push({ name: nameOf(column), text });
@@ -421,17 +409,17 @@ function isDeep(expression: Expression, constants: LoweringContext): boolean {
 }
 
 function isOperation(expression: Expression): boolean {
-  return (
-    expression.kind === 'operation' &&
-    !(
-      isComparison(expression.operator) &&
-      expression.operands.every((each) => !containsDouble(each.type))
-    )
-  );
+  if (expression.kind !== 'operation') return false;
+  const { operator, operands } = expression;
+  return !isComparison(operator) || operands.some(({ type }) => containsDouble(type));
 }
 
 function nameOf(column: Column): string {
   return columnName(column.id);
+}
+
+function itemsOf(made: readonly { readonly column: Column }[], texts: readonly string[]): Item[] {
+  return made.map(({ column }, at) => ({ name: nameOf(column), text: texts[at] ?? '' }));
 }
 
 function groupByText({ keys, sets }: RelationOf<'aggregate'>): string {

@@ -10,6 +10,7 @@
  * Some groupings are divided, so that a kernel makes smaller groups of which SQL makes those of the
  * statement (divided-grouping.ts). CTEs and sub-queries are treated in the same way.
  */
+import { valueKeyOf } from '../../scan/api.ts';
 import { mapInputs } from '../analyse/tree.ts';
 import type { Expression, Relation, ScanId } from '../analyse/typed.ts';
 import { dividedGrouping } from './divided-grouping.ts';
@@ -32,46 +33,29 @@ export function chooseKernels(
   constants: Constants,
   newColumn: NewColumn,
 ): { readonly relation: Relation; readonly kernels: Kernels } {
-  const chooser = new Chooser(constants, newColumn);
-  return { relation: chooser.relation(relation), kernels: chooser.kernels };
-}
-
-class Chooser {
-  readonly kernels = new Map<ScanId, ChosenKernel>();
-  readonly #constants: Constants;
-  readonly #newColumn: NewColumn;
-
-  constructor(constants: Constants, newColumn: NewColumn) {
-    this.#constants = constants;
-    this.#newColumn = newColumn;
-  }
-
-  relation(relation: Relation): Relation {
-    const planned = kernelOf(relation, this.#constants);
+  const kernels = new Map<ScanId, ChosenKernel>();
+  const replaced = (whole: Relation): Relation => {
+    const planned = kernelOf(whole, constants);
     // A key that has one value in each series and bin need not be computed for each row.
-    const possible =
-      valueKeysOf(planned) > 0
-        ? dividedGrouping(relation, this.#constants, this.#newColumn)
-        : undefined;
-    const divided = valueKeysOf(possible?.kernel) < valueKeysOf(planned) ? possible : undefined;
+    const possible = costOf(planned) > 0 ? dividedGrouping(whole, constants, newColumn) : undefined;
+    const divided = costOf(possible?.kernel) < costOf(planned) ? possible : undefined;
     const kernel = divided?.kernel ?? planned;
-    if (kernel === undefined) return mapInputs(relation, (input) => this.relation(input));
+    if (kernel === undefined) return mapInputs(whole, replaced);
     const { scan, table } = kernel.input.scan;
     // A statement that repeats a sub-query, as NULLIF does with its value, has it once.
-    const known = this.kernels.get(scan);
+    const known = kernels.get(scan);
     if (known !== undefined) return known.place;
     const groups: Relation = { kind: 'scan', scan, table, columns: [] };
     const place = divided?.above(groups) ?? groups;
-    this.kernels.set(scan, { ...kernel, place, ...(divided && { whole: relation }) });
+    kernels.set(scan, { ...kernel, place, ...(divided && { whole }) });
     return place;
-  }
+  };
+  return { relation: replaced(relation), kernels };
 }
 
-/** Returns how many keys a kernel computes for each row. Any number is better than no kernel. */
-function valueKeysOf(planned: PlannedKernel | undefined): number {
-  return (
-    planned?.kernel.keys.filter(({ kind }) => kind === 'value').length ?? Number.POSITIVE_INFINITY
-  );
+/** A kernel that computes a key for each row costs more than others, and SQL costs most. */
+function costOf(planned: PlannedKernel | undefined): number {
+  return planned === undefined ? 2 : Number(valueKeyOf(planned.kernel) !== undefined);
 }
 
 /**

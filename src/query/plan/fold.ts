@@ -8,7 +8,7 @@
 
 import { floorDiv, floorTo } from '../../base/arithmetic.ts';
 import type { Expression, ExpressionOf, LiteralValue } from '../analyse/typed.ts';
-import { addMonthsToDays, NANOS_PER_DAY } from '../functions/calendar.ts';
+import { addMonthsToDays, NANOS_PER_DAY, UNIT_NANOS } from '../functions/calendar.ts';
 import { attempt, parseIsoTimestamp, parseTimestamp } from '../functions/parse-time.ts';
 
 export interface Constants {
@@ -185,21 +185,15 @@ function foldScaled(
   return value === undefined ? undefined : inRange(value * factor);
 }
 
-/**
- * Nanoseconds of the units that have a fixed length: truncating to one gives the start of a bin.
- */
-export const TRUNCATIONS: Readonly<Record<string, bigint>> = {
-  millisecond: 1_000_000n,
-  second: 1_000_000_000n,
-  minute: 60_000_000_000n,
-  hour: 3_600_000_000_000n,
-  day: NANOS_PER_DAY,
-};
+/** Returns the length of the bins at whose starts date_trunc ends, if the unit has such. */
+export function truncationNanos(unit: string | undefined): bigint | undefined {
+  const name = unit?.toLowerCase() ?? '';
+  return /^(nano|micro|week)/.test(name) ? undefined : UNIT_NANOS.get(name);
+}
 
 function foldTruncation(args: readonly Expression[], constants: Constants): bigint | undefined {
-  const unit = args[0] && fold(args[0], constants);
   const time = foldTyped(args[1], 'timestamp', constants);
-  const nanos = typeof unit === 'string' ? TRUNCATIONS[unit.toLowerCase()] : undefined;
+  const nanos = truncationNanos(args[0] && foldToText(args[0], constants));
   if (time === undefined || nanos === undefined) return undefined;
   return inRange(floorTo(time, nanos));
 }

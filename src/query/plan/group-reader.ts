@@ -16,6 +16,7 @@
  *     upper(state)                                    state
  *     CASE WHEN cpu > 90 THEN 'high' ELSE 'low' END   the number of the branch
  */
+
 import { KERNEL_PARTS_MAX } from '../../base/limits/query.ts';
 import { BIN_NANOS_MAX } from '../../scan/api.ts';
 import { literal } from '../analyse/build.ts';
@@ -23,35 +24,22 @@ import { mapOperands, operandsOf, subqueryOf } from '../analyse/tree.ts';
 import type { Column, ColumnId, ComputedColumn, Expression } from '../analyse/typed.ts';
 import { BIGINT, BOOLEAN } from '../analyse/types.ts';
 import { NANOS_PER_DAY } from '../functions/calendar.ts';
-import { type Constants, foldToNanos, foldToText, TRUNCATIONS } from './fold.ts';
+import { type Constants, foldToNanos, foldToText, truncationNanos } from './fold.ts';
 import { RowReader } from './kernel-filter.ts';
-import { belongsToSeries, isMeasure, type KernelInput } from './kernel-input.ts';
+import { belongsToSeries, type KernelInput } from './kernel-input.ts';
 import { columnOf, type NewColumn, operationOf } from './new-expressions.ts';
+import { isMeasure } from './predicate.ts';
 
 const DAY = NANOS_PER_DAY;
 const HOUR = 3_600_000_000_000n;
 const MINUTE = 60_000_000_000n;
 
-/** For how long the functions of one time keep their value. */
-const PARTS: Readonly<Record<string, bigint>> = {
-  year: DAY,
-  quarter: DAY,
-  month: DAY,
-  week: DAY,
-  week_of_year: DAY,
-  year_of_week: DAY,
-  yow: DAY,
-  day: DAY,
-  day_of_month: DAY,
-  day_of_week: DAY,
-  dow: DAY,
-  day_of_year: DAY,
-  doy: DAY,
-  last_day_of_month: DAY,
-  date: DAY,
-  hour: HOUR,
-  minute: MINUTE,
-};
+/** Functions of one time that keep their value for a day, and for how long others do. */
+const OF_DAYS: ReadonlySet<string> = new Set([
+  ...['year', 'quarter', 'month', 'week', 'week_of_year', 'year_of_week', 'yow', 'date', 'day'],
+  ...['day_of_month', 'day_of_week', 'dow', 'day_of_year', 'doy', 'last_day_of_month'],
+]);
+const OF_CLOCKS: Readonly<Record<string, bigint>> = { hour: HOUR, minute: MINUTE };
 
 /** Units of date_trunc that have no fixed length, or do not begin in 1970. */
 const CALENDAR_UNITS: ReadonlySet<string> = new Set(['week', 'month', 'quarter', 'year']);
@@ -177,7 +165,7 @@ export class GroupReader {
       }
       case 'date_trunc': {
         const unit = (first && foldToText(first, this.#constants))?.toLowerCase() ?? '';
-        return this.#shifted(second, CALENDAR_UNITS.has(unit) ? DAY : TRUNCATIONS[unit]);
+        return this.#shifted(second, CALENDAR_UNITS.has(unit) ? DAY : truncationNanos(unit));
       }
       case 'date_format':
       case 'format_datetime': {
@@ -185,7 +173,7 @@ export class GroupReader {
         return format === undefined ? undefined : this.#shifted(first, formatSpan(name, format));
       }
       default:
-        return this.#shifted(first, PARTS[name]);
+        return this.#shifted(first, OF_DAYS.has(name) ? DAY : OF_CLOCKS[name]);
     }
   }
 

@@ -1,4 +1,5 @@
-/** Converts conditions on the rows of a scan to filters that it can decide itself. */
+/** Converts conditions on rows to filters, but for those by which their scan chooses its rows. */
+
 import {
   type Computed,
   type ComputedType,
@@ -13,8 +14,8 @@ import type { ColumnRef } from '../analyse/schema-lookup.ts';
 import type { Expression, ExpressionOf } from '../analyse/typed.ts';
 import { type Compared, ConditionReader, isBoolean, numberOf } from './condition-reader.ts';
 import { type Constants, foldToNanos } from './fold.ts';
-import { complete, isMeasure, type KernelInput } from './kernel-input.ts';
-import { isComparison } from './predicate.ts';
+import { complete, type KernelInput } from './kernel-input.ts';
+import { isComparison, isMeasure, undecided } from './predicate.ts';
 import { type Choice, ValueReader } from './value-reader.ts';
 
 export type Filters = Pick<ScanKernel<ColumnRef>, 'time' | 'seriesFilters' | 'rowFilters'>;
@@ -43,20 +44,15 @@ function convertedFilters(input: KernelInput, constants: Constants, mayFail: boo
   let time: Filters['time'] = {};
   const seriesFilters: SeriesFilter<ColumnRef>[] = [];
   const rowFilters: RowFilter<ColumnRef>[] = [];
-  const reader = new ConditionReader(input, constants);
-  let rows: RowReader | undefined;
+  let reader: RowReader | undefined;
   let isComplete = true;
-  for (const condition of input.conditions.map((each) => input.resolve(each))) {
-    const range = reader.timeRange(condition);
-    const series = range === undefined ? reader.seriesFilter(condition) : undefined;
-    if (range !== undefined) time = narrowed(time, range);
-    else if (series !== undefined) seriesFilters.push(series);
-    else {
-      rows ??= new RowReader(input, constants, mayFail);
-      const filter = rows.filter(condition);
-      if (filter === undefined) isComplete = false;
-      else rowFilters.push(filter);
-    }
+  for (const condition of undecided(input.conditions, input.scan, constants)) {
+    reader ??= new RowReader(input, constants, mayFail);
+    const filter = reader.filter(condition);
+    if (filter === undefined) isComplete = false;
+    else if (filter.kind === 'time') time = narrowed(time, filter.range);
+    else if (filter.kind === 'series') seriesFilters.push(filter.filter);
+    else rowFilters.push(filter);
   }
   return { filters: { time, seriesFilters, rowFilters }, isComplete };
 }

@@ -2,6 +2,7 @@
  * What lies below a grouping that a kernel may compute: the scan, the conditions on its rows, and
  * the definitions of computed columns.
  */
+
 import type { ColumnRef } from '../analyse/schema-lookup.ts';
 import type {
   Column,
@@ -11,7 +12,7 @@ import type {
   RelationOf,
   WindowCall,
 } from '../analyse/typed.ts';
-import { conjunctsOf } from './predicate.ts';
+import { conjunctsOf, isMeasure } from './predicate.ts';
 
 interface InputWindow {
   readonly calls: readonly WindowCall[];
@@ -109,10 +110,6 @@ export function resolved(
     result = definition;
   }
   return result;
-}
-
-export function isMeasure({ kind }: ColumnRef): boolean {
-  return kind === 'measure_value' || kind === 'multi';
 }
 
 export function belongsToSeries({ kind }: ColumnRef): boolean {

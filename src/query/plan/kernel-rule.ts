@@ -1,6 +1,6 @@
 /**
  * Recognises what a tile scan kernel can compute (scan/api.ts): aggregates over one scan with one
- * grouping set, of dimensions, measure name, one bin of time, and values of each row.
+ * grouping set, of dimensions, measure name, one bin of time, and one value of each row.
  *
  *     aggregate [host, bin]  avg(cpu)                        keys        host, bin 1m
  *       extend bin := bin(time, 1m)                ──►       aggregates  avg cpu
@@ -11,6 +11,7 @@
  * an `extend` computes are replaced by their definitions, so a sub-query that only renames columns
  * does not matter. kernel-filter.ts reads the filters.
  */
+
 import {
   BIN_NANOS_MAX,
   BIN_NANOS_MIN,
@@ -27,9 +28,10 @@ import {
 import type { ColumnRef } from '../analyse/schema-lookup.ts';
 import type { AggregateCall, Column, Expression, Relation, RelationOf } from '../analyse/typed.ts';
 import { numberOf } from './condition-reader.ts';
-import { type Constants, foldToNanos, foldToText, TRUNCATIONS } from './fold.ts';
+import { type Constants, foldToNanos, foldToText, truncationNanos } from './fold.ts';
 import { RowReader, readFilters } from './kernel-filter.ts';
-import { belongsToSeries, complete, isMeasure, KernelInput } from './kernel-input.ts';
+import { belongsToSeries, complete, KernelInput } from './kernel-input.ts';
+import { isMeasure } from './predicate.ts';
 
 /** That of approx_distinct, if the call names no other. */
 const STANDARD_ERROR = 0.023;
@@ -90,7 +92,8 @@ export function kernelOf(
   const reader = new AggregateReader(source, rows);
   const calls = complete(aggregates.map((call) => reader.read(call)));
   if (filters === undefined || kernelKeys === undefined || calls === undefined) return undefined;
-  if (kernelKeys.filter((key) => key.kind === 'bin').length > 1) return undefined;
+  const ofRows = kernelKeys.filter(({ kind }) => kind !== 'series');
+  if (new Set(ofRows.map(({ kind }) => kind)).size < ofRows.length) return undefined;
   const window = source.window && windowOf(source, source.window, constants);
   if (source.window !== undefined && window === undefined) return undefined;
   return {
@@ -167,8 +170,7 @@ function binNanos(key: Expression, input: KernelInput, constants: Constants): bi
     return second.type.kind === 'interval-day-second' ? foldToNanos(second, constants) : undefined;
   }
   if (key.overload.name === 'date_trunc' && input.sourceOf(second)?.kind === 'time') {
-    const unit = foldToText(first, constants);
-    return unit === undefined ? undefined : TRUNCATIONS[unit.toLowerCase()];
+    return truncationNanos(foldToText(first, constants));
   }
   return undefined;
 }

@@ -7,6 +7,7 @@
  */
 
 import type { AnalysedQuery } from '../analyse/api.ts';
+import { conjunction } from '../analyse/build.ts';
 import type { Column, Expression, Relation, RelationOf, ScanId } from '../analyse/typed.ts';
 import { chooseKernels, type Kernels, withoutKernels } from './choose-kernels.ts';
 import { type DirectResult, type DirectRows, directResult, directRows } from './direct.ts';
@@ -14,7 +15,7 @@ import type { Constants } from './fold.ts';
 import { earlyFilters, readFilters } from './kernel-filter.ts';
 import { KernelInput } from './kernel-input.ts';
 import type { NewColumn } from './new-expressions.ts';
-import { conjunctsOf, isComparison, predicatesOf } from './predicate.ts';
+import { conjunctsOf, undecided } from './predicate.ts';
 import { planScan, pushDown, type ScanPlan, scanColumns, scansOf } from './scan-plan.ts';
 import { trim } from './trim.ts';
 
@@ -99,50 +100,12 @@ function newColumns({ lastColumn }: AnalysedQuery): NewColumn {
   return (type) => ({ id: ++last, type });
 }
 
-/**
- * Leaves out conditions that a scan decides for all of its rows: comparisons of time, measure name
- * and dimensions with constants. Such a condition is part of the scan's plan (scan-plan.ts), and
- * the scan returns no other rows.
- *
- *     filter time > … AND host = 'a' AND cpu > 90        filter cpu > 90
- *       scan [host, time, cpu]                      ──►    scan [cpu]     time > …, host = 'a'
- *
- * SQL then need not even read the columns. The time of an object's rows takes longer to decode than
- * most other columns. Returns what is left of the condition; undefined if that is nothing.
- */
+/** Returns what is left of a condition without what its scan decides; undefined if nothing. */
 export function undecidedCondition(
   filter: RelationOf<'filter'>,
   constants: Constants,
 ): Expression | undefined {
   const scan = KernelInput.of(filter)?.scan;
   if (scan === undefined) return filter.condition;
-  const decided = new Set(
-    scan.columns.flatMap(({ column, source }) =>
-      source.kind === 'multi' || source.kind === 'measure_value' ? [] : column.id,
-    ),
-  );
-  const left = conjunctsOf(filter.condition).filter((conjunct) => {
-    const predicates = predicatesOf(conjunct, constants);
-    const isDecided = predicates.every(({ column }) => decided.has(column));
-    return !(isDecided && predicates.length === predicatesIn(conjunct));
-  });
-  const [first, ...others] = left;
-  return others.length === 0 ? first : { ...filter.condition, kind: 'and', operands: left };
-}
-
-/**
- * Returns how many predicates mean the same as the condition, if it can be said by predicates at
- * all. A list of times has only one for the range from the first to the last, so it cannot.
- */
-function predicatesIn(condition: Expression): number | undefined {
-  switch (condition.kind) {
-    case 'operation':
-      return isComparison(condition.operator) ? 1 : undefined;
-    case 'between':
-      return 2;
-    case 'in-list':
-      return condition.value.type.kind === 'varchar' ? 1 : undefined;
-    default:
-      return undefined;
-  }
+  return conjunction(undecided(conjunctsOf(filter.condition), scan, constants));
 }

@@ -8,8 +8,10 @@
  * Every row that satisfies the condition also satisfies the predicate, but not the reverse. No
  * predicate holds for NULL, so scan-plan.ts can move them through outer joins, too.
  */
+
 import { narrowed, type TimeRange } from '../../scan/api.ts';
-import type { ColumnId, Comparison, Expression } from '../analyse/typed.ts';
+import type { ColumnRef } from '../analyse/schema-lookup.ts';
+import type { ColumnId, Comparison, Expression, Scan } from '../analyse/typed.ts';
 import { type Constants, foldToNanos, foldToText } from './fold.ts';
 
 export type SimplePredicate =
@@ -63,6 +65,48 @@ export function predicatesOf(
     }
     default:
       return [];
+  }
+}
+
+/**
+ * Leaves out conditions that the scan decides for all of its rows: comparisons of time, measure
+ * name and dimensions with constants. Such a condition is part of the scan's plan (scan-plan.ts),
+ * and the scan returns no other rows.
+ *
+ *     filter time > … AND host = 'a' AND cpu > 90        filter cpu > 90
+ *       scan [host, time, cpu]                      ──►    scan [cpu]     time > …, host = 'a'
+ *
+ * Neither SQL nor a kernel then reads the columns. The time of an object's rows takes longer to
+ * decode than most others.
+ */
+export function undecided(
+  conditions: readonly Expression[],
+  { columns }: Scan,
+  constants: Constants,
+): readonly Expression[] {
+  const decided = new Set<ColumnId>();
+  for (const { column, source } of columns) if (!isMeasure(source)) decided.add(column.id);
+  return conditions.filter((condition) => {
+    const predicates = predicatesOf(condition, constants);
+    const isDecided = predicates.every(({ column }) => decided.has(column));
+    return !(isDecided && predicates.length === predicatesIn(condition));
+  });
+}
+
+/**
+ * Returns how many predicates mean the same as the condition, if it can be said by predicates at
+ * all. A list of times has only one for the range from the first to the last, so it cannot.
+ */
+function predicatesIn(condition: Expression): number | undefined {
+  switch (condition.kind) {
+    case 'operation':
+      return isComparison(condition.operator) ? 1 : undefined;
+    case 'between':
+      return 2;
+    case 'in-list':
+      return condition.value.type.kind === 'varchar' ? 1 : undefined;
+    default:
+      return undefined;
   }
 }
 
@@ -165,4 +209,8 @@ function narrow(a: SimplePredicate, b: SimplePredicate): SimplePredicate {
   }
   if (a.kind !== 'range' || b.kind !== 'range') return a;
   return { kind: 'range', column: a.column, ...narrowed(a, b) };
+}
+
+export function isMeasure({ kind }: ColumnRef): boolean {
+  return kind === 'measure_value' || kind === 'multi';
 }

@@ -14,7 +14,6 @@ import type {
   ColumnId,
   Expression,
   Relation,
-  ScanId,
   SortKey,
   WindowCall,
 } from '../analyse/typed.ts';
@@ -23,41 +22,20 @@ import { formatIntervalDaySecond, formatTimestamp } from '../functions/format-ti
 import type { QueryPlan } from './api.ts';
 
 export function printPlan({ relation, scans }: QueryPlan): readonly string[] {
-  const kernels = new Map(scans.map(({ scan, kernel }) => [scan, kernel?.relation]));
-  const names = new Map<ColumnId, string>();
-  collectNames(relation, names);
-  for (const kernel of kernels.values()) if (kernel) collectNames(kernel, names);
-  const lines: string[] = [];
-  printRelation(relation, { kernels, names, lines, depth: 0 });
-  return lines;
-}
-
-interface Printing {
-  /** The relations that the kernels of scans compute. */
-  readonly kernels: ReadonlyMap<ScanId, Relation | undefined>;
-  readonly names: ColumnNames;
-  readonly lines: string[];
-  readonly depth: number;
-}
-
-function collectNames(relation: Relation, names: Map<ColumnId, string>): void {
-  if (relation.kind === 'scan') {
-    for (const { column, source } of relation.columns) names.set(column.id, source.name);
-  }
-  for (const input of inputsOf(relation)) collectNames(input, names);
-}
-
-function printRelation(relation: Relation, printing: Printing): void {
-  const { kernels, names, lines, depth } = printing;
-  const inside = { ...printing, depth: depth + 1 };
-  const kernel = relation.kind === 'scan' ? kernels.get(relation.scan) : undefined;
-  if (relation.kind === 'scan' && kernel) {
-    lines.push(`${'  '.repeat(depth)}Tile kernel ${relation.scan}`);
-    printRelation(kernel, { ...inside, kernels: new Map() });
-    return;
-  }
-  lines.push('  '.repeat(depth) + describeRelation(relation, names));
-  for (const input of inputsOf(relation)) printRelation(input, inside);
+  const columns = scans.flatMap((scan) => [
+    ...scan.columns,
+    ...(scan.kernel?.input.scan.columns ?? []),
+  ]);
+  const names = new Map(columns.map(({ column, source }) => [column.id, source.name]));
+  const linesOf = (each: Relation, kernels: QueryPlan['scans']): readonly string[] => {
+    const { scan, kernel } = kernels.find(({ scan }) => 'scan' in each && each.scan === scan) ?? {};
+    const below = kernel
+      ? linesOf(kernel.relation, [])
+      : inputsOf(each).flatMap((input) => linesOf(input, kernels));
+    const head = kernel ? `Tile kernel ${scan}` : describeRelation(each, names);
+    return [head, ...below.map((line) => `  ${line}`)];
+  };
+  return linesOf(relation, scans);
 }
 
 function describeRelation(relation: Relation, names: ColumnNames): string {

@@ -312,28 +312,17 @@ function isLimited(sort: RelationOf<'sort'>): boolean {
 }
 
 /** Returns the predicates, and those that follow from them for equal columns. */
-function closed(demand: Demand): readonly SimplePredicate[] {
-  const merged = new Map<ColumnId, readonly SimplePredicate[]>();
-  for (const predicate of mergePredicates(demand.predicates)) {
-    merged.set(predicate.column, [...(merged.get(predicate.column) ?? []), predicate]);
-  }
-  const classes = equalityClasses(demand.equalities);
-  const all = [...merged.values()].flat().flatMap((predicate) => {
-    const equals = classes.get(predicate.column) ?? new Set([predicate.column]);
-    return [...equals].map((column) => ({ ...predicate, column }));
-  });
-  return mergePredicates(all);
-}
-
-function equalityClasses(
-  equalities: readonly ColumnEquality[],
-): ReadonlyMap<ColumnId, ReadonlySet<ColumnId>> {
+function closed({ predicates, equalities }: Demand): readonly SimplePredicate[] {
   const classes = new Map<ColumnId, Set<ColumnId>>();
   for (const { left, right } of equalities) {
     const joined = new Set([...(classes.get(left) ?? [left]), ...(classes.get(right) ?? [right])]);
     for (const column of joined) classes.set(column, joined);
   }
-  return classes;
+  const all: SimplePredicate[] = [];
+  for (const each of predicates) {
+    for (const column of classes.get(each.column) ?? [each.column]) all.push({ ...each, column });
+  }
+  return mergePredicates(all);
 }
 
 function onlyOn(demand: Demand, columns: ReadonlySet<ColumnId>): Demand {

@@ -15,7 +15,6 @@ import { known } from '../../base/assert.ts';
 import { GroupTable } from '../../base/group-table.ts';
 import { groupsMax } from '../kernel-extents.ts';
 import {
-  binColumn,
   type GroupBlocks,
   type GroupStates,
   type PartialGroups,
@@ -23,12 +22,17 @@ import {
 } from './groups/partial-groups.ts';
 import { NO_SEGMENT, SeriesGroups } from './groups/series-groups.ts';
 import { TimeBins } from './groups/time-bins.ts';
-import { ValueKeys } from './groups/value-keys.ts';
-import { edgeColumn, type ResultColumn, textResults } from './results/results.ts';
+import { ValueGroups } from './groups/value-keys.ts';
+import { edgeColumn, halvesColumn, type ResultColumn, textResults } from './results/results.ts';
 import { type OpenTile, SliceRows } from './rows/open-tile.ts';
 import { cutApart, PrecedingRows } from './rows/preceding-rows.ts';
 import { RowFilters } from './rows/row-selection.ts';
-import type { KernelAggregate, KernelKey, ScanKernel } from './scan-kernel.ts';
+import {
+  type KernelAggregate,
+  type KernelKey,
+  type ScanKernel,
+  valueKeyOf,
+} from './scan-kernel.ts';
 import { type Accumulator, Runs } from './states/accumulator.ts';
 import { AggregateStates, type Edge } from './states/aggregate-states.ts';
 import { EdgeRows } from './states/edge-rows.ts';
@@ -46,7 +50,7 @@ export class KernelRun implements GroupBlocks {
   readonly groupsExpected: number;
   /**
    * Each slot has the number of its group of series, the halves of its bin's start, and a number for
-   * its values, if there are keys with values.
+   * its value, if a key has values.
    */
   readonly slots: GroupTable;
   readonly #slotKeys: Int32Array;
@@ -64,7 +68,7 @@ export class KernelRun implements GroupBlocks {
   readonly #preceding: PrecedingRows | undefined;
   readonly #states: States;
   readonly #bins: TimeBins | undefined;
-  readonly #values: ValueKeys | undefined;
+  readonly #values: ValueGroups | undefined;
   readonly #rows: SliceRows | undefined;
   #group = 0;
   #isGroupBegun = false;
@@ -79,11 +83,11 @@ export class KernelRun implements GroupBlocks {
     this.#kernel = kernel;
     const extents = tiles.map(({ reader }) => reader.descriptor.statistics);
     this.groupsExpected = groupsMax(kernel, extents);
-    const hasValues = kernel.keys.some(({ kind }) => kind === 'value');
+    const hasValues = valueKeyOf(kernel) !== undefined;
     this.#slotKeys = new Int32Array(BINNED_INTS + Number(hasValues));
     const expected = Math.min(this.groupsExpected, BLOCK_SLOTS);
     this.slots = new GroupTable(this.#slotKeys.length, expected);
-    if (hasValues) this.#values = new ValueKeys(kernel, this.slots, this.#slotKeys);
+    if (hasValues) this.#values = new ValueGroups(kernel, this.slots, this.#slotKeys);
     this.#groups = new SeriesGroups(kernel, tiles);
     this.#filters = new RowFilters(kernel);
     if (kernel.window !== undefined) this.#preceding = new PrecedingRows(kernel, tiles);
@@ -185,18 +189,19 @@ export class KernelRun implements GroupBlocks {
   }
 
   #keyColumns(keys: readonly KernelKey[]): readonly ResultColumn[] {
+    const { cells } = this.slots;
     let ofSeries = 0;
-    let ofValues = 0;
     return keys.map((key): ResultColumn => {
-      if (key.kind === 'bin') return binColumn(() => [this.slots.cells[1]!, this.slots.cells[2]!]);
+      if (key.kind === 'bin') return halvesColumn(() => ({ low: cells[1]!, high: cells[2]! }));
       if (key.kind === 'value') {
-        const numberOf = (slot: number): number => this.slots.cells[BINNED_INTS]![slot]!;
-        return known(this.#values, 'values').column(ofValues++, numberOf);
+        return known(this.#values, 'values').key.values.column(
+          (slot) => cells[BINNED_INTS]![slot]!,
+        );
       }
       const at = ofSeries++;
       return textResults(
-        (slot) => this.#groups.keyTile(this.slots.cells[0]![slot]!),
-        (_, slot) => this.#groups.keyCode(this.slots.cells[0]![slot]!, at),
+        (slot) => this.#groups.keyTile(cells[0]![slot]!),
+        (_, slot) => this.#groups.keyCode(cells[0]![slot]!, at),
       );
     });
   }

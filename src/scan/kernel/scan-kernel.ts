@@ -111,8 +111,12 @@ export type KernelKey<C = KernelColumn> =
   | { readonly kind: 'series'; readonly column: C }
   /** The key is the start of the bin that holds the time. A kernel has one such key at most. */
   | { readonly kind: 'bin'; readonly nanos: bigint }
-  /** `column` is a measure, or computed of the columns of each row. */
+  /** `column` is a measure, or computed of each row. SQL is quicker for several such keys. */
   | { readonly kind: 'value'; readonly column: Operand<C> };
+
+export function valueKeyOf<C>({ keys }: Pick<ScanKernel<C>, 'keys'>) {
+  return keys.find((key) => key.kind === 'value');
+}
 
 export type Moment = 'stddev_samp' | 'stddev_pop' | 'var_samp' | 'var_pop';
 

@@ -199,8 +199,8 @@ function listsInOrder(x: string, y: string, sign: Ordering, element: SqlType): s
 }
 
 /**
- * greatest and least. A NULL among the arguments gives NULL, and a NaN is an error. DuckDB sorts NaN
- * last, so if there is one it is the greatest.
+ * greatest and least. A NULL among the arguments gives NULL, and a NaN is an error. DuckDB sorts
+ * NaN last, so if there is one it is the greatest.
  */
 function extreme(name: 'greatest' | 'least'): SqlTextOf {
   return (args, { result }) =>

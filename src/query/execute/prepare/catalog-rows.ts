@@ -72,10 +72,8 @@ function namesResult(
   names: readonly string[],
   like: LikePattern | undefined,
 ): FixedResult {
-  return {
-    columns: [{ name: column, type: VARCHAR }],
-    rows: names.filter(likeMatcher(like)).map((name) => [name]),
-  };
+  const rows = names.filter(likeMatcher(like)).map((name) => [name]);
+  return { columns: textColumns([column]), rows };
 }
 
 const DIMENSIONS = arrayOf(
@@ -195,10 +193,7 @@ function showTiles(
   table: TableEntry,
   hot: HotTiles | undefined,
 ): FixedResult {
-  return {
-    columns: COLUMNS,
-    rows: tiles.within(table.id).map((tile) => tileRow(tile, hot)),
-  };
+  return { columns: COLUMNS, rows: tiles.within(table.id).map((tile) => tileRow(tile, hot)) };
 }
 
 function tileRow(tile: Tile, hot: HotTiles | undefined): readonly FixedValue[] {
@@ -218,19 +213,15 @@ function tileRow(tile: Tile, hot: HotTiles | undefined): readonly FixedValue[] {
     timeHi === WHOLE_PLANE.timeHi ? null : formatTimestamp(timeHi),
     oldest.length === 0 ? null : formatTimestamp(oldest.reduce((a, b) => (b < a ? b : a))),
     newest.length === 0 ? null : formatTimestamp(newest.reduce((a, b) => (b > a ? b : a))),
-    sum(used.map(({ usage }) => usage.rows)),
-    sum(used.map(({ usage }) => usage.bytes)),
+    String(sumOf(used, ({ usage }) => usage.rows)),
+    String(sumOf(used, ({ usage }) => usage.bytes)),
     String(tile.objects.length),
-    sum(tile.objects.map(({ rows }) => rows)),
-    sum(tile.objects.flatMap(withBase).map(({ bytes }) => bytes)),
+    String(sumOf(tile.objects, ({ rows }) => rows)),
+    String(sumOf(tile.objects.flatMap(withBase), ({ bytes }) => bytes)),
   ];
 }
 
 function share(place: bigint): string {
   const value = Number(place) / Number(WHOLE_PLANE.spaceHi);
   return Number.isInteger(value) ? `${value}.0` : String(value);
-}
-
-function sum(numbers: readonly number[]): string {
-  return String(sumOf(numbers, (number) => number));
 }

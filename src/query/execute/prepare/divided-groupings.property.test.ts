@@ -27,8 +27,6 @@ const KEYS = [
   ...['bin(time + 25m, 1h)', "date_format(time - 7m, '%H:%i')", 'concat(host, region)'],
   ...["CASE WHEN host = 'a' THEN 'first' ELSE region END", 'minute(time) / 10', 'region'],
   ...['CAST(time + 3h AS date)', 'measure_name', "if(hour(time) < 21, host, 'late')"],
-  ...['upper(v)', 'o', 'd > 1', 'b % 2', 'floor(d / 2) + 1', "concat(host, coalesce(v, '-'))"],
-  ...["CASE WHEN d > 3 THEN 'high' WHEN b > 0 THEN v WHEN o THEN host END", "if(b = 7, 'x', 'y')"],
 ];
 const AGGREGATES = [
   ...['count(*)', 'count(d)', 'sum(d)', 'avg(d)', 'min(d)', 'max(b)', 'sum(b)', 'avg(b)'],
@@ -37,13 +35,24 @@ const AGGREGATES = [
   ...['count_if(d > 1)', 'sum(d * 2)', 'count(*) FILTER (WHERE hour(time) = 20)'],
   ...["avg(d) FILTER (WHERE upper(region) = 'EU')", 'sum(b) FILTER (WHERE d > 0)'],
   ...["bool_or(region = 'us')", 'approx_distinct(upper(host))', "count_if(region = 'eu')"],
-  ...['count(DISTINCT v)', 'count(DISTINCT b)', 'max(v)', 'bool_and(o)', 'sum(DISTINCT b)'],
 ];
 const CONDITIONS = [
   ...['hour(time) = 20', 'minute(time) BETWEEN 10 AND 40', "upper(host) IN ('A', 'Ä')"],
   ...["regexp_like(host, '[a-c]')", 'region = host', "coalesce(region, host) <> 'eu'", 'd > 0'],
   ...[`time >= ${at(1000)}`, "host = 'a'", "(hour(time) = 21 OR host = 'b')", 'b IS NOT NULL'],
-  ...['host = region', 'hour(time) = 3', "regexp_like(v, '^[xg]')", '(length(v) = 1 OR d > 2)'],
+  ...['host = region', 'hour(time) = 3'],
+];
+/** Each of these makes a value of the row a key, of which a kernel has one. */
+const OF_VALUES = [
+  ...[
+    ...['upper(v)', 'o', 'd > 1', 'b % 2', 'floor(d / 2) + 1', "concat(host, coalesce(v, '-'))"],
+    ...["CASE WHEN d > 3 THEN 'high' WHEN b > 0 THEN 'low' WHEN o THEN host END"],
+    ...["if(b = 7, 'x', 'y')"],
+  ].map((text) => ['keys', text]),
+  ...['count(DISTINCT v)', 'count(DISTINCT b)', 'max(v)', 'bool_and(o)', 'sum(DISTINCT b)'].map(
+    (text) => ['aggregates', text],
+  ),
+  ...["regexp_like(v, '^[xg]')", 'length(v) = 1'].map((text) => ['conditions', text]),
 ];
 
 const statement = fc
@@ -52,8 +61,19 @@ const statement = fc
     aggregates: fc.uniqueArray(fc.constantFrom(...AGGREGATES), { minLength: 1, maxLength: 6 }),
     conditions: fc.uniqueArray(fc.constantFrom(...CONDITIONS), { maxLength: 2 }),
     form: fc.constantFrom('', 'ROLLUP', 'CUBE'),
+    ofValues: fc.option(fc.constantFrom(...OF_VALUES), { freq: 3 }),
   })
-  .map(({ keys, aggregates, conditions, form }) => {
+  .map(({ form, ofValues, ...lists }) => {
+    const [chosen, text = ''] = ofValues ?? [];
+    const listOf = (name: keyof typeof lists) => [
+      ...lists[name],
+      ...(name === chosen ? [text] : []),
+    ];
+    const [keys, aggregates, conditions] = [
+      listOf('keys'),
+      listOf('aggregates'),
+      listOf('conditions'),
+    ];
     const list = [...keys, ...aggregates].map((item, i) => `${item} AS c${i}`).join(', ');
     const own = keys.join(', ');
     const group = keys.length === 0 ? '' : `GROUP BY ${form === '' ? own : `${form} (${own})`}`;

@@ -31,7 +31,7 @@ afterAll(() => ways.close());
 
 test.each([
   'SELECT v, count(*) FROM iot.sensors GROUP BY v',
-  'SELECT b, v, count(*), max(d) FROM iot.sensors GROUP BY b, v',
+  'SELECT b, host, count(*), max(d) FROM iot.sensors GROUP BY b, host',
   "SELECT floor(d / 100), sum(d) FROM iot.sensors WHERE v = 'idle' GROUP BY 1",
   'SELECT host, count(DISTINCT b) FROM iot.sensors GROUP BY host',
   'SELECT host, round(stddev(d), 6), round(corr(d, b), 9) FROM iot.sensors GROUP BY host',

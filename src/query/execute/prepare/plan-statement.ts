@@ -157,11 +157,12 @@ export function planStatement(
     analyse: analysedMs - parsedMs,
     plan: clock.elapsedMs() - analysedMs,
   };
-  const unload = unloadOf(statement);
+  const inner = innerOf(statement);
+  const explained = statement.kind !== 'explain' ? undefined : statement.analyze ? 'run' : 'plan';
   return {
     kind: 'query',
-    ...{ ...options, query, plan, lookup, explained: explained(statement), times },
-    ...(unload && { unload }),
+    ...{ ...options, query, plan, lookup, explained, times },
+    ...(inner.kind === 'unload' && { unload: inner.unload }),
   };
 }
 
@@ -173,29 +174,14 @@ function alteration({ table, change }: AlteredTable, { state }: CatalogLookup): 
   return request;
 }
 
+function innerOf(statement: AnalysedStatement): AnalysedStatement {
+  return statement.kind === 'explain' ? innerOf(statement.statement) : statement;
+}
+
 /** Returns the query itself, or the one that UNLOAD, EXPLAIN or a change is about. */
 function queryOf(statement: AnalysedStatement): AnalysedQuery | undefined {
-  switch (statement.kind) {
-    case 'query':
-      return statement;
-    case 'unload':
-    case 'change':
-      return statement.query;
-    case 'explain':
-      return queryOf(statement.statement);
-    default:
-      return undefined;
-  }
-}
-
-function unloadOf(statement: AnalysedStatement): Unload | undefined {
-  if (statement.kind === 'explain') return unloadOf(statement.statement);
-  return statement.kind === 'unload' ? statement.unload : undefined;
-}
-
-function explained(statement: AnalysedStatement): PlannedQuery['explained'] {
-  if (statement.kind !== 'explain') return undefined;
-  return statement.analyze ? 'run' : 'plan';
+  const inner = innerOf(statement);
+  return inner.kind === 'query' ? inner : 'query' in inner ? inner.query : undefined;
 }
 
 function fixedResult(
@@ -277,12 +263,8 @@ export function validateStatement(
 }
 
 function described(columns: readonly ResultColumn[]): readonly ValidatedColumn[] {
-  return columns.map(({ name, type }) => ({
-    name,
-    type: wireType(type),
-    origin: undefined,
-    aliased: false,
-  }));
+  const made = { origin: undefined, aliased: false };
+  return columns.map(({ name, type }) => ({ name, type: wireType(type), ...made }));
 }
 
 function parametersOf({ parameters }: AnalysedQuery): ValidatedStatement['parameters'] {

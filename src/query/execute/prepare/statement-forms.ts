@@ -102,13 +102,10 @@ function constantsIn(
 ): Pick<PlanForm, 'free' | 'fixed'> {
   const places = new Map(positions.map((at, number) => [placeOf(at), number]));
   const free = new Map<Expression, number>();
-  for (const condition of conditions) {
-    visitLiterals(condition, (literal) => {
-      const number = literal.at && places.get(placeOf(literal.at));
-      const constant = number === undefined ? undefined : constants[number];
-      if (number === undefined || constant === undefined) return;
-      if (constantIn(constant, literal) === literal.value) free.set(literal, number);
-    });
+  for (const literal of conditions.flatMap(literalsIn)) {
+    const number = literal.at && places.get(placeOf(literal.at));
+    if (number === undefined) continue;
+    if (constantIn(constants[number]!, literal) === literal.value) free.set(literal, number);
   }
   const found = new Set(free.values());
   const fixed = constants.flatMap(({ text }, at) => (found.has(at) ? [] : [[at, text] as const]));
@@ -161,12 +158,8 @@ function placeOf({ line, column }: Position): string {
   return `${line}:${column}`;
 }
 
-function visitLiterals(
-  expression: Expression,
-  visit: (literal: ExpressionOf<'literal'>) => void,
-): void {
-  if (expression.kind === 'literal') visit(expression);
-  for (const operand of operandsOf(expression)) visitLiterals(operand, visit);
+function literalsIn(expression: Expression): readonly ExpressionOf<'literal'>[] {
+  return expression.kind === 'literal' ? [expression] : operandsOf(expression).flatMap(literalsIn);
 }
 
 /** Converts the constant to the literal's type, as the analyser does (analyse/build.ts). */

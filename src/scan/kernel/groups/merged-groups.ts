@@ -10,10 +10,10 @@ import { assert, known } from '../../../base/assert.ts';
 import { GroupTable, grownInts } from '../../../base/group-table.ts';
 import { type ScanDictionary, scanDictionary } from '../../../engine/api.ts';
 import type { ResultColumn } from '../results/results.ts';
+import { halvesColumn } from '../results/results.ts';
 import type { KernelKey, ScanKernel } from '../scan-kernel.ts';
 import { AggregateStates, type Edge, keyType } from '../states/aggregate-states.ts';
 import {
-  binColumn,
   type EdgeState,
   type GroupBlocks,
   type PartialColumn,
@@ -117,7 +117,7 @@ export class MergedGroups implements GroupBlocks {
       const values = this.#values[at];
       return values
         ? values.column((slot) => cells[first]![slot]!)
-        : binColumn(() => [cells[first]!, cells[first + 1]!]);
+        : halvesColumn(() => ({ low: cells[first]!, high: cells[first + 1]! }));
     });
   }
 }

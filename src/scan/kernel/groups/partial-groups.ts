@@ -90,19 +90,6 @@ export function partialGroups(
   };
 }
 
-/** Returns the column of bins, given the halves of their starts. */
-export function binColumn(halves: () => readonly [Int32Array, Int32Array]): ResultColumn {
-  return {
-    write({ cells32 }, from, until) {
-      const [low, high] = halves();
-      for (let slot = from; slot < until; slot++) {
-        cells32[(slot - from) * 2] = low[slot]!;
-        cells32[(slot - from) * 2 + 1] = high[slot]!;
-      }
-    },
-  };
-}
-
 /** What a kernel has computed, or what was merged of several. */
 export interface GroupBlocks {
   /** The columns of the current block: first the keys, then the aggregates. */

@@ -89,10 +89,11 @@ export class SeriesGroups {
 
   #group(isPassing: SeriesTest): void {
     const table = new GroupTable(this.#columns.length);
-    const numbers = new TextNumbers(this.#tiles.map(({ reader }) => reader.dictionary));
+    let numbers: TextNumbers | undefined;
     const keys = new Int32Array(this.#columns.length);
     const groupOf = (tile: OpenTile, series: number): number => {
       for (let key = 0; key < keys.length; key++) {
+        numbers ??= new TextNumbers(this.#tiles.map(({ reader }) => reader.dictionary));
         keys[key] = numbers.of(tile.index, seriesCode(tile, series, this.#columns[key]!));
       }
       return table.slotOf(keys);

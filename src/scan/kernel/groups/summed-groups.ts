@@ -5,6 +5,7 @@
  *     host a, 02:00: 360 rows, sum(cpu) 41.5  ──►  group (a, bin of 02:00): count 360, sum 41.5
  *     host a, 03:00: 360 rows, sum(cpu) 39.0  ──►  group (a, bin of 03:00): count 360, sum 39.0
  */
+
 import { floorTo } from '../../../base/arithmetic.ts';
 import { assert, known } from '../../../base/assert.ts';
 import {
@@ -15,6 +16,7 @@ import {
   SUMMARY_SPANS_NANOS,
   type SummaryDetail,
 } from '../../../magnetic/api.ts';
+import type { SnapshotRequest } from '../../../memory/api.ts';
 import type { SeriesSource } from '../rows/open-tile.ts';
 import { seriesTest } from '../rows/series-filter.ts';
 import type {
@@ -22,7 +24,9 @@ import type {
   KernelAggregate,
   KernelColumn,
   KernelKey,
+  Operand,
   ScanKernel,
+  SeriesFilter,
 } from '../scan-kernel.ts';
 import type { SharedState } from '../states/accumulator.ts';
 import { type Edge, edgeOf, stateKeyOf } from '../states/aggregate-states.ts';
@@ -62,6 +66,16 @@ export function dividesBins(spanNanos: bigint, { keys }: ScanKernel): boolean {
   return spanNanos > 0n && keys.every((key) => key.kind !== 'bin' || key.nanos % spanNanos === 0n);
 }
 
+/** Returns filters for the series that a scan wants, as a summary has the others, too. */
+export function wantedSeries({ measureNames, dimensions }: SnapshotRequest): SeriesFilter[] {
+  const filterOf = (column: KernelColumn, texts: readonly string[]) =>
+    ({ kind: 'text', column, condition: { kind: 'in', texts } }) as const;
+  const filters = [...(dimensions ?? [])].map(([dimensionId, texts]) =>
+    filterOf({ kind: 'dimension', dimensionId }, texts),
+  );
+  return measureNames ? [...filters, filterOf({ kind: 'measure_name' }, measureNames)] : filters;
+}
+
 /** Returns how much of a summary the kernel can tell apart, so that no more has to be merged. */
 export function detailOf({ keys, aggregates, seriesFilters }: ScanKernel): SummaryDetail {
   const bin = keys.find((key) => key.kind === 'bin');
@@ -93,7 +107,7 @@ export function summedGroups(kernel: ScanKernel, object: SummedObject): PartialG
   for (const aggregate of kernel.aggregates) {
     const key = stateKeyOf(aggregate);
     const edge = edgeOf(aggregate);
-    const value = edge && valueInEdge(cells, edge, aggregate);
+    const value = edge && 'column' in aggregate && cells.edge(edge, aggregate.column);
     if (edge !== undefined) edges.set(edge, cells.times(edge));
     const state = key === undefined ? undefined : (states.get(key) ?? cells.state(aggregate));
     if (state === undefined && !value) return undefined;
@@ -104,15 +118,6 @@ export function summedGroups(kernel: ScanKernel, object: SummedObject): PartialG
   return { groups: cells.count, keys, states: [...states.values()], edges, values };
 }
 
-function valueInEdge(
-  cells: SummedCells,
-  edge: Edge,
-  aggregate: KernelAggregate,
-): PartialColumn | undefined {
-  if (aggregate.kind === 'count-rows' || aggregate.column.kind === 'computed') return undefined;
-  return cells.edge(edge, aggregate.column);
-}
-
 /** The cells whose series pass the filters of a kernel. */
 class SummedCells {
   readonly count: number;
@@ -120,10 +125,10 @@ class SummedCells {
   /** The positions of the cells; undefined if all pass. */
   readonly #cells: Int32Array | undefined;
 
-  constructor(kernel: ScanKernel, object: SummedObject) {
+  constructor({ seriesFilters }: ScanKernel, object: SummedObject) {
     this.#object = object;
     const { summary } = object;
-    this.#cells = kernel.seriesFilters.length === 0 ? undefined : passingCells(kernel, summary);
+    this.#cells = seriesFilters.length === 0 ? undefined : passingCells(seriesFilters, summary);
     this.count = (this.#cells ?? summary.series).length;
   }
 
@@ -154,7 +159,8 @@ class SummedCells {
    * Returns the column's value in the first or last row of each cell, or undefined if the summary
    * does not tell all of them.
    */
-  edge(edge: Edge, column: KernelColumn): PartialColumn | undefined {
+  edge(edge: Edge, column: Operand): PartialColumn | undefined {
+    if (column.kind === 'computed') return undefined;
     if (column.kind === 'time') return timesColumn(this.#edgeTimes(edge));
     if (column.kind !== 'measure') return this.#texts(column);
     const statistics = this.#statistics(column.columnId);
@@ -301,7 +307,11 @@ class SummedCells {
   }
 }
 
-function passingCells({ seriesFilters }: ScanKernel, summary: ObjectSummary): Int32Array {
+/** Returns the positions of the cells whose series pass, in ascending order. */
+export function passingCells(
+  seriesFilters: readonly SeriesFilter[],
+  summary: ObjectSummary,
+): Int32Array {
   const isPassing = seriesTest(seriesFilters);
   const source = sourceOf(summary);
   const { series } = summary;
@@ -370,11 +380,8 @@ function timesColumn(times: BigInt64Array): PartialColumn {
 
 /** Returns sums of integers in the three pieces in which IntegerSums keeps them. */
 function limbsOf(sums: ArrayLike<number | bigint>, count: number) {
-  const [low, middle, top] = [0, 1, 2].map(() => new Float64Array(count)) as [
-    Float64Array,
-    Float64Array,
-    Float64Array,
-  ];
+  const limb = () => new Float64Array(count);
+  const [low, middle, top] = [limb(), limb(), limb()];
   for (let at = 0; at < sums.length; at++) {
     const sum = BigInt(sums[at]!);
     low[at] = Number(BigInt.asUintN(32, sum));

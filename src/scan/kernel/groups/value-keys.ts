@@ -1,11 +1,12 @@
 /**
- * Groups rows by keys whose values differ within a series: by measures, and by what is computed of
- * the columns of a row. Each different value has a number, and a slot has one for each key.
+ * Groups rows by a key whose values differ within a series: by a measure, or by what is computed of
+ * the columns of a row. Each different value has a number, which is part of the keys of a slot.
  *
  *     GROUP BY device, state      state     idle  idle  error  idle
  *                                 numbers     0     0     1      0
  *                                 runs      ├─ slot 0 ─┤├ 1 ──┤├ 0 ─┤
  */
+import { known } from '../../../base/assert.ts';
 import { GroupTable, grownInts } from '../../../base/group-table.ts';
 import { CHUNK_ROWS_MAX } from '../../../base/limits/store.ts';
 import { type ColumnType, scanDictionary } from '../../../engine/api.ts';
@@ -13,7 +14,7 @@ import { columnTypeOf, type ResultColumn } from '../results/results.ts';
 import { type ColumnView, NO_INTS } from '../rows/column-view.ts';
 import { IN_PLACE, type SliceRows } from '../rows/open-tile.ts';
 import { viewOf } from '../rows/row-values.ts';
-import type { Operand, ScanKernel } from '../scan-kernel.ts';
+import { type Operand, type ScanKernel, valueKeyOf } from '../scan-kernel.ts';
 import type { Runs } from '../states/accumulator.ts';
 import type { PartialColumn } from './partial-groups.ts';
 
@@ -116,7 +117,7 @@ function normalize(cell: Int32Array): void {
 const SMALL_MAX = 1024;
 
 /** A key with the numbers of its values, by the places of the wanted rows. */
-export class ValueKey {
+class ValueKey {
   readonly values: KeyValues;
   readonly numbers = new Int32Array(CHUNK_ROWS_MAX);
   readonly #type: ColumnType;
@@ -207,19 +208,11 @@ export class ValueKey {
 /** Rows stay in their places if so many of them, on average, follow each other with equal values. */
 const RUN_ROWS_MIN = 6;
 
-/**
- * Groups the rows of a slice by their values. Their combination of keys ends with a number that
- * stands for the values.
- */
-export class ValueKeys {
-  readonly #keys: readonly ValueKey[];
+/** Groups the rows of a slice by their values. Their combination of keys ends with its number. */
+export class ValueGroups {
+  readonly key: ValueKey;
   readonly #slots: GroupTable;
   readonly #combination: Int32Array;
-  /** The numbers of several values that occur together have one number. */
-  readonly #together: GroupTable;
-  readonly #values: Int32Array;
-  /** The number of each wanted row, by its place. */
-  readonly #ofRows: Int32Array;
   readonly #order = new Int32Array(CHUNK_ROWS_MAX);
   /** The wanted rows as they were bound, if they are put in another order. */
   #unordered: Int32Array | undefined;
@@ -228,29 +221,22 @@ export class ValueKeys {
   #places: Int32Array = new Int32Array(0);
   /** The numbers that occur. */
   readonly #found = new Int32Array(CHUNK_ROWS_MAX);
-
   /** Rows that are only counted need no order. */
   readonly #areRowsRead: boolean;
 
-  constructor({ keys, aggregates }: ScanKernel, slots: GroupTable, combination: Int32Array) {
-    const columns = keys.flatMap((key) => (key.kind === 'value' ? [key.column] : []));
-    this.#areRowsRead = aggregates.some(({ kind }) => kind !== 'count-rows');
-    this.#keys = columns.map((column) => new ValueKey(column));
+  constructor(kernel: ScanKernel, slots: GroupTable, combination: Int32Array) {
+    this.#areRowsRead = kernel.aggregates.some(({ kind }) => kind !== 'count-rows');
+    this.key = new ValueKey(known(valueKeyOf(kernel), 'a key with values').column);
     this.#slots = slots;
     this.#combination = combination;
-    this.#together = new GroupTable(columns.length);
-    this.#values = new Int32Array(columns.length);
-    const [first, ...others] = this.#keys;
-    this.#ofRows = first && others.length === 0 ? first.numbers : new Int32Array(CHUNK_ROWS_MAX);
   }
 
   /** Sets the rows that are grouped next. */
   bind(rows: SliceRows): void {
     const { from, until } = rows;
     this.#count = 0;
-    for (const key of this.#keys) key.bind(rows);
-    if (this.#keys.length > 1) this.#combine(from, until);
-    const numbers = this.#ofRows;
+    this.key.bind(rows);
+    const { numbers } = this.key;
     const changesMax = (until - from) / RUN_ROWS_MIN;
     let changes = 0;
     for (let at = from + 1; at < until && changes <= changesMax; at++) {
@@ -259,26 +245,13 @@ export class ValueKeys {
     this.#unordered = changes > changesMax ? rows.order : undefined;
   }
 
-  #combine(from: number, until: number): void {
-    const values = this.#values;
-    for (let at = from; at < until; at++) {
-      let differing = at - from === 0 ? 1 : 0;
-      for (let key = 0; key < values.length; key++) {
-        const number = this.#keys[key]!.numbers[at]!;
-        differing |= values[key]! ^ number;
-        values[key] = number;
-      }
-      this.#ofRows[at] = differing === 0 ? this.#ofRows[at - 1]! : this.#together.slotOf(values);
-    }
-  }
-
   /** Adds a run for each value of the rows at these places, or for each stretch of equal ones. */
   group(from: number, until: number, runs: Runs): void {
     if (this.#unordered !== undefined) {
       this.#sort(this.#unordered, from, until, runs);
       return;
     }
-    const numbers = this.#ofRows;
+    const { numbers } = this.key;
     for (let first = from, end = from; first < until; first = end) {
       const number = numbers[first]!;
       while (end < until && numbers[end] === number) end++;
@@ -293,10 +266,10 @@ export class ValueKeys {
 
   /** Puts rows with the same values side by side, by counting them. */
   #sort(rows: Int32Array, from: number, until: number, runs: Runs): void {
-    const numbers = this.#ofRows;
+    const { numbers } = this.key;
     const order = this.#order;
     const found = this.#found;
-    const most = this.#keys.length > 1 ? this.#together.count : this.#keys[0]!.values.count;
+    const most = this.key.values.count;
     if (most >= this.#places.length) this.#places = new Int32Array((most + 32) * 2);
     const places = this.#places;
     let count = 0;
@@ -320,13 +293,5 @@ export class ValueKeys {
   #slotOf(number: number): number {
     this.#combination[this.#combination.length - 1] = number;
     return this.#slots.slotOf(this.#combination);
-  }
-
-  /** Returns the column of results for the key, given the number of each slot's values. */
-  column(at: number, numberOf: (slot: number) => number): ResultColumn {
-    const { values } = this.#keys[at]!;
-    return values.column(
-      this.#keys.length === 1 ? numberOf : (slot) => this.#together.cells[at]![numberOf(slot)]!,
-    );
   }
 }

@@ -6,9 +6,7 @@ import type { TileReader } from '../../../memory/api.ts';
 import type { OpenTile } from '../rows/open-tile.ts';
 import { seriesCode } from '../rows/series-filter.ts';
 import type { KernelColumn, Moment, Operand, PairStatistic } from '../scan-kernel.ts';
-import type { DoubleSums } from '../states/accumulator.ts';
 import type { EdgeRows } from '../states/edge-rows.ts';
-import type { DoubleExtremes, IntegerExtremes } from '../states/extremes.ts';
 import type { IntegerSums } from '../states/integer-sums.ts';
 import type { Moments } from '../states/moments.ts';
 
@@ -37,15 +35,35 @@ export function countColumn(countOf: (slot: number) => number): ResultColumn {
   };
 }
 
-export function sumColumn({ state }: DoubleSums, kind: 'sum' | 'avg'): ResultColumn {
-  const isMean = kind === 'avg';
+/** `has` is 0 in slots whose result is NULL. The arrays are asked for anew, as they may grow. */
+type SlotCells<Cells> = () => Cells & { readonly has?: Float64Array | Int32Array };
+
+export function doubleColumn(
+  cells: SlotCells<{ readonly values: Float64Array; readonly isMean?: boolean }>,
+): ResultColumn {
   return {
     write(out, from, until) {
       const { doubles } = out;
+      const { has, values, isMean } = cells();
       for (let slot = from; slot < until; slot++) {
-        const count = state.counts[slot]!;
+        const count = has?.[slot] ?? 1;
         if (count === 0) out.setNull(slot - from);
-        else doubles[slot - from] = isMean ? state.sums[slot]! / count : state.sums[slot]!;
+        else doubles[slot - from] = isMean ? values[slot]! / count : values[slot]!;
+      }
+    },
+  };
+}
+
+export function halvesColumn(
+  cells: SlotCells<{ readonly low: Int32Array; readonly high: Int32Array }>,
+): ResultColumn {
+  return {
+    write(out, from, until) {
+      const { cells32 } = out;
+      const { has, low, high } = cells();
+      for (let slot = from; slot < until; slot++) {
+        if (has?.[slot] === 0) out.setNull(slot - from);
+        else setInteger(cells32, slot - from, low[slot]!, high[slot]!);
       }
     },
   };
@@ -60,30 +78,6 @@ export function integerSumColumn(states: IntegerSums): ResultColumn {
         if (state.counts[slot] === 0) out.setNull(slot - from);
         else if (!states.fits(slot)) throw new RangeError('bigint addition overflow');
         else setInteger(cells32, slot - from, state.low[slot]!, state.middle[slot]!);
-      }
-    },
-  };
-}
-
-export function doubleExtremeColumn({ state }: DoubleExtremes): ResultColumn {
-  return {
-    write(out, from, until) {
-      const { doubles } = out;
-      for (let slot = from; slot < until; slot++) {
-        if (state.seen[slot] === 0) out.setNull(slot - from);
-        else doubles[slot - from] = state.values[slot]!;
-      }
-    },
-  };
-}
-
-export function integerExtremeColumn({ state }: IntegerExtremes): ResultColumn {
-  return {
-    write(out, from, until) {
-      const { cells32 } = out;
-      for (let slot = from; slot < until; slot++) {
-        if (state.seen[slot] === 0) out.setNull(slot - from);
-        else setInteger(cells32, slot - from, state.low[slot]!, state.high[slot]!);
       }
     },
   };

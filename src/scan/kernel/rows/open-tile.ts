@@ -119,10 +119,7 @@ interface Limit {
   readonly high: number;
 }
 
-/**
- * Narrows rows that are in place to those within a range of times. Mostly all of them are, as
- * snapshots are taken of a range.
- */
+/** Narrows rows that are in place to those within a range of times. */
 export class TimeClamp {
   readonly #from: Limit | undefined;
   readonly #until: Limit | undefined;

@@ -40,19 +40,19 @@ export class RowSelection implements SliceFilter {
 
 /** Filters the rows of a slice by their times and measures. */
 export class RowFilters {
-  readonly #times: TimeClamp;
+  readonly #times: TimeClamp | undefined;
   readonly #test: AllTest | undefined;
   #passing: Int32Array | undefined;
 
   constructor({ time, rowFilters }: Pick<ScanFilters, 'time' | 'rowFilters'>) {
-    this.#times = new TimeClamp(time);
+    if ((time.from ?? time.until) !== undefined) this.#times = new TimeClamp(time);
     if (rowFilters.length === 0) return;
     this.#test = new AllTest(rowFilters.map((filter) => rowTest(filter, viewOf)));
   }
 
   /** Narrows the rows, which stay valid until the next call. Returns false if none is left. */
   apply(rows: SliceRows): boolean {
-    this.#times.clamp(rows);
+    this.#times?.clamp(rows);
     if (rows.from === rows.until) return false;
     if (this.#test === undefined) return true;
     const passing = this.#test.passing(rows);

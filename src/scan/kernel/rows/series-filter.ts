@@ -10,7 +10,7 @@ import type { SeriesSource } from './open-tile.ts';
 export type SeriesTest = (tile: SeriesSource, series: number) => boolean | undefined;
 
 export function seriesTest(filters: readonly SeriesFilter[]): SeriesTest {
-  return testOf({ kind: 'and', operands: filters });
+  return filters.length === 0 ? () => true : testOf({ kind: 'and', operands: filters });
 }
 
 /** Returns the code of the series' text in the dictionary of its source, or -1 for NULL. */

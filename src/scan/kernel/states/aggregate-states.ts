@@ -7,17 +7,17 @@
  * rows that are read (kernel-run.ts) and in groups that several kernels have made
  * (merged-groups.ts).
  */
+
 import { assert, assertNever, known } from '../../../base/assert.ts';
 import type { ColumnType, ListType, ScanSource } from '../../../engine/api.ts';
 import {
   columnTypeOf,
   countColumn,
-  doubleExtremeColumn,
-  integerExtremeColumn,
+  doubleColumn,
+  halvesColumn,
   integerSumColumn,
   momentColumn,
   type ResultColumn,
-  sumColumn,
 } from '../results/results.ts';
 import type { ColumnView } from '../rows/column-view.ts';
 import { viewOf } from '../rows/row-values.ts';
@@ -84,10 +84,9 @@ export class AggregateStates {
       case 'sum':
       case 'avg': {
         const view = this.#view(aggregate.column, 'double');
-        return sumColumn(
-          this.#state(key, () => new DoubleSums(view)),
-          kind,
-        );
+        const { state } = this.#state(key, () => new DoubleSums(view));
+        const isMean = kind === 'avg';
+        return doubleColumn(() => ({ has: state.counts, values: state.sums, isMean }));
       }
       case 'sum-integer':
         return integerSumColumn(
@@ -140,10 +139,12 @@ export class AggregateStates {
     assert(isOfRows, 'extremes are of measures or of the time');
     const view = this.#view(column);
     if (column.type === 'double') {
-      return doubleExtremeColumn(this.#state(key, () => new DoubleExtremes(view, kind)));
+      const { state } = this.#state(key, () => new DoubleExtremes(view, kind));
+      return doubleColumn(() => ({ has: state.seen, values: state.values }));
     }
     assert(column.type === 'bigint' || column.type === 'timestamp', 'extremes are of numbers');
-    return integerExtremeColumn(this.#state(key, () => new IntegerExtremes(view, kind)));
+    const { state } = this.#state(key, () => new IntegerExtremes(view, kind));
+    return halvesColumn(() => ({ ...state, has: state.seen }));
   }
 
   /** Returns the state with that key, which also tells its class. */
