@@ -285,7 +285,7 @@ class RowSender implements Sender {
   }
 
   next(): PreparedRequest {
-    const body = Buffer.from(this.#template);
+    const body = this.#template;
     for (const [row, at] of this.#places.entries()) {
       body.write(String(this.#timeMs + (row % ROWS_PER_SERIES)), at, 'latin1');
     }

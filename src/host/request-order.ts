@@ -47,7 +47,7 @@ const REQUEST_BYTES = 16 * 1024;
  * Bodies are sent as long as it takes less time to work off those that are there or on their way. A
  * body that takes longer to come than this does not count any more, as others can go before it.
  */
-const SENT_MS_MAX = REQUEST_WAIT_MS_MAX / 4;
+const SENT_MS_MAX = 100;
 /** An account may have this many requests at the door, however slow the last ones were. */
 const DOOR_LINE_MIN = 500;
 /** Interval at which requests are let in when none begins. */
