@@ -9,11 +9,11 @@
 import { assert, assertNever } from '../../base/assert.ts';
 import { quotedName } from '../../base/sql-quotes.ts';
 import { castText } from '../analyse/functions/casts.ts';
-import { equalTo, ordered, unequalTo } from '../analyse/functions/comparison.ts';
+import { decidedBy, equalTo, ordered, unequalTo } from '../analyse/functions/comparison.ts';
 import type { LoweringContext, SqlTextOf } from '../analyse/functions/overload.ts';
 import { withRoomEach, withRoomFor } from '../analyse/functions/sizes.ts';
 import type { Column, Comparison, Expression, ExpressionOf, Relation } from '../analyse/typed.ts';
-import { BOOLEAN, physicalFieldNames, physicalType, type SqlType } from '../analyse/types.ts';
+import { BOOLEAN, physicalFieldNames, physicalType } from '../analyse/types.ts';
 import { columnName } from '../plan/api.ts';
 import { addedUpText } from './added-up.ts';
 import { Captures } from './captures.ts';
@@ -204,7 +204,8 @@ function tryText(value: Expression, context: ExpressionContext): string {
       return text.replaceAll('random()', bind);
     },
   };
-  const triedIn = (within: ExpressionContext) => quietText(value, expressionText(value, within));
+  const triedIn = (within: ExpressionContext) =>
+    quietText(value, expressionText(value, within), context.lowering);
   const tried = hidden(value, inner, (within) => `TRY(${triedIn(within)})`);
   // A call may be an operand of a later one, so the first is bound outermost.
   const text = calls.reduceRight(
@@ -261,13 +262,9 @@ function quantifiedOf(expression: ExpressionOf<'quantified'>, context: Expressio
   const value = expressionText(expression.value, within);
   const fails = context.inTry && expression.value.kind !== 'column';
   const compared = fails ? `TRY(${value})` : value;
-  const text = quantifiedText(expression, {
-    // The value may be written inside the sub-query, where its columns are outer ones.
-    value: captures.inline(compared),
-    query: subqueryText(expression, context),
-    newName: context.newName,
-    lowering: context.lowering,
-  });
+  // The value may be written inside the sub-query, where its columns are outer ones.
+  const texts = { value: captures.inline(compared), query: subqueryText(expression, context) };
+  const text = quantifiedText(expression, texts, context);
   const result = context.hoist(text);
   if (!fails) return result;
   return `(CASE WHEN ${captures.released(value)} IS NULL THEN ${result} ELSE ${result} END)`;
@@ -280,53 +277,49 @@ function subqueryText(
   return context.subquery(expression.query.relation, [expression.query.column]);
 }
 
+interface QuantifiedTexts {
+  readonly value: string;
+  readonly query: string;
+}
+
 /**
  * `value operator ANY|ALL (query)`, IN and NOT IN.
  *
  * DuckDB has this form, too, and runs it as a semi-join. But it compares NaN, and NULLs inside
- * arrays and rows, in another way. Such values are left out of the query where that does not change
- * the result. Otherwise the rows that compare true, false and NULL are counted.
+ * arrays and rows, in another way. So as few values as possible are compared pair by pair, with a
+ * list of the query's rows. In a correlated sub-query DuckDB would read a CTE once for each value.
  */
-export interface QuantifiedTexts {
-  readonly value: string;
-  readonly query: string;
-  readonly newName: () => string;
-  readonly lowering: LoweringContext;
-}
-
-export function quantifiedText(
+function quantifiedText(
   { operator, quantifier, query }: ExpressionOf<'quantified'>,
-  { value, query: text, newName, lowering }: QuantifiedTexts,
+  { value, query: text }: QuantifiedTexts,
+  { newName, lowering }: ExpressionContext,
 ): string {
   const { type, id } = query.column;
-  const name = columnName(id);
-  if (type.kind === 'array' || type.kind === 'row') return counted(name);
-  if (type.kind !== 'double') return native(text);
-  const isMembership = quantifier === 'any' ? operator === '=' : operator === '<>';
-  if (!isMembership) return counted(name);
-  // NaN equals nothing, although DuckDB takes it for equal to NaN.
-  return native(`SELECT ${name} FROM (${text}) AS t0 WHERE ${name} IS NULL OR NOT isnan(${name})`);
-
-  function native(right: string): string {
-    return `(${value} ${operator} ${quantifier.toUpperCase()} (${right}))`;
+  const [name, isAny] = [columnName(id), quantifier === 'any'];
+  const types = { arguments: [type, type], result: BOOLEAN };
+  const isMembership = operator === (isAny ? '=' : '<>');
+  const native = (right: string) => `(${value} ${operator} ${quantifier.toUpperCase()} (${right}))`;
+  const rows = (list: string, rest = '') => `SELECT ${list} FROM (${text}) AS t0 ${rest}`;
+  const paired = (right: string): string => {
+    const [both, each] = [newName(), newName()];
+    const compared = comparisonOf(operator)([`${both}.v`, each], types, lowering);
+    const answer = decidedBy(`list_transform(${both}.l, lambda ${each}: ${compared})`, isAny);
+    const list = `(SELECT list(${name}) FROM (${right}) AS t0)`;
+    return `list_transform([{'v': ${value}, 'l': ${list}}], lambda ${both}: ${answer})[1]`;
+  };
+  if (type.kind === 'double') {
+    // NaN equals nothing, although DuckDB takes it for equal to NaN.
+    if (isMembership) return native(rows(name, `WHERE ${name} IS NULL OR NOT isnan(${name})`));
+    const extremes = `unnest([min(${name}), max(${name})]) AS ${name}`;
+    return paired(rows(extremes, `GROUP BY isnan(${name})`));
   }
-
-  function counted(column: string): string {
-    const matches = newName();
-    // The value becomes a column first, because DuckDB does not bind a lambda over both an outer
-    // column and one of the query.
-    const left = newName();
-    const types = { arguments: [type, type] as readonly SqlType[], result: BOOLEAN };
-    const compared = comparisonOf(operator)([left, column], types, lowering);
-    const decisive = quantifier === 'any';
-    return (
-      `(SELECT CASE WHEN count(*) FILTER (WHERE ${matches} = ${decisive}) > 0 THEN ${decisive} ` +
-      `WHEN count(${matches}) < count(*) THEN NULL ELSE ${!decisive} END ` +
-      `FROM (SELECT ${compared} AS ${matches} FROM ` +
-      `(SELECT *, ${value} AS ${left} FROM (${text}) AS ${newName()}) AS ${newName()}) ` +
-      `AS ${newName()})`
-    );
-  }
+  if (type.kind !== 'array' && type.kind !== 'row') return native(text);
+  if (!isMembership) return paired(text);
+  const isPlain = (each: string) => `(${equalTo([each, each], types, lowering)} IS TRUE)`;
+  const found = `${native(rows(name, `WHERE ${isPlain(name)}`))} IS ${isAny}`;
+  const others = paired(rows(`DISTINCT ${name}`, `WHERE NOT ${isPlain(name)}`));
+  const cases = `WHEN NOT ${isPlain(value)} THEN ${paired(text)} WHEN ${found} THEN ${isAny}`;
+  return `(CASE ${cases} ELSE ${others} END)`;
 }
 
 function comparisonOf(operator: Comparison): SqlTextOf {

@@ -63,6 +63,7 @@ function mayFail(expression: Expression, constants: Constants): boolean {
     case 'cast':
       return !isSafeCast(expression);
     case 'operation':
+      if (expression.operands.length > 2) return true;
       return expression.type.kind !== 'double' && !NEVER_FAIL.has(expression.operator);
     case 'call':
       return true;
@@ -91,18 +92,28 @@ const FAILING = new RegExp(`'[^']*'|"[^"]*"|CAST(?=\\(+'${ERROR_MARK})|\\bfn_\\w
  * The text of what is tried, with NULL in the place of failures if that gives the same. DuckDB
  * takes fifty microseconds for each row that fails in a TRY, a thousand times the usual.
  */
-export function quietText(tried: Expression, text: string): string {
+export function quietText(tried: Expression, text: string, constants: Constants): string {
   // A lambda over a list would make one element NULL.
-  if (anyWithin(tried, mayHideNull) || /\blambda (?!bound_)/.test(text)) return text;
-  return text.replace(FAILING, (word) => {
-    return word === 'CAST' || PARSING.test(word) ? `try_${word}` : word;
-  });
+  if (!passesNull(tried, constants) || /\blambda (?!bound_)/.test(text)) return text;
+  return text.replace(FAILING, (word) =>
+    word === 'CAST' || PARSING.test(word) ? `try_${word}` : word,
+  );
 }
 
-/** Whether the expression can have a value although an operand, or a part of it, has failed. */
-function mayHideNull(expression: Expression): boolean {
-  if ('overload' in expression) return expression.overload.nulls !== 'propagate';
-  if (expression.kind !== 'cast')
-    return !['literal', 'column', 'argument'].includes(expression.kind);
-  return [expression, expression.value].some(({ type }) => innerTypes(type).length > 0);
+/** Whether the expression is NULL as soon as any part of it that may fail is. */
+function passesNull(expression: Expression, constants: Constants): boolean {
+  const isNested = ({ type }: Expression) => innerTypes(type).length > 0;
+  const isSafe = (part: Expression) =>
+    !anyWithin(part, (each) => mayFail(each, constants) || isNested(each) || 'query' in each);
+  if (isSafe(expression)) return true;
+  const parts = operandsOf(expression);
+  const isPassed =
+    expression.kind === 'case'
+      ? expression.branches.every(({ when }) => isSafe(when))
+      : expression.kind === 'cast'
+        ? ![expression, ...parts].some(isNested)
+        : 'overload' in expression && expression.overload.nulls === 'propagate';
+  return (
+    expression.kind === 'column' || (isPassed && parts.every((part) => passesNull(part, constants)))
+  );
 }

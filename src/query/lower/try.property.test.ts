@@ -180,6 +180,8 @@ test.each([
   ),
   'CAST(CAST(x AS double) AS bigint)',
   '100 / CAST(x AS bigint) + 1',
+  "100 / CAST(nullif(x, '1') AS bigint)",
+  "CASE WHEN x <> '1' THEN CAST(x AS bigint) ELSE 5 END",
   "CAST(split(x, '-')[2] AS bigint)",
   'substr(x, CAST(x AS bigint) * 0)',
   "substr(CAST(CAST(x AS date) AS varchar), 0) || 'fn_parse_date('",
@@ -192,7 +194,7 @@ test.each([
 ])('TRY(%s) gives NULL without failing first, which would take far longer', async (text) => {
   const query = (tried: string) => lowered(`SELECT TRY(${tried}) FROM ${OF_TEXTS} ORDER BY x`);
   const quiet = query(text);
-  const failing = query(`IF(x IS NOT NULL, ${text})`);
+  const failing = query(`coalesce(${text}, NULL)`);
   const [expression] = quiet.sql.replaceAll("'fn_parse_date('", '').split(' FROM ');
   expect(expression).not.toMatch(/\b(CAST\(\(?'tessera:|fn_(date_|json_)?parse|fn_from_)/);
   expect(await runLowered(engine, quiet, () => [])).toEqual(
@@ -202,7 +204,10 @@ test.each([
 
 test('a failure makes all of a TRY NULL, also where a NULL would not', async () => {
   const sql = `SELECT TRY(coalesce(CAST(x AS bigint), 1)), TRY(CAST(x AS bigint) IS NULL),
-    TRY(CAST(split(x, '-') AS array(bigint))), TRY(CAST(x AS bigint) IS DISTINCT FROM 1)
+    TRY(CAST(split(x, '-') AS array(bigint))), TRY(CAST(x AS bigint) IS DISTINCT FROM 1),
+    TRY(IF(CAST(x AS bigint) > 0, 1, 2))
     FROM (VALUES ('1-a')) AS t (x)`;
-  expect(await runLowered(engine, lowered(sql), () => [])).toEqual([[null, null, null, null]]);
+  expect(await runLowered(engine, lowered(sql), () => [])).toEqual([
+    [null, null, null, null, null],
+  ]);
 });

@@ -3,9 +3,9 @@
  *
  *   NaN          DuckDB takes it for equal to itself and larger than all numbers. Here every
  *                comparison with it is false, except `<>`, which is true. The further test is
- *                not needed if a side is a number literal. It repeats its operand, which is then
- *                computed twice: if a lambda bound the operand to a name, DuckDB could not join by
- *                the equation.
+ *                not needed if a side is a number literal. It repeats the operands, which are then
+ *                computed twice: if a lambda bound them to names, DuckDB could not join by the
+ *                equation.
  *   NULL inside  an array or a row is a value like any other for DuckDB. Here `=` compares part by
  *                part: it is false if any pair differs, else NULL if any part is NULL. Ordering
  *                compares up to the first pair that differs, and fails if a part of it is NULL.
@@ -50,13 +50,16 @@ const REPEATED_LENGTH_MAX = 300;
 /** The name of a column. */
 const COLUMN = /^\w+$/;
 
-function withoutNaN(
-  tested: string,
-  other: string,
-  compare: (tested: string, other: string) => string,
-): string {
-  if (tested.length <= REPEATED_LENGTH_MAX) return compare(tested, other);
-  return boundBoth(tested, other, compare);
+/** A comparison that is false where the tested side is NaN, but NULL where the other one is. */
+function withoutNaN(a: string, sign: string, b: string, tested: 'left' | 'right'): string {
+  const compare = (x: string, y: string): string => {
+    const [own, other] = tested === 'left' ? [x, y] : [y, x];
+    const isRepeated = !isNumberText(other) && other.length <= REPEATED_LENGTH_MAX;
+    const missing = isRepeated ? ` OR ${other} IS NULL` : '';
+    return `(${x} ${sign} ${y} AND (NOT isnan(${own})${missing}))`;
+  };
+  const isLong = (tested === 'left' ? a : b).length > REPEATED_LENGTH_MAX;
+  return isLong ? boundBoth(a, b, compare) : compare(a, b);
 }
 
 /** `a = b`, for operands of this type. */
@@ -64,9 +67,7 @@ export function equal(a: string, b: string, type: SqlType): string {
   switch (type.kind) {
     case 'double':
       if (isNumberText(a) || isNumberText(b)) return `(${a} = ${b})`;
-      return a.length <= b.length
-        ? withoutNaN(a, b, (x, y) => `(${x} = ${y} AND NOT isnan(${x}))`)
-        : withoutNaN(b, a, (y, x) => `(${x} = ${y} AND NOT isnan(${y}))`);
+      return withoutNaN(a, '=', b, a.length <= b.length ? 'left' : 'right');
     case 'array':
       return boundBoth(a, b, (x, y) => equalLists(x, y, type.element));
     case 'row':
@@ -91,7 +92,7 @@ function equalMaps(x: string, y: string, value: SqlType): string {
   const same =
     `CASE WHEN map_contains(${y}, ${entry}."key") ` +
     `THEN ${equal(`${entry}."value"`, other, value)} ELSE false END`;
-  const all = allTrue(`list_transform(map_entries(${x}), lambda ${entry}: ${same})`);
+  const all = decidedBy(`list_transform(map_entries(${x}), lambda ${entry}: ${same})`, false);
   return (
     `(CASE WHEN ${x} IS NULL OR ${y} IS NULL THEN NULL ` +
     `WHEN cardinality(${x}) <> cardinality(${y}) THEN false ELSE ${all} END)`
@@ -105,20 +106,20 @@ export const distinctFrom: SqlTextOf = ([a = '', b = ''], types) => {
   return `(${part(a)} IS DISTINCT FROM ${part(b)})`;
 };
 
-/** The AND of a list of booleans. */
-function allTrue(answers: string): string {
+/** The OR of a list of booleans, which one that is true decides, or their AND. */
+export function decidedBy(answers: string, decisive: boolean): string {
   return bound(
     answers,
     (each) =>
-      `CASE WHEN list_contains(${each}, false) THEN false ` +
-      `WHEN list_count(${each}) < len(${each}) THEN NULL ELSE true END`,
+      `CASE WHEN list_contains(${each}, ${decisive}) THEN ${decisive} ` +
+      `WHEN list_count(${each}) < len(${each}) THEN NULL ELSE ${!decisive} END`,
   );
 }
 
 function equalLists(x: string, y: string, element: SqlType): string {
   const [item, at] = [freshName('item', x, y), freshName('at', x, y)];
   const same = equal(item, `list_extract(${y}, ${at})`, element);
-  const all = allTrue(`list_transform(${x}, lambda ${item}, ${at}: ${same})`);
+  const all = decidedBy(`list_transform(${x}, lambda ${item}, ${at}: ${same})`, false);
   return (
     `(CASE WHEN ${x} IS NULL OR ${y} IS NULL THEN NULL ` +
     `WHEN len(${x}) <> len(${y}) THEN false ELSE ${all} END)`
@@ -146,9 +147,7 @@ function inOrder(a: string, b: string, sign: Ordering, type: SqlType): string {
       if (isNumberText(lesser) && !COLUMN.test(greater)) {
         return `(-(${greater}) ${sign.replace('>', '<')} -(${lesser}))`;
       }
-      return isLess
-        ? withoutNaN(b, a, (y, x) => `(${x} ${sign} ${y} AND NOT isnan(${y}))`)
-        : withoutNaN(a, b, (x, y) => `(${x} ${sign} ${y} AND NOT isnan(${x}))`);
+      return withoutNaN(a, sign, b, isLess ? 'right' : 'left');
     }
     case 'array':
       return boundBoth(a, b, (x, y) => listsInOrder(x, y, sign, type.element));
