@@ -11,10 +11,7 @@ import { readerOf } from '../../src/engine/per-row.ts';
 import { castText } from '../../src/query/analyse/functions/casts.ts';
 import { queryErrorText } from '../../src/query/analyse/functions/engine-texts.ts';
 import { type Operator, resolveOperator } from '../../src/query/analyse/functions/operators.ts';
-import type {
-  FunctionOverload,
-  LoweringContext,
-} from '../../src/query/analyse/functions/overload.ts';
+import type { Constants, FunctionOverload } from '../../src/query/analyse/functions/overload.ts';
 import { resolveFunction } from '../../src/query/analyse/functions/registry.ts';
 import type { Argument, Resolution } from '../../src/query/analyse/functions/resolve.ts';
 import {
@@ -55,7 +52,7 @@ export interface Lambda {
 export type BenchArgument = string | Typed | Lambda;
 
 export const NOW = parseTimestamp('2022-07-07 17:42:32.939');
-const CONTEXT: LoweringContext = { nowNanos: NOW };
+const CONTEXT: Constants = { nowNanos: NOW };
 
 export const ts = (text: string): Typed => ({ text: `${parseTimestamp(text)}`, type: TIMESTAMP });
 export const interval = (nanos: bigint | number): Typed => ({

@@ -3,6 +3,7 @@
  * ValidationException that says where the statement is wrong. It is pure: the catalog and the time
  * are passed in.
  */
+
 import { assertNever } from '../../base/assert.ts';
 import type { LikePattern } from '../../base/like-matcher.ts';
 import type * as ast from '../parse/ast.ts';
@@ -14,7 +15,7 @@ import { lookUpTable, placeNamed, unknownDatabase } from './from.ts';
 import { analyseQuery } from './query.ts';
 import type { SchemaLookup, TableSchema } from './schema-lookup.ts';
 import type { ColumnOrigin } from './scope.ts';
-import { expressionsOf, inputsOf, operandsOf, subqueryOf } from './tree.ts';
+import { walk } from './tree.ts';
 import type { Column, ColumnId, Expression, Relation } from './typed.ts';
 import { displayType, hasTrait, type ResultColumn, type SqlType } from './types.ts';
 import { analyseUnload, type Unload } from './unload.ts';
@@ -229,21 +230,10 @@ function inferParameters(
   unbound: ReadonlyMap<string, SqlType>,
 ): readonly StatementParameter[] {
   const types = new Map(unbound);
-  if (types.size > 0) visitRelation(relation, types);
+  const expression = (each: Expression) => {
+    if (each.kind !== 'cast' || each.value.kind !== 'parameter') return;
+    if (types.get(each.value.name)?.kind === 'unknown') types.set(each.value.name, each.type);
+  };
+  if (types.size > 0) walk(relation, { expression });
   return [...types].map(([name, type]) => ({ name, type }));
-}
-
-function visitRelation(relation: Relation, types: Map<string, SqlType>): void {
-  for (const input of inputsOf(relation)) visitRelation(input, types);
-  for (const expression of expressionsOf(relation)) visit(expression, types);
-}
-
-function visit(expression: Expression, types: Map<string, SqlType>): void {
-  if (expression.kind === 'cast' && expression.value.kind === 'parameter') {
-    const { name } = expression.value;
-    if (types.get(name)?.kind === 'unknown') types.set(name, expression.type);
-  }
-  for (const operand of operandsOf(expression)) visit(operand, types);
-  const query = subqueryOf(expression);
-  if (query) visitRelation(query.relation, types);
 }

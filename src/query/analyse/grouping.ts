@@ -24,7 +24,7 @@ import { fault, type Location, misplacedCall } from './fault.ts';
 import { ordinalOf } from './ordering.ts';
 import type { SelectItem } from './select-items.ts';
 import { structuralKey } from './structural-key.ts';
-import { anyWithin, mapOperands, subqueryOf, visitRelationColumns } from './tree.ts';
+import { anyWithin, mapOperands, refersTo, subqueryOf } from './tree.ts';
 import type {
   AggregateCall,
   Column,
@@ -117,15 +117,10 @@ class Regrouper {
     if (expression.kind === 'column' && this.#gone.has(expression.column))
       throw notGrouped(written);
     const query = subqueryOf(expression);
-    if (query) this.#checkSubquery(query.relation, written);
+    // A sub-query may use only the outer columns that exist after grouping.
+    if (query && refersTo(query.relation, (each) => this.#gone.has(each)))
+      throw notGrouped(written);
     return mapOperands(expression, (operand) => this.rewrite(operand, written));
-  }
-
-  /** Checks that a sub-query uses only outer columns that exist after grouping. */
-  #checkSubquery(relation: Relation, written: Written): void {
-    visitRelationColumns(relation, (column) => {
-      if (this.#gone.has(column)) throw notGrouped(written);
-    });
   }
 }
 

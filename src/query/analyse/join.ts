@@ -15,7 +15,7 @@ import { fault } from './fault.ts';
 import { operation } from './operators.ts';
 import { isCorrelated, namedRelation } from './outer-columns.ts';
 import { type Field, resolveField, type Scope, sameName } from './scope.ts';
-import { anyWithin, mapOperands, subqueryOf, visitColumns } from './tree.ts';
+import { anyWithin, mapOperands, refersTo, subqueryOf } from './tree.ts';
 import type { Column, ColumnId, ComputedColumn, Cte, Expression, Relation } from './typed.ts';
 import { BOOLEAN } from './types.ts';
 
@@ -182,7 +182,7 @@ function withoutSubqueries(
   const hoist = (expression: Expression): Expression => {
     const isOperand = expression.kind === 'column' || subqueryOf(expression) !== undefined;
     if (!isOperand) return mapOperands(expression, hoist);
-    const uses = sides.map((columns) => refersTo(expression, columns));
+    const uses = sides.map((columns) => usesAny(expression, columns));
     if (expression.kind === 'column' && uses.includes(true)) return expression;
     if (uses[0] && uses[1]) dependsOnBoth = true;
     const column = analysis.column(expression.type);
@@ -208,12 +208,9 @@ function holdsSubquery(condition: Expression): boolean {
   return anyWithin(condition, (each) => subqueryOf(each) !== undefined);
 }
 
-function refersTo(expression: Expression, columns: ReadonlySet<ColumnId>): boolean {
-  let refers = false;
-  visitColumns(expression, (column) => {
-    if (columns.has(column)) refers = true;
-  });
-  return refers;
+function usesAny(condition: Expression, columns: ReadonlySet<ColumnId>): boolean {
+  const input = { kind: 'single-row' } as const;
+  return refersTo({ kind: 'filter', condition, input }, (each) => columns.has(each));
 }
 
 function side(

@@ -7,9 +7,10 @@
  * would exist on both sides. In these cases the outer column is first computed again, as a column
  * of the inner query.
  */
+
 import { type AnalysedRelation, columnExpression, type QueryScope } from './environment.ts';
 import type { Scope } from './scope.ts';
-import { mapOperands, visitRelationColumns } from './tree.ts';
+import { mapOperands, refersTo } from './tree.ts';
 import type { Column, ColumnId, ComputedColumn, Cte, Expression, Relation } from './typed.ts';
 
 type OuterScope = Pick<QueryScope, 'analysis' | 'outer'>;
@@ -28,11 +29,7 @@ export function outerColumns({ outer }: OuterScope): ReadonlySet<ColumnId> {
 export function isCorrelated(relation: Relation, scope: OuterScope): boolean {
   const outer = outerColumns(scope);
   if (outer.size === 0) return false;
-  let uses = false;
-  visitRelationColumns(relation, (column) => {
-    if (outer.has(column) || scope.analysis.correlated.has(column)) uses = true;
-  });
-  return uses;
+  return refersTo(relation, (each) => outer.has(each) || scope.analysis.correlated.has(each));
 }
 
 /** Gives a number to a relation that several others read. */

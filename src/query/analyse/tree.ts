@@ -207,21 +207,36 @@ export function frameOffsets(frame: Frame | undefined): readonly Expression[] {
   return [frame.start, frame.end].flatMap((bound) => ('offset' in bound ? [bound.offset] : []));
 }
 
-/** Visits every column that the expression refers to, also within sub-queries. */
-export function visitColumns(expression: Expression, visit: (column: ColumnId) => void): void {
-  if (expression.kind === 'column') visit(expression.column);
-  for (const operand of operandsOf(expression)) visitColumns(operand, visit);
-  const query = subqueryOf(expression);
-  if (query === undefined) return;
-  visit(query.column.id);
-  visitRelationColumns(query.relation, visit);
+interface Visitor {
+  relation?(relation: Relation): void;
+  expression?(expression: Expression): void;
 }
 
-/** Visits every column that expressions of the relation refer to, and those that it hands on. */
-export function visitRelationColumns(relation: Relation, visit: (column: ColumnId) => void): void {
-  for (const expression of expressionsOf(relation)) visitColumns(expression, visit);
-  for (const column of columnsHandedOn(relation)) visit(column);
-  for (const input of inputsOf(relation)) visitRelationColumns(input, visit);
+/** Visits all that a relation is made of, inputs first, also within sub-queries. */
+export function walk(relation: Relation, visitor: Visitor): void {
+  for (const input of inputsOf(relation)) walk(input, visitor);
+  for (const expression of expressionsOf(relation)) walkExpression(expression, visitor);
+  visitor.relation?.(relation);
+}
+
+function walkExpression(expression: Expression, visitor: Visitor): void {
+  visitor.expression?.(expression);
+  for (const operand of operandsOf(expression)) walkExpression(operand, visitor);
+  const query = subqueryOf(expression);
+  if (query !== undefined) walk(query.relation, visitor);
+}
+
+/** Whether the relation refers to one of the columns or hands it on, also within sub-queries. */
+export function refersTo(relation: Relation, isWanted: (column: ColumnId) => boolean): boolean {
+  const columns: ColumnId[] = [];
+  walk(relation, {
+    relation: (each) => columns.push(...columnsHandedOn(each)),
+    expression(each) {
+      if (each.kind === 'column') columns.push(each.column);
+      if ('query' in each) columns.push(each.query.column.id);
+    },
+  });
+  return columns.some(isWanted);
 }
 
 /**

@@ -52,7 +52,7 @@ function assembled(call: Call, context: ExpressionContext, over: string): string
 /** What the lowering of a function is called with. */
 function argumentsOf({ arguments: args, column }: Call, context: ExpressionContext) {
   const types = { arguments: args.map(({ type }) => type), result: column.type };
-  return [args.map((each) => expressionText(each, context)), types, context.lowering] as const;
+  return [args.map((each) => expressionText(each, context)), types, context.constants] as const;
 }
 
 function partText(part: AggregatePart, call: Call, context: ExpressionContext): string {

@@ -10,7 +10,7 @@ import { assert, assertNever } from '../../base/assert.ts';
 import { quotedName } from '../../base/sql-quotes.ts';
 import { castText } from '../analyse/functions/casts.ts';
 import { decidedBy, equalTo, ordered, unequalTo } from '../analyse/functions/comparison.ts';
-import type { LoweringContext, SqlTextOf } from '../analyse/functions/overload.ts';
+import type { Constants, SqlTextOf } from '../analyse/functions/overload.ts';
 import { withRoomEach, withRoomFor } from '../analyse/functions/sizes.ts';
 import type { Column, Comparison, Expression, ExpressionOf, Relation } from '../analyse/typed.ts';
 import { BOOLEAN, physicalFieldNames, physicalType } from '../analyse/types.ts';
@@ -22,7 +22,7 @@ import { type Item, inSteps } from './select.ts';
 import { checkLength, fieldText, literalText } from './text.ts';
 
 export interface ExpressionContext {
-  readonly lowering: LoweringContext;
+  readonly constants: Constants;
   /** Returns the SELECT of a sub-query with these columns. */
   readonly subquery: (relation: Relation, columns: readonly Column[]) => string;
   /**
@@ -134,7 +134,7 @@ function callText(
   const args = operands.map((operand) => expressionText(operand, context));
   const types = { arguments: operands.map((operand) => operand.type), result: type };
   assert(lower.kind === 'sql', `${overload.name} is a scalar function`);
-  const called = lower.text(args, types, context.lowering);
+  const called = lower.text(args, types, context.constants);
   const text = isNull ? `CAST(${called} AS ${physicalType(type)})` : called;
   return overload.deterministic ? text : context.hoistVolatile(text);
 }
@@ -153,7 +153,7 @@ function hidden(
   context: ExpressionContext,
   textIn: (inner: ExpressionContext) => string,
 ): string {
-  const shows = context.inLambda || !holdsFailingConstant(expression, context.lowering);
+  const shows = context.inLambda || !holdsFailingConstant(expression, context.constants);
   if (shows) return textIn(context);
   const text = textIn({ ...context, inLambda: true });
   return `list_transform([1], lambda ${context.newName()}: ${text})[1]`;
@@ -174,9 +174,10 @@ function coalesceOf({ values }: ExpressionOf<'coalesce'>, context: ExpressionCon
 }
 
 /**
- * DuckDB's TRY accepts neither sub-queries nor calls that are not deterministic. A sub-query is
- * computed first, beside the TRY: `(SELECT TRY(… u9 …) FROM (SELECT (sub-query) AS u9))`, and so are
- * the columns. A random number is bound to the parameter of a lambda around the TRY.
+ * DuckDB's TRY accepts neither sub-queries nor calls that are not deterministic. A sub-query
+ * becomes a column of the input or, where there is none, is computed beside the TRY like the
+ * columns: `(SELECT TRY(… u9 …) FROM (SELECT (sub-query) AS u9))`. A random number is bound to the
+ * parameter of a lambda around the TRY.
  */
 function tryText(value: Expression, context: ExpressionContext): string {
   const hoisted: Item[] = [];
@@ -186,6 +187,9 @@ function tryText(value: Expression, context: ExpressionContext): string {
     ...capturing(captures, context),
     inTry: true,
     hoist: (text) => {
+      const own = captures.released(text);
+      const column = context.hoist(own);
+      if (column !== own) return captures.nameOf(column);
       const name = context.newName();
       hoisted.push({ name, text });
       return name;
@@ -205,7 +209,7 @@ function tryText(value: Expression, context: ExpressionContext): string {
     },
   };
   const triedIn = (within: ExpressionContext) =>
-    quietText(value, expressionText(value, within), context.lowering);
+    quietText(value, expressionText(value, within), context.constants);
   const tried = hidden(value, inner, (within) => `TRY(${triedIn(within)})`);
   // A call may be an operand of a later one, so the first is bound outermost.
   const text = calls.reduceRight(
@@ -292,7 +296,7 @@ interface QuantifiedTexts {
 function quantifiedText(
   { operator, quantifier, query }: ExpressionOf<'quantified'>,
   { value, query: text }: QuantifiedTexts,
-  { newName, lowering }: ExpressionContext,
+  { newName, constants }: ExpressionContext,
 ): string {
   const { type, id } = query.column;
   const [name, isAny] = [columnName(id), quantifier === 'any'];
@@ -302,7 +306,7 @@ function quantifiedText(
   const rows = (list: string, rest = '') => `SELECT ${list} FROM (${text}) AS t0 ${rest}`;
   const paired = (right: string): string => {
     const [both, each] = [newName(), newName()];
-    const compared = comparisonOf(operator)([`${both}.v`, each], types, lowering);
+    const compared = comparisonOf(operator)([`${both}.v`, each], types, constants);
     const answer = decidedBy(`list_transform(${both}.l, lambda ${each}: ${compared})`, isAny);
     const list = `(SELECT list(${name}) FROM (${right}) AS t0)`;
     return `list_transform([{'v': ${value}, 'l': ${list}}], lambda ${both}: ${answer})[1]`;
@@ -315,7 +319,7 @@ function quantifiedText(
   }
   if (type.kind !== 'array' && type.kind !== 'row') return native(text);
   if (!isMembership) return paired(text);
-  const isPlain = (each: string) => `(${equalTo([each, each], types, lowering)} IS TRUE)`;
+  const isPlain = (each: string) => `(${equalTo([each, each], types, constants)} IS TRUE)`;
   const found = `${native(rows(name, `WHERE ${isPlain(name)}`))} IS ${isAny}`;
   const others = paired(rows(`DISTINCT ${name}`, `WHERE NOT ${isPlain(name)}`));
   const cases = `WHEN NOT ${isPlain(value)} THEN ${paired(text)} WHEN ${found} THEN ${isAny}`;

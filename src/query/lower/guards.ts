@@ -1,7 +1,7 @@
 /**
- * TRY, CASE and COALESCE in spite of two faults of DuckDB 1.5. A third one, that expressions which
- * occur twice are computed beforehand whether they are reached or not, is avoided by a setting
- * (engine/open-database.ts).
+ * Writes expressions around what DuckDB 1.5 does slowly, and around two of its faults. A third one,
+ * that expressions which occur twice are computed beforehand whether they are reached or not, is
+ * avoided by a setting (engine/open-database.ts).
  *
  *   - DuckDB computes a constant condition of a CASE while planning. If that fails, the query
  *     fails, even if the CASE is never reached or is inside a TRY: `TRY(IF(1 / 0 > 1, x, y))`. Many
@@ -10,12 +10,15 @@
  *   - If a failure interrupts a coalesce() inside a TRY, the coalesce() gives wrong values when TRY
  *     evaluates the rows again one by one. A CASE does not, so it is used instead inside a TRY.
  */
-import { bound, ERROR_MARK } from '../analyse/functions/sql-text.ts';
-import { anyWithin, operandsOf } from '../analyse/tree.ts';
+
+import { sql } from '../analyse/functions/define.ts';
+import type { Constants } from '../analyse/functions/overload.ts';
+import { bound, ERROR_MARK, NAN } from '../analyse/functions/sql-text.ts';
+import { anyWithin, mapOperands, operandsOf } from '../analyse/tree.ts';
 import type { Expression, ExpressionOf } from '../analyse/typed.ts';
 import { innerTypes } from '../analyse/types.ts';
 import { PARSING } from '../functions/api.ts';
-import { type Constants, foldToNanos } from '../plan/api.ts';
+import { foldToNanos } from '../plan/api.ts';
 
 /** Whether a part of the expression is the same for all rows and may fail. */
 export function holdsFailingConstant(expression: Expression, constants: Constants): boolean {
@@ -116,4 +119,20 @@ function passesNull(expression: Expression, constants: Constants): boolean {
   return (
     expression.kind === 'column' || (isPassed && parts.every((part) => passesNull(part, constants)))
   );
+}
+
+/**
+ * Returns the condition of a join with plain comparisons of doubles, in which NaN is NULL. With a
+ * further test for NaN, DuckDB would try all pairs of rows for an outer join.
+ */
+export function asJoinCondition(condition: Expression): Expression {
+  if (condition.kind === 'and') return mapOperands(condition, asJoinCondition);
+  if (condition.kind !== 'operation' || condition.operands[0]?.type.kind !== 'double')
+    return condition;
+  const { operator, overload } = condition;
+  if (!/^(=|[<>]=?)$/.test(operator)) return condition;
+  const lower = sql(
+    (sides) => `(${sides.map((x) => `nullif(${x}, ${NAN})`).join(` ${operator} `)})`,
+  );
+  return { ...condition, overload: { ...overload, lower } };
 }

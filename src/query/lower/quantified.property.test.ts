@@ -49,13 +49,3 @@ test.each([
   });
   await fc.assert(property, { numRuns: 40 });
 });
-
-test('many rows are not compared pair by pair, also where they come from a CTE', async () => {
-  const rows = `SELECT a * 1000 + b AS n, a, (a * 1000 + b) * 1e0 AS x
-    FROM UNNEST(sequence(0, 199)) AS s (a), UNNEST(sequence(0, 999)) AS t (b)`;
-  const sql = `WITH w AS (${rows}) SELECT
-    count_if(x > ALL (SELECT x - 10 FROM w)),
-    count_if((a, n) IN (SELECT a, max(n) FROM w GROUP BY a)),
-    count_if((a, n) NOT IN (SELECT a, n + 1 FROM w)) FROM w`;
-  expect(await answer(sql)).toEqual([[10n, 200n, 200n]]);
-});

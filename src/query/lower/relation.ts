@@ -12,7 +12,7 @@
  * that no name comes from the user. Sub-queries refer to outer columns by the same names.
  */
 import { assertNever } from '../../base/assert.ts';
-import type { LoweringContext } from '../analyse/functions/overload.ts';
+import type { Constants } from '../analyse/functions/overload.ts';
 import { anyWithin, operandsOf, subqueryOf } from '../analyse/tree.ts';
 import type {
   Column,
@@ -26,11 +26,10 @@ import type {
 } from '../analyse/typed.ts';
 import { containsDouble } from '../analyse/types.ts';
 import { columnName, conjunctsOf, isComparison } from '../plan/api.ts';
-
 import { aggregateText, directionText, windowText } from './calls.ts';
 import { Captures, hasLambda } from './captures.ts';
 import { type ExpressionContext, expressionText } from './expression.ts';
-import { holdsFailingConstant } from './guards.ts';
+import { asJoinCondition, holdsFailingConstant } from './guards.ts';
 import {
   type Item,
   inSteps,
@@ -60,9 +59,9 @@ export class RelationLowering {
   #subqueries = 0;
   readonly #correlated = new Map<CteId, Cte>();
 
-  constructor(lowering: LoweringContext) {
+  constructor(constants: Constants) {
     this.#context = {
-      lowering,
+      constants,
       hoist: (text) => text,
       hoistVolatile: (text) => text,
       newName: () => this.#name('u'),
@@ -220,7 +219,7 @@ export class RelationLowering {
   ): { readonly select: Select; readonly texts: readonly string[] } {
     return this.#over(input, (context, deep) =>
       expressions.map((each) => {
-        const within = holdsSubquery(each) && isDeep(each, context.lowering) ? deep : context;
+        const within = holdsSubquery(each) && isDeep(each, context.constants) ? deep : context;
         return expressionText(each, within);
       }),
     );
@@ -240,7 +239,7 @@ export class RelationLowering {
 
   #values({ columns, rows }: RelationOf<'values'>): Select {
     const names = columns.map(nameOf);
-    if (rows.flat().some((value) => isDeep(value, this.#context.lowering))) {
+    if (rows.flat().some((value) => isDeep(value, this.#context.constants))) {
       const selects = rows.map((row) => {
         const { select, texts } = this.#texts(this.#singleRow(), row);
         const items = names.map((name, at) => ({ name, text: texts[at] ?? '' }));
@@ -289,7 +288,8 @@ export class RelationLowering {
   }
 
   #join(join: RelationOf<'join'>): string {
-    const { left, right, condition } = join;
+    const { left, right } = join;
+    const condition = join.condition && asJoinCondition(join.condition);
     if (isUnnesting(join)) {
       const from = this.#fresh(this.#select(left), isPlainStar);
       return this.#wrapped(this.#unnest(join.right, from)).from;
@@ -392,15 +392,16 @@ function holdsSubquery(expression: Expression): boolean {
 }
 
 /**
- * Whether a sub-query is inside a call, a cast or an operation that computes with its value, inside
- * a CASE or COALESCE that is put into a lambda (guards.ts), or compared with another sub-query.
+ * Whether a sub-query is inside a call, a cast, a TRY or an operation that computes with its value,
+ * inside a CASE or COALESCE that is put into a lambda (guards.ts), or compared with another one.
  */
-function isDeep(expression: Expression, constants: LoweringContext): boolean {
+function isDeep(expression: Expression, constants: Constants): boolean {
   const { kind } = expression;
   if (kind === 'quantified') return holdsSubquery(expression.value);
   const computes =
     kind === 'call' ||
     kind === 'cast' ||
+    kind === 'try' ||
     isOperation(expression) ||
     ((kind === 'case' || kind === 'coalesce') && holdsFailingConstant(expression, constants));
   return computes

@@ -3,7 +3,7 @@
  * computed. All of it is pure.
  */
 export type { DirectResult, DirectRows } from './direct.ts';
-export { type Constants, foldToNanos } from './fold.ts';
+export { foldToNanos } from './fold.ts';
 export type { PlannedKernel } from './kernel-rule.ts';
 export { planQuery, type QueryPlan, sqlPlan } from './plan-query.ts';
 export { conjunctsOf, isComparison } from './predicate.ts';

@@ -10,11 +10,12 @@
  * Some groupings are divided, so that a kernel makes smaller groups of which SQL makes those of the
  * statement (divided-grouping.ts). CTEs and sub-queries are treated in the same way.
  */
+
 import { valueKeyOf } from '../../scan/api.ts';
+import type { Constants } from '../analyse/functions/overload.ts';
 import { mapInputs } from '../analyse/tree.ts';
 import type { Expression, Relation, ScanId } from '../analyse/typed.ts';
 import { dividedGrouping } from './divided-grouping.ts';
-import type { Constants } from './fold.ts';
 import { kernelOf, type PlannedKernel } from './kernel-rule.ts';
 import type { NewColumn } from './new-expressions.ts';
 

@@ -3,6 +3,7 @@
  * which must be exact, unlike the predicates for pruning (predicate.ts): nothing checks the rows
  * again.
  */
+
 import { likeMatcher } from '../../base/like-matcher.ts';
 import {
   type KernelComparison,
@@ -11,9 +12,10 @@ import {
   type TextCondition,
   type TimeRange,
 } from '../../scan/api.ts';
+import type { Constants } from '../analyse/functions/overload.ts';
 import type { ColumnRef } from '../analyse/schema-lookup.ts';
 import type { Expression, ExpressionOf } from '../analyse/typed.ts';
-import { type Constants, fold, foldToNanos, foldToText } from './fold.ts';
+import { fold, foldToNanos, foldToText } from './fold.ts';
 import { belongsToSeries, complete, type KernelInput } from './kernel-input.ts';
 import { isComparison, MIRRORED, timesWhere } from './predicate.ts';
 

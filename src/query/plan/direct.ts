@@ -14,7 +14,9 @@
  *       filter cpu > 90               ──►      filters   rows: cpu > 90
  *         scan 1                               order     time descending, limit 10
  */
+
 import type { Computed, ResultRef } from '../../scan/api.ts';
+import type { Constants } from '../analyse/functions/overload.ts';
 import type { ColumnRef } from '../analyse/schema-lookup.ts';
 import type {
   Column,
@@ -26,7 +28,6 @@ import type {
 } from '../analyse/typed.ts';
 import type { SqlType } from '../analyse/types.ts';
 import type { Kernels } from './choose-kernels.ts';
-import type { Constants } from './fold.ts';
 import { type Filters, readFilters } from './kernel-filter.ts';
 import { KernelInput, resolved } from './kernel-input.ts';
 import { columnOf } from './new-expressions.ts';

@@ -14,6 +14,7 @@
  */
 
 import { conjunction, literal } from '../analyse/build.ts';
+import type { Constants } from '../analyse/functions/overload.ts';
 import type {
   AggregateCall,
   Column,
@@ -23,7 +24,6 @@ import type {
   RelationOf,
 } from '../analyse/typed.ts';
 import { BIGINT, INTERVAL_DAY_SECOND, TIMESTAMP } from '../analyse/types.ts';
-import type { Constants } from './fold.ts';
 import { GroupReader } from './group-reader.ts';
 import { readFilters } from './kernel-filter.ts';
 import { complete, KernelInput } from './kernel-input.ts';

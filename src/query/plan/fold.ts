@@ -7,14 +7,10 @@
  */
 
 import { floorDiv, floorTo } from '../../base/arithmetic.ts';
+import type { Constants } from '../analyse/functions/overload.ts';
 import type { Expression, ExpressionOf, LiteralValue } from '../analyse/typed.ts';
 import { addMonthsToDays, NANOS_PER_DAY, UNIT_NANOS } from '../functions/calendar.ts';
 import { attempt, parseIsoTimestamp, parseTimestamp } from '../functions/parse-time.ts';
-
-export interface Constants {
-  /** The value of now() in this query. */
-  readonly nowNanos: bigint;
-}
 
 export function foldToNanos(expression: Expression, constants: Constants): bigint | undefined {
   const value = fold(expression, constants);

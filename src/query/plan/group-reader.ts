@@ -20,11 +20,12 @@
 import { KERNEL_PARTS_MAX } from '../../base/limits/query.ts';
 import { BIN_NANOS_MAX } from '../../scan/api.ts';
 import { literal } from '../analyse/build.ts';
+import type { Constants } from '../analyse/functions/overload.ts';
 import { mapOperands, operandsOf, subqueryOf } from '../analyse/tree.ts';
 import type { Column, ColumnId, ComputedColumn, Expression } from '../analyse/typed.ts';
 import { BIGINT, BOOLEAN } from '../analyse/types.ts';
 import { NANOS_PER_DAY } from '../functions/calendar.ts';
-import { type Constants, foldToNanos, foldToText, truncationNanos } from './fold.ts';
+import { foldToNanos, foldToText, truncationNanos } from './fold.ts';
 import { RowReader } from './kernel-filter.ts';
 import { belongsToSeries, type KernelInput } from './kernel-input.ts';
 import { columnOf, type NewColumn, operationOf } from './new-expressions.ts';

@@ -10,10 +10,11 @@ import {
   type ScanKernel,
   type SeriesFilter,
 } from '../../scan/api.ts';
+import type { Constants } from '../analyse/functions/overload.ts';
 import type { ColumnRef } from '../analyse/schema-lookup.ts';
 import type { Expression, ExpressionOf } from '../analyse/typed.ts';
 import { type Compared, ConditionReader, isBoolean, numberOf } from './condition-reader.ts';
-import { type Constants, foldToNanos } from './fold.ts';
+import { foldToNanos } from './fold.ts';
 import { complete, type KernelInput } from './kernel-input.ts';
 import { isComparison, isMeasure, undecided } from './predicate.ts';
 import { type Choice, ValueReader } from './value-reader.ts';

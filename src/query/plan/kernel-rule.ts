@@ -25,10 +25,11 @@ import {
   type RowValue,
   type ScanKernel,
 } from '../../scan/api.ts';
+import type { Constants } from '../analyse/functions/overload.ts';
 import type { ColumnRef } from '../analyse/schema-lookup.ts';
 import type { AggregateCall, Column, Expression, Relation, RelationOf } from '../analyse/typed.ts';
 import { numberOf } from './condition-reader.ts';
-import { type Constants, foldToNanos, foldToText, truncationNanos } from './fold.ts';
+import { foldToNanos, foldToText, truncationNanos } from './fold.ts';
 import { RowReader, readFilters } from './kernel-filter.ts';
 import { belongsToSeries, complete, KernelInput } from './kernel-input.ts';
 import { isMeasure } from './predicate.ts';

@@ -8,10 +8,10 @@
 
 import type { AnalysedQuery } from '../analyse/api.ts';
 import { conjunction } from '../analyse/build.ts';
+import type { Constants } from '../analyse/functions/overload.ts';
 import type { Column, Expression, Relation, RelationOf, ScanId } from '../analyse/typed.ts';
 import { chooseKernels, type Kernels, withoutKernels } from './choose-kernels.ts';
 import { type DirectResult, type DirectRows, directResult, directRows } from './direct.ts';
-import type { Constants } from './fold.ts';
 import { earlyFilters, readFilters } from './kernel-filter.ts';
 import { KernelInput } from './kernel-input.ts';
 import type { NewColumn } from './new-expressions.ts';

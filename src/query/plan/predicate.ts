@@ -10,9 +10,10 @@
  */
 
 import { narrowed, type TimeRange } from '../../scan/api.ts';
+import type { Constants } from '../analyse/functions/overload.ts';
 import type { ColumnRef } from '../analyse/schema-lookup.ts';
 import type { ColumnId, Comparison, Expression, Scan } from '../analyse/typed.ts';
-import { type Constants, foldToNanos, foldToText } from './fold.ts';
+import { foldToNanos, foldToText } from './fold.ts';
 
 export type SimplePredicate =
   | ({ readonly kind: 'range'; readonly column: ColumnId } & TimeRange)

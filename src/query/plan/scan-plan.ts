@@ -21,10 +21,12 @@
  *
  * The conditions themselves stay in the tree, so the answer is right without any of this.
  */
+
 import { assertNever } from '../../base/assert.ts';
 import { type NearestRows, narrowed } from '../../scan/api.ts';
+import type { Constants } from '../analyse/functions/overload.ts';
 import type { ColumnRef, TableRef } from '../analyse/schema-lookup.ts';
-import { expressionsOf, inputsOf, operandsOf, subqueryOf } from '../analyse/tree.ts';
+import { expressionsOf, operandsOf, subqueryOf, walk } from '../analyse/tree.ts';
 import type {
   Column,
   ColumnId,
@@ -36,7 +38,6 @@ import type {
   ScanId,
 } from '../analyse/typed.ts';
 import type { ChosenKernel } from './choose-kernels.ts';
-import type { Constants } from './fold.ts';
 import type { Filters } from './kernel-filter.ts';
 import { KernelInput } from './kernel-input.ts';
 import {
@@ -354,14 +355,7 @@ function renamed(demand: Demand, set: RelationOf<'set'>, branch: readonly Column
 
 /** Returns all scans of the tree, including those of sub-queries. */
 export function scansOf(relation: Relation): readonly RelationOf<'scan'>[] {
-  if (relation.kind === 'scan') return [relation];
-  return [...inputsOf(relation).flatMap(scansOf), ...expressionsOf(relation).flatMap(scansWithin)];
-}
-
-function scansWithin(expression: Expression): readonly RelationOf<'scan'>[] {
-  const query = subqueryOf(expression);
-  return [
-    ...(query ? scansOf(query.relation) : []),
-    ...operandsOf(expression).flatMap(scansWithin),
-  ];
+  const scans: RelationOf<'scan'>[] = [];
+  walk(relation, { relation: (each) => each.kind === 'scan' && scans.push(each) });
+  return scans;
 }

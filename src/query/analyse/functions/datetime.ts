@@ -9,7 +9,7 @@ import { UNIT_NANOS } from '../../functions/api.ts';
 import { DATE, type SqlType, TIMESTAMP, VARCHAR } from '../types.ts';
 import { calendarDate, castText } from './casts.ts';
 import { sameAs, scalars, sql } from './define.ts';
-import type { FunctionOverload, LoweringContext, SqlTextOf } from './overload.ts';
+import type { Constants, FunctionOverload, SqlTextOf } from './overload.ts';
 import {
   dateOfDays,
   daysOfTimestamp,
@@ -57,14 +57,14 @@ const timestampDifference: SqlTextOf = ([unit = '', from = '', to = '']) => {
   return `((${to} - ${from}) // ${size})`;
 };
 
-const nowNanos = (context: LoweringContext) => `CAST(${context.nowNanos} AS BIGINT)`;
+const nowNanos = (context: Constants) => `CAST(${context.nowNanos} AS BIGINT)`;
 const NANOS = BigInt(NANOS_PER_DAY);
 
-function nowDays(context: LoweringContext): string {
+function nowDays(context: Constants): string {
   return `CAST(${context.nowNanos / NANOS} AS INTEGER)`;
 }
 
-function nowOfDay(context: LoweringContext): string {
+function nowOfDay(context: Constants): string {
   return `CAST(${context.nowNanos % NANOS} AS BIGINT)`;
 }
 

@@ -26,9 +26,9 @@ export interface TypeVariable {
   readonly trait?: TypeTrait;
 }
 
-/** Values that are the same for a whole query and are known only when it is lowered. */
-export interface LoweringContext {
-  /** The time of `now()`, the same for the whole query. */
+/** Values that are the same for a whole run of a statement and unknown to its analysis. */
+export interface Constants {
+  /** The value of `now()`. */
   readonly nowNanos: bigint;
 }
 
@@ -37,11 +37,7 @@ export interface CallTypes {
   readonly result: SqlType;
 }
 
-export type SqlTextOf = (
-  args: readonly string[],
-  types: CallTypes,
-  context: LoweringContext,
-) => string;
+export type SqlTextOf = (args: readonly string[], types: CallTypes, context: Constants) => string;
 
 /** One aggregate of DuckDB. The caller adds the DISTINCT, FILTER, ORDER BY and OVER of the call. */
 export interface AggregatePart {
@@ -68,7 +64,7 @@ export interface AggregateText {
 export type AggregateTextOf = (
   args: readonly string[],
   types: CallTypes,
-  context: LoweringContext,
+  context: Constants,
 ) => AggregateText;
 
 export type Lowering =

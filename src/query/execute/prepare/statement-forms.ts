@@ -7,15 +7,16 @@
  *
  * Such a plan is the same as if the statement had been planned from the start (PlanForm).
  */
+
 import { LRUCache } from 'lru-cache';
 import { known } from '../../../base/assert.ts';
 import { FORM_CHARS_MAX, FORM_CONSTANTS_MAX, FORMS_KEPT_MAX } from '../../../base/limits/query.ts';
 import type { TableEntry } from '../../../catalog/api.ts';
 import type { AnalysedQuery } from '../../analyse/api.ts';
+import type { Constants } from '../../analyse/functions/overload.ts';
 import { mapOperands, operandsOf } from '../../analyse/tree.ts';
 import type { Expression, ExpressionOf, LiteralValue } from '../../analyse/typed.ts';
 import type { Position } from '../../parse/ast.ts';
-import type { Constants } from '../../plan/fold.ts';
 import { readFilters } from '../../plan/kernel-filter.ts';
 import type { KernelInput } from '../../plan/kernel-input.ts';
 import type { QueryPlan } from '../../plan/plan-query.ts';
