@@ -58,6 +58,7 @@ export {
   type SentPartsMetrics,
   sentPartsMetrics,
 } from './metrics.ts';
+export { wantedTiles } from './nearest-rows.ts';
 export {
   extractingShares,
   isQuickerAsFile,

@@ -12,21 +12,29 @@
 import { TileReader, trimmedSnapshot } from '../memory/api.ts';
 import type { OpenTile } from './kernel/rows/open-tile.ts';
 import { RowSelection, type ScanFilters } from './kernel/rows/row-selection.ts';
-import type { NearestRows } from './part.ts';
+import { extentsOf, timesOf } from './kernel-extents.ts';
+import type { NearestRows, RowsPart, Source } from './part.ts';
 
 const FAR = Number.POSITIVE_INFINITY;
 
-/** Returns the tiles without most of the rows that are not among the nearest ones. */
-export function nearestTiles(
-  tiles: readonly OpenTile[],
-  filters: ScanFilters,
-  wanted: NearestRows,
-): readonly OpenTile[] {
-  const search = new Search(wanted);
-  const inOrder = tiles.toSorted((a, b) => search.distanceOf(a) - search.distanceOf(b));
-  const found = new Map(inOrder.map((tile) => [tile, search.read(tile, filters)]));
+/**
+ * Returns the tiles of a part. If it wants the nearest rows, most others are left out, and sources
+ * that are too far away are not opened, so that the versions of their rows are not compared.
+ */
+export async function wantedTiles(
+  { sources, filters, nearest }: RowsPart,
+  open: (sources: readonly Source[]) => Promise<readonly OpenTile[]>,
+): Promise<readonly OpenTile[]> {
+  if (filters === undefined || nearest === undefined) return await open(sources);
+  const search = new Search(nearest);
+  const found = new Map<Source, readonly (() => OpenTile | undefined)[]>();
+  for (const source of sources.toSorted((a, b) => search.distanceOf(a) - search.distanceOf(b))) {
+    if (!search.reaches(source)) break;
+    const left = (await open([source])).map((tile) => search.read(tile, filters));
+    found.set(source, left);
+  }
   search.settle();
-  return tiles.flatMap((tile) => found.get(tile)?.() ?? []);
+  return sources.flatMap((source) => found.get(source) ?? []).flatMap((left) => left() ?? []);
 }
 
 class Search {
@@ -42,14 +50,17 @@ class Search {
     this.#sign = isNewestFirst ? -1 : 1;
   }
 
-  distanceOf({ reader }: OpenTile): number {
-    const { minTime, maxTime } = reader.descriptor.statistics;
-    return this.#sign * Number((this.#sign > 0 ? minTime : maxTime) ?? 0);
+  distanceOf(source: Source): number {
+    const times = timesOf(extentsOf([source]));
+    return this.#sign * Number((this.#sign > 0 ? times?.first : times?.last) ?? 0);
+  }
+
+  reaches(source: Source): boolean {
+    return this.#count > 0 && this.distanceOf(source) <= this.#bound;
   }
 
   /** Returns a function that gives what is left of the tile once all tiles are read, if anything. */
-  read(tile: OpenTile, filters: ScanFilters): (() => OpenTile | undefined) | undefined {
-    if (this.#count === 0 || this.distanceOf(tile) > this.#bound) return undefined;
+  read(tile: OpenTile, filters: ScanFilters): () => OpenTile | undefined {
     const { reader } = tile;
     const selection = new RowSelection(tile, filters);
     const nearest = new Float64Array(reader.sliceCount).fill(FAR);

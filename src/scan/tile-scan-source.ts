@@ -22,7 +22,6 @@ import { TileCursor, type TileSnapshot } from '../memory/api.ts';
 import type { OpenTile } from './kernel/rows/open-tile.ts';
 import { RowSelection } from './kernel/rows/row-selection.ts';
 import { rowsOf } from './kernel-extents.ts';
-import { nearestTiles } from './nearest-rows.ts';
 import type { RowsColumn, RowsPart } from './part.ts';
 
 export class TileScanSource implements ScanSource {
@@ -36,9 +35,8 @@ export class TileScanSource implements ScanSource {
   /** `tiles` are those among the part's sources, opened by openRows(). */
   constructor(part: RowsPart, tiles: readonly OpenTile[]) {
     this.#part = part;
-    const { filters, nearest } = part;
-    this.#tiles = filters && nearest ? nearestTiles(tiles, filters, nearest) : tiles;
-    this.rowsEstimated = rowsOf(this.#tiles.map(({ reader }) => reader.descriptor.statistics));
+    this.#tiles = tiles;
+    this.rowsEstimated = rowsOf(tiles.map(({ reader }) => reader.descriptor.statistics));
     this.columns = part.columns.map(({ name, source }) => ({
       name,
       type: physicalType(source),

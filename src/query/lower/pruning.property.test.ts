@@ -65,9 +65,23 @@ function condition(...aliases: readonly string[]): fc.Arbitrary<string> {
   return tree;
 }
 
+/** Conditions on one measure often contradict each other. The scan then reads nothing. */
+const ofMeasures = fc
+  .constantFrom(
+    ['db.cpu', 'measure_value::double', '0.25', '0.5', '0.75', '1', '1.5', '-1e300', '1e300'],
+    ['db.status', 'code', '0', '1', '2', '3', '1.5'],
+  )
+  .chain(([table, column, ...values]) =>
+    fc
+      .array(fc.tuple(comparisons, fc.constantFrom(...values)), { minLength: 2, maxLength: 3 })
+      .map((all) => all.map(([sign, value]) => `${column} ${sign} ${value}`).join(' AND '))
+      .map((where) => `SELECT count(*) FROM ${table} WHERE ${where}`),
+  );
+
 const joins = fc.constantFrom('JOIN', 'LEFT JOIN', 'RIGHT JOIN', 'FULL JOIN');
 
 const queries = fc.oneof(
+  { arbitrary: ofMeasures, weight: 3 },
   condition('a').map((where) => `SELECT host, time FROM db.cpu a WHERE ${where}`),
   condition('a').map((where) => `SELECT count(*) FROM db.cpu a WHERE ${where}`),
   fc.tuple(joins, condition('a', 'b'), condition('a', 'b')).map(
@@ -118,6 +132,6 @@ test('pruning by the scan plans changes no answer', { timeout: 120_000 }, async 
       const decided = await runLowered(engine, lowered(sql, true), wanted);
       expect(bag(decided)).toEqual(bag(whole));
     }),
-    { numRuns: 150 },
+    { numRuns: 240 },
   );
 });

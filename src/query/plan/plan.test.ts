@@ -39,6 +39,9 @@ describe('time bounds', () => {
     ['bin(time, 1h) > ago(1h)', {}],
     ["time > 'nonsense'", {}],
     ['time <> now()', {}],
+    ["host = 'a' AND host = 'b'", { from: 0n, until: 0n }],
+    ['measure_value::double > 30 AND measure_value::double < 9.5', { from: 0n, until: 0n }],
+    ['measure_value::double > 9.25 AND measure_value::double < 9.5', {}],
   ])('of %s', (condition, expected) => {
     expect(time(condition)).toEqual(expected);
   });

@@ -2,7 +2,7 @@
  * Derives from conditions the simple predicates that scans are pruned by. Each compares a column
  * with constants:
  *
- *     range    `from <= column < until`, in nanoseconds; an absent end is unlimited
+ *     range    `from <= column < until`, of times, or of numbers rounded down; an end may be absent
  *     one-of   the column equals one of these texts
  *
  * Every row that satisfies the condition also satisfies the predicate, but not the reverse. No
@@ -13,7 +13,7 @@ import { narrowed, type TimeRange } from '../../scan/api.ts';
 import type { Constants } from '../analyse/functions/overload.ts';
 import type { ColumnRef } from '../analyse/schema-lookup.ts';
 import type { ColumnId, Comparison, Expression, Scan } from '../analyse/typed.ts';
-import { foldToNanos, foldToText } from './fold.ts';
+import { fold } from './fold.ts';
 
 export type SimplePredicate =
   | ({ readonly kind: 'range'; readonly column: ColumnId } & TimeRange)
@@ -134,16 +134,19 @@ function comparison(
     if (right.kind !== 'column') return [];
     return comparison(MIRRORED[operator], right, left, constants);
   }
-  if (left.type.kind === 'timestamp') {
-    const nanos = foldToNanos(right, constants);
-    const times = nanos === undefined ? undefined : timesWhere(operator, nanos);
-    return times ? [{ kind: 'range', column: left.column, ...times }] : [];
+  const { column, type } = left;
+  const value = fold(right, constants);
+  if (type.kind === 'varchar' && operator === '=' && typeof value === 'string') {
+    return [{ kind: 'one-of', column, values: [value] }];
   }
-  if (left.type.kind === 'varchar' && operator === '=') {
-    const text = foldToText(right, constants);
-    return text === undefined ? [] : [{ kind: 'one-of', column: left.column, values: [text] }];
+  let range: TimeRange | undefined;
+  if (typeof value === 'bigint' && (type.kind === 'timestamp' || type.kind === 'bigint')) {
+    range = timesWhere(operator, value);
+  } else if (type.kind === 'double' && typeof value === 'number' && Math.abs(value) < 2 ** 53) {
+    const orEqual = operator === '<' || operator === '>' ? (`${operator}=` as const) : operator;
+    range = timesWhere(orEqual, BigInt(Math.floor(value)));
   }
-  return [];
+  return range ? [{ kind: 'range', column, ...range }] : [];
 }
 
 /** Returns the times for which the comparison is true, if they are a range. */
@@ -214,4 +217,10 @@ function narrow(a: SimplePredicate, b: SimplePredicate): SimplePredicate {
 
 export function isMeasure({ kind }: ColumnRef): boolean {
   return kind === 'measure_value' || kind === 'multi';
+}
+
+/** Whether no value satisfies the predicate, as the conditions contradict each other. */
+export function isNever(predicate: SimplePredicate): boolean {
+  if (predicate.kind === 'one-of') return predicate.values.length === 0;
+  return (predicate.from ?? NEVER.until) >= (predicate.until ?? NEVER.from);
 }

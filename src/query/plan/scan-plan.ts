@@ -44,6 +44,7 @@ import {
   type ColumnEquality,
   conjunctsOf,
   equalityOf,
+  isNever,
   mergePredicates,
   predicatesOf,
   type SimplePredicate,
@@ -120,6 +121,7 @@ export function pruning(scan: Scan, predicates: readonly SimplePredicate[]): Pru
   for (const predicate of predicates) {
     const source = sources.get(predicate.column);
     if (source === undefined) continue;
+    if (isNever(predicate)) return { time: { from: 0n, until: 0n }, dimensionEquals: [] };
     if (predicate.kind === 'range') {
       if (source.kind === 'time') time = narrowed(predicate, {});
     } else if (source.kind === 'measure_name') measureNames = predicate.values;

@@ -7,11 +7,13 @@
  *   rows     rows of tiles as they are ─────────────────────────────────────┘
  *   part     groups or rows for another process, in one page
  */
+
 import { known } from '../../../base/assert.ts';
 import { EngineError, type ResultStream, type ScanSource } from '../../../engine/api.ts';
 import { nextTurn } from '../../../host/timers.ts';
 import {
   type DecodeOrder,
+  type GroupsPart,
   type GroupsSource,
   type OpenTile,
   openRows,
@@ -23,6 +25,7 @@ import {
   readGroups,
   readPart,
   TileScanSource,
+  wantedTiles,
 } from '../../../scan/api.ts';
 import { queryErrorText } from '../../analyse/api.ts';
 import type { FilesPlace } from '../unload/files-task.ts';
@@ -139,25 +142,26 @@ export class ThreadRun {
   }
 
   async #source(part: Part): Promise<ScanSource> {
-    const tiles = await this.#tiles(part);
-    return this.#counted(
-      'kernel' in part
-        ? await readGroups({ part, tiles }, this.#thread, this.#reading)
-        : new TileScanSource(part, tiles),
-    );
+    if ('kernel' in part) return await this.#groupsOf(part);
+    const tiles = await wantedTiles(part, (sources) => this.#tiles(sources));
+    return this.#counted(new TileScanSource(part, tiles));
   }
 
   /** Reads only the newest or oldest bins if these have all groups that the result needs. */
   async #groups({ scan, result }: GroupsStatement): Promise<GroupsSource> {
-    const tiles = await this.#tiles(scan);
     for (const { part, groupsWanted } of nearBins(scan, result)) {
-      const near = this.#counted(await readGroups({ part, tiles }, this.#thread, this.#reading));
+      const near = await this.#groupsOf(part);
       if ((near.rowsKnown ?? Number.POSITIVE_INFINITY) >= groupsWanted) return near;
     }
-    return this.#counted(await readGroups({ part: scan, tiles }, this.#thread, this.#reading));
+    return await this.#groupsOf(scan);
   }
 
-  async #tiles({ sources }: Part): Promise<readonly OpenTile[]> {
+  async #groupsOf(part: GroupsPart): Promise<GroupsSource> {
+    const tiles = await this.#tiles(part.sources);
+    return this.#counted(await readGroups({ part, tiles }, this.#thread, this.#reading));
+  }
+
+  async #tiles(sources: Part['sources']): Promise<readonly OpenTile[]> {
     const tiles = await openRows(sources, this.#thread, this.#reading);
     for (const { reader } of tiles) this.#rows += reader.descriptor.statistics.rows;
     return tiles;

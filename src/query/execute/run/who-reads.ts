@@ -86,9 +86,7 @@ function readCells(scan: GroupsPart, result: DirectResult): number {
   if (isGuessed || cells > IN_PLACE_CELLS_GUESSED_MAX) return cells;
   const [near] = nearBins(scan, result);
   if (near === undefined) return cells;
-  // Versions of rows are compared at all times.
-  const contested = contestCells(sources);
-  return contested + (cells - contested) * near.share;
+  return contestCells(near.part.sources) + (cells - contestCells(sources)) * near.share;
 }
 
 /** Returns about how many columns there are in all groups that were made elsewhere. */
@@ -230,8 +228,13 @@ export function* nearBins(part: GroupsPart, direct: DirectResult): Generator<Nea
     const near = first?.descending
       ? { from: (newestBin - bins + 1n) * key.nanos }
       : { until: (oldestBin + bins) * key.nanos };
+    const time = narrowed(kernel.time, near);
+    const within = sources.filter((source) => {
+      const { first, last } = timesOf(extentsOf([source])) ?? times;
+      return (time.from ?? last) <= last && first < (time.until ?? first + 1n);
+    });
     yield {
-      part: { ...part, kernel: { ...kernel, time: narrowed(kernel.time, near) } },
+      part: { ...part, sources: within, kernel: { ...kernel, time } },
       groupsWanted: Number(wanted),
       share: Number(bins) / Number(newestBin - oldestBin + 1n),
     };
