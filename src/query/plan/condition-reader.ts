@@ -5,26 +5,13 @@
  */
 
 import { likeMatcher } from '../../base/like-matcher.ts';
-import {
-  type KernelComparison,
-  narrowed,
-  type SeriesFilter,
-  type TextCondition,
-  type TimeRange,
-} from '../../scan/api.ts';
+import { narrowed, type SeriesFilter, type TextCondition, type TimeRange } from '../../scan/api.ts';
 import type { Constants } from '../analyse/functions/overload.ts';
 import type { ColumnRef } from '../analyse/schema-lookup.ts';
 import type { Expression, ExpressionOf } from '../analyse/typed.ts';
 import { fold, foldToNanos, foldToText } from './fold.ts';
 import { belongsToSeries, complete, type KernelInput } from './kernel-input.ts';
-import { isComparison, MIRRORED, timesWhere } from './predicate.ts';
-
-/** A comparison of an expression with a constant. */
-export interface Compared {
-  readonly operator: KernelComparison;
-  readonly value: Expression;
-  readonly constant: Expression;
-}
+import { type Compared, comparisonsIn, timesWhere } from './predicate.ts';
 
 interface TextFilter {
   readonly kind: 'text';
@@ -95,22 +82,7 @@ export class ConditionReader {
 
   /** Returns comparisons with constants that together are the condition, if it is made of such. */
   compared(condition: Expression): readonly Compared[] | undefined {
-    if (condition.kind === 'between') {
-      const { value, low, high } = condition;
-      return [
-        { operator: '>=', value, constant: low },
-        { operator: '<=', value, constant: high },
-      ];
-    }
-    if (condition.kind !== 'operation' || !isComparison(condition.operator)) return undefined;
-    const [left, right] = condition.operands;
-    if (left === undefined || right === undefined) return undefined;
-    const isFlipped = this.#isConstant(left);
-    if (isFlipped === this.#isConstant(right)) return undefined;
-    const { operator } = condition;
-    return isFlipped
-      ? [{ operator: MIRRORED[operator], value: right, constant: left }]
-      : [{ operator, value: left, constant: right }];
+    return comparisonsIn(condition, (side) => this.#isConstant(side));
   }
 
   /** Whether the value of the expression is known here. */

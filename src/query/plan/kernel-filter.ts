@@ -13,10 +13,10 @@ import {
 import type { Constants } from '../analyse/functions/overload.ts';
 import type { ColumnRef } from '../analyse/schema-lookup.ts';
 import type { Expression, ExpressionOf } from '../analyse/typed.ts';
-import { type Compared, ConditionReader, isBoolean, numberOf } from './condition-reader.ts';
+import { ConditionReader, isBoolean, numberOf } from './condition-reader.ts';
 import { foldToNanos } from './fold.ts';
 import { complete, type KernelInput } from './kernel-input.ts';
-import { isComparison, isMeasure, undecided } from './predicate.ts';
+import { type Compared, isComparison, isMeasure, undecided } from './predicate.ts';
 import { type Choice, ValueReader } from './value-reader.ts';
 
 export type Filters = Pick<ScanKernel<ColumnRef>, 'time' | 'seriesFilters' | 'rowFilters'>;

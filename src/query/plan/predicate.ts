@@ -42,30 +42,18 @@ export function predicatesOf(
   expression: Expression,
   constants: Constants,
 ): readonly SimplePredicate[] {
+  const predicateOf = (each: Compared) => comparison(each, constants);
   switch (expression.kind) {
     case 'and':
       return expression.operands.flatMap((operand) => predicatesOf(operand, constants));
     case 'or':
       return union(expression.operands.map((operand) => predicatesOf(operand, constants)));
-    case 'operation': {
-      const { operator, operands } = expression;
-      const [left, right] = operands;
-      if (!isComparison(operator) || left === undefined || right === undefined) return [];
-      return comparison(operator, left, right, constants);
-    }
-    case 'between': {
-      const { value, low, high } = expression;
-      return [
-        ...comparison('>=', value, low, constants),
-        ...comparison('<=', value, high, constants),
-      ];
-    }
     case 'in-list': {
       const { value, options } = expression;
-      return union(options.map((option) => comparison('=', value, option, constants)));
+      return union(options.map((constant) => predicateOf({ operator: '=', value, constant })));
     }
     default:
-      return [];
+      return comparisonsIn(expression, isNoColumn)?.flatMap(predicateOf) ?? [];
   }
 }
 
@@ -99,19 +87,41 @@ export function undecided(
  * all. A list of times has only one for the range from the first to the last, so it cannot.
  */
 function predicatesIn(condition: Expression): number | undefined {
-  switch (condition.kind) {
-    case 'operation':
-      return isComparison(condition.operator) ? 1 : undefined;
-    case 'between':
-      return 2;
-    case 'in-list':
-      return condition.value.type.kind === 'varchar' ? 1 : undefined;
-    default:
-      return undefined;
-  }
+  if (condition.kind !== 'in-list') return comparisonsIn(condition, isNoColumn)?.length;
+  return condition.value.type.kind === 'varchar' ? 1 : undefined;
 }
 
-export const MIRRORED: Readonly<Record<Comparison, Comparison>> = {
+const isNoColumn = ({ kind }: Expression): boolean => kind !== 'column';
+
+/** A comparison of an expression with a constant. */
+export interface Compared {
+  readonly operator: Comparison;
+  readonly value: Expression;
+  readonly constant: Expression;
+}
+
+/** Returns comparisons with constants that together are the condition, if it is made of such. */
+export function comparisonsIn(
+  condition: Expression,
+  isConstant: (side: Expression) => boolean,
+): readonly Compared[] | undefined {
+  if (condition.kind === 'between') {
+    const { value, low, high } = condition;
+    return [
+      { operator: '>=', value, constant: low },
+      { operator: '<=', value, constant: high },
+    ];
+  }
+  if (condition.kind !== 'operation' || !isComparison(condition.operator)) return undefined;
+  const [left, right] = condition.operands;
+  if (!left || !right || isConstant(left) === isConstant(right)) return undefined;
+  const { operator } = condition;
+  return isConstant(left)
+    ? [{ operator: MIRRORED[operator], value: right, constant: left }]
+    : [{ operator, value: left, constant: right }];
+}
+
+const MIRRORED: Readonly<Record<Comparison, Comparison>> = {
   '=': '=',
   '<>': '<>',
   '<': '>',
@@ -124,18 +134,11 @@ export function isComparison(operator: string): operator is Comparison {
   return operator in MIRRORED;
 }
 
-function comparison(
-  operator: Comparison,
-  left: Expression,
-  right: Expression,
-  constants: Constants,
-): readonly SimplePredicate[] {
-  if (left.kind !== 'column') {
-    if (right.kind !== 'column') return [];
-    return comparison(MIRRORED[operator], right, left, constants);
-  }
-  const { column, type } = left;
-  const value = fold(right, constants);
+function comparison(compared: Compared, constants: Constants): readonly SimplePredicate[] {
+  if (compared.value.kind !== 'column') return [];
+  const { operator, constant } = compared;
+  const { column, type } = compared.value;
+  const value = fold(constant, constants);
   if (type.kind === 'varchar' && operator === '=' && typeof value === 'string') {
     return [{ kind: 'one-of', column, values: [value] }];
   }

@@ -4,11 +4,12 @@ import { type IngestWorld, newIngest } from '../../../../test/support/new-ingest
 import { newMagnetic } from '../../../../test/support/new-magnetic.ts';
 import type { GenerationId, TileId } from '../../../base/brand.ts';
 import type { MagneticStore } from '../../../magnetic/api.ts';
-import { TileDictionaries } from '../../../scan/read-part.ts';
+import { wantedTiles } from '../../../scan/nearest-rows.ts';
+import { openRows, TileDictionaries } from '../../../scan/read-part.ts';
 import { type PreparedQuery, prepareStatement } from '../prepare/prepare-statement.ts';
-import type { Statement } from './statement.ts';
+import type { GroupsStatement, RowsStatement, Statement } from './statement.ts';
 import { InPlaceRun } from './thread-run.ts';
-import { fitsInPlace } from './who-reads.ts';
+import { fitsInPlace, nearBins } from './who-reads.ts';
 
 let world: IngestWorld;
 let magnetic: MagneticStore;
@@ -100,6 +101,48 @@ describe('a statement runs in place', () => {
 
   it('never when it gives many cells', () => {
     expect(isInPlace(`SELECT time, host, measure_name, ${VALUE} FROM iot.sensors`)).toBe(false);
+  });
+});
+
+describe('versions of the oldest rows are not compared', () => {
+  beforeAll(async () => {
+    const { catalog, table } = world;
+    const [tile] = catalog.state.tiles.within(table().id);
+    await catalog.changeTiles(({ next }) => ({
+      ...{ v: 1, kind: 'generation-opened', tile: tile?.id ?? (0 as TileId) },
+      generation: next.tile as number as GenerationId,
+    }));
+    const late = { MeasureName: 'cpu', MeasureValue: '-2', Time: String(START_MS - 3_600_000) };
+    await world.write([{ ...late, Dimensions: [{ Name: 'host', Value: 'h0' }], Version: 3 }]);
+  });
+
+  it.each([
+    ['DESC', ['tile']],
+    ['ASC', ['contest', 'tile']],
+  ])('for rows, unless they may be wanted: %s', async (direction, expected) => {
+    const sql = `SELECT time FROM iot.sensors ORDER BY time ${direction} LIMIT 5`;
+    const { statement, release } = prepared(sql);
+    const thread = { slabs: world.memory.slabs, dictionaries: new TileDictionaries() };
+    const opened: string[] = [];
+    await wantedTiles((statement as RowsStatement).scan, (sources) => {
+      opened.push(...sources.map(({ kind }) => kind));
+      return openRows(sources, thread, { turn: async () => {} });
+    });
+    release();
+    expect(opened).toEqual(expected);
+  });
+
+  it.each([
+    ['DESC', ['tile']],
+    ['ASC', ['tile', 'contest']],
+  ])('for bins, unless they may be wanted: %s', (direction, expected) => {
+    const { statement, release } = prepared(
+      `SELECT bin(time, 1s), count(*) FROM iot.sensors GROUP BY 1 ORDER BY 1 ${direction} LIMIT 2`,
+    );
+    const { scan, result } = statement as GroupsStatement;
+    const [near] = nearBins(scan, result);
+    release();
+    expect(near?.part.sources.map(({ kind }) => kind)).toEqual(expected);
   });
 });
 
