@@ -66,3 +66,9 @@ test('JSON keeps both columns of one name', () => {
   expect(JSON.parse(text('jsonl'))).toEqual(object);
   expect(text('csv')).toBe('time,host,Time,time_2\na,b,c,d\n');
 });
+
+test('an empty string is an empty field in every row of a page', () => {
+  const rows = ['a', 'b', 'c'].map((host) => [host, '']);
+  expect(written('csv', rows)).toBe('host,load\na,\nb,\nc,\n');
+  expect(written('tsv', rows)).toBe('host\tload\na\t\nb\t\nc\t\n');
+});

@@ -47,7 +47,7 @@ function linesText(header: string, line: (row: TextRow) => string): ResultText {
   let head = header;
   return {
     rows(rows) {
-      const text = head + rows.map(line).join('');
+      const text = head + rows.map((row) => line(row)).join('');
       head = '';
       return text;
     },

@@ -41,7 +41,7 @@ export function distinctNames(names: readonly string[]): readonly string[] {
  * A line of CSV (RFC 4180, with line feeds). `empty` is what an empty text looks like, if it has to
  * differ from NULL.
  */
-export function csvLine(row: TextRow, empty = ''): string {
+export function csvLine(row: TextRow, { empty = '' }: { readonly empty?: string } = {}): string {
   return `${row.map((text) => (text === '' ? empty : csvField(text ?? ''))).join(',')}\n`;
 }
 

@@ -24,7 +24,7 @@ export interface RowWriter {
 export function csvWriter(columns: readonly ColumnHead[]): RowWriter {
   return {
     header: csvLine(columns.map(({ name }) => name)),
-    line: (row) => csvLine(row, '""'),
+    line: (row) => csvLine(row, { empty: '""' }),
   };
 }
 
