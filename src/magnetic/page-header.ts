@@ -6,10 +6,12 @@
  *              0 │ type │ number │ value            for larger steps
  *     end      0
  *
- * Numbers are varints, in which negative ones are odd. Pure.
+ * Numbers are varints, in which negative ones are odd. A damaged header throws, after work that is
+ * linear in the length of the input. Pure.
  */
 import type { Encoding } from 'hyparquet';
-import { known } from '../base/assert.ts';
+import { assert, known } from '../base/assert.ts';
+import { PAGE_HEADER_DEPTH_MAX } from '../base/limits/store.ts';
 
 export interface PageHeader {
   /** Length of the page without compression. */
@@ -38,7 +40,11 @@ const ENCODINGS: readonly (Encoding | undefined)[] = [
 const DATA_PAGE = 5;
 const DICTIONARY_PAGE = 7;
 
-const [BYTE, DOUBLE, BINARY, LIST, SET, MAP, STRUCTURE] = [3, 7, 8, 9, 10, 11, 12];
+const [BYTE, DOUBLE, BINARY, LIST, SET, MAP, STRUCTURE] = [3, 7, 8, 9, 10, 11, 12] as const;
+/** The types of integers with 16, 32 and 64 bits. */
+const INTEGERS = [4, 5, 6];
+/** A varint of 64 bits has at most this many bytes. */
+const VARINT_BYTES = 10;
 /** The types of `true` and `false`, which have no value besides. */
 const BOOLEANS = [1, 2];
 
@@ -48,24 +54,30 @@ export function readPageHeader(bytes: Uint8Array, from: number): PageHeader {
   let kind: PageHeader['kind'] | undefined;
   let page = new Map<number, number>();
   reader.fields((id, type) => {
-    if (id === DATA_PAGE || id === DICTIONARY_PAGE) {
+    if (type === STRUCTURE && (id === DATA_PAGE || id === DICTIONARY_PAGE)) {
       kind = id === DATA_PAGE ? 'data' : 'dictionary';
       page = reader.integers();
-    } else if (id === 2 || id === 3) found.set(id, reader.integer());
+    } else if (INTEGERS.includes(type)) found.set(id, reader.integer());
     else reader.skip(type);
   });
   return {
-    length: known(found.get(2), 'the length of a page'),
-    compressedLength: known(found.get(3), 'the compressed length of a page'),
-    kind: known(kind, 'a page of values'),
-    values: known(page.get(1), 'the number of values'),
-    encoding: known(ENCODINGS[page.get(2) ?? -1], 'the encoding of a page'),
+    length: count(found.get(2), 'the uncompressed size'),
+    compressedLength: count(found.get(3), 'the compressed size'),
+    kind: known(kind, 'the data or dictionary part of a page header'),
+    values: count(page.get(1), 'the number of values'),
+    encoding: known(ENCODINGS[page.get(2) ?? -1], 'the encoding in a page header'),
     end: reader.at,
   };
 }
 
+function count(value: number | undefined, name: string): number {
+  assert(value !== undefined && value >= 0, `${name} in a page header is missing or negative`);
+  return value;
+}
+
 class ThriftReader {
   readonly #bytes: Uint8Array;
+  #depth = 0;
   at: number;
 
   constructor(bytes: Uint8Array, at: number) {
@@ -87,7 +99,7 @@ class ThriftReader {
   integers(): Map<number, number> {
     const found = new Map<number, number>();
     this.fields((id, type) => {
-      if (type > BYTE! && type < DOUBLE!) found.set(id, this.integer());
+      if (INTEGERS.includes(type)) found.set(id, this.integer());
       else this.skip(type);
     });
     return found;
@@ -100,13 +112,28 @@ class ThriftReader {
 
   skip(type: number): void {
     if (BOOLEANS.includes(type)) return;
-    if (type === BYTE) this.at += 1;
-    else if (type === DOUBLE) this.at += 8;
-    else if (type === BINARY) this.at += this.#varint();
-    else if (type === LIST || type === SET) this.#skipList();
+    if (type === BYTE) this.#advance(1);
+    else if (type === DOUBLE) this.#advance(8);
+    else if (type === BINARY) this.#advance(this.#varint());
+    else if (INTEGERS.includes(type)) this.#varint();
+    else this.#skipContainer(type);
+  }
+
+  #skipContainer(type: number): void {
+    this.#depth++;
+    assert(this.#depth <= PAGE_HEADER_DEPTH_MAX, 'a page header is nested too deeply');
+    if (type === LIST || type === SET) this.#skipList();
     else if (type === MAP) this.#skipMap();
-    else if (type === STRUCTURE) this.fields((_, own) => this.skip(own));
-    else this.#varint();
+    else {
+      assert(type === STRUCTURE, `a page header has a field of the unknown type ${type}`);
+      this.fields((_, own) => this.skip(own));
+    }
+    this.#depth--;
+  }
+
+  #advance(bytes: number): void {
+    this.at += bytes;
+    assert(this.at <= this.#bytes.length, 'a page header is truncated');
   }
 
   #skipList(): void {
@@ -126,15 +153,16 @@ class ThriftReader {
 
   /** A boolean in a list takes a byte. */
   #skipElement(type: number): void {
-    this.skip(BOOLEANS.includes(type) ? BYTE! : type);
+    this.skip(BOOLEANS.includes(type) ? BYTE : type);
   }
 
   /** Numbers of more than 53 bits are only skipped. */
   #varint(): number {
     let value = 0;
-    for (let factor = 1; ; factor *= 128) {
+    for (let length = 0; ; length++) {
+      assert(length < VARINT_BYTES, 'a page header has a varint of more than 64 bits');
       const byte = this.#byte();
-      value += (byte & 0x7f) * factor;
+      value += (byte & 0x7f) * 128 ** length;
       if (byte < 0x80) return value;
     }
   }

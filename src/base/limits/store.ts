@@ -111,3 +111,11 @@ export const DISK_WRITES_SHARE_MIN = 0.5;
 export const DISK_LOOK_MS = 100;
 /** Step in which the limit of spilling changes, because DuckDB has to be told of each change. */
 export const SPILL_STEP_BYTES = 4 * 1024 * 1024;
+
+// --- Parquet pages ---
+
+/**
+ * Nesting depth of the skipped fields of a Parquet page header. The format uses two levels; the
+ * limit keeps a damaged header from overflowing the stack.
+ */
+export const PAGE_HEADER_DEPTH_MAX = 16;
