@@ -26,13 +26,19 @@ export interface RequestHead {
 
 export interface HttpRoute {
   readonly method: 'GET' | 'POST' | 'DELETE';
-  /** With `/*` after its first segment, the route has all paths below that. */
+  /** The whole path. A segment such as `{table}` matches any one segment that is not empty. */
   readonly path: string;
-  /** Largest body, both as sent and decompressed; REQUEST_BODY_BYTES_MAX when absent. */
+  /**
+   * Largest body, both as sent and decompressed; REQUEST_BODY_BYTES_MAX when absent. A route
+   * without `admit` is open to anybody, so its limit is always UNAUTHENTICATED_BODY_BYTES_MAX.
+   */
   readonly bodyBytesMax?: number;
   /** A Content-Encoding that the route decodes itself. For all other routes gzip is decoded. */
   readonly ownEncoding?: string;
-  /** Called before the body is read. If it returns a page, the request is refused with it. */
+  /**
+   * Authenticates the caller before the body is read. If it returns a page, the request is rejected
+   * with that page.
+   */
   admit?(head: RequestHead): HttpPage | undefined | Promise<HttpPage | undefined>;
   /**
    * The body's memory is reused as soon as the promise has settled. `signal` returns a signal that
@@ -48,10 +54,4 @@ export interface HttpRoute {
    * an AWS error.
    */
   refuse?(thrown: unknown): HttpPage;
-}
-
-/** The paths under which there may be a route for a URL: its own, and that of all beside it. */
-export function routePaths(url = '/'): readonly [path: string, above: string] {
-  const [path = '/'] = url.split('?', 1);
-  return [path, `${path.slice(0, path.indexOf('/', 1) + 1)}*`];
 }

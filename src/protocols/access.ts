@@ -27,11 +27,19 @@ export interface AccessOptions {
   readonly serves: (accessKeyId?: string) => boolean;
   /** The region that requests are for, as they name none. */
   readonly region: string;
+  /** Absent for protocols that take only secrets. */
+  readonly signatures?: Signatures;
+}
+
+/** Checks requests that are signed with SigV4. Both functions throw ServiceError. */
+interface Signatures {
   /**
-   * Verifies a request without a body that is signed as those to AWS. Absent for protocols that
-   * take only secrets.
+   * The access key in an Authorization header. It must be parsed exactly as `verify` parses it, or
+   * a request could be verified with one key and then act as another.
    */
-  readonly verify?: (head: RequestHead) => void;
+  keyOf(authorization: string): string;
+  /** Verifies the signature of a request, without its body. */
+  verify(head: RequestHead): void;
 }
 
 export class Access {
@@ -43,11 +51,11 @@ export class Access {
 
   /** Throws ThrottlingException for a client that has sent many wrong secrets. */
   allows(head: RequestHead): boolean {
-    const { secretOf, guard, verify } = this.#options;
+    const { secretOf, guard, signatures } = this.#options;
     if (secretOf === undefined) return true;
-    const signer = verify && signerOf(head);
+    const signer = this.#signerOf(head);
     if (signer !== undefined) {
-      const check = () => verify?.(head);
+      const check = () => signatures?.verify(head);
       if (guard === undefined) check();
       else guard.watch(claimOf(head, signer), check);
       return true;
@@ -79,18 +87,20 @@ export class Access {
   }
 
   #idIn(head: RequestHead): string | undefined {
-    return (this.#options.verify && signerOf(head)) ?? presentedBy(head)?.id;
+    return this.#signerOf(head) ?? presentedBy(head)?.id;
+  }
+
+  /** The access key that a signed request names. */
+  #signerOf({ headers }: RequestHead): string | undefined {
+    const header = headers['authorization'] ?? '';
+    if (!header.startsWith('AWS4-HMAC-SHA256 ')) return undefined;
+    return this.#options.signatures?.keyOf(header);
   }
 }
 
 function claimOf({ address = '', headers }: RequestHead, accessKeyId: string): Claim {
   const forwardedFor = headers['x-forwarded-for'];
   return { operation: 'WriteRecords', accessKeyId, address, forwardedFor };
-}
-
-/** The access key that a signed request names. */
-function signerOf({ headers }: RequestHead): string | undefined {
-  return /^AWS4-HMAC-SHA256\s.*\bCredential=([^/,\s]+)\//.exec(headers['authorization'] ?? '')?.[1];
 }
 
 function presentedBy({ headers, query }: RequestHead): Presented | undefined {

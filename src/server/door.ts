@@ -32,6 +32,7 @@ import {
 } from '../protocols/api.ts';
 import {
   ApiServer,
+  authorizationInHeader,
   type Gateway,
   iamApi,
   type OtherDoor,
@@ -165,8 +166,11 @@ export function newTableDoors(
   const verifier = secretOf && new SignatureVerifier(secretOf);
   const access = new Access({
     ...{ secretOf, callerOf, guard, serves, region },
-    verify: ({ method = 'GET', url = '/', headers }) =>
-      verifier?.verifyHead({ method, url, headers }, systemClock.nowMs()),
+    signatures: {
+      keyOf: (authorization) => authorizationInHeader(authorization).accessKeyId,
+      verify: ({ method = 'GET', url = '/', headers }) =>
+        verifier?.verifyHead({ method, url, headers }, systemClock.nowMs()),
+    },
   });
   return {
     catalog: new CatalogDoor({ access, keys, region, publicUrl }),

@@ -1,7 +1,7 @@
 /**
  * The server for clients of AWS: the protocol AWS JSON 1.0 over HTTP (http-server.ts).
  *
- *   POST /  + X-Amz-Target  → read body → verify signature → operation → answer
+ *   POST /  + X-Amz-Target  → check key → read body → verify signature → operation → answer
  *   anything else           → the routes it was given (health, metrics, console), or 404
  *
  * At a gateway all but the routes goes to a member of the cluster (gateway.ts).
@@ -20,10 +20,12 @@ import {
   REQUEST_BODY_BYTES_MAX,
   REQUESTS_WITHOUT_TURNS,
   STARTING_RETRY_AFTER_MS,
+  UNAUTHENTICATED_BODY_BYTES_MAX,
   WRITES_BEGUN_MAX,
 } from '../base/limits/doors.ts';
 import { systemClock } from '../host/clock.ts';
-import { type HttpPage, type HttpRoute, routePaths } from '../host/http-route.ts';
+import { hasTooManyFields, tooManyFields } from '../host/form.ts';
+import type { HttpPage, HttpRoute } from '../host/http-route.ts';
 import { randomId } from '../host/random-id.ts';
 import { type BegunRequest, RequestOrder } from '../host/request-order.ts';
 import { isSentAgain } from '../host/sent-again.ts';
@@ -38,8 +40,10 @@ import { HttpServer, type HttpServerOptions } from './http-server.ts';
 import { inTime } from './in-time.ts';
 import type { Answer, Operation, RequestContext } from './operation.ts';
 import type { OtherDoor } from './other-door.ts';
-import { discardBody, readBody } from './read-body.ts';
+import { decode, discardBody, encodingOf, readBody, readRawBody } from './read-body.ts';
 import { CONTENT_TYPE, errorResponse, REQUEST_ID_LENGTH, unknownOperation } from './respond.ts';
+import { Router } from './router.ts';
+import { type Reply, sendReply } from './send-reply.ts';
 import type { Principal, SignatureVerifier, SignedRequest } from './sigv4/sigv4.ts';
 import type { CheckedWrite } from './write-threads/write-threads.ts';
 
@@ -69,10 +73,8 @@ export class ApiServer {
   readonly #options: ApiServerOptions;
   /** The operations by name; undefined until the server can serve. */
   #operations: ReadonlyMap<string, Operation> | undefined;
-  readonly #routes: ReadonlyMap<string, HttpRoute>;
+  readonly #router: Router;
   readonly #server: HttpServer;
-  /** Paths of all routes, whatever their method. */
-  readonly #paths: ReadonlySet<string>;
   readonly #cancellable = new Set<Cancellation>();
   readonly #bodies = new BodyBuffers();
   /** WriteRecords requests do not make all others wait. */
@@ -85,8 +87,7 @@ export class ApiServer {
 
   constructor(options: ApiServerOptions) {
     this.#options = options;
-    this.#routes = new Map(options.routes.map((route) => [`${route.method} ${route.path}`, route]));
-    this.#paths = new Set(options.routes.map(({ path }) => path));
+    this.#router = new Router(options.routes);
     this.#server = new HttpServer(options, (request, response) => this.#serve(request, response));
   }
 
@@ -123,16 +124,21 @@ export class ApiServer {
       // SDKs that are refused would try again at once, three times, and give up.
       response.setHeader('x-amz-retry-after', STARTING_RETRY_AFTER_MS);
     }
+    // This check protects every parser of the query string, in all protocols.
+    if (hasTooManyFields(request.url ?? '')) {
+      void this.#reject(request, response, tooManyFields());
+      return;
+    }
     const other = this.#otherDoorOf(request);
     if (other !== undefined) {
       void this.#serveOther(other, request, response);
       return;
     }
-    if (gateway !== undefined && this.#routeOf(request) === undefined) {
+    if (gateway !== undefined && this.#router.find(request.method, request.url) === undefined) {
       void this.#serveElsewhere(gateway, request, response);
       return;
     }
-    const target = request.method === 'POST' ? targetOf(request) : undefined;
+    const target = request.method === 'POST' && isForRoot(request) ? targetOf(request) : undefined;
     if (target !== undefined) void this.#serveOperation(request, response, target);
     else void this.#serveRoute(request, response);
   }
@@ -180,7 +186,8 @@ export class ApiServer {
     const account = this.#options.accountOf(claim.accessKeyId);
     const order = operation?.threads === undefined ? this.#others : this.#writes;
     await this.#admit({ claim, account, order }, request);
-    const body = await readBody(request, this.#bodies);
+    const body = await readRawBody(request, this.#bodies);
+    const encoding = encodingOf(request);
     let cancellation: Cancellation | undefined;
     let checked: CheckedWrite | undefined;
     let begun: BegunRequest | undefined;
@@ -195,15 +202,16 @@ export class ApiServer {
       }
       const signed = signedRequest(request, body.raw);
       // A request that comes alone is answered sooner by this thread.
-      const mayHelp = this.#running > 1 && body.content === body.raw;
+      const mayHelp = this.#running > 1 && encoding === undefined;
       const checking = mayHelp ? operation?.threads?.check(signed, account) : undefined;
       // What a thread refuses is verified again here, where it is counted.
       checked = checking && (await checking.catch(() => undefined));
       const principal = checked === undefined ? this.#verify(signed, claim) : checked.principal;
-      if (!operation || !isForRoot(request)) throw unknownOperation();
+      if (!operation) throw unknownOperation();
+      const content = encoding === undefined ? body.raw : await decode(body.raw, encoding);
       const origin = originOf(request, principal?.region ?? this.#options.defaultRegion);
       const caller = await this.#options.callerOf(principal?.accessKeyId, origin);
-      return await operation.run(body.content, {
+      return await operation.run(content, {
         requestId: call.requestId,
         caller,
         accountId: caller.accountId,
@@ -242,8 +250,8 @@ export class ApiServer {
   };
 
   /**
-   * Refuses clients that have sent many wrong signatures, and those for which there is no time,
-   * before anything is done for them.
+   * Rejects a request before its body is read: if it names no valid access key, if its client has
+   * sent many wrong signatures, or if the server is overloaded.
    */
   async #admit(
     { claim, account, order }: { claim: Claim; account: string; order: RequestOrder },
@@ -255,13 +263,21 @@ export class ApiServer {
       return discarded;
     };
     try {
-      this.#options.guard?.admit(claim);
+      this.#checkKey(request, claim);
       const admission = this.#isBusy ? order.admit(account, discard) : undefined;
       if (admission !== undefined) await admission;
     } catch (error) {
       await discard();
       throw error;
     }
+  }
+
+  #checkKey({ url = '/', headers }: IncomingMessage, claim: Claim): void {
+    const { verifier, guard } = this.#options;
+    // The keys of users are not known until the server is ready.
+    const check = () => this.#operations && verifier?.checkKey(url, headers.authorization);
+    if (guard === undefined) check();
+    else guard.watch(claim, check);
   }
 
   /** Signatures are judged by the machine's clock: a manual clock moves data, not credentials. */
@@ -323,8 +339,7 @@ export class ApiServer {
     if (headers['x-amz-target'] && headers.authorization?.includes(OWN_SCOPE)) return undefined;
     return otherDoors.find((door) => {
       if (door.takes(request)) return true;
-      const isRouted = routePaths(url).some((path) => this.#paths.has(path));
-      const isRest = headers['x-amz-target'] === undefined && !isRouted;
+      const isRest = headers['x-amz-target'] === undefined && !this.#router.hasPath(url);
       return isRest && door.takesRest?.(request) === true;
     });
   }
@@ -350,24 +365,27 @@ export class ApiServer {
     metrics.inFlight.dec();
   }
 
-  #routeOf({ method: given = 'GET', url }: IncomingMessage): HttpRoute | undefined {
-    const method = given === 'HEAD' ? 'GET' : given;
-    const [path, above] = routePaths(url);
-    return this.#routes.get(`${method} ${path}`) ?? this.#routes.get(`${method} ${above}`);
-  }
-
   async #serveRoute(request: IncomingMessage, response: ServerResponse): Promise<void> {
+    const route = this.#router.find(request.method, request.url);
+    if (!route) return await this.#reject(request, response, unknownOperation());
     const [path = '/', ...query] = (request.url ?? '/').split('?');
-    const route = this.#routeOf(request);
     const requestId = randomId(REQUEST_ID_LENGTH);
     try {
-      if (!route) throw unknownOperation();
       const page = await this.#page(route, { request, response }, query.join('?'));
       this.#send(response, { ...page, requestId });
     } catch (thrown) {
       this.#logFailure(thrown, { requestId, operation: path.slice(0, 40) });
-      this.#send(response, { ...(route?.refuse?.(thrown) ?? errorPage(thrown)), requestId });
+      this.#send(response, { ...(route.refuse?.(thrown) ?? errorPage(thrown)), requestId });
     }
+  }
+
+  /** Answers a request that no handler gets. Its body is discarded, so that the client can read. */
+  async #reject(request: IncomingMessage, response: ServerResponse, error: Error): Promise<void> {
+    const [path = '/'] = (request.url ?? '/').split('?', 1);
+    const requestId = randomId(REQUEST_ID_LENGTH);
+    this.#logFailure(error, { requestId, operation: path.slice(0, 40) });
+    await discardBody(request);
+    this.#send(response, { ...errorPage(error), requestId });
   }
 
   async #page(
@@ -384,7 +402,8 @@ export class ApiServer {
       await discardBody(request);
       return refusal;
     }
-    const { bodyBytesMax: bytesMax, ownEncoding } = route;
+    const { bodyBytesMax, ownEncoding } = route;
+    const bytesMax = route.admit === undefined ? UNAUTHENTICATED_BODY_BYTES_MAX : bodyBytesMax;
     const body = await readBody(request, this.#bodies, { bytesMax, ownEncoding });
     const cancellation = new Cancellation(response, this.#cancellable);
     try {
@@ -397,7 +416,7 @@ export class ApiServer {
 
   #send(response: ServerResponse, answer: Reply): void {
     if (this.#isLast(response)) response.setHeader('connection', 'close');
-    send(response, answer);
+    sendReply(response, answer);
   }
 
   /** A draining server lets go of each connection with its answer. */
@@ -430,46 +449,6 @@ function notReady(): ServiceError {
     'ServiceUnavailableException',
     'The server is starting and cannot serve yet; GET /ready tells how far it is.',
   );
-}
-
-interface Reply extends Omit<HttpPage, 'body'> {
-  readonly body: Answer;
-  readonly requestId: string;
-}
-
-const NO_CONTENT = 204;
-
-function send(response: ServerResponse, answer: Reply): void {
-  if (response.destroyed || response.headersSent) return;
-  const { status, contentType, body, requestId, headers } = answer;
-  // The rest of a body that was refused unread must not be taken for the next request.
-  if (!response.req.complete) response.setHeader('connection', 'close');
-  const own =
-    status === NO_CONTENT
-      ? { 'x-amzn-RequestId': requestId }
-      : {
-          'x-amzn-RequestId': requestId,
-          'Content-Type': contentType,
-          'Content-Length': bytesOf(body),
-        };
-  response.writeHead(status, headers === undefined ? own : { ...headers, ...own });
-  if (response.req.method === 'HEAD') response.end();
-  else if (typeof body === 'string' || body instanceof Uint8Array) response.end(body);
-  else {
-    // The response closes when the last byte has left the process, or the client has hung up.
-    if (body.release) response.on('close', body.release);
-    const last = body.parts.length - 1;
-    for (let at = 0; at < last; at++) response.write(body.parts[at]);
-    response.end(body.parts[last]);
-  }
-}
-
-function bytesOf(body: Answer): number {
-  if (typeof body === 'string') return Buffer.byteLength(body);
-  if (body instanceof Uint8Array) return body.length;
-  let bytes = 0;
-  for (const part of body.parts) bytes += bytesOf(part);
-  return bytes;
 }
 
 function destroyIt(this: ServerResponse): void {

@@ -44,7 +44,8 @@ interface Call {
 /** The beginning of the paths that members have for each other. */
 const INNER_PATHS = '/member/';
 const UNAVAILABLE = 503;
-const CLIENT_TOKEN = /"ClientToken"\s*:\s*"([^"]+)"/;
+/** The API allows 128 characters. The bound matters because tokens of any caller are remembered. */
+const CLIENT_TOKEN = /"ClientToken"\s*:\s*"([^"]{1,128})"/;
 /** Calls whose clients have hung up and which are remembered at once. */
 const LEFT_MAX = 10_000;
 
@@ -136,7 +137,9 @@ export class Gateway {
 }
 
 function clientTokenOf({ body }: Call): string | undefined {
-  return CLIENT_TOKEN.exec(Buffer.from(body).toString('latin1'))?.[1];
+  const token = CLIENT_TOKEN.exec(Buffer.from(body).toString('latin1'))?.[1];
+  // The token is copied, because a substring would keep the whole body in memory.
+  return token && Buffer.from(token).toString();
 }
 
 function nameOf(outcome: Outcome | 'silent'): string {

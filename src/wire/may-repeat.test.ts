@@ -31,6 +31,7 @@ it('other protocols may write and read again, and do nothing else twice', () => 
   expect(may('POST', '/clock/advance')).toBe(false);
   expect(may('POST', '/clock/advance?then=/write')).toBe(false);
   expect(may('DELETE', '/write')).toBe(false);
+  expect(may('POST', '/bucket/write?uploads')).toBe(false);
 });
 
 it('an UPDATE without a ClientToken, as it may add to a value, is not repeated', () => {

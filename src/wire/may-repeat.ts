@@ -16,7 +16,8 @@ const TARGET = /^Timestream_\d+\.(\w+)$/;
  * The paths of InfluxDB and Prometheus: rows may come twice, and databases are made only once. That
  * of Trino only plans a statement.
  */
-const OTHER_PATHS = /^[^?]*\/(write|write_lp|read|query|statement)(\?|$)/;
+const OTHER_PATHS =
+  /^\/(write|query|api\/v2\/write|api\/v3\/write_lp|api\/v1(\/prom)?\/(write|read)|v1\/statement)(\?|$)/;
 
 const UPDATE = /\bUPDATE\b/i;
 const CLIENT_TOKEN = /"ClientToken"/;

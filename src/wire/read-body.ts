@@ -43,16 +43,45 @@ export function readBody(
   buffers: BodyBuffers,
   { bytesMax = REQUEST_BODY_BYTES_MAX, ownEncoding }: BodyRules = NO_RULES,
 ): Promise<RequestBody> {
-  const reading = new BodyReader(request, buffers, bytesMax).read();
-  // Names of encodings have no letter case.
-  const encoding = request.headers['content-encoding']?.toLowerCase();
-  const isPlain = encoding === undefined || encoding === 'identity';
-  return isPlain || encoding === ownEncoding?.toLowerCase()
+  const reading = readRawBody(request, buffers, bytesMax);
+  const encoding = encodingOf(request);
+  return encoding === undefined || encoding === ownEncoding?.toLowerCase()
     ? reading
-    : decode(reading, encoding, bytesMax);
+    : decoded(reading, encoding, bytesMax);
 }
 
-async function decode(
+/**
+ * Reads the body without decoding it. Signed requests are read this way, so that nothing is
+ * decompressed before the signature has been verified.
+ */
+export function readRawBody(
+  request: IncomingMessage,
+  buffers: BodyBuffers,
+  bytesMax = REQUEST_BODY_BYTES_MAX,
+): Promise<RequestBody> {
+  return new BodyReader(request, buffers, bytesMax).read();
+}
+
+/** The Content-Encoding in lower case, or undefined if the body is not encoded. */
+export function encodingOf({ headers }: IncomingMessage): string | undefined {
+  const encoding = headers['content-encoding']?.toLowerCase();
+  return encoding === 'identity' ? undefined : encoding;
+}
+
+/** Throws RequestEntityTooLargeException or MalformedHttpRequestException. */
+export async function decode(
+  raw: Uint8Array,
+  encoding: string,
+  bytesMax = REQUEST_BODY_BYTES_MAX,
+): Promise<Uint8Array> {
+  if (encoding === 'gzip' || encoding === 'x-gzip') return await decompress(raw, bytesMax);
+  throw new ServiceError(
+    'MalformedHttpRequestException',
+    `Content-Encoding '${encoding.slice(0, 40)}' is not supported; send the body plain or as gzip.`,
+  );
+}
+
+async function decoded(
   reading: Promise<RequestBody>,
   encoding: string,
   bytesMax: number,
@@ -61,13 +90,7 @@ async function decode(
   const { raw } = body;
   const release: RequestBody['release'] = (options) => body.release(options);
   try {
-    if (encoding === 'gzip' || encoding === 'x-gzip') {
-      return { raw, content: await decompress(raw, bytesMax), release };
-    }
-    throw new ServiceError(
-      'MalformedHttpRequestException',
-      `Content-Encoding '${encoding.slice(0, 40)}' is not supported; send the body plain or as gzip.`,
-    );
+    return { raw, content: await decode(raw, encoding, bytesMax), release };
   } catch (error) {
     release();
     throw error;

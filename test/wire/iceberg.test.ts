@@ -100,6 +100,23 @@ test('a user needs the permission to select from a table', async () => {
   const load = () => ask('namespaces/plant/tables/one', { headers: { authorization } });
   await allows('timestream:ListTables');
   expect(await load()).toEqual(refused(403, 'ForbiddenException'));
+  // The user cannot act as the owner by mentioning the owner's key beside a valid signature.
+  const { hostname, port, host } = new URL(server.url);
+  const signer = awsSigner({
+    accessKeyId: key?.AccessKeyId ?? '',
+    secretAccessKey: key?.SecretAccessKey ?? '',
+  });
+  const { headers } = await signer.sign({
+    method: 'GET',
+    protocol: 'http:',
+    hostname,
+    port: Number(port),
+    path: '/v1/namespaces/plant/tables/one',
+    headers: { host },
+  });
+  headers['authorization'] += `, x Credential=${accessKeyId}/`;
+  const asOwner = await ask('namespaces/plant/tables/one', { headers });
+  expect(asOwner).toEqual(refused(403, 'ForbiddenException'));
   await allows('timestream:Select');
   expect(await load()).toMatchObject({ status: 200 });
 });

@@ -55,6 +55,25 @@ export const TRINO_CALL_WAIT_MS_MAX = 1000;
 /** Requests of S3 clients that are answered at once, at about 200 KB each. @public */
 export const BUCKET_REQUESTS_BEGUN_MAX = 512;
 
+// --- before authentication ---
+
+/**
+ * Body of a request to an endpoint that needs no credentials, both compressed and decompressed. The
+ * largest such body is the form of an OAuth token request, whose access key must also fit into the
+ * headers of later requests. @public
+ */
+export const UNAUTHENTICATED_BODY_BYTES_MAX = 16 * 1024;
+/**
+ * Fields of a query string or a URL-encoded form. They are counted before they are parsed, because
+ * parsing many fields can take quadratic time. An IAM request with 50 tags has about 100. @public
+ */
+export const FORM_FIELDS_MAX = 1000;
+/**
+ * Body of a request to IAM or STS, which is hashed before its signature can be verified. The
+ * largest policy document that AWS accepts, 128 KiB, fits even if all of it is percent-encoded. @public
+ */
+export const IAM_BODY_BYTES_MAX = 512 * 1024;
+
 // --- wrong signatures ---
 
 /**
@@ -105,6 +124,10 @@ export const REQUEST_RECEIVE_MS_MAX = 60_000;
 
 /** Body of a line protocol request, as in InfluxDB 1 by default. @public */
 export const LINE_PROTOCOL_BODY_BYTES_MAX = 25_000_000;
+/**
+ * Body of a request to InfluxDB's `/query` endpoint, which only creates and lists databases. @public
+ */
+export const INFLUXQL_BODY_BYTES_MAX = 64 * 1024;
 /**
  * Body of a Prometheus remote write request, both compressed and decompressed. Senders limit it to
  * 8 MB by default. @public

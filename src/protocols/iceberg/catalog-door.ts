@@ -5,6 +5,7 @@
  *     GET  /v1/namespaces, /v1/namespaces/{database}
  *     GET  /v1/namespaces/{database}/tables, …/tables/{table}
  *     POST /v1/oauth/tokens      for clients that have an id and a secret, and send a token
+ *     POST …/tables/{table}/metrics      an engine's report of a scan, which is discarded
  *
  * A token is an access key, `id:secret`. Clients that sign their requests need none.
  */
@@ -12,6 +13,7 @@ import { databaseResource, tableResource } from '../../base/caller.ts';
 import { ServiceError, type ServiceErrorName } from '../../base/errors.ts';
 import { CATALOG_PAGE_MAX } from '../../base/limits/doors.ts';
 import type { AccountCatalog, Catalog, Page, PageRequest } from '../../catalog/api.ts';
+import { parseForm } from '../../host/form.ts';
 import type { HttpPage, HttpRoute, RequestHead } from '../../host/http-route.ts';
 import type { Access } from '../access.ts';
 import { withRetryAfter } from '../write-door.ts';
@@ -46,12 +48,13 @@ const REFUSALS: Partial<Record<ServiceErrorName, Refusal>> = {
   UnrecognizedClientException: { status: 401, type: 'NotAuthorizedException' },
   InvalidSignatureException: { status: 401, type: 'NotAuthorizedException' },
   IncompleteSignatureException: { status: 401, type: 'NotAuthorizedException' },
-  UnknownOperationException: { status: 406, type: 'UnsupportedOperationException' },
+  RequestEntityTooLargeException: { status: 413, type: 'BadRequestException' },
   ThrottlingException: { status: 503, type: 'SlowDownException' },
   ServiceUnavailableException: { status: 503, type: 'ServiceUnavailableException' },
   InternalServerException: { status: 500, type: 'ServerErrorException' },
 };
 const BAD_REQUEST: Refusal = { status: 400, type: 'BadRequestException' };
+const NOT_SUPPORTED: Refusal = { status: 406, type: 'UnsupportedOperationException' };
 const FAILED: Refusal = { status: 500, type: 'ServerErrorException' };
 
 const NAMESPACE = '/v1/{prefix}/namespaces/{namespace}';
@@ -61,6 +64,31 @@ const ENDPOINTS = [
   ...[`GET ${NAMESPACE}/tables/{table}`, `HEAD ${NAMESPACE}/tables/{table}`],
 ];
 
+const DATABASE = '/v1/namespaces/{database}';
+const TABLE = `${DATABASE}/tables/{table}`;
+const VIEW = `${DATABASE}/views/{view}`;
+/** Operations of Iceberg's specification that this catalog does not support. */
+const UNSUPPORTED: readonly (readonly [HttpRoute['method'], string])[] = [
+  ['POST', '/v1/namespaces'],
+  ['DELETE', DATABASE],
+  ['POST', `${DATABASE}/properties`],
+  ['POST', `${DATABASE}/register`],
+  ['POST', `${DATABASE}/tables`],
+  ['POST', TABLE],
+  ['DELETE', TABLE],
+  ['GET', `${TABLE}/credentials`],
+  ['POST', `${TABLE}/plan`],
+  ['POST', `${TABLE}/tasks`],
+  ['POST', '/v1/tables/rename'],
+  ['POST', '/v1/transactions/commit'],
+  ['GET', `${DATABASE}/views`],
+  ['POST', `${DATABASE}/views`],
+  ['GET', VIEW],
+  ['POST', VIEW],
+  ['DELETE', VIEW],
+  ['POST', '/v1/views/rename'],
+];
+
 export class CatalogDoor {
   readonly routes: readonly HttpRoute[];
   readonly #options: CatalogDoorOptions;
@@ -68,14 +96,30 @@ export class CatalogDoor {
 
   constructor(options: CatalogDoorOptions) {
     this.#options = options;
-    const common = { path: '/v1/*', refuse: refusalPage };
+    const admit = (head: RequestHead) => this.#refusalAtDoor(head);
+    const read = (path: string): HttpRoute => ({
+      method: 'GET',
+      path,
+      admit,
+      handle: (_, head) => this.#answer(head),
+      refuse: refusalPage,
+    });
     this.routes = [
+      ...['/v1/config', '/v1/namespaces', DATABASE, `${DATABASE}/tables`, TABLE].map(read),
       {
-        ...{ ...common, method: 'GET' },
-        admit: (head) => this.#refusalAtDoor(head),
-        handle: (_, head) => this.#answer(head),
+        method: 'POST',
+        path: '/v1/oauth/tokens',
+        handle: (body, head) => this.#token(body, head),
+        refuse: refusalPage,
       },
-      { ...{ ...common, method: 'POST' }, handle: (body, head) => this.#post(body, head) },
+      {
+        method: 'POST',
+        path: `${TABLE}/metrics`,
+        admit,
+        handle: () => ({ status: 204, contentType: 'text/plain', body: '' }),
+        refuse: refusalPage,
+      },
+      ...UNSUPPORTED.map(([method, path]) => unsupportedRoute(method, path)),
     ];
   }
 
@@ -105,14 +149,13 @@ export class CatalogDoor {
   }
 
   async #answer(head: RequestHead): Promise<HttpPage> {
-    const [, , first, database, what, name, ...rest] = partsOf(head);
+    const [, , first, database, what, name] = partsOf(head);
     const parts = this.#open;
     const caller = await this.#options.access.callerOf(head);
     const catalog = parts.catalog.forAccount(caller.accountId);
-    if (first === 'config' && database === undefined) {
+    if (first === 'config') {
       return page({ defaults: {}, overrides: {}, endpoints: ENDPOINTS });
     }
-    if (first !== 'namespaces' || rest.length > 0) throw unsupported();
     if (database === undefined) {
       caller.require('timestream:ListDatabases', '*');
       // Databases have no others within them.
@@ -128,7 +171,6 @@ export class CatalogDoor {
       const isThere = catalog.findDatabase(database) !== undefined;
       return isThere ? page({ namespace: [database], properties: {} }) : noDatabase(database);
     }
-    if (what !== 'tables') throw unsupported();
     if (name === undefined) {
       caller.require('timestream:ListTables', databaseResource(database));
       if (catalog.findDatabase(database) === undefined) return noDatabase(database);
@@ -174,12 +216,8 @@ export class CatalogDoor {
   }
 
   /** Gives those who have an id and a secret the token that is made of both. */
-  #post(body: Uint8Array, head: RequestHead): HttpPage {
-    const [, , ...path] = partsOf(head);
-    // Engines report what they have read, which is not kept.
-    if (path.at(-1) === 'metrics') return { status: 204, contentType: 'text/plain', body: '' };
-    if (path.join('/') !== 'oauth/tokens') throw unsupported();
-    const form = new URLSearchParams(Buffer.from(body).toString());
+  #token(body: Uint8Array, head: RequestHead): HttpPage {
+    const form = parseForm(body);
     const token = `${form.get('client_id')}:${form.get('client_secret')}`;
     const authorization = `Bearer ${token}`;
     const refusal = this.#refusalAtDoor({ ...head, headers: { ...head.headers, authorization } });
@@ -217,8 +255,10 @@ function paged<T>({ query }: RequestHead, list: (asked: PageRequest) => Page<T>)
   return { items };
 }
 
-function unsupported(): ServiceError {
-  return new ServiceError('UnknownOperationException', 'This catalog can only be read.');
+/** The route rejects every request before its body is read. */
+function unsupportedRoute(method: HttpRoute['method'], path: string): HttpRoute {
+  const reject = () => errorPage(NOT_SUPPORTED, 'This catalog can only be read.');
+  return { method, path, admit: reject, handle: reject };
 }
 
 function page(content: object): HttpPage {

@@ -8,6 +8,8 @@
  */
 import type { Caller } from '../../base/caller.ts';
 import { ServiceError } from '../../base/errors.ts';
+import { INFLUXQL_BODY_BYTES_MAX } from '../../base/limits/doors.ts';
+import { parseForm } from '../../host/form.ts';
 import type { HttpPage, HttpRoute, RequestHead } from '../../host/http-route.ts';
 import type { TableMaker } from '../table-maker.ts';
 import {
@@ -42,6 +44,7 @@ export function questionRoutes(around: DoorSurroundings): readonly HttpRoute[] {
   const query = (method: HttpRoute['method']): HttpRoute => ({
     method,
     path: '/query',
+    bodyBytesMax: INFLUXQL_BODY_BYTES_MAX,
     async admit(head) {
       const refusal = await refusalAtDoor(head, around);
       return refusal && refused(refusal);
@@ -65,13 +68,15 @@ export function questionRoutes(around: DoorSurroundings): readonly HttpRoute[] {
 /** The name of the database to be made; undefined for a statement that lists all. */
 type Statement = { readonly creates: string | undefined };
 
+/** A quote that is never closed extends to the end, so that matching takes linear time. */
+const STATEMENT = /(?:"(?:[^"\\]|\\.)*"?|[^;"])+/gs;
 const CREATE =
   /^create\s+database\s+(?:if\s+not\s+exists\s+)?(?:"((?:[^"\\]|\\.)+)"|([\w.-]+))(?:\s+with\s.*)?$/is;
 
 /** Throws ValidationException for statements that are not served. */
 function statementsOf(body: Uint8Array, { query }: RequestHead): readonly Statement[] {
-  const text = query.get('q') ?? new URLSearchParams(Buffer.from(body).toString('utf8')).get('q');
-  const statements = (text ?? '').match(/(?:"(?:[^"\\]|\\.)*"|[^;"])+/g) ?? [];
+  const text = query.get('q') ?? parseForm(body).get('q');
+  const statements = (text ?? '').match(STATEMENT) ?? [];
   return statements
     .map((statement) => statement.trim())
     .filter((statement) => statement !== '')

@@ -4,13 +4,14 @@
  *     Tags.member.1.Key=team&Tags.member.1.Value=red&Tags.member.2.Key=…
  */
 import { IamError } from '../../access/api.ts';
+import { parseForm } from '../../host/form.ts';
 
 export class Parameters {
   readonly #inBody: URLSearchParams;
   readonly #inUrl: URLSearchParams;
 
-  constructor(url: string, body: string) {
-    this.#inBody = new URLSearchParams(body);
+  constructor(url: string, body: Uint8Array) {
+    this.#inBody = parseForm(body);
     this.#inUrl = new URLSearchParams(url.split('?')[1]);
   }
 

@@ -11,13 +11,14 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import { type CallerOf, type Claim, IamError, type KeyGuard } from '../../access/api.ts';
 import type { Caller } from '../../base/caller.ts';
 import { SERVICE_ERRORS, ServiceError } from '../../base/errors.ts';
+import { IAM_BODY_BYTES_MAX } from '../../base/limits/doors.ts';
 import { systemClock } from '../../host/clock.ts';
 import type { Logger } from '../../host/logger.ts';
 import { randomUuid } from '../../host/random-id.ts';
 import { BodyBuffers } from '../body-buffers.ts';
-import { claimOf, originOf } from '../claim-of.ts';
+import { claimOf, isForRoot, originOf } from '../claim-of.ts';
 import type { OtherDoor, Served } from '../other-door.ts';
-import { readBody } from '../read-body.ts';
+import { decode, encodingOf, readRawBody } from '../read-body.ts';
 import { type XmlMembers, xmlOf } from '../s3/xml.ts';
 import { type SecretLookup, SignatureVerifier, type SignedService } from '../sigv4/sigv4.ts';
 import { Parameters } from './parameters.ts';
@@ -74,7 +75,9 @@ export class QueryDoor implements OtherDoor {
     this.#verifier = secretOf && new SignatureVerifier(secretOf, api.service);
   }
 
-  takes({ headers, url = '' }: IncomingMessage): boolean {
+  takes(request: IncomingMessage): boolean {
+    const { method, headers, url = '' } = request;
+    if (!isForRoot(request) || (method !== 'POST' && method !== 'GET')) return false;
     const { service } = this.#api;
     if (headers.authorization?.includes(`/${service}/aws4_request`) === true) return true;
     if (!url.startsWith('/?')) return false;
@@ -147,7 +150,7 @@ export class QueryDoor implements OtherDoor {
   /** Reads and verifies the request, and finds its operation. */
   async #read(request: IncomingMessage, claim: Claim) {
     const { method = 'POST', url = '/' } = request;
-    const body = await readBody(request, this.#bodies);
+    const body = await readRawBody(request, this.#bodies, IAM_BODY_BYTES_MAX);
     try {
       const headers = request.headers as Readonly<Record<string, string | undefined>>;
       const signed = { method, url, headers, body: body.raw };
@@ -155,7 +158,9 @@ export class QueryDoor implements OtherDoor {
       const principal = this.#options.guard.watch(claim, verify);
       const { callerOf, region } = this.#options;
       const origin = originOf(request, principal?.region ?? region);
-      const parameters = new Parameters(url, Buffer.from(body.content).toString());
+      const encoding = encodingOf(request);
+      const form = encoding ? await decode(body.raw, encoding, IAM_BODY_BYTES_MAX) : body.raw;
+      const parameters = new Parameters(url, form);
       const name = parameters.text('Action') ?? '';
       const { operations, service } = this.#api;
       const run = Object.hasOwn(operations, name) ? operations[name] : undefined;

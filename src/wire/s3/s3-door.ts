@@ -71,6 +71,11 @@ export interface GivenBucket {
 /** Operations that change a bucket. Those that change its files are too many to be logged. */
 const BUCKET_CHANGES = new Set(['CreateBucket', 'DeleteBucket']);
 const REQUEST_ID_LENGTH = 16;
+/** A match cannot extend over the start of the next one, so that the search takes linear time. */
+const PRESIGNED_FOR_S3 = /[?&]X-Amz-Credential=[^?&]*(%2F|\/)s3(%2F|\/)/i;
+/** A URL whose path is the root or a bucket. */
+const WITHOUT_KEY = /^\/([^/?]+\/?)?(\?|$)/;
+const ELSEWHERE = 'This server has its buckets in the S3 store of its --s3-endpoint; use that.';
 const INTERNAL_MESSAGE = 'We encountered an internal error. The log of the server has the reason.';
 const SAFE_HEADERS = {
   'content-security-policy': 'sandbox',
@@ -109,7 +114,7 @@ export class S3Door implements OtherDoor {
     if (isForm(request)) return true;
     if (headers.authorization?.includes('/s3/aws4_request') === true) return true;
     if (!url.includes('?')) return false;
-    return /[?&]X-Amz-Credential=[^&]*(%2F|\/)s3(%2F|\/)/i.test(url) || signedByVersion2(url);
+    return PRESIGNED_FOR_S3.test(url) || signedByVersion2(url);
   }
 
   /** Whether a request that nobody else answers is for a bucket. */
@@ -159,6 +164,7 @@ export class S3Door implements OtherDoor {
     const { accessKeyId, signing } = guard ? guard.watch(claim, verify) : verify();
     const given = this.#fromGiven(head, accessKeyId);
     if (given !== undefined) return await given;
+    await this.#requireBucketIfUnsigned(request);
     const bucketsOf = this.#openBuckets();
     const { region, hosts, callerOf, serves } = this.#options;
     if (accessKeyId !== undefined && !serves(accessKeyId)) {
@@ -215,8 +221,21 @@ export class S3Door implements OtherDoor {
       throw new S3Error('ServiceUnavailable', 'The server is starting. Please try again.');
     }
     if (this.#buckets !== 'elsewhere') return this.#buckets;
-    const message = 'This server has its buckets in the S3 store of its --s3-endpoint; use that.';
-    throw new S3Error('NotImplemented', message);
+    throw new S3Error('NotImplemented', ELSEWHERE);
+  }
+
+  /**
+   * An unsigned request gets here only because no route has its path, so it may not be meant for S3
+   * at all. Unless it creates a bucket or names one that exists, it is answered with 404.
+   */
+  async #requireBucketIfUnsigned(request: IncomingMessage): Promise<void> {
+    if (this.takes(request)) return;
+    if (this.#buckets === 'elsewhere') throw new S3Error('NoSuchBucket', ELSEWHERE);
+    const { region, hosts, callerOf } = this.#options;
+    const { bucket, key } = targetOf(request.url ?? '/', request.headers.host, hosts);
+    if (bucket === '' || (request.method === 'PUT' && key === '')) return;
+    const { accountId } = await callerOf(undefined, originOf(request, region));
+    await this.#openBuckets()(accountId).requireBucket(bucket);
   }
 
   #verify(head: {
@@ -256,9 +275,9 @@ export class S3Door implements OtherDoor {
 }
 
 /** Whether a browser uploads files with a form, whose fields have the signature. */
-function isForm({ method, headers }: IncomingMessage): boolean {
+function isForm({ method, url = '/', headers }: IncomingMessage): boolean {
   const type = headers['content-type'] ?? '';
-  return method === 'POST' && /^multipart\/form-data\b/i.test(type);
+  return method === 'POST' && /^multipart\/form-data\b/i.test(type) && WITHOUT_KEY.test(url);
 }
 
 async function send(

@@ -57,7 +57,7 @@ export function authorizationInHeader(header: string): Authorization {
   }
   return {
     ...scopeOf(parameters.get('Credential') ?? '', header),
-    signedHeaders: (parameters.get('SignedHeaders') ?? '').toLowerCase().split(';'),
+    signedHeaders: signedHeadersIn(parameters.get('SignedHeaders')),
     signature: parameters.get('Signature') ?? '',
   };
 }
@@ -88,13 +88,26 @@ export function authorizationInQuery(query: QueryParameters): Authorization | un
   const credential = query.get('X-Amz-Credential') ?? '';
   return {
     ...scopeOf(credential, credential),
-    signedHeaders: (query.get('X-Amz-SignedHeaders') ?? '').toLowerCase().split(';'),
+    signedHeaders: signedHeadersIn(query.get('X-Amz-SignedHeaders')),
     signature: query.get('X-Amz-Signature') ?? '',
     presigned: {
       stamp: query.get('X-Amz-Date'),
       validMs: expires === undefined ? undefined : seconds * 1000,
     },
   };
+}
+
+/**
+ * The canonical request has the value of every listed header. If names could repeat, its size would
+ * be quadratic in the size of the headers.
+ */
+function signedHeadersIn(list = ''): readonly string[] {
+  const names = list.toLowerCase().split(';');
+  if (new Set(names).size === names.length) return names;
+  throw new ServiceError(
+    'IncompleteSignatureException',
+    'SignedHeaders lists a header more than once.',
+  );
 }
 
 function scopeOf(credential: string, given: string) {

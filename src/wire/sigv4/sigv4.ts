@@ -115,6 +115,15 @@ export class SignatureVerifier {
     return this.#verify(request, nowMs, () => [payload, UNSIGNED_PAYLOAD]);
   }
 
+  /**
+   * Throws what `verify` would throw for a request that has no well-formed signature or names an
+   * unknown access key. It needs no body, and passing it proves nothing about the caller.
+   */
+  checkKey(url: string, header = ''): void {
+    if (this.#signers.has(header.slice(0, -SIGNATURE_LENGTH))) return;
+    this.#secretFor(authorizationOf(url, header));
+  }
+
   /** `payloadsOf` returns what may stand for the body in the text that is signed. */
   #verify(request: SignedHead, nowMs: number, payloadsOf: () => readonly string[]): Signing {
     const header = request.headers['authorization'] ?? '';
@@ -124,31 +133,25 @@ export class SignatureVerifier {
       const signature = header.slice(-SIGNATURE_LENGTH);
       return checkSignature(request, known, { signature, nowMs, payloadsOf });
     }
-    const authorization = header
-      ? authorizationInHeader(header)
-      : authorizationInQuery(new QueryParameters(request.url));
-    const signer = this.#signerOf(authorization);
+    const signer = this.#signerOf(authorizationOf(request.url, header));
     const { signature } = signer.authorization;
     const signing = checkSignature(request, signer, { signature, nowMs, payloadsOf });
     if (header === claim + signature) this.#remember(claim, signer);
     return signing;
   }
 
-  #signerOf(authorization: Authorization | undefined): Signer {
-    if (authorization === undefined) {
-      throw new ServiceError(
-        'MissingAuthenticationTokenException',
-        'Request is missing Authentication Token',
-      );
-    }
-    const { accessKeyId, region, date } = authorization;
+  #secretFor({ accessKeyId }: Authorization): string {
     const secret = this.#secretOf(accessKeyId);
-    if (secret === undefined) {
-      throw new ServiceError(
-        'UnrecognizedClientException',
-        'The security token included in the request is invalid.',
-      );
-    }
+    if (secret !== undefined) return secret;
+    throw new ServiceError(
+      'UnrecognizedClientException',
+      'The security token included in the request is invalid.',
+    );
+  }
+
+  #signerOf(authorization: Authorization): Signer {
+    const { accessKeyId, region, date } = authorization;
+    const secret = this.#secretFor(authorization);
     checkScope(authorization, this.#service);
     const key = [date, region, this.#service, 'aws4_request'].reduce<string | Buffer>(
       (derived, part) => createHmac('sha256', derived).update(part).digest(),
@@ -162,6 +165,17 @@ export class SignatureVerifier {
     if (this.#signers.size >= SIGNERS_MAX) this.#signers.clear();
     this.#signers.set(claim, signer);
   }
+}
+
+function authorizationOf(url: string, header: string): Authorization {
+  const authorization = header
+    ? authorizationInHeader(header)
+    : authorizationInQuery(new QueryParameters(url));
+  if (authorization !== undefined) return authorization;
+  throw new ServiceError(
+    'MissingAuthenticationTokenException',
+    'Request is missing Authentication Token',
+  );
 }
 
 /** Throws the ServiceError that AWS answers when the request is not what was signed, or too old. */
@@ -283,7 +297,10 @@ function canonicalHead(
   const path = service === 's3' ? escapedPath(given) : given;
   let head = `${request.method}\n${path}\n${query.canonical()}\n`;
   for (const name of signedHeaders) {
-    const value = (request.headers[name] ?? '').trim();
+    // The client chooses the name: `constructor` finds a function, and `set-cookie` an array.
+    const value = Object.hasOwn(request.headers, name)
+      ? `${request.headers[name] ?? ''}`.trim()
+      : '';
     head += `${name}:${LONG_BLANKS.test(value) ? value.replace(/\s+/g, ' ') : value}\n`;
   }
   return `${head}\n${signedHeaders.join(';')}\n`;
