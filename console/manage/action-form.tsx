@@ -20,8 +20,15 @@ export interface Action {
   readonly fields?: ComponentChildren;
   /** Creates what the operation needs, unless it is there already. */
   readonly before?: Pick<Action, 'operation' | 'input'>;
+  /** Explains what the operation will do with the current fields, or warns about them. */
+  readonly notice?: (fields: (name: string) => string) => Notice;
   /** Makes the input of the operation from the fields by name. */
   readonly input: (fields: (name: string) => string) => object;
+}
+
+interface Notice {
+  readonly notice: string;
+  readonly isWarning: boolean;
 }
 
 export interface ActionFormProps {
@@ -34,6 +41,7 @@ export function ActionForm({ action, close }: ActionFormProps) {
   const form = useRef<HTMLFormElement>(null);
   const input = useSignal<object>({});
   const needed = useSignal<object>({});
+  const notice = useSignal<Notice | undefined>(undefined);
   const fault = useSignal('');
   const isBusy = useSignal(false);
   const { service, operation, title, verb, isDangerous, before } = action;
@@ -45,6 +53,7 @@ export function ActionForm({ action, close }: ActionFormProps) {
     const data = new FormData(form.current as HTMLFormElement);
     const field = (name: string) => String(data.get(name) ?? '').trim();
     input.value = action.input(field);
+    notice.value = action.notice?.(field);
     if (before) needed.value = before.input(field);
   };
   useEffect(() => {
@@ -69,6 +78,7 @@ export function ActionForm({ action, close }: ActionFormProps) {
       <form ref={form} onInput={read} onSubmit={submit}>
         <h2>{title}</h2>
         {action.fields}
+        {notice.value && <NoticeText {...notice.value} />}
         <details open>
           <summary>The same with the AWS CLI</summary>
           <pre>{command.value}</pre>
@@ -84,6 +94,14 @@ export function ActionForm({ action, close }: ActionFormProps) {
         </div>
       </form>
     </dialog>
+  );
+}
+
+function NoticeText({ notice, isWarning }: Notice) {
+  return (
+    <p class={isWarning ? 'fault' : 'hint'} role="status">
+      {notice}
+    </p>
   );
 }
 

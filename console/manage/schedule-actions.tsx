@@ -1,7 +1,8 @@
 /** What can be done with scheduled queries. */
 import type { Action } from './action-form.tsx';
 import { Field } from './action-form.tsx';
-import { type ScheduleStart, scheduleStart } from './schedule-start.ts';
+import { DEFAULT_SCHEDULE, type ScheduleStart, scheduleStart } from './schedule-start.ts';
+import { fitWindow } from './schedule-window.ts';
 
 export interface ScheduleFacts {
   readonly Arn: string;
@@ -23,7 +24,7 @@ const EXAMPLE: ScheduleStart = {
   name: '',
   statement: `SELECT host, bin(time, 1h) AS hour, avg(load) AS load
 FROM db.table
-WHERE time >= @scheduled_runtime - 1h AND time < @scheduled_runtime
+WHERE time >= bin(@scheduled_runtime, 1h) - 1h AND time < bin(@scheduled_runtime, 1h)
 GROUP BY host, bin(time, 1h)`,
   database: '',
   table: '',
@@ -40,12 +41,15 @@ export function scheduleOf(...query: Parameters<typeof scheduleStart>): Action {
 }
 
 export function createSchedule(start: ScheduleStart = EXAMPLE): Action {
+  const fitted = (field: (name: string) => string) =>
+    fitWindow(field('sql'), field('schedule'), Date.now());
   return {
     service: 'query',
     operation: 'CreateScheduledQuery',
     title: 'New scheduled query',
     verb: 'Create',
     fields: <ScheduleFields start={start} />,
+    notice: fitted,
     // A query needs the table that it writes to.
     before: {
       operation: 'CreateTable',
@@ -57,7 +61,7 @@ export function createSchedule(start: ScheduleStart = EXAMPLE): Action {
     },
     input: (field) => ({
       Name: field('name'),
-      QueryString: field('sql'),
+      QueryString: fitted(field).statement,
       ScheduleConfiguration: { ScheduleExpression: field('schedule') },
       NotificationConfiguration: { SnsConfiguration: { TopicArn: 'none' } },
       TargetConfiguration: { TimestreamConfiguration: targetOf(start, field) },
@@ -78,7 +82,7 @@ function ScheduleFields({ start }: { start: ScheduleStart }) {
       <Field
         name="schedule"
         label="Schedule"
-        value="rate(1 hour)"
+        value={DEFAULT_SCHEDULE}
         hint="or cron(0 8 ? * MON-FRI *)"
       />
       <Field name="database" label="Target database" value={start.database} />

@@ -15,13 +15,25 @@ FROM plant.pumps WHERE $__timeFilter GROUP BY 1, 2`;
   expect(scheduleStart(text, VALUES, columns)).toMatchObject({
     name: 'pumps_hourly',
     statement: `SELECT bin(time, 1m) AS time, pump, avg(flow) AS flow
-FROM plant.pumps WHERE time >= @scheduled_runtime - 1h AND time < @scheduled_runtime GROUP BY 1, 2`,
+FROM plant.pumps WHERE time >= bin(@scheduled_runtime, 1m) - 1h AND time < bin(@scheduled_runtime, 1m) GROUP BY 1, 2`,
     database: 'plant',
     time: 'time',
     dimensions: ['pump'],
     measures: ['flow'],
     isNamed: false,
   });
+});
+
+test('the window and all interval macros follow the width of the bins', () => {
+  const text = `SELECT bin(time, $__interval) AS time, sum(flow) / $__interval_raw_ms AS flow
+FROM plant.pumps WHERE $__timeFilter GROUP BY 1`;
+  const columns = [column('time', 'timestamp'), column('flow', 'double')];
+  const statementOf = (intervalMs: number) =>
+    scheduleStart(text, { ...VALUES, intervalMs }, columns)?.statement;
+  expect(statementOf(10_000)).toContain('bin(time, 1m) AS time, sum(flow) / 60000');
+  expect(statementOf(6 * 3_600_000)).toContain(
+    'time >= bin(@scheduled_runtime, 6h) - 6h AND time < bin(@scheduled_runtime, 6h)',
+  );
 });
 
 test('a result without dimensions gets one, and one without times has no schedule', () => {

@@ -1,11 +1,12 @@
 /**
- * Makes a scheduled query of one that somebody has run: each hour it computes the hour before, and
- * its columns become time, dimensions and measures of a table beside the one that it reads.
+ * Makes a scheduled query of one that somebody has run: each run computes the latest whole bins,
+ * and its columns become time, dimensions and measures of a table beside the one that it reads.
  */
 import { tablesIn } from '../../src/query/edit/api.ts';
 import { expandMacros, type MacroValues } from '../query/macros.ts';
 import { withTimeCondition } from '../query/zoom.ts';
 import type { ResultColumn } from '../results/rows.ts';
+import { fitWindow, intervalText, windowCondition } from './schedule-window.ts';
 
 export interface ScheduleStart {
   readonly name: string;
@@ -21,9 +22,11 @@ export interface ScheduleStart {
   readonly isNamed: boolean;
 }
 
-const HOUR = 'time >= @scheduled_runtime - 1h AND time < @scheduled_runtime';
+export const DEFAULT_SCHEDULE = 'rate(1 hour)';
 /** Bins of a table that stays; those of a chart may be of seconds. */
 const BIN_MS_MIN = 60_000;
+/** The window before it is fitted to the bins of the statement. */
+const HOUR = windowCondition(BIN_MS_MIN, 3_600_000);
 
 /** Undefined if the result has no times or no numbers, so that no table could take it. */
 export function scheduleStart(
@@ -38,8 +41,10 @@ export function scheduleStart(
     ? text.replaceAll('$__timeFilter', HOUR)
     : withTimeCondition(text, HOUR);
   if (!time || numbers.length === 0 || !source || ofHour === undefined) return undefined;
-  const bins = ofHour.replaceAll(/\$__interval(_ms)?\b/g, intervalText(values.intervalMs));
-  const { sql } = expandMacros(bins, values);
+  const intervalMs = Math.ceil(values.intervalMs / BIN_MS_MIN) * BIN_MS_MIN;
+  const bins = ofHour.replaceAll(/\$__interval(_ms)?\b/g, intervalText(intervalMs));
+  const expanded = expandMacros(bins, { ...values, intervalMs });
+  const sql = fitWindow(expanded.sql, DEFAULT_SCHEDULE, values.toMs).statement;
   const texts = columns.filter(({ type }) => type === 'varchar').map(({ name }) => name);
   const dimensions = texts.filter((each) => each !== 'measure_name');
   const isWhole = dimensions.length === 0;
@@ -56,9 +61,4 @@ export function scheduleStart(
     integers: numbers.filter(({ type }) => type !== 'double').map((column) => column.name),
     isNamed: texts.includes('measure_name'),
   };
-}
-
-function intervalText(intervalMs: number): string {
-  const minutes = Math.max(BIN_MS_MIN, intervalMs) / 60_000;
-  return minutes % 60 === 0 ? `${minutes / 60}h` : `${Math.ceil(minutes)}m`;
 }

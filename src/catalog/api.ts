@@ -71,7 +71,6 @@ export { type CatalogOptions, createCatalog } from './folded-catalog.ts';
 export { missingTable } from './missing.ts';
 export { type CatalogRecord, RECORDS_FORMAT, type TileRecord } from './records.ts';
 export type { SavedView } from './saved-view.ts';
-export { nextRun, parseSchedule, type Schedule } from './schedule.ts';
 export type {
   AttributeMapping,
   MixedMapping,

@@ -1,10 +1,10 @@
 /** Decides about changes of scheduled queries, in the way of decide-database.ts. */
 import { ServiceError, validation } from '../base/errors.ts';
 import { SCHEDULED_QUERIES_MAX } from '../base/limits/catalog.ts';
+import { nextRun, parseSchedule } from '../base/schedule.ts';
 import type { CreateScheduledQuery, EndedRun } from './catalog.ts';
 import type { AccountState } from './catalog-state.ts';
 import type { Decision } from './decision.ts';
-import { nextRun, parseSchedule } from './schedule.ts';
 import type { ScheduledQueryEntry } from './scheduled-query.ts';
 import { checkTags } from './tags.ts';
 

@@ -1,5 +1,8 @@
 /** What the console keeps for the account, and what it tells of tables. */
-import { ListScheduledQueriesCommand } from '@aws-sdk/client-timestream-query';
+import {
+  DescribeScheduledQueryCommand,
+  ListScheduledQueriesCommand,
+} from '@aws-sdk/client-timestream-query';
 import { WriteRecordsCommand } from '@aws-sdk/client-timestream-write';
 import { expect, test } from 'vitest';
 import { type ConsolePage, writeSql } from '../support/browser.ts';
@@ -102,12 +105,24 @@ test('a query of a chart is scheduled with everything filled in', async () => {
   await page.getByLabel('For each').selectOption('pump');
   await page.locator('.legend-names').getByText('north').waitFor();
   await page.getByRole('button', { name: 'Schedule' }).click();
+  const form = page.getByRole('dialog');
+  const statement = form.getByLabel('Statement');
+  const original = await statement.inputValue();
+  await statement.fill(original.replace(/bin\(time, \w+\)/, "date_trunc('month', time)"));
+  await form.getByText('can only be fitted to bins such as').waitFor();
+  await statement.fill(original.replace(/bin\(time, \w+\)/, 'bin(time, 2h)'));
+  await form.locator('[name=schedule]').fill('rate(3 hours)');
+  const window = 'time >= bin(@scheduled_runtime, 2h) - 4h AND time < bin(@scheduled_runtime, 2h)';
+  await form.getByRole('status').getByText(window).waitFor();
   await page.getByRole('button', { name: 'Create' }).click();
   const row = page.getByRole('row').filter({ hasText: 'plant.pumps_hourly' });
   await row.getByRole('button', { name: 'Run now' }).click();
   await page.getByRole('button', { name: 'Run', exact: true }).click();
   const { ScheduledQueries } = await server().query.send(new ListScheduledQueriesCommand({}));
   expect(ScheduledQueries?.map(({ Name }) => Name)).toEqual(['pumps_hourly']);
+  const ScheduledQueryArn = ScheduledQueries?.[0]?.Arn;
+  const made = await server().query.send(new DescribeScheduledQueryCommand({ ScheduledQueryArn }));
+  expect(made.ScheduledQuery?.QueryString).toContain(window);
   await page.reload();
   await row.getByText('manual trigger success').waitFor();
 });

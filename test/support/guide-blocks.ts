@@ -1,5 +1,6 @@
 /** The commands of a document: its blocks of `sh` and `console`, and tables of commands. */
 import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 
 export interface GuideBlock {
   readonly line: number;
@@ -32,6 +33,23 @@ export function guideBlocks(path: string): readonly GuideBlock[] {
     }
   }
   return blocks;
+}
+
+/** The only code block of a document that contains the text, in any language. */
+export function codeBlockWith(path: string, text: string): string {
+  const found = codeBlocks(path).filter(({ code }) => code.includes(text));
+  const [block] = found;
+  if (block === undefined || found.length > 1) {
+    throw new Error(`${path} has ${found.length} code blocks with "${text}"`);
+  }
+  return block.code;
+}
+
+/** All code blocks of a document, whose path is relative to the root of the repository. */
+export function codeBlocks(path: string): readonly { language: string; code: string }[] {
+  const markdown = readFileSync(join(import.meta.dirname, '..', '..', path), 'utf8');
+  const blocks = [...markdown.matchAll(/^ *```(\w*)\n([\s\S]*?)^ *```$/gm)];
+  return blocks.map(([, language = '', code = '']) => ({ language, code }));
 }
 
 /** What stands behind a prompt, with further lines of an argument in quotes. */

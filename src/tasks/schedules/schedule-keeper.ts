@@ -22,14 +22,9 @@ import {
   SCHEDULED_RUNS_WAITING_MAX,
 } from '../../base/limits/catalog.ts';
 import { CLOCK_BEHIND_WAIT_MS_MAX, CLOCK_STEP_MS_MAX } from '../../base/limits/time.ts';
+import { nextRun, parseSchedule, type Schedule } from '../../base/schedule.ts';
 import { Shares } from '../../base/shares.ts';
-import {
-  type Catalog,
-  nextRun,
-  parseSchedule,
-  type Schedule,
-  type ScheduledQueryEntry,
-} from '../../catalog/api.ts';
+import type { Catalog, ScheduledQueryEntry } from '../../catalog/api.ts';
 import type { Logger } from '../../host/logger.ts';
 import type { Registry } from '../../host/metrics.ts';
 import type { Timers } from '../../host/timers.ts';

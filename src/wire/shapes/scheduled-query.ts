@@ -2,11 +2,11 @@
  * Scheduled queries: the definition in a request, and what answers tell of one. The catalog keeps
  * the same structure, with small first letters.
  */
+
 import { QUERY_STRING_BYTES_MAX } from '../../base/limits/query.ts';
+import { nextRun, parseSchedule } from '../../base/schedule.ts';
 import {
   type ArnScope,
-  nextRun,
-  parseSchedule,
   type ScheduledQueryDefinition,
   type ScheduledQueryEntry,
   type ScheduledRun,

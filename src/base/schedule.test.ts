@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { nextRun, parseSchedule } from './schedule.ts';
+import { longestGapMs, nextRun, parseSchedule } from './schedule.ts';
 
 /** The dates of the first runs after a moment. */
 function runs(expression: string, after: string, count = 3): readonly string[] {
@@ -51,4 +51,17 @@ describe('schedules', () => {
   ])('%j is none', (expression) => {
     expect(parseSchedule(expression)).toBeUndefined();
   });
+});
+
+test.each([
+  ['rate(90 minutes)', 1.5],
+  ['cron(0/15 * * * ? *)', 0.25],
+  ['cron(0 1,22 * * ? *)', 21],
+  ['cron(0 8 ? * MON-FRI *)', 72],
+  ['cron(0 0 31 * ? *)', 61 * 24],
+  ['cron(0 0 1 1 ? *)', 366 * 24],
+  ['cron(0 0 1 1 ? 2027)', 0],
+])('the longest gap between runs of %s is %d hours', (expression, hours) => {
+  const schedule = parseSchedule(expression);
+  expect(schedule && longestGapMs(schedule, Date.UTC(2026, 2, 4))).toBe(hours * 3_600_000);
 });

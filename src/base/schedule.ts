@@ -7,7 +7,7 @@
  * One of the two day fields must be `?` or `*`. Days of the week are numbered from 1, which is
  * Sunday.
  */
-import { assert } from '../base/assert.ts';
+import { assert } from './assert.ts';
 
 export type Schedule =
   | { readonly kind: 'rate'; readonly periodMs: number }
@@ -36,6 +36,8 @@ const MINUTE_MS = 60_000;
 const DAY_MS = 86_400_000;
 const UNITS_MS = { minute: MINUTE_MS, hour: 3_600_000, day: DAY_MS } as const;
 const YEAR_MAX = 2199;
+/** Dates fall on the same days of the week again after 28 years. */
+const CALENDAR_CYCLE_MS = 28 * 365.25 * DAY_MS;
 const MONTHS = ['JAN', 'FEB', 'MAR', 'APR', 'MAY', 'JUN', 'JUL', 'AUG', 'SEP', 'OCT', 'NOV', 'DEC'];
 const WEEKDAYS = ['SUN', 'MON', 'TUE', 'WED', 'THU', 'FRI', 'SAT'];
 const SATURDAY = 7;
@@ -56,6 +58,25 @@ export function nextRun(
   const { periodMs } = schedule;
   const passed = Math.floor((afterMs - createdMs) / periodMs);
   return createdMs + Math.max(1, passed + 1) * periodMs;
+}
+
+/** The longest time between two consecutive runs from `fromMs` on; 0 if there is at most one run. */
+export function longestGapMs(schedule: Schedule, fromMs: number): number {
+  if (schedule.kind === 'rate') return schedule.periodMs;
+  const times = schedule.hours.flatMap((hour) => schedule.minutes.map((each) => hour * 60 + each));
+  const [first = 0] = times;
+  const withinDay = times.map((time, at) => time - (times[at - 1] ?? first));
+  let longestMs = Math.max(...withinDay) * MINUTE_MS;
+  // All days with runs have them at the same times, so it is enough to visit each day's last run.
+  const lastOfDayMs = (times.at(-1) ?? 0) * MINUTE_MS;
+  let runMs = nextOfCron(schedule, fromMs);
+  const untilMs = (runMs ?? 0) + CALENDAR_CYCLE_MS;
+  while (runMs !== undefined && runMs < untilMs) {
+    const lastMs = Math.floor(runMs / DAY_MS) * DAY_MS + lastOfDayMs;
+    runMs = nextOfCron(schedule, lastMs);
+    longestMs = Math.max(longestMs, (runMs ?? lastMs) - lastMs);
+  }
+  return longestMs;
 }
 
 function parseRate(inner: string): Schedule | undefined {
