@@ -187,7 +187,6 @@ export class ApiServer {
     const order = operation?.threads === undefined ? this.#others : this.#writes;
     await this.#admit({ claim, account, order }, request);
     const body = await readRawBody(request, this.#bodies);
-    const encoding = encodingOf(request);
     let cancellation: Cancellation | undefined;
     let checked: CheckedWrite | undefined;
     let begun: BegunRequest | undefined;
@@ -201,6 +200,7 @@ export class ApiServer {
         void nextTurn().then(begun.next);
       }
       const signed = signedRequest(request, body.raw);
+      const encoding = encodingOf(request);
       // A request that comes alone is answered sooner by this thread.
       const mayHelp = this.#running > 1 && encoding === undefined;
       const checking = mayHelp ? operation?.threads?.check(signed, account) : undefined;
@@ -224,10 +224,7 @@ export class ApiServer {
           cancellation ??= new Cancellation(call.response, this.#cancellable);
           return cancellation.signal;
         },
-        tellRepeated:
-          request.headers[OUTCOMES_WANTED] === undefined
-            ? undefined
-            : (records) => call.response.setHeader(REPEATED_RECORDS, records),
+        tellRepeated: repeatedReporter(request, call.response),
         isSentAgain: isSentAgain(request.headers),
         decoded: checked?.decoded,
       } satisfies RequestContext);
@@ -437,6 +434,15 @@ export class ApiServer {
 function newOrder(underWayMax?: number): RequestOrder {
   const machine = { clock: systemClock, timers: systemTimers };
   return new RequestOrder({ ...machine, ...(underWayMax !== undefined && { underWayMax }) });
+}
+
+/** Undefined unless the client has asked how many of its records were already stored. */
+function repeatedReporter(
+  request: IncomingMessage,
+  response: ServerResponse,
+): RequestContext['tellRepeated'] {
+  if (request.headers[OUTCOMES_WANTED] === undefined) return undefined;
+  return (records) => response.setHeader(REPEATED_RECORDS, records);
 }
 
 function errorPage(thrown: unknown): HttpPage {

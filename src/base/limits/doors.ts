@@ -70,7 +70,8 @@ export const UNAUTHENTICATED_BODY_BYTES_MAX = 16 * 1024;
 export const FORM_FIELDS_MAX = 1000;
 /**
  * Body of a request to IAM or STS, which is hashed before its signature can be verified. The
- * largest policy document that AWS accepts, 128 KiB, fits even if all of it is percent-encoded. @public
+ * largest policy document that AWS accepts, 128 KiB, fits even if all of it is percent-encoded.
+ * @public
  */
 export const IAM_BODY_BYTES_MAX = 512 * 1024;
 
