@@ -5,8 +5,13 @@
 import { tablesIn } from '../../src/query/edit/api.ts';
 import { expandMacros, type MacroValues } from '../query/macros.ts';
 import { withTimeCondition } from '../query/zoom.ts';
-import type { ResultColumn } from '../results/rows.ts';
 import { fitWindow, intervalText, windowCondition } from './schedule-window.ts';
+
+interface ResultColumn {
+  readonly name: string;
+  readonly type: string;
+  readonly isNumber: boolean;
+}
 
 export interface ScheduleStart {
   readonly name: string;
