@@ -9,7 +9,6 @@ import { describeMachine, quantile } from './machine.ts';
 const TARGET_MS = 1;
 const WARM_UP_RUNS = 300;
 const RUNS = 1000;
-const NOW_NANOS = 1_704_067_200_000_000_000n;
 
 const STATEMENT = `WITH binned AS (
   SELECT hostname, BIN(time, 30s) AS t, ROUND(AVG(cpu), 2) AS cpu,
@@ -49,7 +48,7 @@ function timesMs(runs: number, work: () => unknown): number[] {
 
 console.log(`machine   ${describeMachine()}`);
 const parse = () => parseStatement(STATEMENT);
-const both = () => analyse(parse(), SCHEMA, { nowNanos: NOW_NANOS });
+const both = () => analyse(parse(), SCHEMA);
 timesMs(WARM_UP_RUNS, both);
 const parsedMs = timesMs(RUNS, parse);
 const bothMs = timesMs(RUNS, both);

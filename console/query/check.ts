@@ -17,7 +17,7 @@ export function markIn(
   schema: SchemaLookup,
 ): Mark | undefined {
   try {
-    const mistake = mistakeIn(sql, schema, BigInt(Date.now()) * 1_000_000n);
+    const mistake = mistakeIn(sql, schema);
     if (mistake === undefined) return undefined;
     const at = Math.min(origin(mistake.at), text.length);
     // A mistake at the end of the text is shown at the last character.

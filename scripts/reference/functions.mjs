@@ -103,7 +103,7 @@ function groupText(overloads) {
     ...[...examples].map((example) => `* ${code(example)}`),
     ...nullNote(first),
     ...(isByArguments(first) ? ['* Result: its type follows from the arguments.'] : []),
-    ...(first.deterministic ? [] : ['* May give another result each time.']),
+    ...(first.volatility === 'volatile' ? ['* May give another result each time.'] : []),
   ];
   const blocks = [`\`\`\`text\n${signatures.join('\n')}\n\`\`\``, first.doc];
   return [...blocks, ...(notes.length > 0 ? [notes.join('\n')] : [])].join('\n\n');

@@ -5,6 +5,7 @@
  */
 import { configurationPage } from './configuration.mjs';
 import { errorsPage } from './errors.mjs';
+import { fastPathsPage } from './fast-paths.mjs';
 import { functionPages } from './functions.mjs';
 import { LIMIT_MODULES, limitsPage } from './limits.mjs';
 import { page } from './markdown.mjs';
@@ -18,11 +19,13 @@ export async function referencePages({ load, readSource }) {
   const { groupedOptions, environmentName } = await load('host/config/options');
   const { SERVICE_ERRORS } = await load('base/errors');
   const { documentedFunctions } = await load('query/analyse/functions/registry');
+  const { FAST_PATH_DESCRIPTIONS } = await load('base/fast-paths');
   const limits = await Promise.all(LIMIT_MODULES.map(load));
   return new Map([
     ['README.md', indexPage()],
     ['configuration.md', configurationPage(groupedOptions(), environmentName)],
     ['errors.md', errorsPage(SERVICE_ERRORS)],
+    ['fast-paths.md', fastPathsPage(FAST_PATH_DESCRIPTIONS)],
     ['limits.md', limitsPage(LIMIT_MODULES.map(readSource), Object.assign({}, ...limits))],
     ['metrics.md', await metricsPage(load)],
     ...functionPages(documentedFunctions()),
@@ -36,6 +39,7 @@ function indexPage() {
     blocks: [
       [
         '* [SQL functions](sql/README.md)',
+        '* [Fast paths](fast-paths.md)',
         '* [Configuration](configuration.md)',
         '* [Metrics](metrics.md)',
         '* [Errors](errors.md)',

@@ -63,8 +63,7 @@ export class StatementRunner {
   async #adviceOn(sql: string, error: unknown): Promise<Mistake | undefined> {
     if (placeNamed(sql, (error as Error).message) === undefined) return undefined;
     const schema = new ShellSchema((text) => this.rows(text));
-    const nowNanos = BigInt(Date.now()) * 1_000_000n;
-    return await schema.known(() => mistakeIn(sql, schema.lookup, nowNanos));
+    return await schema.known(() => mistakeIn(sql, schema.lookup));
   }
 
   /** The rows of a small result. */

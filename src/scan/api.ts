@@ -9,7 +9,7 @@
  * are found by the order of time, and each column is summed in one tight loop.
  */
 export { BroughtRows, type WantedRows } from './brought-rows.ts';
-export { dividedPart } from './divide-part.ts';
+export { dividedPart, isDivisible } from './divide-part.ts';
 export { EarlierRows } from './earlier-rows.ts';
 export { dividesBins, isSummable } from './kernel/groups/summed-groups.ts';
 export { BIN_NANOS_MAX, BIN_NANOS_MIN } from './kernel/groups/time-bins.ts';
@@ -30,8 +30,10 @@ export type {
   KernelComparison,
   KernelKey,
   KernelWindow,
+  Moment,
   NumberFunction,
   Operand,
+  PairStatistic,
   RowFilter,
   RowValue,
   ScanKernel,
@@ -52,7 +54,7 @@ export {
   summedCells,
   timesOf,
 } from './kernel-extents.ts';
-export { knownGroups } from './known-groups.ts';
+export { coversObject, knownGroups } from './known-groups.ts';
 export {
   partRunnerMetrics,
   type SentPartsMetrics,
@@ -110,6 +112,7 @@ export { RunFailure, type RunFailureKind } from './run-failure.ts';
 export { PartRunner, type PartRunnerOptions } from './run-part.ts';
 export { sampledValues } from './sampled-values.ts';
 export { type Others, type SendingOptions, sendParts } from './send-parts.ts';
+export { SIZE_THRESHOLDS, type SizeThresholds } from './size-thresholds.ts';
 export { hotRelation, TileScanSource } from './tile-scan-source.ts';
 export {
   type Contest,

@@ -8,10 +8,24 @@
  * Tiles are cut where that is needed. All other sources stay whole. The parts have the order of the
  * sources, so that of equal times the first one counts, as where one thread reads all.
  */
+import { noOtherFields } from '../base/fast-paths.ts';
 import { PART_CELLS_MAX, PART_CELLS_MIN } from '../base/limits/query.ts';
 import { cutSnapshot } from '../memory/api.ts';
+import type { ScanKernel } from './kernel/scan-kernel.ts';
 import { kernelCells } from './kernel-extents.ts';
 import type { Part, Source, TileSource } from './part.ts';
+
+/**
+ * Returns whether the kernel's groups over all rows can be merged from its groups over any division
+ * of the rows, so that several threads or processes can share the work.
+ */
+export function isDivisible(kernel: ScanKernel): boolean {
+  // Keys, filters and the states of aggregates depend on nothing but each row itself.
+  const { keys: _keys, aggregates: _aggregates, window, ...filters } = kernel;
+  const { time: _time, seriesFilters: _series, rowFilters: _rows, ...rest } = filters;
+  noOtherFields(rest);
+  return window === undefined;
+}
 
 /**
  * Returns the part itself if more threads would not make it faster. `cellsMin` are the cells from

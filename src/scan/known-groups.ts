@@ -6,12 +6,14 @@
  *     objects ─┬ all rows are wanted ──► one group, merged with what is read
  *              └ the others ───────────► read
  */
+
 import { sumOf } from '../base/arithmetic.ts';
 import { known } from '../base/assert.ts';
+import { noOtherFields } from '../base/fast-paths.ts';
 import type { SnapshotRequest } from '../memory/api.ts';
 import type { TileObject } from '../tiles/api.ts';
 import type { PartialColumn, PartialGroups } from './kernel/groups/partial-groups.ts';
-import type { ScanKernel } from './kernel/scan-kernel.ts';
+import type { KernelAggregate, ScanKernel, TimeRange } from './kernel/scan-kernel.ts';
 import { encodeGroups } from './part.ts';
 
 export interface KnownGroups {
@@ -34,23 +36,43 @@ export function knownGroups(
   if (!asksForKnown(kernel, request)) return undefined;
   // The first or last time of an object with a deletion list may be that of a deleted row.
   const isCount = kernel.aggregates.every(({ kind }) => kind === 'count-rows');
-  const isWhole = ({ minTime, maxTime, base }: TileObject): boolean =>
-    request.fromTime <= minTime && maxTime < request.untilTime && (isCount || base === undefined);
+  const isWhole = (object: TileObject): boolean =>
+    coversObject(object, request, kernel.time) && (isCount || object.base === undefined);
   const whole = objects.filter(isWhole);
   if (whole.length === 0) return undefined;
   const rest = objects.filter((object) => !isWhole(object));
   return { groups: encodeGroups(groupOf(kernel, whole)), objects: whole, rest };
 }
 
-function asksForKnown(kernel: ScanKernel, { dimensions, measureNames }: SnapshotRequest): boolean {
-  const { keys, aggregates, seriesFilters, rowFilters } = kernel;
-  const isFiltered = seriesFilters.length + rowFilters.length + (dimensions?.size ?? 0) > 0;
-  if (keys.length > 0 || isFiltered || measureNames !== undefined) return false;
-  return aggregates.every(
-    (each) =>
-      each.kind === 'count-rows' ||
-      ((each.kind === 'min' || each.kind === 'max') && each.column.kind === 'time'),
-  );
+/**
+ * Returns whether the times of all rows of the object are wanted. Two ranges restrict them: the one
+ * that the scan is pruned by, and the kernel's own, which has the predicates that pruning missed.
+ */
+export function coversObject(
+  { minTime, maxTime }: TileObject,
+  { fromTime, untilTime }: SnapshotRequest,
+  { from = fromTime, until = untilTime }: TimeRange,
+): boolean {
+  return fromTime <= minTime && from <= minTime && maxTime < untilTime && maxTime < until;
+}
+
+function asksForKnown(kernel: ScanKernel, request: SnapshotRequest): boolean {
+  // coversObject() decides about the times.
+  const { keys, aggregates, seriesFilters, rowFilters, window, time: _time, ...rest } = kernel;
+  noOtherFields(rest);
+  const { dimensions, measureNames, fromTime: _from, untilTime: _until, ...others } = request;
+  noOtherFields(others);
+  const filters = seriesFilters.length + rowFilters.length + (dimensions?.size ?? 0);
+  const isOfAllRows = filters === 0 && measureNames === undefined && window === undefined;
+  return isOfAllRows && keys.length === 0 && aggregates.every(isInIndex);
+}
+
+function isInIndex(aggregate: KernelAggregate): boolean {
+  if (aggregate.kind === 'count-rows') return true;
+  if (aggregate.kind !== 'min' && aggregate.kind !== 'max') return false;
+  const { kind: _kind, column, ...rest } = aggregate;
+  noOtherFields(rest);
+  return column.kind === 'time';
 }
 
 function groupOf({ aggregates }: ScanKernel, objects: readonly TileObject[]): PartialGroups {

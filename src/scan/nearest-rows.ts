@@ -9,6 +9,7 @@
  * rows are left than n, and all that have the time of the last one. The caller sorts and limits
  * them.
  */
+import { noOtherFields } from '../base/fast-paths.ts';
 import { TileReader, trimmedSnapshot } from '../memory/api.ts';
 import type { OpenTile } from './kernel/rows/open-tile.ts';
 import { RowSelection, type ScanFilters } from './kernel/rows/row-selection.ts';
@@ -22,9 +23,11 @@ const FAR = Number.POSITIVE_INFINITY;
  * that are too far away are not opened, so that the versions of their rows are not compared.
  */
 export async function wantedTiles(
-  { sources, filters, nearest }: RowsPart,
+  part: RowsPart,
   open: (sources: readonly Source[]) => Promise<readonly OpenTile[]>,
 ): Promise<readonly OpenTile[]> {
+  const { sources, filters, nearest, kind: _kind, scanId: _id, columns: _columns, ...rest } = part;
+  noOtherFields(rest);
   if (filters === undefined || nearest === undefined) return await open(sources);
   const search = new Search(nearest);
   const found = new Map<Source, readonly (() => OpenTile | undefined)[]>();
@@ -45,7 +48,8 @@ class Search {
   #distances: number[] = [];
   #bound = Number.MAX_VALUE;
 
-  constructor({ count, isNewestFirst }: NearestRows) {
+  constructor({ count, isNewestFirst, ...rest }: NearestRows) {
+    noOtherFields(rest);
     this.#count = count;
     this.#sign = isNewestFirst ? -1 : 1;
   }

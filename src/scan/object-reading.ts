@@ -18,9 +18,10 @@
  * An object goes to the same process each time, as long as that one is there (rendezvous hashing).
  * So caches stay warm, and few objects move when a process comes or goes. Pure.
  */
+
 import { larger, smaller, sumOf } from '../base/arithmetic.ts';
 import { hash32 } from '../base/hash.ts';
-import { EXTRACTED_ROWS_MAX, SQL_VALUES_MAX } from '../base/limits/query.ts';
+import { SQL_VALUES_MAX } from '../base/limits/query.ts';
 import type { SnapshotRequest } from '../memory/api.ts';
 import type { TileObject } from '../tiles/api.ts';
 import type { ScanFilters } from './kernel/rows/row-selection.ts';
@@ -28,9 +29,8 @@ import type { ScanKernel } from './kernel/scan-kernel.ts';
 import type { ObjectSource, Part } from './part.ts';
 import { type DecodableObject, residentBytes, residentCells } from './resident-object.ts';
 import type { ResidentObjects } from './resident-objects.ts';
+import type { SizeThresholds } from './size-thresholds.ts';
 
-/** Rows that are handed over in less time than opening a file takes. */
-const FILE_ROWS_MIN = 100_000;
 /** The share of an object's rows that take as long from memory as all of them from its file. */
 const FILE_SHARE_MIN = 0.5;
 /** Each part waits for a worker like a statement, and the line of these is limited. */
@@ -47,9 +47,10 @@ export function isQuickerAsFile(
   object: TileObject,
   { dimensions, measureNames, ...request }: SnapshotRequest,
   filters: ScanFilters | undefined,
+  { fileRowsMin }: SizeThresholds,
 ): boolean {
   const isFiltered = (filters?.seriesFilters.length ?? 0) + (dimensions?.size ?? 0) > 0;
-  if (isFiltered || measureNames !== undefined || object.rows < FILE_ROWS_MIN) return false;
+  if (isFiltered || measureNames !== undefined || object.rows < fileRowsMin) return false;
   return wantedRows(object, request) >= object.rows * FILE_SHARE_MIN;
 }
 
@@ -58,10 +59,10 @@ export function readingOfObjects(
   kernel: ScanKernel,
   objects: readonly TileObject[],
   request: SnapshotRequest,
-  bytesMax: number,
+  { bytesMax, extractedRowsMax }: { readonly bytesMax: number; readonly extractedRowsMax: number },
 ): 'extracted' | 'decoded' | 'by-sql' {
   const wanted = sumOf(objects, (object) => wantedRows(object, request));
-  if (wanted <= EXTRACTED_ROWS_MAX) return 'extracted';
+  if (wanted <= extractedRowsMax) return 'extracted';
   const keepsValues = kernel.aggregates.some(
     ({ kind, ...aggregate }) =>
       kind === 'percentile' ||

@@ -67,6 +67,8 @@ export interface PartRunnerOptions {
   readonly threadsOf?: (account: string) => number;
   readonly timers: Timers;
   readonly metrics: PartRunnerMetrics;
+  /** Cells of hot rows from which their groups are sent instead of the rows; for tests. */
+  readonly groupedCellsMin?: number;
   /** Absent if the process holds no hot rows. */
   readonly hot?: {
     readonly catalog: Pick<Catalog, 'catchUp'>;
@@ -119,7 +121,7 @@ export class PartRunner {
     const state = await this.#stateOf(request, signal);
     if (state !== 'here') return { kind: state };
     // Nothing is awaited between the first snapshot and the last, so they are of one moment.
-    const hot = request.parts.map((part) => openHot(part, this.#options.memory));
+    const hot = request.parts.map((part) => openHot(part, this.#options));
     const sent = hot.flat().filter(({ isSent }) => isSent);
     if (bytesOf(sent) > ROWS_BROUGHT_BYTES_MAX) {
       for (const { snapshots } of hot.flat()) releaseAll(snapshots);
@@ -295,7 +297,10 @@ function joined(all: readonly (PartRows | undefined)[]): PartRows | undefined {
 }
 
 /** Separates the generations that are grouped here from those whose rows are sent. */
-function openHot(part: Part, memory: MemoryStore): readonly OpenPart[] {
+function openHot(
+  part: Part,
+  { memory, groupedCellsMin = ROWS_GROUPED_CELLS_MIN }: PartRunnerOptions,
+): readonly OpenPart[] {
   const kernel = 'kernel' in part ? part.kernel : undefined;
   const sent: OpenGeneration[] = [];
   const grouped: OpenGeneration[] = [];
@@ -304,7 +309,7 @@ function openHot(part: Part, memory: MemoryStore): readonly OpenPart[] {
     const isSent = kernel === undefined || hasRivals(snapshot.statistics, source.rivals);
     (isSent ? sent : grouped).push({ source, snapshot });
   }
-  const isWorthIt = cellsOf(grouped) >= ROWS_GROUPED_CELLS_MIN;
+  const isWorthIt = cellsOf(grouped) >= groupedCellsMin;
   const tiles = grouped.map(
     ({ snapshot }, place) => ({ kind: 'tile', tile: snapshot.descriptor, place }) as const,
   );

@@ -276,7 +276,7 @@ function newTableChanges(parts: Parts, { catalog, rows }: Stores): ChangeTable {
   const { catalogBarrier, olderMembers } = rows;
   const trail = new Trail({ ...parts, clock: systemClock });
   const told = async () => await catalogBarrier?.pass();
-  const changeTable = tableChanges({ catalog, clock: parts.clock, olderMembers, told });
+  const changeTable = tableChanges({ catalog, olderMembers, told });
   return async (request, { caller, sentBy }) => {
     await changeTable(request, { caller });
     const { accountId, accessKeyId } = caller;

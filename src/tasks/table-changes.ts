@@ -11,13 +11,11 @@ import type {
   RefuseChange,
   ScheduledQueryEntry,
 } from '../catalog/api.ts';
-import type { Clock } from '../host/clock.ts';
 import { type ChangeTable, validateStatement } from '../query/execute/api.ts';
 import { bindParameter } from '../query/parse/api.ts';
 
 export interface TableChangesOptions {
   readonly catalog: Catalog;
-  readonly clock: Clock;
   /** Names of the members of a cluster that could not read the record. */
   readonly olderMembers: () => readonly string[];
   /** Resolves when all other members know what is recorded. */
@@ -25,19 +23,19 @@ export interface TableChangesOptions {
 }
 
 export function tableChanges(options: TableChangesOptions): ChangeTable {
-  const { catalog, clock, olderMembers, told } = options;
+  const { catalog, olderMembers, told } = options;
   return async (request, { caller: { accountId } }) => {
     const older = olderMembers();
     if (older.length > 0) {
       const names = older.join(', ');
       throw validation(`Tables can be changed when all members run this version. Older: ${names}.`);
     }
-    await catalog.forAccount(accountId).alterTable(request, unlessTasksFail(request, clock));
+    await catalog.forAccount(accountId).alterTable(request, unlessTasksFail(request));
     await told();
   };
 }
 
-function unlessTasksFail({ database, table, change }: AlterTable, clock: Clock): RefuseChange {
+function unlessTasksFail({ database, table, change }: AlterTable): RefuseChange {
   return (before, after) => {
     if (change.kind === 'comment' || change.kind === 'undelete') return undefined;
     const isLoading = [...before.batchLoads.values()].some(
@@ -53,8 +51,8 @@ function unlessTasksFail({ database, table, change }: AlterTable, clock: Clock):
     const failing = [...before.scheduledQueries.values()].filter(
       (query) =>
         query.isEnabled &&
-        works(query, { state: before, table, clock }) &&
-        !works(query, { state: after, table, clock }),
+        works(query, { state: before, table }) &&
+        !works(query, { state: after, table }),
     );
     if (failing.length === 0) return undefined;
     const names = failing.map(({ definition }) => definition.name).join(', ');
@@ -69,12 +67,11 @@ interface Around {
   readonly state: AccountState;
   /** A query that does not have this name in its text does not read the table. */
   readonly table: string;
-  readonly clock: Clock;
 }
 
 const ANYONE = { require: () => {} };
 
-function works({ definition }: ScheduledQueryEntry, { state, table, clock }: Around): boolean {
+function works({ definition }: ScheduledQueryEntry, { state, table }: Around): boolean {
   const target = definition.targetConfiguration?.timestreamConfiguration;
   if (target && !state.databases.get(target.databaseName)?.tables.has(target.tableName)) {
     return false;
@@ -82,7 +79,7 @@ function works({ definition }: ScheduledQueryEntry, { state, table, clock }: Aro
   if (!definition.queryString.includes(table)) return true;
   try {
     const sql = bindParameter(definition.queryString, 'scheduled_runtime', 'now()');
-    validateStatement(sql, { catalog: { state }, caller: ANYONE, clock });
+    validateStatement(sql, { catalog: { state }, caller: ANYONE });
     return true;
   } catch (error) {
     if (error instanceof ServiceError) return false;

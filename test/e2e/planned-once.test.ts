@@ -58,3 +58,13 @@ test.each([
   expect(await life.rows(sql)).toEqual(expected);
   expect(await life.metric('tessera_query_plans_total')).toBe(before + 1);
 });
+
+test('a hint runs one query in reference mode, and a metric counts the fast paths of others', async () => {
+  const sql = `SELECT count(*), sum(${VALUE}) FROM life.cars`;
+  const kernels = () => life.metric('tessera_query_fast_paths_total{path="kernels"}');
+  const fast = await life.rows(sql);
+  const before = await kernels();
+  expect(before).toBeGreaterThan(0);
+  expect(await life.rows(`/*+ NO_FAST_PATHS */ ${sql}`)).toEqual(fast);
+  expect(await kernels()).toBe(before);
+});

@@ -21,14 +21,13 @@ export function openQuery(
   query: { readonly sql: string; readonly kernels: boolean },
 ): OpenQuery {
   const { sql, kernels } = query;
-  const prepared = prepareStatement(sql, {
+  const prepared = prepareStatement(kernels ? sql : `/*+ NO_FAST_PATHS */ ${sql}`, {
     catalog: catalog.own,
     caller: OWNER,
     memory,
     magnetic,
     clock,
     residents,
-    kernels,
   });
   if (prepared.kind !== 'query') throw new Error(`${sql} is no query`);
   const names = prepared.columns.map(({ name }) => name);

@@ -57,6 +57,7 @@ import {
 import { decodeObject } from '../../src/scan/decode-object.ts';
 import { decodingSink } from '../../src/tasks/sealed-image.ts';
 import { thinned, tileObjectToJson } from '../../src/tiles/api.ts';
+import { withManyRows } from './in-process-workers.ts';
 import { OWNER, START_MS } from './new-catalog.ts';
 import type { IngestWorld } from './new-ingest.ts';
 import { newMagnetic } from './new-magnetic.ts';
@@ -78,7 +79,6 @@ interface Way {
   readonly isCold?: boolean;
 }
 
-const MANY_ROWS = 100_000;
 const EVERYTHING = { fromTime: -(2n ** 63n) as Nanos, untilTime: (2n ** 63n - 1n) as Nanos };
 
 export class BothWays {
@@ -171,8 +171,8 @@ export class BothWays {
     const { kernels, isCold = false } = way;
     if (kernels && !isCold) await this.#decodeAll(world);
     const { residents, ...around } = this.#parts(world);
-    const options = { ...around, kernels, ...(!isCold && { residents }) };
-    const prepared = prepareStatement(sql, options);
+    const options = { ...around, ...(!isCold && { residents }) };
+    const prepared = prepareStatement(kernels ? sql : `/*+ NO_FAST_PATHS */ ${sql}`, options);
     if (prepared.kind !== 'query') throw new Error(`${sql} is no query`);
     const { statement } = prepared;
     const hasKernel = statement.kind !== 'sql' || statement.scans.some((scan) => 'kernel' in scan);
@@ -443,23 +443,6 @@ function cutTiles(
 
 function tilesOf(snapshots: readonly { readonly descriptor: SnapshotDescriptor }[]) {
   return snapshots.map(({ descriptor: tile }, place) => ({ kind: 'tile', tile, place }) as const);
-}
-
-/** An engine that expects many rows of all scans, but those of kernels. */
-function withManyRows(engine: Engine): Engine {
-  const addScan: Engine['addScan'] = (source) => {
-    if ('rowsKnown' in source) return engine.addScan(source);
-    const { columns } = source;
-    const open = (projected: readonly number[]) => source.open(projected);
-    return engine.addScan({ columns, open, rowsEstimated: MANY_ROWS });
-  };
-  return new Proxy(engine, {
-    get(target, name) {
-      if (name === 'addScan') return addScan;
-      const value = Reflect.get(target, name);
-      return typeof value === 'function' ? value.bind(target) : value;
-    },
-  });
 }
 
 /** The statement with its scans changed, but for one of rows as they are. */

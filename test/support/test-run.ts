@@ -2,6 +2,7 @@
  * For tests: a query from its text to its rows, through DuckDB, with given rows for each table.
  */
 
+import { FastPaths } from '../../src/base/fast-paths.ts';
 import { type Engine, openEngine, readRows, type VectorValue } from '../../src/engine/api.ts';
 import { analyse } from '../../src/query/analyse/api.ts';
 import type { LiteralValue } from '../../src/query/analyse/typed.ts';
@@ -34,9 +35,9 @@ interface LoweredQuery {
 /** With `exactScans` SQL leaves conditions to the scans, which then have to decide them. */
 export function lowered(sql: string, exactScans = false): LoweredQuery {
   const statement = parseStatement(sql);
-  const analysed = analyse(statement, TEST_SCHEMA, { nowNanos: TEST_NOW });
+  const analysed = analyse(statement, TEST_SCHEMA);
   if (analysed.kind !== 'query') throw new Error(`${sql} is no query`);
-  const constants = { nowNanos: TEST_NOW };
+  const constants = { nowNanos: TEST_NOW, fastPaths: new FastPaths(['kernels']) };
   const plan = sqlPlan(planQuery(analysed, constants), constants, { exactScans });
   return { sql: lowerQuery(plan, constants), scans: plan.scans };
 }

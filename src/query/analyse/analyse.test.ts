@@ -1,11 +1,11 @@
 /** Names, result columns and errors of the analyser, tested through its api.ts. */
 import { describe, expect, test } from 'vitest';
-import { TEST_NOW, TEST_SCHEMA } from '../../../test/support/test-schema.ts';
+import { TEST_SCHEMA } from '../../../test/support/test-schema.ts';
 import { parseStatement } from '../parse/api.ts';
 import { type AnalysedQuery, analyse, displayType } from './api.ts';
 
 function statement(sql: string) {
-  return analyse(parseStatement(sql), TEST_SCHEMA, { nowNanos: TEST_NOW });
+  return analyse(parseStatement(sql), TEST_SCHEMA);
 }
 
 function query(sql: string): AnalysedQuery {

@@ -7,14 +7,8 @@ import type { SchemaLookup } from './schema-lookup.ts';
 import type { ArgumentId, Column, ColumnId, CteId, ScanId } from './typed.ts';
 import type { SqlType } from './types.ts';
 
-export interface AnalyseContext {
-  /** The time of now(). */
-  readonly nowNanos: bigint;
-}
-
 export class Analysis {
   readonly lookup: SchemaLookup;
-  readonly context: AnalyseContext;
   /** Parameters without a value, with the types that the statement gives them. */
   readonly unbound = new Map<string, SqlType>();
   /** The columns of named queries that refer to columns of an enclosing query. */
@@ -27,9 +21,8 @@ export class Analysis {
   #scans = 0;
   #ctes = 0;
 
-  constructor(lookup: SchemaLookup, context: AnalyseContext) {
+  constructor(lookup: SchemaLookup) {
     this.lookup = lookup;
-    this.context = context;
   }
 
   get lastColumn(): ColumnId {

@@ -8,7 +8,7 @@ import { assertNever } from '../../base/assert.ts';
 import type { LikePattern } from '../../base/like-matcher.ts';
 import type * as ast from '../parse/ast.ts';
 import { type AlteredTable, alteredTable } from './alter-table.ts';
-import { type AnalyseContext, Analysis } from './analysis.ts';
+import { Analysis } from './analysis.ts';
 import { type AnalysedChange, analysedChange, countingQuery, rowsQuery } from './change.ts';
 import { fault, notYet, syntaxFault } from './fault.ts';
 import { lookUpTable, placeNamed, unknownDatabase } from './from.ts';
@@ -21,7 +21,6 @@ import { displayType, hasTrait, type ResultColumn, type SqlType } from './types.
 import { analyseUnload, type Unload } from './unload.ts';
 
 export type { AlteredTable } from './alter-table.ts';
-export type { AnalyseContext } from './analysis.ts';
 export type { AnalysedChange } from './change.ts';
 export { CATALOG } from './from.ts';
 export { queryErrorText } from './functions/engine-texts.ts';
@@ -96,14 +95,10 @@ export type AnalysedStatement =
   | { readonly kind: 'change'; readonly change: AnalysedChange; readonly query: AnalysedQuery }
   | AlteredTable;
 
-export function analyse(
-  statement: ast.Statement,
-  lookup: SchemaLookup,
-  context: AnalyseContext,
-): AnalysedStatement {
+export function analyse(statement: ast.Statement, lookup: SchemaLookup): AnalysedStatement {
   switch (statement.kind) {
     case 'query-statement':
-      return query(statement.query, lookup, context);
+      return query(statement.query, lookup);
     case 'show-databases':
     case 'show-tables':
     case 'show-functions': {
@@ -130,7 +125,7 @@ export function analyse(
     case 'delete':
     case 'undelete':
     case 'update': {
-      const rows = query(rowsQuery(statement), lookup, context);
+      const rows = query(rowsQuery(statement), lookup);
       return { kind: 'change', change: analysedChange(statement, rows, lookup), query: rows };
     }
     case 'comment-on':
@@ -140,9 +135,9 @@ export function analyse(
     case 'undelete-table':
       return tableStatement(statement, lookup);
     case 'explain':
-      return explain(statement, lookup, context);
+      return explain(statement, lookup);
     case 'unload': {
-      const unloaded = query(statement.query, lookup, context);
+      const unloaded = query(statement.query, lookup);
       return {
         kind: 'unload',
         query: unloaded,
@@ -162,23 +157,19 @@ function columnsNamed({ name, at }: ast.Identifier, lookup: SchemaLookup): Analy
   return { kind: 'describe', table: lookUpTable(lookup, schema, name, at) };
 }
 
-function explain(
-  { statement, analyze }: ast.Explain,
-  lookup: SchemaLookup,
-  context: AnalyseContext,
-): AnalysedStatement {
-  const analysed = analyse(statement, lookup, context);
+function explain({ statement, analyze }: ast.Explain, lookup: SchemaLookup): AnalysedStatement {
+  const analysed = analyse(statement, lookup);
   if (analysed.kind !== 'change') return { kind: 'explain', analyze, statement: analysed };
   const { kind } = analysed.change;
   if (analyze) throw notYet(`EXPLAIN ANALYZE of ${kind.toUpperCase()}`);
   // Deleted rows are in no query.
   if (kind === 'undelete') throw notYet('EXPLAIN of UNDELETE');
   // The number of rows says more than a plan.
-  return query(countingQuery(statement as ast.Change), lookup, context);
+  return query(countingQuery(statement as ast.Change), lookup);
 }
 
-function query(node: ast.Query, lookup: SchemaLookup, context: AnalyseContext): AnalysedQuery {
-  const analysis = new Analysis(lookup, context);
+function query(node: ast.Query, lookup: SchemaLookup): AnalysedQuery {
+  const analysis = new Analysis(lookup);
   const { relation, fields } = analyseQuery(node, { analysis });
   const columns = fields.map(({ name, column, origin, aliased }, at): OutputColumn => {
     if (!hasTrait(column.type, 'returnable')) {

@@ -164,7 +164,7 @@ function refuseVariableParameters(node: ast.Call, name: string, args: readonly E
       argument,
       (each) =>
         each.kind === 'column' ||
-        (each.kind === 'call' && !each.overload.deterministic) ||
+        (each.kind === 'call' && each.overload.volatility === 'volatile') ||
         subqueryOf(each) !== undefined,
     );
     if (!varies) continue;

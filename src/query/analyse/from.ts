@@ -14,7 +14,14 @@ import { fault, notYet } from './fault.ts';
 import { join } from './join.ts';
 import type { SchemaLookup, TableRef } from './schema-lookup.ts';
 import { type Field, type Scope, sameName } from './scope.ts';
-import type { Column, Expression, Relation, UnnestedArray } from './typed.ts';
+import type {
+  Column,
+  ColumnId,
+  ComputedColumn,
+  Expression,
+  Relation,
+  UnnestedArray,
+} from './typed.ts';
 import { BIGINT, displayType, type SqlType, TIMESTAMP } from './types.ts';
 
 export interface FromContext {
@@ -30,15 +37,12 @@ export function analyseFrom(node: ast.Relation, context: FromContext): AnalysedR
   switch (node.kind) {
     case 'table':
       return tableReference(node.name, context);
-    case 'derived-table': {
-      const { relation, fields } = context.analyseQuery(node.query, context.query);
-      return { relation, fields: fields.map((field) => ({ ...field, qualifier: [] })) };
-    }
+    case 'derived-table':
+      return derivedTable(node.query, context.query, context);
     case 'lateral': {
       const outer = context.left ?? context.query.outer;
       const scope = { ...context.query, ...(outer && { outer }) };
-      const { relation, fields } = context.analyseQuery(node.query, scope);
-      return { relation, fields: fields.map((field) => ({ ...field, qualifier: [] })) };
+      return derivedTable(node.query, scope, context);
     }
     case 'aliased':
       return aliased(node, context);
@@ -51,6 +55,27 @@ export function analyseFrom(node: ast.Relation, context: FromContext): AnalysedR
     default:
       return assertNever(node, 'relation');
   }
+}
+
+/**
+ * A subquery may return one column under several names. Each further name gets a column of its own,
+ * because grouping sets can set one of them to NULL and keep the other.
+ */
+function derivedTable(node: ast.Query, scope: QueryScope, context: FromContext): AnalysedRelation {
+  const { relation: input, fields: returned } = context.analyseQuery(node, scope);
+  const seen = new Set<ColumnId>();
+  const additions: ComputedColumn[] = [];
+  const fields = returned.map((field): Field => {
+    const { id, type } = field.column;
+    const column = seen.has(id) ? scope.analysis.column(type) : field.column;
+    if (seen.has(id)) additions.push({ column, expression: { kind: 'column', column: id, type } });
+    seen.add(id);
+    return { ...field, column, qualifier: [] };
+  });
+  return {
+    relation: additions.length === 0 ? input : { kind: 'extend', input, additions },
+    fields,
+  };
 }
 
 /** The environment of conditions and arguments in FROM, where no aggregates are allowed. */

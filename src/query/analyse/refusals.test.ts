@@ -1,6 +1,6 @@
 /** Statements that the analyser refuses although they could be run, and the errors it gives. */
 import { describe, expect, test } from 'vitest';
-import { TEST_NOW, TEST_SCHEMA } from '../../../test/support/test-schema.ts';
+import { TEST_SCHEMA } from '../../../test/support/test-schema.ts';
 import { parseStatement } from '../parse/api.ts';
 import { analyse } from './api.ts';
 
@@ -37,7 +37,7 @@ describe('the analyser refuses', () => {
     ],
     ['SELECT 9223372036854775808', 'The query syntax is invalid at line 1:8'],
   ])('%s', (sql, text) => {
-    const run = () => analyse(parseStatement(sql), TEST_SCHEMA, { nowNanos: TEST_NOW });
+    const run = () => analyse(parseStatement(sql), TEST_SCHEMA);
     expect(run).toThrow(text);
   });
 });

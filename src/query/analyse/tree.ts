@@ -219,7 +219,7 @@ export function walk(relation: Relation, visitor: Visitor): void {
   visitor.relation?.(relation);
 }
 
-function walkExpression(expression: Expression, visitor: Visitor): void {
+export function walkExpression(expression: Expression, visitor: Visitor): void {
   visitor.expression?.(expression);
   for (const operand of operandsOf(expression)) walkExpression(operand, visitor);
   const query = subqueryOf(expression);

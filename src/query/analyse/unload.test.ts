@@ -1,11 +1,11 @@
 /** Tests how the target and the options of UNLOAD are read, and which of them are refused. */
 import { expect, test } from 'vitest';
-import { TEST_NOW, TEST_SCHEMA } from '../../../test/support/test-schema.ts';
+import { TEST_SCHEMA } from '../../../test/support/test-schema.ts';
 import { parseStatement } from '../parse/api.ts';
 import { analyse, type Unload } from './api.ts';
 
 function unload(sql: string): Unload {
-  const statement = analyse(parseStatement(sql), TEST_SCHEMA, { nowNanos: TEST_NOW });
+  const statement = analyse(parseStatement(sql), TEST_SCHEMA);
   if (statement.kind !== 'unload') throw new Error(`${sql} is no UNLOAD`);
   return statement.unload;
 }

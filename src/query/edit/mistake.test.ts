@@ -13,7 +13,7 @@ const SCHEMA: SchemaLookup = {
 };
 
 function found(sql: string): string | undefined {
-  const mistake = mistakeIn(sql, SCHEMA, 0n);
+  const mistake = mistakeIn(sql, SCHEMA);
   return mistake && `${sql.slice(mistake.at)}: ${mistake.text}`;
 }
 

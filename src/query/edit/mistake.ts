@@ -28,11 +28,7 @@ const PLACES = [
 ];
 
 /** Undefined if the statement is right. What `schema` throws is passed on. */
-export function mistakeIn(
-  sql: string,
-  schema: SchemaLookup,
-  nowNanos: bigint,
-): Mistake | undefined {
+export function mistakeIn(sql: string, schema: SchemaLookup): Mistake | undefined {
   const names = new Set<string>();
   const noting: SchemaLookup = {
     database: (name) => schema.database(name),
@@ -43,7 +39,7 @@ export function mistakeIn(
     },
   };
   try {
-    analyse(parseStatement(sql), noting, { nowNanos });
+    analyse(parseStatement(sql), noting);
     return undefined;
   } catch (error) {
     if (!(error instanceof ServiceError)) throw error;

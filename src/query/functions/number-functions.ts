@@ -27,6 +27,21 @@ function fromBase(text: string, radix: bigint): bigint {
   return signed;
 }
 
+/** The largest power of ten that a bigint holds. */
+const DIGITS_MAX = 18n;
+
+/** Rounds half away from zero. `bits` is the width of the type, which the result has to fit. */
+function roundInteger(value: bigint, decimals: bigint, bits: bigint): bigint {
+  if (decimals >= 0n) return value;
+  const overflow = () => new Error(`numerical overflow: ${value}`);
+  if (-decimals > DIGITS_MAX) throw overflow();
+  const factor = 10n ** -decimals;
+  const half = value < 0n ? -factor / 2n : factor / 2n;
+  const rounded = ((value + half) / factor) * factor;
+  if (BigInt.asIntN(Number(bits), rounded) !== rounded) throw overflow();
+  return rounded;
+}
+
 function bitCount(value: bigint, bits: bigint): bigint {
   if (bits < 2n || bits > 64n) {
     throw new Error(`Bits specified in bit_count must be between 2 and 64, got ${bits}`);
@@ -74,5 +89,6 @@ export const numberFunctions = defineFunctions({
   'fn_from_base(varchar, bigint) -> bigint': fromBase,
   'fn_to_base(bigint, bigint) -> varchar': (value, radix) => value.toString(checkRadix(radix)),
   'fn_bit_count(bigint, bigint) -> bigint': bitCount,
+  'fn_round_integer(bigint, bigint, bigint) -> bigint': roundInteger,
   'fn_double_text(double) -> varchar': formatDouble,
 });

@@ -9,6 +9,7 @@
  *
  * If the state is a row, each of its fields has to be such a sum.
  */
+import type { FastPaths } from '../../base/fast-paths.ts';
 import { quotedName } from '../../base/sql-quotes.ts';
 import { applyLambda, bound } from '../analyse/functions/sql-text.ts';
 import { anyWithin } from '../analyse/tree.ts';
@@ -24,6 +25,7 @@ interface Sum {
 export function addedUpText(
   { overload, arguments: args }: ExpressionOf<'call'>,
   text: (expression: Expression) => string,
+  fastPaths: FastPaths,
 ): string | undefined {
   const [list, start, step, finish] = args;
   if (overload.name !== 'reduce' || list === undefined || start === undefined) return undefined;
@@ -31,7 +33,8 @@ export function addedUpText(
   const [state, element] = step.parameters;
   if (state === undefined || element === undefined) return undefined;
   const sums = sumsOf(start, step.body, state.argument);
-  if (sums === undefined) return undefined;
+  if (sums === undefined || !fastPaths.allows('reduce_sum')) return undefined;
+  fastPaths.recordUse('reduce_sum');
   return bound(text(list), (elements) => {
     const texts = sums.map((sum) => {
       const addend = text({ ...step, parameters: [element], body: sum.addend });

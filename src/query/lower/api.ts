@@ -6,12 +6,11 @@
  * The columns of the result are named by position and hold values in physical form
  * (analyse/types.ts).
  */
-import type { Constants } from '../analyse/functions/overload.ts';
-import type { QueryPlan } from '../plan/api.ts';
+import type { PlanContext, QueryPlan } from '../plan/api.ts';
 import { RelationLowering } from './relation.ts';
 import { checkText } from './text.ts';
 
 /** Throws ValidationException for a query that is too deep or too large (text.ts). */
-export function lowerQuery({ relation, outputs }: QueryPlan, { nowNanos }: Constants): string {
-  return checkText(new RelationLowering({ nowNanos }).result(relation, outputs));
+export function lowerQuery({ relation, outputs }: QueryPlan, context: PlanContext): string {
+  return checkText(new RelationLowering(context).result(relation, outputs));
 }

@@ -6,7 +6,7 @@
  * NULLS stands inside the parentheses.
  */
 import { assert, known } from '../../base/assert.ts';
-import type { AggregatePart } from '../analyse/functions/overload.ts';
+import { type AggregatePart, constantsFor } from '../analyse/functions/overload.ts';
 import { bound, raise } from '../analyse/functions/sql-text.ts';
 import type {
   AggregateCall,
@@ -50,9 +50,13 @@ function assembled(call: Call, context: ExpressionContext, over: string): string
 }
 
 /** What the lowering of a function is called with. */
-function argumentsOf({ arguments: args, column }: Call, context: ExpressionContext) {
-  const types = { arguments: args.map(({ type }) => type), result: column.type };
-  return [args.map((each) => expressionText(each, context)), types, context.constants] as const;
+function argumentsOf(
+  { arguments: args, column, overload, distinct }: Call,
+  context: ExpressionContext,
+) {
+  const types = { arguments: args.map(({ type }) => type), result: column.type, distinct };
+  const texts = args.map((each) => expressionText(each, context));
+  return [texts, types, constantsFor(overload, context.constants)] as const;
 }
 
 function partText(part: AggregatePart, call: Call, context: ExpressionContext): string {

@@ -7,10 +7,11 @@
  */
 
 import { assert, assertNever } from '../../base/assert.ts';
+import type { FastPaths } from '../../base/fast-paths.ts';
 import { quotedName } from '../../base/sql-quotes.ts';
 import { castText } from '../analyse/functions/casts.ts';
 import { decidedBy, equalTo, ordered, unequalTo } from '../analyse/functions/comparison.ts';
-import type { Constants, SqlTextOf } from '../analyse/functions/overload.ts';
+import { type Constants, constantsFor, type SqlTextOf } from '../analyse/functions/overload.ts';
 import { withRoomEach, withRoomFor } from '../analyse/functions/sizes.ts';
 import type { Column, Comparison, Expression, ExpressionOf, Relation } from '../analyse/typed.ts';
 import { BOOLEAN, physicalFieldNames, physicalType } from '../analyse/types.ts';
@@ -23,6 +24,7 @@ import { checkLength, fieldText, literalText } from './text.ts';
 
 export interface ExpressionContext {
   readonly constants: Constants;
+  readonly fastPaths: FastPaths;
   /** Returns the SELECT of a sub-query with these columns. */
   readonly subquery: (relation: Relation, columns: readonly Column[]) => string;
   /**
@@ -59,7 +61,10 @@ function textOf(expression: Expression, context: ExpressionContext): string {
     case 'parameter':
       return literalText(null, expression.type);
     case 'call':
-      return addedUpText(expression, text) ?? callText(expression, expression.arguments, context);
+      return (
+        addedUpText(expression, text, context.fastPaths) ??
+        callText(expression, expression.arguments, context)
+      );
     case 'operation':
       return callText(expression, expression.operands, context);
     case 'cast':
@@ -134,9 +139,9 @@ function callText(
   const args = operands.map((operand) => expressionText(operand, context));
   const types = { arguments: operands.map((operand) => operand.type), result: type };
   assert(lower.kind === 'sql', `${overload.name} is a scalar function`);
-  const called = lower.text(args, types, context.constants);
+  const called = lower.text(args, types, constantsFor(overload, context.constants));
   const text = isNull ? `CAST(${called} AS ${physicalType(type)})` : called;
-  return overload.deterministic ? text : context.hoistVolatile(text);
+  return overload.volatility === 'volatile' ? context.hoistVolatile(text) : text;
 }
 
 function castOf(expression: ExpressionOf<'cast'>, context: ExpressionContext): string {
@@ -296,7 +301,7 @@ interface QuantifiedTexts {
 function quantifiedText(
   { operator, quantifier, query }: ExpressionOf<'quantified'>,
   { value, query: text }: QuantifiedTexts,
-  { newName, constants }: ExpressionContext,
+  { newName, constants, fastPaths }: ExpressionContext,
 ): string {
   const { type, id } = query.column;
   const [name, isAny] = [columnName(id), quantifier === 'any'];
@@ -311,13 +316,20 @@ function quantifiedText(
     const list = `(SELECT list(${name}) FROM (${right}) AS t0)`;
     return `list_transform([{'v': ${value}, 'l': ${list}}], lambda ${both}: ${answer})[1]`;
   };
+  if (type.kind !== 'double' && type.kind !== 'array' && type.kind !== 'row') return native(text);
+  if (!fastPaths.allows('subquery_comparison')) return paired(rows(`DISTINCT ${name}`));
+  fastPaths.recordUse('subquery_comparison');
   if (type.kind === 'double') {
-    // NaN equals nothing, although DuckDB takes it for equal to NaN.
-    if (isMembership) return native(rows(name, `WHERE ${name} IS NULL OR NOT isnan(${name})`));
+    if (isMembership) {
+      // NaN equals nothing, but DuckDB takes it for equal to NaN. So the bits of the doubles are
+      // compared, and a NaN among the rows becomes a value that matches nothing. It has to remain a
+      // row, because `NULL IN (…)` is false only if there is none.
+      const key = `CASE WHEN isnan(${name}) THEN ${NEGATIVE_ZERO_BITS} ELSE ${bitsOf(name)} END`;
+      return `(${bitsOf(value)} ${operator} ${quantifier.toUpperCase()} (${rows(key)}))`;
+    }
     const extremes = `unnest([min(${name}), max(${name})]) AS ${name}`;
     return paired(rows(extremes, `GROUP BY isnan(${name})`));
   }
-  if (type.kind !== 'array' && type.kind !== 'row') return native(text);
   if (!isMembership) return paired(text);
   const isPlain = (each: string) => `(${equalTo([each, each], types, constants)} IS TRUE)`;
   const found = `${native(rows(name, `WHERE ${isPlain(name)}`))} IS ${isAny}`;
@@ -325,6 +337,14 @@ function quantifiedText(
   const cases = `WHEN NOT ${isPlain(value)} THEN ${paired(text)} WHEN ${found} THEN ${isAny}`;
   return `(CASE ${cases} ELSE ${others} END)`;
 }
+
+/** Returns SQL for the bits of a double. Adding zero turns -0.0 into 0.0, which it equals. */
+function bitsOf(double: string): string {
+  return `CAST(CAST(CAST(${double} AS DOUBLE) + 0.0::DOUBLE AS BIT) AS UBIGINT)`;
+}
+
+/** The bits of -0.0, which bitsOf() never yields. */
+const NEGATIVE_ZERO_BITS = `CAST(${2n ** 63n} AS UBIGINT)`;
 
 function comparisonOf(operator: Comparison): SqlTextOf {
   switch (operator) {

@@ -78,7 +78,7 @@ test('a folded value is the executed one', async () => {
   await fc.assert(
     fc.asyncProperty(fc.oneof(time, interval, count), async (text) => {
       const sql = `SELECT ${text}`;
-      const analysed = analyse(parseStatement(sql), TEST_SCHEMA, { nowNanos: TEST_NOW });
+      const analysed = analyse(parseStatement(sql), TEST_SCHEMA);
       assert(analysed.kind === 'query', 'a SELECT is a query');
       const folded = foldToNanos(expressionOf(analysed.relation), { nowNanos: TEST_NOW });
       if (folded === undefined) return;

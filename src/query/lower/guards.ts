@@ -89,7 +89,7 @@ export function coalesceInTry(texts: readonly string[]): string {
 }
 
 /** Quoted texts and names, casts that raise an error, and names of functions. */
-const FAILING = new RegExp(`'[^']*'|"[^"]*"|CAST(?=\\(+'${ERROR_MARK})|\\bfn_\\w+`, 'g');
+const FAILING = new RegExp(`'[^']*'|"[^"]*"|\\bCAST(?=\\(+'${ERROR_MARK})|\\bfn_\\w+`, 'g');
 
 /**
  * The text of what is tried, with NULL in the place of failures if that gives the same. DuckDB

@@ -25,7 +25,7 @@ import type {
   SetOperator,
 } from '../analyse/typed.ts';
 import { containsDouble } from '../analyse/types.ts';
-import { columnName, conjunctsOf, isComparison } from '../plan/api.ts';
+import { columnName, conjunctsOf, isComparison, type PlanContext } from '../plan/api.ts';
 import { aggregateText, directionText, windowText } from './calls.ts';
 import { Captures, hasLambda } from './captures.ts';
 import { type ExpressionContext, expressionText } from './expression.ts';
@@ -59,9 +59,10 @@ export class RelationLowering {
   #subqueries = 0;
   readonly #correlated = new Map<CteId, Cte>();
 
-  constructor(constants: Constants) {
+  constructor({ nowNanos, fastPaths }: PlanContext) {
     this.#context = {
-      constants,
+      constants: { nowNanos },
+      fastPaths,
       hoist: (text) => text,
       hoistVolatile: (text) => text,
       newName: () => this.#name('u'),
@@ -284,7 +285,13 @@ export class RelationLowering {
     }
     if (items.length === 0) items.push({ name: 'z', text: 'count(*)' });
     // The list of an aggregation must stay as it is, so later clauses go into a SELECT around it.
-    return this.#wrapped({ ...select, star: false, items, groupBy: groupByText(relation) });
+    const groups = this.#wrapped({ ...select, star: false, items, groupBy: groupByText(relation) });
+    const { keys, sets } = relation;
+    if (keys.length > 0 || sets.length === 1) return groups;
+    // DuckDB answers aggregates without keys from the statistics of Parquet files, and then returns
+    // one row however many grouping sets there are. So the row of one set is repeated.
+    const copies = `(SELECT unnest(range(${sets.length})) AS ${this.#name('u')}) AS ${this.#name('t')}`;
+    return selectFrom(`${groups.from} CROSS JOIN ${copies}`);
   }
 
   #join(join: RelationOf<'join'>): string {
@@ -427,7 +434,7 @@ function groupByText({ keys, sets }: RelationOf<'aggregate'>): string {
   const [only] = sets;
   const plain = sets.length === 1 && only?.length === keys.length;
   if (plain && keys.length > 0) return keys.map(nameOf).join(', ');
-  if (sets.length === 1 && keys.length === 0) return '()';
+  if (keys.length === 0) return '()';
   return `GROUPING SETS (${sets.map((set) => `(${set.map(columnName).join(', ')})`).join(', ')})`;
 }
 

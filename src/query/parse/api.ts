@@ -14,6 +14,7 @@ import { parseWholeExpression, parseWholeStatement } from './statements.ts';
 
 export type * from './ast.ts';
 export { textOf } from './cursor.ts';
+export { disabledFastPaths } from './hints.ts';
 export { ParseError, type Token, tokenize } from './lexer.ts';
 
 const GRAMMAR = { expression: readExpression, value: parseValue, query: parseQuery };

@@ -12,12 +12,12 @@
  */
 
 import { valueKeyOf } from '../../scan/api.ts';
-import type { Constants } from '../analyse/functions/overload.ts';
 import { mapInputs } from '../analyse/tree.ts';
 import type { Expression, Relation, ScanId } from '../analyse/typed.ts';
 import { dividedGrouping } from './divided-grouping.ts';
 import { kernelOf, type PlannedKernel } from './kernel-rule.ts';
 import type { NewColumn } from './new-expressions.ts';
+import type { PlanContext } from './plan-context.ts';
 
 export interface ChosenKernel extends PlannedKernel {
   /** The relation that stands for what the kernel replaces. */
@@ -31,14 +31,15 @@ export type Kernels = ReadonlyMap<ScanId, ChosenKernel>;
 /** `newColumn` makes columns that the statement does not have. */
 export function chooseKernels(
   relation: Relation,
-  constants: Constants,
+  context: PlanContext,
   newColumn: NewColumn,
 ): { readonly relation: Relation; readonly kernels: Kernels } {
   const kernels = new Map<ScanId, ChosenKernel>();
+  if (!context.fastPaths.allows('kernels')) return { relation, kernels };
   const replaced = (whole: Relation): Relation => {
-    const planned = kernelOf(whole, constants);
+    const planned = kernelOf(whole, context);
     // A key that has one value in each series and bin need not be computed for each row.
-    const possible = costOf(planned) > 0 ? dividedGrouping(whole, constants, newColumn) : undefined;
+    const possible = costOf(planned) > 0 ? dividedGrouping(whole, context, newColumn) : undefined;
     const divided = costOf(possible?.kernel) < costOf(planned) ? possible : undefined;
     const kernel = divided?.kernel ?? planned;
     if (kernel === undefined) return mapInputs(whole, replaced);

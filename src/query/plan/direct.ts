@@ -15,8 +15,8 @@
  *         scan 1                               order     time descending, limit 10
  */
 
+import { noOtherFields } from '../../base/fast-paths.ts';
 import type { Computed, ResultRef } from '../../scan/api.ts';
-import type { Constants } from '../analyse/functions/overload.ts';
 import type { ColumnRef } from '../analyse/schema-lookup.ts';
 import type {
   Column,
@@ -29,8 +29,9 @@ import type {
 import type { SqlType } from '../analyse/types.ts';
 import type { Kernels } from './choose-kernels.ts';
 import { type Filters, readFilters } from './kernel-filter.ts';
-import { KernelInput, resolved } from './kernel-input.ts';
+import { addDefinitions, KernelInput, resolved } from './kernel-input.ts';
 import { columnOf } from './new-expressions.ts';
+import type { PlanContext } from './plan-context.ts';
 import { ValueReader } from './value-reader.ts';
 
 export interface DirectResult {
@@ -45,6 +46,8 @@ export interface DirectResult {
   readonly order: readonly DirectOrder[];
   readonly limit: bigint | undefined;
   readonly offset: bigint | undefined;
+  /** Whether a result that is ordered by bins and limited may be read from those bins alone. */
+  readonly mayReadTopBins: boolean;
 }
 
 interface DirectOrder {
@@ -60,37 +63,27 @@ const TYPES: ReadonlySet<string> = new Set(['double', 'bigint', 'varchar', 'bool
 export function directResult(
   relation: Relation,
   outputs: readonly Column[],
-  kernels: Kernels,
+  { context, kernels }: { readonly context: PlanContext; readonly kernels: Kernels },
 ): DirectResult | undefined {
+  if (!context.fastPaths.allows('direct_groups')) return undefined;
   const definitions = new Map<ColumnId, Expression>();
-  let sort: Extract<Relation, { readonly kind: 'sort' }> | undefined;
-  for (let at = relation; ; ) {
-    switch (at.kind) {
-      case 'project':
-        at = at.input;
-        continue;
-      case 'extend':
-        for (const { column, expression } of at.additions) definitions.set(column.id, expression);
-        at = at.input;
-        continue;
-      case 'sort':
-        if (sort !== undefined) return undefined;
-        sort = at;
-        at = at.input;
-        continue;
-      case 'scan': {
-        const planned = kernels.get(at.scan);
-        if (planned === undefined) return undefined;
-        const columns = new ResultColumns(planned.columns, definitions);
-        const result = resultOf({ outputs, sort }, (each) =>
-          each.kind === 'column' ? columns.numberOf(each.column) : undefined,
-        );
-        return result && { ...result, computed: columns.computedColumns };
-      }
-      default:
-        return undefined;
-    }
+  let sort: RelationOf<'sort'> | undefined;
+  let at = relation;
+  while (at.kind !== 'scan') {
+    if (at.kind === 'sort' && sort === undefined) sort = at;
+    else if (at.kind === 'project' || at.kind === 'extend') addDefinitions(at, definitions);
+    else return undefined;
+    at = at.input;
   }
+  const planned = kernels.get(at.scan);
+  if (planned === undefined) return undefined;
+  const columns = new ResultColumns(planned.columns, definitions);
+  const result = resultOf({ outputs, sort }, (each) =>
+    each.kind === 'column' ? columns.numberOf(each.column) : undefined,
+  );
+  if (result === undefined) return undefined;
+  const mayReadTopBins = context.fastPaths.allows('top_bins');
+  return { ...result, computed: columns.computedColumns, mayReadTopBins };
 }
 
 /** Numbers the columns of the kernel, and those that are computed of them. */
@@ -134,6 +127,8 @@ class ResultColumns extends ValueReader<ResultRef> {
   }
 }
 
+const UNSORTED: Partial<RelationOf<'sort'>> = {};
+
 /** `numberOf` gives undefined for what only SQL can compute. */
 function resultOf(
   {
@@ -142,14 +137,23 @@ function resultOf(
   }: { readonly outputs: readonly Column[]; readonly sort: RelationOf<'sort'> | undefined },
   numberOf: (expression: Expression) => number | undefined,
 ): DirectResult | undefined {
-  const { keys = [], limit, offset } = sort ?? {};
+  const { kind: _kind, input: _input, keys = [], limit, offset, ...rest } = sort ?? UNSORTED;
+  noOtherFields(rest);
   const all = [...outputs.map(columnOf), ...keys.map(({ expression }) => expression)];
   const numbers = all.flatMap((each) => (TYPES.has(each.type.kind) ? (numberOf(each) ?? []) : []));
   if (numbers.length < all.length) return undefined;
-  const order = keys.map(({ descending, nullsFirst }, at) => {
+  const order = keys.map(({ expression: _numbered, descending, nullsFirst, ...restOfKey }, at) => {
+    noOtherFields(restOfKey);
     return { column: numbers[outputs.length + at]!, descending, nullsFirst };
   });
-  return { computed: [], outputs: numbers.slice(0, outputs.length), order, limit, offset };
+  return {
+    computed: [],
+    outputs: numbers.slice(0, outputs.length),
+    order,
+    limit,
+    offset,
+    mayReadTopBins: false,
+  };
 }
 
 export interface DirectRows {
@@ -165,13 +169,14 @@ export function directRows(
   relation: Relation,
   outputs: readonly Column[],
   {
-    constants,
+    context,
     isNear,
-  }: { readonly constants: Constants; readonly isNear: (scan: ScanId) => boolean },
+  }: { readonly context: PlanContext; readonly isNear: (scan: ScanId) => boolean },
 ): DirectRows | undefined {
+  if (!context.fastPaths.allows('direct_rows')) return undefined;
   const { sort, input: below } = withoutSort(relation);
   const input = KernelInput.of(below);
-  const filters = input && readFilters(input, constants);
+  const filters = input && readFilters(input, context);
   if (input === undefined || filters === undefined || outputs.length === 0) return undefined;
   if (sort !== undefined && sort.keys.length > 0 && !isNear(input.scan.scan)) return undefined;
   const columns: ColumnRef[] = [];

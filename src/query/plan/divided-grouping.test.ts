@@ -2,8 +2,10 @@
  * Tests which groupings are divided, so that a kernel makes smaller groups and SQL those of the
  * statement. divided-grouping.property.test.ts compares the answers.
  */
+
 import { expect, test } from 'vitest';
 import { TEST_NOW, TEST_SCHEMA } from '../../../test/support/test-schema.ts';
+import { FastPaths } from '../../base/fast-paths.ts';
 import { analyse } from '../analyse/api.ts';
 import { parseStatement } from '../parse/api.ts';
 import { planQuery } from './api.ts';
@@ -11,10 +13,10 @@ import { printPlan } from './print-plan.ts';
 
 /** What EXPLAIN says, without the numbers of columns. */
 function explained(sql: string): readonly string[] {
-  const context = { nowNanos: TEST_NOW };
-  const query = analyse(parseStatement(sql), TEST_SCHEMA, context);
+  const context = { nowNanos: TEST_NOW, fastPaths: new FastPaths() };
+  const query = analyse(parseStatement(sql), TEST_SCHEMA);
   if (query.kind !== 'query') throw new Error(`${sql} is no query`);
-  const lines = printPlan(planQuery(query, context, { kernels: true }));
+  const lines = printPlan(planQuery(query, context));
   return lines.map((line) => line.replace(/\$\d+/g, '$').trim());
 }
 

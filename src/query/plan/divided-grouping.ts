@@ -13,8 +13,8 @@
  * (group-reader.ts), and aggregates that can be made of those of its parts (AggregateDivider).
  */
 
+import { noOtherFields } from '../../base/fast-paths.ts';
 import { conjunction, literal } from '../analyse/build.ts';
-import type { Constants } from '../analyse/functions/overload.ts';
 import type {
   AggregateCall,
   Column,
@@ -25,10 +25,12 @@ import type {
 } from '../analyse/typed.ts';
 import { BIGINT, INTERVAL_DAY_SECOND, TIMESTAMP } from '../analyse/types.ts';
 import { GroupReader } from './group-reader.ts';
+import { KERNEL_AGGREGATES } from './kernel-aggregates.ts';
 import { readFilters } from './kernel-filter.ts';
 import { complete, KernelInput } from './kernel-input.ts';
 import { groupingOf, kernelOf, type PlannedKernel } from './kernel-rule.ts';
 import { aggregateOf, callOf, columnOf, type NewColumn, operationOf } from './new-expressions.ts';
+import type { PlanContext } from './plan-context.ts';
 import { conjunctsOf } from './predicate.ts';
 import { trim } from './trim.ts';
 
@@ -45,17 +47,19 @@ const SPAN_NANOS_MIN = 60_000_000_000n;
 
 export function dividedGrouping(
   relation: Relation,
-  constants: Constants,
+  context: PlanContext,
   newColumn: NewColumn,
 ): DividedGrouping | undefined {
   const grouping = groupingOf(relation);
-  const input = grouping && KernelInput.of(grouping.input);
-  if (grouping === undefined || input === undefined) return undefined;
+  if (grouping === undefined || !context.fastPaths.allows('two_phase_aggregation'))
+    return undefined;
+  const input = KernelInput.of(grouping.input);
+  if (input === undefined) return undefined;
   const start = newColumn(TIMESTAMP);
-  const groups = new GroupReader(input, constants, { start, newColumn });
+  const groups = new GroupReader(input, context, { start, newColumn });
   const isOfKernel = (condition: Expression): boolean =>
-    readFilters(input.with([condition]), constants, false) !== undefined;
-  const isWhole = readFilters(input, constants) !== undefined;
+    readFilters(input.with([condition]), context, false) !== undefined;
+  const isWhole = readFilters(input, context) !== undefined;
   const left = isWhole ? [] : input.conditions.filter((condition) => !isOfKernel(condition));
   const conditions = complete(left.map((condition) => groups.read(condition, 'rows')));
   const keys = complete(
@@ -80,7 +84,7 @@ export function dividedGrouping(
       smaller,
       columns.map(({ id }) => id),
     ),
-    constants,
+    context,
     isWhole,
   );
   // A group of all rows would be there even if there are no rows.
@@ -90,10 +94,19 @@ export function dividedGrouping(
     const filtered: Relation =
       condition === undefined ? scan : { kind: 'filter', input: scan, condition };
     const computed = keys.filter(({ column, expression }) => !isColumn(expression, column));
-    const outer = { ...grouping, input: extended(filtered, computed), aggregates: divider.above };
-    return extended(outer, results);
+    return extended(secondPhase(grouping, extended(filtered, computed), divider.above), results);
   };
   return { kernel, above };
+}
+
+/** Returns the statement's grouping, with its keys and grouping sets, over the kernel's groups. */
+function secondPhase(
+  { kind, keys, sets, groupings, input: _rows, aggregates: _ofRows, ...rest }: Grouping,
+  input: Relation,
+  aggregates: readonly AggregateCall[],
+): Grouping {
+  noOtherFields(rest);
+  return { kind, input, keys, sets, aggregates, groupings };
 }
 
 function isColumn(expression: Expression, { id }: Column): boolean {
@@ -144,14 +157,15 @@ function without(relation: Relation, conditions: ReadonlySet<Expression>): Relat
   }
 }
 
-/** Aggregates for which it does not matter how often a value is there. */
-const OF_DIFFERENT_VALUES: ReadonlySet<string> = new Set([
-  'min',
-  'max',
-  'approx_distinct',
-  'bool_and',
-  'every',
-  'bool_or',
+/** The overloads whose result does not depend on how often a value occurs. */
+export const IGNORING_DUPLICATES: ReadonlySet<string> = new Set([
+  'min<T orderable>(T) -> T',
+  'max<T orderable>(T) -> T',
+  'approx_distinct<T comparable>(T) -> bigint',
+  'approx_distinct<T comparable>(T, double) -> bigint',
+  'bool_and(boolean) -> boolean',
+  'every(boolean) -> boolean',
+  'bool_or(boolean) -> boolean',
 ]);
 
 /**
@@ -186,14 +200,25 @@ class AggregateDivider {
 
   /** Returns how the result of the call is computed of the columns of the aggregates above. */
   divide(call: AggregateCall): ComputedColumn | undefined {
+    const { column, orderBy, ...others } = call;
+    // Both ways of dividing a call read these fields.
+    const {
+      overload: _overload,
+      arguments: _args,
+      distinct: _distinct,
+      filter: _filter,
+      ...rest
+    } = others;
+    noOtherFields(rest);
+    if (orderBy.length > 0) return undefined;
     const expression = this.#whole(call) ?? this.#divided(call);
-    return expression && { column: call.column, expression };
+    return expression && { column, expression };
   }
 
   /** The call itself, if it reads nothing that differs within a small group. */
   #whole(call: AggregateCall): Expression | undefined {
-    if (!call.distinct && !OF_DIFFERENT_VALUES.has(call.overload.name)) return undefined;
-    if (call.arguments.length === 0 || call.orderBy.length > 0) return undefined;
+    if (!call.distinct && !IGNORING_DUPLICATES.has(call.overload.id)) return undefined;
+    if (call.arguments.length === 0) return undefined;
     // Kernels aggregate numbers themselves, but neither texts nor different values.
     const args = call.arguments.map((each) => {
       const isGrouped = call.distinct || /varchar|boolean/.test(each.type.kind);
@@ -208,32 +233,33 @@ class AggregateDivider {
   }
 
   #divided(call: AggregateCall): Expression | undefined {
-    if (call.distinct || call.orderBy.length > 0) return undefined;
-    const [value, time] = call.arguments;
-    const { name } = call.overload;
-    switch (name) {
+    if (call.distinct) return undefined;
+    const kind = KERNEL_AGGREGATES.get(call.overload.id);
+    switch (kind) {
+      case 'count-rows':
       case 'count':
-      case 'count_if': {
+      case 'count-if': {
         const sum = this.#combined('sum', call, [call]);
         if (sum === undefined) return undefined;
         return { kind: 'coalesce', type: BIGINT, values: [sum, literal(0n, BIGINT)] };
       }
       case 'sum':
+      case 'sum-integer':
         return this.#combined('sum', call, [call]);
       case 'min':
       case 'max':
-        return time === undefined ? this.#combined(name, call, [call]) : undefined;
+        return this.#combined(kind, call, [call]);
       case 'avg': {
-        if (value?.type.kind !== 'double') return undefined;
-        const sum = this.#combined('sum', call, [this.#aggregate('sum', [value])]);
-        const count = this.#combined('sum', call, [this.#aggregate('count', [value])]);
+        const sum = this.#combined('sum', call, [this.#aggregate('sum', call.arguments)]);
+        const count = this.#combined('sum', call, [this.#aggregate('count', call.arguments)]);
         return sum && count && operationOf('/', sum, count);
       }
-      case 'max_by':
-      case 'min_by': {
-        if (time?.type.kind !== 'timestamp' || call.arguments.length !== 2) return undefined;
-        const latest = this.#aggregate(name === 'max_by' ? 'max' : 'min', [time]);
-        return this.#combined(name, call, [call, latest]);
+      case 'first':
+      case 'last': {
+        const [, time] = call.arguments;
+        if (time?.type.kind !== 'timestamp') return undefined;
+        const edge = this.#aggregate(kind === 'last' ? 'max' : 'min', [time]);
+        return this.#combined(call.overload.name, call, [call, edge]);
       }
       default:
         return undefined;

@@ -7,7 +7,7 @@
  */
 
 import { floorDiv, floorTo } from '../../base/arithmetic.ts';
-import type { Constants } from '../analyse/functions/overload.ts';
+import { type Constants, constantsFor } from '../analyse/functions/overload.ts';
 import type { Expression, ExpressionOf, LiteralValue } from '../analyse/typed.ts';
 import { addMonthsToDays, NANOS_PER_DAY, UNIT_NANOS } from '../functions/calendar.ts';
 import { attempt, parseIsoTimestamp, parseTimestamp } from '../functions/parse-time.ts';
@@ -131,16 +131,17 @@ function foldCall(
   { overload, arguments: args, type }: ExpressionOf<'call'>,
   constants: Constants,
 ): Constant | undefined {
+  const clock = constantsFor(overload, constants);
   switch (overload.name) {
     case 'now':
     case 'current_timestamp':
     case 'localtimestamp':
-      return type.kind === 'timestamp' ? constants.nowNanos : undefined;
+      return type.kind === 'timestamp' ? clock.nowNanos : undefined;
     case 'current_date':
-      return Number(floorDiv(constants.nowNanos, NANOS_PER_DAY));
+      return Number(floorDiv(clock.nowNanos, NANOS_PER_DAY));
     case 'ago': {
       const interval = foldTyped(args[0], 'interval-day-second', constants);
-      return interval === undefined ? undefined : inRange(constants.nowNanos - interval);
+      return interval === undefined ? undefined : inRange(clock.nowNanos - interval);
     }
     case 'bin': {
       const time = foldTyped(args[0], 'timestamp', constants);

@@ -20,7 +20,6 @@
 import { KERNEL_PARTS_MAX } from '../../base/limits/query.ts';
 import { BIN_NANOS_MAX } from '../../scan/api.ts';
 import { literal } from '../analyse/build.ts';
-import type { Constants } from '../analyse/functions/overload.ts';
 import { mapOperands, operandsOf, subqueryOf } from '../analyse/tree.ts';
 import type { Column, ColumnId, ComputedColumn, Expression } from '../analyse/typed.ts';
 import { BIGINT, BOOLEAN } from '../analyse/types.ts';
@@ -29,6 +28,7 @@ import { foldToNanos, foldToText, truncationNanos } from './fold.ts';
 import { RowReader } from './kernel-filter.ts';
 import { belongsToSeries, type KernelInput } from './kernel-input.ts';
 import { columnOf, type NewColumn, operationOf } from './new-expressions.ts';
+import type { PlanContext } from './plan-context.ts';
 import { isMeasure } from './predicate.ts';
 
 const DAY = NANOS_PER_DAY;
@@ -61,18 +61,18 @@ export class GroupReader {
   readonly columns = new Map<ColumnId, Column>();
   readonly computed: ComputedColumn[] = [];
   readonly #input: KernelInput;
-  readonly #constants: Constants;
+  readonly #context: PlanContext;
   readonly #start: Column;
   readonly #newColumn: NewColumn;
 
   /** `start` is the column with the start of the bin. */
   constructor(
     input: KernelInput,
-    constants: Constants,
+    context: PlanContext,
     { start, newColumn }: { readonly start: Column; readonly newColumn: NewColumn },
   ) {
     this.#input = input;
-    this.#constants = constants;
+    this.#context = context;
     this.#start = start;
     this.#newColumn = newColumn;
   }
@@ -128,7 +128,7 @@ export class GroupReader {
   /** Makes a key of a number, or of the branch that a CASE or a condition takes, if a kernel can. */
   #overKey(value: Expression, notes: Notes): Expression | undefined {
     const keyOf = (expression: Expression): Expression | undefined => {
-      const rows = new RowReader(this.#input, this.#constants, false);
+      const rows = new RowReader(this.#input, this.#context, false);
       if (expression.type.kind === 'integer' || !rows.computed(expression)) return undefined;
       const column = this.#newColumn(expression.type);
       notes.computed?.push({ column, expression });
@@ -160,17 +160,17 @@ export class GroupReader {
     const { name } = value.overload;
     switch (name) {
       case 'bin': {
-        const nanos = second && foldToNanos(second, this.#constants);
+        const nanos = second && foldToNanos(second, this.#context);
         const isLong = nanos !== undefined && nanos > BIN_NANOS_MAX;
         return this.#shifted(first, isLong ? commonDivisor(nanos, DAY) : nanos);
       }
       case 'date_trunc': {
-        const unit = (first && foldToText(first, this.#constants))?.toLowerCase() ?? '';
+        const unit = (first && foldToText(first, this.#context))?.toLowerCase() ?? '';
         return this.#shifted(second, CALENDAR_UNITS.has(unit) ? DAY : truncationNanos(unit));
       }
       case 'date_format':
       case 'format_datetime': {
-        const format = second && foldToText(second, this.#constants);
+        const format = second && foldToText(second, this.#context);
         return format === undefined ? undefined : this.#shifted(first, formatSpan(name, format));
       }
       default:
@@ -191,7 +191,7 @@ export class GroupReader {
     if (value.kind !== 'operation' || value.type.kind !== 'timestamp') return undefined;
     const [left, right] = value.operands;
     if (left === undefined || right?.type.kind !== 'interval-day-second') return undefined;
-    return this.#isTime(left) ? foldToNanos(right, this.#constants) : undefined;
+    return this.#isTime(left) ? foldToNanos(right, this.#context) : undefined;
   }
 
   /** BI tools cast the time to the type that it has. */
@@ -223,7 +223,7 @@ function asCase(when: Expression): Expression {
 
 /** Whether the expression has the same value each time that it is computed of the same columns. */
 function isRepeatable(value: Expression): boolean {
-  if (value.kind === 'call' && !value.overload.deterministic) return false;
+  if (value.kind === 'call' && value.overload.volatility === 'volatile') return false;
   return value.kind !== 'parameter' && subqueryOf(value) === undefined;
 }
 

@@ -10,12 +10,12 @@ import {
   type ScanKernel,
   type SeriesFilter,
 } from '../../scan/api.ts';
-import type { Constants } from '../analyse/functions/overload.ts';
 import type { ColumnRef } from '../analyse/schema-lookup.ts';
 import type { Expression, ExpressionOf } from '../analyse/typed.ts';
 import { ConditionReader, isBoolean, numberOf } from './condition-reader.ts';
 import { foldToNanos } from './fold.ts';
 import { complete, type KernelInput } from './kernel-input.ts';
+import type { PlanContext } from './plan-context.ts';
 import { type Compared, isComparison, isMeasure, undecided } from './predicate.ts';
 import { type Choice, ValueReader } from './value-reader.ts';
 
@@ -24,10 +24,10 @@ export type Filters = Pick<ScanKernel<ColumnRef>, 'time' | 'seriesFilters' | 'ro
 /** Returns undefined if one of the conditions can only be decided by SQL. */
 export function readFilters(
   input: KernelInput,
-  constants: Constants,
+  context: PlanContext,
   mayFail = true,
 ): Filters | undefined {
-  const { filters, isComplete } = convertedFilters(input, constants, mayFail);
+  const { filters, isComplete } = convertedFilters(input, context, mayFail);
   return isComplete ? filters : undefined;
 }
 
@@ -35,20 +35,20 @@ export function readFilters(
  * Returns filters that leave out rows before SQL reads them. SQL decides all conditions once more.
  * They never fail, as SQL may not look at all rows, and are undefined if none would leave out any.
  */
-export function earlyFilters(input: KernelInput, constants: Constants): Filters | undefined {
-  const { filters } = convertedFilters(input, constants, false);
+export function earlyFilters(input: KernelInput, context: PlanContext): Filters | undefined {
+  const { filters } = convertedFilters(input, context, false);
   const { seriesFilters, rowFilters } = filters;
   return seriesFilters.length + rowFilters.length === 0 ? undefined : filters;
 }
 
-function convertedFilters(input: KernelInput, constants: Constants, mayFail: boolean) {
+function convertedFilters(input: KernelInput, context: PlanContext, mayFail: boolean) {
   let time: Filters['time'] = {};
   const seriesFilters: SeriesFilter<ColumnRef>[] = [];
   const rowFilters: RowFilter<ColumnRef>[] = [];
   let reader: RowReader | undefined;
   let isComplete = true;
-  for (const condition of undecided(input.conditions, input.scan, constants)) {
-    reader ??= new RowReader(input, constants, mayFail);
+  for (const condition of undecided(input.conditions, input.scan, context)) {
+    reader ??= new RowReader(input, context, mayFail);
     const filter = reader.filter(condition);
     if (filter === undefined) isComplete = false;
     else if (filter.kind === 'time') time = narrowed(time, filter.range);
@@ -71,14 +71,14 @@ type Value = RowValue<ColumnRef>;
  */
 export class RowReader extends ValueReader<ColumnRef> {
   readonly #input: KernelInput;
-  readonly #constants: Constants;
+  readonly #context: PlanContext;
   readonly conditions: ConditionReader;
 
-  constructor(input: KernelInput, constants: Constants, mayFail = true) {
+  constructor(input: KernelInput, context: PlanContext, mayFail = true) {
     super((expression) => input.resolve(expression), mayFail);
     this.#input = input;
-    this.#constants = constants;
-    this.conditions = new ConditionReader(input, constants);
+    this.#context = context;
+    this.conditions = new ConditionReader(input, context);
   }
 
   /** Returns a filter that is true, false or NULL for the same rows as the condition. */
@@ -160,7 +160,7 @@ export class RowReader extends ValueReader<ColumnRef> {
       return column && { kind: 'compare', column, operator, value: number };
     }
     const { kind } = constant.type;
-    const integer = foldToNanos(constant, this.#constants);
+    const integer = foldToNanos(constant, this.#context);
     if (integer === undefined || (kind !== 'bigint' && kind !== 'timestamp')) return undefined;
     const column = this.operand(value);
     const type = column?.kind === 'computed' ? column.type : column?.type.kind;

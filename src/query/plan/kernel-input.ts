@@ -3,6 +3,7 @@
  * the definitions of computed columns.
  */
 
+import { noOtherFields } from '../../base/fast-paths.ts';
 import type { ColumnRef } from '../analyse/schema-lookup.ts';
 import type {
   Column,
@@ -50,20 +51,25 @@ export class KernelInput {
     let window: InputWindow | undefined;
     let at = relation;
     while (at.kind !== 'scan') {
-      if (at.kind === 'filter') conditions.unshift(...conjunctsOf(at.condition));
-      else if (at.kind === 'extend') {
-        for (const { column, expression } of at.additions) definitions.set(column.id, expression);
-      } else if (at.kind === 'window') {
-        if (!mayHaveWindow || window !== undefined) return undefined;
-        window = { calls: at.calls, conditions };
+      if (at.kind === 'project' || at.kind === 'extend') addDefinitions(at, definitions);
+      else if (at.kind === 'filter') {
+        const { kind: _kind, input: _input, condition, ...rest } = at;
+        noOtherFields(rest);
+        conditions.unshift(...conjunctsOf(condition));
+      } else if (at.kind === 'window' && mayHaveWindow && window === undefined) {
+        const { kind: _kind, input: _input, calls, ...rest } = at;
+        noOtherFields(rest);
+        window = { calls, conditions };
         conditions = [];
-        for (const { column, overload, arguments: args } of at.calls) {
+        for (const { column, overload, arguments: args } of calls) {
           const call = { kind: 'call', type: column.type, overload, arguments: args } as const;
           definitions.set(column.id, call);
         }
-      } else if (at.kind !== 'project') return undefined;
+      } else return undefined;
       at = at.input;
     }
+    const { kind: _kind, scan: _id, table: _table, columns: _columns, ...rest } = at;
+    noOtherFields(rest);
     return new KernelInput(at, conditions, definitions, window);
   }
 
@@ -96,6 +102,21 @@ export class KernelInput {
     if (source === undefined || !isMeasure(source)) return undefined;
     return source.type.kind === (isCast ? 'bigint' : 'double') ? source : undefined;
   }
+}
+
+/** Adds the columns that a relation computes. Neither kind of relation changes the set of rows. */
+export function addDefinitions(
+  relation: RelationOf<'project' | 'extend'>,
+  definitions: Map<ColumnId, Expression>,
+): void {
+  if (relation.kind === 'project') {
+    const { kind: _kind, input: _input, columns: _columns, ...rest } = relation;
+    noOtherFields(rest);
+    return;
+  }
+  const { kind: _kind, input: _input, additions, ...rest } = relation;
+  noOtherFields(rest);
+  for (const { column, expression } of additions) definitions.set(column.id, expression);
 }
 
 /** Replaces a column by its definition, if it has one. */

@@ -1,16 +1,18 @@
 /** Tests which groupings a tile scan kernel computes, and which are left to SQL. */
+
 import { expect, test } from 'vitest';
 import { TEST_NOW, TEST_SCHEMA } from '../../../test/support/test-schema.ts';
+import { FastPaths } from '../../base/fast-paths.ts';
 import { analyse } from '../analyse/api.ts';
 import { parseStatement } from '../parse/api.ts';
 import { planQuery } from './api.ts';
 import { printPlan } from './print-plan.ts';
 
 function planned(sql: string) {
-  const context = { nowNanos: TEST_NOW };
-  const query = analyse(parseStatement(sql), TEST_SCHEMA, context);
+  const context = { nowNanos: TEST_NOW, fastPaths: new FastPaths() };
+  const query = analyse(parseStatement(sql), TEST_SCHEMA);
   if (query.kind !== 'query') throw new Error(`${sql} is no query`);
-  return planQuery(query, context, { kernels: true });
+  return planQuery(query, context);
 }
 
 const kernels = (sql: string) => planned(sql).scans.map(({ kernel }) => kernel !== undefined);

@@ -8,13 +8,13 @@
 
 import type { AnalysedQuery } from '../analyse/api.ts';
 import { conjunction } from '../analyse/build.ts';
-import type { Constants } from '../analyse/functions/overload.ts';
 import type { Column, Expression, Relation, RelationOf, ScanId } from '../analyse/typed.ts';
-import { chooseKernels, type Kernels, withoutKernels } from './choose-kernels.ts';
+import { chooseKernels, withoutKernels } from './choose-kernels.ts';
 import { type DirectResult, type DirectRows, directResult, directRows } from './direct.ts';
 import { earlyFilters, readFilters } from './kernel-filter.ts';
 import { KernelInput } from './kernel-input.ts';
 import type { NewColumn } from './new-expressions.ts';
+import type { PlanContext } from './plan-context.ts';
 import { conjunctsOf, undecided } from './predicate.ts';
 import { planScan, pushDown, type ScanPlan, scanColumns, scansOf } from './scan-plan.ts';
 import { trim } from './trim.ts';
@@ -32,31 +32,26 @@ export interface QueryPlan {
   readonly rewrite?: (expression: Expression) => Expression;
 }
 
-/** `kernels`: whether tile scan kernels may be chosen. Otherwise SQL computes everything. */
-export function planQuery(
-  query: AnalysedQuery,
-  constants: Constants,
-  { kernels: mayChoose }: { readonly kernels: boolean } = { kernels: false },
-): QueryPlan {
+export function planQuery(query: AnalysedQuery, context: PlanContext): QueryPlan {
   const outputs = query.columns.map((output) => output.column);
   const trimmed = trim(
     query.relation,
     outputs.map((column) => column.id),
   );
-  const demands = pushDown(trimmed, constants);
-  const { relation, kernels } = mayChoose
-    ? chooseKernels(trimmed, constants, newColumns(query))
-    : { relation: trimmed, kernels: new Map() satisfies Kernels };
-  const direct = directResult(relation, outputs, kernels);
+  const demands = pushDown(trimmed, context);
+  const { relation, kernels } = chooseKernels(trimmed, context, newColumns(query));
+  const direct = directResult(relation, outputs, { context, kernels });
   const isNear = (scan: ScanId) => demands.get(scan)?.nearest !== undefined;
-  const rows = mayChoose ? directRows(trimmed, outputs, { constants, isNear }) : undefined;
+  const rows = directRows(trimmed, outputs, { context, isNear });
   const scans = scansOf(trimmed).map((scan) => {
     const plan = planScan(scan, demands.get(scan.scan));
     const kernel = kernels.get(scan.scan);
     return kernel === undefined ? plan : { ...plan, kernel };
   });
   return {
-    ...{ relation, outputs, scans },
+    relation,
+    outputs,
+    scans,
     ...(direct && { direct }),
     ...(rows && { directRows: rows }),
   };
@@ -69,7 +64,7 @@ export function planQuery(
  */
 export function sqlPlan(
   { relation, outputs, scans, rewrite }: QueryPlan,
-  constants: Constants,
+  context: PlanContext,
   options: { readonly running?: ReadonlySet<ScanId>; readonly exactScans?: boolean } = {},
 ): QueryPlan {
   const { running, exactScans = false } = options;
@@ -79,15 +74,16 @@ export function sqlPlan(
     ? trim(
         whole,
         outputs.map(({ id }) => id),
-        (filter) => undecidedCondition(filter, constants),
+        (filter) => undecidedCondition(filter, context),
       )
     : whole;
   const read = new Map(scansOf(needed).map((scan) => [scan.scan, scanColumns(scan)]));
   const plans = scans.map((plan): ScanPlan => {
     if (running?.has(plan.scan)) return plan;
     const { kernel: _, input, nearest, ...rows } = plan;
-    const all = exactScans && input && nearest ? readFilters(input, constants) : undefined;
-    const filters = all ?? (input && earlyFilters(input, constants));
+    const all = exactScans && input && nearest ? readFilters(input, context) : undefined;
+    const mayFilter = input !== undefined && context.fastPaths.allows('scan_filters');
+    const filters = all ?? (mayFilter ? earlyFilters(input, context) : undefined);
     const columns = read.get(plan.scan) ?? plan.columns;
     return { ...rows, columns, ...(filters && { filters }), ...(all && { nearest }) };
   });
@@ -103,9 +99,9 @@ function newColumns({ lastColumn }: AnalysedQuery): NewColumn {
 /** Returns what is left of a condition without what its scan decides; undefined if nothing. */
 export function undecidedCondition(
   filter: RelationOf<'filter'>,
-  constants: Constants,
+  context: PlanContext,
 ): Expression | undefined {
   const scan = KernelInput.of(filter)?.scan;
   if (scan === undefined) return filter.condition;
-  return conjunction(undecided(conjunctsOf(filter.condition), scan, constants));
+  return conjunction(undecided(conjunctsOf(filter.condition), scan, context));
 }

@@ -1,6 +1,8 @@
 /** Tests what a scan has to read for the text of a query. */
+
 import { describe, expect, test } from 'vitest';
 import { TEST_NOW, TEST_SCHEMA } from '../../../test/support/test-schema.ts';
+import { FastPaths } from '../../base/fast-paths.ts';
 import { analyse } from '../analyse/api.ts';
 import { parseStatement } from '../parse/api.ts';
 import { planQuery, type ScanPlan, sqlPlan } from './api.ts';
@@ -9,9 +11,9 @@ const HOUR = 3_600_000_000_000n;
 const DAY = 24n * HOUR;
 
 function scans(sql: string): readonly ScanPlan[] {
-  const analysed = analyse(parseStatement(sql), TEST_SCHEMA, { nowNanos: TEST_NOW });
+  const analysed = analyse(parseStatement(sql), TEST_SCHEMA);
   if (analysed.kind !== 'query') throw new Error(`${sql} is no query`);
-  const constants = { nowNanos: TEST_NOW };
+  const constants = { nowNanos: TEST_NOW, fastPaths: new FastPaths(['kernels']) };
   return sqlPlan(planQuery(analysed, constants), constants).scans;
 }
 

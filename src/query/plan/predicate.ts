@@ -10,10 +10,10 @@
  */
 
 import { narrowed, type TimeRange } from '../../scan/api.ts';
-import type { Constants } from '../analyse/functions/overload.ts';
 import type { ColumnRef } from '../analyse/schema-lookup.ts';
 import type { ColumnId, Comparison, Expression, Scan } from '../analyse/typed.ts';
 import { fold } from './fold.ts';
+import type { PlanContext } from './plan-context.ts';
 
 export type SimplePredicate =
   | ({ readonly kind: 'range'; readonly column: ColumnId } & TimeRange)
@@ -40,14 +40,15 @@ export function equalityOf(expression: Expression): ColumnEquality | undefined {
 
 export function predicatesOf(
   expression: Expression,
-  constants: Constants,
+  context: PlanContext,
 ): readonly SimplePredicate[] {
-  const predicateOf = (each: Compared) => comparison(each, constants);
+  if (!context.fastPaths.allows('pruning')) return [];
+  const predicateOf = (each: Compared) => comparison(each, context);
   switch (expression.kind) {
     case 'and':
-      return expression.operands.flatMap((operand) => predicatesOf(operand, constants));
+      return expression.operands.flatMap((operand) => predicatesOf(operand, context));
     case 'or':
-      return union(expression.operands.map((operand) => predicatesOf(operand, constants)));
+      return union(expression.operands.map((operand) => predicatesOf(operand, context)));
     case 'in-list': {
       const { value, options } = expression;
       return union(options.map((constant) => predicateOf({ operator: '=', value, constant })));
@@ -71,12 +72,12 @@ export function predicatesOf(
 export function undecided(
   conditions: readonly Expression[],
   { columns }: Scan,
-  constants: Constants,
+  context: PlanContext,
 ): readonly Expression[] {
   const decided = new Set<ColumnId>();
   for (const { column, source } of columns) if (!isMeasure(source)) decided.add(column.id);
   return conditions.filter((condition) => {
-    const predicates = predicatesOf(condition, constants);
+    const predicates = predicatesOf(condition, context);
     const isDecided = predicates.every(({ column }) => decided.has(column));
     return !(isDecided && predicates.length === predicatesIn(condition));
   });
@@ -134,11 +135,11 @@ export function isComparison(operator: string): operator is Comparison {
   return operator in MIRRORED;
 }
 
-function comparison(compared: Compared, constants: Constants): readonly SimplePredicate[] {
+function comparison(compared: Compared, context: PlanContext): readonly SimplePredicate[] {
   if (compared.value.kind !== 'column') return [];
   const { operator, constant } = compared;
   const { column, type } = compared.value;
-  const value = fold(constant, constants);
+  const value = fold(constant, context);
   if (type.kind === 'varchar' && operator === '=' && typeof value === 'string') {
     return [{ kind: 'one-of', column, values: [value] }];
   }

@@ -23,8 +23,8 @@
  */
 
 import { assertNever } from '../../base/assert.ts';
+import { noOtherFields } from '../../base/fast-paths.ts';
 import { type NearestRows, narrowed } from '../../scan/api.ts';
-import type { Constants } from '../analyse/functions/overload.ts';
 import type { ColumnRef, TableRef } from '../analyse/schema-lookup.ts';
 import { expressionsOf, operandsOf, subqueryOf, walk } from '../analyse/tree.ts';
 import type {
@@ -39,7 +39,8 @@ import type {
 } from '../analyse/typed.ts';
 import type { ChosenKernel } from './choose-kernels.ts';
 import type { Filters } from './kernel-filter.ts';
-import { KernelInput } from './kernel-input.ts';
+import { addDefinitions, KernelInput } from './kernel-input.ts';
+import type { PlanContext } from './plan-context.ts';
 import {
   type ColumnEquality,
   conjunctsOf,
@@ -160,21 +161,21 @@ export interface ScanDemand {
 
 export function pushDown(
   relation: Relation,
-  constants: Constants,
+  context: PlanContext,
 ): ReadonlyMap<ScanId, ScanDemand> {
-  const pusher = new Pusher(constants);
+  const pusher = new Pusher(context);
   pusher.push(relation, EVERYTHING);
   return pusher.scans;
 }
 
 class Pusher {
   readonly scans = new Map<ScanId, ScanDemand>();
-  readonly #constants: Constants;
+  readonly #context: PlanContext;
   /** The predicates of each use of a CTE, on the CTE's own columns. */
   readonly #uses = new Map<CteId, (readonly SimplePredicate[])[]>();
 
-  constructor(constants: Constants) {
-    this.#constants = constants;
+  constructor(context: PlanContext) {
+    this.#context = context;
   }
 
   push(relation: Relation, demand: Demand): void {
@@ -196,23 +197,20 @@ class Pusher {
         }
         return;
       case 'filter':
-        this.push(relation.input, this.#and(demand, relation.condition));
+        this.#filter(relation, demand);
         return;
+      case 'project':
       case 'extend': {
         const definitions = new Map(demand.definitions);
-        for (const { column, expression } of relation.additions) {
-          definitions.set(column.id, expression);
-        }
+        addDefinitions(relation, definitions);
         this.push(relation.input, { ...demand, definitions });
         return;
       }
-      case 'project':
       case 'distinct':
-        this.push(relation.input, demand);
+        this.#distinct(relation, demand);
         return;
       case 'sort':
-        this.push(relation.input, isLimited(relation) ? EVERYTHING : demand);
-        this.#limit(relation);
+        this.#sort(relation, demand);
         return;
       case 'aggregate':
         this.push(relation.input, onlyOn(demand, keysOfAllSets(relation)));
@@ -224,8 +222,7 @@ class Pusher {
         this.#join(relation, demand);
         return;
       case 'set':
-        this.push(relation.left, renamed(demand, relation, relation.leftColumns));
-        this.push(relation.right, renamed(demand, relation, relation.rightColumns));
+        this.#set(relation, demand);
         return;
       case 'single-row':
       case 'values':
@@ -236,12 +233,38 @@ class Pusher {
     }
   }
 
-  /** A sort that is first of all by time, and limited, needs few rows of the scan below it. */
-  #limit({ input, keys: [first], limit, offset = 0n }: RelationOf<'sort'>): void {
-    if (first === undefined || limit === undefined || limit + offset > NEAREST_ROWS_MAX) return;
+  #filter({ kind: _kind, input, condition, ...rest }: RelationOf<'filter'>, demand: Demand): void {
+    noOtherFields(rest);
+    this.push(input, this.#and(demand, condition));
+  }
+
+  #distinct(distinct: RelationOf<'distinct'>, demand: Demand): void {
+    const { kind: _kind, input, columns: _columns, ...rest } = distinct;
+    noOtherFields(rest);
+    this.push(input, demand);
+  }
+
+  /** Whatever the operator is, a row of the result depends only on equal rows of the branches. */
+  #set(set: RelationOf<'set'>, demand: Demand): void {
+    const { columns, left, leftColumns, right, rightColumns, ...others } = set;
+    const { kind: _kind, operator: _operator, all: _all, ...rest } = others;
+    noOtherFields(rest);
+    this.push(left, renamed(demand, columns, leftColumns));
+    this.push(right, renamed(demand, columns, rightColumns));
+  }
+
+  /** A limited sort whose first key is the time needs only a few rows of the scan below it. */
+  #sort(sort: RelationOf<'sort'>, demand: Demand): void {
+    const { kind: _kind, input, keys, limit, offset, ...rest } = sort;
+    noOtherFields(rest);
+    this.push(input, limit === undefined && offset === undefined ? demand : EVERYTHING);
+    const [first] = keys;
+    if (first === undefined || limit === undefined) return;
+    const count = limit + (offset ?? 0n);
+    if (count > NEAREST_ROWS_MAX || !this.#context.fastPaths.allows('top_rows')) return;
     const below = KernelInput.of(input);
     if (below?.sourceOf(first.expression)?.kind !== 'time') return;
-    const nearest = { count: Number(limit + offset), isNewestFirst: first.descending };
+    const nearest = { count: Number(count), isNewestFirst: first.descending };
     this.scans.set(below.scan.scan, { ...this.scans.get(below.scan.scan)!, nearest });
   }
 
@@ -252,7 +275,7 @@ class Pusher {
       conditions: [...conjuncts, ...demand.conditions],
       predicates: [
         ...demand.predicates,
-        ...conjuncts.flatMap((conjunct) => predicatesOf(conjunct, this.#constants)),
+        ...conjuncts.flatMap((conjunct) => predicatesOf(conjunct, this.#context)),
       ],
       equalities: [
         ...demand.equalities,
@@ -262,19 +285,22 @@ class Pusher {
   }
 
   #join(join: RelationOf<'join'>, demand: Demand): void {
-    const both = join.condition === undefined ? demand : this.#and(demand, join.condition);
-    const leftPreserved = join.type === 'left' || join.type === 'full';
-    const rightPreserved = join.type === 'right' || join.type === 'full';
-    const on = join.condition === undefined ? [] : conjunctsOf(join.condition);
+    // A lateral join prunes like any other: its right side only uses the values of left rows.
+    const { kind: _kind, lateral: _lateral, type, left, right, condition, ...rest } = join;
+    noOtherFields(rest);
+    const both = condition === undefined ? demand : this.#and(demand, condition);
+    const leftPreserved = type === 'left' || type === 'full';
+    const rightPreserved = type === 'right' || type === 'full';
+    const on = condition === undefined ? [] : conjunctsOf(condition);
     const conditionsOf = (isPreserved: boolean, isOtherPreserved: boolean) => {
       if (isPreserved) return isOtherPreserved ? [] : demand.conditions;
       return isOtherPreserved ? on : both.conditions;
     };
-    this.push(join.left, {
+    this.push(left, {
       ...(leftPreserved ? demand : both),
       conditions: conditionsOf(leftPreserved, rightPreserved),
     });
-    this.push(join.right, {
+    this.push(right, {
       ...(rightPreserved ? demand : both),
       conditions: conditionsOf(rightPreserved, leftPreserved),
     });
@@ -301,17 +327,13 @@ class Pusher {
 /** Returns the predicates on a scan whose rows have to satisfy all of the conditions. */
 export function predicatesOfAll(
   conditions: readonly Expression[],
-  constants: Constants,
+  context: PlanContext,
 ): readonly SimplePredicate[] {
   return closed({
     ...EVERYTHING,
-    predicates: conditions.flatMap((condition) => predicatesOf(condition, constants)),
+    predicates: conditions.flatMap((condition) => predicatesOf(condition, context)),
     equalities: conditions.flatMap((condition) => equalityOf(condition) ?? []),
   });
-}
-
-function isLimited(sort: RelationOf<'sort'>): boolean {
-  return sort.limit !== undefined || sort.offset !== undefined;
 }
 
 /** Returns the predicates, and those that follow from them for equal columns. */
@@ -334,21 +356,27 @@ function onlyOn(demand: Demand, columns: ReadonlySet<ColumnId>): Demand {
 }
 
 function keysOfAllSets(aggregate: RelationOf<'aggregate'>): ReadonlySet<ColumnId> {
+  const { kind: _kind, input: _input, keys: _keys, sets, ...calls } = aggregate;
+  // Aggregates and grouping() depend only on the rows of their own group.
+  const { aggregates: _aggregates, groupings: _groupings, ...rest } = calls;
+  noOtherFields(rest);
   // A set without keys has a row even if its input is empty, so its input must not be pruned.
-  const [first = [], ...others] = aggregate.sets;
+  const [first = [], ...others] = sets;
   return new Set(first.filter((key) => others.every((set) => set.includes(key))));
 }
 
 function partitionColumns(window: RelationOf<'window'>): ReadonlySet<ColumnId> {
-  const [first = [], ...others] = window.calls.map((call) =>
+  const { kind: _kind, input: _input, calls, ...rest } = window;
+  noOtherFields(rest);
+  const [first = [], ...others] = calls.map((call) =>
     call.partitionBy.flatMap((key) => (key.kind === 'column' ? [key.column] : [])),
   );
   return new Set(first.filter((key) => others.every((keys) => keys.includes(key))));
 }
 
-function renamed(demand: Demand, set: RelationOf<'set'>, branch: readonly ColumnId[]): Demand {
+function renamed(demand: Demand, columns: readonly Column[], branch: readonly ColumnId[]): Demand {
   const predicates = closed(demand).flatMap((predicate) => {
-    const at = set.columns.findIndex((column) => column.id === predicate.column);
+    const at = columns.findIndex((column) => column.id === predicate.column);
     const column = branch[at];
     return column === undefined ? [] : [{ ...predicate, column }];
   });

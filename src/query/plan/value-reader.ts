@@ -15,14 +15,22 @@ import { type SqlType, sameType } from '../analyse/types.ts';
 
 const ARITHMETIC: ReadonlySet<string> = new Set<Arithmetic>(['+', '-', '*', '/', '%']);
 
-const FUNCTIONS: Readonly<Record<string, NumberFunction>> = {
-  abs: 'abs',
-  ceil: 'ceil',
-  ceiling: 'ceil',
-  floor: 'floor',
-  sqrt: 'sqrt',
-  truncate: 'trunc',
-};
+export const LAG = 'lag<T>(T) -> T';
+
+/** The overloads that kernels implement, and what each of them computes. */
+export const KERNEL_FUNCTIONS = new Map<string, NumberFunction | 'lag' | 'mod' | 'round'>([
+  [LAG, 'lag'],
+  ['abs(bigint) -> bigint', 'abs'],
+  ['abs(double) -> double', 'abs'],
+  ['ceil(double) -> double', 'ceil'],
+  ['ceiling(double) -> double', 'ceil'],
+  ['floor(double) -> double', 'floor'],
+  ['mod(double, double) -> double', 'mod'],
+  ['round(double) -> double', 'round'],
+  ['round(double, integer) -> double', 'round'],
+  ['sqrt(double) -> double', 'sqrt'],
+  ['truncate(double) -> double', 'trunc'],
+]);
 
 /** With so many decimals the factor is a whole number that a double holds exactly. */
 const DECIMALS_MAX = 15;
@@ -97,25 +105,26 @@ export abstract class ValueReader<C> {
   #call(call: ExpressionOf<'call'>, type: ComputedType): RowValue<C> | undefined {
     const { overload, arguments: args } = call;
     const [argument, second] = args;
-    if (overload.name === 'lag' && argument !== undefined) {
+    const name = KERNEL_FUNCTIONS.get(overload.id);
+    if (name === undefined || argument === undefined) return undefined;
+    if (name === 'lag') {
       const column = this.value(argument, type);
       return column?.kind === 'column' ? { ...column, kind: 'previous' } : undefined;
     }
-    if (overload.name === 'abs' && argument?.type.kind === 'bigint' && this.#mayFail) {
+    if (name === 'abs' && argument.type.kind === 'bigint' && this.#mayFail) {
       const operand = this.value(argument, 'bigint');
       const value = operand && ({ kind: 'function', name: 'abs', operand } as const);
       return value && type === 'double' ? { kind: 'from-bigint', operand: value } : value;
     }
-    if (argument?.type.kind !== 'double' || type !== 'double') return undefined;
-    if (overload.name === 'mod') return this.#arithmetic(call, '%', args, type);
+    if (argument.type.kind !== 'double' || type !== 'double') return undefined;
+    if (name === 'mod') return this.#arithmetic(call, '%', args, type);
     const operand = this.value(argument, type);
     if (operand === undefined) return undefined;
-    if (overload.name === 'round') {
+    if (name === 'round') {
       const decimals = second === undefined ? 0 : decimalsOf(second);
       return decimals === undefined ? undefined : { kind: 'round', operand, decimals };
     }
-    const name = FUNCTIONS[overload.name];
-    return name === undefined ? undefined : { kind: 'function', name, operand };
+    return { kind: 'function', name, operand };
   }
 
   #calculation(

@@ -32,6 +32,7 @@ import type { Objects } from '../../../src/substrate/objects/api.ts';
 import { believedClock } from '../../../src/tasks/api.ts';
 import { type MemberDoors, makeOperations, memberRoutes } from '../../../src/wire/api.ts';
 import type { OperationParts } from '../../../src/wire/operation.ts';
+import { InProcessWorkers } from '../../support/in-process-workers.ts';
 import { ACCOUNT, OWNER } from '../../support/new-catalog.ts';
 import { NO_TRAIL } from '../../support/no-trail.ts';
 import { apiRoute } from './api-route.ts';
@@ -40,7 +41,6 @@ import { diskOf } from './sim-disk.ts';
 import type { CellGround } from './sim-ground.ts';
 import { NatsClient } from './sim-nats.ts';
 import type { SimProcess } from './sim-process.ts';
-import { SimRoom } from './sim-room.ts';
 import { StoreClient } from './sim-store.ts';
 import { startWork } from './sim-work.ts';
 import { slippedKept, slippedLogs, slippedMetadata, slippedRows } from './slips.ts';
@@ -100,7 +100,11 @@ export async function openMember(ground: CellGround, self: MemberIdentity): Prom
   });
   const rows = slippedRows(sharing, slip);
   const { memory } = rows;
-  const room = new SimRoom(engine, memory, time, process);
+  const room = new InProcessWorkers(engine, memory, {
+    workers: 1,
+    during: (work) => time.during(work),
+    onKilled: (close) => process.onEnd(close),
+  });
   const residents = new ResidentObjects({
     ...{ memory, magnetic, bytesMax: MB },
     decode: (object, lent) => room.decode(object, lent),

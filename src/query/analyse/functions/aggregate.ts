@@ -8,7 +8,13 @@
  */
 import { physicalType, type SqlType } from '../types.ts';
 import { aggregateSql, aggregates, plain } from './define.ts';
-import type { AggregatePart, CallTypes, FunctionOverload, Lowering } from './overload.ts';
+import type {
+  AggregatePart,
+  AggregateText,
+  CallTypes,
+  FunctionOverload,
+  Lowering,
+} from './overload.ts';
 import { bound, INFINITY, listOfOne, NAN, raise, raiseComputed } from './sql-text.ts';
 
 const RANK_SHIFT = '1e-10';
@@ -215,21 +221,60 @@ function spread(population: 'pop' | 'samp', isDeviation: boolean): Lowering {
   }));
 }
 
+/** The moments of pairs (y, x) besides their covariance. */
+type PairMoment = 'varianceY' | 'varianceX' | 'meanY' | 'meanX';
+
 /**
- * A statistic over the pairs without a NULL: `finish` gets their covariance, and what `others` of
- * the two values are. The result is NULL where it is not finite.
+ * A statistic over the pairs without a NULL. `finish` gets their covariance and the listed moments.
+ * The result is NULL where it is not finite.
  */
 function overPairs(
-  others: (y: string, x: string) => readonly AggregatePart[],
-  finish: (covariance: string, ...others: readonly string[]) => string,
+  moments: readonly PairMoment[],
+  finish: (covariance: string, ...moments: readonly string[]) => string,
 ): Lowering {
-  return aggregateSql(([y = '', x = '']) => {
+  return aggregateSql(([y = '', x = ''], { distinct }) => {
+    if (distinct) return overDistinctPairs({ y, x }, moments, finish);
     const filter = `(${y} IS NOT NULL AND ${x} IS NOT NULL)`;
+    const parts = {
+      varianceY: variancePart('pop', y),
+      varianceX: variancePart('pop', x),
+      meanY: part('avg', y),
+      meanX: part('avg', x),
+    };
     return {
-      parts: [part('covar_pop', y, x), ...others(y, x).map((each) => ({ ...each, filter }))],
+      parts: [part('covar_pop', y, x), ...moments.map((name) => ({ ...parts[name], filter }))],
       finish: ([covariance = '', ...rest]) => nanToNull(`(${finish(covariance, ...rest)})`),
     };
   });
+}
+
+const OF_BOTH_VALUES = {
+  varianceY: 'regr_syy',
+  varianceX: 'regr_sxx',
+  meanY: 'regr_avgy',
+  meanX: 'regr_avgx',
+} as const;
+
+/**
+ * DISTINCT applies to the arguments of each part, so here every part has to take both values. These
+ * aggregates fail for values that are not finite, for which the covariance is NaN anyway.
+ */
+function overDistinctPairs(
+  { y, x }: { readonly y: string; readonly x: string },
+  moments: readonly PairMoment[],
+  finish: (covariance: string, ...moments: readonly string[]) => string,
+): AggregateText {
+  const filter = `(isfinite(${y}) AND isfinite(${x}))`;
+  const names = ['regr_count', ...moments.map((name) => OF_BOTH_VALUES[name])];
+  return {
+    parts: [part('covar_pop', y, x), ...names.map((name) => ({ ...part(name, y, x), filter }))],
+    finish: ([covariance = '', count, ...rest]) => {
+      const values = rest.map((text, at) =>
+        moments[at]?.startsWith('variance') ? `(${text} / ${count})` : text,
+      );
+      return nanToNull(`(${finish(covariance, ...values)})`);
+    },
+  };
 }
 
 const moments = aggregates({
@@ -250,7 +295,7 @@ const moments = aggregates({
   'corr(double, double) -> double': {
     doc: 'The correlation of y and x.',
     lower: overPairs(
-      (y, x) => [variancePart('pop', y), variancePart('pop', x)],
+      ['varianceY', 'varianceX'],
       (covariance, ofY, ofX) => `${covariance} / sqrt(greatest(${ofY} * ${ofX}, 0))`,
     ),
   },
@@ -259,16 +304,13 @@ const moments = aggregates({
   'regr_intercept(double, double) -> double': {
     doc: 'Where the regression line of y on x meets the y axis.',
     lower: overPairs(
-      (y, x) => [variancePart('pop', x), part('avg', y), part('avg', x)],
+      ['varianceX', 'meanY', 'meanX'],
       (covariance, ofX, meanY, meanX) => `${meanY} - ${covariance} / ${ofX} * ${meanX}`,
     ),
   },
   'regr_slope(double, double) -> double': {
     doc: 'The slope of the regression line of y on x.',
-    lower: overPairs(
-      (_, x) => [variancePart('pop', x)],
-      (covariance, ofX) => `${covariance} / ${ofX}`,
-    ),
+    lower: overPairs(['varianceX'], (covariance, ofX) => `${covariance} / ${ofX}`),
   },
 });
 

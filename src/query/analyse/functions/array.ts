@@ -262,7 +262,7 @@ const shapes = scalars({
   },
   'shuffle<T>(array(T)) -> array(T)': {
     doc: 'The elements in random order.',
-    deterministic: false,
+    volatility: 'volatile',
     lower: sql(([a]) => {
       const drawn = `list_transform(${a}, lambda item_1: {'r': random(), 'e': item_1})`;
       return `list_transform(list_sort(${drawn}), lambda item_1: item_1."e")`;

@@ -71,14 +71,17 @@ function nowOfDay(context: Constants): string {
 const current = scalars({
   'now, current_timestamp, localtimestamp() -> timestamp': {
     doc: 'The time at which the query started.',
+    volatility: 'stable',
     lower: sql((_args, _types, context) => nowNanos(context)),
   },
   'current_date() -> date': {
     doc: 'The day on which the query started, in UTC.',
+    volatility: 'stable',
     lower: sql((_args, _types, context) => nowDays(context)),
   },
   'current_time, localtime() -> time': {
     doc: 'The time of day at which the query started, in UTC.',
+    volatility: 'stable',
     lower: sql((_args, _types, context) => nowOfDay(context)),
   },
   'current_timezone() -> varchar': {
@@ -87,11 +90,13 @@ const current = scalars({
   },
   'ago(interval day to second) -> timestamp': {
     doc: 'The time at which the query started, minus an interval.',
+    volatility: 'stable',
     example: 'ago(1d)',
     lower: sql(([interval], _types, context) => `(${nowNanos(context)} - ${interval})`),
   },
   'ago(interval year to month) -> timestamp': {
     doc: 'The time at which the query started, minus an interval.',
+    volatility: 'stable',
     lower: sql(
       ([interval], _types, context) =>
         `fn_timestamp_add_months(${nowNanos(context)}, -(${interval}))`,

@@ -7,7 +7,13 @@
  *     abs: { signatures: NUMERIC, … }                                   several signatures
  */
 import type { SqlType } from '../types.ts';
-import type { AggregateTextOf, FunctionOverload, Lowering, SqlTextOf } from './overload.ts';
+import type {
+  AggregateTextOf,
+  FunctionOverload,
+  Lowering,
+  SqlTextOf,
+  Volatility,
+} from './overload.ts';
 import { parseSignature } from './signature.ts';
 
 export interface Definition {
@@ -17,7 +23,8 @@ export interface Definition {
   readonly example?: string;
   readonly nulls?: 'propagate' | 'called';
   readonly errors?: readonly string[];
-  readonly deterministic?: false;
+  /** Only a `stable` function can read the clock. The default is `immutable`. */
+  readonly volatility?: Volatility;
   /** Computes the type of the result if the signature cannot express it. */
   readonly result?: (args: readonly SqlType[]) => SqlType;
   /**
@@ -37,20 +44,26 @@ type Kind = FunctionOverload['kind'];
 function overloads(kind: Kind, definitions: Definitions): readonly FunctionOverload[] {
   return Object.entries(definitions).flatMap(([key, definition]) => {
     const { result, nulls = kind === 'scalar' ? 'propagate' : 'called' } = definition;
-    const { doc, example, errors = [], deterministic = true } = definition;
+    const { doc, example, errors = [], volatility = 'immutable' } = definition;
     const [, list = '', signature] = KEY.exec(key) ?? [];
     const names = list.split(', ');
     const [own = ''] = names;
     const { lower = kind === 'aggregate' ? plain(own) : sameAs(`fn_${own}`) } = definition;
     const shared = {
-      ...{ kind, doc, nulls, errors, deterministic, lower },
+      kind,
+      doc,
+      nulls,
+      errors,
+      volatility,
+      lower,
       ...(example !== undefined && { example }),
     };
     const signatures = [signature ?? [], definition.signatures ?? []].flat();
     return names.flatMap((name) =>
       signatures.map((each) => {
         const parsed = parseSignature(each);
-        return { ...shared, name, signature: each, ...parsed, result: result ?? parsed.result };
+        const id = name + each;
+        return { ...shared, name, id, signature: each, ...parsed, result: result ?? parsed.result };
       }),
     );
   });

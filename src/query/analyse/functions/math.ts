@@ -31,8 +31,12 @@ function logarithm(call: string): SqlTextOf {
 const round: SqlTextOf = ([x = ''], types) => (types.result.kind === 'double' ? `round(${x})` : x);
 
 const roundTo: SqlTextOf = ([a = '', d = ''], types) => {
-  if (types.result.kind !== 'double')
-    return isNumberText(d) ? a : `CASE WHEN ${d} IS NOT NULL THEN ${a} END`;
+  if (types.result.kind !== 'double') {
+    if (isNumberText(d) && !d.includes('-')) return a;
+    const bits = types.result.kind === 'integer' ? 32 : 64;
+    const args = [a, d, bits].map((each) => `CAST(${each} AS BIGINT)`);
+    return `CAST(fn_round_integer(${args.join(', ')}) AS ${physicalType(types.result)})`;
+  }
   return boundBoth(a, d, (x, places) => {
     const factor = `pow(10.0::DOUBLE, ${places})`;
     const scaled = `(round(${x} * ${factor}) / ${factor})`;
@@ -80,7 +84,7 @@ function randomBelow(): readonly FunctionOverload[] {
       signatures: ['(integer) -> integer', '(bigint) -> bigint'],
       doc: 'A random whole number that is at least 0 and less than n.',
       errors: ['bound must be positive'],
-      deterministic: false,
+      volatility: 'volatile',
       lower: sql(([a = ''], types) => {
         const physical = physicalType(types.result);
         const failure = raise('bound must be positive', physical);
@@ -122,7 +126,8 @@ const rounding = scalars({
   },
   'round(integer, integer) -> integer': {
     signatures: ['(bigint, integer) -> bigint', '(double, integer) -> double'],
-    doc: 'Rounds to d decimals, half away from zero.',
+    doc: 'Rounds to d decimals, half away from zero. A negative d rounds to tens, hundreds and so on.',
+    errors: ['numerical overflow: x'],
     example: 'round(3.14159, 2) → 3.14',
     lower: sql(roundTo),
   },
@@ -221,7 +226,7 @@ const bases = scalars({
   },
   'random, rand() -> double': {
     doc: 'A random number that is at least 0 and less than 1, and differs from row to row.',
-    deterministic: false,
+    volatility: 'volatile',
     lower: sameAs('random'),
   },
 });

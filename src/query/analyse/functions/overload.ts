@@ -14,6 +14,7 @@
  * its length would then grow exponentially with nesting. `bound` (sql-text.ts) gives an argument a
  * name that can be repeated.
  */
+import { AssertionError } from '../../../base/assert.ts';
 import type { SqlType, TypeTrait } from '../types.ts';
 
 /** A type with variables. `type` says what the pattern is, and `inner` what is inside of it. */
@@ -35,6 +36,8 @@ export interface Constants {
 export interface CallTypes {
   readonly arguments: readonly SqlType[];
   readonly result: SqlType;
+  /** Whether the call is an aggregate with DISTINCT. */
+  readonly distinct?: boolean;
 }
 
 export type SqlTextOf = (args: readonly string[], types: CallTypes, context: Constants) => string;
@@ -76,8 +79,16 @@ export type Lowering =
   /** Only the name is known. The analyser answers that the function is not supported yet. */
   | { readonly kind: 'not-yet' };
 
+/**
+ * What a function's result depends on besides its arguments, in PostgreSQL's terms: nothing
+ * (`immutable`), the time at which the statement runs (`stable`), or chance (`volatile`).
+ */
+export type Volatility = 'immutable' | 'stable' | 'volatile';
+
 export interface FunctionOverload {
   readonly name: string;
+  /** The name and the signature, which together identify the overload. Fast paths match this. */
+  readonly id: string;
   readonly kind: 'scalar' | 'aggregate' | 'window';
   /** The signature as it is documented, such as `(varchar, bigint) -> varchar`. */
   readonly signature: string;
@@ -92,6 +103,20 @@ export interface FunctionOverload {
   readonly nulls: 'propagate' | 'called';
   /** The texts of the errors that the function can raise. */
   readonly errors: readonly string[];
-  readonly deterministic: boolean;
+  readonly volatility: Volatility;
   readonly lower: Lowering;
+}
+
+const NO_CLOCK: Constants = {
+  get nowNanos(): bigint {
+    throw new AssertionError('a function that reads the clock must be declared stable');
+  },
+};
+
+/**
+ * Returns the constants that a call may read. A function that reads the clock without declaring it
+ * fails in its first test, so its value cannot be frozen in a cached plan unnoticed.
+ */
+export function constantsFor({ volatility }: FunctionOverload, constants: Constants): Constants {
+  return volatility === 'stable' ? constants : NO_CLOCK;
 }

@@ -13,7 +13,7 @@
  */
 import { type Action, databaseResource, tableResource } from '../../../base/caller.ts';
 import type { AccountState } from '../../../catalog/api.ts';
-import { type AnalyseContext, type AnalysedStatement, analyse } from '../../analyse/api.ts';
+import { type AnalysedStatement, analyse } from '../../analyse/api.ts';
 import type { Statement } from '../../parse/api.ts';
 import { CatalogLookup, type Reader } from './catalog-lookup.ts';
 
@@ -30,7 +30,6 @@ interface Around {
 export function analysed(
   tree: Statement,
   { state, caller, action, schema }: Around,
-  context: AnalyseContext,
 ): { readonly statement: AnalysedStatement; readonly lookup: CatalogLookup } {
   const asked = tree.kind === 'explain' ? tree.statement : tree;
   const more = action === undefined ? [] : [action];
@@ -47,7 +46,7 @@ export function analysed(
   // With a database that the client has set, the name may also be that of a table in it.
   const isTable = asked.kind === 'show-columns' && schema && !lookup.database(asked.database.name);
   if (asked.kind === 'show-columns' && !isTable) useTables(lookup, asked.database.name);
-  const statement = analyse(tree, lookup, context);
+  const statement = analyse(tree, lookup);
   if (lookup.uses.length === 0) {
     for (const each of [...more, 'timestream:SelectValues'] as const) lookup.use(each, '*');
   }

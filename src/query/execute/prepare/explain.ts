@@ -4,10 +4,12 @@
  *
  *   the tree of the plan
  *   what each scan reads after pruning
+ *   the fast paths that the statement takes, and those that a hint has disabled
  *   with ANALYZE: the time of each step, and the number of rows and pages (fetched-pages.ts)
  */
 
 import { sumOf } from '../../../base/arithmetic.ts';
+import { FAST_PATHS, type FastPaths } from '../../../base/fast-paths.ts';
 import type { TableEntry } from '../../../catalog/api.ts';
 import type { SnapshotRequest } from '../../../memory/api.ts';
 import { prunedTiles, type TileSources } from '../../../scan/api.ts';
@@ -29,9 +31,23 @@ export function unloadLines(unload: Unload | undefined): readonly string[] {
 }
 
 /** Returns the lines that are known before the statement runs. */
-export function explainLines(plan: QueryPlan, scans: readonly ScanReport[]): readonly string[] {
-  const lines = scans.map(scanLine);
+export function explainLines(
+  plan: QueryPlan,
+  scans: readonly ScanReport[],
+  fastPaths: FastPaths,
+): readonly string[] {
+  const lines = [...scans.map(scanLine), ...fastPathLines(fastPaths)];
   return [...printPlan(plan), ...(lines.length > 0 ? ['', ...lines] : [])];
+}
+
+function fastPathLines({ used, disabled }: FastPaths): readonly string[] {
+  const lines: string[] = [];
+  if (used.size > 0)
+    lines.push(`Fast paths: ${FAST_PATHS.filter((path) => used.has(path)).join(', ')}`);
+  if (disabled.length === FAST_PATHS.length)
+    lines.push('Reference mode: all fast paths are disabled');
+  else if (disabled.length > 0) lines.push(`Disabled fast paths: ${disabled.join(', ')}`);
+  return lines;
 }
 
 function scanLine(report: ScanReport): string {

@@ -7,9 +7,11 @@
  *                              ├ in memory ────► a part, for SQL or for rows as they are
  *                              └ objects too ──► a relation of several branches, for SQL
  */
+
 import { sumOf } from '../../../base/arithmetic.ts';
 import { known } from '../../../base/assert.ts';
 import type { GenerationId } from '../../../base/brand.ts';
+import type { FastPaths } from '../../../base/fast-paths.ts';
 import { ORDERED_SERIES_MAX } from '../../../base/limits/query.ts';
 import type { MagneticStore, ObjectPin } from '../../../magnetic/api.ts';
 import type { MemoryStore } from '../../../memory/api.ts';
@@ -38,6 +40,8 @@ import {
   rowsOf,
   type ScanKernel,
   type Sharing,
+  SIZE_THRESHOLDS,
+  type SizeThresholds,
   sampledValues,
   shareObjects,
   TileDictionaries,
@@ -63,8 +67,8 @@ import { tableRelation } from './table-relation.ts';
 export interface ScanParts {
   readonly memory: MemoryStore;
   readonly magnetic: MagneticStore;
-  /** False has SQL compute everything, for comparison. */
-  readonly kernels?: boolean;
+  /** The default is SIZE_THRESHOLDS. */
+  readonly thresholds?: SizeThresholds;
   /** Decoded objects. Without them SQL reads all objects. */
   readonly residents?: ResidentObjects;
   /** How several processes share the reading of objects; absent if there is only one. */
@@ -87,6 +91,17 @@ const LATE_ROWS_MIN = 500;
 /** Scans that the plan does not have, as parts of relations, get higher numbers. */
 const PLANNED_SCANS_MAX = 2 ** 20;
 
+/** Takes away what only the disabled fast paths use. */
+function withoutDisabled(deps: ScanParts, fastPaths: FastPaths): ScanParts {
+  const { residents, rivals, sharing, ...others } = deps;
+  return {
+    ...others,
+    ...(residents && fastPaths.allows('object_cache') && { residents }),
+    ...(rivals && fastPaths.allows('overlap_check') && { rivals }),
+    ...(sharing && fastPaths.allows('remote_aggregation') && { sharing }),
+  };
+}
+
 interface OpenScan {
   readonly scanned: ScannedTable;
   readonly sources: TileSources;
@@ -101,8 +116,10 @@ export class OpenScans {
   readonly tasks: RowsPart[] = [];
   /** What is read before the statement runs: objects, by this process or by others. */
   readonly parts: Part[] = [];
-  readonly #around: ScanParts;
+  readonly #deps: ScanParts;
   readonly #tiles: TileIndex;
+  readonly #fastPaths: FastPaths;
+  readonly #thresholds: SizeThresholds;
   readonly #held: (() => void)[] = [];
   /** Objects that SQL reads, to be pinned by pinObjects(). */
   readonly #objects: TileObject[] = [];
@@ -117,8 +134,10 @@ export class OpenScans {
   readonly #wanting = new Set<number>();
   #lastScanId = PLANNED_SCANS_MAX;
 
-  constructor(around: ScanParts, tiles: TileIndex) {
-    this.#around = around;
+  constructor(deps: ScanParts, tiles: TileIndex, fastPaths: FastPaths) {
+    this.#deps = fastPaths.disabled.length === 0 ? deps : withoutDisabled(deps, fastPaths);
+    this.#fastPaths = fastPaths;
+    this.#thresholds = deps.thresholds ?? SIZE_THRESHOLDS;
     this.#tiles = tiles;
   }
 
@@ -127,12 +146,13 @@ export class OpenScans {
    * of some.
    */
   add(scanned: ScannedTable): boolean {
-    const { magnetic, brought } = this.#around;
+    const { magnetic, brought } = this.#deps;
     const { scan: scanId, nearest } = scanned.plan;
     if (brought?.groupsOf(scanId) !== undefined) return false;
     const { sources: found } = this.#open(scanned);
     const isFile = (object: TileObject): boolean =>
-      nearest === undefined && isQuickerAsFile(object, scanned.request, scanned.earlyFilters);
+      nearest === undefined &&
+      isQuickerAsFile(object, scanned.request, scanned.earlyFilters, this.#thresholds);
     // Decoded objects of which hot rows may be other versions are compared in memory.
     const files = found.hot.flatMap(({ object }) =>
       object && magnetic.isAtHand(object) && isFile(object) ? object : [],
@@ -143,6 +163,9 @@ export class OpenScans {
     if (others.length > 0) this.#want(scanned, others);
     this.#scans.set(scanId, { scanned, sources });
     this.#asFiles.set(scanId, files.length);
+    if (scanned.plan.filters && hotOf(sources).length > 0) {
+      this.#fastPaths.recordUse(nearest ? 'top_rows' : 'scan_filters');
+    }
     const hot = nearest ? [] : hotOf(sources).map(({ statistics }) => statistics);
     this.sqlRows += rowsOf([...hot, ...objectsOf(sources)]);
     if (sources.objects.length === 0 && sources.contests.length === 0) {
@@ -153,11 +176,12 @@ export class OpenScans {
 
   /** Returns what a thread reads for the scan's kernel, or undefined if the kernel cannot run. */
   kernel(scanned: ScannedTable): GroupsPart | undefined {
-    const { readsParts = false, brought, memory, sharing } = this.#around;
+    const { readsParts = false, brought, memory, sharing } = this.#deps;
     const { scan: scanId, kernel: planned } = scanned.plan;
     const kernel = known(scanned.kernel, 'a kernel');
     const scan = this.#open(scanned);
     const { sources } = scan;
+    if (!this.#mayRead(sources)) return undefined;
     if (kernel.window !== undefined && !this.#isInOrder(scan, kernel)) return undefined;
     const answered = this.#answered(scanned, kernel, sources);
     const rest = answered ? without(sources, answered.objects) : sources;
@@ -176,17 +200,22 @@ export class OpenScans {
     if (!fitsKernel(kernel, extentsOf(all), values)) return undefined;
 
     if (answered) {
+      if (answered.groups.length > 0) this.#fastPaths.recordUse('tile_index');
+      if (answered.summed.length > 0) this.#fastPaths.recordUse('summaries');
       this.#unread.set(scanId, answered.objects);
       this.#objects.push(...answered.summed);
       for (const { bytes } of answered.objects) this.bytes -= bytes;
     }
+    if (rest.contests.length > 0) this.#fastPaths.recordUse('memory_deduplication');
     const summed = answered ? described.summed(answered.summed, sources.hot) : [];
     this.#objects.push(...rest.contests.flatMap((contest) => contest.objects));
     const names = known(planned, 'a kernel').columns.map(({ id }) => columnName(id));
     const part = { kind: 'part', scanId, kernel, names } as const;
     const limited = { ...part, ...(sharing && { groupsBytesMax: sharing.groupsBytesMax }) };
     this.parts.push(...before.map((objects) => ({ ...limited, sources: objects })));
-    const groups = [...(brought?.groupsOf(scanId) ?? []), ...(answered?.groups ?? [])];
+    const remote = brought?.groupsOf(scanId) ?? [];
+    if (remote.length > 0) this.#fastPaths.recordUse('remote_aggregation');
+    const groups = [...remote, ...(answered?.groups ?? [])];
     return {
       ...part,
       sources: [...here, ...summed],
@@ -199,11 +228,16 @@ export class OpenScans {
    * for them. Returns undefined if there are none.
    */
   #answered(scanned: ScannedTable, kernel: ScanKernel, { hot, objects: stored }: TileSources) {
-    const { readsParts, magnetic } = this.#around;
-    const all = [...stored, ...largeObjects(hot)];
+    const { readsParts, magnetic } = this.#deps;
+    const all = [...stored, ...largeObjects(hot, this.#thresholds)];
     if (all.length === 0) return undefined;
-    const facts = knownGroups(kernel, all, scanned.request);
-    const found = readsParts ? summable(scanned, kernel, facts?.rest ?? all) : [];
+    const facts = this.#fastPaths.allows('tile_index')
+      ? knownGroups(kernel, all, scanned.request)
+      : undefined;
+    const found =
+      readsParts && this.#fastPaths.allows('summaries')
+        ? summable(scanned, kernel, facts?.rest ?? all, this.#thresholds)
+        : [];
     // These files are pinned together, whereas parts take turns to read theirs.
     const summed = magnetic.mayKeep([...this.#objects, ...found]) ? found : [];
     const objects = new Set([...(facts?.objects ?? []), ...summed]);
@@ -218,7 +252,7 @@ export class OpenScans {
    */
   rows(scanned: ScannedTable, { columns, filters }: DirectRows): RowsPart | undefined {
     const scan = this.#open(scanned);
-    if (!this.#isInMemory(scan)) return undefined;
+    if (!this.#mayRead(scan.sources) || !this.#isInMemory(scan)) return undefined;
     return this.#rowsPart(scanned, scan.sources, {
       columns: columns.map((column, at) => ({ name: `r${at}`, source: scanned.sourceOf(column) })),
       filters: scanned.filtersOf(filters),
@@ -239,7 +273,7 @@ export class OpenScans {
    */
   pinObjects(): ObjectPin['fetch'] {
     if (this.#objects.length === 0) return undefined;
-    const { fetch, release } = this.#around.magnetic.pin(this.#objects);
+    const { fetch, release } = this.#deps.magnetic.pin(this.#objects);
     this.#held.push(release);
     return fetch;
   }
@@ -252,7 +286,7 @@ export class OpenScans {
   #open(scanned: ScannedTable): OpenScan {
     const earlier = this.#scans.get(scanned.plan.scan);
     if (earlier !== undefined) return { ...earlier, scanned };
-    const { memory, brought, residents, kernels, magnetic, rivals } = this.#around;
+    const { memory, brought, residents, magnetic, rivals } = this.#deps;
     const { plan, table, request } = scanned;
     const residentOf = (object: TileObject) => {
       const columns = columnsIn(object, scanned.measures);
@@ -263,10 +297,14 @@ export class OpenScans {
       table,
       hotRows: (generation: GenerationId, wanted: typeof request) =>
         brought?.snapshot(plan.scan, generation, wanted) ?? memory.snapshot(generation, wanted),
-      ...(kernels !== false && { residentOf }),
+      residentOf,
       ...(rivals && {
-        mayMeet: (generation: GenerationId, object: TileObject) =>
-          brought?.has(plan.scan, generation) === true || rivals.mayMeet(generation, object),
+        mayMeet: (generation: GenerationId, object: TileObject) => {
+          if (brought?.has(plan.scan, generation) || rivals.mayMeet(generation, object))
+            return true;
+          this.#fastPaths.recordUse('overlap_check');
+          return false;
+        },
       }),
     };
     const sources = tileSources(around, request, (snapshot) => {
@@ -274,6 +312,7 @@ export class OpenScans {
     });
     const scan = { scanned, sources };
     this.#scans.set(plan.scan, scan);
+    if (hotOf(sources).some(({ object }) => object)) this.#fastPaths.recordUse('object_cache');
     for (const { object, statistics } of hotOf(sources)) this.bytes += (object ?? statistics).bytes;
     for (const { bytes } of objectsOf(sources)) this.bytes += bytes;
     return scan;
@@ -288,7 +327,7 @@ export class OpenScans {
     kernel: ScanKernel,
     { objects, isRest }: { readonly objects: readonly ObjectSource[]; readonly isRest: boolean },
   ): readonly (readonly ObjectSource[])[] | undefined {
-    const { readsParts = false, residents, sharing } = this.#around;
+    const { readsParts = false, residents, sharing } = this.#deps;
     const { plan, request } = scan.scanned;
     const isSelective = plan.dimensionEquals.length > 0;
     const shared =
@@ -297,23 +336,32 @@ export class OpenScans {
         : undefined;
     const sources = { ...scan.sources, ...(shared && { objects: [] }) };
     this.#isInMemory({ scanned: scan.scanned, sources });
+    if (shared !== undefined) this.#fastPaths.recordUse('remote_aggregation');
     if (shared !== undefined || objects.length === 0) return shared ?? [];
     if (!readsParts || residents === undefined) return undefined;
-    const reading = readingOfObjects(kernel, scan.sources.objects, request, residents.bytesMax);
+    const reading = readingOfObjects(kernel, scan.sources.objects, request, {
+      bytesMax: residents.bytesMax,
+      extractedRowsMax: this.#thresholds.extractedRowsMax,
+    });
     if (reading === 'extracted') return extractingShares(objects);
     if (reading === 'by-sql' && !isRest && !this.#isWorthWaiting(scan)) return undefined;
     const bytes = sumOf(objects, ({ resident }) => residentBytes(resident));
     return bytes > residents.bytesMax ? undefined : objects.map((object) => [object]);
   }
 
+  /** Whether a thread may read the sources itself, which includes deduplicating their rows. */
+  #mayRead({ contests }: TileSources): boolean {
+    return contests.length === 0 || this.#fastPaths.allows('memory_deduplication');
+  }
+
   #described(scanned: ScannedTable): DescribedSources {
-    return new DescribedSources(scanned, this.#around.magnetic);
+    return new DescribedSources(scanned, this.#deps.magnetic);
   }
 
   /** Whether the statement itself has the missing objects decoded, and others then find them. */
   #isWorthWaiting({ scanned, sources }: OpenScan): boolean {
     const objects = this.#described(scanned).objects(kindsOf(sources).objects);
-    return this.#around.residents?.isWorthWaiting(objects) === true;
+    return this.#deps.residents?.isWorthWaiting(objects) === true;
   }
 
   /** Whether all sources are in memory. If not, the missing objects are registered as wanted. */
@@ -334,14 +382,14 @@ export class OpenScans {
     }, 0);
     const rows = rowsOf(hot.map(({ statistics }) => statistics));
     if (late > Math.max(LATE_ROWS_MIN, rows * LATE_SHARE_MAX)) return false;
-    const thread = { slabs: this.#around.memory.slabs, dictionaries: new TileDictionaries() };
+    const thread = { slabs: this.#deps.memory.slabs, dictionaries: new TileDictionaries() };
     const tiles = this.#described(scan.scanned).tiles(hot);
     return tiles.every((tile) => isInOrder(kernel, openTile(thread, tile)));
   }
 
   /** Registers the objects as wanted in memory, once for each scan. */
   #want(scanned: ScannedTable, objects: readonly TileObject[]): void {
-    const { residents, sharing } = this.#around;
+    const { residents, sharing } = this.#deps;
     if (this.#wanting.has(scanned.plan.scan)) return;
     this.#wanting.add(scanned.plan.scan);
     // With more cells, other processes would share the reading.
@@ -354,7 +402,7 @@ export class OpenScans {
   }
 
   #addRelation(scanned: ScannedTable, sources: TileSources): void {
-    const { magnetic } = this.#around;
+    const { magnetic } = this.#deps;
     const decided = this.#decided(scanned, sources);
     const read = decided === undefined ? sources : { ...sources, contests: [] };
     this.#objects.push(...objectsOf(read));
@@ -380,7 +428,7 @@ export class OpenScans {
    * memory. The thread that opens the tiles then finds the newest versions, far faster than SQL.
    */
   #decided(scanned: ScannedTable, all: TileSources): RowsPart | undefined {
-    if (all.contests.length === 0 || this.#around.kernels === false) return undefined;
+    if (all.contests.length === 0 || !this.#mayRead(all)) return undefined;
     const sources = { ...all, hot: [], objects: [] };
     return this.#isInMemory({ scanned, sources }) ? this.#sqlPart(scanned, sources) : undefined;
   }
@@ -398,13 +446,14 @@ export class OpenScans {
     { hot, contests }: TileSources,
     wanted: Pick<RowsPart, 'columns' | 'filters' | 'nearest'>,
   ): RowsPart {
+    if (contests.length > 0) this.#fastPaths.recordUse('memory_deduplication');
     const described = this.#described(scanned);
     const sources = [...described.tiles(hot), ...described.contests(contests)];
     return { kind: 'part', scanId: scanned.plan.scan, sources, ...wanted };
   }
 
   #narrowing({ earlyFilters: filters, plan }: ScannedTable): Pick<RowsPart, 'filters' | 'nearest'> {
-    return this.#around.kernels === false || !filters ? {} : { filters, nearest: plan.nearest };
+    return filters ? { filters, nearest: plan.nearest } : {};
   }
 
   /**
@@ -412,7 +461,7 @@ export class OpenScans {
    * parts that query workers of this process read.
    */
   reports(own: readonly Part[]): readonly ScanReport[] {
-    const { sharing } = this.#around;
+    const { sharing } = this.#deps;
     return [...this.#scans.values()].map((scan) => {
       const { scan: id } = scan.scanned.plan;
       const parts = this.parts.filter(({ scanId }) => scanId === id);

@@ -6,8 +6,9 @@
 
 import type { Action } from '../../../base/caller.ts';
 import { validation } from '../../../base/errors.ts';
+import { FastPaths } from '../../../base/fast-paths.ts';
 import { type AccountCatalog, type AlterTable, decideAlterTable } from '../../../catalog/api.ts';
-import { type Clock, nowNanos } from '../../../host/clock.ts';
+import type { Clock } from '../../../host/clock.ts';
 import type {
   AlteredTable,
   AnalysedQuery,
@@ -15,19 +16,18 @@ import type {
   ResultColumn,
   Unload,
 } from '../../analyse/api.ts';
-import type { ColumnId, Expression } from '../../analyse/typed.ts';
-import { formatDouble } from '../../functions/format-double.ts';
-import { parseStatement } from '../../parse/api.ts';
-import { planQuery, type QueryPlan } from '../../plan/api.ts';
+import { disabledFastPaths, parseStatement } from '../../parse/api.ts';
+import { type PlanContext, planQuery, type QueryPlan } from '../../plan/api.ts';
 import { columnsOf, type FixedResult } from '../run/fixed-pages.ts';
 import { type WireType, wireType } from '../run/page-encoder.ts';
 import { UNLOAD_COLUMNS } from '../unload/files-task.ts';
 import { analysed } from './analyse-allowed.ts';
 import { CatalogLookup, type Reader, type Use } from './catalog-lookup.ts';
 import { catalogRows, type HotTiles } from './catalog-rows.ts';
+import { constantRow } from './constant-row.ts';
 import { explainResult } from './explain.ts';
 import { type SelectedRows, selectedRows } from './selected-rows.ts';
-import type { StatementForms } from './statement-forms.ts';
+import type { FoundQuery, StatementForms } from './statement-forms.ts';
 
 export interface PlanningParts {
   /** The catalog of the account that asks. */
@@ -45,16 +45,6 @@ export interface PlanningParts {
   readonly memory?: HotTiles;
 }
 
-export interface PlanningOptions {
-  /**
-   * Whether kernels may be planned, and scans decide conditions. Otherwise SQL computes everything,
-   * for comparison.
-   */
-  readonly kernels: boolean;
-  /** The value of now() in the statement. */
-  readonly nowNanos: bigint;
-}
-
 export type PlannedStatement = FixedStatement | PlannedQuery | ChangeStatement | AlterStatement;
 
 /** A statement whose rows are known without reading any table. */
@@ -62,6 +52,8 @@ export interface FixedStatement {
   readonly kind: 'fixed';
   readonly result: FixedResult;
   readonly uses: readonly Use[];
+  /** Present if a fast path has computed the rows. */
+  readonly fastPaths?: FastPaths;
 }
 
 /** A statement that changes rows, and answers with their number. */
@@ -80,7 +72,7 @@ export interface AlterStatement {
   readonly uses: readonly Use[];
 }
 
-export interface PlannedQuery extends PlanningOptions {
+export interface PlannedQuery extends PlanContext {
   readonly kind: 'query';
   readonly query: AnalysedQuery;
   readonly plan: QueryPlan;
@@ -109,27 +101,23 @@ export const ALTER_COLUMNS: FixedResult['columns'] = [
 
 const NO_TIMES: PlanningTimes = { parse: 0, analyse: 0, plan: 0 };
 
-/** Throws ValidationException if the statement is wrong. */
+/** `now` is the value of now(). Throws ValidationException if the statement is wrong. */
 export function planStatement(
   sql: string,
   { catalog, caller, schema, clock, forms, memory, plans }: PlanningParts,
-  options: PlanningOptions,
+  now: bigint,
 ): PlannedStatement {
   plans?.inc();
+  const fastPaths = new FastPaths(disabledFastPaths(sql));
+  const context = { nowNanos: now, fastPaths };
   const startMs = clock.elapsedMs();
   const around = { state: catalog.state, caller, schema };
   const again = new CatalogLookup(around.state, caller);
-  const form = options.kernels ? forms?.find(sql, again, options) : undefined;
-  if (form?.known) {
-    const { kernels, nowNanos: now } = options;
-    const { query, plan, uses } = form.known;
-    for (const [action, resource] of uses) again.use(action, resource);
-    const known = { kind: 'query', query, plan, lookup: again } as const;
-    return { ...known, kernels, nowNanos: now, explained: undefined, times: NO_TIMES };
-  }
+  const cached = fastPaths.allows('plan_cache') ? forms?.find(sql, again, context) : undefined;
+  if (cached?.known) return reused(cached.known, again, context);
   const tree = parseStatement(sql);
   const parsedMs = clock.elapsedMs();
-  const { statement, lookup } = analysed(tree, around, options);
+  const { statement, lookup } = analysed(tree, around);
   const analysedMs = clock.elapsedMs();
   if (statement.kind === 'alter-table') {
     const request = alteration(statement, lookup);
@@ -142,16 +130,18 @@ export function planStatement(
   const [parameter] = query.parameters;
   if (parameter) throw validation(`The query has no value for its parameter @${parameter.name}`);
   if (statement.kind === 'change') {
-    const rows = selectedRows(statement.change, lookup, options.nowNanos);
+    const rows = selectedRows(statement.change, lookup, context);
     return { kind: 'change', columns: CHANGE_COLUMNS, rows, uses: lookup.uses };
   }
-  const constants = statement.kind === 'query' ? constantRow(query) : undefined;
+  const mayBeConstant = statement.kind === 'query' && fastPaths.allows('constant_row');
+  const constants = mayBeConstant ? constantRow(query) : undefined;
   if (constants !== undefined) {
-    return { kind: 'fixed', result: constants, uses: lookup.uses };
+    fastPaths.recordUse('constant_row');
+    return { kind: 'fixed', result: constants, uses: lookup.uses, fastPaths };
   }
-  const plan = planQuery(query, options, options);
-  const isKept = statement.kind === 'query' && form?.form !== undefined;
-  if (isKept && !lookup.usesSchema) forms?.keep(sql, form.form, { query, plan }, lookup);
+  const plan = planQuery(query, context);
+  const isKept = statement.kind === 'query' && cached?.form !== undefined;
+  if (isKept && !lookup.usesSchema) forms?.keep(sql, cached.form, { query, plan }, lookup);
   const times = {
     parse: parsedMs - startMs,
     analyse: analysedMs - parsedMs,
@@ -161,9 +151,27 @@ export function planStatement(
   const explained = statement.kind !== 'explain' ? undefined : statement.analyze ? 'run' : 'plan';
   return {
     kind: 'query',
-    ...{ ...options, query, plan, lookup, explained, times },
+    nowNanos: now,
+    fastPaths,
+    query,
+    plan,
+    lookup,
+    explained,
+    times,
     ...(inner.kind === 'unload' && { unload: inner.unload }),
   };
+}
+
+/** Returns the statement of a cached plan. Throws if the caller may not do what it does. */
+function reused(
+  { query, plan, uses }: FoundQuery,
+  lookup: CatalogLookup,
+  { nowNanos, fastPaths }: PlanContext,
+): PlannedQuery {
+  for (const [action, resource] of uses) lookup.use(action, resource);
+  fastPaths.recordUse('plan_cache');
+  const explained = undefined;
+  return { kind: 'query', query, plan, lookup, fastPaths, nowNanos, explained, times: NO_TIMES };
 }
 
 /** Throws the error by which the catalog would refuse the change at present. */
@@ -227,12 +235,13 @@ export interface PrepareOptions {
 /** Returns what PrepareQuery answers for a statement. */
 export function validateStatement(
   sql: string,
-  { catalog, caller, clock }: Pick<PlanningParts, 'catalog' | 'caller' | 'clock'>,
+  { catalog, caller }: Pick<PlanningParts, 'catalog' | 'caller'>,
   options: PrepareOptions = {},
 ): ValidatedStatement {
   const around = { state: catalog.state, caller, ...options };
-  const now = nowNanos(clock);
-  const { statement, lookup } = analysed(parseStatement(sql), around, { nowNanos: now });
+  // An invalid hint is an error of the statement.
+  disabledFastPaths(sql);
+  const { statement, lookup } = analysed(parseStatement(sql), around);
   if (statement.kind === 'unload') {
     const parameters = parametersOf(statement.query);
     return { columns: described(UNLOAD_COLUMNS), parameters, isUnload: true };
@@ -269,29 +278,4 @@ function described(columns: readonly ResultColumn[]): readonly ValidatedColumn[]
 
 function parametersOf({ parameters }: AnalysedQuery): ValidatedStatement['parameters'] {
   return parameters.map(({ name, type }) => ({ name, type: wireType(type) }));
-}
-
-/** Types whose constants are written as the engine writes them. */
-const TYPES: ReadonlySet<string> = new Set(['boolean', 'integer', 'bigint', 'double', 'varchar']);
-
-/**
- * Returns the row of a statement that selects nothing but constants, and undefined for others.
- * Clients send `SELECT 1` to see whether the server answers, so it does not wait for a worker.
- */
-function constantRow({ relation, columns }: AnalysedQuery): FixedResult | undefined {
-  const values = new Map<ColumnId, Expression>();
-  for (let at = relation; at.kind !== 'single-row'; at = at.input) {
-    if (at.kind !== 'extend' && at.kind !== 'project') return undefined;
-    if (at.kind === 'project') continue;
-    for (const { column, expression } of at.additions) values.set(column.id, expression);
-  }
-  const row: (string | null)[] = [];
-  for (const { column } of columns) {
-    const expression = values.get(column.id);
-    if (expression?.kind !== 'literal' || !TYPES.has(expression.type.kind)) return undefined;
-    const { type, value } = expression;
-    const isDouble = type.kind === 'double' && value !== null;
-    row.push(value === null ? null : isDouble ? formatDouble(Number(value)) : String(value));
-  }
-  return { columns, rows: [row] };
 }

@@ -8,8 +8,10 @@
  *
  * Snapshots hold memory, so they are taken last, and released when the statement has ended.
  */
+
 import { known } from '../../../base/assert.ts';
 import { ServiceError } from '../../../base/errors.ts';
+import type { FastPaths } from '../../../base/fast-paths.ts';
 import { GATHER_TRIES_MAX } from '../../../base/limits/cluster.ts';
 import { LARGE_SQL_ROWS_MIN } from '../../../base/limits/query.ts';
 import { nowNanos } from '../../../host/clock.ts';
@@ -18,7 +20,7 @@ import type { ResultColumn, Unload } from '../../analyse/api.ts';
 import { lowerQuery } from '../../lower/api.ts';
 import { type QueryPlan, sqlPlan } from '../../plan/api.ts';
 import type { Statement } from '../run/statement.ts';
-import { type OwnReaders, takeOwnParts } from '../run/who-reads.ts';
+import { nearBins, type OwnReaders, takeOwnParts } from '../run/who-reads.ts';
 import { type FilesTask, UNLOAD_COLUMNS } from '../unload/files-task.ts';
 import type { Use } from './catalog-lookup.ts';
 import type { ScanReport } from './explain.ts';
@@ -80,8 +82,7 @@ export function prepareStatement(
   parts: StatementParts,
   planned?: PlannedStatement,
 ): PreparedStatement {
-  const { kernels = true, clock } = parts;
-  const next = planned ?? planStatement(sql, parts, { kernels, nowNanos: nowNanos(clock) });
+  const next = planned ?? planStatement(sql, parts, nowNanos(parts.clock));
   return next.kind === 'query' ? known(opened(next, parts), 'a statement with its rows') : next;
 }
 
@@ -96,12 +97,13 @@ export async function prepareShared(
   elsewhere: RowsElsewhere,
   planned?: PlannedStatement,
 ): Promise<PreparedStatement> {
-  const options = { kernels: true, nowNanos: nowNanos(parts.clock) };
+  const now = nowNanos(parts.clock);
   let next = planned;
   for (let tries = 0; tries < GATHER_TRIES_MAX; tries++) {
-    next ??= planStatement(sql, parts, options);
+    next ??= planStatement(sql, parts, now);
     if (next.kind !== 'query') return next;
-    const prepared = await openShared(next, parts, { elsewhere, asRows: false });
+    const asRows = !next.fastPaths.allows('remote_aggregation');
+    const prepared = await openShared(next, parts, { elsewhere, asRows });
     if (prepared !== undefined) return prepared;
     next = undefined;
   }
@@ -141,25 +143,29 @@ async function openShared(
 /** Returns undefined if SQL needs rows of which only groups were brought. */
 function opened(planned: PlannedQuery, parts: StatementParts): PreparedStatement | undefined {
   const startMs = parts.clock.elapsedMs();
-  const { unload, query, explained, times } = planned;
+  const { unload, query, explained, times, fastPaths } = planned;
   const { uses } = planned.lookup;
-  const scans = new OpenScans(parts, parts.catalog.state.tiles);
+  const scans = new OpenScans(parts, parts.catalog.state.tiles, fastPaths);
   let prepared: PreparedStatement | undefined;
   try {
     const whole = statementOf(planned, scans);
     if (whole === undefined) return undefined;
-    const { statement, own } = parts.readers
-      ? takeOwnParts(whole.statement, parts.readers)
-      : { ...whole, own: [] };
+    const { statement, own } =
+      parts.readers && fastPaths.allows('parallel_scan')
+        ? takeOwnParts(whole.statement, parts.readers)
+        : { ...whole, own: [] };
+    if (own.length > 0) fastPaths.recordUse('parallel_scan');
+    recordFastPaths(statement, whole.plan, fastPaths);
     const lines = explained && [
       ...unloadLines(unload),
-      ...explainLines(whole.plan, scans.reports(own)),
+      ...explainLines(whole.plan, scans.reports(own), fastPaths),
     ];
     if (lines && explained === 'plan') return { kind: 'fixed', result: explainResult(lines), uses };
     const snapshot = parts.clock.elapsedMs() - startMs;
     prepared = {
       kind: 'query',
-      ...{ planned, uses },
+      planned,
+      uses,
       columns: lines ? explainResult([]).columns : unload ? UNLOAD_COLUMNS : query.columns,
       statement: unload ? { ...statement, files: filesTask(unload, query) } : statement,
       ...(unload && { unloaded: { unload, columns: query.columns } }),
@@ -185,7 +191,7 @@ function statementOf(
   planned: PlannedQuery,
   scans: OpenScans,
 ): { readonly statement: Statement; readonly plan: QueryPlan } | undefined {
-  const { plan, kernels } = planned;
+  const { plan } = planned;
   const { direct, directRows } = plan;
   const types = plan.outputs.map(({ type }) => type);
   const tables = tablesOf(planned, plan);
@@ -197,7 +203,7 @@ function statementOf(
   const [scan] = groups;
   if (direct && scan) return { plan, statement: { kind: 'groups', types, scan, result: direct } };
   const running = new Set(groups.map(({ scanId }) => scanId));
-  const left = sqlPlan(plan, planned, { running, exactScans: kernels });
+  const left = sqlPlan(plan, planned, { running, exactScans: true });
   for (const table of tablesOf(planned, left)) {
     if (table.plan.kernel === undefined && !scans.add(table)) return undefined;
   }
@@ -205,6 +211,24 @@ function statementOf(
   const isLarge = scans.sqlRows >= LARGE_SQL_ROWS_MIN;
   const tasks = [...groups, ...scans.tasks];
   return { plan: left, statement: { kind: 'sql', types, sql, scans: tasks, isLarge } };
+}
+
+/** Records the fast paths that the plan has chosen and that the statement does take. */
+function recordFastPaths(statement: Statement, { scans }: QueryPlan, fastPaths: FastPaths): void {
+  for (const { time, measureNames, dimensionEquals, kernel } of scans) {
+    const predicate = time.from ?? time.until ?? measureNames ?? dimensionEquals[0];
+    if (predicate !== undefined) fastPaths.recordUse('pruning');
+    if (kernel !== undefined) fastPaths.recordUse('kernels');
+    if (kernel?.kernel.window !== undefined) fastPaths.recordUse('lag_kernels');
+    if (kernel?.whole !== undefined) fastPaths.recordUse('two_phase_aggregation');
+  }
+  if (statement.kind === 'rows') {
+    fastPaths.recordUse('direct_rows');
+    if (statement.scan.nearest !== undefined) fastPaths.recordUse('top_rows');
+  } else if (statement.kind === 'groups') {
+    fastPaths.recordUse('direct_groups');
+    if (!nearBins(statement.scan, statement.result).next().done) fastPaths.recordUse('top_bins');
+  }
 }
 
 function filesTask(unload: Unload, { columns }: PlannedQuery['query']): FilesTask {

@@ -7,6 +7,7 @@ import type { Catalog } from '../../../catalog/api.ts';
 import type { MemoryStore } from '../../../memory/api.ts';
 import {
   type BroughtRows,
+  isDivisible,
   type Part,
   type SendingOptions,
   sendParts,
@@ -58,7 +59,7 @@ export class RowsElsewhere {
 
 export function wantedOf({ plan, table, request, kernel, measures }: ScannedTable): WantedRows {
   const columns = measures.map(({ id }) => id);
-  const grouped = kernel?.window === undefined ? kernel : undefined;
+  const grouped = kernel && isDivisible(kernel) ? kernel : undefined;
   return { scanId: plan.scan, table, request, columns, kernel: grouped };
 }
 

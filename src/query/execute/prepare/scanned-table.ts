@@ -2,9 +2,11 @@
  * Describes what a planned scan reads of its table to those who read it: columns by ids of the
  * catalog instead of names, and sources by what they are.
  */
+
 import { larger } from '../../../base/arithmetic.ts';
 import { assertNever, known } from '../../../base/assert.ts';
 import type { Nanos } from '../../../base/brand.ts';
+import { noOtherFields } from '../../../base/fast-paths.ts';
 import { ALL_TIMES } from '../../../base/types.ts';
 import type { SchemaColumn, TableEntry } from '../../../catalog/api.ts';
 import type { MagneticStore } from '../../../magnetic/api.ts';
@@ -12,6 +14,7 @@ import type { SnapshotRequest } from '../../../memory/api.ts';
 import {
   type Contest,
   type ContestSource,
+  coversObject,
   decodableObject,
   dividesBins,
   isSummable,
@@ -23,6 +26,7 @@ import {
   type RowsColumn,
   type ScanFilters,
   type ScanKernel,
+  type SizeThresholds,
   type TileSource,
   type TileSources,
 } from '../../../scan/api.ts';
@@ -86,16 +90,27 @@ export class ScannedTable {
 }
 
 function requestOf(plan: ScanPlan, table: TableEntry, nowNanos: bigint): SnapshotRequest {
+  const { time, measureNames, dimensionEquals, ...others } = plan;
+  // The reader of the rows applies these fields.
+  const {
+    columns: _columns,
+    filters: _filters,
+    nearest: _nearest,
+    kernel: _kernel,
+    ...names
+  } = others;
+  const { scan: _id, table: _table, input: _input, ...rest } = names;
+  noOtherFields(rest);
   const { memoryHours, magneticDays } = table.retention;
   const oldest = nowNanos - BigInt(memoryHours + magneticDays * 24) * HOUR_NANOS;
-  const { from = ALL_TIMES.fromTime, until = ALL_TIMES.untilTime } = plan.time;
+  const { from = ALL_TIMES.fromTime, until = ALL_TIMES.untilTime } = time;
   const fromTime = larger(from, oldest) as Nanos;
   return {
     fromTime,
     untilTime: larger(until, fromTime) as Nanos,
-    ...(plan.measureNames && { measureNames: plan.measureNames }),
+    ...(measureNames && { measureNames }),
     dimensions: new Map(
-      plan.dimensionEquals.map(({ dimension, values }) => [
+      dimensionEquals.map(({ dimension, values }) => [
         known(table.schema.dimensionId(dimension), `dimension ${dimension}`),
         values,
       ]),
@@ -117,9 +132,6 @@ function sourceOf(column: SchemaColumn): KernelColumn {
       return assertNever(column, 'column');
   }
 }
-
-/** A kernel reads as many rows in about the time that opening a summary takes. */
-const SUMMED_ROWS_MIN = 100_000;
 
 /** The length of the spans of most objects of which it is not known. */
 const USUAL_SPAN_NANOS = 3_600_000_000_000n;
@@ -157,22 +169,25 @@ export function summable(
   { request, plan }: ScannedTable,
   kernel: ScanKernel,
   objects: readonly TileObject[],
+  { summaryRowsMin }: SizeThresholds,
 ): readonly TileObject[] {
   if (!isSummable(kernel)) return [];
   // SQL reads the little that is wanted of a small object in no more time.
-  const rowsMin = plan.dimensionEquals.length > 0 ? SUMMED_ROWS_MIN : 0;
+  const rowsMin = plan.dimensionEquals.length > 0 ? summaryRowsMin : 0;
   return objects.filter(
     (object) =>
       object.rows >= rowsMin &&
-      request.fromTime <= object.minTime &&
-      object.maxTime < request.untilTime &&
+      coversObject(object, request, kernel.time) &&
       dividesBins(object.summarySpanNanos ?? USUAL_SPAN_NANOS, kernel),
   );
 }
 
 /** Returns the objects in memory that take longer to read there than their summaries on disk. */
-export function largeObjects(hot: readonly MemorySource[]): readonly TileObject[] {
-  return hot.flatMap(({ object }) => (object && object.rows >= SUMMED_ROWS_MIN ? object : []));
+export function largeObjects(
+  hot: readonly MemorySource[],
+  { summaryRowsMin }: SizeThresholds,
+): readonly TileObject[] {
+  return hot.flatMap(({ object }) => (object && object.rows >= summaryRowsMin ? object : []));
 }
 
 /** Describes the sources of one scan, and numbers them in the order in which it is asked. */

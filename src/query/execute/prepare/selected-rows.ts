@@ -7,7 +7,9 @@
  * The condition is lowered as in a SELECT. So the statement takes exactly the rows that a SELECT
  * with the same condition shows. For UPDATE the file has their new values, too.
  */
+
 import { assert, known } from '../../../base/assert.ts';
+import { FastPaths } from '../../../base/fast-paths.ts';
 import { MEASURE_VALUE_BYTES_MAX } from '../../../base/limits/write.ts';
 import { REPLACED_COLUMN_ID } from '../../../base/load-column.ts';
 import type { TableEntry } from '../../../catalog/api.ts';
@@ -21,7 +23,7 @@ import {
 import type { SnapshotRequest } from '../../../memory/api.ts';
 import type { AnalysedChange, TableRef } from '../../analyse/api.ts';
 import { lowerQuery } from '../../lower/api.ts';
-import { columnName, planQuery } from '../../plan/api.ts';
+import { columnName, type PlanContext, planQuery } from '../../plan/api.ts';
 import type { CatalogLookup } from './catalog-lookup.ts';
 import { ScannedTable } from './scanned-table.ts';
 import { heldBy } from './table-relation.ts';
@@ -58,7 +60,7 @@ const BIGINT = { kind: 'bigint' } as const;
 export function selectedRows(
   change: AnalysedChange,
   lookup: CatalogLookup,
-  nowNanos: bigint,
+  { nowNanos, fastPaths }: PlanContext,
 ): SelectedRows {
   const { kind, table: name, values, isPermanent } = change;
   const position = { id: change.lastColumn + 1, type: BIGINT };
@@ -69,8 +71,10 @@ export function selectedRows(
     aliased: false,
   }));
   const query = { relation: change.rows, columns, parameters: [], lastColumn: position.id };
-  const plan = planQuery({ kind: 'query', ...query }, { nowNanos });
-  const sql = lowerQuery({ ...plan, outputs: [position, ...plan.outputs] }, { nowNanos });
+  // SQL has to read the rows, as only it knows their positions in the file.
+  const context = { nowNanos, fastPaths: new FastPaths([...fastPaths.disabled, 'kernels']) };
+  const plan = planQuery({ kind: 'query', ...query }, context);
+  const sql = lowerQuery({ ...plan, outputs: [position, ...plan.outputs] }, context);
   const scanned = new ScannedTable(known(plan.scans[0], 'a scan'), lookup, nowNanos);
   const { table, request } = scanned;
   const held = scanned.columns.map(({ source }) => heldBy(source));

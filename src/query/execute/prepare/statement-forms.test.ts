@@ -1,11 +1,13 @@
 /**
  * Tests that plans which are made from an earlier one are the same as if planned from the start.
  */
+
 import fc from 'fast-check';
 import { beforeAll, describe, expect, it, test } from 'vitest';
 import { OWNER, START_MS } from '../../../../test/support/new-catalog.ts';
 import { type IngestWorld, newIngest } from '../../../../test/support/new-ingest.ts';
 import { newMagnetic } from '../../../../test/support/new-magnetic.ts';
+import { FastPaths } from '../../../base/fast-paths.ts';
 import { FORM_CONSTANTS_MAX } from '../../../base/limits/query.ts';
 import type { MagneticStore } from '../../../magnetic/api.ts';
 import { CatalogLookup } from './catalog-lookup.ts';
@@ -141,8 +143,10 @@ test('plans of one form are those that planning from the start gives', () => {
 function isKnown(forms: StatementForms, sql: string): boolean {
   const { catalog } = world;
   return (
-    forms.find(sql, new CatalogLookup(catalog.own.state, OWNER), { nowNanos: 0n }).known !==
-    undefined
+    forms.find(sql, new CatalogLookup(catalog.own.state, OWNER), {
+      nowNanos: 0n,
+      fastPaths: new FastPaths(),
+    }).known !== undefined
   );
 }
 

@@ -10,15 +10,17 @@
 
 import { LRUCache } from 'lru-cache';
 import { known } from '../../../base/assert.ts';
+import { noOtherFields } from '../../../base/fast-paths.ts';
 import { FORM_CHARS_MAX, FORM_CONSTANTS_MAX, FORMS_KEPT_MAX } from '../../../base/limits/query.ts';
 import type { TableEntry } from '../../../catalog/api.ts';
-import type { AnalysedQuery } from '../../analyse/api.ts';
-import type { Constants } from '../../analyse/functions/overload.ts';
-import { mapOperands, operandsOf } from '../../analyse/tree.ts';
+import type { ScanKernel } from '../../../scan/api.ts';
+import type { AnalysedQuery, ColumnRef } from '../../analyse/api.ts';
+import { mapOperands, operandsOf, walk, walkExpression } from '../../analyse/tree.ts';
 import type { Expression, ExpressionOf, LiteralValue } from '../../analyse/typed.ts';
 import type { Position } from '../../parse/ast.ts';
-import { readFilters } from '../../plan/kernel-filter.ts';
+import { type Filters, readFilters } from '../../plan/kernel-filter.ts';
 import type { KernelInput } from '../../plan/kernel-input.ts';
+import type { PlanContext } from '../../plan/plan-context.ts';
 import type { QueryPlan } from '../../plan/plan-query.ts';
 import { predicatesOfAll, pruning } from '../../plan/scan-plan.ts';
 import type { CatalogLookup, Use } from './catalog-lookup.ts';
@@ -31,7 +33,7 @@ export interface KnownQuery {
   readonly plan: QueryPlan;
 }
 
-interface FoundQuery extends KnownQuery {
+export interface FoundQuery extends KnownQuery {
   /** What has to be allowed again. */
   readonly uses: readonly Use[];
 }
@@ -42,11 +44,11 @@ interface FoundQuery extends KnownQuery {
  *     form of   … WHERE host = 'a' AND time > from_milliseconds(5) …
  *     bound     'b', 9   ──►   the plan of   … WHERE host = 'b' AND time > from_milliseconds(9) …
  *
- * Only plans of one scan without SQL have a form, and only if their aggregates do not depend on the
- * time of the query. Only kernel-filter.ts and predicate.ts read their conditions, so reading these
- * again with other constants gives the same plan as planning from the start. A constant that does
- * not occur in a condition as it was written, such as the length of a bin or the argument of an
- * aggregate, is fixed: statements of the form all have it.
+ * Only plans of one scan without SQL have a form, and only if nothing but the scan's own conditions
+ * depends on the time of the query or on chance. Only kernel-filter.ts and predicate.ts read these
+ * conditions, so reading them again with other constants gives the same plan as planning from the
+ * start. A constant that does not occur in a condition as it was written, such as the length of a
+ * bin or the argument of an aggregate, is fixed: statements of the form all have it.
  */
 interface PlanForm extends FoundQuery {
   /** The table's schema when the statement was analysed. */
@@ -68,7 +70,7 @@ export class StatementForms {
   find(
     sql: string,
     lookup: CatalogLookup,
-    constants: Constants,
+    context: PlanContext,
   ): { readonly form: StatementForm | undefined; readonly known?: FoundQuery } {
     const form = statementForm(sql);
     const kept = form && this.#kept.get(form.text)?.find((each) => fits(each, form.constants));
@@ -78,22 +80,46 @@ export class StatementForms {
       this.#kept.delete(form.text);
       return { form };
     }
-    const plan = boundPlan(kept, form.constants, constants);
+    const plan = boundPlan(kept, form.constants, context);
     // Without `form` the plan is not kept, because it could not serve other statements either.
     return plan ? { form, known: { query, plan, uses } } : { form: undefined };
   }
 
   /** Keeps the plan if it can serve other statements, too. */
   keep(sql: string, form: StatementForm, { query, plan }: KnownQuery, lookup: CatalogLookup): void {
-    const [scan, ...others] = plan.scans;
-    const schema = scan && lookup.entry(scan.table)?.schema;
-    const input = plan.directRows?.input ?? (plan.direct && scan?.kernel?.input);
-    if (!schema || !input || others.length > 0 || scan.kernel?.readsClock) return;
+    const input = rebindableInput(plan);
+    const schema = input && lookup.entry(input.scan.table)?.schema;
+    if (input === undefined || schema === undefined) return;
     const constants = constantsIn(input, form.constants, positionsOf(sql, form.constants));
     const kept = { query, plan, uses: lookup.uses, schema, input, ...constants };
     const variants = this.#kept.get(form.text) ?? [];
     this.#kept.set(form.text, [kept, ...variants].slice(0, VARIANTS_MAX));
   }
+}
+
+/**
+ * Returns the input whose conditions are read again for each statement, or undefined if anything
+ * else in the plan could differ from one statement to the next.
+ */
+function rebindableInput(plan: QueryPlan): KernelInput | undefined {
+  const { relation, scans, direct, directRows, rewrite, outputs: _outputs, ...rest } = plan;
+  noOtherFields(rest);
+  const [scan, ...others] = scans;
+  const input = directRows?.input ?? (direct && scan?.kernel?.input);
+  if (input === undefined || others.length > 0 || rewrite !== undefined) return undefined;
+  const rebound = new Set<Expression>();
+  for (const condition of input.conditions) {
+    walkExpression(condition, { expression: (each) => rebound.add(each) });
+  }
+  let isReusable = true;
+  const expression = (each: Expression): void => {
+    const volatility = 'overload' in each ? each.overload.volatility : 'immutable';
+    if (volatility === 'immutable' || (volatility === 'stable' && rebound.has(each))) return;
+    isReusable = false;
+  };
+  walk(relation, { expression });
+  if (scan?.kernel !== undefined) walk(scan.kernel.relation, { expression });
+  return isReusable ? input : undefined;
 }
 
 function constantsIn(
@@ -103,12 +129,16 @@ function constantsIn(
 ): Pick<PlanForm, 'free' | 'fixed'> {
   const places = new Map(positions.map((at, number) => [placeOf(at), number]));
   const free = new Map<Expression, number>();
+  /** Constants of which the analyser has made another value than constantIn() would. */
+  const converted = new Set<number>();
   for (const literal of conditions.flatMap(literalsIn)) {
     const number = literal.at && places.get(placeOf(literal.at));
     if (number === undefined) continue;
-    if (constantIn(constants[number]!, literal) === literal.value) free.set(literal, number);
+    if (Object.is(constantIn(constants[number]!, literal), literal.value))
+      free.set(literal, number);
+    else converted.add(number);
   }
-  const found = new Set(free.values());
+  const found = new Set([...free.values()].filter((number) => !converted.has(number)));
   const fixed = constants.flatMap(({ text }, at) => (found.has(at) ? [] : [[at, text] as const]));
   return { free, fixed: new Map(fixed) };
 }
@@ -123,7 +153,7 @@ function fits({ fixed }: PlanForm, constants: FormConstants): boolean {
 function boundPlan(
   { plan, input: planned, free }: PlanForm,
   values: FormConstants,
-  constants: Constants,
+  context: PlanContext,
 ): QueryPlan | undefined {
   const rewrite = (expression: Expression): Expression => {
     if (expression.kind !== 'literal') return mapOperands(expression, rewrite);
@@ -132,17 +162,38 @@ function boundPlan(
     return constant === undefined ? expression : literalOf(constant, expression);
   };
   const input = planned.with(planned.conditions.map(rewrite));
-  const filters = readFilters(input, constants);
+  const filters = readFilters(input, context);
   if (filters === undefined) return undefined;
-  const { scan: id, table, columns, kernel, nearest } = known(plan.scans[0], 'a scan');
-  const skipped = pruning(input.scan, predicatesOfAll(input.conditions, constants));
+  const {
+    scan: id,
+    table,
+    columns,
+    kernel,
+    nearest,
+    ...ofConditions
+  } = known(plan.scans[0], 'a scan');
+  // These fields follow from the conditions, and are computed again.
+  const { input: _input, filters: _filters, time: _time, ...ofSeries } = ofConditions;
+  const { measureNames: _names, dimensionEquals: _dimensions, ...rest } = ofSeries;
+  noOtherFields(rest);
+  const skipped = pruning(input.scan, predicatesOfAll(input.conditions, context));
   const scan = { scan: id, table, columns, input, nearest, ...skipped };
   if (plan.directRows !== undefined) {
     return { ...plan, scans: [scan], directRows: { ...plan.directRows, filters }, rewrite };
   }
   const planKernel = known(kernel, 'a kernel');
-  const bound = { ...planKernel, kernel: { ...planKernel.kernel, ...filters } };
+  const bound = { ...planKernel, kernel: withFilters(planKernel.kernel, filters) };
   return { ...plan, scans: [{ kernel: bound, ...scan }], rewrite };
+}
+
+/** Replaces the filters. The kernel's other fields do not depend on the scan's conditions. */
+function withFilters(kernel: ScanKernel<ColumnRef>, filters: Filters): ScanKernel<ColumnRef> {
+  const { keys, aggregates, window, ...replaced } = kernel;
+  const { time: _time, seriesFilters: _series, rowFilters: _rows, ...rest } = replaced;
+  noOtherFields(rest);
+  const { time, seriesFilters, rowFilters } = filters;
+  const bound = { time, seriesFilters, rowFilters, keys, aggregates };
+  return window === undefined ? bound : { ...bound, window };
 }
 
 function literalOf(constant: FormConstants[number], literal: ExpressionOf<'literal'>): Expression {

@@ -10,12 +10,13 @@
  * The queries that dashboards ask most are little. They never wait for a free worker, so long
  * queries do not delay them.
  */
+
 import { floorDiv, sumOf } from '../../../base/arithmetic.ts';
+import { noOtherFields } from '../../../base/fast-paths.ts';
 import {
   IN_PLACE_CELLS_GUESSED_MAX,
   IN_PLACE_CELLS_MAX,
   IN_PLACE_RESULT_CELLS_MAX,
-  PART_CELLS_MIN,
 } from '../../../base/limits/query.ts';
 import {
   columnsRead,
@@ -25,6 +26,7 @@ import {
   type GroupsPart,
   groupsMax,
   isBySeriesAndTime,
+  isDivisible,
   isInMemory,
   kernelCells,
   narrowed,
@@ -111,6 +113,8 @@ export interface OwnReaders {
   readonly threads: number;
   /** The most bytes of encoded groups of one part. With more, SQL has to be able to spill. */
   readonly groupsBytesMax: number;
+  /** Cells from which a second worker reads a share. */
+  readonly cellsMin: number;
 }
 
 /**
@@ -119,12 +123,14 @@ export interface OwnReaders {
  */
 export function takeOwnParts(
   statement: Statement,
-  { threads, groupsBytesMax }: OwnReaders,
+  readers: OwnReaders,
 ): { readonly statement: Statement; readonly own: readonly Part[] } {
   const own: Part[] = [];
   const rest = <P extends Part>(part: P): P => {
     const parts =
-      'kernel' in part ? groupParts(part, threads, groupsBytesMax) : searchParts(part, threads);
+      'kernel' in part
+        ? groupParts(part, readers)
+        : searchParts(part, readers.threads, readers.cellsMin);
     if (parts.length < 2) return part;
     own.push(...parts);
     return { ...part, sources: [], ...('kernel' in part && { groups: part.groups ?? [] }) };
@@ -151,9 +157,10 @@ export function takeOwnParts(
 export function searchParts(
   part: RowsPart,
   threads: number,
-  cellsMin?: number,
+  cellsMin: number,
 ): readonly RowsPart[] {
-  const { filters, nearest, sources } = part;
+  const { filters, nearest, sources, kind: _kind, scanId: _id, columns: _columns, ...rest } = part;
+  noOtherFields(rest);
   const isSearched = filters && filters.rowFilters.length > 0 && nearest === undefined;
   if (!isSearched || sources.some(({ kind }) => kind === 'contest')) return [];
   return dividedPart(part, threads, cellsMin);
@@ -166,17 +173,16 @@ export function searchParts(
  */
 function groupParts(
   part: GroupsPart,
-  threads: number,
-  groupsBytesMax: number,
+  { threads, groupsBytesMax, cellsMin }: OwnReaders,
 ): readonly GroupsPart[] {
   const { kernel, sources } = part;
   const { keys, aggregates } = kernel;
   // One thread reads this so soon that nothing more has to be known.
-  if (kernelCells(kernel, sources) < PART_CELLS_MIN) return [];
+  if (kernelCells(kernel, sources) < cellsMin) return [];
   if (aggregates.some(({ kind }) => kind === 'time-series')) return [];
-  if (kernel.window !== undefined) return [];
+  if (!isDivisible(kernel)) return [];
   const { groups: _, ...read } = part;
-  const parts = dividedPart({ ...read, groupsBytesMax }, threads);
+  const parts = dividedPart({ ...read, groupsBytesMax }, threads, cellsMin);
   const tiles = sources.filter(isInMemory);
   const cells = kernelCells(kernel, tiles);
   // Tiles are cut between series, so parts share few groups if these have a series and a bin.
@@ -210,15 +216,18 @@ const WIDENING = 8n;
 
 /** Yields windows of growing length. The caller reads everything if none of them is enough. */
 export function* nearBins(part: GroupsPart, direct: DirectResult): Generator<NearBins> {
-  const { order, limit, offset = 0n } = direct;
+  const { order, limit, offset = 0n, mayReadTopBins, ...columns } = direct;
+  // Output columns are computed from one group each.
+  const { outputs: _outputs, computed: _computed, ...rest } = columns;
+  noOtherFields(rest);
   const { kernel, sources, groups } = part;
   const [first] = order;
   const key = first && kernel.keys[first.column];
-  if (limit === undefined || key?.kind !== 'bin') return;
+  if (!mayReadTopBins || limit === undefined || key?.kind !== 'bin') return;
   // Other threads and processes have read their parts completely already.
   if (groups !== undefined || !sources.every(isInMemory)) return;
   // The first rows of a window would lack those before them.
-  if (kernel.window !== undefined) return;
+  if (!isDivisible(kernel)) return;
   const times = timesOf(extentsOf(sources));
   if (times === undefined) return;
   const wanted = limit + offset;

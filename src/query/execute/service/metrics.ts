@@ -5,6 +5,7 @@ import type { Registry } from '../../../host/metrics.ts';
 export interface QueryMetrics {
   readonly queries: Counter<'outcome'>;
   readonly plans: Counter;
+  readonly fastPaths: Counter<'path'>;
   readonly duration: Histogram<'stage'>;
   readonly active: Gauge;
   readonly waiting: Gauge;
@@ -48,6 +49,12 @@ export function queryMetrics(registry: Registry): QueryMetrics {
     plans: new Counter({
       name: 'tessera_query_plans_total',
       help: 'Statements planned; one is planned again only if rows that it reads have moved.',
+      registers,
+    }),
+    fastPaths: new Counter({
+      name: 'tessera_query_fast_paths_total',
+      help: 'Statements that took each fast path.',
+      labelNames: ['path'],
       registers,
     }),
     duration: new Histogram({

@@ -183,9 +183,8 @@ class Queries implements QueryService {
   }
 
   prepare(sql: string, caller: Caller, options?: PrepareOptions): ValidatedStatement {
-    const { catalog: all, clock } = this.#options;
-    const catalog = all.forAccount(caller.accountId);
-    return validateStatement(sql, { clock, catalog, caller }, options);
+    const catalog = this.#options.catalog.forAccount(caller.accountId);
+    return validateStatement(sql, { catalog, caller }, options);
   }
 
   stop(): void {
@@ -264,6 +263,8 @@ class Queries implements QueryService {
       if (read?.unloaded || prepared.kind === 'change') run.waitMs = UNLOAD_CALL_WAIT_MS_MAX;
       this.#runs.add(run);
       metrics.bytesScanned.inc(run.facts.bytesScanned);
+      const fastPaths = isFixed ? prepared.fastPaths : read?.planned.fastPaths;
+      for (const path of fastPaths?.used ?? []) metrics.fastPaths.inc({ path });
       return run;
     } finally {
       metrics.duration.observe({ stage: 'plan' }, (clock.elapsedMs() - startMs) / 1000);

@@ -21,6 +21,8 @@ import {
   RunFailure,
   type SentPartsMetrics,
   type Sharing,
+  SIZE_THRESHOLDS,
+  type SizeThresholds,
   sendParts,
 } from '../../../scan/api.ts';
 import type { PlannedQuery } from '../prepare/plan-statement.ts';
@@ -56,6 +58,8 @@ export interface PreparerOptions {
    * reads all that a kernel has to read here.
    */
   readonly groupsBytesMax?: number;
+  /** The default is SIZE_THRESHOLDS. */
+  readonly thresholds?: SizeThresholds;
   /** The other processes of the cluster; absent if there is only one process. */
   readonly shared?: {
     readonly others: Others;
@@ -85,14 +89,15 @@ export class StatementPreparer {
 
   constructor(options: PreparerOptions) {
     this.#options = options;
-    const { shared, room, groupsBytesMax } = options;
+    const { shared, room, groupsBytesMax, thresholds = SIZE_THRESHOLDS } = options;
+    const cellsMin = thresholds.parallelCellsMin;
     this.#parts = {
       ...options,
       forms: new StatementForms(),
       plans: options.metrics.plans,
       readsParts: shared !== undefined || options.readParts !== undefined,
       ...(shared && { sharing: shared.sharing }),
-      ...(groupsBytesMax && { readers: { threads: room.workers, groupsBytesMax } }),
+      ...(groupsBytesMax && { readers: { threads: room.workers, groupsBytesMax, cellsMin } }),
     };
   }
 

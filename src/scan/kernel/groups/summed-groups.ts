@@ -8,6 +8,7 @@
 
 import { floorTo } from '../../../base/arithmetic.ts';
 import { assert, known } from '../../../base/assert.ts';
+import { noOtherFields } from '../../../base/fast-paths.ts';
 import {
   ALL_TIMES_NANOS,
   type MeasureStatistics,
@@ -44,21 +45,52 @@ export interface SummedObject {
 
 const [SPAN_NANOS_MIN] = SUMMARY_SPANS_NANOS;
 
-/** Returns false if no summary can have what the kernel asks for. */
-export function isSummable({ keys, aggregates, rowFilters, window }: ScanKernel): boolean {
+/**
+ * Returns false if no summary can have what the kernel asks for. A summary knows no single times,
+ * so the caller has to check that the kernel's range of time covers the whole object.
+ */
+export function isSummable(kernel: ScanKernel): boolean {
+  // Series filters are evaluated for each cell of the summary.
+  const {
+    keys,
+    aggregates,
+    rowFilters,
+    window,
+    seriesFilters: _series,
+    time: _time,
+    ...rest
+  } = kernel;
+  noOtherFields(rest);
   if (rowFilters.length > 0 || window !== undefined) return false;
-  if (keys.some((key) => key.kind === 'bin' && key.nanos % SPAN_NANOS_MIN !== 0n)) return false;
-  if (keys.some(({ kind }) => kind === 'value')) return false;
-  return aggregates.every((aggregate) => {
-    if (aggregate.kind === 'count-rows') return true;
-    if (/^(stddev|var|time|percentile|corr|covar|regr)/.test(aggregate.kind)) return false;
-    const { column } = aggregate;
-    if (column.kind === 'computed') {
-      return aggregate.kind !== 'distinct' && seriesChoice(column) !== undefined;
+  return keys.every(isKeyOfCells) && aggregates.every(isInSummary);
+}
+
+function isKeyOfCells(key: KernelKey): boolean {
+  return key.kind === 'series' || (key.kind === 'bin' && key.nanos % SPAN_NANOS_MIN === 0n);
+}
+
+function isInSummary(aggregate: KernelAggregate): boolean {
+  switch (aggregate.kind) {
+    case 'count-rows':
+      return true;
+    case 'distinct':
+      return aggregate.column.kind === 'dimension' || aggregate.column.kind === 'measure_name';
+    case 'count':
+    case 'sum':
+    case 'avg':
+    case 'sum-integer':
+    case 'min':
+    case 'max':
+    case 'first':
+    case 'last': {
+      const { kind: _kind, column, ...rest } = aggregate;
+      noOtherFields(rest);
+      if (column.kind === 'computed') return seriesChoice(column) !== undefined;
+      return column.kind !== 'measure' || column.type === 'double' || column.type === 'bigint';
     }
-    if (aggregate.kind === 'distinct') return column.kind !== 'measure';
-    return column.kind !== 'measure' || column.type === 'double' || column.type === 'bigint';
-  });
+    default:
+      return false;
+  }
 }
 
 /** Returns whether each bin that the kernel groups by consists of whole spans of that length. */
@@ -67,7 +99,9 @@ export function dividesBins(spanNanos: bigint, { keys }: ScanKernel): boolean {
 }
 
 /** Returns filters for the series that a scan wants, as a summary has the others, too. */
-export function wantedSeries({ measureNames, dimensions }: SnapshotRequest): SeriesFilter[] {
+export function wantedSeries(request: SnapshotRequest): SeriesFilter[] {
+  const { measureNames, dimensions, fromTime: _from, untilTime: _until, ...rest } = request;
+  noOtherFields(rest);
   const filterOf = (column: KernelColumn, texts: readonly string[]) =>
     ({ kind: 'text', column, condition: { kind: 'in', texts } }) as const;
   const filters = [...(dimensions ?? [])].map(([dimensionId, texts]) =>

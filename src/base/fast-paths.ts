@@ -1,0 +1,73 @@
+/**
+ * Lists the fast paths of queries. A fast path is an optimisation that computes a result, or part
+ * of one, in another way than the reference: SQL over all rows of each table.
+ *
+ * Every fast path follows three rules:
+ *
+ * 1. It is an allow-list. It destructures everything that it is given and passes the rest to
+ *    `noOtherFields`, so a new field of a plan does not compile until it has decided about it.
+ * 2. It can be disabled for one statement, alone or with all others (query/parse/hints.ts).
+ * 3. It records when it is used. The differential test fails if it never exercises a fast path.
+ */
+
+/** The name of each fast path, as hints, EXPLAIN and metrics spell it, and what it does. */
+export const FAST_PATH_DESCRIPTIONS = [
+  ['plan_cache', 'reuses the plan of an earlier statement that differs only in constants'],
+  ['constant_row', 'answers a SELECT of constants without a query worker'],
+  ['pruning', 'skips tiles, objects and series by predicates on time, measure name and dimensions'],
+  ['scan_filters', 'evaluates other predicates in the scan, before SQL reads the rows'],
+  ['kernels', 'aggregates the columns of tiles in place, without SQL'],
+  ['lag_kernels', 'computes lag() in a kernel, without sorting'],
+  ['two_phase_aggregation', 'lets SQL aggregate the groups of a kernel instead of rows'],
+  ['direct_groups', 'sorts, limits and returns the groups of a kernel without SQL'],
+  ['direct_rows', 'returns rows of tiles without SQL'],
+  ['top_rows', 'reads only the newest or oldest rows for ORDER BY time with LIMIT'],
+  ['top_bins', 'reads only the newest or oldest bins for ORDER BY a bin of time with LIMIT'],
+  ['tile_index', 'takes count(*), min(time) and max(time) of objects from the tile index'],
+  ['summaries', 'aggregates the stored summaries of objects instead of their rows'],
+  ['object_cache', 'reads objects as decoded columns in memory instead of as Parquet files'],
+  ['overlap_check', 'skips deduplication if summaries prove that late rows replace no stored row'],
+  ['memory_deduplication', 'finds the newest version of each row in memory instead of by a join'],
+  ['parallel_scan', 'divides a scan among the query workers'],
+  ['remote_aggregation', 'has other processes of a cluster send groups instead of rows'],
+  [
+    'subquery_comparison',
+    'evaluates IN, ANY and ALL over doubles, arrays and rows without comparing all pairs',
+  ],
+  ['reduce_sum', 'computes a reduce() that only adds for all elements at once'],
+] as const;
+
+export type FastPath = (typeof FAST_PATH_DESCRIPTIONS)[number][0];
+
+export const FAST_PATHS: readonly FastPath[] = FAST_PATH_DESCRIPTIONS.map(([name]) => name);
+
+/** The fast paths that one statement may use, and those that it does use. */
+export class FastPaths {
+  readonly disabled: readonly FastPath[];
+  readonly #used = new Set<FastPath>();
+
+  constructor(disabled: readonly FastPath[] = []) {
+    this.disabled = disabled;
+  }
+
+  allows(path: FastPath): boolean {
+    return !this.disabled.includes(path);
+  }
+
+  recordUse(path: FastPath): void {
+    this.#used.add(path);
+  }
+
+  get used(): ReadonlySet<FastPath> {
+    return this.#used;
+  }
+}
+
+/**
+ * Compiles only if its argument has no fields, not even optional ones. A fast path calls it with
+ * the rest of what it has destructured:
+ *
+ *     const { keys, aggregates, ...rest } = kernel;
+ *     noOtherFields(rest);
+ */
+export function noOtherFields<Rest>(_rest: Rest & Record<keyof Rest, never>): void {}

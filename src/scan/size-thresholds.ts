@@ -1,0 +1,23 @@
+/**
+ * Defines the sizes from which one way of reading rows is faster than another. They never change a
+ * result. The differential test lowers them, so that small tables take the paths of large ones.
+ */
+import { EXTRACTED_ROWS_MAX, PART_CELLS_MIN } from '../base/limits/query.ts';
+
+export interface SizeThresholds {
+  /** Rows of an object that a kernel reads in about the time that opening its summary takes. */
+  readonly summaryRowsMin: number;
+  /** Rows of a cached object that are handed to SQL in the time that opening its file takes. */
+  readonly fileRowsMin: number;
+  /** Rows that a kernel may decode for one statement instead of leaving the objects to SQL. */
+  readonly extractedRowsMax: number;
+  /** Cells from which a second query worker reads a share of a scan. */
+  readonly parallelCellsMin: number;
+}
+
+export const SIZE_THRESHOLDS: SizeThresholds = {
+  summaryRowsMin: 100_000,
+  fileRowsMin: 100_000,
+  extractedRowsMax: EXTRACTED_ROWS_MAX,
+  parallelCellsMin: PART_CELLS_MIN,
+};

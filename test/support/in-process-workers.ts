@@ -1,0 +1,103 @@
+/** Runs statements in this thread, as the query workers of a server do in theirs. */
+import { SUMMARIES_KEPT_BYTES_MAX } from '../../src/base/limits/query.ts';
+import type { Engine } from '../../src/engine/api.ts';
+import { nodeDisk } from '../../src/host/node-disk.ts';
+import { KeptSummaries } from '../../src/magnetic/api.ts';
+import type { LentMemory, MemoryStore, TileImage } from '../../src/memory/api.ts';
+import type { QueryRoom } from '../../src/query/execute/run/engine-room.ts';
+import type { EncodedPage, PageSource } from '../../src/query/execute/run/room-protocol.ts';
+import type { Statement, Work } from '../../src/query/execute/run/statement.ts';
+import { ThreadRun } from '../../src/query/execute/run/thread-run.ts';
+import {
+  type DecodableObject,
+  type Part,
+  type PartRows,
+  type ReadingThread,
+  RunFailure,
+  TileDictionaries,
+} from '../../src/scan/api.ts';
+
+const WHOLE = { rowsMax: Number.POSITIVE_INFINITY, bytesMax: Number.POSITIVE_INFINITY };
+const MANY_ROWS = 100_000;
+
+export interface InProcessOptions {
+  readonly workers: number;
+  /** Wraps all work of the engine, so that a simulation can stop its clock meanwhile. */
+  readonly during?: <T>(work: () => Promise<T>) => Promise<T>;
+  /** Registers what has to happen if the process is killed. Returns a function that cancels this. */
+  readonly onKilled?: (close: () => void) => () => void;
+}
+
+export class InProcessWorkers implements QueryRoom {
+  readonly workers: number;
+  readonly summaryBytesMax = 0;
+  readonly #thread: ReadingThread;
+  readonly #options: InProcessOptions;
+
+  constructor(engine: Engine, { slabs }: MemoryStore, options: InProcessOptions) {
+    const summaries = new KeptSummaries(nodeDisk, SUMMARIES_KEPT_BYTES_MAX);
+    this.workers = options.workers;
+    this.#thread = { engine, slabs, dictionaries: new TileDictionaries(), summaries };
+    this.#options = options;
+  }
+
+  run(statement: Statement, release: () => void): PageSource {
+    return this.#start(statement, release);
+  }
+
+  async read(part: Part, signal: AbortSignal): Promise<PartRows | undefined> {
+    signal.throwIfAborted();
+    return (await this.#start(part, () => {}).page(WHOLE)).read;
+  }
+
+  async decode({ resident: object }: DecodableObject, lent: LentMemory): Promise<TileImage> {
+    const { read } = await this.#start({ kind: 'decode', object, lent }, () => {}).page(WHOLE);
+    return read!.tiles[0]!.image!;
+  }
+
+  #start(work: Work, release: () => void): PageSource {
+    const { during = (each) => each(), onKilled } = this.#options;
+    const run = new ThreadRun(this.#thread, work);
+    let isOver = false;
+    const end = async (): Promise<void> => {
+      if (isOver) return;
+      isOver = true;
+      forget?.();
+      await run.close();
+      release();
+    };
+    // Simulated members share one engine, which would keep the results of those that are killed.
+    const forget = onKilled?.(() => void during(() => run.close()));
+    const page = async (request: Parameters<ThreadRun['page']>[0]): Promise<EncodedPage> => {
+      if (isOver) throw new RunFailure('cancelled', 'cancelled');
+      const answer = await run.page(request);
+      if (answer.kind === 'failed') {
+        await end();
+        throw new RunFailure(answer.failure, answer.text);
+      }
+      if (answer.page.last) await end();
+      return answer.page;
+    };
+    return {
+      page: (request) => during(() => page(request)),
+      cancel: () => void during(end),
+    };
+  }
+}
+
+/** Returns an engine that expects many rows from each scan, and so reads them as runs. */
+export function withManyRows(engine: Engine): Engine {
+  const addScan: Engine['addScan'] = (source) => {
+    if ('rowsKnown' in source) return engine.addScan(source);
+    const { columns } = source;
+    const open = (projected: readonly number[]) => source.open(projected);
+    return engine.addScan({ columns, open, rowsEstimated: MANY_ROWS });
+  };
+  return new Proxy(engine, {
+    get(target, name) {
+      if (name === 'addScan') return addScan;
+      const value = Reflect.get(target, name);
+      return typeof value === 'function' ? value.bind(target) : value;
+    },
+  });
+}
