@@ -1,5 +1,5 @@
 /**
- * `npm run soak -- MINUTES [--seed N]`: runs the tests that make their cases up, with one new seed
+ * `npm run soak -- MINUTES [--seed N] [--trino URL]`: runs the randomised tests, with one new seed
  * after the other, for about as long as it is told. Ends with what it has covered, and with the
  * command that repeats what it has found.
  */
@@ -12,6 +12,7 @@ const { prepare } = createRequire(import.meta.url)('./prepare.cjs');
 /** Each of these runs by itself, so that a soak ends soon after its time is over. */
 const CAMPAIGNS = [
   ['test/sim/'],
+  ['test/differential/differential'],
   ['test/fuzz/'],
   ['test/crash/', 'test/e2e/crash'],
   ['.property.test', 'jetstream-faults', 'written-tables'],
@@ -21,6 +22,7 @@ const CAMPAIGNS = [
 /** Each campaign is longer than in `npm test`, unless the environment says how long. */
 const LENGTHS = {
   TESSERA_SIM_STEPS: '1000',
+  TESSERA_DIFFERENTIAL_QUERIES: '1000',
   TESSERA_FUZZ_SECONDS: '60',
   TESSERA_CRASH_ROUNDS: '20',
   TESSERA_CRASH_LIVES: '60',
@@ -30,18 +32,22 @@ const LENGTHS = {
 };
 
 const { values, positionals } = parseArgs({
-  options: { seed: { type: 'string' } },
+  options: { seed: { type: 'string' }, trino: { type: 'string' } },
   allowPositionals: true,
 });
 const minutes = Number(positionals[0] ?? 10);
 const first = Number(values.seed ?? Math.floor(Math.random() * 1_000_000));
 if (!(minutes > 0) || !Number.isSafeInteger(first)) {
-  console.error('usage: npm run soak -- MINUTES [--seed N]');
+  console.error('usage: npm run soak -- MINUTES [--seed N] [--trino URL]');
   process.exit(2);
 }
 
 prepare();
 process.env = { ...LENGTHS, ...process.env };
+if (values.trino !== undefined) process.env.TESSERA_TRINO_URL = values.trino;
+if (process.env.TESSERA_TRINO_URL === undefined) {
+  console.log('No --trino URL was given, so query results are not compared with Trino.');
+}
 const until = Date.now() + minutes * 60_000;
 const runs = [];
 for (let at = 0; Date.now() < until; at++) {

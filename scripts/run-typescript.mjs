@@ -1,6 +1,6 @@
 /**
- * `npm run sim`: runs test/sim/cell/main.ts, on a version of Node that reads TypeScript. If this one
- * does not, npm brings another one.
+ * Runs a program among the tests, such as the simulation, on a version of Node that reads
+ * TypeScript. If this one does not, npm installs another one.
  */
 import { spawnSync } from 'node:child_process';
 import { createRequire } from 'node:module';
@@ -11,6 +11,6 @@ const { root, prepare } = createRequire(import.meta.url)('./prepare.cjs');
 
 prepare();
 const node = process.features.typescript ? process.execPath : otherNode(NEWEST_NODE);
-const main = join(root, 'test', 'sim', 'cell', 'main.ts');
-const { status } = spawnSync(node, [main, ...process.argv.slice(2)], { stdio: 'inherit' });
+const [main, ...args] = process.argv.slice(2);
+const { status } = spawnSync(node, [join(root, main), ...args], { stdio: 'inherit' });
 process.exitCode = status ?? 1;

@@ -1,0 +1,260 @@
+/**
+ * Runs a database inside the test process, from the product's own modules. Background work does not
+ * start, so the rows stay exactly where a layout has put them, deletion lists included.
+ *
+ * Several query services read the same store. Each is an *executor* with its own settings, which
+ * make it take other paths on the same small tables.
+ */
+import type { LogIndex, ShardId } from '../../src/base/brand.ts';
+import { ServiceError } from '../../src/base/errors.ts';
+import type { FastPath } from '../../src/base/fast-paths.ts';
+import { type Engine, openEngine } from '../../src/engine/api.ts';
+import type { Logger } from '../../src/host/logger.ts';
+import { createRegistry } from '../../src/host/metrics.ts';
+import { nodeDisk } from '../../src/host/node-disk.ts';
+import { systemRandom } from '../../src/host/random.ts';
+import { systemTimers } from '../../src/host/timers.ts';
+import { type MagneticStore, magneticMetrics, RejectedReports } from '../../src/magnetic/api.ts';
+import {
+  createQueryService,
+  type QueryService,
+  queryMetrics,
+} from '../../src/query/execute/api.ts';
+import { registerFunctions } from '../../src/query/functions/register-functions.ts';
+import {
+  type Others,
+  PartRunner,
+  partRunnerMetrics,
+  ResidentObjects,
+  Rivals,
+  SIZE_THRESHOLDS,
+  type SizeThresholds,
+  sentPartsMetrics,
+} from '../../src/scan/api.ts';
+import { rowChanges, TileKeeper, tableChanges, tileSettings } from '../../src/tasks/api.ts';
+import { InPlaceSealer } from '../sim/in-place-sealer.ts';
+import { InProcessWorkers, withManyRows } from '../support/in-process-workers.ts';
+import { OWNER } from '../support/new-catalog.ts';
+import { type IngestWorld, newIngest } from '../support/new-ingest.ts';
+import { newMagnetic } from '../support/new-magnetic.ts';
+import { SPILL_FOLDER } from '../support/spill-folder.ts';
+import { type Result, resultOfPages } from './results.ts';
+
+const MB = 1024 * 1024;
+const LOWERED: SizeThresholds = {
+  summaryRowsMin: 1,
+  fileRowsMin: 1,
+  extractedRowsMax: 1000,
+  parallelCellsMin: 200,
+};
+
+interface ExecutorSettings {
+  readonly thresholds: SizeThresholds;
+  readonly cacheBytes: number;
+  /** Whether another member holds the hot rows, and other processes read the objects. */
+  readonly isRemote?: true;
+}
+
+const EXECUTOR_SETTINGS = {
+  default: { thresholds: SIZE_THRESHOLDS, cacheBytes: 64 * MB },
+  large: { thresholds: LOWERED, cacheBytes: 64 * MB },
+  cold: { thresholds: LOWERED, cacheBytes: 1 },
+  'cold-default': { thresholds: SIZE_THRESHOLDS, cacheBytes: 1 },
+  remote: { thresholds: LOWERED, cacheBytes: 64 * MB, isRemote: true },
+} satisfies Record<string, ExecutorSettings>;
+
+export type Executor = keyof typeof EXECUTOR_SETTINGS;
+export const EXECUTORS = Object.keys(EXECUTOR_SETTINGS) as readonly Executor[];
+
+function unexpected(what: unknown, message?: string): never {
+  throw new Error(`unexpected log line: ${message} ${JSON.stringify(what)}`, { cause: what });
+}
+
+/** The client of a query that fails internally is only told to look into the log. */
+let lastInternalError = '';
+
+const logger = {
+  debug() {},
+  info() {},
+  warn: unexpected,
+  error(fields: { readonly error?: string }) {
+    lastInternalError = String(fields.error).slice(0, 500);
+  },
+} as unknown as Logger;
+
+export class Database {
+  readonly world: IngestWorld;
+  readonly #engine: Engine;
+  readonly #magnetic: MagneticStore;
+  readonly #maintenance: TileKeeper;
+  readonly #overlaps: Rivals;
+  readonly #metrics = queryMetrics(createRegistry());
+  readonly #executors = new Map<Executor, QueryService>();
+  readonly #caches: ResidentObjects[] = [];
+
+  static async open(): Promise<Database> {
+    const magnetic = await newMagnetic();
+    const engine = await openEngine({
+      memoryLimitBytes: 1024 * MB,
+      threads: 1,
+      tempDirectory: SPILL_FOLDER,
+      allowedDirectories: magnetic.engineFolders,
+    });
+    registerFunctions(engine);
+    return new Database(await newIngest(), engine, magnetic);
+  }
+
+  private constructor(world: IngestWorld, engine: Engine, magnetic: MagneticStore) {
+    const { catalog, memory, ingest, clock } = world;
+    this.world = world;
+    this.#engine = engine;
+    this.#magnetic = magnetic;
+    this.#overlaps = new Rivals({ catalog, memory, magnetic, disk: nodeDisk });
+    this.#maintenance = new TileKeeper({
+      catalog,
+      ingest,
+      memory,
+      magnetic,
+      clock,
+      logger,
+      timers: systemTimers,
+      settings: tileSettings({ hotRowsMax: 2_000_000, shards: 1 }),
+      sealer: new InPlaceSealer(engine, memory.slabs),
+      reports: new RejectedReports({
+        sink: { put: async () => {} },
+        clock,
+        logger,
+        random: systemRandom,
+        metrics: magneticMetrics(createRegistry(), () => ({ objects: 0, bytes: 0 })),
+      }),
+      reached: () => {},
+    });
+    for (const name of EXECUTORS) {
+      this.#executors.set(name, this.#newExecutor(EXECUTOR_SETTINGS[name]));
+    }
+  }
+
+  /** Seals the hot rows of a table. With `cut`, newer rows go into a new tile. */
+  async seal(table: string, { cut }: { readonly cut: boolean }): Promise<void> {
+    const { catalog } = this.world;
+    const { id } = catalog.own.table({ database: 'iot', table });
+    for (const tile of catalog.state.tiles.within(id)) {
+      if (tile.active === undefined) continue;
+      await this.#maintenance.between((work) =>
+        cut ? work.relieve(tile.id) : work.seal(tile.id, { roll: true }),
+      );
+    }
+  }
+
+  /** Resolves when the summaries that the overlap check needs have been read. */
+  async settle(): Promise<void> {
+    await this.#overlaps.settled();
+  }
+
+  async query(sql: string, executor: Executor = 'default'): Promise<Result> {
+    const service = this.#executors.get(executor) as QueryService;
+    const { signal } = new AbortController();
+    const request = { sql, caller: OWNER, maxRows: undefined, clientToken: undefined };
+    const pages: string[] = [];
+    try {
+      for (let nextToken: string | undefined; ; ) {
+        const page = await service.query({
+          ...request,
+          nextToken,
+          insights: false,
+          signal: () => signal,
+        });
+        pages.push(Buffer.from(page.rows).toString());
+        page.release?.();
+        nextToken = page.nextToken;
+        if (nextToken === undefined) return resultOfPages(page.columnInfo, pages);
+      }
+    } catch (error) {
+      if (!(error instanceof ServiceError))
+        return { error: String((error as Error).stack), isInternal: true };
+      const isInternal = error.name === 'InternalServerException';
+      return { error: isInternal ? lastInternalError : String(error), isInternal };
+    }
+  }
+
+  /** Runs a statement that has to succeed. */
+  async execute(sql: string): Promise<void> {
+    const result = await this.query(sql);
+    if ('error' in result) throw new Error(`${sql}: ${result.error}`);
+  }
+
+  /** Returns how many statements have taken each fast path. */
+  async fastPathCounts(): Promise<ReadonlyMap<FastPath, number>> {
+    const { values } = await this.#metrics.fastPaths.get();
+    return new Map(values.map(({ labels, value }) => [labels.path as FastPath, value]));
+  }
+
+  async close(): Promise<void> {
+    for (const service of this.#executors.values()) service.stop();
+    await Promise.all(this.#caches.map((cache) => cache.stop()));
+    await this.#maintenance.stop();
+    await this.#engine.close();
+  }
+
+  #newExecutor({ thresholds, cacheBytes, isRemote }: ExecutorSettings): QueryService {
+    const { catalog, memory, clock } = this.world;
+    const magnetic = this.#magnetic;
+    const engine = thresholds === LOWERED ? withManyRows(this.#engine) : this.#engine;
+    const workers = new InProcessWorkers(engine, memory, { workers: 3 });
+    const stores = { catalog, memory, magnetic, clock, timers: systemTimers };
+    const residents = new ResidentObjects({
+      ...stores,
+      bytesMax: cacheBytes,
+      decode: (object, lent) => workers.decode(object, lent),
+      onFailed: unexpected,
+    });
+    this.#caches.push(residents);
+    const runner = new PartRunner({
+      ...stores,
+      residents,
+      threads: workers.workers,
+      groupedCellsMin: 1,
+      read: (part, signal) => workers.read(part, signal),
+      metrics: partRunnerMetrics(createRegistry()),
+      hot: { catalog, isHeld: () => true },
+    });
+    const readParts: Others['readHere'] = (request, signal) => runner.run(request, signal);
+    const alone = { ...stores, olderMembers: () => [], told: async () => {} };
+    return createQueryService({
+      ...stores,
+      residents,
+      thresholds,
+      readParts,
+      logger,
+      rivals: this.#overlaps,
+      room: workers,
+      groupsBytesMax: 64 * MB,
+      metrics: this.#metrics,
+      changeTable: tableChanges(alone),
+      changeRows: rowChanges({
+        ...alone,
+        keeper: this.#maintenance,
+        keepsDeleted: true,
+        isOwned: () => true,
+        reached: () => {},
+      }),
+      ...(isRemote && { shared: clusterOf(readParts) }),
+    });
+  }
+}
+
+/** A cluster in which this member holds no hot rows, and two other processes read for it. */
+function clusterOf(read: Others['readHere']) {
+  const readers = ['first', 'second'];
+  const others: Others = {
+    shards: 1,
+    readers,
+    pass: async () => new Map([[0 as ShardId, 0 as LogIndex]]),
+    isHeld: () => false,
+    holdersOf: () => readers,
+    send: (_name, request, signal) => read(request, signal),
+    readHere: read,
+  };
+  const sharing = { readers: () => readers, cellsMax: 1, groupsBytesMax: 64 * MB };
+  return { others, sharing, metrics: sentPartsMetrics(createRegistry()) };
+}

@@ -1,0 +1,46 @@
+/**
+ * Runs generated queries on every layout, and compares their results with those of the reference
+ * mode. With TESSERA_TRINO_URL, as in a soak, the results are compared with Trino's as well.
+ */
+import { expect, test } from 'vitest';
+import { FAST_PATHS } from '../../src/base/fast-paths.ts';
+import { testSeed } from '../support/test-seed.ts';
+import { type Report, runCampaign, summaryOf } from './campaign.ts';
+
+const QUERIES = Number(process.env['TESSERA_DIFFERENTIAL_QUERIES'] ?? 250);
+const TIMEOUT_MS = 120_000 + QUERIES * 2000;
+/** Three consecutive seeds have datasets with the three lengths of a span. */
+const SEEDS = [0, 1, 2].map((offset) => 3 * testSeed + offset);
+const trinoUrl = process.env['TESSERA_TRINO_URL'];
+
+function expectNoDifference(report: Report): void {
+  console.log(summaryOf(report));
+  expect(report.findings).toEqual([]);
+  // A grammar that produces errors or empty results would compare nothing.
+  expect(report.rejected).toEqual([]);
+  expect(report.empty).toBeLessThan(report.queries / 2);
+}
+
+test(
+  'every path returns the result of the reference mode, and every fast path is taken',
+  async () => {
+    const taken = new Set<string>();
+    for (const seed of SEEDS) {
+      const report = await runCampaign({ seed, queries: QUERIES });
+      expectNoDifference(report);
+      for (const path of report.fastPaths.keys()) taken.add(path);
+    }
+    expect(FAST_PATHS.filter((path) => !taken.has(path))).toEqual([]);
+  },
+  TIMEOUT_MS,
+);
+
+if (trinoUrl !== undefined) {
+  test(
+    'queries return what Trino returns',
+    async () => {
+      expectNoDifference(await runCampaign({ seed: testSeed, queries: QUERIES, trinoUrl }));
+    },
+    TIMEOUT_MS,
+  );
+}

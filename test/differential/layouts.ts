@@ -1,0 +1,163 @@
+/**
+ * Stores the same rows in several tables, each of which has another history. A query has to return
+ * the same result from all of them.
+ */
+import type { Database } from './database.ts';
+import { type Dataset, MEASURES, type MeasureName, type Row } from './dataset.ts';
+
+const RECORDS_PER_REQUEST = 100;
+
+class TableWriter {
+  readonly #database: Database;
+  readonly #table: string;
+
+  constructor(database: Database, table: string) {
+    this.#database = database;
+    this.#table = table;
+  }
+
+  /** `names` has the columns that are written under another name. */
+  async write(rows: readonly Row[], { version = 1, names = {} as Record<string, string> } = {}) {
+    const nameOf = (name: string): string => names[name] ?? name;
+    for (let from = 0; from < rows.length; from += RECORDS_PER_REQUEST) {
+      const Records = rows
+        .slice(from, from + RECORDS_PER_REQUEST)
+        .map((row) => recordOf(row, nameOf));
+      const request = { DatabaseName: 'iot', TableName: this.#table, Records };
+      const answer = await this.#database.world.post(
+        JSON.stringify({ ...request, CommonAttributes: { Version: version } }),
+      );
+      if (!('RecordsIngested' in (answer as object))) throw new Error(JSON.stringify(answer));
+    }
+  }
+
+  seal(options = { cut: true }): Promise<void> {
+    return this.#database.seal(this.#table, options);
+  }
+
+  execute(sql: string): Promise<void> {
+    return this.#database.execute(sql.replace('$table', `iot.${this.#table}`));
+  }
+}
+
+function recordOf(row: Row, nameOf: (name: string) => string): object {
+  const { host, region, measureName, timeMs, measures, value } = row;
+  const dimensions = Object.entries({ host, ...(region && { region }) });
+  const record = {
+    Dimensions: dimensions.map(([name, Value]) => ({ Name: nameOf(name), Value })),
+    MeasureName: measureName,
+    Time: String(timeMs),
+  };
+  if (value !== undefined) return { ...record, MeasureValueType: 'DOUBLE', MeasureValue: value };
+  const MeasureValues = Object.entries(measures).map(([name, Value]) => {
+    return { Name: nameOf(name), Value, Type: MEASURES[name as MeasureName] ?? 'BIGINT' };
+  });
+  return { ...record, MeasureValueType: 'MULTI', MeasureValues };
+}
+
+function bySpan({ rows, startMs, spanMs }: Dataset): readonly (readonly Row[])[] {
+  return [0, 1, 2].map((span) =>
+    rows.filter(({ timeMs }) => Math.floor((timeMs - startMs) / spanMs) === span),
+  );
+}
+
+/** Returns the row with values that must appear in no result. */
+function stale(row: Row): Row {
+  if (row.value !== undefined) return { ...row, value: '-1000' };
+  return { ...row, measures: { d: '-1000', n: '-1000', s: 'stale', counter: '-1000' } };
+}
+
+const HISTORIES = {
+  /** All rows are in one generation of the memory store. */
+  async hot(table, { rows }) {
+    await table.write(rows);
+  },
+
+  /** Each span is one object with a summary. */
+  async sealed(table, dataset) {
+    for (const rows of bySpan(dataset)) {
+      await table.write(rows);
+      await table.seal();
+    }
+  },
+
+  /** The older rows are in one object, and the newest are hot. */
+  async tiered(table, dataset) {
+    const [first = [], second = [], third = []] = bySpan(dataset);
+    await table.write([...first, ...second]);
+    await table.seal();
+    await table.write(third);
+  },
+
+  /** Hot rows fill gaps in an object, and replace some of its rows by newer versions. */
+  async late(table, { rows }) {
+    const isReplaced = (at: number): boolean => at % 23 === 0;
+    const isLate = (at: number): boolean => at % 29 === 1;
+    await table.write(
+      rows.flatMap((row, at) => (isReplaced(at) ? stale(row) : isLate(at) ? [] : row)),
+    );
+    await table.seal({ cut: false });
+    await table.write(rows.filter((_, at) => isReplaced(at) || isLate(at)).reverse(), {
+      version: 2,
+    });
+  },
+
+  /** One host is loaded after the others were sealed, so its rows share only times with theirs. */
+  async backfilled(table, { rows }) {
+    await table.write(rows.filter(({ host }) => host !== 'b'));
+    await table.seal({ cut: false });
+    await table.write(rows.filter(({ host }) => host === 'b'));
+  },
+
+  /** Objects have deletion lists, which also remove their first and last rows and a whole series. */
+  async deleted(table, dataset) {
+    for (const rows of bySpan(dataset)) {
+      const some = [...rows.filter((_, at) => at % 40 === 0), ...rows.slice(-1)];
+      const cpu = some.filter(({ value }) => value === undefined).map(stale);
+      await table.write([
+        ...rows,
+        ...cpu.map((row) => ({ ...row, timeMs: row.timeMs + 100 })),
+        ...cpu.map((row) => ({ ...row, host: 'gone', timeMs: row.timeMs - 100 })),
+      ]);
+      await table.seal();
+    }
+    await table.execute("DELETE FROM $table WHERE s = 'stale'");
+  },
+
+  /** Columns were renamed, one was dropped, and an UPDATE has corrected values. */
+  async renamed(table, dataset) {
+    const [first = [], second = [], third = []] = bySpan(dataset);
+    const before = [...first, ...second].map((row) => {
+      if (row.value !== undefined) return row;
+      const counter = String(Number(row.measures.counter) + (row.host === 'b' ? 7 : 0));
+      return { ...row, measures: { ...row.measures, counter, noise: '1' } };
+    });
+    await table.write(before, { names: { host: 'machine', d: 'd_old', n: 'n_old' } });
+    await table.seal();
+    await table.execute("UPDATE $table SET counter = counter - 7 WHERE machine = 'b'");
+    await table.execute('ALTER TABLE $table RENAME COLUMN machine TO host');
+    await table.execute('ALTER TABLE $table RENAME COLUMN d_old TO d');
+    await table.execute('ALTER TABLE $table RENAME COLUMN n_old TO n');
+    await table.execute('ALTER TABLE $table DROP COLUMN noise');
+    await table.write(third);
+  },
+} satisfies Record<string, (table: TableWriter, dataset: Dataset) => Promise<void>>;
+
+/** The name of a layout is also that of its table in the database `iot`. */
+export type Layout = keyof typeof HISTORIES;
+export const LAYOUTS = Object.keys(HISTORIES) as readonly Layout[];
+
+export async function loadLayouts(database: Database, dataset: Dataset): Promise<void> {
+  const { catalog, clock } = database.world;
+  clock.set(dataset.endMs);
+  for (const [index, layout] of LAYOUTS.entries()) {
+    await catalog.own.createTable({
+      database: 'iot',
+      table: layout,
+      retention: { memoryHours: 30 * 24, magneticDays: 365 },
+      ...(index % 2 === 1 && { partitionKey: { kind: 'dimension', name: 'host' } }),
+    });
+    await HISTORIES[layout](new TableWriter(database, layout), dataset);
+  }
+  await database.settle();
+}

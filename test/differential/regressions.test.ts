@@ -1,0 +1,65 @@
+/** Runs queries that have had wrong results on every layout and executor. */
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { FAST_PATHS } from '../../src/base/fast-paths.ts';
+import { Database, EXECUTORS } from './database.ts';
+import { datasetOf, HOUR_MS } from './dataset.ts';
+import { LAYOUTS, loadLayouts } from './layouts.ts';
+import { difference } from './results.ts';
+
+const dataset = datasetOf(0);
+const LAG = 'lag(counter) OVER (PARTITION BY host, region, measure_name ORDER BY time)';
+let database: Database;
+
+beforeAll(async () => {
+  database = await Database.open();
+  await loadLayouts(database, dataset);
+});
+afterAll(() => database.close());
+
+async function expectSameEverywhere(sql: string): Promise<void> {
+  const expected = await database.query(`/*+ NO_FAST_PATHS */ ${sql.replace('$table', 'iot.hot')}`);
+  expect(expected).toHaveProperty('rows');
+  const how = { isOrdered: false, approximate: [true, true] };
+  for (const layout of LAYOUTS) {
+    for (const executor of EXECUTORS) {
+      const actual = await database.query(sql.replace('$table', `iot.${layout}`), executor);
+      expect(difference(expected, actual, how), `${layout}, ${executor}`).toBeUndefined();
+    }
+  }
+}
+
+test.each([
+  'SELECT count(*) FROM (SELECT time > ago(30m) AS recent FROM $table) WHERE recent',
+  'SELECT sum(d) FROM $table WHERE (time > ago(90m)) = true',
+  `SELECT count(*), max(time) FROM (SELECT *, ${LAG} AS before FROM $table) WHERE counter < before`,
+  'SELECT corr(n, d) FILTER (WHERE b), regr_slope(counter, n) FILTER (WHERE b) FROM $table',
+  'SELECT max(host, 3), min(s, 3) FROM $table GROUP BY hour(time)',
+  'SELECT count(*) FROM $table GROUP BY GROUPING SETS ((), ())',
+])('%s', expectSameEverywhere);
+
+test('a predicate above lag() follows the clock when the query is repeated', async () => {
+  const sql = `SELECT sum(counter - before) FROM (SELECT *, ${LAG} AS before FROM $table) WHERE time > ago(2h)`;
+  await expectSameEverywhere(sql);
+  database.world.clock.advance(HOUR_MS);
+  await expectSameEverywhere(sql);
+});
+
+test('a disabled fast path is not taken, and EXPLAIN says so', async () => {
+  const explain = async (hint: string) => {
+    const result = await database.query(`EXPLAIN ${hint} SELECT count(*) FROM iot.sealed`, 'large');
+    return 'rows' in result
+      ? result.rows.flat().filter((line) => /fast path/i.test(String(line)))
+      : result;
+  };
+  expect(await explain('')).toEqual([expect.stringContaining('tile_index')]);
+  expect(await explain('/*+ NO_FAST_PATHS(tile_index, object_cache) */')).toEqual([
+    'Fast paths: kernels, direct_groups, summaries',
+    'Disabled fast paths: tile_index, object_cache',
+  ]);
+  expect(await explain('/*+ NO_FAST_PATHS */')).toEqual([
+    'Reference mode: all fast paths are disabled',
+  ]);
+  expect(await explain(`/*+ NO_FAST_PATHS(${FAST_PATHS.join(',')}) */`)).toEqual(
+    await explain('/*+ NO_FAST_PATHS */'),
+  );
+});
