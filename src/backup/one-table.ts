@@ -1,10 +1,12 @@
 /** Reduces the metadata of a restored moment to one table, so that only its rows are needed. */
+
 import {
   type CatalogRecord,
   type CatalogState,
   catalogModel,
   type TableEntry,
 } from '../catalog/api.ts';
+import { foldOrSkip } from '../substrate/metadata/api.ts';
 
 /** The most that the API allows. */
 const MAGNETIC_DAYS_MAX = 73_000;
@@ -30,5 +32,5 @@ export function withOneTable(state: CatalogState, { id, retention }: TableEntry)
       retention: { ...retention, magneticDays: MAGNETIC_DAYS_MAX },
     },
   ];
-  return records.reduce((all, record) => catalogModel.fold(all, record), state);
+  return records.reduce((all, record) => foldOrSkip(catalogModel, all, record), state);
 }

@@ -66,10 +66,17 @@ export type {
   Tag,
   Tags,
 } from './entries.ts';
+export { type Erasure, type ErasureParty, erasureOf } from './erasures.ts';
 export { joinedFaults, joinedLines } from './fold-batch-loads.ts';
 export { type CatalogOptions, createCatalog } from './folded-catalog.ts';
 export { missingTable } from './missing.ts';
-export { type CatalogRecord, RECORDS_FORMAT, type TileRecord } from './records.ts';
+export {
+  type CatalogRecord,
+  COMMIT_PROTOCOL_FORMAT,
+  MUTATIONS_FORMAT,
+  RECORDS_FORMAT,
+  type TileRecord,
+} from './records.ts';
 export type { SavedView } from './saved-view.ts';
 export type {
   AttributeMapping,
@@ -94,6 +101,7 @@ export {
   type SchemaColumn,
   TableSchema,
 } from './table-schema.ts';
+export { areEpochsCurrent, type ReadSet, readSetOf } from './tile-commit.ts';
 export type {
   PolicyVersion,
   SealedSecret,

@@ -9,11 +9,12 @@
  *     { databases: [DatabaseJson], account, scheduledQueries: [ScheduledQueryJson],
  *       batchLoads: [BatchLoadEntry], tables: [TableJson], tiles, next, shards, owners,
  *       accounts: [[digits, { databases, account, scheduledQueries, batchLoads, users }]],
- *       users: [UserEntry], areSeparate, changes: [{ id, rows, atMs }] }
+ *       users: [UserEntry], areSeparate, changes: [{ id, rows, atMs }], epochs, erasures }
  *
  * The first four members belong to the server's own account, and those in `accounts` to others.
  * The tables of a database follow from the list of tables. Maps are written as lists of pairs.
  */
+
 import type { DatabaseId, ShardId, TableId } from '../base/brand.ts';
 import { PersistentMap } from '../base/persistent-map.ts';
 import type { MetadataModel } from '../substrate/metadata/api.ts';
@@ -27,10 +28,12 @@ import {
   EMPTY_CATALOG,
 } from './catalog-state.ts';
 import { type AccountKey, type DatabaseEntry, OWN_ACCOUNT, type TableEntry } from './entries.ts';
+import { type Erasure, withRequest } from './erasures.ts';
 import { foldCatalog } from './fold-catalog.ts';
 import type { CatalogRecord } from './records.ts';
 import type { ScheduledQueryEntry } from './scheduled-query.ts';
 import { type SchemaJson, TableSchema } from './table-schema.ts';
+import type { EpochKey } from './tile-commit.ts';
 import type { UserEntry } from './user.ts';
 
 type TagsJson = readonly (readonly [key: string, value: string])[];
@@ -66,6 +69,9 @@ interface CatalogJson extends AccountJson {
   readonly areSeparate?: boolean;
   /** Present from version 7 on. */
   readonly changes?: CatalogState['changes'];
+  /** These are optional in version 9, and releases before the commit protocol ignore them. */
+  readonly epochs?: readonly (readonly [EpochKey, number])[];
+  readonly erasures?: readonly Erasure[];
 }
 
 const EMPTY_ACCOUNT_JSON = accountToJson(EMPTY_ACCOUNT);
@@ -133,6 +139,8 @@ function toJson(state: CatalogState): CatalogJson {
     accounts: Object.entries(others),
     areSeparate: state.areSeparate,
     changes: state.changes,
+    epochs: [...state.epochs],
+    erasures: state.erasures,
   };
 }
 
@@ -180,12 +188,22 @@ function fromJson(json: CatalogJson): CatalogState {
     accounts: PersistentMap.of(accounts),
     areSeparate: json.areSeparate ?? false,
     changes: json.changes ?? [],
+    epochs: new Map(json.epochs),
+    erasures: json.erasures ?? erasuresOf(json.changes ?? []),
     tables: PersistentMap.of(tables),
     tiles: tileIndexFromJson(json.tiles),
     next: json.next,
     shards: json.shards ?? 1,
     owners: new Map(json.owners),
   };
+}
+
+/** Earlier releases do not record which erasures are completed, so all of them are done once more. */
+function erasuresOf(changes: CatalogState['changes']): readonly Erasure[] {
+  return changes.reduce<readonly Erasure[]>(
+    (all, { purged, atMs }) => (purged === undefined ? all : withRequest(all, purged, atMs)),
+    [],
+  );
 }
 
 function accountFromJson(

@@ -11,14 +11,17 @@
  * Ids count up and are never reused, so a new table with the name of a deleted one is a different
  * table.
  */
+
 import { known } from '../base/assert.ts';
 import type { DatabaseId, ShardId, TableId, TileId } from '../base/brand.ts';
 import { PersistentMap } from '../base/persistent-map.ts';
 import { TileIndex } from '../tiles/api.ts';
 import { type AccountSettings, INITIAL_ACCOUNT_SETTINGS } from './account-settings.ts';
 import type { AccountKey, DatabaseEntry, TableEntry } from './entries.ts';
+import type { Erasure } from './erasures.ts';
 import type { BatchLoads } from './fold-batch-loads.ts';
 import type { ScheduledQueries } from './fold-scheduled-queries.ts';
+import type { EpochKey } from './tile-commit.ts';
 import type { UserEntry } from './user.ts';
 
 /** What belongs to all accounts together. */
@@ -58,11 +61,11 @@ export interface CatalogState extends SharedState {
   readonly accounts: PersistentMap<AccountKey, AccountPart>;
   /** Whether databases were made since accounts have databases of their own. */
   readonly areSeparate: boolean;
-  /**
-   * Statements that have changed rows lately, so that none is carried out twice, and that it is
-   * known which files have rows that are to be in none.
-   */
+  /** Statements that have changed rows lately, so that none is carried out twice. */
   readonly changes: readonly RowsChangeDone[];
+  readonly epochs: ReadonlyMap<EpochKey, number>;
+  /** The erasures that are not completed. */
+  readonly erasures: readonly Erasure[];
 }
 
 export interface RowsChangeDone {
@@ -92,6 +95,8 @@ export const EMPTY_CATALOG: CatalogState = {
   accounts: PersistentMap.empty(),
   areSeparate: false,
   changes: [],
+  epochs: new Map(),
+  erasures: [],
   tables: PersistentMap.empty(),
   tiles: TileIndex.empty,
   shards: 1,

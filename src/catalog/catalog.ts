@@ -5,6 +5,7 @@
  * Timestream, where it is known. Results that ingest has to expect (a type conflict, a full schema,
  * a deleted table) are return values.
  */
+
 import type { GenerationId, ShardId, TableId, TileId } from '../base/brand.ts';
 import type { AccountSettings, AccountSettingsUpdate } from './account-settings.ts';
 import type {
@@ -15,6 +16,7 @@ import type {
 } from './batch-load.ts';
 import type { AccountState, CatalogState } from './catalog-state.ts';
 import type { DatabaseEntry, MagneticWrites, Retention, TableEntry, Tag, Tags } from './entries.ts';
+import type { ErasureProgress } from './erasures.ts';
 import type { TableChange, TileRecord } from './records.ts';
 import type { SavedView } from './saved-view.ts';
 import type {
@@ -247,10 +249,23 @@ export interface Catalog {
   extendSchema(table: TableId, additions: SchemaAdditions): Promise<ExtendOutcome>;
 
   /**
-   * Changes a table's tiles. `decide` returns a record for the newest state, or undefined to change
-   * nothing; it may be called several times.
+   * Commits a change of a table's tiles (tile-commit.ts). `decide` returns a record for the newest
+   * state, or undefined to change nothing; it may be called several times. A record without a read
+   * set has read only that state.
+   *
+   * Resolves with whether the record was committed. If the log does not answer, this waits until the
+   * outcome is known, so a rejection means that nothing has changed. Only a caller that nothing
+   * depends on may set `leavesUnknown`, and gets a rejection instead.
    */
-  changeTiles(decide: (state: CatalogState) => TileRecord | undefined): Promise<CatalogState>;
+  changeTiles(
+    decide: (state: CatalogState) => TileRecord | undefined,
+    options?: { readonly leavesUnknown?: boolean },
+  ): Promise<boolean>;
+
+  /** Makes all running commits of the table fail, so that none can refer to an existing upload. */
+  fenceCommits(table: TableId): Promise<void>;
+
+  recordErasure(progress: ErasureProgress): Promise<void>;
 
   /** Sets the number of shards if it has not been set yet, and returns the number that applies. */
   fixShards(shards: number): Promise<number>;

@@ -2,9 +2,10 @@
  * How a record changes the catalog's state. This depends on nothing else: a snapshot plus the
  * records after it give the same state in every process.
  *
- * Records are not checked: decide-*.ts made them for exactly this state, and a record that does not
- * fit is a bug.
+ * Folding throws if a record does not apply: CommitConflict if its read set is out of date, and
+ * otherwise because of a bug. The metadata log then does not append the record, or skips it.
  */
+
 import { assert } from '../base/assert.ts';
 import { CHANGES_REMEMBERED_MAX } from '../base/limits/write.ts';
 import {
@@ -17,9 +18,11 @@ import {
   withTable,
 } from './catalog-state.ts';
 import { type AccountKey, type DatabaseEntry, OWN_ACCOUNT } from './entries.ts';
+import { withProgress, withRequest } from './erasures.ts';
 import { changedAccount } from './fold-account.ts';
 import { foldTiles } from './fold-tiles.ts';
-import type { AccountRecord, CatalogRecord, DatabaseGiven } from './records.ts';
+import type { AccountRecord, CatalogRecord, DatabaseGiven, RowsChanged } from './records.ts';
+import { checkReadSet, type EpochKey } from './tile-commit.ts';
 
 export function foldCatalog(state: CatalogState, record: CatalogRecord): CatalogState {
   switch (record.kind) {
@@ -29,22 +32,21 @@ export function foldCatalog(state: CatalogState, record: CatalogRecord): Catalog
     }
     case 'shards-fixed':
       return { ...state, shards: record.shards };
-    case 'shard-owned':
-      return { ...state, owners: new Map(state.owners).set(record.shard, record.owner) };
+    case 'shard-owned': {
+      const owners = new Map(state.owners).set(record.shard, record.owner);
+      return withEpoch({ ...state, owners }, `shard ${record.shard}`, record.epoch);
+    }
     case 'generation-opened':
     case 'generation-frozen':
     case 'tile-cut':
     case 'tile-sealed':
     case 'tile-divided':
     case 'tiles-merged':
+      checkReadSet(state, record);
       return foldTiles(state, record);
-    case 'rows-changed': {
-      const { id, rows, atMs, purged } = record;
-      const done = { rows, atMs, ...(id && { id }), ...(purged && { purged }) };
-      const isKept = id !== undefined || purged !== undefined;
-      const changes = isKept ? [...state.changes, done] : state.changes;
-      return { ...foldTiles(state, record), changes: changes.slice(-CHANGES_REMEMBERED_MAX) };
-    }
+    case 'rows-changed':
+      checkReadSet(state, record);
+      return withBookkeeping(foldTiles(state, record), record);
     case 'of-account':
       return foldAccount(state, record.account, record.record);
     case 'account-moved':
@@ -56,6 +58,26 @@ export function foldCatalog(state: CatalogState, record: CatalogRecord): Catalog
   }
 }
 
+function withBookkeeping(state: CatalogState, record: RowsChanged): CatalogState {
+  const { id, rows, atMs, purged, fence, erasure } = record;
+  let { changes, erasures } = state;
+  if (id !== undefined || purged !== undefined) {
+    const done = { rows, atMs, ...(id && { id }), ...(purged && { purged }) };
+    changes = [...changes, done].slice(-CHANGES_REMEMBERED_MAX);
+  }
+  if (purged !== undefined) erasures = withRequest(erasures, purged, atMs);
+  if (erasure !== undefined) erasures = withProgress(erasures, erasure);
+  const after = { ...state, changes, erasures };
+  return fence === undefined ? after : withEpoch(after, `table ${fence.table}`, fence.epoch);
+}
+
+function withEpoch(state: CatalogState, key: EpochKey, epoch: number | undefined): CatalogState {
+  const epochs = new Map(state.epochs);
+  if (epoch === undefined) epochs.delete(key);
+  else epochs.set(key, epoch);
+  return { ...state, epochs };
+}
+
 function foldAccount(
   state: CatalogState,
   account: AccountKey,
@@ -65,7 +87,10 @@ function foldAccount(
   const { tables, tiles, shards, owners, next } = after;
   const isSeparate = record.kind === 'database-created' && record.isSeparate === true;
   const areSeparate = state.areSeparate || isSeparate;
-  return withPart({ ...state, areSeparate, tables, tiles, shards, owners, next }, after);
+  const folded = withPart({ ...state, areSeparate, tables, tiles, shards, owners, next }, after);
+  return record.kind === 'table-deleted'
+    ? withEpoch(folded, `table ${record.id}`, undefined)
+    : folded;
 }
 
 /** Gives all that belongs to the server's own account to another one, which has nothing yet. */

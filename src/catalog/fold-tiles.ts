@@ -1,6 +1,5 @@
 /**
- * Applies records to the tile index. Whether a tile may change in this way was decided when the
- * record was made.
+ * Applies records to the tile index. Throws if the result would break an invariant of the index.
  */
 import { assert, assertNever, known } from '../base/assert.ts';
 import type { Nanos, TileId } from '../base/brand.ts';

@@ -6,20 +6,29 @@
  * The catalog keeps only the state before the last record, from which followers can learn what a
  * deleted table was.
  */
+
 import type { ShardId, TableId } from '../base/brand.ts';
 import { ServiceError } from '../base/errors.ts';
 import type { Clock } from '../host/clock.ts';
-import { type Metadata, MetadataContended } from '../substrate/metadata/api.ts';
+import { type Metadata, MetadataContended, OutcomeUnknown } from '../substrate/metadata/api.ts';
 import type { AccountCatalog, Catalog, CatalogChange } from './catalog.ts';
 import { changeOf } from './catalog-change.ts';
 import type { CatalogState } from './catalog-state.ts';
 import type { Decision } from './decision.ts';
 import { type AccountKey, OWN_ACCOUNT, type TableEntry } from './entries.ts';
+import type { ErasureProgress } from './erasures.ts';
 import { FoldedAccount } from './folded-account.ts';
-import type { CatalogRecord, TileRecord } from './records.ts';
+import type { CatalogRecord, RowsChanged, TileRecord } from './records.ts';
 import type { ExtendOutcome } from './schema-additions.ts';
 import { SchemaExtender } from './schema-extender.ts';
 import type { SchemaAdditions } from './table-schema.ts';
+import {
+  areEpochsCurrent,
+  CommitConflict,
+  type EpochKey,
+  readSetOf,
+  tilesOf,
+} from './tile-commit.ts';
 
 export interface CatalogOptions {
   readonly metadata: Metadata<CatalogState, CatalogRecord>;
@@ -96,8 +105,48 @@ class FoldedCatalog implements Catalog {
     return this.#extender.extend(table, additions);
   }
 
-  changeTiles(decide: (state: CatalogState) => TileRecord | undefined): Promise<CatalogState> {
-    return this.#change(decide);
+  async changeTiles(
+    decide: (state: CatalogState) => TileRecord | undefined,
+    { leavesUnknown = false } = {},
+  ): Promise<boolean> {
+    for (;;) {
+      let isDecided = false;
+      try {
+        await this.#metadata.change((state) => {
+          const record = withReadSet(state, decide(state));
+          isDecided = record !== undefined;
+          return record;
+        });
+        return isDecided;
+      } catch (error) {
+        if (error instanceof CommitConflict) return false;
+        if (!(error instanceof OutcomeUnknown) || leavesUnknown) throw clientError(error);
+        if (await error.resolve()) return true;
+      }
+    }
+  }
+
+  async fenceCommits(table: TableId): Promise<void> {
+    await this.#change((state) => {
+      if (!state.tables.has(table)) return undefined;
+      return {
+        ...this.#noRows(),
+        fence: { table, epoch: this.#nextEpoch(state, `table ${table}`) },
+      };
+    });
+  }
+
+  async recordErasure(erasure: ErasureProgress): Promise<void> {
+    await this.#change(() => ({ ...this.#noRows(), erasure }));
+  }
+
+  #noRows(): RowsChanged {
+    return { v: 1, kind: 'rows-changed', rows: 0, atMs: this.#clock.nowMs(), tiles: [] };
+  }
+
+  /** The position in the log keeps epochs ascending even if an older snapshot has lost them. */
+  #nextEpoch({ epochs }: CatalogState, key: EpochKey): number {
+    return Math.max((epochs.get(key) ?? 0) + 1, this.#metadata.position);
   }
 
   async fixShards(shards: number): Promise<number> {
@@ -111,7 +160,10 @@ class FoldedCatalog implements Catalog {
   }
 
   async ownShard(shard: ShardId, owner: string): Promise<void> {
-    await this.#change(() => ({ v: 1, kind: 'shard-owned', shard, owner }));
+    await this.#change((state) => {
+      const epoch = this.#nextEpoch(state, `shard ${shard}`);
+      return { v: 1, kind: 'shard-owned', shard, owner, epoch };
+    });
   }
 
   async settleAccounts(served: readonly string[]): Promise<void> {
@@ -155,9 +207,24 @@ class FoldedCatalog implements Catalog {
     try {
       return await this.#metadata.change(decide);
     } catch (error) {
-      if (!(error instanceof MetadataContended)) throw error;
-      const message = 'Too many changes are being made at once. Retry the request.';
-      throw new ServiceError('ThrottlingException', message, { cause: error });
+      throw clientError(error);
     }
   }
+}
+
+/** Returns undefined if an epoch of the record's read set has been raised. */
+function withReadSet(state: CatalogState, record: TileRecord | undefined): TileRecord | undefined {
+  if (record === undefined) return undefined;
+  if (record.read !== undefined) return areEpochsCurrent(state, record.read) ? record : undefined;
+  const tiles = tilesOf(record);
+  const table = tiles[0] === undefined ? undefined : state.tiles.tile(tiles[0])?.table;
+  return table === undefined ? record : { ...record, read: readSetOf(state, { table, tiles }) };
+}
+
+/** A client that is told to retry resolves an unknown outcome itself, as requests are idempotent. */
+function clientError(error: unknown): unknown {
+  if (error instanceof OutcomeUnknown) return error.cause;
+  if (!(error instanceof MetadataContended)) return error;
+  const message = 'Too many changes are being made at once. Retry the request.';
+  return new ServiceError('ThrottlingException', message, { cause: error });
 }

@@ -6,13 +6,16 @@
  * A kind of record that has been released keeps its meaning. A changed kind gets a new version, and
  * the program continues to read the old one.
  */
+
 import type { DatabaseId, GenerationId, ShardId, TableId, TileId } from '../base/brand.ts';
 import type { DeletedRowsJson, TileObjectJson } from '../tiles/api.ts';
 import type { AccountSettings } from './account-settings.ts';
 import type { BatchLoadDefinition, BatchLoadStep, LoadModel } from './batch-load.ts';
 import type { AccountKey, MagneticWrites, PartitionKey, Retention, Tag } from './entries.ts';
+import type { ErasureProgress } from './erasures.ts';
 import type { ScheduledQueryDefinition, ScheduledRun } from './scheduled-query.ts';
 import type { SchemaAdditions } from './table-schema.ts';
+import type { ReadSet } from './tile-commit.ts';
 import type { UserEntry } from './user.ts';
 
 /**
@@ -20,7 +23,11 @@ import type { UserEntry } from './user.ts';
  * of a cluster has to know before one of them may write it. Members tell each other which one they
  * know.
  */
-export const RECORDS_FORMAT = 5;
+export const RECORDS_FORMAT = 6;
+/** Members from this format on know all kinds of records that statements write. */
+export const MUTATIONS_FORMAT = 5;
+/** Members from this format on state their read sets, and take part in erasures. */
+export const COMMIT_PROTOCOL_FORMAT = 6;
 
 interface RecordOf<Kind extends string> {
   readonly v: 1;
@@ -183,17 +190,22 @@ export interface AccountChanged extends RecordOf<'account-changed'> {
   readonly settings: AccountSettings;
 }
 
+interface TileCommit<Kind extends string> extends RecordOf<Kind> {
+  /** What the author has read. It is absent in records of releases before the commit protocol. */
+  readonly read?: ReadSet;
+}
+
 /**
  * `generation` accepts the tile's writes from now on. The active generation, if there is one, is
  * frozen.
  */
-export interface GenerationOpened extends RecordOf<'generation-opened'> {
+export interface GenerationOpened extends TileCommit<'generation-opened'> {
   readonly tile: TileId;
   readonly generation: GenerationId;
 }
 
 /** The tile's active generation is frozen, and the next write opens a new one. */
-export interface GenerationFrozenRecord extends RecordOf<'generation-frozen'> {
+export interface GenerationFrozenRecord extends TileCommit<'generation-frozen'> {
   readonly tile: TileId;
 }
 
@@ -201,7 +213,7 @@ export interface GenerationFrozenRecord extends RecordOf<'generation-frozen'> {
  * A tile is cut above its newest row. The part below `at` keeps the tile's id and rows; the part
  * above is empty, and is divided in space.
  */
-export interface TileCutRecord extends RecordOf<'tile-cut'> {
+export interface TileCutRecord extends TileCommit<'tile-cut'> {
   readonly tile: TileId;
   /** Nanoseconds as decimal text. */
   readonly at: string;
@@ -215,7 +227,7 @@ export interface TileCutRecord extends RecordOf<'tile-cut'> {
 }
 
 /** Objects replace generations and other objects of the tile. */
-export interface TileSealedRecord extends RecordOf<'tile-sealed'> {
+export interface TileSealedRecord extends TileCommit<'tile-sealed'> {
   readonly tile: TileId;
   readonly generations: readonly GenerationId[];
   readonly removed: readonly string[];
@@ -228,7 +240,7 @@ export interface TileSealedRecord extends RecordOf<'tile-sealed'> {
  * A statement has changed rows: objects of any number of tiles give way to others. This is one
  * record, so that no query sees a part of the change.
  */
-export interface RowsChanged extends RecordOf<'rows-changed'> {
+export interface RowsChanged extends TileCommit<'rows-changed'> {
   /** The number of changed rows. */
   readonly rows: number;
   /** The token by which a repeated statement is recognised; absent if its client gave none. */
@@ -237,10 +249,16 @@ export interface RowsChanged extends RecordOf<'rows-changed'> {
   /** The table whose rows are to go from all files, too, after a permanent DELETE. */
   readonly purged?: TableId;
   readonly tiles: readonly Pick<TileSealedRecord, 'tile' | 'removed' | 'added' | 'deleted'>[];
+  /**
+   * The following steps of garbage collection change no rows. They have this kind of record because
+   * earlier releases ignore unknown fields but not unknown kinds, so one can still roll back.
+   */
+  readonly fence?: { readonly table: TableId; readonly epoch: number };
+  readonly erasure?: ErasureProgress;
 }
 
 /** A tile is divided in time, between its objects. */
-export interface TileDividedRecord extends RecordOf<'tile-divided'> {
+export interface TileDividedRecord extends TileCommit<'tile-divided'> {
   readonly tile: TileId;
   /** Ascending nanoseconds as decimal text. */
   readonly cuts: readonly string[];
@@ -249,7 +267,7 @@ export interface TileDividedRecord extends RecordOf<'tile-divided'> {
 }
 
 /** Tile `a` takes over the objects of `b` and its place in time and space. */
-export interface TilesMerged extends RecordOf<'tiles-merged'> {
+export interface TilesMerged extends TileCommit<'tiles-merged'> {
   readonly a: TileId;
   readonly b: TileId;
 }
@@ -266,6 +284,8 @@ export interface ShardsFixed extends RecordOf<'shards-fixed'> {
 export interface ShardOwned extends RecordOf<'shard-owned'> {
   readonly shard: ShardId;
   readonly owner: string;
+  /** It is absent in records of releases before the commit protocol. */
+  readonly epoch?: number;
 }
 
 export type TileRecord =

@@ -22,7 +22,13 @@ import { assert } from '../base/assert.ts';
 import type { GenerationId, ShardId, TableId, TileId } from '../base/brand.ts';
 import { ServiceError } from '../base/errors.ts';
 import { ROUTING_ATTEMPTS_MAX } from '../base/limits/write.ts';
-import { type Catalog, missingTable, type TableEntry } from '../catalog/api.ts';
+import {
+  type Catalog,
+  type CatalogState,
+  missingTable,
+  type TableEntry,
+  type TileRecord,
+} from '../catalog/api.ts';
 import {
   type MemoryStore,
   NotOwner,
@@ -153,19 +159,21 @@ function markStored(
 
 /** Opens the first generation of a tile whose rows have all been sealed, or the one after another. */
 async function openGeneration(catalog: Catalog, tile: TileId, after?: GenerationId): Promise<void> {
-  await catalog.changeTiles((state) => {
+  const decide = (state: CatalogState): TileRecord | undefined => {
     const now = state.tiles.tile(tile);
     // If the tile is gone, or has such a generation by now, the row is simply routed again.
     if (now === undefined || now.active !== after) return undefined;
     const generation = state.next.tile as number as GenerationId;
     return { v: 1, kind: 'generation-opened', tile, generation };
-  });
+  };
+  // The write fails if the log does not answer, and an empty generation does no harm.
+  await catalog.changeTiles(decide, { leavesUnknown: true });
 }
 
 /**
  * Holds tiles while they are changed in a way that a concurrent write would disturb: rows for a
- * held tile wait to be routed. A hold lasts as long as writing one record to the metadata log,
- * which is some milliseconds.
+ * held tile wait to be routed. A hold lasts until the outcome of one metadata record is known,
+ * which takes some milliseconds unless the log is unavailable.
  */
 export class TileHolds {
   readonly #held = new Map<TileId, Promise<void>>();

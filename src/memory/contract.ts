@@ -276,11 +276,6 @@ export interface MemoryStore {
   disown(shard: ShardId): Promise<void>;
   isOwned(shard: ShardId): boolean;
   /**
-   * Returns a number that stays the same for as long as the generation's shard is owned without a
-   * break, and undefined while it is not owned.
-   */
-  tenureOf(generation: GenerationId): number | undefined;
-  /**
    * Applies the entries that the shard's owner writes, from the shard's current position on; does
    * nothing while the shard is owned here. Resolves when the follower is closed, or some time after
    * this process took the shard over; rejects when the log cannot be read. Frozen generations are

@@ -169,10 +169,6 @@ class HotTiles implements MemoryStore {
     return this.#shards.get(shard)?.isOwned ?? false;
   }
 
-  tenureOf(generation: GenerationId): number | undefined {
-    return this.#generations.get(generation)?.shard.tenure;
-  }
-
   replicate(shard: ShardId, follower: LogFollower): Promise<void> {
     return this.#shard(shard).replicate(follower);
   }

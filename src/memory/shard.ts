@@ -109,10 +109,6 @@ export class Shard implements TileLog {
     return this.#isMakingRoom || !(this.#refusal instanceof NotOwner);
   }
 
-  get tenure(): number | undefined {
-    return this.isOwned ? this.#turn : undefined;
-  }
-
   /**
    * Whether rows of the generation are only in the log so far, because there was no room for them.
    */

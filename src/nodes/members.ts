@@ -93,9 +93,9 @@ export class Members {
     return [this.self, ...others].sort((a, b) => (a.name < b.name ? -1 : 1));
   }
 
-  /** Names of the members that do not know the RECORDS_FORMAT of this one. */
-  get older(): readonly string[] {
-    const older = this.present.filter(({ recordsFormat }) => recordsFormat < RECORDS_FORMAT);
+  /** Returns the names of the members whose RECORDS_FORMAT is lower than this one. */
+  olderThan(format: number): readonly string[] {
+    const older = this.present.filter(({ recordsFormat }) => recordsFormat < format);
     return older.map(({ name }) => name);
   }
 

@@ -37,6 +37,8 @@ export async function openCatalogMetadata(
       objects: storage.objects,
       snapshotAtEnd: storage.cluster === undefined,
       onSnapshotFailed: (err) => logger.error({ err }, 'metadata snapshot failed'),
+      onSkipped: ({ reason: err, ...record }) =>
+        logger.error({ err, ...record }, 'a metadata record does not apply and was skipped'),
       onLost: (cause) => fatal(logger, cause, 'the metadata cannot be followed any more; stopping'),
     });
   try {

@@ -2,9 +2,11 @@
  * Opens the hot rows of a server. A single server owns all of them, with one log. In a cluster each
  * member owns some of the shards and has replicas of others (docs/internals/shards.md).
  */
+
 import type { LogIndex, ShardId } from '../base/brand.ts';
 import { SHARD_WATCH_MS } from '../base/limits/cluster.ts';
 import type { Catalog } from '../catalog/api.ts';
+import { MUTATIONS_FORMAT } from '../catalog/api.ts';
 import type { Clock } from '../host/clock.ts';
 import type { HttpPost } from '../host/http-post.ts';
 import type { Logger } from '../host/logger.ts';
@@ -48,8 +50,8 @@ export interface Rows {
   readonly catalogBarrier: CatalogBarrier | undefined;
   /** The other processes that hold and read rows; undefined for a single server. */
   readonly others: Others | undefined;
-  /** Names of the members that could not read a record of changed rows. */
-  olderMembers(): readonly string[];
+  /** Names of the members whose RECORDS_FORMAT is lower; by default than that of mutations. */
+  olderMembers(format?: number): readonly string[];
   /** Describes the processes that store rows. */
   members(): readonly MemberReport[];
   /**
@@ -167,7 +169,7 @@ export async function shareRows(
     shards,
     others,
     catalogBarrier,
-    olderMembers: () => members.older,
+    olderMembers: (format = MUTATIONS_FORMAT) => members.olderThan(format),
     members: () => members.all.map(reportOf),
     clockAheadMs: () => members.clockAheadMs,
     written: { glance: () => glanceAt(members, clock), ends: pass },

@@ -19,6 +19,7 @@
  * the load. An UNDELETE is about these if its condition names that column, and else about the
  * others.
  */
+import { known } from '../base/assert.ts';
 import type { TileId } from '../base/brand.ts';
 import { REPLACED_COLUMN_ID } from '../base/load-column.ts';
 import { type CatalogState, missingTable } from '../catalog/api.ts';
@@ -195,10 +196,11 @@ export class ChangedObjects {
     // What a DELETE names includes the rows of the list, so the others are those of the base.
     const source = named.wanted === 'others' ? (object.base ?? object) : object;
     return await keeper.between(async (work) => {
-      const isThere = concerned(catalog.state, this.#change).some((each) => each.basis === basis);
-      return isThere
-        ? await work.rewrite(this.#change.table, { ...source, columns }, named)
-        : undefined;
+      const { state } = catalog;
+      if (!concerned(state, this.#change).some((each) => each.basis === basis)) return undefined;
+      // The object may be newer than the statement, and have dimensions that its plan does not know.
+      const table = known(state.tables.get(this.#change.table.id), 'the table');
+      return await work.rewrite(table, { ...source, columns }, named);
     });
   }
 

@@ -11,6 +11,7 @@
  *
  * Rows that are written while the statement runs may count as earlier or as later ones.
  */
+import { known } from '../base/assert.ts';
 import type { GenerationId, TileId } from '../base/brand.ts';
 import { ServiceError, validation } from '../base/errors.ts';
 import {
@@ -18,7 +19,14 @@ import {
   CHANGE_REPEATED_MS_MAX,
   CHANGE_TRIES_MAX,
 } from '../base/limits/write.ts';
-import type { Catalog, CatalogState, TileRecord } from '../catalog/api.ts';
+import {
+  areEpochsCurrent,
+  type Catalog,
+  type CatalogState,
+  type ReadSet,
+  readSetOf,
+  type TileRecord,
+} from '../catalog/api.ts';
 import type { Timers } from '../host/timers.ts';
 import type { MemoryStore } from '../memory/api.ts';
 import type { ChangeRows, RowsChange } from '../query/execute/api.ts';
@@ -74,7 +82,9 @@ class RowChange {
   readonly #outcomes = new Map<string, Outcome>();
   /** How long the record is that the outcomes make. */
   #recordBytes = 0;
-  /** Whether the record has been given to the metadata, and they have not answered. */
+  /** The schema and the epochs with which the outcomes were computed. */
+  #read: ReadSet | undefined;
+  /** Whether a commit has begun and not ended, which only a stopping server leaves so. */
   #isRecording = false;
   /** Later changes with the same id are the same statement, however long this one takes. */
   readonly #sinceMs: number;
@@ -104,7 +114,6 @@ class RowChange {
       if (decision.rows === 0) this.#checkPurged();
       return decision.rows;
     } finally {
-      // After a failure the record may exist, and objects that no tile has do no harm.
       if (!this.#isRecording) this.#retireOthers(decision?.record);
     }
   }
@@ -158,7 +167,9 @@ class RowChange {
   async #findOutcomes(): Promise<void> {
     for (;;) {
       this.#checkSignal();
-      const all = concerned(this.#options.catalog.state, this.#change);
+      const { state } = this.#options.catalog;
+      const all = concerned(state, this.#change);
+      this.#refreshRead(state);
       const next = all.find(({ basis }) => !this.#outcomes.has(basis));
       if (next === undefined) return;
       const outcome = await this.#objects.outcomeOf(next);
@@ -166,6 +177,16 @@ class RowChange {
       this.#outcomes.set(next.basis, outcome);
       if (outcome.isChanged) this.#measure(outcome);
     }
+  }
+
+  /** After a fence the garbage collector may delete all objects that were written so far. */
+  #refreshRead(state: CatalogState): void {
+    if (this.#read !== undefined && !areEpochsCurrent(state, this.#read)) {
+      this.#retireOthers(undefined);
+      this.#outcomes.clear();
+      this.#recordBytes = 0;
+    }
+    this.#read = readSetOf(state, { table: this.#change.table.id, tiles: [] });
   }
 
   /** Throws ValidationException if the change is too large for one record. */
@@ -177,20 +198,25 @@ class RowChange {
     throw validation(`The statement changes rows all over a very large table. ${advice}`);
   }
 
-  /** Resolves with undefined if there are objects whose outcome is not known. */
+  /** Resolves with undefined after a conflict, or if there are objects whose outcome is not known. */
   async #record(): Promise<Decision | undefined> {
+    const { catalog, clock } = this.#options;
+    const { table, schema, epochs } = known(this.#read, 'a read set');
     let decision: Decision | undefined;
-    await this.#options.catalog.changeTiles((state) => {
+    const isCommitted = await catalog.changeTiles((state) => {
       const earlier = this.#earlierRows(state);
       decision =
         earlier === undefined
-          ? decide(state, this.#change, this.#outcomes, this.#options.clock.nowMs())
+          ? decide(state, this.#change, this.#outcomes, clock.nowMs())
           : { rows: earlier, record: undefined };
-      this.#isRecording = decision?.record !== undefined;
-      return decision?.record;
+      const record = decision?.record;
+      this.#isRecording = record !== undefined;
+      if (record === undefined) return undefined;
+      const tiles = record.tiles.map(({ tile }) => tile);
+      return { ...record, read: { ...readSetOf(state, { table, tiles }), schema, epochs } };
     });
     this.#isRecording = false;
-    return decision;
+    return isCommitted || decision?.record === undefined ? decision : undefined;
   }
 
   /** Gives up the new objects that are not in the record. */

@@ -5,7 +5,7 @@
  *
  * Without frozen generations all objects of the tile are written anew: a compaction.
  */
-import type { GenerationId } from '../base/brand.ts';
+import { assert } from '../base/assert.ts';
 import { LOAD_COLUMN_ID, REPLACED_COLUMN_ID } from '../base/load-column.ts';
 import type { TableEntry } from '../catalog/api.ts';
 import { type MagneticStore, type ObjectLayout, objectLayout } from '../magnetic/api.ts';
@@ -24,7 +24,6 @@ export interface SealSources {
 }
 
 export interface SealPlan {
-  readonly generations: readonly GenerationId[];
   /** Objects that may be replaced. */
   readonly objects: readonly TileObject[];
   /** Returns the order for the sealing thread, or undefined when there are no rows. */
@@ -33,8 +32,12 @@ export interface SealPlan {
 
 export function planSeal({ table, tile, snapshots, keepsReplaced }: SealSources): SealPlan {
   const objects = snapshots.length === 0 ? tile.objects : overlapping(tile, snapshots);
+  const { dimensions } = table.schema;
+  assert(
+    objects.every((object) => object.dimensions.every((id) => id < dimensions.length)),
+    'the schema has all dimensions of the objects that are rewritten',
+  );
   return {
-    generations: tile.frozen,
     objects,
     order(magnetic, objectRowsMax) {
       const rows =

@@ -151,6 +151,7 @@ describe.each(['before', 'after'])(
       await catalog.changeTiles(() => ({ v: 1, kind: 'generation-frozen', tile: id }));
       if (when === 'before') await memory.disown(SHARD);
       const seal = async () => {
+        await catalog.ownShard(SHARD, 'test');
         await memory.own(SHARD, log);
         return { written: [], displaced: [], replaced: [], rejected: [] };
       };

@@ -11,16 +11,23 @@
  *   divide, merge   record
  *
  * Each step is durable before the next begins. After a crash the next need of the tile takes up the
- * work (a frozen generation is sealed), and the next start collects what no record names (drafts,
- * objects). Only one process works on a tile: the one that owns it when the record is decided. Hot
- * rows are sealed only by one that has owned them ever since it read them, as another owner may
- * have added some.
+ * work (a frozen generation is sealed), and the garbage collector removes what no record names.
+ *
+ * Every record is an optimistic commit (catalog/tile-commit.ts). After a conflict the tile has the
+ * same need as before, so the work is done again from the new state.
  */
 
 import { known } from '../base/assert.ts';
 import type { GenerationId, Nanos, TileId } from '../base/brand.ts';
 import { ALL_TIMES } from '../base/types.ts';
-import type { Catalog, CatalogState, TableEntry, TileRecord } from '../catalog/api.ts';
+import {
+  type Catalog,
+  type CatalogState,
+  type ReadSet,
+  readSetOf,
+  type TableEntry,
+  type TileRecord,
+} from '../catalog/api.ts';
 import type { Clock } from '../host/clock.ts';
 import type { Ingest } from '../ingest/api.ts';
 import {
@@ -34,6 +41,7 @@ import type { MemoryStore, TileSnapshot } from '../memory/api.ts';
 import type { ResidentObjects } from '../scan/api.ts';
 import {
   generationsOf,
+  shardOf,
   storedIn,
   type Tile,
   type TileObject,
@@ -59,28 +67,28 @@ export interface TileWorkOptions {
   readonly settings: TileSettings;
   readonly clock: Pick<Clock, 'nowMs'>;
   /**
-   * Whether this process may work on the tile; by default it may work on all. Where processes share
-   * the tiles, the metadata must record the tile's shard as ours, and the memory store must own it
-   * and so have all rows. This is asked again within the decision on each record, where the answer
-   * is exact.
+   * Whether this process may work on the tile; by default it may work on all. It may if its memory
+   * store owns the tile's shard, and so has all of its rows. The epoch in the read set proves that
+   * no other process has owned the shard between reading and committing.
    */
   readonly isOwned?: (tile: TileId) => boolean;
   readonly metrics: TileTaskMetrics | undefined;
   readonly reached: ReachCrashPoint;
 }
 
-/** A change of a tile: generations and objects that leave it, and objects that come instead. */
-interface Replacement {
-  /** Each has the tenure in which its rows were read. */
-  readonly generations: ReadonlyMap<GenerationId, number | undefined>;
-  readonly replaced: readonly TileObject[];
+/** A tile and its table as they were at one moment, and the read set of that moment. */
+interface TileRead {
+  readonly table: TableEntry;
+  readonly tile: Tile;
+  readonly read: ReadSet;
+}
+
+/** The objects that an order has made. */
+interface PutObjects {
   readonly added: readonly TileObject[];
   /** Objects with rows that loads have replaced. */
   readonly displaced: readonly TileObject[];
 }
-
-/** The objects that an order has made. */
-type PutObjects = Pick<Replacement, 'added' | 'displaced'>;
 
 export class TileWork {
   readonly #options: TileWorkOptions;
@@ -131,12 +139,11 @@ export class TileWork {
   async seal(id: TileId, options: { readonly roll?: boolean } = {}): Promise<void> {
     await this.#freeze(id, options.roll ?? false);
     const { memory } = this.#options;
-    const found = this.#find(id);
+    const found = this.#read(id);
     if (found === undefined || found.tile.frozen.length === 0) return;
-    const { table, tile } = found;
-    const snapshots = tile.frozen.map((generation) => memory.snapshot(generation, ALL_TIMES));
+    const snapshots = found.tile.frozen.map((generation) => memory.snapshot(generation, ALL_TIMES));
     try {
-      await this.#replace({ table, tile, snapshots }, ['seal: written', 'seal: put all']);
+      await this.#replace({ ...found, snapshots }, ['seal: written', 'seal: put all']);
     } finally {
       for (const snapshot of snapshots) snapshot.release();
     }
@@ -233,7 +240,7 @@ export class TileWork {
    * objects.
    */
   async #compact(id: TileId, keys: readonly string[]): Promise<void> {
-    const found = this.#find(id);
+    const found = this.#read(id);
     if (found === undefined) return;
     const objects = found.tile.objects.filter(({ key }) => keys.includes(key));
     if (objects.length < keys.length) return;
@@ -255,10 +262,7 @@ export class TileWork {
 
   async #merge(a: TileId, b: TileId): Promise<void> {
     await this.#change(a, (state) => {
-      const isPossible =
-        state.tiles.tile(a) !== undefined &&
-        state.tiles.tile(b) !== undefined &&
-        state.tiles.mergeable(a) === b;
+      const isPossible = state.tiles.mergeable(a) === b;
       return isPossible ? { v: 1, kind: 'tiles-merged', a, b } : undefined;
     });
     this.#options.reached('merge: recorded');
@@ -269,22 +273,17 @@ export class TileWork {
    * snapshots.
    */
   async #replace(
-    sources: {
-      readonly table: TableEntry;
-      readonly tile: Tile;
-      readonly snapshots: readonly TileSnapshot[];
-    },
+    sources: TileRead & { readonly snapshots: readonly TileSnapshot[] },
     points: readonly [written: CrashPoint, put: CrashPoint],
   ): Promise<void> {
-    const { magnetic, memory, settings, metrics } = this.#options;
-    const { table, tile, snapshots } = sources;
+    const { magnetic, settings, metrics } = this.#options;
+    const { table, snapshots } = sources;
     const plan = planSeal({ ...sources, keepsReplaced: settings.keepDeletedMs > 0 });
     const order = plan.order(magnetic, settings.objectRowsMax);
     const hotRows = snapshots.reduce((sum, { statistics }) => sum + statistics.rows, 0);
-    const generations = new Map(plan.generations.map((one) => [one, memory.tenureOf(one)]));
     await this.#write({ table, objects: plan.objects, order }, points, async (put, result) => {
       const replaced = plan.objects.filter(({ key }) => result?.replaced.includes(key));
-      await this.#record(tile.id, { generations, replaced, ...put });
+      if (!(await this.#commitObjects(sources, replaced, put))) return;
       metrics?.sealed({ hotRows, replaced, added: put.added });
       if (order && result) await this.#report(table, order, result);
     });
@@ -292,7 +291,7 @@ export class TileWork {
 
   /**
    * Writes new objects that have some of the rows of this one. They belong to no tile yet: the
-   * caller has a record name them or retires them.
+   * caller has a record name them or retires them. The table has to be at least as new as the object.
    */
   async rewrite(
     table: TableEntry,
@@ -374,38 +373,27 @@ export class TileWork {
     magnetic.retire(keys);
   }
 
-  /** Gives the new objects to the tile, or retires them when the tile is not what it was. */
-  async #record(id: TileId, change: Replacement): Promise<void> {
-    const { generations: tenures, replaced, added, displaced } = change;
-    const { clock, memory } = this.#options;
-    const generations = [...tenures.keys()];
-    const atMs = clock.nowMs();
+  /** Gives the new objects to the tile, or retires them. Resolves with false after a conflict. */
+  async #commitObjects(
+    { tile, read }: TileRead,
+    replaced: readonly TileObject[],
+    { added, displaced }: PutObjects,
+  ): Promise<boolean> {
+    const atMs = this.#options.clock.nowMs();
     const deleted = displaced.map((object) => [atMs, tileObjectToJson(object)] as const);
-    const removed = replaced.map(({ key }) => key);
-    // After a failure the objects stay: the record may exist, and objects that no tile has do no
-    // harm.
-    const state = await this.#change(id, ({ tiles }) => {
-      const tile = tiles.tile(id);
-      const keys = new Set(tile?.objects.map(({ key }) => key));
-      const isSame =
-        tile !== undefined &&
-        generations.every((one) => tile.frozen.includes(one)) &&
-        generations.every((one) => memory.tenureOf(one) === tenures.get(one)) &&
-        removed.every((key) => keys.has(key));
-      if (!isSame) return undefined;
-      const json = added.map(tileObjectToJson);
-      return {
-        v: 1,
-        kind: 'tile-sealed',
-        tile: id,
-        generations,
-        removed,
-        added: json,
-        ...(deleted.length > 0 && { deleted }),
-      };
-    });
-    const now = new Set(state.tiles.tile(id)?.objects.map(({ key }) => key));
-    if (added.some(({ key }) => !now.has(key))) this.retire([...added, ...displaced]);
+    const record: TileRecord = {
+      v: 1,
+      kind: 'tile-sealed',
+      read,
+      tile: tile.id,
+      generations: tile.frozen,
+      removed: replaced.map(({ key }) => key),
+      added: added.map(tileObjectToJson),
+      ...(deleted.length > 0 && { deleted }),
+    };
+    const isCommitted = await this.#change(tile.id, () => record);
+    if (!isCommitted) this.retire([...added, ...displaced]);
+    return isCommitted;
   }
 
   async #report(table: TableEntry, { layout }: SealOrder, { rejected }: SealResult): Promise<void> {
@@ -414,18 +402,25 @@ export class TileWork {
     await this.#options.reports.write(rejectedOf(table, records));
   }
 
-  #change(
-    id: TileId,
-    decide: (state: CatalogState) => TileRecord | undefined,
-  ): Promise<CatalogState> {
-    const { catalog, isOwned } = this.#options;
-    return catalog.changeTiles((state) => (isOwned?.(id) === false ? undefined : decide(state)));
+  /** Commits a record. One without a read set has read only the state that it is decided on. */
+  #change(id: TileId, decide: (state: CatalogState) => TileRecord | undefined): Promise<boolean> {
+    return this.#options.catalog.changeTiles((state) => {
+      const current = this.#read(id, state);
+      const record = current && decide(state);
+      return record && { read: current.read, ...record };
+    });
   }
 
-  #find(id: TileId): { readonly table: TableEntry; readonly tile: Tile } | undefined {
-    const { catalog } = this.#options;
-    const tile = catalog.state.tiles.tile(id);
-    if (tile === undefined) return undefined;
-    return { tile, table: known(catalog.tableById(tile.table), `table ${tile.table}`) };
+  /** Returns undefined if the tile is gone, or if this process does not own it. */
+  #read(id: TileId, state = this.#options.catalog.state): TileRead | undefined {
+    const tile = state.tiles.tile(id);
+    if (tile === undefined || this.#options.isOwned?.(id) === false) return undefined;
+    const table = known(state.tables.get(tile.table), `table ${tile.table}`);
+    const read = readSetOf(state, {
+      table: table.id,
+      tiles: [id],
+      shard: shardOf(id, state.shards),
+    });
+    return { table, tile, read };
   }
 }

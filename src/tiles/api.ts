@@ -13,6 +13,7 @@ export {
   type Rectangle,
   storedIn,
   type Tile,
+  tileVersion,
   WHOLE_PLANE,
 } from './tile.ts';
 export type {

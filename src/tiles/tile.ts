@@ -15,7 +15,9 @@
  * tile is cut above its newest row, or between its objects. tile-index.ts knows which tiles a table
  * has, and the memory store computes the coordinate of a series.
  */
+
 import type { GenerationId, Nanos, TableId, TileId } from '../base/brand.ts';
+import { hash32 } from '../base/hash.ts';
 import { type TileObject, withBase } from './tile-object.ts';
 
 export interface Rectangle {
@@ -57,6 +59,26 @@ export interface DeletedRows {
 /** Returns all objects that the tile needs: those with its rows, and those with deleted ones. */
 export function storedIn({ objects, deleted = [] }: Tile): readonly TileObject[] {
   return [...objects.flatMap(withBase), ...deleted.map(({ object }) => object)];
+}
+
+const VERSIONS = new WeakMap<Tile, string>();
+
+/**
+ * Returns a fingerprint of the tile's objects and deleted rows. Generations do not count, because
+ * their rows are newer than those of all objects, whatever is done to these.
+ */
+export function tileVersion(tile: Tile): string {
+  let version = VERSIONS.get(tile);
+  if (version === undefined) {
+    const { objects, deleted = [] } = tile;
+    const keys = [objects, deleted.map(({ object }) => object)].map((all) =>
+      all.map(({ key }) => key).sort(),
+    );
+    const text = keys.join(' | ');
+    version = [0, 1].map((seed) => hash32(text, seed).toString(36)).join('.');
+    VERSIONS.set(tile, version);
+  }
+  return version;
 }
 
 /** Returns the generations of a tile, the oldest first. */

@@ -214,3 +214,5 @@ export const NATS_ROOM_NEAR_SHARE = 0.5;
  * @public
  */
 export const NATS_ROOM_SHARE_MAX = 0.95;
+/** Pause before a metadata record whose outcome is unknown is sent again after a further failure. */
+export const METADATA_RESEND_MS = 1000;

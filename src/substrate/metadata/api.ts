@@ -12,7 +12,13 @@ export type {
   MetadataRecord,
   SnapshotCodec,
 } from './metadata.ts';
-export { MetadataContended, MetadataDamaged, UnknownRecord } from './metadata.ts';
+export {
+  foldOrSkip,
+  MetadataContended,
+  MetadataDamaged,
+  OutcomeUnknown,
+  UnknownRecord,
+} from './metadata.ts';
 export { guardOwnLog, type OpenMetadataOptions, openMetadata } from './metadata-log.ts';
 export type { StoredMetadata } from './read-metadata.ts';
 export { type ReadMetadata, readMetadata, replayMetadata } from './read-metadata.ts';

@@ -125,6 +125,7 @@ interface Parts extends Required<GuardedStreamOptions> {
 }
 
 class GuardedStream implements GuardedLog {
+  readonly isShared = true;
   readonly #parts: Parts;
   readonly #client: JetStreamClient;
   readonly #stream: string;

@@ -2,7 +2,7 @@
  * Metadata from a guarded log, with snapshots in objects:
  *
  *   open      newest mark in the log ─► its snapshot ─► records from its position on
- *   change    one at a time (a queue): decide, append at the current position, fold
+ *   change    one at a time (a queue): decide, validate, append at the current position, fold
  *   follow    records of other processes are folded in the same queue
  *   snapshot  object ─► mark in the log ─► trim below the one before ─► older objects deleted
  *
@@ -11,20 +11,25 @@
  * again. The snapshot before the newest one is kept, with the records after it: for readers that
  * are just opening it, and in case the newest one is damaged.
  */
+
 import { assert } from '../../base/assert.ts';
 import type { LogIndex } from '../../base/brand.ts';
 import {
   METADATA_CHANGE_TRIES_MAX,
+  METADATA_RESEND_MS,
   METADATA_SNAPSHOT_RECORDS,
 } from '../../base/limits/substrate.ts';
+import { systemTimers, type Timers } from '../../host/timers.ts';
 import type { Log, LogEntry } from '../log/api.ts';
 import type { Objects } from '../objects/api.ts';
 import {
+  foldOrSkip,
   type GuardedLog,
   type Metadata,
   MetadataContended,
   type MetadataModel,
   type MetadataRecord,
+  OutcomeUnknown,
 } from './metadata.ts';
 import { findStart, type Start } from './read-metadata.ts';
 import {
@@ -57,6 +62,13 @@ export interface OpenMetadataOptions<State, Rec extends MetadataRecord> {
    * with the newest snapshot, or reports the problem.
    */
   onLost(error: unknown): void;
+  /** Called for a record in the log that does not apply, and therefore changes nothing. */
+  onSkipped?(skipped: {
+    readonly index: LogIndex;
+    readonly kind: string;
+    readonly reason: unknown;
+  }): void;
+  readonly timers?: Pick<Timers, 'sleep'>;
 }
 
 export async function openMetadata<State, Rec extends MetadataRecord>(
@@ -68,6 +80,12 @@ export async function openMetadata<State, Rec extends MetadataRecord>(
   for (const damage of start.damaged) options.onSnapshotFailed(damage);
   void metadata.follow();
   return metadata;
+}
+
+interface UnansweredAppend {
+  readonly payload: Uint8Array;
+  /** Undefined until some record has taken the position. */
+  isAppended?: boolean;
 }
 
 class MetadataLog<State, Rec extends MetadataRecord> implements Metadata<State, Rec> {
@@ -85,6 +103,8 @@ class MetadataLog<State, Rec extends MetadataRecord> implements Metadata<State, 
    * changes long after the log answers again.
    */
   #catchingUp: Promise<State> | undefined;
+  /** Appends without an answer. All of them are for the current position. */
+  readonly #unanswered: UnansweredAppend[] = [];
   #snapshot: Promise<void> | undefined;
   #open = true;
 
@@ -119,6 +139,7 @@ class MetadataLog<State, Rec extends MetadataRecord> implements Metadata<State, 
         if (decided instanceof Error && (await this.#hasLagged())) decided = decide(this.#state);
         if (decided === undefined) return this.#state;
         if (decided instanceof Error) throw decided;
+        if (!isMark(decided)) this.#options.model.fold(this.#state, decided);
         if ((await this.#appendNow(decided, this.#position)) === 'appended') return this.#state;
         await this.#foldTail();
       }
@@ -210,7 +231,10 @@ class MetadataLog<State, Rec extends MetadataRecord> implements Metadata<State, 
 
   async #appendNow(record: Rec | SnapshotMark, expected: LogIndex) {
     const payload = encodeRecord(record);
-    const outcome = await this.#options.log.appendAt(expected, payload);
+    const outcome = await this.#options.log.appendAt(expected, payload).catch((error: unknown) => {
+      const mayLand = this.#options.log.isShared && expected === this.#position;
+      throw mayLand && !isMark(record) ? this.#unknownOutcome(payload, error) : error;
+    });
     if (outcome === 'conflict') return outcome;
     // The record is decoded from its bytes, as all other readers do it.
     if (expected === this.#position) this.#foldOne(payload);
@@ -218,6 +242,24 @@ class MetadataLog<State, Rec extends MetadataRecord> implements Metadata<State, 
     // Only the process whose record makes a snapshot due takes it, not all that fold the record.
     if (!isMark(record)) this.#snapshotIfDue();
     return outcome;
+  }
+
+  #unknownOutcome(payload: Uint8Array, cause: unknown): OutcomeUnknown {
+    const { log, timers = systemTimers } = this.#options;
+    const append: UnansweredAppend = { payload };
+    this.#unanswered.push(append);
+    const sendAgain = async (): Promise<void> => {
+      if (append.isAppended !== undefined) return;
+      await log.appendAt(this.#position, payload);
+      await this.#foldTail();
+    };
+    return new OutcomeUnknown(cause, async () => {
+      while (append.isAppended === undefined) {
+        if (!this.#open) throw cause;
+        await this.#enqueue(sendAgain).catch(() => timers.sleep(METADATA_RESEND_MS));
+      }
+      return append.isAppended;
+    });
   }
 
   async #foldTail(): Promise<void> {
@@ -228,16 +270,23 @@ class MetadataLog<State, Rec extends MetadataRecord> implements Metadata<State, 
   }
 
   #foldOne(payload: Uint8Array): void {
-    const { model } = this.#options;
+    const { model, onSkipped } = this.#options;
     const index = this.#position;
     const record = decodeRecord<Rec>(payload, index, model.versions);
-    if (isMark(record)) {
-      if (record.position >= (this.#mark?.position ?? 0)) this.#mark = record;
-    } else {
-      this.#state = model.fold(this.#state, record);
+    for (const append of this.#unanswered.splice(0)) {
+      append.isAppended = Buffer.compare(append.payload, payload) === 0;
     }
     this.#position = (index + 1) as LogIndex;
-    if (isMark(record)) return;
+    if (isMark(record)) {
+      if (record.position >= (this.#mark?.position ?? 0)) this.#mark = record;
+      return;
+    }
+    let isSkipped = false;
+    this.#state = foldOrSkip(model, this.#state, record, (reason) => {
+      isSkipped = true;
+      onSkipped?.({ index, kind: record.kind, reason });
+    });
+    if (isSkipped) return;
     for (const listener of this.#listeners) listener(this.#state, record, index);
   }
 

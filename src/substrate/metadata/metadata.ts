@@ -9,9 +9,11 @@
  * in every process. Reads use `metadata.state`, which is synchronous and immutable. Of two changes
  * that are made at once, one wins, and the other is decided again on the new state.
  *
- * Records are JSON objects `{"v": 1, "kind": …}`. If this program does not know a record, the start
- * fails with UnknownRecord. The record is never skipped, because the state would then differ from
- * that of other processes.
+ * A record is validated twice by folding it: before it is appended, and when it is applied. If it
+ * does not apply, every process skips it in the same way, so no record can prevent a start.
+ *
+ * Records are JSON objects `{"v": 1, "kind": …}`. If this program does not know a kind or version,
+ * the start fails with UnknownRecord, because a newer program would not skip that record.
  */
 import type { LogIndex } from '../../base/brand.ts';
 import type { LogEntry } from '../log/api.ts';
@@ -25,7 +27,10 @@ export interface MetadataRecord {
 /** Describes a state, such as the catalog, and the records that change it. */
 export interface MetadataModel<State, Rec extends MetadataRecord> {
   readonly initial: State;
-  /** Returns the new state and must not change `state`. An error thrown here is a bug. */
+  /**
+   * Returns the new state and must not change `state`. Throws if the record does not apply to this
+   * state; such a record is never appended, and is skipped if it is in the log nevertheless.
+   */
   fold(state: State, record: Rec): State;
   /** Highest version of each record kind that this program understands. */
   readonly versions: Readonly<Record<Rec['kind'], number>>;
@@ -47,6 +52,8 @@ export interface SnapshotCodec<State> {
  * A log to which several processes append. Each append states the position that it expects to get.
  */
 export interface GuardedLog {
+  /** Whether the log is on other machines, so that an append that has failed may still land. */
+  readonly isShared?: boolean;
   readonly first: LogIndex;
   appendAt(expected: LogIndex, payload: Uint8Array): Promise<'appended' | 'conflict'>;
   /**
@@ -82,7 +89,7 @@ export interface Metadata<State, Rec extends MetadataRecord> {
    * Calls `decide` with the newest state and appends the record that it returns. If another process
    * was first, `decide` is called again, so it must have no side effects. `undefined` changes
    * nothing; an Error, returned or thrown, rejects the promise. Resolves with the state after the
-   * change.
+   * change. Rejects with OutcomeUnknown if the log has not said whether it has the record.
    */
   change(decide: (state: State) => Rec | Error | undefined): Promise<State>;
 
@@ -117,6 +124,39 @@ export interface Metadata<State, Rec extends MetadataRecord> {
   save(): Promise<void>;
 
   close(): Promise<void>;
+}
+
+/** Applies a record of the log. One that does not apply changes nothing. */
+export function foldOrSkip<State, Rec extends MetadataRecord>(
+  model: MetadataModel<State, Rec>,
+  state: State,
+  record: Rec,
+  onSkipped: (reason: unknown) => void = () => {},
+): State {
+  try {
+    return model.fold(state, record);
+  } catch (reason) {
+    onSkipped(reason);
+    return state;
+  }
+}
+
+/**
+ * Thrown when an append has failed, but its record may be in the log or may still get there. The
+ * caller must not assume either, and has to resolve the outcome before anything depends on it.
+ */
+export class OutcomeUnknown extends Error {
+  override readonly name = 'OutcomeUnknown';
+  /**
+   * Sends the record again until its position in the log is taken, however long the log is
+   * unavailable. Resolves with whether this record has taken it. Rejects only after close().
+   */
+  readonly resolve: () => Promise<boolean>;
+
+  constructor(cause: unknown, resolve: () => Promise<boolean>) {
+    super('it is not known whether a metadata record was appended', { cause });
+    this.resolve = resolve;
+  }
 }
 
 /** Thrown for a record or snapshot that only a newer version of the program understands. */

@@ -2,10 +2,12 @@
  * Reads stored metadata without changing anything: the newest readable snapshot that the log names,
  * and the records after it. This also works while another process is writing.
  */
+
 import type { LogIndex } from '../../base/brand.ts';
 import type { LogEntry } from '../log/api.ts';
 import type { StoredObjects } from '../objects/api.ts';
 import {
+  foldOrSkip,
   type GuardedLog,
   MetadataDamaged,
   type MetadataModel,
@@ -89,7 +91,7 @@ export async function readMetadata<State, Rec extends MetadataRecord>(
   let { state, position } = await findStart(stored);
   for await (const { index, payload } of log.read(position)) {
     const record = decodeRecord<Rec>(payload, index, model.versions);
-    if (!isMark(record)) state = model.fold(state, record);
+    if (!isMark(record)) state = foldOrSkip(model, state, record);
     position = (index + 1) as LogIndex;
   }
   return { state, position };
@@ -109,7 +111,7 @@ export function replayMetadata<State, Rec extends MetadataRecord>(
   for (const { index, payload } of records) {
     if (index !== position) throw new MetadataDamaged(`metadata record ${position} is missing`);
     const record = decodeRecord<Rec>(payload, index, model.versions);
-    if (!isMark(record)) state = model.fold(state, record);
+    if (!isMark(record)) state = foldOrSkip(model, state, record);
     position += 1;
   }
   return state;

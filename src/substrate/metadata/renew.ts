@@ -8,9 +8,10 @@
  * Records are always folded without gaps. What was in records after a gap is known only from a
  * snapshot.
  */
+
 import type { LogIndex } from '../../base/brand.ts';
 import type { Objects } from '../objects/api.ts';
-import { type GuardedLog, MetadataDamaged, type MetadataRecord } from './metadata.ts';
+import { foldOrSkip, type GuardedLog, MetadataDamaged, type MetadataRecord } from './metadata.ts';
 import { readSnapshot, type StoredMetadata } from './read-metadata.ts';
 import {
   decodeRecord,
@@ -84,7 +85,7 @@ function foldFrom<State, Rec extends MetadataRecord>(
     if (payload === undefined) return { state, position };
     try {
       const record = decodeRecord<Rec>(payload, position, model.versions);
-      if (!isMark(record)) state = model.fold(state, record);
+      if (!isMark(record)) state = foldOrSkip(model, state, record);
     } catch (error) {
       if (!(error instanceof MetadataDamaged)) throw error;
       return { state, position };
