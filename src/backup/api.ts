@@ -40,4 +40,4 @@ export {
 export { type Restored, type RestoredFolder, restore } from './restore.ts';
 export { SharedMoments } from './shared-moments.ts';
 export { SharedProgress } from './shared-progress.ts';
-export { openTarget, readTarget, type StoredBackup } from './target.ts';
+export { openTarget, readTarget, type StoredBackup, type Target } from './target.ts';

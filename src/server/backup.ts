@@ -7,20 +7,14 @@ import {
   FileCopies,
   type MetadataCopy,
   ObjectCopies,
-  openTarget,
   progressInFolder,
   type SharedReport,
 } from '../backup/api.ts';
 import { known } from '../base/assert.ts';
 import type { LogIndex } from '../base/brand.ts';
 import { catalogModel, storedObjects } from '../catalog/api.ts';
-import { systemClock } from '../host/clock.ts';
 import { credentialsFileOf } from '../host/credentials.ts';
-import { ifMissing, makeDurableFolder, readWhole } from '../host/disk.ts';
-import type { DiskSpace } from '../host/disk-space.ts';
-import { nodeDisk } from '../host/node-disk.ts';
-import { systemRandom } from '../host/random.ts';
-import { systemTimers } from '../host/timers.ts';
+import { type Disk, ifMissing, makeDurableFolder, readWhole } from '../host/disk.ts';
 import { asideKeyOf } from '../magnetic/api.ts';
 import type { BackupReport } from '../query/execute/api.ts';
 import { encodeSnapshot } from '../substrate/metadata/api.ts';
@@ -29,6 +23,7 @@ import type { BackupMemory } from './backup-memory.ts';
 import { ClusterBackup, lagMs } from './cluster-backup.ts';
 import { backupFolderOf, METADATA_LOG, SHARD_LOG } from './data-folder.ts';
 import type { Parts } from './parts.ts';
+import type { DiskUsage, Platform } from './platform.ts';
 import type { Storage } from './storage.ts';
 import type { Stores } from './stores.ts';
 
@@ -45,7 +40,7 @@ interface RunningBackup {
 
 type CopiedStores = Pick<Stores, 'metadata' | 'rows'> & {
   readonly metrics: BackupMetrics;
-  readonly disk: DiskSpace;
+  readonly disk: DiskUsage;
 };
 
 export class ServerBackup {
@@ -60,7 +55,7 @@ export class ServerBackup {
 
   /** For how long stored data have been waiting for this process to copy them. */
   get lagMs(): number {
-    return lagMs(this.#running ?? this.#storage.backup?.moments, systemClock);
+    return lagMs(this.#running ?? this.#storage.backup?.moments, this.#parts.platform.clock);
   }
 
   /** What SHOW BACKUPS answers. */
@@ -77,10 +72,11 @@ export class ServerBackup {
     const common = await commonOptions(this.#parts, objects, stores);
     if (common === undefined) return;
     const { rows, metadata } = stores;
+    const { platform } = this.#parts;
     this.#running =
       cluster === undefined
-        ? memory && startAlone(this.#storage, memory, { stores, common })
-        : new ClusterBackup({ cluster, objects, rows, metadata, common, random: systemRandom });
+        ? memory && startAlone(this.#storage, memory, { stores, common, platform })
+        : new ClusterBackup({ cluster, objects, rows, metadata, common, random: platform.random });
   }
 
   async stop(): Promise<void> {
@@ -92,25 +88,30 @@ type CommonOptions = NonNullable<Awaited<ReturnType<typeof commonOptions>>>;
 
 /** What is copied in the same way in a cluster. */
 async function commonOptions(
-  { config, logger }: Parts,
+  { config, logger, platform }: Parts,
   objects: Objects,
   { metadata, rows, metrics }: CopiedStores,
 ) {
   if (config.backup === undefined) return undefined;
   const { place, keptMs } = config.backup;
   const folder = backupFolderOf(config.dataDir);
-  await makeDurableFolder(nodeDisk, folder, config.dataDir);
-  const machine = { disk: nodeDisk, random: systemRandom, timers: systemTimers };
-  const fetch = (key: string, path: string) => fetchObject(objects, key, path);
+  const { disk, random, clock, timers } = platform;
+  await makeDurableFolder(disk, folder, config.dataDir);
+  const machine = { disk, random, timers };
+  const fetch = (key: string, path: string) => fetchObject(objects, disk, key, path);
   const onLost = (key: string, what: string): void =>
     logger.error({ key }, `an object ${what}, so the backup lacks it`);
   return {
     files: undefined,
-    ...{ clock: systemClock, timers: systemTimers, keptMs, metrics, logger },
-    openTarget: () => openTarget(place, { ...machine, folder }),
+    clock,
+    timers,
+    keptMs,
+    metrics,
+    logger,
+    openTarget: () => platform.openBackupTarget(place, folder),
     trimLogs: () => rows.memory.trimLogs(),
     copyMetadata: () => metadataCopy(metadata),
-    readCredentials: () => credentialsIn(config.dataDir),
+    readCredentials: () => credentialsIn(disk, config.dataDir),
     copies: new ObjectCopies({
       ...{ ...machine, onLost, fetch, source: objects, onCopied: metrics.bytes.inc },
     }),
@@ -118,25 +119,35 @@ async function commonOptions(
 }
 
 /** A file must not be linked, because the backup may be on the same disk. */
-function fetchObject(objects: Objects, key: string, path: string): Promise<boolean> {
+function fetchObject(objects: Objects, disk: Disk, key: string, path: string): Promise<boolean> {
   const paths = [key, asideKeyOf(key)].flatMap((one) => objects.localPath(one) ?? []);
-  return paths.length === 0 ? objects.getFile(key, path) : copyFromAny(nodeDisk, paths, path);
+  return paths.length === 0 ? objects.getFile(key, path) : copyFromAny(disk, paths, path);
 }
 
 function startAlone(
   { localLogs, bucketFolder }: Storage,
   { moments, progress, folder, server }: BackupMemory,
-  { stores, common }: { readonly stores: CopiedStores; readonly common: CommonOptions },
+  {
+    stores,
+    common,
+    platform,
+  }: { readonly stores: CopiedStores; readonly common: CommonOptions; readonly platform: Platform },
 ): RunningBackup {
+  const { disk, random, clock } = platform;
   moments.isDiskLow = () => stores.disk.isLow;
   const logs = known(localLogs, 'logs');
   const files = new FileCopies({
-    ...{ folder: bucketFolder, server, disk: nodeDisk, random: systemRandom, clock: systemClock },
-    ...{ logger: common.logger, onCopied: common.metrics.bytes.inc },
+    folder: bucketFolder,
+    server,
+    disk,
+    random,
+    clock,
+    logger: common.logger,
+    onCopied: common.metrics.bytes.inc,
   });
   const copier = new Copier({
     ...{ ...common, moments, progress, server, files },
-    store: progressInFolder(nodeDisk, folder),
+    store: progressInFolder(disk, folder),
     logs: [METADATA_LOG, SHARD_LOG],
     metadataLog: METADATA_LOG,
     firstOf: (log) => logs.firstOf(log),
@@ -148,19 +159,19 @@ function startAlone(
       return moments.behindSinceMs;
     },
     get report() {
-      return { behindMs: lagMs(moments, systemClock), copied: copier.report };
+      return { behindMs: lagMs(moments, clock), copied: copier.report };
     },
     stop: () => copier.stop(),
   };
 }
 
-export function metadataCopy({ state, position }: Stores['metadata']): MetadataCopy {
+function metadataCopy({ state, position }: Stores['metadata']): MetadataCopy {
   const objects = storedObjects(state);
   return { position, objects, ...encodeSnapshot(catalogModel.snapshot, state, position) };
 }
 
 /** Undefined when the access keys are not in the data folder. */
-async function credentialsIn(dataDir: string): Promise<string | undefined> {
-  const bytes = await readWhole(nodeDisk, credentialsFileOf(dataDir)).catch(ifMissing);
+async function credentialsIn(disk: Disk, dataDir: string): Promise<string | undefined> {
+  const bytes = await readWhole(disk, credentialsFileOf(dataDir)).catch(ifMissing);
   return bytes && Buffer.from(bytes).toString();
 }

@@ -15,19 +15,15 @@
 import type { StoreRule } from '../access/api.ts';
 import { known } from '../base/assert.ts';
 import type { Catalog } from '../catalog/api.ts';
-import type { Config } from '../host/config/config.ts';
-import type { DiskSpace } from '../host/disk-space.ts';
-import { nodeDisk } from '../host/node-disk.ts';
-import { systemRandom } from '../host/random.ts';
-import { systemTimers } from '../host/timers.ts';
 import { storedReports } from '../magnetic/api.ts';
 import {
   type BucketsOf,
   FolderBuckets,
   type FolderBucketsOf,
   GivenBuckets,
-  openS3Buckets,
 } from '../substrate/buckets/api.ts';
+import type { Parts } from './parts.ts';
+import type { DiskUsage } from './platform.ts';
 import type { Storage } from './storage.ts';
 
 export interface OpenBuckets {
@@ -38,20 +34,19 @@ export interface OpenBuckets {
 }
 
 export async function openBuckets(
-  { store, region }: Config,
+  { config: { store }, platform }: Parts,
   { bucketFolder: folder, objects }: Storage,
   around: {
     readonly catalog: Catalog;
-    readonly disk: DiskSpace;
+    readonly disk: DiskUsage;
     /** Undefined if there is no store. */
     readonly storeRule: StoreRule | undefined;
   },
 ): Promise<OpenBuckets> {
   const { catalog, disk } = around;
-  const machine = { disk: nodeDisk, random: systemRandom };
+  const machine = { disk: platform.disk, random: platform.random };
   if (store !== undefined) {
-    const access = { ...store, region };
-    const all = await openS3Buckets({ ...machine, access, timers: systemTimers });
+    const all = await platform.openBuckets(store);
     const rule = known(around.storeRule, 'the rule of the store');
     const buckets = (account: string) => {
       const { accountId } = catalog.forAccount(account);

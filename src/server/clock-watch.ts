@@ -3,19 +3,18 @@
  * the log and on /ready. Gateways find out by themselves (nodes/member-choice.ts).
  */
 import { CLOCK_LOOK_MS } from '../base/limits/cluster.ts';
-import { systemTimers } from '../host/timers.ts';
 import { isOff } from '../nodes/api.ts';
 import type { Parts } from './parts.ts';
 import type { Rows } from './rows.ts';
 
 /** Looks until the returned function is called. */
 export function watchClock(
-  { logger, readiness }: Pick<Parts, 'logger' | 'readiness'>,
+  { logger, readiness, platform }: Pick<Parts, 'logger' | 'readiness' | 'platform'>,
   { clockAheadMs }: Pick<Rows, 'clockAheadMs'>,
 ): () => void {
   if (clockAheadMs === undefined) return () => {};
   let wasOff = false;
-  return systemTimers.every(CLOCK_LOOK_MS, () => {
+  return platform.timers.every(CLOCK_LOOK_MS, () => {
     const aheadMs = clockAheadMs();
     const fault = isOff(aheadMs) ? faultOf(aheadMs) : undefined;
     // A member that has paused may hear the others late once.

@@ -7,9 +7,6 @@ import {
   type TileChanges,
 } from '../catalog/api.ts';
 import type { Registry } from '../host/metrics.ts';
-import { nodeDisk } from '../host/node-disk.ts';
-import { systemRandom } from '../host/random.ts';
-import { systemTimers } from '../host/timers.ts';
 import {
   type MagneticMetrics,
   MagneticStore,
@@ -25,21 +22,22 @@ export function newMagneticMetrics(registry: Registry, catalog: Catalog): Magnet
 }
 
 export async function openMagneticStore(
-  { config, logger, clock }: Parts,
+  { config, logger, clock, platform }: Parts,
   storage: Storage,
   around: { readonly catalog: Catalog; readonly metrics: MagneticMetrics },
 ): Promise<MagneticStore> {
   const { catalog, metrics } = around;
-  const keptIn = config.inMemory ? {} : { keptIn: { disk: nodeDisk, folder: config.dataDir } };
+  const { disk, random, timers } = platform;
+  const keptIn = config.inMemory ? {} : { keptIn: { disk, folder: config.dataDir } };
   const magnetic = await MagneticStore.open({
     objects: storage.objects,
     folder: storage.magneticFolder,
     fileBytesMax: config.objectFilesBytesMax,
-    timers: systemTimers,
+    timers,
     // Objects that are set aside are deleted after a time, which a clock that is ahead would cut.
     clock: await believedClock({ clock, logger, ...keptIn }),
-    disk: nodeDisk,
-    random: systemRandom,
+    disk,
+    random,
     metrics,
     logger,
     tableName: (id) => {

@@ -2,10 +2,6 @@
  * Makes what tells others about scheduled queries: a queue for each receiver that the operator has
  * named. Without one nothing is sent, so that a server contacts nobody by itself.
  */
-import { systemClock } from '../host/clock.ts';
-import { systemRandom } from '../host/random.ts';
-import { systemTimers } from '../host/timers.ts';
-import { openSns, type Receiver, WebhookReceiver } from '../substrate/notifications/api.ts';
 import { NotificationQueue, notificationCounter, QueryNotifications } from '../tasks/api.ts';
 import type { Parts } from './parts.ts';
 
@@ -15,19 +11,20 @@ export interface Notifying {
   stop(): Promise<void>;
 }
 
-export async function openNotifications({ config, logger, registry }: Parts): Promise<Notifying> {
-  const { sns, webhook } = config.notifications;
-  const receivers: readonly Receiver[] = [
-    ...(sns ? [await openSns(sns)] : []),
-    ...(webhook ? [new WebhookReceiver({ ...webhook, clock: systemClock })] : []),
-  ];
+export async function openNotifications(parts: Parts): Promise<Notifying> {
+  const { config, logger, registry, platform } = parts;
+  const receivers = await platform.openReceivers();
   const counter = notificationCounter(registry);
-  const machine = { clock: systemClock, timers: systemTimers };
+  const machine = { clock: platform.clock, timers: platform.timers };
   const queues = receivers.map(
     (receiver) => new NotificationQueue({ ...machine, receiver, logger, counter }),
   );
   return {
-    notifications: new QueryNotifications({ queues, random: systemRandom, region: config.region }),
+    notifications: new QueryNotifications({
+      queues,
+      random: platform.random,
+      region: config.region,
+    }),
     stop: async () => void (await Promise.all(queues.map((queue) => queue.stop()))),
   };
 }

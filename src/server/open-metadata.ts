@@ -30,16 +30,18 @@ export async function openCatalogMetadata(
   storage: Storage,
 ): Promise<CatalogMetadata> {
   const { config, logger } = parts;
+  const { snapshotRecords } = storage;
   const open = async (): Promise<CatalogMetadata> =>
     openMetadata({
       ...shape,
       log: await storage.openMetadataLog(),
       objects: storage.objects,
+      ...(snapshotRecords !== undefined && { snapshotRecords }),
       snapshotAtEnd: storage.cluster === undefined,
       onSnapshotFailed: (err) => logger.error({ err }, 'metadata snapshot failed'),
       onSkipped: ({ reason: err, ...record }) =>
         logger.error({ err, ...record }, 'a metadata record does not apply and was skipped'),
-      onLost: (cause) => fatal(logger, cause, 'the metadata cannot be followed any more; stopping'),
+      onLost: (cause) => fatal(parts, cause, 'the metadata cannot be followed any more; stopping'),
     });
   try {
     return await open();

@@ -1,11 +1,11 @@
 /** What every part of a server needs, and how the server ends when a part has failed for good. */
 import type { Clock } from '../host/clock.ts';
 import type { Config } from '../host/config/config.ts';
-import { endProcess } from '../host/end-process.ts';
 import type { Logger } from '../host/logger.ts';
 import type { Registry } from '../host/metrics.ts';
 import type { Readiness } from '../operate/api.ts';
 import type { Certificates } from './certificate.ts';
+import type { Platform } from './platform.ts';
 
 export interface Parts {
   readonly config: Config;
@@ -14,13 +14,18 @@ export interface Parts {
   readonly readiness: Readiness;
   readonly clock: Clock;
   readonly certificates: Certificates;
+  readonly platform: Platform;
 }
 
 /**
  * Ends the process, as it could not keep what it acknowledges from now on. A restart recovers
  * everything that was acknowledged before.
  */
-export function fatal(logger: Logger, err: unknown, what: string): void {
+export function fatal(
+  { logger, platform }: Pick<Parts, 'logger' | 'platform'>,
+  err: unknown,
+  what: string,
+): void {
   logger.fatal({ err }, what);
-  endProcess(1);
+  platform.exit();
 }

@@ -4,16 +4,12 @@
  */
 import type { ShardId } from '../base/brand.ts';
 import { queryPlacesOf } from '../catalog/api.ts';
-import type { DiskSpace } from '../host/disk-space.ts';
-import { nodeDisk } from '../host/node-disk.ts';
-import { systemTimers } from '../host/timers.ts';
 import type { ReadParts } from '../nodes/api.ts';
 import {
   type BackupReport,
   type ChangeRows,
   type ChangeTable,
   createQueryService,
-  type EngineRoom,
   type QueryService,
   queryMetrics,
 } from '../query/execute/api.ts';
@@ -25,13 +21,14 @@ import {
 } from '../scan/api.ts';
 import { queriesAtMembers } from '../wire/api.ts';
 import type { Parts } from './parts.ts';
+import type { DiskUsage, QueryWorkers } from './platform.ts';
 import { openResidents, openRoom, partReader } from './room.ts';
 import type { Storage } from './storage.ts';
 import type { Stores } from './stores.ts';
 
 /** The query workers and decoded objects that all queries of a process use. */
 export interface Reading {
-  readonly room: EngineRoom;
+  readonly room: QueryWorkers;
   readonly residents: ResidentObjects;
   readonly rivals: Rivals;
   /** Reads parts of queries, those of other members included. */
@@ -44,7 +41,7 @@ export function openReading(
   parts: Parts,
   { catalog, magnetic, rows: { memory, others } }: Stores,
   { spillFolder }: Storage,
-  disk: DiskSpace,
+  disk: DiskUsage,
 ): Reading {
   const around = { ...parts, magnetic, memory, spillFolder, disk };
   const room = openRoom(around);
@@ -57,7 +54,7 @@ export function openReading(
   const threadsOf = (accountId: string): number =>
     queryPlacesOf(catalog.forAccount(accountId).state.settings);
   const readers = { room, residents, memory, magnetic, threadsOf, ...(hot && { hot }) };
-  const rivals = new Rivals({ catalog, memory, magnetic, disk: nodeDisk });
+  const rivals = new Rivals({ catalog, memory, magnetic, disk: parts.platform.disk });
   const sent = others && sentPartsMetrics(parts.registry);
   return { room, residents, rivals, sent, readParts: partReader(parts, readers) };
 }
@@ -69,7 +66,7 @@ interface LaterParts {
 }
 
 export function newQueries(
-  { config, logger, clock, registry }: Parts,
+  { config, logger, clock, registry, platform }: Parts,
   { catalog, rows, magnetic, buckets }: Stores,
   {
     room,
@@ -94,7 +91,7 @@ export function newQueries(
     groupsBytesMax: config.fragmentGroupsBytesMax,
     room,
     clock,
-    timers: systemTimers,
+    timers: platform.timers,
     logger,
     metrics: queryMetrics(registry),
     members,

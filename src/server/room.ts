@@ -6,15 +6,14 @@ import { availableParallelism } from 'node:os';
 import { SUMMARIES_KEPT_BYTES_MAX, SUMMARIES_KEPT_SHARE_MAX } from '../base/limits/query.ts';
 import type { Config } from '../host/config/config.ts';
 import { plannedBytes } from '../host/config/memory-plan.ts';
-import { type DiskMetrics, DiskSpace } from '../host/disk-space.ts';
+import type { DiskMetrics } from '../host/disk-space.ts';
 import type { Logger } from '../host/logger.ts';
 import type { Registry } from '../host/metrics.ts';
 import { systemMemory } from '../host/process-memory.ts';
-import { systemTimers } from '../host/timers.ts';
 import type { MagneticStore } from '../magnetic/api.ts';
 import type { MemoryStore } from '../memory/api.ts';
 import type { ReadParts } from '../nodes/api.ts';
-import { EngineRoom, roomMetrics } from '../query/execute/api.ts';
+import { roomMetrics } from '../query/execute/api.ts';
 import {
   PartRunner,
   type PartRunnerOptions,
@@ -22,6 +21,7 @@ import {
   ResidentObjects,
 } from '../scan/api.ts';
 import { diskMetrics } from './metrics.ts';
+import type { DiskUsage, Platform, QueryWorkers } from './platform.ts';
 
 /** How many engines there are besides those of query workers: the sealing thread has one. */
 const SEALING_ENGINES = 1;
@@ -33,32 +33,40 @@ const SPARE_MEMORY_SHARE = 1 / 2;
 
 export interface RoomParts {
   readonly config: Config;
+  readonly platform: Platform;
   readonly logger: Logger;
   readonly registry: Registry;
   readonly memory: MemoryStore;
   readonly magnetic: MagneticStore;
   readonly spillFolder: string;
-  readonly disk: DiskSpace;
+  readonly disk: DiskUsage;
 }
 
 /** Watches the space on the disk for as long as the process runs. */
 export function watchDisk(
-  { config, logger, registry }: Pick<RoomParts, 'config' | 'logger' | 'registry'>,
+  {
+    config,
+    logger,
+    registry,
+    platform,
+  }: Pick<RoomParts, 'config' | 'logger' | 'registry' | 'platform'>,
   spillFolder: string,
   metrics: DiskMetrics = diskMetrics(registry),
-): Promise<DiskSpace> {
-  return DiskSpace.watch({
+): Promise<DiskUsage> {
+  return platform.watchDisk({
     spillFolder,
     spillBytesMax: config.spillBytesMax,
     engines: config.queryWorkers + SEALING_ENGINES,
-    ...{ timers: systemTimers, logger, metrics },
+    timers: platform.timers,
+    logger,
+    metrics,
   });
 }
 
-export function openRoom(parts: RoomParts): EngineRoom {
-  const { config, logger, registry, memory, magnetic, spillFolder, disk } = parts;
+export function openRoom(parts: RoomParts): QueryWorkers {
+  const { config, logger, registry, memory, magnetic, spillFolder, disk, platform } = parts;
   const workers = config.queryWorkers;
-  return new EngineRoom({
+  return platform.startQueryWorkers({
     workers,
     settings: {
       memoryBytesMax: Math.floor(config.queryMemoryBytesMax / workers),
@@ -74,20 +82,20 @@ export function openRoom(parts: RoomParts): EngineRoom {
     },
     memory,
     logger,
-    timers: systemTimers,
+    timers: platform.timers,
     processMemory: { ...systemMemory, bytesMax: plannedBytes(config) },
     metrics: roomMetrics(registry),
   });
 }
 
 export function openResidents(
-  { config, logger, memory, magnetic }: RoomParts,
-  room: EngineRoom,
+  { config, logger, memory, magnetic, platform }: RoomParts,
+  room: QueryWorkers,
 ): ResidentObjects {
   return new ResidentObjects({
     ...{ memory, magnetic, bytesMax: config.objectCacheBytesMax },
     ...(config.objectCacheGrows && {
-      spare: { bytes: () => memory.freeBytes * SPARE_MEMORY_SHARE, timers: systemTimers },
+      spare: { bytes: () => memory.freeBytes * SPARE_MEMORY_SHARE, timers: platform.timers },
     }),
     decode: (object, lent) => room.decode(object, lent),
     isIdle: () => room.isIdle,
@@ -96,9 +104,9 @@ export function openResidents(
 }
 
 export function partReader(
-  { registry }: Pick<RoomParts, 'registry'>,
+  { registry, platform }: Pick<RoomParts, 'registry' | 'platform'>,
   around: Omit<PartRunnerOptions, 'read' | 'threads' | 'timers' | 'metrics'> & {
-    readonly room: EngineRoom;
+    readonly room: QueryWorkers;
   },
 ): ReadParts {
   const { room } = around;
@@ -106,7 +114,7 @@ export function partReader(
     ...around,
     read: (part, signal) => room.read(part, signal),
     threads: room.workers,
-    timers: systemTimers,
+    timers: platform.timers,
     metrics: partRunnerMetrics(registry),
   });
   return (request, signal) => runner.run(request, signal);

@@ -6,16 +6,16 @@ import type { Clock } from '../host/clock.ts';
 import type { Config } from '../host/config/config.ts';
 import type { Logger } from '../host/logger.ts';
 import type { Registry } from '../host/metrics.ts';
-import { systemRandom } from '../host/random.ts';
-import { systemTimers } from '../host/timers.ts';
 import type { Ingest } from '../ingest/api.ts';
 import type { ReportSink } from '../magnetic/api.ts';
 import type { QueryService } from '../query/execute/api.ts';
 import { type QueryNotifications, ScheduleKeeper } from '../tasks/api.ts';
 import { writeRecords } from '../wire/api.ts';
+import type { Platform } from './platform.ts';
 
 export interface ScheduleParts {
   readonly config: Config;
+  readonly platform: Platform;
   readonly catalog: Catalog;
   readonly ingest: Ingest;
   readonly queries: QueryService;
@@ -29,7 +29,7 @@ export interface ScheduleParts {
   readonly registry: Registry;
 }
 
-export function newSchedules({ config, ingest, ...around }: ScheduleParts) {
+export function newSchedules({ config, ingest, platform, ...around }: ScheduleParts) {
   const write = writeRecords({ ingest });
   const context = {
     ...{ requestId: '', region: config.region, address: '', scheme: 'http' as const },
@@ -37,8 +37,8 @@ export function newSchedules({ config, ingest, ...around }: ScheduleParts) {
   };
   return new ScheduleKeeper({
     ...around,
-    random: systemRandom,
-    timers: systemTimers,
+    random: platform.random,
+    timers: platform.timers,
     write: async (request, caller) => {
       const { accountId } = caller;
       await write(Buffer.from(JSON.stringify(request)), { ...context, accountId, caller });

@@ -6,17 +6,21 @@
  * loses nothing: the next start does as after a crash.
  */
 import type { Logger } from '../host/logger.ts';
-import { systemTimers } from '../host/timers.ts';
+import { systemTimers, type Timers } from '../host/timers.ts';
 
 const STOP_MS_MAX = 1500;
 
 /** Functions that stop each part, under the part's name for the log. */
 export type PartsToStop = Readonly<Record<string, () => Promise<unknown>>>;
 
-export async function stopInOrder(parts: PartsToStop, logger: Logger): Promise<void> {
+export async function stopInOrder(
+  parts: PartsToStop,
+  logger: Logger,
+  timers: Timers = systemTimers,
+): Promise<void> {
   let cancel = (): void => {};
   const late = new Promise<'late'>((resolve) => {
-    cancel = systemTimers.after(STOP_MS_MAX, () => resolve('late'));
+    cancel = timers.after(STOP_MS_MAX, () => resolve('late'));
   });
   for (const [part, stop] of Object.entries(parts)) {
     const stopped = stop().catch((err: unknown) =>

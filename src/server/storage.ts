@@ -65,6 +65,8 @@ export interface Storage {
     records(): Promise<ReadonlyMap<number, Uint8Array>>;
     replace(next: number): Promise<void>;
   };
+  /** The number of metadata records between two snapshots, if not the default. */
+  readonly snapshotRecords?: number;
   readonly logs: Logs;
   /** What the members of a cluster share; absent for a server alone. */
   readonly cluster?: ClusterSubstrate;

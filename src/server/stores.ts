@@ -3,10 +3,6 @@
 import type { StoreRule } from '../access/api.ts';
 import { METADATA_SAVE_MS } from '../base/limits/substrate.ts';
 import { type Catalog, createCatalog } from '../catalog/api.ts';
-import { systemClock } from '../host/clock.ts';
-import type { DiskSpace } from '../host/disk-space.ts';
-import { httpPost } from '../host/http-post.ts';
-import { systemTimers } from '../host/timers.ts';
 import type { MagneticMetrics, MagneticStore } from '../magnetic/api.ts';
 import { MEMBER_TOKEN_HEADER } from '../nodes/api.ts';
 import type { BucketsOf, FolderBucketsOf } from '../substrate/buckets/api.ts';
@@ -16,8 +12,9 @@ import { clusterStorage } from './cluster-storage.ts';
 import { memberOf } from './door.ts';
 import { newMagneticMetrics, openMagneticStore } from './magnetic.ts';
 import { type CatalogMetadata, openCatalogMetadata } from './open-metadata.ts';
-import { natsSecurity, newOutgoing } from './outgoing.ts';
+import { natsSecurity } from './outgoing.ts';
 import { fatal, type Parts } from './parts.ts';
+import type { DiskUsage } from './platform.ts';
 import { isFirst, ownRows, type Rows, type SharedRowsOptions, shareRows } from './rows.ts';
 import { folderStorage, memoryStorage, type Storage } from './storage.ts';
 
@@ -41,11 +38,11 @@ export async function openStores(
   member: Pick<SharedRowsOptions, 'takeHere' | 'readHere'> & {
     readonly token: string;
     readonly url: string;
-    readonly disk: DiskSpace;
+    readonly disk: DiskUsage;
     readonly storeRule: StoreRule | undefined;
   },
 ): Promise<Stores> {
-  const { config, logger, clock, registry } = parts;
+  const { config, logger, clock, registry, platform } = parts;
   const metadata = await openCatalogMetadata(parts, storage);
   let olderMembers: () => readonly string[] = () => [];
   const catalog = createCatalog({
@@ -55,7 +52,7 @@ export async function openStores(
   });
   const metrics = newMagneticMetrics(registry, catalog);
   const magnetic = await openMagneticStore(parts, storage, { catalog, metrics });
-  const { buckets, ownBuckets, close } = await openBuckets(config, storage, {
+  const { buckets, ownBuckets, close } = await openBuckets(parts, storage, {
     catalog,
     ...member,
   });
@@ -69,13 +66,13 @@ export async function openStores(
           ...cluster,
           self: memberOf(cluster, member.url),
           // The clock of members is the machine's, even if that of their users is moved by hand.
-          clock: systemClock,
-          timers: systemTimers,
-          post: httpPost(newOutgoing(parts), { [MEMBER_TOKEN_HEADER]: member.token }),
+          clock: platform.clock,
+          timers: platform.timers,
+          post: platform.memberClient({ [MEMBER_TOKEN_HEADER]: member.token }),
         })
       : await ownRows(storage.logs, { ...around, url: member.url });
   olderMembers = rows.olderMembers;
-  const stopSaving = systemTimers.every(METADATA_SAVE_MS, () => {
+  const stopSaving = platform.timers.every(METADATA_SAVE_MS, () => {
     if (isFirst(rows.memory)) void metadata.save();
   });
   return {
@@ -100,7 +97,7 @@ export async function openStorage(parts: Parts, dataDir: string): Promise<Storag
   const { logger, registry, config } = parts;
   const observer: LogObserver = {
     ...logMetrics(registry),
-    failed: (log, cause) => fatal(logger, cause, `the log ${log} failed; stopping`),
+    failed: (log, cause) => fatal(parts, cause, `the log ${log} failed; stopping`),
     recovered: (recovery) => {
       if (recovery.tornTail) {
         logger.warn(recovery, 'an interrupted write at the end of the log was cut off');
@@ -110,7 +107,7 @@ export async function openStorage(parts: Parts, dataDir: string): Promise<Storag
       logger.warn(loss, `the log ${loss.log} has lost entries (${loss.entries}); going on without`),
   };
   const onLockLost = (cause: Error): void =>
-    fatal(logger, cause, 'the lock of the data folder is lost; stopping');
+    fatal(parts, cause, 'the lock of the data folder is lost; stopping');
   const { cluster, region, store, acceptLoss } = config;
   if (cluster !== undefined && store !== undefined) {
     // Another member takes over a log that cannot be written, or this one opens it again.

@@ -1,40 +1,32 @@
-/** Lets other engines read tables, once the server can serve. */
-import { systemClock } from '../host/clock.ts';
-import type { DiskSpace } from '../host/disk-space.ts';
-import { nodeDisk } from '../host/node-disk.ts';
-import { systemTimers } from '../host/timers.ts';
+/** Builds the snapshots through which other engines read tables. */
 import { TableSnapshots } from '../protocols/api.ts';
 import type { SentPartsMetrics } from '../scan/api.ts';
-import type { ThreadSealer } from '../tasks/api.ts';
-import { memberOf, type TableDoors } from './door.ts';
 import type { Parts } from './parts.ts';
+import type { DiskUsage, ObjectWriter } from './platform.ts';
 import type { Stores } from './stores.ts';
 import { tileSettingsOf } from './writing.ts';
 
-export function openTables(
+export function newTableSnapshots(
   parts: Parts,
-  { catalog: door, files }: TableDoors,
-  around: Stores & {
-    readonly sealer: ThreadSealer;
-    readonly disk: DiskSpace;
+  deps: Stores & {
+    readonly sealer: ObjectWriter;
+    readonly disk: DiskUsage;
     readonly sent: SentPartsMetrics | undefined;
-    readonly url: string;
   },
 ): TableSnapshots {
-  const { catalog, magnetic, rows, sealer, disk, sent: metrics } = around;
-  const { config, clock, logger } = parts;
+  const { catalog, magnetic, rows, sealer, disk, sent: metrics } = deps;
+  const { config, clock, logger, platform } = parts;
   const { memory, others } = rows;
-  const stored = { catalog, memory, clock, timers: systemTimers };
-  const snapshots = new TableSnapshots({
-    ...{ ...stored, magnetic, sealer, disk: nodeDisk },
+  const stored = { catalog, memory, clock, timers: platform.timers };
+  return new TableSnapshots({
+    ...stored,
+    magnetic,
+    sealer,
+    disk: platform.disk,
     ...(others && metrics && { shared: { ...stored, others, logger, metrics } }),
-    machineClock: systemClock,
+    machineClock: platform.clock,
     ageMsMax: config.snapshotAgeMs,
-    objectRowsMax: tileSettingsOf(parts, around).objectRowsMax,
+    objectRowsMax: tileSettingsOf(parts, deps).objectRowsMax,
     hasRoom: () => !disk.isShort,
   });
-  files.open(snapshots);
-  const { cluster } = config;
-  door.open({ catalog, snapshots, memberUrl: cluster && memberOf(cluster, around.url).url });
-  return snapshots;
 }

@@ -17,16 +17,17 @@ import { nextTurn, systemTimers } from '../host/timers.ts';
 import { Ingest } from '../ingest/api.ts';
 import type { MagneticStore } from '../magnetic/api.ts';
 import { createMemoryStore, followCatalog } from '../memory/api.ts';
-import { createQueryService, type EngineRoom, queryMetrics } from '../query/execute/api.ts';
+import { createQueryService, queryMetrics } from '../query/execute/api.ts';
 import { InMemoryLogs } from '../substrate/log/api.ts';
 import { guardOwnLog, openMetadata } from '../substrate/metadata/api.ts';
 import { InMemoryObjects } from '../substrate/objects/api.ts';
 import { type Handler, query, writeRecords } from '../wire/api.ts';
 import { METADATA_LOG, SHARD_LOG } from './data-folder.ts';
+import type { QueryWorkers } from './platform.ts';
 
 export interface WarmUpParts {
   /** Neither the room nor the magnetic store has anything to do, as all rows are few and hot. */
-  readonly room: EngineRoom;
+  readonly room: QueryWorkers;
   readonly magnetic: MagneticStore;
   readonly logger: Logger;
 }

@@ -25,8 +25,10 @@ import { type MemberDoors, partsRoute } from '../wire/api.ts';
 import { type Certificates, openCertificates } from './certificate.ts';
 import { clusterStorage } from './cluster-storage.ts';
 import { callersOf, credentialsOf, listenAt, memberOf, newDoor } from './door.ts';
+import { nodePlatform } from './node-platform.ts';
 import { natsSecurity } from './outgoing.ts';
 import { fatal } from './parts.ts';
+import type { Platform } from './platform.ts';
 import { openResidents, openRoom, partReader, watchDisk } from './room.ts';
 import { explainStart } from './start-failure.ts';
 import { stopInOrder } from './stop-in-order.ts';
@@ -50,14 +52,17 @@ export async function startWorker(config: Config, logger: Logger): Promise<Worke
     const registry = createRegistry();
     const { region } = config;
     const certificates = openCertificates(config, logger);
+    const platform = nodePlatform(config, certificates, logger);
     const storage = await clusterStorage({
       ...{ cluster, store, region, dataDir, observer: {}, hasBackup: false },
-      onLockLost: (err) => fatal(logger, err, 'the lock of the data folder is lost; stopping'),
+      onLockLost: (err) =>
+        fatal({ logger, platform }, err, 'the lock of the data folder is lost; stopping'),
       // Members warn of NATS servers that may lose rows. A worker stores none there.
       onDoubt: () => {},
       security: natsSecurity({ config, certificates, logger }),
     });
-    return await startOn(storage, { config, certificates, cluster, dataDir, logger, registry });
+    const parts = { config, certificates, cluster, dataDir, logger, registry, platform };
+    return await startOn(storage, parts);
   } catch (error) {
     throw explainStart(error, { ...config, dataDir });
   }
@@ -70,6 +75,7 @@ interface Parts {
   readonly dataDir: string;
   readonly logger: Logger;
   readonly registry: Registry;
+  readonly platform: Platform;
 }
 
 async function startOn(storage: Storage, parts: Parts): Promise<WorkerServer> {

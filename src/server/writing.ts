@@ -4,11 +4,6 @@ import type { TileId } from '../base/brand.ts';
 import { tableResource } from '../base/caller.ts';
 import { BATCH_LOAD_MEMORY_SHARE } from '../base/limits/batch-load.ts';
 import { NATS_ROOM_SHARE_MAX } from '../base/limits/substrate.ts';
-import { systemClock } from '../host/clock.ts';
-import type { DiskSpace } from '../host/disk-space.ts';
-import { nodeDisk } from '../host/node-disk.ts';
-import { systemRandom } from '../host/random.ts';
-import { systemTimers } from '../host/timers.ts';
 import { Ingest } from '../ingest/api.ts';
 import { bucketReports, RejectedReports, ReportQueue, type ReportSink } from '../magnetic/api.ts';
 import type { MemoryStore } from '../memory/api.ts';
@@ -26,7 +21,6 @@ import {
   type ReachCrashPoint,
   rowChanges,
   type ScheduleKeeper,
-  ThreadSealer,
   TileKeeper,
   type TileSettings,
   tableChanges,
@@ -37,6 +31,7 @@ import type { WriteThreads } from '../wire/api.ts';
 import { newWriteThreads } from './door.ts';
 import type { Notifying } from './notifications.ts';
 import type { Parts } from './parts.ts';
+import type { DiskUsage, ObjectWriter } from './platform.ts';
 import { isFirst } from './rows.ts';
 import { newSchedules } from './schedules.ts';
 import type { ClusterSubstrate, Storage } from './storage.ts';
@@ -45,7 +40,8 @@ import type { Stores } from './stores.ts';
 export interface Writing {
   readonly ingest: Ingest;
   readonly writeThreads: WriteThreads;
-  readonly sealer: ThreadSealer;
+  readonly sealer: ObjectWriter;
+  readonly tileScheduler: TileKeeper;
   readonly schedules: ScheduleKeeper;
   readonly notifications: QueryNotifications;
   readonly changeRows: ChangeRows;
@@ -67,7 +63,7 @@ export function startWriting(
     readonly queries: QueryService;
     readonly residents: ResidentObjects;
     readonly rivals: Rivals;
-    readonly disk: DiskSpace;
+    readonly disk: DiskUsage;
     readonly notifying: Notifying;
   },
 ): Writing {
@@ -76,7 +72,7 @@ export function startWriting(
   const { memory } = rows;
   const sink = bucketReports({ ...parts, ...storage, buckets: stores.buckets });
   const reports = newReports(parts, sink, stores);
-  const losses = new ReportQueue(reports, systemTimers);
+  const losses = new ReportQueue(reports, parts.platform.timers);
   const ingest = newIngest(parts, storage, { ...stores, losses });
   const sealer = newSealer(parts, storage, stores);
   const keeper = newKeeper(parts, { ...stores, memory, ingest, reports, sealer });
@@ -86,11 +82,12 @@ export function startWriting(
   const schedules = newSchedules({ ...around, queries, notifications, reports: sink });
   const hasRoom = (): boolean => !memory.isFull(BATCH_LOAD_MEMORY_SHARE);
   const purges = newPurges(parts, stores, keeper);
-  const loads = new LoadKeeper({ ...around, buckets, timers: systemTimers, hasRoom });
+  const loads = new LoadKeeper({ ...around, buckets, timers: parts.platform.timers, hasRoom });
   return {
     ingest,
     writeThreads,
     sealer,
+    tileScheduler: keeper,
     schedules,
     notifications,
     changeRows: newRowChanges(parts, stores, keeper),
@@ -140,7 +137,7 @@ function newIngest(
   { clock, registry, config, logger }: Parts,
   { cluster }: Storage,
   stores: Stores & {
-    readonly disk: DiskSpace;
+    readonly disk: DiskUsage;
     readonly losses: ReportQueue;
     readonly residents: ResidentObjects;
     readonly rivals: Rivals;
@@ -180,19 +177,19 @@ function natsDisk({ natsState }: ClusterSubstrate) {
 }
 
 function newReports(
-  { clock, logger }: Parts,
+  { clock, logger, platform }: Parts,
   sink: ReportSink,
   { magneticMetrics: metrics }: Stores,
 ): RejectedReports {
-  return new RejectedReports({ sink, clock, random: systemRandom, metrics, logger });
+  return new RejectedReports({ sink, clock, random: platform.random, metrics, logger });
 }
 
 function newSealer(
-  { config }: Parts,
+  { config, platform }: Parts,
   { spillFolder }: Storage,
-  { magnetic, rows, disk }: Stores & { readonly disk: DiskSpace },
-): ThreadSealer {
-  return new ThreadSealer({
+  { magnetic, rows, disk }: Stores & { readonly disk: DiskUsage },
+): ObjectWriter {
+  return platform.startSealer({
     settings: {
       memoryBytesMax: config.sealMemoryBytesMax,
       allowedDirectories: magnetic.engineFolders,
@@ -220,19 +217,19 @@ function newKeeper(
     readonly ingest: Ingest;
     readonly reports: RejectedReports;
     readonly residents: ResidentObjects;
-    readonly sealer: ThreadSealer;
+    readonly sealer: ObjectWriter;
   },
 ): TileKeeper {
   const { config, clock, logger, registry } = parts;
   const { memory, rows } = stores;
   return new TileKeeper({
     ...stores,
-    ...(!config.inMemory && { keptIn: { disk: nodeDisk, folder: config.dataDir } }),
+    ...(!config.inMemory && { keptIn: { disk: parts.platform.disk, folder: config.dataDir } }),
     isOwned: (tile) => memory.isOwned(shardOf(tile, rows.shards)),
     settings: tileSettingsOf(parts, stores),
     reached: crashingAt(parts),
     clock,
-    timers: systemTimers,
+    timers: parts.platform.timers,
     logger,
     registry,
   });
@@ -242,7 +239,7 @@ function newPurges(parts: Parts, stores: Stores, keeper: TileKeeper): Purges {
   const { memory, shards } = stores.rows;
   const isOwned = (tile: TileId) => memory.isOwned(shardOf(tile, shards));
   return new Purges({
-    ...{ ...parts, ...stores, memory, keeper, isOwned, timers: systemTimers },
+    ...{ ...parts, ...stores, memory, keeper, isOwned, timers: parts.platform.timers },
     keptMs: parts.config.keepDeletedMs,
     isOurs: () => isFirst(memory),
     told: async () => await stores.rows.catalogBarrier?.pass(),
@@ -251,9 +248,9 @@ function newPurges(parts: Parts, stores: Stores, keeper: TileKeeper): Purges {
 
 function newRowChanges(parts: Parts, stores: Stores, keeper: TileKeeper): ChangeRows {
   const { memory, shards, catalogBarrier, olderMembers } = stores.rows;
-  const trail = new Trail({ ...parts, clock: systemClock });
+  const trail = new Trail({ ...parts, clock: parts.platform.clock });
   const changeRows = rowChanges({
-    ...{ ...stores, clock: parts.clock, memory, keeper, timers: systemTimers },
+    ...{ ...stores, clock: parts.clock, memory, keeper, timers: parts.platform.timers },
     reached: crashingAt(parts),
     keepsDeleted: parts.config.keepDeletedMs > 0,
     isOwned: (tile) => memory.isOwned(shardOf(tile, shards)),
@@ -274,7 +271,7 @@ function newRowChanges(parts: Parts, stores: Stores, keeper: TileKeeper): Change
 
 function newTableChanges(parts: Parts, { catalog, rows }: Stores): ChangeTable {
   const { catalogBarrier, olderMembers } = rows;
-  const trail = new Trail({ ...parts, clock: systemClock });
+  const trail = new Trail({ ...parts, clock: parts.platform.clock });
   const told = async () => await catalogBarrier?.pass();
   const changeTable = tableChanges({ catalog, olderMembers, told });
   return async (request, { caller, sentBy }) => {

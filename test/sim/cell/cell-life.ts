@@ -13,13 +13,13 @@ import type { Random } from '../../../src/host/random.ts';
 import { seededRandom } from '../../support/seeded-random.ts';
 import { CellFaults } from './cell-faults.ts';
 import { DroppedTable } from './dropped-table.ts';
+import type { BugName } from './injected-bugs.ts';
 import { RowEditor } from './row-editor.ts';
 import { ScheduleWatcher } from './schedule-watcher.ts';
-import { restoreInto } from './sim-backup.ts';
 import { RECOVERY_MS_MAX, SimCell } from './sim-cell.ts';
 import { besides, type CellGround, leaveGround, newGround } from './sim-ground.ts';
+import { restoreInto } from './sim-restore.ts';
 import { SimSdk } from './sim-sdk.ts';
-import type { Slip } from './slips.ts';
 import { TableClients } from './table-clients.ts';
 
 const STEP_MS = 1500;
@@ -41,7 +41,7 @@ export interface CellReport {
 export interface CellLifeOptions {
   readonly seed: number;
   readonly steps: number;
-  readonly slip?: Slip | undefined;
+  readonly bug?: BugName | undefined;
   /** The kinds of faults that may happen; all if absent. */
   readonly faults?: readonly string[];
   /** Told, in the order in which it happens, who does what. */

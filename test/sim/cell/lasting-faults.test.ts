@@ -75,7 +75,8 @@ test('members neither go on nor begin anew without the log of the metadata', LON
 });
 
 test('a member owns no shards for as long as its clock is wrong', LONG, async () => {
-  const owned = () => cell.members[0]!.rows.members().find(({ name }) => name === 'm-b')!.shards;
+  const owned = () =>
+    cell.members[0]!.stores.rows.members().find(({ name }) => name === 'm-b')!.shards;
   expect(owned()).toBeGreaterThan(0);
   cell.machines.get('b')!.setClock({ aheadMs: HOUR_MS / 3, haste: 0 });
   await aWhile();

@@ -4,13 +4,13 @@
  *
  *     npm run sim -- --seed 7                the story of one life
  *     npm run sim -- --seed 1 --lives 50     fifty lives, with a line for each
- *     npm run sim -- --seed 1 --slip 'a log is trimmed a few entries too far'
+ *     npm run sim -- --seed 1 --bug wal-overtrimmed
  */
 import { parseArgs } from 'node:util';
 import { type CellReport, liveInCell } from './cell-life.ts';
-import { SLIPS } from './slips.ts';
+import { type BugName, INJECTED_BUGS } from './injected-bugs.ts';
 
-const USAGE = 'usage: npm run sim -- [--seed N] [--steps N] [--lives N] [--slip TEXT]';
+const USAGE = 'usage: npm run sim -- [--seed N] [--steps N] [--lives N] [--bug NAME]';
 const HOUR_MS = 3_600_000;
 
 function write(line: string): void {
@@ -40,7 +40,7 @@ function readOptions() {
         seed: { type: 'string', default: '1' },
         steps: { type: 'string', default: '100' },
         lives: { type: 'string', default: '1' },
-        slip: { type: 'string' },
+        bug: { type: 'string' },
       },
     }).values;
   } catch (error) {
@@ -49,8 +49,14 @@ function readOptions() {
 }
 
 const options = readOptions();
-const slip = SLIPS.find((one) => one === options.slip);
-if (options.slip !== undefined && slip === undefined) fail('the slips are:', ...SLIPS);
+const bugs = Object.keys(INJECTED_BUGS) as BugName[];
+const bug = bugs.find((name) => name === options.bug);
+if (options.bug !== undefined && bug === undefined) {
+  fail(
+    'the injected bugs are:',
+    ...bugs.map((name) => `${name}: ${INJECTED_BUGS[name].description}`),
+  );
+}
 const [first, steps] = [countOf('seed', options.seed), countOf('steps', options.steps)];
 const lives = countOf('lives', options.lives);
 for (let seed = first; seed < first + lives; seed++) {
@@ -58,14 +64,14 @@ for (let seed = first; seed < first + lives; seed++) {
   const tell = lives === 1 ? write : (line: string): void => void story.push(line);
   try {
     const startMs = process.cpuUsage().user / 1000;
-    const report = await liveInCell({ seed, steps, slip, tell });
+    const report = await liveInCell({ seed, steps, bug, tell });
     const seconds = ((process.cpuUsage().user / 1000 - startMs) / 1000).toFixed(1);
     write(`seed ${seed}: all promises are kept, in ${seconds} s of processor time`);
     write(textOf(report));
   } catch (error) {
     for (const line of story) write(line);
     write(`\nseed ${seed}, ${steps} steps: a promise is broken\n${(error as Error).message}`);
-    const named = slip === undefined ? '' : ` --slip '${slip}'`;
+    const named = bug === undefined ? '' : ` --bug ${bug}`;
     write(`\nAgain: npm run sim -- --seed ${seed} --steps ${steps}${named}`);
     process.exit(1);
   }

@@ -20,6 +20,7 @@ export class SimCell {
   readonly #processes = new Map<Zone, SimProcess>();
   readonly #members = new Map<Zone, SimMember>();
   readonly #gateways = new Map<Zone, SimGateway>();
+  #hasEnded = false;
 
   constructor(ground: CellGround, tell: (line: string) => void) {
     this.ground = ground;
@@ -60,7 +61,14 @@ export class SimCell {
     const name = nameOf(zone);
     const process = new SimProcess(ground.time, this.machines.get(zone));
     this.#processes.set(zone, process);
-    openMember(ground, { name, zone, process }).then(
+    const exit = (): void => {
+      if (!process.isAlive) return;
+      this.kill(zone);
+      ground.time.after(START_AGAIN_MS, () => {
+        if (this.processOf(zone) === process && !this.#hasEnded) this.start(zone);
+      });
+    };
+    openMember({ ground, name, zone, process, exit }).then(
       (member) => {
         if (!process.isAlive) return;
         this.#tell(`${name} serves`);
@@ -69,8 +77,7 @@ export class SimCell {
       (error: unknown) => {
         if (!process.isAlive) return;
         this.#tell(`${name} does not start: ${(error as Error).message}`);
-        process.kill();
-        ground.time.after(START_AGAIN_MS, () => this.start(zone));
+        exit();
       },
     );
   }
@@ -105,6 +112,7 @@ export class SimCell {
   }
 
   end(): void {
+    this.#hasEnded = true;
     for (const process of this.#processes.values()) process.kill();
     for (const { process } of this.gateways) process.kill();
   }

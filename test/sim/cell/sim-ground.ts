@@ -8,17 +8,16 @@ import { nodeDisk } from '../../../src/host/node-disk.ts';
 import type { Random } from '../../../src/host/random.ts';
 import { newTemporaryFolder, removeFolder } from '../../../src/host/scratch-folder.ts';
 import { registerFunctions } from '../../../src/query/functions/register-functions.ts';
+import { type Buckets, FolderBuckets } from '../../../src/substrate/buckets/api.ts';
 import type { Notification } from '../../../src/substrate/notifications/api.ts';
 import { InMemoryObjects, type Objects } from '../../../src/substrate/objects/api.ts';
-import { type TileSettings, tileSettings } from '../../../src/tasks/api.ts';
 import { seededRandom } from '../../support/seeded-random.ts';
+import { type BugName, INJECTED_BUGS, type InjectedBug } from './injected-bugs.ts';
 import { SimNats } from './sim-nats.ts';
 import { SimNetwork } from './sim-network.ts';
 import { SimTime } from './sim-time.ts';
-import type { Slip } from './slips.ts';
 
 const MB = 1024 * 1024;
-const SHARDS = 4;
 
 /** What members tell the outside. */
 export interface CellEars {
@@ -40,24 +39,24 @@ export interface CellGround extends CellEars {
   readonly random: Random;
   readonly engine: Engine;
   readonly folder: string;
-  readonly shards: number;
-  readonly settings: TileSettings;
+  /** The users' buckets, which all members share. */
+  readonly buckets: Buckets;
   /** The zone of the leader of the metadata. */
   leaderZone: string;
   /** One in so many requests to the object store is refused; 0 for none. */
   refusesOneIn: number;
   /** The set names the members whose disks are full, and has `nats` if the servers' are. */
   readonly full: Set<string>;
-  /** A mistake that all members make. */
-  readonly slip: Slip | undefined;
+  /** The bug that is injected into all members. */
+  readonly bug: InjectedBug | undefined;
 }
 
 export interface GroundOptions extends CellEars {
   readonly seed: number;
-  readonly slip?: Slip | undefined;
+  readonly bug?: BugName | undefined;
 }
 
-export async function newGround({ seed, slip, ...ears }: GroundOptions): Promise<CellGround> {
+export async function newGround({ seed, bug, log, notify }: GroundOptions): Promise<CellGround> {
   const folder = await newTemporaryFolder();
   const engine = await openEngine({
     ...{ memoryLimitBytes: 2048 * MB, threads: 1, tempDirectory: `${folder}/spill` },
@@ -65,7 +64,16 @@ export async function newGround({ seed, slip, ...ears }: GroundOptions): Promise
   });
   registerFunctions(engine);
   const time = new SimTime();
-  const shared = { engine, folder, slip, time, random: seededRandom(seed + 2), ...ears };
+  const random = seededRandom(seed + 2);
+  await nodeDisk.makeFolder(`${folder}/buckets`);
+  const buckets = await FolderBuckets.open({
+    disk: nodeDisk,
+    random,
+    hasRoom: () => true,
+    folder: `${folder}/buckets`,
+  });
+  const injected = bug && INJECTED_BUGS[bug];
+  const shared = { engine, folder, bug: injected, time, random, buckets, log, notify };
   return newCell(shared, new SimNetwork(time, seededRandom(seed + 1)));
 }
 
@@ -76,10 +84,10 @@ export function besides(ground: CellGround, seed: number): CellGround {
 }
 
 function newCell(
-  shared: CellEars & Pick<CellGround, 'engine' | 'folder' | 'slip' | 'time' | 'random'>,
+  shared: CellEars & Pick<CellGround, 'engine' | 'folder' | 'bug' | 'buckets' | 'time' | 'random'>,
   network: SimNetwork,
 ): CellGround {
-  const isFenced = shared.slip !== 'a log accepts entries of an earlier owner';
+  const isFenced = shared.bug?.isUnfenced !== true;
   return {
     ...shared,
     network,
@@ -87,11 +95,6 @@ function newCell(
     objects: new InMemoryObjects(nodeDisk),
     backup: new InMemoryObjects(nodeDisk),
     putMs: new Map(),
-    shards: SHARDS,
-    settings: {
-      ...tileSettings({ hotRowsMax: 200, shards: SHARDS }),
-      ...{ objectRowsMax: 400, rowsPerSecondMax: 400 },
-    },
     leaderZone: 'a',
     refusesOneIn: 0,
     full: new Set(),

@@ -20,9 +20,8 @@ import {
   StaleWriter,
 } from '../../../src/substrate/log/api.ts';
 import type { GuardedLog } from '../../../src/substrate/metadata/api.ts';
-import type { SimNetwork } from './sim-network.ts';
+import type { CellGround } from './sim-ground.ts';
 import type { SimProcess } from './sim-process.ts';
-import type { SimTime } from './sim-time.ts';
 
 const METADATA = 'metadata';
 /** How often a request is sent again that no leader answers. */
@@ -117,14 +116,10 @@ export class SimNats {
 }
 
 export interface NatsClientOptions {
-  readonly nats: SimNats;
-  readonly network: SimNetwork;
-  readonly time: SimTime;
+  readonly ground: CellGround;
   readonly process: SimProcess;
   /** The name of the member, as the network knows it. */
   readonly name: string;
-  /** Has `nats` while the disks of the servers are nearly full. */
-  readonly full: ReadonlySet<string>;
   /** Says which entries are not to be trimmed yet. */
   readonly kept: Pick<KeptForBackup, 'keptFrom'> | undefined;
 }
@@ -138,12 +133,12 @@ export class NatsClient implements FollowedLogs {
   }
 
   isOwner(stream: Stream, owner: number): boolean {
-    return this.#options.nats.isOwner(stream, owner);
+    return this.#options.ground.nats.isOwner(stream, owner);
   }
 
   /** Members then send no rows, so that there is room left for the metadata. */
   get isFull(): boolean {
-    return this.#options.full.has('nats');
+    return this.#options.ground.full.has('nats');
   }
 
   /**
@@ -151,7 +146,8 @@ export class NatsClient implements FollowedLogs {
    * process has ended.
    */
   async ask<T>(work: () => T, stream?: Stream): Promise<T> {
-    const { network, name, process, time } = this.#options;
+    const { ground, name, process } = this.#options;
+    const { network, time } = ground;
     if (!process.isAlive) return await new Promise(() => {});
     await network.reach(name, 'nats');
     await network.work('nats');
@@ -176,10 +172,10 @@ export class NatsClient implements FollowedLogs {
 
   async open(name: string, { isWanted, isKnown }: OpenLogOptions): Promise<SharedLog> {
     await this.ask(() => {
-      if (isKnown && !this.#options.nats.has(name)) throw gone();
+      if (isKnown && !this.#options.ground.nats.has(name)) throw gone();
     });
     if (isWanted?.() === false) throw new StaleWriter('the log is not wanted any more');
-    const stream = this.#options.nats.stream(name);
+    const stream = this.#options.ground.nats.stream(name);
     const { owner, end } = await this.ask(
       () => ({ owner: ++stream.owner, end: stream.end }),
       stream,
@@ -188,16 +184,16 @@ export class NatsClient implements FollowedLogs {
   }
 
   async list(): Promise<readonly string[]> {
-    return await this.ask(() => this.#options.nats.names);
+    return await this.ask(() => this.#options.ground.nats.names);
   }
 
   async follow(name: string): Promise<LogFollower> {
-    const stream = await this.ask(() => this.#options.nats.stream(name));
+    const stream = await this.ask(() => this.#options.ground.nats.stream(name));
     return new Follower(this, stream);
   }
 
   async openMetadata(): Promise<GuardedLog> {
-    const stream = await this.ask(() => this.#options.nats.stream(METADATA));
+    const stream = await this.ask(() => this.#options.ground.nats.stream(METADATA));
     const follower = new Follower(this, stream);
     const ask = <T>(work: () => T): Promise<T> => this.ask(work, stream);
     return {

@@ -1,0 +1,175 @@
+/**
+ * The composition root: builds everything behind the HTTP listener in dependency order, and stops
+ * it in the reverse order. A single server and a member of a cluster are both built here.
+ *
+ *   listener (503 but for /health) → metadata → catalog → WAL → memory store recovered ─┐
+ *                                                             → query workers started  ─┼→ ready
+ *                                                             → warm-up                ─┘
+ *
+ * Production (server.ts) and the simulation (test/sim/cell) both call startMember(), so the
+ * simulation has every feature that is wired here. To keep it so, this file and those that it calls
+ * reach the machine only through Storage and Platform.
+ */
+import type { Callers, Trail } from '../access/api.ts';
+import { known } from '../base/assert.ts';
+import type { CellDirectory } from '../cells/api.ts';
+import type { AccessKey, Credentials } from '../host/credentials.ts';
+import type { HttpRoute } from '../host/http-route.ts';
+import type { RecoverySummary } from '../memory/api.ts';
+import { memberToken } from '../nodes/api.ts';
+import type { TableSnapshots } from '../protocols/api.ts';
+import type { QueryService } from '../query/execute/api.ts';
+import { type MemberDoors, makeOperations, memberRoutes } from '../wire/api.ts';
+import { ServerBackup } from './backup.ts';
+import { watchClock } from './clock-watch.ts';
+import { callersOf } from './door.ts';
+import { diskMetrics } from './metrics.ts';
+import { openNotifications } from './notifications.ts';
+import type { Parts } from './parts.ts';
+import { newQueries, openReading, type Reading } from './reading.ts';
+import { watchDisk } from './room.ts';
+import type { SharedRowsOptions } from './rows.ts';
+import { stopInOrder } from './stop-in-order.ts';
+import type { Storage } from './storage.ts';
+import { openStores, type Stores } from './stores.ts';
+import { newTableSnapshots } from './tables.ts';
+import { startWriting, type Writing } from './writing.ts';
+
+/** What a listener needs before the member can serve. */
+export interface ListenerDeps {
+  readonly callers: Callers;
+  /** Whether the account of this access key belongs to this cell. */
+  readonly serves: (accessKeyId?: string) => boolean;
+  /** The routes for other members, which answer already while this one recovers. */
+  readonly memberRoutes: readonly HttpRoute[];
+}
+
+/** Accepts the requests of clients and other members. */
+export interface Listener {
+  readonly url: string;
+  readonly trail: Trail;
+  /** Starts passing the requests of clients to the member. */
+  serve(services: MemberServices): void;
+  /** Resolves when the requests in progress have been answered. */
+  drain(): Promise<void>;
+}
+
+export interface MemberOptions<L extends Listener> {
+  readonly parts: Parts;
+  readonly storage: Storage;
+  readonly credentials: Credentials;
+  readonly cells: CellDirectory;
+  readonly listen: (deps: ListenerDeps) => Promise<L>;
+}
+
+export interface MemberServices {
+  readonly stores: Stores;
+  readonly queries: QueryService;
+  readonly writing: Writing;
+  readonly snapshots: TableSnapshots;
+  readonly operations: ReturnType<typeof makeOperations>;
+}
+
+export interface Member<L extends Listener = Listener> extends MemberServices {
+  readonly listener: L;
+  /** The access keys of the accounts that this cell serves. */
+  readonly keys: readonly AccessKey[];
+  readonly recovered: RecoverySummary;
+  /** Answers the requests in progress, then stops all components in order. */
+  stop(): Promise<void>;
+}
+
+/** Resolves when the member serves. */
+export async function startMember<L extends Listener>(
+  options: MemberOptions<L>,
+): Promise<Member<L>> {
+  const { parts, storage, credentials, cells } = options;
+  const { config, logger, readiness, clock, platform } = parts;
+  const callers = callersOf(config, credentials, logger);
+  const serves = (accessKeyId?: string): boolean => cells.isHere(callers.accountOf(accessKeyId));
+  const forMembers: MemberDoors = { callerOf: callers.callerOf };
+  const token = memberToken(credentials.keys);
+  const routes = storage.cluster ? memberRoutes(forMembers, token) : [];
+  const listener = await options.listen({ callers, serves, memberRoutes: routes });
+  const { url, trail } = listener;
+
+  const backup = new ServerBackup(parts, storage);
+  const metrics = diskMetrics(parts.registry, () => backup.lagMs);
+  if (!config.inMemory && !config.cluster && !config.backup) metrics.withoutBackup.set(1);
+  const disk = await watchDisk(parts, storage.spillFolder, metrics);
+  const self = { url, token, disk, storeRule: callers.storeRule, ...localHandlers(forMembers) };
+  const stores = await openStores(parts, storage, self);
+  const { catalog, magnetic, rows } = stores;
+  const keys = credentials.keys.filter((key) => serves(key.accessKeyId));
+  await catalog.settleAccounts(keys.map((key) => callers.accountOf(key.accessKeyId)));
+  await callers.open(catalog, rows.catalogBarrier);
+
+  const reading = openReading(parts, stores, storage, disk);
+  const { room, residents, rivals } = reading;
+  const warm = platform.warmUp({ room, magnetic });
+  const queries = newQueries(parts, stores, { ...reading, later: () => ({ backup, writing }) });
+  const deps = { queries, residents, rivals, disk, notifying: await openNotifications(parts) };
+  const writing = startWriting(parts, storage, { ...stores, callers, ...deps });
+  Object.assign(forMembers, { readParts: reading.readParts, ingest: writing.ingest });
+  const recovered = await recover(parts, stores, writing);
+  await room.started();
+  await warm;
+  writing.begin();
+  await backup.start({ ...stores, metrics: metrics.backup, disk });
+
+  const forOperations = { trail, queries, cells, clock };
+  const operations = makeOperations({ ...stores, ...writing, ...rows, ...forOperations });
+  forMembers.operations = operations;
+  const snapshots = newTableSnapshots(parts, { ...stores, ...writing, ...reading, disk });
+  const services = { stores, queries, writing, snapshots, operations };
+  listener.serve(services);
+  readiness.ready();
+  const unwatchClock = watchClock(parts, rows);
+  const running = { ...services, listener, backup, reading, unwatchClock };
+  return { ...services, listener, keys, recovered, stop: () => stop(parts, storage, running) };
+}
+
+interface Running extends MemberServices {
+  readonly listener: Listener;
+  readonly backup: ServerBackup;
+  readonly reading: Reading;
+  readonly unwatchClock: () => void;
+}
+
+async function stop(parts: Parts, storage: Storage, running: Running): Promise<void> {
+  const { stores, queries, writing, snapshots, listener, backup, reading } = running;
+  parts.readiness.draining();
+  running.unwatchClock();
+  await stores.rows.leave();
+  await listener.drain();
+  queries.stop();
+  snapshots.close();
+  const components = {
+    writing: () => writing.stop(),
+    backup: () => backup.stop(),
+    queries: () => Promise.all([reading.residents.stop(), reading.room.stop()]),
+    stores: () => stores.close(),
+    storage: () => storage.release(),
+  };
+  await stopInOrder(components, parts.logger, parts.platform.timers);
+}
+
+/** Handles requests between members for the cases in which this member is itself the target. */
+function localHandlers(doors: MemberDoors): Pick<SharedRowsOptions, 'takeHere' | 'readHere'> {
+  return {
+    takeHere: (decoded, rows) => known(doors.ingest, 'ingest').writeShards(decoded, rows),
+    readHere: (request, signal) => known(doors.readParts, 'a reader')(request, signal),
+  };
+}
+
+function recover(
+  { readiness }: Parts,
+  { rows }: Stores,
+  { makeRoom }: Writing,
+): Promise<RecoverySummary> {
+  return rows.recover({
+    makeRoom,
+    onProgress: ({ bytes, rows: count }) =>
+      readiness.starting({ step: `replaying the log: ${bytes} bytes, ${count} rows` }),
+  });
+}

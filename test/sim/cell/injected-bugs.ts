@@ -1,0 +1,196 @@
+/**
+ * Plausible bugs that can be injected into every member of a simulated cell, by wrapping its ports
+ * or the objects that the composition root has built. A simulation that missed them would prove
+ * nothing, so the injected-bugs-*.test.ts files check that each one is found.
+ */
+import type { LogIndex } from '../../../src/base/brand.ts';
+import type { Catalog, EndedRun } from '../../../src/catalog/api.ts';
+import { createRegistry } from '../../../src/host/metrics.ts';
+import { nodeDisk } from '../../../src/host/node-disk.ts';
+import { objectReports } from '../../../src/magnetic/api.ts';
+import type { Member } from '../../../src/server/member.ts';
+import type { Parts } from '../../../src/server/parts.ts';
+import type { ObjectWriter } from '../../../src/server/platform.ts';
+import { newSchedules } from '../../../src/server/schedules.ts';
+import type { Storage } from '../../../src/server/storage.ts';
+import type { FollowedLogs, SharedLog } from '../../../src/substrate/log/api.ts';
+import type { GuardedLog } from '../../../src/substrate/metadata/api.ts';
+import { InMemoryObjects } from '../../../src/substrate/objects/api.ts';
+import { OWNER } from '../../support/new-catalog.ts';
+
+export interface StartedMember {
+  readonly member: Member;
+  readonly parts: Parts;
+  readonly storage: Storage;
+}
+
+export interface InjectedBug {
+  readonly description: string;
+  /** The NATS servers accept WAL entries from a previous owner. */
+  readonly isUnfenced?: true;
+  /** Logs are trimmed without regard to the backup, whose lag would otherwise hide the bug. */
+  readonly trimsWithoutBackup?: true;
+  wrapLogs?(logs: FollowedLogs): FollowedLogs;
+  wrapMetadataLog?(log: GuardedLog): GuardedLog;
+  wrapSealer?(sealer: ObjectWriter): ObjectWriter;
+  afterStart?(started: StartedMember): void;
+}
+
+const YEARS_MS = 20 * 365 * 24 * 3_600_000;
+
+export const INJECTED_BUGS = {
+  'early-ack': {
+    description: 'rows are acknowledged before they are durable',
+    wrapLogs: patchingOwnedLogs((log) => {
+      const append = log.append.bind(log);
+      log.append = async (entry) => {
+        const index = log.next;
+        append(entry).catch(() => {});
+        return index;
+      };
+    }),
+  },
+  'unconfirmed-owner': {
+    description: 'a shard owner answers read barriers without confirming that it still is one',
+    wrapLogs: patchingOwnedLogs((log) => {
+      log.confirm = async () => {};
+    }),
+  },
+  'wal-overtrimmed': {
+    description: 'a WAL is truncated a few entries too far',
+    wrapLogs: patchingOwnedLogs((log) => {
+      const trim = log.trim.bind(log);
+      log.trim = (upTo) => trim(Math.min(upTo + 3, log.durable) as LogIndex);
+    }),
+  },
+  'unfenced-wal': {
+    description: 'a WAL accepts entries from a previous owner',
+    isUnfenced: true,
+  },
+  'replica-skips-entry': {
+    description: 'a replica skips an entry when it resumes reading',
+    wrapLogs: (logs) => ({
+      list: () => logs.list(),
+      open: (name, options) => logs.open(name, options),
+      async follow(name) {
+        const follower = await logs.follow(name);
+        const entries = follower.entries.bind(follower);
+        follower.entries = (from) => entries((from > 0 ? from + 1 : from) as LogIndex);
+        return follower;
+      },
+    }),
+  },
+  'no-read-barrier': {
+    description: 'queries do not wait for the rows of other members',
+    afterStart({ member }) {
+      Object.assign(member.stores.rows.others!, { pass: async () => new Map() });
+    },
+  },
+  'metadata-overtrimmed': {
+    description: 'the metadata log is truncated beyond its snapshot',
+    trimsWithoutBackup: true,
+    wrapMetadataLog(log) {
+      const trim = log.trim.bind(log);
+      return Object.assign(log, { trim: (upTo: number) => trim((upTo + 100) as LogIndex) });
+    },
+  },
+  'metadata-conflict-ignored': {
+    description: 'a metadata append that lost a race is taken for a success',
+    wrapMetadataLog(log) {
+      const appendAt = log.appendAt.bind(log);
+      log.appendAt = (expected, payload) => appendAt(expected, payload).then(() => 'appended');
+      return log;
+    },
+  },
+  'seal-drops-objects': {
+    description: 'a seal drops objects that it has not read',
+    wrapSealer: (sealer) => ({
+      ...sealer,
+      async seal(order) {
+        const replaced = order.objects.map(({ key }) => key);
+        return { ...(await sealer.seal(order)), replaced };
+      },
+    }),
+  },
+  'expiry-by-wrong-clock': {
+    description: 'a clock that is years ahead decides which tiles have expired',
+    afterStart: expireByWrongClock,
+  },
+  'duplicate-scheduler': {
+    description: 'every member runs scheduled queries, unaware of the runs of the others',
+    afterStart: startRivalScheduler,
+  },
+  'statement-not-idempotent': {
+    description: 'a retried statement is executed again',
+    afterStart({ member: { writing } }) {
+      const { changeRows } = writing;
+      const forgetful: typeof changeRows = (change, signal) =>
+        changeRows({ ...change, id: undefined }, signal);
+      Object.assign(writing, { changeRows: forgetful });
+    },
+  },
+  'backup-misses-entry': {
+    description: 'the backup misses the last entry of each WAL',
+    afterStart({ member }) {
+      const written = member.stores.rows.written!;
+      const { ends } = written;
+      written.ends = async () => {
+        const all = [...(await ends())];
+        return new Map(all.map(([shard, end]) => [shard, Math.max(0, end - 1) as LogIndex]));
+      };
+    },
+  },
+} as const satisfies Record<string, InjectedBug>;
+
+export type BugName = keyof typeof INJECTED_BUGS;
+
+function patchingOwnedLogs(patch: (log: SharedLog) => void): (logs: FollowedLogs) => FollowedLogs {
+  return (logs) => ({
+    list: () => logs.list(),
+    follow: (name) => logs.follow(name),
+    async open(name, options) {
+      const log = await logs.open(name, options);
+      patch(log);
+      return log;
+    },
+  });
+}
+
+function expireByWrongClock({ member, parts }: StartedMember): void {
+  const { catalog } = member.stores;
+  parts.platform.timers.every(1000, () => {
+    const horizon = BigInt(Math.floor(parts.clock.nowMs() + YEARS_MS)) * 1_000_000n;
+    const { tables, tiles } = catalog.state;
+    for (const { id, objects } of [...tables.keys()].flatMap((table) => tiles.within(table))) {
+      if (!objects.some(({ maxTime }) => maxTime < horizon)) continue;
+      member.writing.tileScheduler
+        .between((work) => work.run(id, { kind: 'expire' }))
+        .catch(() => {});
+    }
+  });
+}
+
+function startRivalScheduler({ member, parts }: StartedMember): void {
+  const { stores, writing, queries } = member;
+  const forAccount = (accountId: string) => {
+    const account = stores.catalog.forAccount(accountId);
+    return {
+      state: account.state,
+      recordScheduledRun(id: string, run: EndedRun) {
+        const { scheduledMs = 0 } = account.state.scheduledQueries.get(id) ?? {};
+        return account.recordScheduledRun(id, { ...run, scheduledMs });
+      },
+    };
+  };
+  newSchedules({
+    ...parts,
+    registry: createRegistry(),
+    catalog: { accounts: () => stores.catalog.accounts(), forAccount } as unknown as Catalog,
+    ingest: writing.ingest,
+    notifications: writing.notifications,
+    queries,
+    isOurs: () => true,
+    creatorOf: () => OWNER,
+    reports: objectReports(new InMemoryObjects(nodeDisk)),
+  }).start();
+}

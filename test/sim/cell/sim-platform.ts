@@ -1,0 +1,98 @@
+/**
+ * The ports of src/server/platform.ts for a simulated member. Work that production gives to other
+ * threads runs in this one, on an engine that all members share, while simulated time stands still.
+ */
+import { readRows } from '../../../src/engine/api.ts';
+import { nodeDisk } from '../../../src/host/node-disk.ts';
+import type { MemoryStore } from '../../../src/memory/api.ts';
+import type { ObjectWriter, Platform, QueryWorkers } from '../../../src/server/platform.ts';
+import { GivenBuckets } from '../../../src/substrate/buckets/api.ts';
+import type { Receiver } from '../../../src/substrate/notifications/api.ts';
+import { InProcessWorkers } from '../../support/in-process-workers.ts';
+import { InPlaceSealer } from '../in-place-sealer.ts';
+import { checkRoom, diskOf } from './sim-disk.ts';
+import type { CellGround } from './sim-ground.ts';
+import type { SimPlace } from './sim-network.ts';
+import type { SimProcess } from './sim-process.ts';
+import { StoreClient } from './sim-store.ts';
+
+export interface MemberContext {
+  readonly ground: CellGround;
+  readonly name: string;
+  readonly zone: string;
+  readonly process: SimProcess;
+  /** Called when the member terminates itself after a fatal error. */
+  readonly exit: () => void;
+}
+
+export function simPlatform(context: MemberContext, place: SimPlace): Platform {
+  const { ground, name, process } = context;
+  const noLimit = new SharedArrayBuffer(Float64Array.BYTES_PER_ELEMENT);
+  return {
+    clock: process.clock,
+    timers: process.timers,
+    random: ground.random,
+    disk: diskOf(context),
+    // A simulated disk fills up without warning, so that writes to it really fail.
+    watchDisk: async () => ({
+      isShort: false,
+      isLow: false,
+      spillLimit: noLimit,
+      sealingLimit: noLimit,
+    }),
+    startQueryWorkers: ({ memory }) => queryWorkers(context, memory),
+    startSealer({ memory }) {
+      const sealer = objectWriter(context, memory);
+      return ground.bug?.wrapSealer?.(sealer) ?? sealer;
+    },
+    warmUp: async () => {},
+    memberClient: () => place.post,
+    openBuckets: async () =>
+      Object.assign(new GivenBuckets(ground.buckets, () => true), { close() {} }),
+    async openBackupTarget(_place, drafts) {
+      await nodeDisk.makeFolder(drafts);
+      const target = { ground, name, process, objects: ground.backup, place: 'backup' };
+      return { objects: new StoreClient(target), drafts, close() {} };
+    },
+    openReceivers: async () => [receiverOf(context)],
+    exit: context.exit,
+  };
+}
+
+function queryWorkers({ ground, process }: MemberContext, memory: MemoryStore): QueryWorkers {
+  const workers = new InProcessWorkers(ground.engine, memory, {
+    workers: 1,
+    during: (work) => ground.time.during(work),
+    onKilled: (close) => process.onEnd(close),
+  });
+  return Object.assign(workers, { isIdle: true, started: async () => {}, stop: async () => {} });
+}
+
+function objectWriter(context: MemberContext, memory: MemoryStore): ObjectWriter {
+  const { engine, time } = context.ground;
+  const sealer = new InPlaceSealer(engine, memory.slabs);
+  return {
+    async seal(order) {
+      const result = await context.process.hear(time.during(() => sealer.seal(order)));
+      const drafts = result.written.map(({ draft }) => draft);
+      checkRoom(context, drafts);
+      return result;
+    },
+    async run(statement) {
+      const [[rows] = []] = await time.during(() => readRows(engine, statement));
+      return Number(rows);
+    },
+    stop: () => sealer.stop(),
+  };
+}
+
+function receiverOf({ ground, name }: MemberContext): Receiver {
+  return {
+    name: 'webhook',
+    wants: () => true,
+    async send(notification) {
+      ground.notify(name, notification);
+      return { kind: 'taken' };
+    },
+  };
+}
