@@ -253,8 +253,8 @@ export interface Catalog {
    * state, or undefined to change nothing; it may be called several times. A record without a read
    * set has read only that state.
    *
-   * Resolves with whether the record was committed. If the log does not answer, this waits until the
-   * outcome is known, so a rejection means that nothing has changed. Only a caller that nothing
+   * Resolves with whether the record was committed. If the log does not answer, this waits until
+   * the outcome is known, so a rejection means that nothing has changed. Only a caller that nothing
    * depends on may set `leavesUnknown`, and gets a rejection instead.
    */
   changeTiles(

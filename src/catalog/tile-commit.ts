@@ -30,9 +30,9 @@ export interface ReadSet {
 }
 
 /**
- * An epoch fences off the commits that began before it was raised. That of a shard is raised by each
- * new owner. That of a table is raised before unreferenced objects are deleted, because they could
- * be the uploads of a running commit.
+ * An epoch fences off the commits that began before it was raised. That of a shard is raised by
+ * each new owner. That of a table is raised before unreferenced objects are deleted, because they
+ * could be the uploads of a running commit.
  */
 export type EpochKey = `shard ${ShardId}` | `table ${TableId}`;
 

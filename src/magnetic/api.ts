@@ -11,6 +11,11 @@
 export { writeChangedGroups } from './changed-groups.ts';
 export { ALL_TIMES_NANOS, type SummaryDetail } from './coarse-summary.ts';
 export { fileChecksum } from './file-checksum.ts';
+export {
+  asideOf as asideKeyOf,
+  type ObjectReferences,
+  type SetAsideReason,
+} from './garbage-collector.ts';
 export { KeptSummaries } from './kept-summaries.ts';
 export { MagneticStore, type MagneticStoreOptions } from './magnetic-store.ts';
 export {
@@ -75,7 +80,6 @@ export {
   type ReportSink,
   storedReports,
 } from './report-sink.ts';
-export { asideOf as asideKeyOf, type SetAsideReason } from './set-aside.ts';
 export {
   type RowSink,
   SUMMARY_ROWS_PER_CELL_MIN,

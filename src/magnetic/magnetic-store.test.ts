@@ -174,7 +174,9 @@ describe('the start of a magnetic store', () => {
     const after = await openIn(before.folder, before.objects);
     expect(await readdir(`${after.folder}/magnetic/drafts`)).toEqual([]);
     const { key: fresh } = await put(after, 'fresh');
-    const found = await after.store.collectGarbage(async () => new Set([live, 'tiles/5/lost']));
+    const found = await after.store.collectGarbage({
+      live: async () => new Set([live, 'tiles/5/lost']),
+    });
     expect(found).toEqual({ orphans: 1, lost: ['tiles/5/lost'] });
     expect(await keysOf(after.objects)).toEqual(['metadata/x', ...[live, fresh].toSorted()]);
     expect(await keysOf(after.objects)).not.toContain(orphan);

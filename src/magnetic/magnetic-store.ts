@@ -11,8 +11,8 @@
  *
  * An object is durable when put() resolves. It then belongs to the caller, who has a record name it
  * or retires it. After a crash in between it is an orphan, which collectGarbage() finds at the next
- * start. A retired object is set aside (set-aside.ts) when its last pin is released; it must not be
- * pinned again.
+ * start. A retired object is set aside (garbage-collector.ts) when its last pin is released; it
+ * must not be pinned again.
  */
 import { assert } from '../base/assert.ts';
 import type { TableId } from '../base/brand.ts';
@@ -25,13 +25,18 @@ import type { Timers } from '../host/timers.ts';
 import type { Objects } from '../substrate/objects/api.ts';
 import { type TileObject, withBase } from '../tiles/api.ts';
 import { fileChecksum } from './file-checksum.ts';
+import {
+  GarbageCollector,
+  type ObjectReferences,
+  type SetAsideReason,
+  tableOfKey,
+} from './garbage-collector.ts';
 import type { MagneticMetrics } from './metrics.ts';
 import { ObjectChecks, type StoredFile } from './object-checks.ts';
 import { ObjectFiles, type ObjectPin } from './object-files.ts';
 import { ObjectPatrol } from './object-patrol.ts';
 import type { ReadableObject } from './read-objects.ts';
 import { addSummary } from './read-summary.ts';
-import { SetAsideObjects, type SetAsideReason } from './set-aside.ts';
 import { spanOfSummary } from './summary-format.ts';
 
 const PREFIX = 'tiles/';
@@ -81,7 +86,7 @@ export class MagneticStore {
   readonly #files: ObjectFiles | undefined;
   readonly #checks: ObjectChecks;
   #patrol: ObjectPatrol | undefined;
-  readonly #aside: SetAsideObjects;
+  readonly #collector: GarbageCollector;
   readonly #pins = new Map<string, number>();
   /** Why each retired object was retired, by key. They wait for their last pin to be released. */
   readonly #retired = new Map<string, SetAsideReason>();
@@ -90,6 +95,7 @@ export class MagneticStore {
    * names them yet.
    */
   readonly #put = new Set<string>();
+  readonly #leases = new Set<{ readonly table: TableId }>();
 
   private constructor(
     options: MagneticStoreOptions,
@@ -105,13 +111,13 @@ export class MagneticStore {
     this.#files = files;
     this.#checks = checks;
     const { clock = systemClock, timers } = options;
-    this.#aside = new SetAsideObjects({ ...options, clock, timers });
+    this.#collector = new GarbageCollector({ ...options, clock, timers });
   }
 
   static async open(options: MagneticStoreOptions): Promise<MagneticStore> {
     const { objects, folder, fileBytesMax: bytesMax, tableName } = options;
     await emptyFolder(`${folder}/drafts`);
-    const tableOf = (key: string) => tableName?.(Number(key.split('/')[1]) as TableId);
+    const tableOf = (key: string) => tableName?.(tableOfKey(key));
     const checks = await ObjectChecks.open({ clock: systemClock, ...options, tableOf });
     const isLocal = objects.localPath(`${PREFIX}any`) !== undefined;
     if (isLocal) return new MagneticStore(options, checks, undefined);
@@ -152,8 +158,14 @@ export class MagneticStore {
     const key = `${PREFIX}${table}/${this.#newName()}`;
     this.#put.add(key);
     await this.#files?.add({ key, ...sum }, draft);
-    const outcome = await this.#objects.putFileIfAbsent(key, draft);
-    assert(outcome === 'stored', 'names of objects are used once');
+    try {
+      // The name is random. If it exists, an attempt whose answer was lost has stored this file.
+      await this.#objects.putFileIfAbsent(key, draft);
+    } catch (error) {
+      // The upload may have landed, or may still land, but no record will ever name it.
+      this.retire([key]);
+      throw error;
+    }
     this.#checks.trust(this.path(key));
     this.#metrics.objectsWritten.inc();
     this.#metrics.bytesWritten.inc(sum.bytes);
@@ -232,38 +244,60 @@ export class MagneticStore {
 
   /**
    * Sets aside what a former process has left: objects that no tile has and that this process has
-   * not put. Objects that are set aside but belong to a tile again are brought back. `live` returns
-   * the keys that tiles have, as any process has recorded them; it is called again before an object
-   * is deleted.
+   * not put. Objects that are set aside but belong to a tile again are brought back. The
+   * references are consulted again whenever an object is about to be deleted.
    */
-  async collectGarbage(live: () => Promise<ReadonlySet<string>>): Promise<FoundObjects> {
+  async collectGarbage(references: ObjectReferences): Promise<FoundObjects> {
+    const { live } = references;
     const orphans: string[] = [];
     const known = await live();
     const missing = new Set(known);
     await this.#files?.dropStrays(() => [...known, ...this.#put]);
-    await this.#aside.load(known);
+    const liveOrPinned = async () => new Set([...(await live()), ...this.#pins.keys()]);
+    await this.#collector.load({ ...references, live: liveOrPinned }, known);
     for await (const key of this.#objects.list(PREFIX)) {
       missing.delete(key);
       if (!known.has(key) && !this.#put.has(key) && !this.#pins.has(key)) orphans.push(key);
     }
-    const lost = await this.#aside.bringBack(missing);
+    const lost = await this.#collector.bringBack(missing);
     for (const key of lost) this.#checks.note({ key }, 'missing');
-    const found = orphans.filter((key) => !this.#aside.has(key)).length;
-    this.#aside.add(orphans, 'orphan');
-    this.#aside.start(live);
-    await this.#aside.settled();
+    const found = orphans.filter((key) => !this.#collector.has(key)).length;
+    this.#collector.add(orphans, 'orphan');
+    this.#collector.start();
+    await this.#collector.settled();
     return { orphans: found, lost };
   }
 
   /**
-   * Deletes all objects of the table that no tile has any more, instead of keeping them for a
-   * while. Resolves with false if some are still being read.
+   * Registers a reader that keeps rows of the table in files of its own, such as an Iceberg
+   * snapshot. Erasures wait for it. Returns a function that ends the lease.
    */
-  async purge(table: TableId): Promise<boolean> {
-    const prefix = `${PREFIX}${table}/`;
-    const isRead = [...this.#retired.keys()].some((key) => key.startsWith(prefix));
-    await this.#aside.purge(prefix);
-    return !isRead;
+  lease(table: TableId): () => void {
+    const lease = { table };
+    this.#leases.add(lease);
+    return () => void this.#leases.delete(lease);
+  }
+
+  /**
+   * Returns a function that tells whether the table's present readers in this process are done with
+   * rows that the table no longer has.
+   */
+  watchReaders(table: TableId): () => boolean {
+    const keys = [...this.#retired.keys()].filter((key) => tableOfKey(key) === table);
+    const leases = [...this.#leases].filter((lease) => lease.table === table);
+    return () =>
+      !keys.some((key) => this.#retired.has(key)) &&
+      !leases.some((lease) => this.#leases.has(lease));
+  }
+
+  /** Removes the local copies of all objects but these. */
+  async dropCopiesExcept(keys: Iterable<string>): Promise<void> {
+    await this.#files?.dropStrays(() => keys);
+  }
+
+  /** See GarbageCollector.beginErasure(). No process may read the objects any more. */
+  beginErasure(table: TableId): Promise<() => Promise<boolean>> {
+    return this.#collector.beginErasure(`${PREFIX}${table}/`);
   }
 
   /** Removes the copies of deleted objects, in a process that no metadata tell of them. */
@@ -285,7 +319,7 @@ export class MagneticStore {
 
   /** Resolves when all retired objects are set aside, so that the next process knows of them. */
   async settled(): Promise<void> {
-    await this.#aside.settled();
+    await this.#collector.settled();
     await this.#files?.settled();
     await this.#patrol?.settled();
   }
@@ -307,7 +341,7 @@ export class MagneticStore {
       this.#retired.delete(key);
       this.#checks.forget(this.path(key), key);
       this.#files?.drop(key);
-      this.#aside.add([key], reason);
+      this.#collector.add([key], reason);
     }
   }
 

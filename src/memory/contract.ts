@@ -1,6 +1,8 @@
 /** The types by which the layers above use the memory store. They import them from api.ts. */
+
 import type { GenerationId, LogIndex, Nanos, ShardId, TableId } from '../base/brand.ts';
 import type { Log, LogFollower } from '../substrate/log/api.ts';
+import type { Rectangle } from '../tiles/api.ts';
 import type { LentMemory, SlabFeed, Slabs } from './chunks/arena.ts';
 import type { ColumnTypes, WriteBatch } from './log/write-batch.ts';
 
@@ -303,6 +305,8 @@ export interface MemoryStore {
    * The rows that match at this moment. Release the snapshot, or replaced memory is never reused.
    */
   snapshot(generation: GenerationId, request: SnapshotRequest): TileSnapshot;
+  /** Takes a snapshot of those rows of the generation that lie in the rectangle. */
+  snapshotWithin(generation: GenerationId, rectangle: Rectangle): TileSnapshot;
   /**
    * Makes rows of another process, or of an object, readable here, beside the generations. Their
    * memory does not count against the store's limit; the caller has to limit it.

@@ -8,11 +8,15 @@
  * Other folders decide the rest: ingest checks records and finds the tile and generation of a row,
  * and tasks decide when tiles are sealed, split or dropped.
  */
+
 import type { Registry } from 'prom-client';
+import { smaller } from '../base/arithmetic.ts';
 import { assert } from '../base/assert.ts';
-import type { GenerationId, LogIndex, ShardId, TableId } from '../base/brand.ts';
+import type { GenerationId, LogIndex, Nanos, ShardId, TableId } from '../base/brand.ts';
 import { ServiceError } from '../base/errors.ts';
+import { ALL_TIMES } from '../base/types.ts';
 import type { Log, LogFollower } from '../substrate/log/api.ts';
+import type { Rectangle } from '../tiles/api.ts';
 import { type LentMemory, SharedArena, SlabFeed, type Slabs } from './chunks/arena.ts';
 import type {
   BroughtTile,
@@ -38,7 +42,7 @@ import { createMemoryMetrics, type MemoryMetrics } from './metrics.ts';
 import { Shard, type ShardOptions } from './shard.ts';
 import { snapshotsOf, takeSnapshot } from './snapshot/snapshot.ts';
 import { HotTile } from './tile/hot-tile.ts';
-import { extentOf, spaceCutsOf } from './tile/tile-extent.ts';
+import { extentOf, seriesWithin, spaceCutsOf } from './tile/tile-extent.ts';
 import { tileOf } from './tile/tile-image.ts';
 import { meets } from './tile/tile-meeting.ts';
 import { TileWriter } from './tile/tile-writer.ts';
@@ -187,6 +191,15 @@ class HotTiles implements MemoryStore {
 
   snapshot(generation: GenerationId, request: SnapshotRequest): TileSnapshot {
     return takeSnapshot(this.#arena, this.#whole(generation).writer.tile, request);
+  }
+
+  snapshotWithin(generation: GenerationId, rectangle: Rectangle): TileSnapshot {
+    const { tile } = this.#whole(generation).writer;
+    const times = {
+      fromTime: rectangle.timeLo,
+      untilTime: smaller(rectangle.timeHi, ALL_TIMES.untilTime) as Nanos,
+    };
+    return takeSnapshot(this.#arena, tile, times, seriesWithin(tile, rectangle));
   }
 
   lend(bytes: number): LentMemory {

@@ -11,9 +11,12 @@ import {
   type MagneticMetrics,
   MagneticStore,
   magneticMetrics,
+  type ObjectReferences,
   type SetAsideReason,
 } from '../magnetic/api.ts';
 import { believedClock } from '../tasks/api.ts';
+import { METADATA_LOG } from './data-folder.ts';
+import type { CatalogMetadata } from './open-metadata.ts';
 import type { Parts } from './parts.ts';
 import type { Storage } from './storage.ts';
 
@@ -21,12 +24,20 @@ export function newMagneticMetrics(registry: Registry, catalog: Catalog): Magnet
   return magneticMetrics(registry, () => catalog.state.tiles.totals);
 }
 
+interface Dependencies {
+  readonly catalog: Catalog;
+  readonly metadata: Pick<CatalogMetadata, 'position'>;
+  readonly metrics: MagneticMetrics;
+  /** Whether all members are known to check their commits against fences. */
+  readonly areFencesHonored: () => boolean;
+}
+
 export async function openMagneticStore(
   { config, logger, clock, platform }: Parts,
   storage: Storage,
-  around: { readonly catalog: Catalog; readonly metrics: MagneticMetrics },
+  dependencies: Dependencies,
 ): Promise<MagneticStore> {
-  const { catalog, metrics } = around;
+  const { catalog, metrics } = dependencies;
   const { disk, random, timers } = platform;
   const keptIn = config.inMemory ? {} : { keptIn: { disk, folder: config.dataDir } };
   const magnetic = await MagneticStore.open({
@@ -45,9 +56,7 @@ export async function openMagneticStore(
       return table && `${table.database}.${table.name}`;
     },
   });
-  const { orphans, lost } = await magnetic.collectGarbage(
-    async () => new Set(storedObjects(catalog.state).map(({ key }) => key)),
-  );
+  const { orphans, lost } = await magnetic.collectGarbage(referencesOf(storage, dependencies));
   if (orphans > 0) {
     const note =
       'objects that no tile has were found and set aside, below set-aside/, where they stay for a ' +
@@ -64,6 +73,28 @@ export async function openMagneticStore(
     if ('tiles' in change) magnetic.retire(change.tiles.retired, reasonOf(change, catalog.state));
   });
   return magnetic;
+}
+
+function referencesOf(
+  { backup, cluster }: Storage,
+  { catalog, metadata, areFencesHonored }: Dependencies,
+): ObjectReferences {
+  const progress = backup?.moments ?? cluster?.keptForBackup;
+  return {
+    async live() {
+      await catalog.catchUp();
+      return new Set(storedObjects(catalog.state).map(({ key }) => key));
+    },
+    async fenceCommits(table) {
+      if (!areFencesHonored()) return false;
+      await catalog.fenceCommits(table);
+      return true;
+    },
+    watchBackup() {
+      const { position } = metadata;
+      return () => progress === undefined || progress.keptFrom(METADATA_LOG) >= position;
+    },
+  };
 }
 
 /** The reason why objects are given up: those of a tile that still has objects were replaced. */

@@ -36,6 +36,7 @@ export async function openCatalogMetadata(
       ...shape,
       log: await storage.openMetadataLog(),
       objects: storage.objects,
+      timers: parts.platform.timers,
       ...(snapshotRecords !== undefined && { snapshotRecords }),
       snapshotAtEnd: storage.cluster === undefined,
       onSnapshotFailed: (err) => logger.error({ err }, 'metadata snapshot failed'),

@@ -43,6 +43,8 @@ import { type ClusterUsage, clusterMetrics } from './metrics.ts';
 import type { ClusterSubstrate } from './storage.ts';
 
 export interface Rows {
+  /** The name of this process among the members. */
+  readonly name: string;
   readonly memory: MemoryStore;
   readonly shards: number;
   /** Forwards rows to the members that own them; undefined for a single server. */
@@ -102,14 +104,16 @@ export async function ownRows(
   const shards = catalog.state.shards;
   const memory = createMemoryStore({ memoryLimitBytes, registry });
   const log = await logs.open(SHARD_LOG, { writer: `tessera-${process.pid}` });
+  const report = reportOfOnly(url);
   return {
+    name: report.name,
     memory,
     shards,
     peers: undefined,
     catalogBarrier: undefined,
     others: undefined,
     olderMembers: () => [],
-    members: () => [reportOfOnly(url)],
+    members: () => [report],
     clockAheadMs: undefined,
     written: undefined,
     idPrefix: '',
@@ -165,6 +169,7 @@ export async function shareRows(
   const around = { bus, clock, timers, members, post };
   const others = new OtherReaders({ ...around, shards, pass, isHeld, readHere });
   return {
+    name: self.name,
     memory,
     shards,
     others,

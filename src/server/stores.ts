@@ -2,7 +2,7 @@
 
 import type { StoreRule } from '../access/api.ts';
 import { METADATA_SAVE_MS } from '../base/limits/substrate.ts';
-import { type Catalog, createCatalog } from '../catalog/api.ts';
+import { type Catalog, COMMIT_PROTOCOL_FORMAT, createCatalog } from '../catalog/api.ts';
 import type { MagneticMetrics, MagneticStore } from '../magnetic/api.ts';
 import { MEMBER_TOKEN_HEADER } from '../nodes/api.ts';
 import type { BucketsOf, FolderBucketsOf } from '../substrate/buckets/api.ts';
@@ -31,46 +31,40 @@ export interface Stores {
   close(): Promise<void>;
 }
 
+interface MemberOptions extends Pick<SharedRowsOptions, 'takeHere' | 'readHere'> {
+  readonly token: string;
+  readonly url: string;
+  readonly disk: DiskUsage;
+  readonly storeRule: StoreRule | undefined;
+}
+
 /** Opens the catalog with all its state, and the memory store, which is still empty. */
 export async function openStores(
   parts: Parts,
   storage: Storage,
-  member: Pick<SharedRowsOptions, 'takeHere' | 'readHere'> & {
-    readonly token: string;
-    readonly url: string;
-    readonly disk: DiskUsage;
-    readonly storeRule: StoreRule | undefined;
-  },
+  member: MemberOptions,
 ): Promise<Stores> {
-  const { config, logger, clock, registry, platform } = parts;
+  const { config, clock, registry, platform } = parts;
   const metadata = await openCatalogMetadata(parts, storage);
-  let olderMembers: () => readonly string[] = () => [];
+  // Which versions the other members run is not known until the rows have been opened.
+  let olderMembers: Rows['olderMembers'] | undefined;
   const catalog = createCatalog({
     ...{ metadata, clock, accountId: config.accountId },
     // What is in memory alone is for tests, which make many tables.
-    keepsTables: () => config.keepDeletedMs > 0 && !config.inMemory && olderMembers().length === 0,
+    keepsTables: () => config.keepDeletedMs > 0 && !config.inMemory && !olderMembers?.().length,
   });
   const metrics = newMagneticMetrics(registry, catalog);
-  const magnetic = await openMagneticStore(parts, storage, { catalog, metrics });
+  const magnetic = await openMagneticStore(parts, storage, {
+    catalog,
+    metadata,
+    metrics,
+    areFencesHonored: () => olderMembers?.(COMMIT_PROTOCOL_FORMAT).length === 0,
+  });
   const { buckets, ownBuckets, close } = await openBuckets(parts, storage, {
     catalog,
     ...member,
   });
-  const around = { catalog, memoryLimitBytes: config.memoryStoreBytesMax, registry, logger };
-  const { cluster } = config;
-  const rows =
-    storage.cluster && cluster
-      ? await shareRows(storage.cluster, {
-          ...around,
-          ...member,
-          ...cluster,
-          self: memberOf(cluster, member.url),
-          // The clock of members is the machine's, even if that of their users is moved by hand.
-          clock: platform.clock,
-          timers: platform.timers,
-          post: platform.memberClient({ [MEMBER_TOKEN_HEADER]: member.token }),
-        })
-      : await ownRows(storage.logs, { ...around, url: member.url });
+  const rows = await openRows(parts, storage, { ...member, catalog });
   olderMembers = rows.olderMembers;
   const stopSaving = platform.timers.every(METADATA_SAVE_MS, () => {
     if (isFirst(rows.memory)) void metadata.save();
@@ -91,6 +85,25 @@ export async function openStores(
       close();
     },
   };
+}
+
+function openRows(
+  { config, logger, registry, platform }: Parts,
+  storage: Storage,
+  member: MemberOptions & { readonly catalog: Catalog },
+): Promise<Rows> {
+  const options = { ...member, memoryLimitBytes: config.memoryStoreBytesMax, registry, logger };
+  const { cluster } = config;
+  if (storage.cluster === undefined || cluster === undefined) return ownRows(storage.logs, options);
+  return shareRows(storage.cluster, {
+    ...options,
+    ...cluster,
+    self: memberOf(cluster, member.url),
+    // The clock of members is the machine's, even if that of their users is moved by hand.
+    clock: platform.clock,
+    timers: platform.timers,
+    post: platform.memberClient({ [MEMBER_TOKEN_HEADER]: member.token }),
+  });
 }
 
 export async function openStorage(parts: Parts, dataDir: string): Promise<Storage> {

@@ -1,6 +1,5 @@
 /** Makes what stores rows, and the background work that moves them on. */
 import { type Callers, Trail } from '../access/api.ts';
-import type { TileId } from '../base/brand.ts';
 import { tableResource } from '../base/caller.ts';
 import { BATCH_LOAD_MEMORY_SHARE } from '../base/limits/batch-load.ts';
 import { NATS_ROOM_SHARE_MAX } from '../base/limits/substrate.ts';
@@ -236,13 +235,19 @@ function newKeeper(
 }
 
 function newPurges(parts: Parts, stores: Stores, keeper: TileKeeper): Purges {
-  const { memory, shards } = stores.rows;
-  const isOwned = (tile: TileId) => memory.isOwned(shardOf(tile, shards));
+  const { name, memory, members, catalogBarrier } = stores.rows;
+  const running = () => members().filter(({ state }) => state === 'running' || state === 'leaving');
   return new Purges({
-    ...{ ...parts, ...stores, memory, keeper, isOwned, timers: parts.platform.timers },
+    ...parts,
+    ...stores,
+    memory,
+    keeper,
+    member: name,
+    runningMembers: () => running().map((member) => member.name),
+    timers: parts.platform.timers,
     keptMs: parts.config.keepDeletedMs,
     isOurs: () => isFirst(memory),
-    told: async () => await stores.rows.catalogBarrier?.pass(),
+    told: async () => await catalogBarrier?.pass(),
   });
 }
 

@@ -55,7 +55,8 @@ interface Hot {
 }
 
 function needOf(tile: Tile, hot: Hot = {}): TileNeed | undefined {
-  const { rows = 1, bytes = rows * 10, oldest = NOW, newest = NOW } = hot;
+  const last = Math.min(NOW, Number(tile.rectangle.timeHi / hour(1)) - 0.001);
+  const { rows = 1, bytes = rows * 10, oldest = last, newest = last } = hot;
   const facts: TileFacts = {
     now: hour(NOW),
     expiryNow: hour(hot.believed ?? NOW),
@@ -184,7 +185,8 @@ describe('a tile of the memory store', () => {
     ['is sealed at twice its rows', { rows: 2000 }, { kind: 'seal', why: 'late' }],
     ['or its bytes', { bytes: SETTINGS.hotBytesMax * 2 }, { kind: 'seal', why: 'late' }],
   ])('without room above its newest row %s', (_, hot, need) => {
-    expect(needOf(full, hot)).toEqual(need);
+    const facts = { newest: NOW, ...hot };
+    expect(needOf(full, facts)).toEqual(need);
   });
 
   test('is cut by its newest row, be it hot or in an object', () => {

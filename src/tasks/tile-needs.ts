@@ -23,7 +23,7 @@ export type TileNeed =
   | { readonly kind: 'expire' }
   /** These objects have deleted rows that cannot be had back any more. */
   | { readonly kind: 'forget'; readonly keys: readonly string[] }
-  | { readonly kind: 'seal'; readonly why: 'frozen' | 'retention' | 'late' }
+  | { readonly kind: 'seal'; readonly why: 'frozen' | 'retention' | 'late' | 'misplaced' }
   | { readonly kind: 'cut'; readonly parts: number }
   | { readonly kind: 'divide'; readonly cuts: readonly Nanos[] }
   /** The objects with these keys are written anew, one after the other in time. */
@@ -81,6 +81,7 @@ export function tileNeed(tile: Tile, facts: TileFacts): TileNeed | undefined {
   if (frozen.length > 0) return { kind: 'seal', why: 'frozen' };
   const { active } = tile;
   if (active !== undefined) {
+    if (hasMisplacedRows(tile, facts.extentOf(active))) return { kind: 'seal', why: 'misplaced' };
     const need = rectangle.timeHi <= memory ? lateNeed : hotNeed;
     return (
       need(tile, active, facts) ??
@@ -89,6 +90,11 @@ export function tileNeed(tile: Tile, facts: TileFacts): TileNeed | undefined {
     );
   }
   return listNeed(tile) ?? coldNeed(tile, facts);
+}
+
+/** Returns whether a generation has rows above its tile, which only earlier releases could write. */
+export function hasMisplacedRows({ rectangle }: Tile, extent: TimeExtent | undefined): boolean {
+  return extent !== undefined && extent.newest >= rectangle.timeHi;
 }
 
 /** An object with a deletion list takes room for deleted rows, and no summary answers for it. */

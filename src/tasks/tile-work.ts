@@ -52,7 +52,7 @@ import type { TileTaskMetrics } from './metrics.ts';
 import { planSeal } from './seal-order.ts';
 import type { SealOrder, SealResult } from './seal-protocol.ts';
 import type { Sealer } from './sealer.ts';
-import type { TileNeed } from './tile-needs.ts';
+import { hasMisplacedRows, type TileNeed } from './tile-needs.ts';
 import type { TileSettings } from './tile-settings.ts';
 
 export interface TileWorkOptions {
@@ -81,6 +81,8 @@ interface TileRead {
   readonly table: TableEntry;
   readonly tile: Tile;
   readonly read: ReadSet;
+  /** The tile that this process has to own in order to commit, if that is another one. */
+  readonly owned?: TileId;
 }
 
 /** The objects that an order has made. */
@@ -141,7 +143,18 @@ export class TileWork {
     const { memory } = this.#options;
     const found = this.#read(id);
     if (found === undefined || found.tile.frozen.length === 0) return;
-    const snapshots = found.tile.frozen.map((generation) => memory.snapshot(generation, ALL_TIMES));
+    const { frozen, rectangle } = found.tile;
+    const hasMisplaced = frozen.some((each) => hasMisplacedRows(found.tile, memory.extentOf(each)));
+    if (hasMisplaced) {
+      if (!(await this.#moveMisplacedRows(found))) return;
+      // A mutation may have replaced objects meanwhile. The next attempt then reads the new ones.
+      if (this.#read(id)?.tile.objects !== found.tile.objects) return;
+    }
+    const snapshots = frozen.map((generation) =>
+      hasMisplaced
+        ? memory.snapshotWithin(generation, rectangle)
+        : memory.snapshot(generation, ALL_TIMES),
+    );
     try {
       await this.#replace({ ...found, snapshots }, ['seal: written', 'seal: put all']);
     } finally {
@@ -150,6 +163,33 @@ export class TileWork {
     this.#options.reached('seal: recorded');
     await memory.trimLogs();
     this.#options.reached('seal: trimmed');
+  }
+
+  /**
+   * Merges rows that lie above their tile into the objects of the tiles that they belong to.
+   * Releases before the commit protocol could write such rows after a cut that was not answered.
+   * Resolves with false after a conflict. Moving the same rows twice changes nothing.
+   */
+  async #moveMisplacedRows({ table, tile }: TileRead): Promise<boolean> {
+    const { catalog, memory } = this.#options;
+    const { spaceLo, spaceHi, timeHi: timeLo } = tile.rectangle;
+    const { state } = catalog;
+    for (const target of state.tiles.within(table.id, { spaceLo, spaceHi, timeLo })) {
+      // Pinning the target's objects below requires that none of them has been retired.
+      if (catalog.state.tiles.tile(target.id)?.objects !== target.objects) return false;
+      if (this.#read(tile.id) === undefined) return false;
+      const all = tile.frozen.map((each) => memory.snapshotWithin(each, target.rectangle));
+      const snapshots = all.filter(({ statistics }) => statistics.rows > 0);
+      const read = readSetOf(state, { table: table.id, tiles: [target.id] });
+      const sources = { table, tile: { ...target, frozen: [] }, read, snapshots, owned: tile.id };
+      try {
+        const points = ['seal: written', 'seal: put all'] as const;
+        if (snapshots.length > 0 && !(await this.#replace(sources, points))) return false;
+      } finally {
+        for (const snapshot of all) snapshot.release();
+      }
+    }
+    return true;
   }
 
   async #freeze(id: TileId, roll: boolean): Promise<void> {
@@ -270,28 +310,31 @@ export class TileWork {
 
   /**
    * Writes new objects for the tile's frozen generations, or for its objects when there are no
-   * snapshots.
+   * snapshots. Resolves with false after a conflict.
    */
   async #replace(
     sources: TileRead & { readonly snapshots: readonly TileSnapshot[] },
     points: readonly [written: CrashPoint, put: CrashPoint],
-  ): Promise<void> {
+  ): Promise<boolean> {
     const { magnetic, settings, metrics } = this.#options;
     const { table, snapshots } = sources;
     const plan = planSeal({ ...sources, keepsReplaced: settings.keepDeletedMs > 0 });
     const order = plan.order(magnetic, settings.objectRowsMax);
     const hotRows = snapshots.reduce((sum, { statistics }) => sum + statistics.rows, 0);
+    let isCommitted = false;
     await this.#write({ table, objects: plan.objects, order }, points, async (put, result) => {
       const replaced = plan.objects.filter(({ key }) => result?.replaced.includes(key));
-      if (!(await this.#commitObjects(sources, replaced, put))) return;
+      isCommitted = await this.#commitObjects(sources, replaced, put);
+      if (!isCommitted) return;
       metrics?.sealed({ hotRows, replaced, added: put.added });
       if (order && result) await this.#report(table, order, result);
     });
+    return isCommitted;
   }
 
   /**
    * Writes new objects that have some of the rows of this one. They belong to no tile yet: the
-   * caller has a record name them or retires them. The table has to be at least as new as the object.
+   * caller has a record name them or retires them. `table` must not be older than the object.
    */
   async rewrite(
     table: TableEntry,
@@ -375,7 +418,7 @@ export class TileWork {
 
   /** Gives the new objects to the tile, or retires them. Resolves with false after a conflict. */
   async #commitObjects(
-    { tile, read }: TileRead,
+    { tile, read, owned = tile.id }: TileRead,
     replaced: readonly TileObject[],
     { added, displaced }: PutObjects,
   ): Promise<boolean> {
@@ -391,7 +434,7 @@ export class TileWork {
       added: added.map(tileObjectToJson),
       ...(deleted.length > 0 && { deleted }),
     };
-    const isCommitted = await this.#change(tile.id, () => record);
+    const isCommitted = await this.#change(owned, () => record);
     if (!isCommitted) this.retire([...added, ...displaced]);
     return isCommitted;
   }

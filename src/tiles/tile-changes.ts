@@ -10,8 +10,8 @@
  *     divided             in time, between objects
  *     merged              two neighbours become one
  *
- * No change moves a row to another tile. A change that breaks a rule throws, and is never committed.
- * tile-index.ts knows which tiles there are.
+ * No change moves a row to another tile. A change that breaks a rule throws, and is never
+ * committed. tile-index.ts knows which tiles there are.
  */
 import { assert } from '../base/assert.ts';
 import type { GenerationId, Nanos, TileId } from '../base/brand.ts';

@@ -54,13 +54,9 @@ export const CHANGE_TRIES_MAX = 20;
 export const CHANGES_REMEMBERED_MAX = 1000;
 export const CHANGE_REPEATED_MS_MAX = 3_600_000;
 
-/**
- * How often it is looked whether files with permanently deleted rows can go that are still read,
- * and for how long a start looks for them. Other files of a table that it does not need any more
- * are gone after this time, too.
- */
+/** How often an erasure checks what it waits for, and how soon it is retried after an error. */
 export const PURGE_POLL_MS = 1000;
-export const PURGES_REPEATED_MS_MAX = 7 * 24 * 3_600_000;
+export const PURGE_RETRY_MS = 10_000;
 
 // --- decoding: what is remembered between requests ---
 

@@ -53,8 +53,9 @@ export function takeSnapshot(
   arena: SharedArena,
   tile: HotTile,
   request: SnapshotRequest,
+  series = tile.series.select(request),
 ): TileSnapshot {
-  return pinned(arena, describe(tile, request));
+  return pinned(arena, describe(tile, request, series));
 }
 
 /** What all snapshots have in common that are taken of the same rows. */
@@ -107,8 +108,11 @@ function pinned(arena: SharedArena, description: Description): TileSnapshot {
   };
 }
 
-function describe(tile: HotTile, request: SnapshotRequest): Description {
-  const selected = tile.series.select(request);
+function describe(
+  tile: HotTile,
+  request: SnapshotRequest,
+  selected = tile.series.select(request),
+): Description {
   const seriesMax = selected?.length ?? tile.series.count;
   const collector = new SliceCollector(tile.chunks, request, seriesMax);
   if (selected === undefined) {

@@ -2,7 +2,9 @@
  * The time range of a hot tile's rows, and their distribution in space, from which tasks decide
  * where to cut the tile. Each function walks once over the series.
  */
+
 import type { Nanos } from '../../base/brand.ts';
+import type { SpaceRange } from '../../tiles/api.ts';
 import { FIRST_HI, FIRST_LO, NEXT, ROWS, STRIDE } from '../chunks/chunk.ts';
 import { bigintOf, isLess, LOWEST_HI } from '../chunks/halves.ts';
 import type { TimeExtent } from '../contract.ts';
@@ -48,7 +50,7 @@ export function extentOf(tile: HotTile): TimeExtent | undefined {
 export function spaceCutsOf(tile: HotTile, parts: number): readonly bigint[] {
   const { series, chunks } = tile;
   const weights = Array.from({ length: series.count }, (_, id) => ({
-    space: (BigInt(series.spaceHigh[id]!) << 32n) | BigInt(series.spaceLow[id]!),
+    space: spaceOfSeries(tile, id),
     rows: rowsOf(series.firstChunk[id]!, chunks.records),
   })).sort((a, b) => (a.space < b.space ? -1 : a.space > b.space ? 1 : 0));
   const cuts: bigint[] = [];
@@ -69,4 +71,16 @@ function rowsOf(firstChunk: number, records: Int32Array): number {
     rows += records[chunk * STRIDE + ROWS]!;
   }
   return rows;
+}
+
+/** Returns the ids of the series that lie in the range, in ascending order. */
+export function seriesWithin(tile: HotTile, { spaceLo, spaceHi }: SpaceRange): Int32Array {
+  return Int32Array.from({ length: tile.series.count }, (_, id) => id).filter((id) => {
+    const space = spaceOfSeries(tile, id);
+    return spaceLo <= space && space < spaceHi;
+  });
+}
+
+function spaceOfSeries({ series }: HotTile, id: number): bigint {
+  return (BigInt(series.spaceHigh[id]!) << 32n) | BigInt(series.spaceLow[id]!);
 }

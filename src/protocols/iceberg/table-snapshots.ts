@@ -44,6 +44,8 @@ export interface TableSnapshot {
 interface Kept {
   readonly files: TableFiles;
   readonly snapshots: Map<TableSnapshot, readonly TableFile[]>;
+  /** Ends the lease of each snapshot, for which erasures of the table wait. */
+  readonly leases: Map<TableSnapshot, () => void>;
   making: Promise<void> | undefined;
   /** Until then the newest snapshot is given to all who ask. */
   isNewUntilMs: number;
@@ -72,7 +74,7 @@ export class TableSnapshots {
     const { machineClock, timers } = this.#parts;
     const isOld = machineClock.nowMs() >= kept.isNewUntilMs || this.#hasDeletedRows(table.id, kept);
     if (kept.making !== undefined || isOld) {
-      kept.making ??= this.#make(table, kept).finally(() => {
+      kept.making ??= this.#makeLeased(table, kept).finally(() => {
         kept.making = undefined;
       });
       const late = () => {
@@ -111,13 +113,24 @@ export class TableSnapshots {
     const keptObjects = () => [...this.#tables.values()].flatMap((kept) => kept.files.objects);
     const files = new TableFiles({ ...this.#parts, keptObjects }, table);
     const snapshots: Kept['snapshots'] = new Map();
-    const kept = { files, snapshots, making: undefined, isNewUntilMs: 0 };
+    const kept = { files, snapshots, leases: new Map(), making: undefined, isNewUntilMs: 0 };
     this.#tables.set(table, kept);
     this.#endChecks ??= this.#parts.timers.every(SNAPSHOT_CHECK_MS, () => this.#check());
     return kept;
   }
 
-  async #make(table: TableEntry, kept: Kept): Promise<void> {
+  async #makeLeased(table: TableEntry, kept: Kept): Promise<void> {
+    const endLease = this.#parts.magnetic.lease(table.id);
+    try {
+      kept.leases.set(await this.#make(table, kept), endLease);
+    } catch (error) {
+      dropUnused(kept);
+      endLease();
+      throw error;
+    }
+  }
+
+  async #make(table: TableEntry, kept: Kept): Promise<TableSnapshot> {
     const { machineClock, ageMsMax } = this.#parts;
     const last = [...kept.snapshots.keys()].at(-1)?.id ?? 0;
     const id = Math.max(Math.floor(machineClock.nowMs()), last + 1);
@@ -145,6 +158,7 @@ export class TableSnapshots {
     // The time that it has taken does not count, or a large table would never be there.
     kept.isNewUntilMs = machineClock.nowMs() + ageMsMax;
     kept.snapshots.set(snapshot, [...taken.data, ...taken.deleted, ...own]);
+    return snapshot;
   }
 
   /** Gives up snapshots whose time is over, and those of tables that were deleted. */
@@ -165,8 +179,13 @@ export class TableSnapshots {
   }
 }
 
-function dropUnused({ snapshots, files }: Kept): void {
+function dropUnused({ snapshots, files, leases }: Kept): void {
   files.keep(new Set([...snapshots.values()].flat()));
+  for (const [snapshot, endLease] of leases) {
+    if (snapshots.has(snapshot)) continue;
+    leases.delete(snapshot);
+    endLease();
+  }
 }
 
 function sizesOf({ data, deleted }: TakenFiles): Pick<TableSnapshot, 'summary' | 'fieldIds'> {

@@ -1,6 +1,6 @@
 /**
- * The simulation notices plausible mistakes (injected-bugs.ts), each within a few short lives with the
- * faults that show it. Mostly it is the first life.
+ * The simulation notices plausible mistakes (injected-bugs.ts), each within a few short lives with
+ * the faults that show it. Mostly it is the first life.
  */
 import { expect, test } from 'vitest';
 import { liveInCell } from './cell-life.ts';

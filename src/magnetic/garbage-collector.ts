@@ -1,7 +1,16 @@
 /**
- * Keeps objects that no tile has any more for some days. Local files are moved, so that other
- * programs do not read them as rows of the table; in a bucket they stay in their place. Records say
- * since when, and why:
+ * The garbage collector, which is the only code that deletes objects of the magnetic store. It
+ * deletes an object only if nothing can refer to it:
+ *
+ *   a table            the newest metadata do not name it
+ *   a running commit   a record has removed it, or its table's commits were fenced after it was seen
+ *   the backup         has copied the metadata up to the time at which the object was set aside
+ *   a reader           here it has no pin; readers elsewhere have had its grace period, or have
+ *                      reported to an erasure that they are done
+ *
+ * During the grace period objects are set aside. Local files are moved, so that other programs do
+ * not read them as rows of the table; in a bucket they stay in their place. Records say since when,
+ * and why:
  *
  *   set-aside/tiles/<table id>/<name>.parquet      the object tiles/<table id>/<name>.parquet
  *   set-aside/<time>_<random>.json     { "v": 1, "since": "2026-12-20T10:06:42.000Z",
@@ -14,6 +23,7 @@
  * share the objects each does all of this, and deleting an object twice does no harm. Without
  * timers nothing is kept, and objects are deleted as soon as they are added.
  */
+import type { TableId } from '../base/brand.ts';
 import {
   OBJECT_DELETIONS_AT_ONCE_MAX,
   SET_ASIDE_FREE_BYTES_MIN,
@@ -48,7 +58,8 @@ const RECORD_MS = 10 * PASS_MS;
  */
 const REASONS = {
   /**
-   * The object was found at a start: a crash has left it, or the metadata that named it is lost.
+   * The object was found by listing the store. A crash has left it, the metadata that named it are
+   * lost, or another process is about to commit it.
    */
   orphan: { keptMs: UNIQUE_OBJECT_KEPT_MS, whenFullMs: UNIQUE_OBJECT_KEPT_WHEN_FULL_MS },
   /** The object's rows have expired by the clock, which may have been wrong. */
@@ -72,9 +83,23 @@ interface Entry {
   readonly sinceMs: number;
   /** The key of the record that lists the object. */
   record: string | undefined;
+  readonly isBackedUp: () => boolean;
 }
 
-export interface SetAsideOptions {
+/** What may refer to objects, across all processes. */
+export interface ObjectReferences {
+  /** Resolves with the keys that the newest metadata name. */
+  readonly live: () => Promise<ReadonlySet<string>>;
+  /**
+   * Makes all running commits of the table fail. Resolves with false if that is not possible yet,
+   * because some member would ignore it.
+   */
+  readonly fenceCommits?: (table: TableId) => Promise<boolean>;
+  /** Returns a function that tells whether the backup has copied all that is recorded by now. */
+  readonly watchBackup?: () => () => boolean;
+}
+
+export interface GarbageCollectorOptions {
   readonly objects: Objects;
   /** A clock that is believed, as what is deleted by it is gone for good. */
   readonly clock: Clock;
@@ -85,8 +110,8 @@ export interface SetAsideOptions {
   readonly logger: Pick<Logger, 'warn'>;
 }
 
-export class SetAsideObjects {
-  readonly #options: SetAsideOptions;
+export class GarbageCollector {
+  readonly #options: GarbageCollectorOptions;
   /**
    * All objects that are set aside, by key. The oldest come first, except for those of records that
    * were loaded later.
@@ -94,10 +119,10 @@ export class SetAsideObjects {
   readonly #entries = new Map<string, Entry>();
   readonly #places = new Places(OBJECT_DELETIONS_AT_ONCE_MAX);
   #work: Promise<void> = Promise.resolve();
-  #live: () => Promise<ReadonlySet<string>> = async () => new Set();
+  #references: ObjectReferences = { live: async () => new Set() };
   #recordedMs = Number.NEGATIVE_INFINITY;
 
-  constructor(options: SetAsideOptions) {
+  constructor(options: GarbageCollectorOptions) {
     this.#options = options;
   }
 
@@ -105,15 +130,19 @@ export class SetAsideObjects {
     return this.#entries.has(key);
   }
 
-  /** Sets the objects aside. Those that are set aside already keep their time. */
+  /** Sets the objects aside. Orphans that are set aside already keep their time. */
   add(keys: readonly string[], reason: SetAsideReason): void {
     const { clock, timers } = this.#options;
     if (keys.length === 0) return;
     // The time that is believed may leap to that of the clock, which must not make them older.
     const sinceMs = clock.nowMs() + Math.min(clock.doubtedMs?.() ?? 0, UNIQUE_OBJECT_KEPT_MS);
-    const added = keys.map(
-      (key) => this.#entries.get(key) ?? { key, reason, sinceMs, record: undefined },
-    );
+    const state = { reason, sinceMs, record: undefined, isBackedUp: this.#watchBackup() };
+    const added = keys.map((key) => {
+      // What seemed an orphan may have been committed since. Its grace period then begins now.
+      const earlier = this.#entries.get(key);
+      const isKept = earlier !== undefined && (reason === 'orphan' || earlier.reason !== 'orphan');
+      return isKept ? earlier : { key, ...state };
+    });
     for (const entry of added) this.#entries.set(entry.key, entry);
     this.#count();
     this.#queue(async () => {
@@ -123,7 +152,8 @@ export class SetAsideObjects {
   }
 
   /** Reads which objects any process has set aside, without those that tiles have again. */
-  async load(live: ReadonlySet<string>): Promise<void> {
+  async load(references: ObjectReferences, live: ReadonlySet<string>): Promise<void> {
+    this.#references = references;
     const { objects, clock } = this.#options;
     const records: string[] = [];
     const moved: string[] = [];
@@ -133,7 +163,9 @@ export class SetAsideObjects {
     }
     await Promise.all(records.map((key) => this.#places.run(() => this.#read(key))));
     const since = { reason: 'orphan', sinceMs: clock.nowMs(), record: undefined } as const;
-    for (const key of moved) if (!this.has(key)) this.#entries.set(key, { key, ...since });
+    const isBackedUp = this.#watchBackup();
+    for (const key of moved)
+      if (!this.has(key)) this.#entries.set(key, { key, ...since, isBackedUp });
     for (const key of this.#entries.keys()) if (live.has(key)) this.#entries.delete(key);
     this.#count();
   }
@@ -147,26 +179,35 @@ export class SetAsideObjects {
     return lost;
   }
 
-  /**
-   * Begins to delete objects when their time is over. `live` returns the keys that tiles have, as
-   * any process has recorded them.
-   */
-  start(live: () => Promise<ReadonlySet<string>>): void {
-    this.#live = live;
-    this.#options.timers?.every(PASS_MS, () => this.#queue(() => this.#pass(live)));
-    this.#queue(() => this.#pass(live));
+  /** Begins to delete objects when their grace period is over. */
+  start(): void {
+    this.#options.timers?.every(PASS_MS, () => this.#queue(() => this.#pass()));
+    this.#queue(() => this.#pass());
   }
 
-  /** Deletes the objects whose keys begin so, however long they have been set aside. */
-  async purge(prefix: string): Promise<void> {
-    let failed = 0;
-    this.#queue(async () => {
-      const chosen = [...this.#entries.values()].filter(({ key }) => key.startsWith(prefix));
-      if (chosen.length > 0) await this.#deleteAll(chosen, await this.#live());
-      failed = chosen.filter(({ key }) => this.#entries.get(key) !== undefined).length;
-    });
-    await this.#work;
-    if (failed > 0) throw new Error(`${failed} objects were not deleted`);
+  /**
+   * Finds all stored objects under a prefix that the metadata do not name, whichever process has
+   * left them. Resolves with a function that deletes them without a grace period, as far as that is
+   * safe yet, and tells whether all of them are gone.
+   */
+  async beginErasure(prefix: string): Promise<() => Promise<boolean>> {
+    const { objects, clock } = this.#options;
+    const found = new Set<string>();
+    for await (const key of objects.list(prefix)) found.add(key);
+    // Listing in this order misses no file that is moved meanwhile.
+    for await (const key of objects.list(asideOf(prefix))) found.add(key.slice(PREFIX.length));
+    const live = await this.#references.live();
+    const keys = [...found].filter((key) => !live.has(key));
+    const state = { sinceMs: clock.nowMs(), record: undefined, isBackedUp: this.#watchBackup() };
+    // These are not moved, as they may still be committed.
+    for (const key of keys)
+      if (!this.has(key)) this.#entries.set(key, { key, reason: 'orphan', ...state });
+    const left = () => keys.flatMap((key) => this.#entries.get(key) ?? []);
+    return async () => {
+      this.#queue(() => this.#collect(left()));
+      await this.#work;
+      return left().length === 0;
+    };
   }
 
   /** Resolves when all objects that were added are recorded, or deleted where nothing is kept. */
@@ -214,23 +255,47 @@ export class SetAsideObjects {
     // Another process may have removed the record just now.
     if (body === undefined) return;
     const entries = entriesOf(record, body);
+    const isBackedUp = this.#watchBackup();
     for (const entry of entries ?? []) {
       // A tile may have had the object again in between.
       const other = this.#entries.get(entry.key)?.sinceMs ?? Number.NEGATIVE_INFINITY;
-      if (entry.sinceMs > other) this.#entries.set(entry.key, entry);
+      if (entry.sinceMs > other) this.#entries.set(entry.key, { ...entry, isBackedUp });
     }
     if (entries === undefined) logger.warn({ record }, 'a damaged record of objects set aside');
   }
 
-  async #pass(live: () => Promise<ReadonlySet<string>>): Promise<void> {
+  async #pass(): Promise<void> {
     const { clock } = this.#options;
     if (clock.elapsedMs() - this.#recordedMs >= RECORD_MS) await this.#record();
     const due = [...this.#entries.values()].filter(
       (entry) => this.#ageMs(entry) >= REASONS[entry.reason].keptMs,
     );
     const chosen = due.length > 0 ? due : await this.#inTheWay();
-    if (chosen.length === 0) return;
-    await this.#deleteAll(chosen, await live());
+    await this.#collect(chosen);
+  }
+
+  /** Deletes those of the objects that provably nothing refers to. */
+  async #collect(candidates: readonly Entry[]): Promise<void> {
+    const { live, fenceCommits = async () => true } = this.#references;
+    let entries = candidates.filter((entry) => entry.isBackedUp());
+    const orphans = entries.filter(({ reason }) => reason === 'orphan');
+    for (const table of new Set(orphans.map(({ key }) => tableOfKey(key)))) {
+      if (await fenceCommits(table)) continue;
+      entries = entries.filter(
+        ({ key, reason }) => reason !== 'orphan' || tableOfKey(key) !== table,
+      );
+    }
+    if (entries.length === 0) return;
+    const keys = await live();
+    // Reading the metadata may have shown that an orphan was committed and removed again.
+    await this.#deleteAll(
+      entries.filter((entry) => this.#entries.get(entry.key) === entry),
+      keys,
+    );
+  }
+
+  #watchBackup(): () => boolean {
+    return this.#references.watchBackup?.() ?? (() => true);
   }
 
   #ageMs({ sinceMs }: Entry): number {
@@ -312,13 +377,21 @@ export class SetAsideObjects {
   }
 }
 
+/** Objects of tiles have keys of the form `tiles/<table id>/<name>`. */
+export function tableOfKey(key: string): TableId {
+  return Number(key.split('/')[1]) as TableId;
+}
+
 /** Returns the key under which an object is kept that no tile has any more. */
 export function asideOf(key: string): string {
   return `${PREFIX}${key}`;
 }
 
 /** Reads a record. Returns undefined when it is damaged; its objects are then set aside anew. */
-function entriesOf(record: string, body: Uint8Array): readonly Entry[] | undefined {
+function entriesOf(
+  record: string,
+  body: Uint8Array,
+): readonly Omit<Entry, 'isBackedUp'>[] | undefined {
   let json: RecordJson;
   try {
     json = JSON.parse(new TextDecoder().decode(body)) as RecordJson;

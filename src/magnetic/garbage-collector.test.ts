@@ -54,7 +54,7 @@ class World {
       timers: { ...systemTimers, every },
       clock: this.clock,
     });
-    return { store, ...(await store.collectGarbage(async () => this.live)) };
+    return { store, ...(await store.collectGarbage({ live: async () => this.live })) };
   }
 
   /** Ends the processes that were started before. */
