@@ -10,7 +10,7 @@ import { nodeDisk } from '../host/node-disk.ts';
 import { systemRandom } from '../host/random.ts';
 import { systemTimers } from '../host/timers.ts';
 import { DirectoryObjects, InMemoryObjects, type Objects } from '../substrate/objects/api.ts';
-import { MagneticStore, magneticMetrics, type StoredFile } from './api.ts';
+import { MagneticStore, magneticMetrics, type ObjectReferences, type StoredFile } from './api.ts';
 import type { FoundObjects } from './magnetic-store.ts';
 
 const cleanups: (() => Promise<void>)[] = [];
@@ -35,7 +35,9 @@ class World {
     this.objects = objects;
   }
 
-  async start(): Promise<FoundObjects & { readonly store: MagneticStore }> {
+  async start(
+    guards: Omit<ObjectReferences, 'live'> = {},
+  ): Promise<FoundObjects & { readonly store: MagneticStore }> {
     this.#stores += 1;
     const folder = `${this.folder}/magnetic-${this.#stores}`;
     await mkdir(folder);
@@ -54,7 +56,7 @@ class World {
       timers: { ...systemTimers, every },
       clock: this.clock,
     });
-    return { store, ...(await store.collectGarbage({ live: async () => this.live })) };
+    return { store, ...(await store.collectGarbage({ ...guards, live: async () => this.live })) };
   }
 
   /** Ends the processes that were started before. */
@@ -183,7 +185,44 @@ describe.each(Object.entries(kinds))('objects of %s that no tile has', (_, creat
     expect(await world.keys('tiles/')).toEqual([key]);
   });
 
-  it('are set aside anew when the record of them is damaged', async () => {
+  it('stay until the backup has caught up with their removal', async () => {
+    const world = await newWorld();
+    let isBackedUp = false;
+    const { store } = await world.start({ watchBackup: () => () => isBackedUp });
+    const { key } = await world.put(store);
+    world.live.clear();
+    store.retire([key], 'replaced');
+    expect(await world.after(UNIQUE_OBJECT_KEPT_MS, store)).toEqual([key]);
+    isBackedUp = true;
+    expect(await world.after(1, store)).toEqual([]);
+  });
+
+  describe('and that another process has uploaded', () => {
+    async function beginErasure(fenceCommits: (world: World, key: string) => boolean) {
+      const world = await newWorld();
+      const uploader = await world.start();
+      const { store } = await world.start({ fenceCommits: async () => fenceCommits(world, key) });
+      const { key } = await world.put(uploader.store);
+      world.live.clear();
+      const areGone = await (await store.beginErasure(5 as TableId))();
+      return { areGone, left: (await world.keys('tiles/')).length };
+    }
+
+    it('are erased once its commit can no longer succeed', async () => {
+      expect(await beginErasure(() => true)).toEqual({ areGone: true, left: 0 });
+    });
+
+    it('stay as long as its commit cannot be fenced', async () => {
+      expect(await beginErasure(() => false)).toEqual({ areGone: false, left: 1 });
+    });
+
+    it('stay if its commit comes before the fence', async () => {
+      const commit = (world: World, key: string) => world.live.add(key).has(key);
+      expect(await beginErasure(commit)).toEqual({ areGone: true, left: 1 });
+    });
+  });
+
+  it('are set aside again when the record of them is damaged', async () => {
     const world = await newWorld();
     await world.objects.putIfAbsent('set-aside/x.json', new TextEncoder().encode('{"v":1,"sin'));
     const before = await world.start();

@@ -10,6 +10,7 @@ import {
 } from '@aws-sdk/client-timestream-write';
 import { DiscardPolicy, jetstreamManager } from '@nats-io/jetstream';
 import { afterAll, beforeAll, expect, it } from 'vitest';
+import { NATS_ROOM_SHARE_MAX } from '../../src/base/limits/substrate.ts';
 import { CLUSTER_ZONES, type Cluster, startCluster } from '../support/cluster.ts';
 import { metric } from '../support/metric.ts';
 import { rowsOf } from '../support/rows.ts';
@@ -19,11 +20,18 @@ const TableName = 'texts';
 const REFUSED = { name: 'ThrottlingException', message: expect.stringMatching(/NATS .* full/) };
 /** Pauses between writes, so that members look at least once while the last part fills. */
 const PAUSE_MS = { usual: 50, near: 300 };
+const ROWS_PER_WRITE = 100;
 const TEXT_LENGTH = 2000;
+/** Leader elections of restarted servers can take minutes on a slow machine. */
+const UNTIL_SETTLED = { timeout: 240_000, interval: 500 };
+
+const START_MS = Date.now() - 600_000;
 
 let cluster: Cluster;
 let maxFile = '64MB';
 let written = 0;
+/** Whether the last write has failed in a way that leaves open if its rows are stored. */
+let isInDoubt = false;
 
 beforeAll(async () => {
   cluster = await startCluster([], { natsMaxFile: () => maxFile });
@@ -33,45 +41,60 @@ beforeAll(async () => {
 });
 afterAll(async () => await cluster?.dispose());
 
-/** Writes 100 rows of 2 KB, each with a text of its own. */
+/** Writes rows of 2 KB, each with a text of its own. */
 async function write(): Promise<void> {
-  const Records = Array.from({ length: 100 }, (_, at) => ({
+  const Records = Array.from({ length: ROWS_PER_WRITE }, (_, at) => ({
     Dimensions: [{ Name: 'host', Value: `h${at % 10}` }],
     MeasureName: 'text',
     MeasureValueType: 'VARCHAR' as const,
     MeasureValue: `${written + at} `.padEnd(TEXT_LENGTH, String(written)),
-    Time: String(Date.now() - at),
+    Time: String(START_MS + written + at),
   }));
-  await cluster
-    .member('a')
-    .write.send(new WriteRecordsCommand({ DatabaseName, TableName, Records }));
+  const command = new WriteRecordsCommand({ DatabaseName, TableName, Records });
+  try {
+    await cluster.member('a').write.send(command);
+  } catch (error) {
+    isInDoubt ||= !REFUSED.message.asymmetricMatch((error as Error).message);
+    throw error;
+  }
   written += Records.length;
+  isInDoubt = false;
 }
 
-const used = () =>
-  metric(cluster.member('a').url, 'tessera_cluster_nats_store_used_ratio{server="a"}');
+/** Returns how full each NATS server is as member a sees it, the fullest first. */
+async function fillLevels(): Promise<number[]> {
+  const levels = CLUSTER_ZONES.map((zone) =>
+    metric(cluster.member('a').url, `tessera_cluster_nats_store_used_ratio{server="${zone}"}`),
+  );
+  return (await Promise.all(levels)).sort((a, b) => b - a);
+}
+
+/** Retries a write until it is stored. If it never is, the failure shows the last refusal. */
+async function writeEventually(): Promise<void> {
+  await expect.poll(() => write().then(() => 'stored', String), UNTIL_SETTLED).toBe('stored');
+}
 
 async function expectAllRows(): Promise<void> {
   for (const zone of CLUSTER_ZONES) {
     const sql = `SELECT count(DISTINCT measure_value::varchar) FROM ${DatabaseName}.${TableName}`;
-    expect(await rowsOf(cluster.member(zone).query, sql)).toEqual([[String(written)]]);
+    const count = Number((await rowsOf(cluster.member(zone).query, sql)).flat()[0]);
+    expect(count).toBeGreaterThanOrEqual(written);
+    expect(count).toBeLessThanOrEqual(written + (isInDoubt ? ROWS_PER_WRITE : 0));
   }
 }
 
 it('writes are refused before the servers have no room, and go on when they have', async () => {
-  let refusal: Error | undefined;
+  let outcome = '';
   // On a busy machine a write may not be answered in time, and is sent again.
-  while (refusal?.name !== REFUSED.name) {
-    await write().catch((error: Error) => {
-      refusal = error;
-      console.log(`${error.name}: ${error.message}`);
-    });
-    expect(await used()).toBeLessThan(1);
-    await sleep((await used()) > 0.8 ? PAUSE_MS.near : PAUSE_MS.usual);
+  while (!REFUSED.message.asymmetricMatch(outcome)) {
+    outcome = await write().then(() => 'stored', String);
+    const [fullest = 0] = await fillLevels();
+    expect(fullest).toBeLessThan(1);
+    await sleep(fullest > 0.8 ? PAUSE_MS.near : PAUSE_MS.usual);
   }
-  expect(refusal).toMatchObject(REFUSED);
-  expect(await used()).toBeGreaterThan(0.95);
-  expect(await used()).toBeLessThan(1);
+  expect(outcome).toContain(REFUSED.name);
+  // A quorum needs two servers, so writes are refused when the second one is nearly full.
+  await expect.poll(async () => (await fillLevels())[1]).toBeGreaterThan(NATS_ROOM_SHARE_MAX);
   await expectAllRows();
   // What is needed to make room is still taken.
   const { write: client } = cluster.member('b');
@@ -83,7 +106,7 @@ it('writes are refused before the servers have no room, and go on when they have
     await cluster.nats.start(zone);
     await cluster.nats.healthy();
   }
-  await expect.poll(() => write().then(() => 'stored', String), { timeout: 60_000 }).toBe('stored');
+  await writeEventually();
   await expectAllRows();
 });
 
@@ -95,13 +118,14 @@ it('a stream with a limit of its own is watched, too', async () => {
   const max_bytes = Math.round(largest!.state.bytes / 0.97);
   await manager.streams.update(name, { max_bytes, discard: DiscardPolicy.New });
   const ratio = `tessera_cluster_nats_stream_used_ratio{stream="${name}"}`;
-  await expect.poll(() => metric(cluster.member('a').url, ratio)).toBeGreaterThan(0.95);
+  const fillLevel = () => metric(cluster.member('a').url, ratio);
+  await expect.poll(fillLevel, UNTIL_SETTLED).toBeGreaterThan(NATS_ROOM_SHARE_MAX);
   await expect(write()).rejects.toMatchObject(REFUSED);
   // A limit by which nothing is lost keeps no member from starting.
   await cluster.member('c').stop();
   await cluster.start('c');
 
   await manager.streams.update(name, { max_bytes: -1 });
-  await expect.poll(() => write().then(() => 'stored', String), { timeout: 60_000 }).toBe('stored');
+  await writeEventually();
   await expectAllRows();
 });

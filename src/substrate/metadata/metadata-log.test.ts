@@ -1,5 +1,5 @@
-import { describe, expect, it } from 'vitest';
-import { add, model, type Rec } from '../../../test/support/counters.ts';
+import { describe, expect, it, vi } from 'vitest';
+import { add, model, type Rec, type State } from '../../../test/support/counters.ts';
 import { FaultyDisk } from '../../../test/support/faulty-disk.ts';
 import { seededRandom } from '../../../test/support/seeded-random.ts';
 import { newSharedLog } from '../../../test/support/shared-log.ts';
@@ -8,7 +8,16 @@ import type { LogIndex } from '../../base/brand.ts';
 import { systemClock } from '../../host/clock.ts';
 import { InMemoryLogs, LocalLogs } from '../log/api.ts';
 import { DirectoryObjects, InMemoryObjects, type Objects } from '../objects/api.ts';
-import { guardOwnLog, MetadataDamaged, openMetadata, readMetadata, UnknownRecord } from './api.ts';
+import {
+  type GuardedLog,
+  guardOwnLog,
+  MetadataDamaged,
+  type OpenMetadataOptions,
+  OutcomeUnknown,
+  openMetadata,
+  readMetadata,
+  UnknownRecord,
+} from './api.ts';
 import { encodeRecord } from './record-codec.ts';
 
 describeSharedMetadata('in memory', async () => newSharedLog());
@@ -53,6 +62,73 @@ describe('metadata', () => {
     expect(metadata.state).toEqual({ a: 1 });
   });
 });
+
+describe('a record that does not apply', () => {
+  const strict: typeof model = {
+    ...model,
+    fold(state, record) {
+      if (record.name === 'bad') throw new Error('bad name');
+      return model.fold(state, record);
+    },
+  };
+
+  it('is never appended', async () => {
+    const metadata = await openShared(await newSharedLog()(), { model: strict });
+    await expect(metadata.change(() => add('bad'))).rejects.toThrow('bad name');
+    expect(metadata.position).toBe(0);
+    await metadata.close();
+  });
+
+  it('is skipped and reported if it is in the log', async () => {
+    const log = await newSharedLog()();
+    for (const [at, name] of ['a', 'bad', 'b'].entries()) {
+      await log.appendAt(at as LogIndex, encodeRecord(add(name)));
+    }
+    const onSkipped = vi.fn();
+    const metadata = await openShared(log, { model: strict, onSkipped });
+    expect(metadata.state).toEqual({ a: 1, b: 1 });
+    expect(onSkipped.mock.calls).toMatchObject([[{ index: 1, kind: 'add' }]]);
+    await metadata.close();
+  });
+});
+
+describe('an append without an answer', () => {
+  /** Makes a change whose append times out, after `meanwhile` has had its effect on the log. */
+  async function resolveAfter(meanwhile: (log: GuardedLog, payload: Uint8Array) => unknown) {
+    const log = await newSharedLog()();
+    const appendAt = vi.fn(log.appendAt).mockImplementationOnce(async (_, payload) => {
+      await meanwhile(log, payload);
+      throw new Error('timeout');
+    });
+    const metadata = await openShared({ ...log, appendAt, isShared: true });
+    const outcome = await metadata.change(() => add('a')).catch((error) => error);
+    expect(outcome).toBeInstanceOf(OutcomeUnknown);
+    const isAppended = await (outcome as OutcomeUnknown).resolve();
+    await metadata.close();
+    return { isAppended, state: metadata.state };
+  }
+
+  it('is applied once if it has arrived', async () => {
+    const outcome = await resolveAfter((log, payload) => log.appendAt(0 as LogIndex, payload));
+    expect(outcome).toEqual({ isAppended: true, state: { a: 1 } });
+  });
+
+  it('is sent again while it could still arrive', async () => {
+    expect(await resolveAfter(() => {})).toEqual({ isAppended: true, state: { a: 1 } });
+  });
+
+  it('has failed if another record has taken its position', async () => {
+    const other = encodeRecord(add('b'));
+    const outcome = await resolveAfter((log) => log.appendAt(0 as LogIndex, other));
+    expect(outcome).toEqual({ isAppended: false, state: { b: 1 } });
+  });
+});
+
+function openShared(log: GuardedLog, options: Partial<OpenMetadataOptions<State, Rec>> = {}) {
+  const objects = new InMemoryObjects(new FaultyDisk());
+  const handlers = { onSnapshotFailed: fail, onLost: fail };
+  return openMetadata({ log, objects, model, prefix: 'meta', ...handlers, ...options });
+}
 
 it('refuses a change only if the records of others leave a reason to', async () => {
   const openLog = newSharedLog();

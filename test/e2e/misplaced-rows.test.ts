@@ -1,0 +1,90 @@
+/**
+ * Recovers from the damage that an unanswered cut could do before the commit protocol: rows in the
+ * WAL that lie above their tile, and a seal in the metadata log that breaks the tile index's rules.
+ */
+import { pino } from 'pino';
+import { expect, onTestFinished, test } from 'vitest';
+import { known } from '../../src/base/assert.ts';
+import type { Nanos } from '../../src/base/brand.ts';
+import { type CatalogState, catalogModel, type TileRecord } from '../../src/catalog/api.ts';
+import { METADATA_LOG } from '../../src/server/data-folder.ts';
+import { folderStorage } from '../../src/server/storage.ts';
+import { openMetadata } from '../../src/substrate/metadata/api.ts';
+import { tileObjectToJson } from '../../src/tiles/api.ts';
+import { point, startLife } from '../support/life.ts';
+
+const nanos = (ms: number) => (BigInt(ms) * 1_000_000n) as Nanos;
+
+/** Returns a cut through the middle of the only tile's rows, and a seal of all of them below it. */
+function damageOf({ tables, tiles, next }: CatalogState, cutMs: number): readonly TileRecord[] {
+  const [table] = tables.keys();
+  const { id: tile, active } = known(tiles.within(known(table, 'a table'))[0], 'a tile');
+  const object = tileObjectToJson({
+    key: `tiles/${table}/never-committed.parquet`,
+    rows: 60,
+    bytes: 1,
+    crc32: 0,
+    dimensions: [0],
+    columns: [],
+    minTime: nanos(cutMs - 30),
+    maxTime: nanos(cutMs + 29),
+    measureNames: undefined,
+    dimensionValues: new Map(),
+  });
+  const generations = [known(active, 'hot rows')];
+  const above = [next.tile, next.tile + 1] as (typeof tile)[];
+  return [
+    { v: 1, kind: 'tile-cut', tile, at: `${nanos(cutMs)}`, spaceCuts: [`${2n ** 63n}`], above },
+    { v: 1, kind: 'generation-frozen', tile },
+    { v: 1, kind: 'tile-sealed', tile, generations, removed: [], added: [object] },
+  ];
+}
+
+async function damage(dataDir: string, cutMs: number): Promise<void> {
+  const fail = (error: unknown) => expect.unreachable(String(error));
+  const storage = await folderStorage({
+    dataDir,
+    observer: {},
+    acceptLoss: false,
+    logger: pino({ enabled: false }),
+    hasBackup: false,
+    onLockLost: fail,
+  });
+  const metadata = await openMetadata({
+    log: await storage.openMetadataLog(),
+    objects: storage.objects,
+    model: catalogModel,
+    prefix: METADATA_LOG,
+    onSnapshotFailed: fail,
+    onLost: fail,
+  });
+  for (const record of damageOf(metadata.state, cutMs)) {
+    await metadata.append(record, metadata.position);
+  }
+  await metadata.close();
+  await storage.release();
+}
+
+test('a server skips the invalid seal, and moves the rows to their tiles', async () => {
+  let life = await startLife({});
+  onTestFinished(() => life.server.dispose());
+  await life.createTable('hosts');
+  const cutMs = (await life.now()) - 60_000;
+  const rows = Array.from({ length: 60 }, (_, at) => point(`h${at % 7}`, cutMs - 30 + at, at));
+  await life.write('hosts', rows);
+  await life.server.stop();
+  await damage(life.server.dataDir, cutMs);
+
+  life = await startLife({ dataDir: life.server.dataDir });
+  expect(life.server.log()).toContain('a metadata record does not apply and was skipped');
+  // Clients repeated the writes that were not answered, and these went to the right tiles.
+  await life.write('hosts', rows.slice(50));
+  await life.advance('1s');
+  const count = (where: string) =>
+    life.rows(`SELECT count(*), sum(measure_value::bigint) FROM life.hosts WHERE ${where}`);
+  for (const later of ['1s', '2d']) {
+    await life.advance(later);
+    expect(await count('true')).toEqual([['60', '1770']]);
+    expect(await count(`time >= from_milliseconds(${cutMs})`)).toEqual([['30', '1335']]);
+  }
+});
