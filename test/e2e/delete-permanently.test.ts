@@ -1,7 +1,9 @@
 /** Rows that are deleted PERMANENTLY are in no file of the server soon afterwards. */
 import { randomBytes } from 'node:crypto';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { rm } from 'node:fs/promises';
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { type Life, point, startLife } from '../support/life.ts';
+import { makeDataDir } from '../support/tessera.ts';
 import { tracesInFolder } from '../support/traces.ts';
 
 /** Compression leaves texts as they are in which nothing repeats itself. */
@@ -49,4 +51,32 @@ test('a permanent DELETE leaves no trace in logs and objects, and no UNDELETE', 
   await life.server.stop();
   life = await startLife({ dataDir: life.server.dataDir });
   expect(await life.rows('SELECT count(*) FROM life.people')).toEqual([['50']]);
+});
+
+const erased = (table: string) => life.server.log().includes(`"table":"life.${table}","seconds":`);
+
+test('a start does not repeat an erasure, and an Iceberg snapshot delays only its table', async () => {
+  const backup = await makeDataDir();
+  onTestFinished(() => rm(backup, { recursive: true, force: true }));
+  await life.server.stop();
+  life = await startLife({ dataDir: life.server.dataDir, args: ['--backup', backup] });
+  const { url, accessKeyId, secretAccessKey } = life.server;
+  const headers = { authorization: `Bearer ${accessKeyId}:${secretAccessKey}` };
+  for (const table of ['read', 'unread']) {
+    await life.createTable(table);
+    await life.write(table, [secret(await life.now())]);
+  }
+  expect((await fetch(`${url}/v1/namespaces/life/tables/read`, { headers })).status).toBe(200);
+  for (const table of ['read', 'unread']) {
+    expect(await life.rows(`DELETE FROM life."${table}" WHERE true PERMANENTLY`)).toEqual([['1']]);
+  }
+  await expect.poll(() => erased('unread'), { timeout: 120_000 }).toBe(true);
+  expect([erased('read'), erased('people')]).toEqual([false, false]);
+
+  // Snapshots end with the process, and the next one finishes the erasure.
+  await life.server.stop();
+  life = await startLife({ dataDir: life.server.dataDir, args: ['--backup', backup] });
+  await expect.poll(() => erased('read'), { timeout: 120_000 }).toBe(true);
+  expect(await traces()).toEqual([]);
+  await life.server.stop();
 });
