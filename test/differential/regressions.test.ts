@@ -63,3 +63,24 @@ test('a disabled fast path is not taken, and EXPLAIN says so', async () => {
     await explain('/*+ NO_FAST_PATHS */'),
   );
 });
+
+test.each(['0.0', '-0.0'])('a stored %s equals both zeros', async (zero) => {
+  const table = zero === '0.0' ? 'positive_zeros' : 'negative_zeros';
+  await database.world.catalog.own.createTable({ database: 'iot', table });
+  const Records = Array.from({ length: 90 }, (_, at) => ({
+    Dimensions: [{ Name: 'host', Value: 'a' }],
+    MeasureName: 'm',
+    MeasureValue: [zero, '5', '-7'][at % 3],
+    Time: String(database.world.clock.nowMs() - at),
+  }));
+  await database.world.post(JSON.stringify({ DatabaseName: 'iot', TableName: table, Records }));
+  await database.seal(table, { cut: true });
+  const zeros = ['0', '-0.0e0', '1e0 - 1e0', '-1e0 * 0'];
+  const tests = zeros.flatMap((z) => [`= ${z}`, `IN (${z})`, `IS NOT DISTINCT FROM ${z}`]);
+  for (const test of tests) {
+    const sql = `SELECT count(*) FROM iot.${table} WHERE measure_value::double ${test}`;
+    for (const hint of ['', '/*+ NO_FAST_PATHS */']) {
+      expect(await database.query(`${hint} ${sql}`), `${hint} ${test}`).toEqual({ rows: [['30']] });
+    }
+  }
+});

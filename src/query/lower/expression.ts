@@ -10,7 +10,13 @@ import { assert, assertNever } from '../../base/assert.ts';
 import type { FastPaths } from '../../base/fast-paths.ts';
 import { quotedName } from '../../base/sql-quotes.ts';
 import { castText } from '../analyse/functions/casts.ts';
-import { decidedBy, equalTo, ordered, unequalTo } from '../analyse/functions/comparison.ts';
+import {
+  decidedBy,
+  equalTo,
+  ordered,
+  unequalTo,
+  withUnsignedZero,
+} from '../analyse/functions/comparison.ts';
 import { type Constants, constantsFor, type SqlTextOf } from '../analyse/functions/overload.ts';
 import { withRoomEach, withRoomFor } from '../analyse/functions/sizes.ts';
 import type { Column, Comparison, Expression, ExpressionOf, Relation } from '../analyse/typed.ts';
@@ -74,7 +80,7 @@ function textOf(expression: Expression, context: ExpressionContext): string {
       return `(${text(value)} BETWEEN ${text(low)} AND ${text(high)})`;
     }
     case 'in-list':
-      return `(${text(expression.value)} IN (${expression.options.map(text).join(', ')}))`;
+      return inListText(expression, text);
     case 'and':
     case 'or':
       return `(${expression.operands.map(text).join(` ${expression.kind.toUpperCase()} `)})`;
@@ -277,6 +283,14 @@ function quantifiedOf(expression: ExpressionOf<'quantified'>, context: Expressio
   const result = context.hoist(text);
   if (!fails) return result;
   return `(CASE WHEN ${captures.released(value)} IS NULL THEN ${result} ELSE ${result} END)`;
+}
+
+function inListText(
+  { value, options }: ExpressionOf<'in-list'>,
+  text: (operand: Expression) => string,
+): string {
+  const tested = value.type.kind === 'double' ? withUnsignedZero(text(value)) : text(value);
+  return `(${tested} IN (${options.map(text).join(', ')}))`;
 }
 
 function subqueryText(

@@ -1,11 +1,12 @@
 /**
- * Comparisons, whose results differ from DuckDB's in two ways:
+ * Comparisons, whose results differ from DuckDB's in three ways:
  *
  *   NaN          DuckDB takes it for equal to itself and larger than all numbers. Here every
  *                comparison with it is false, except `<>`, which is true. The further test is
  *                not needed if a side is a number literal. It repeats the operands, which are then
  *                computed twice: if a lambda bound them to names, DuckDB could not join by the
  *                equation.
+ *   zeros        0 equals -0, but the bloom filters of Parquet files tell them apart.
  *   NULL inside  an array or a row is a value like any other for DuckDB. Here `=` compares part by
  *                part: it is false if any pair differs, else NULL if any part is NULL. Ordering
  *                compares up to the first pair that differs, and fails if a part of it is NULL.
@@ -13,7 +14,15 @@
 import { physicalFieldNames, physicalType, type RowField, type SqlType } from '../types.ts';
 import { SPECIAL, scalars, sql } from './define.ts';
 import type { FunctionOverload, SqlTextOf } from './overload.ts';
-import { bound, boundAll, boundBoth, freshName, isNumberText, raise } from './sql-text.ts';
+import {
+  bound,
+  boundAll,
+  boundBoth,
+  freshName,
+  isNumberText,
+  raise,
+  writtenNumber,
+} from './sql-text.ts';
 
 export type Ordering = '<' | '<=' | '>' | '>=';
 
@@ -66,8 +75,7 @@ function withoutNaN(a: string, sign: string, b: string, tested: 'left' | 'right'
 export function equal(a: string, b: string, type: SqlType): string {
   switch (type.kind) {
     case 'double':
-      if (isNumberText(a) || isNumberText(b)) return `(${a} = ${b})`;
-      return withoutNaN(a, '=', b, a.length <= b.length ? 'left' : 'right');
+      return equalDoubles(a, b);
     case 'array':
       return boundBoth(a, b, (x, y) => equalLists(x, y, type.element));
     case 'row':
@@ -80,6 +88,19 @@ export function equal(a: string, b: string, type: SqlType): string {
     default:
       return `(${a} = ${b})`;
   }
+}
+
+function equalDoubles(a: string, b: string): string {
+  const literal = writtenNumber(a) ?? writtenNumber(b);
+  if (literal !== undefined && Number(literal) !== 0) return `(${a} = ${b})`;
+  const [x, y] = [withUnsignedZero(a), withUnsignedZero(b)];
+  if (literal !== undefined) return `(${x} = ${y})`;
+  return withoutNaN(x, '=', y, a.length <= b.length ? 'left' : 'right');
+}
+
+/** Turns -0 into 0, which also keeps DuckDB from looking the value up in a bloom filter. */
+export function withUnsignedZero(double: string): string {
+  return `(${double} + 0)`;
 }
 
 /**
