@@ -114,7 +114,7 @@ export async function startMember<L extends Listener>(
   const recovered = await recover(parts, stores, writing);
   await room.started();
   await warm;
-  writing.begin();
+  await writing.begin();
   await backup.start({ ...stores, metrics: metrics.backup, disk });
 
   const forOperations = { trail, queries, cells, clock };

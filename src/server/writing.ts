@@ -24,6 +24,7 @@ import {
   type TileSettings,
   tableChanges,
   tileSettings,
+  waitForRepair,
 } from '../tasks/api.ts';
 import { shardOf } from '../tiles/api.ts';
 import type { WriteThreads } from '../wire/api.ts';
@@ -47,8 +48,11 @@ export interface Writing {
   readonly changeTable: ChangeTable;
   /** Seals rows until there is room in memory, also before background work begins. */
   makeRoom(): Promise<void>;
-  /** Begins the background work, which needs all rows to be recovered. */
-  begin(): void;
+  /**
+   * Begins the background work, which needs all rows to be recovered. Resolves when queries would
+   * find every row in its tile.
+   */
+  begin(): Promise<void>;
   /** Does all background work that is due now. */
   settle(): Promise<void>;
   stop(): Promise<void>;
@@ -92,11 +96,12 @@ export function startWriting(
     changeRows: newRowChanges(parts, stores, keeper),
     changeTable: newTableChanges(parts, stores),
     makeRoom: () => keeper.makeRoom(),
-    begin() {
+    async begin() {
       keeper.start();
       schedules.start();
       loads.start();
       purges.start();
+      await waitForRepair({ catalog, memory, timers: parts.platform.timers });
     },
     async settle() {
       await loads.settle();

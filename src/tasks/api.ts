@@ -8,6 +8,7 @@ export { RowLoads } from './batch-load/load-rows.ts';
 export { CRASH_POINTS, type CrashPoint, type ReachCrashPoint } from './crash-points.ts';
 export { believedClock } from './expiry-clock.ts';
 export { notificationCounter } from './metrics.ts';
+export { waitForRepair } from './misplaced-rows.ts';
 export { NotificationQueue } from './notifications/notification-queue.ts';
 export { QueryNotifications } from './notifications/query-notifications.ts';
 export { Purges } from './purges.ts';

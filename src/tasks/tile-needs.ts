@@ -12,10 +12,12 @@
  * most urgent need comes first: rows that are to expire, then rows that hold memory and the log,
  * then work that only makes queries faster.
  */
+
 import type { GenerationId, Nanos, TileId } from '../base/brand.ts';
 import type { Retention } from '../catalog/api.ts';
 import type { GenerationUsage, TimeExtent } from '../memory/api.ts';
 import { generationsOf, storedIn, type Tile, type TileObject } from '../tiles/api.ts';
+import { hasMisplacedRows } from './misplaced-rows.ts';
 import type { TileSettings } from './tile-settings.ts';
 
 export type TileNeed =
@@ -90,11 +92,6 @@ export function tileNeed(tile: Tile, facts: TileFacts): TileNeed | undefined {
     );
   }
   return listNeed(tile) ?? coldNeed(tile, facts);
-}
-
-/** Returns whether a generation has rows above its tile, which only earlier releases could write. */
-export function hasMisplacedRows({ rectangle }: Tile, extent: TimeExtent | undefined): boolean {
-  return extent !== undefined && extent.newest >= rectangle.timeHi;
 }
 
 /** An object with a deletion list takes room for deleted rows, and no summary answers for it. */

@@ -49,10 +49,11 @@ import {
 } from '../tiles/api.ts';
 import type { CrashPoint, ReachCrashPoint } from './crash-points.ts';
 import type { TileTaskMetrics } from './metrics.ts';
+import { hasMisplacedRows } from './misplaced-rows.ts';
 import { planSeal } from './seal-order.ts';
 import type { SealOrder, SealResult } from './seal-protocol.ts';
 import type { Sealer } from './sealer.ts';
-import { hasMisplacedRows, type TileNeed } from './tile-needs.ts';
+import type { TileNeed } from './tile-needs.ts';
 import type { TileSettings } from './tile-settings.ts';
 
 export interface TileWorkOptions {

@@ -77,14 +77,16 @@ test('a server skips the invalid seal, and moves the rows to their tiles', async
 
   life = await startLife({ dataDir: life.server.dataDir });
   expect(life.server.log()).toContain('a metadata record does not apply and was skipped');
-  // Clients repeated the writes that were not answered, and these went to the right tiles.
-  await life.write('hosts', rows.slice(50));
-  await life.advance('1s');
   const count = (where: string) =>
     life.rows(`SELECT count(*), sum(measure_value::bigint) FROM life.hosts WHERE ${where}`);
-  for (const later of ['1s', '2d']) {
-    await life.advance(later);
+  const expectAllRows = async () => {
     expect(await count('true')).toEqual([['60', '1770']]);
     expect(await count(`time >= from_milliseconds(${cutMs})`)).toEqual([['30', '1335']]);
-  }
+  };
+  await expectAllRows();
+  // Clients repeat the writes that were not answered.
+  await life.write('hosts', rows.slice(50));
+  await expectAllRows();
+  await life.advance('2d');
+  await expectAllRows();
 });

@@ -58,6 +58,10 @@ export const CHANGE_REPEATED_MS_MAX = 3_600_000;
 export const PURGE_POLL_MS = 1000;
 export const PURGE_RETRY_MS = 10_000;
 
+/** How long a start waits for misplaced rows to be moved to their tiles, and how often it checks. */
+export const REPAIR_WAIT_MS_MAX = 60_000;
+export const REPAIR_POLL_MS = 500;
+
 // --- decoding: what is remembered between requests ---
 
 /** Series whose decoded dimensions are remembered, in each of two generations. */
