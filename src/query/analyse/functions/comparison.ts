@@ -92,7 +92,8 @@ export function equal(a: string, b: string, type: SqlType): string {
 
 function equalDoubles(a: string, b: string): string {
   const literal = writtenNumber(a) ?? writtenNumber(b);
-  if (literal !== undefined && Number(literal) !== 0) return `(${a} = ${b})`;
+  // Objects have no negative zeros, so any other literal is found in them.
+  if (literal !== undefined && !Object.is(Number(literal), -0)) return `(${a} = ${b})`;
   const [x, y] = [withUnsignedZero(a), withUnsignedZero(b)];
   if (literal !== undefined) return `(${x} = ${y})`;
   return withoutNaN(x, '=', y, a.length <= b.length ? 'left' : 'right');
