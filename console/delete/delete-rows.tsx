@@ -1,13 +1,13 @@
 /**
  * Deletes rows that somebody looks at: shows the statement, which can be changed, and how many rows
- * it takes. What is deleted can be taken back from the same place.
+ * it takes. The deletion can be undone from the same dialog.
  */
 import { useSignal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
 import { Fault } from '../fault.tsx';
 import { queryTexts } from '../server/query.ts';
 import { rowsText } from '../texts.ts';
-import { restoring } from './deletion.ts';
+import { undoStatement, withMutationId } from './deletion.ts';
 
 /** How long somebody has to pause before the rows of a changed statement are counted. */
 const COUNTED_AFTER_MS = 400;
@@ -19,18 +19,17 @@ export interface DeleteRowsProps {
   readonly close: (isChanged: boolean) => void;
 }
 
-/** Sends the statement, and the one that takes it back. `done` says what has become of rows. */
+/** Sends the statement, and the one that undoes it. `done` says what has become of the rows. */
 function useDeletion(sql: string) {
   const done = useSignal<string | undefined>(undefined);
-  const isBack = useSignal(false);
+  const undoSql = useSignal<string | undefined>(undefined);
   const fault = useSignal('');
   const isBusy = useSignal(false);
-  const send = async (text: string, say: (rows: number) => string): Promise<void> => {
+  const run = async (action: () => Promise<string>): Promise<void> => {
     isBusy.value = true;
     fault.value = '';
     try {
-      const [[rows] = []] = await queryTexts(text);
-      done.value = say(Number(rows));
+      done.value = await action();
     } catch (error) {
       fault.value = (error as Error).message;
     }
@@ -38,13 +37,19 @@ function useDeletion(sql: string) {
   };
   const remove = (event: SubmitEvent) => {
     event.preventDefault();
-    void send(sql, (rows) => `${rowsText(rows)} deleted.`);
+    void run(async () => {
+      const [[rows, id] = []] = await queryTexts(withMutationId(sql));
+      if (id && Number(rows) > 0) undoSql.value = undoStatement(sql, id);
+      return `${rowsText(Number(rows))} deleted.`;
+    });
   };
-  const restore = async () => {
-    await send(restoring(sql), (rows) => `${rowsText(rows)} brought back.`);
-    isBack.value = fault.value === '';
-  };
-  const state = { done: done.value, isBack: isBack.value, isBusy: isBusy.value };
+  const restore = () =>
+    run(async () => {
+      const [[rows] = []] = await queryTexts(undoSql.value ?? '');
+      undoSql.value = undefined;
+      return `${rowsText(Number(rows))} restored.`;
+    });
+  const state = { done: done.value, canUndo: undoSql.value !== undefined, isBusy: isBusy.value };
   return { ...state, fault: fault.value, remove, restore };
 }
 
@@ -52,7 +57,7 @@ export function DeleteRows({ statement, hint, close }: DeleteRowsProps) {
   const dialog = useRef<HTMLDialogElement>(null);
   const sql = useSignal(statement);
   const count = useCount(sql.value);
-  const { done, isBack, isBusy, fault, remove, restore } = useDeletion(sql.value);
+  const { done, canUndo, isBusy, fault, remove, restore } = useDeletion(sql.value);
   useEffect(() => dialog.current?.showModal(), []);
   const isDone = done !== undefined;
   return (
@@ -85,9 +90,9 @@ export function DeleteRows({ statement, hint, close }: DeleteRowsProps) {
               Delete {typeof count === 'number' ? rowsText(count) : 'rows'}
             </button>
           )}
-          {isDone && !isBack && (
+          {canUndo && (
             <button type="button" class="primary" disabled={isBusy} onClick={restore}>
-              Take it back
+              Undo
             </button>
           )}
         </div>

@@ -1,6 +1,13 @@
 import { describe, expect, test } from 'vitest';
+import { parseStatement } from '../../src/query/parse/api.ts';
 import { ResultRows } from '../results/rows.ts';
-import { deletionOfAll, deletionOfMarked, readTable, restoring } from './deletion.ts';
+import {
+  deletionOfAll,
+  deletionOfMarked,
+  readTable,
+  undoStatement,
+  withMutationId,
+} from './deletion.ts';
 
 const COLUMNS = ['pump', 'measure_name', 'time', 'flow'];
 const rows = new ResultRows();
@@ -76,6 +83,16 @@ describe('deletionOfMarked()', () => {
   });
 });
 
-test('restoring() takes back what a statement deletes', () => {
-  expect(restoring('DELETE FROM a.b\nWHERE true')).toBe('UNDELETE FROM a.b\nWHERE true');
+test.each(['', ';', ' -- why', "; -- it's; over", ' RETURNING mutation_id;'])(
+  'a DELETE that ends with "%s" returns its mutation id',
+  (end) => {
+    const sql = withMutationId(`DELETE FROM a.b WHERE c = ';'${end}`);
+    expect(parseStatement(sql)).toMatchObject({ kind: 'delete', returnsId: true });
+  },
+);
+
+test('a DELETE is undone by its id instead of its condition, unless it was permanent', () => {
+  const sql = 'DELETE FROM a."b-c" WHERE time > ago(1h)';
+  expect(undoStatement(sql, 'ID')).toBe(`UNDELETE FROM a."b-c" MUTATION 'ID'`);
+  expect(undoStatement(`${sql} PERMANENTLY`, 'ID')).toBeUndefined();
 });

@@ -10,7 +10,13 @@
  */
 import { quotedText } from '../../src/base/sql-quotes.ts';
 import { columnText } from '../../src/query/edit/api.ts';
-import { parseStatement, type Select, type SelectItem, textOf } from '../../src/query/parse/api.ts';
+import {
+  parseStatement,
+  type Select,
+  type SelectItem,
+  textOf,
+  tokenize,
+} from '../../src/query/parse/api.ts';
 import type { ResultRows } from '../results/rows.ts';
 
 /** More rows would make a statement that is too long. A range of time takes any number. */
@@ -76,9 +82,21 @@ export function deletionOfMarked(
   return deletion(parts, `(${textOf(select.where)}) AND (${wanted})`);
 }
 
-/** The statement that brings back what this one has taken. */
-export function restoring(sql: string): string {
-  return sql.replace(/^\s*DELETE/i, 'UNDELETE');
+/** Returns the DELETE so that its result has the mutation id. Throws if it is no valid statement. */
+export function withMutationId(sql: string): string {
+  const statement = parseStatement(sql);
+  if (statement.kind !== 'delete' || statement.returnsId) return sql;
+  const semicolon = tokenize(sql).findLast(({ kind, text }) => kind === 'symbol' && text === ';');
+  // The line break ends a trailing comment.
+  return `${sql.slice(0, semicolon?.from)}\nRETURNING mutation_id`;
+}
+
+/** Returns the statement that undoes a DELETE which has run, or undefined if it was permanent. */
+export function undoStatement(sql: string, mutationId: string): string | undefined {
+  const statement = parseStatement(sql);
+  if (statement.kind !== 'delete' || statement.isPermanent) return undefined;
+  const table = statement.table.parts.map(({ name }) => columnText(name)).join('.');
+  return `UNDELETE FROM ${table} MUTATION ${quotedText(mutationId)}`;
 }
 
 function deletion(parts: readonly string[], condition: string): string {

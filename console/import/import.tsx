@@ -33,15 +33,16 @@ import {
   tablesOf,
   whenKnown,
 } from '../server/schema.ts';
-import { countText, rowsText } from '../texts.ts';
+import { rowsText } from '../texts.ts';
 import { zoneName } from '../times.ts';
 import { hasNextFiles, showNextFiles } from './dropped-file.ts';
 import { type Place, Preview, placedAs } from './preview.tsx';
+import { NOTHING, Progress, withRows } from './progress.tsx';
 import { type DroppedFiles, readFiles } from './read-file.ts';
 import { rowSender } from './row-sender.ts';
+import { type FinishedImport, newLoadId, UndoImport } from './undo-import.tsx';
 
 const NO_HINTS: MappingHints = { time: {}, dimensions: {}, measures: {}, skipped: [] };
-const FAULTS_SHOWN = 20;
 /** Requests at the same time. */
 const CONNECTIONS = 2;
 /** Where the rows of somebody go who has no database yet. */
@@ -91,7 +92,8 @@ function Import({ survey }: { survey: DroppedFiles }) {
   );
   const questions = guess && 'questions' in guess ? guess.questions : [];
   const mapping = guess && 'mapping' in guess ? guess.mapping : undefined;
-  const target = { database: database.value, table: table.value, isLines: guess === undefined };
+  const load = useMemo(newLoadId, [survey]);
+  const target = { database: database.value, table: table.value, isLines: !guess, load };
   const { kind, encoding } = survey.files[0] ?? {};
   const apart = useApart(survey, mapping);
   return (
@@ -351,7 +353,7 @@ interface Around {
 }
 
 interface SendingProps {
-  readonly start: (around: Around) => Promise<void>;
+  readonly start: (around: Around) => Promise<FinishedImport>;
   /** Leaves the dialog for the rows in the table. */
   readonly show: () => void;
   readonly rows: number;
@@ -360,31 +362,11 @@ interface SendingProps {
   readonly isOneFile: boolean;
 }
 
-/** What became of the rows so far, with the first ones that were refused. */
-interface Outcome {
-  readonly stored: number;
-  readonly repeated: number;
-  readonly refused: number;
-  readonly empty: number;
-  readonly faults: readonly Fault[];
-}
-
-const NOTHING: Outcome = { stored: 0, repeated: 0, refused: 0, empty: 0, faults: [] };
-
-function withRows(outcome: Outcome, { stored, repeated, rejected, empty }: DoneRows): Outcome {
-  return {
-    stored: outcome.stored + stored,
-    repeated: outcome.repeated + repeated,
-    refused: outcome.refused + rejected.length,
-    empty: outcome.empty + empty,
-    faults: [...outcome.faults, ...rejected].slice(0, FAULTS_SHOWN),
-  };
-}
-
 function Sending({ start, show, rows, ...from }: SendingProps) {
   const outcome = useSignal(NOTHING);
   const state = useSignal<'ready' | 'running' | 'done' | Error>('ready');
   const stopping = useRef(new AbortController());
+  const finished = useRef<FinishedImport>();
   const button = useRef<HTMLButtonElement>(null);
   useEffect(() => {
     // The dialog had only its button for closing when it was opened.
@@ -398,25 +380,16 @@ function Sending({ start, show, rows, ...from }: SendingProps) {
       outcome.value = withRows(outcome.value, done);
     };
     try {
-      await start({ signal: stopping.current.signal, onDone });
+      finished.current = await start({ signal: stopping.current.signal, onDone });
       state.value = 'done';
     } catch (error) {
       state.value = error as Error;
     }
   };
-  const { stored, repeated, refused, empty, faults } = outcome.value;
-  const done = stored + repeated + refused + empty;
+  const { stored, repeated, faults } = outcome.value;
   return (
     <>
-      {state.value !== 'ready' && (
-        <p role="status">
-          <meter min={0} max={rows} value={done} aria-label="Progress" />
-          {rowsText(stored)} stored
-          {repeated > 0 && `, ${countText(repeated)} equal to stored ones`}
-          {empty > 0 && `, ${countText(empty)} without values`}
-          {refused > 0 && `, ${countText(refused)} refused`}
-        </p>
-      )}
+      {state.value !== 'ready' && <Progress outcome={outcome.value} rows={rows} />}
       {state.value instanceof Error && (
         <p class="fault" role="alert">
           {state.value.message}
@@ -432,6 +405,7 @@ function Sending({ start, show, rows, ...from }: SendingProps) {
           Show the data
         </button>
       )}
+      {finished.current && stored > 0 && <UndoImport {...finished.current} />}
       <Refused rows={faults} {...from} />
     </>
   );
@@ -471,7 +445,7 @@ async function importRows(
   to: Parameters<typeof rowSender>[0],
   { signal, onDone }: Around,
   batches: ReturnType<typeof importBatches>,
-): Promise<void> {
+): Promise<FinishedImport> {
   const { database, table } = to;
   const target = { DatabaseName: database, TableName: table };
   if (!databases.value?.includes(database)) {
@@ -488,4 +462,5 @@ async function importRows(
   signal.throwIfAborted();
   chosenTable.value = { database, table };
   await reloadSchema();
+  return to;
 }

@@ -5,7 +5,12 @@ import { callWith } from '../server/request.ts';
 const WAIT_MS = 500;
 
 export function rowSender(
-  target: { readonly database: string; readonly table: string; readonly isLines: boolean },
+  target: {
+    readonly database: string;
+    readonly table: string;
+    readonly isLines: boolean;
+    readonly load: string;
+  },
   signal: AbortSignal,
 ): RowSender {
   return new RowSender({

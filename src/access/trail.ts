@@ -31,6 +31,7 @@ export interface Deed {
   readonly requestId?: string | undefined;
   /** How many rows a statement has changed. */
   readonly rows?: number;
+  readonly mutationId?: string;
 }
 
 export interface TrailOptions {
@@ -103,9 +104,10 @@ export class Trail {
 
 /** The fields of a line, whatever else the object has. */
 function shown({ accessKeyId, resource, ...deed }: Deed): Deed {
-  const { operation, accountId, address, requestId, rows } = deed;
+  const { operation, accountId, address, requestId, rows, mutationId } = deed;
   return {
     ...{ operation, accountId, address, requestId, ...(rows !== undefined && { rows }) },
+    ...(mutationId !== undefined && { mutationId }),
     accessKeyId: accessKeyId.slice(0, SHOWN_MAX),
     resource: resource?.slice(0, SHOWN_MAX),
   };

@@ -1,7 +1,8 @@
 /**
  * The columns by which an import or batch load is taken back. Both are measures of type varchar.
  *
- *     ts_load          the id of the load that has stored the row
+ *     ts_load          the id of the load that has stored the row; NULL once line protocol or an
+ *                      UPDATE has changed it
  *     ts_replaced_by   the id of the load that has stored another row in its place; such rows are
  *                      kept like deleted ones
  *

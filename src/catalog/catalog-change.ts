@@ -37,10 +37,14 @@ export function changeOf(
     case 'generation-frozen':
     case 'tile-cut':
     case 'tile-sealed':
-    case 'rows-changed':
     case 'tile-divided':
     case 'tiles-merged':
       return { kind: 'tiles-changed', tiles: tilesChanged(before, record) };
+    case 'rows-changed': {
+      const change = { kind: 'tiles-changed', tiles: tilesChanged(before, record) } as const;
+      const { droppedMeasure } = record;
+      return droppedMeasure ? { ...change, droppedMeasure } : change;
+    }
     case 'shard-owned':
       return { kind: 'shard-owned', shard: record.shard, owner: record.owner };
     case 'of-account':

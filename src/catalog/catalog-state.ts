@@ -73,6 +73,8 @@ export interface RowsChangeDone {
   readonly id?: string;
   readonly atMs: number;
   readonly rows: number;
+  readonly mutationId?: string;
+  readonly restoredRows?: number;
   /** The table whose rows were deleted permanently. */
   readonly purged?: TableId;
 }

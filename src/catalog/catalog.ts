@@ -152,7 +152,11 @@ export type CatalogChange =
       readonly table: TableEntry;
       readonly tiles: TileChanges;
     }
-  | { readonly kind: 'tiles-changed'; readonly tiles: TileChanges }
+  | {
+      readonly kind: 'tiles-changed';
+      readonly tiles: TileChanges;
+      readonly droppedMeasure?: { readonly table: TableId; readonly name: string };
+    }
   | { readonly kind: 'table-updated'; readonly table: TableEntry }
   | { readonly kind: 'schema-extended'; readonly table: TableEntry }
   /** Names in records may mean other columns than before. */

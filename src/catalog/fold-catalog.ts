@@ -46,7 +46,7 @@ export function foldCatalog(state: CatalogState, record: CatalogRecord): Catalog
       return foldTiles(state, record);
     case 'rows-changed':
       checkReadSet(state, record);
-      return withBookkeeping(foldTiles(state, record), record);
+      return withBookkeeping(withoutMeasure(foldTiles(state, record), record), record);
     case 'of-account':
       return foldAccount(state, record.account, record.record);
     case 'account-moved':
@@ -58,11 +58,24 @@ export function foldCatalog(state: CatalogState, record: CatalogRecord): Catalog
   }
 }
 
+function withoutMeasure(state: CatalogState, { droppedMeasure }: RowsChanged): CatalogState {
+  if (droppedMeasure === undefined) return state;
+  const table = tableOf(state, droppedMeasure.table);
+  return withTable(state, { ...table, schema: table.schema.withoutMeasure(droppedMeasure.name) });
+}
+
 function withBookkeeping(state: CatalogState, record: RowsChanged): CatalogState {
-  const { id, rows, atMs, purged, fence, erasure } = record;
+  const { id, rows, atMs, mutationId, restoredRows, purged, fence, erasure } = record;
   let { changes, erasures } = state;
   if (id !== undefined || purged !== undefined) {
-    const done = { rows, atMs, ...(id && { id }), ...(purged && { purged }) };
+    const done = {
+      rows,
+      atMs,
+      ...(id && { id }),
+      ...(purged && { purged }),
+      ...(mutationId && { mutationId }),
+      ...(restoredRows && { restoredRows }),
+    };
     changes = [...changes, done].slice(-CHANGES_REMEMBERED_MAX);
   }
   if (purged !== undefined) erasures = withRequest(erasures, purged, atMs);

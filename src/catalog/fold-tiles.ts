@@ -3,7 +3,7 @@
  */
 import { assert, assertNever, known } from '../base/assert.ts';
 import type { Nanos, TileId } from '../base/brand.ts';
-import { type TileIndex, tileObjectFromJson } from '../tiles/api.ts';
+import { deletedRowsFromJson, type TileIndex, tileObjectFromJson } from '../tiles/api.ts';
 import type { TileRecord, TileSealedRecord } from './records.ts';
 
 /** The part of the catalog's state that records about tiles change. */
@@ -53,7 +53,7 @@ function changed(tiles: TileIndex, record: TileRecord): TileIndex {
 
 function withSealed(tiles: TileIndex, change: Omit<TileSealedRecord, 'v' | 'kind'>): TileIndex {
   const { added, deleted = [] } = change;
-  const rows = deleted.map(([atMs, json]) => ({ atMs, object: tileObjectFromJson(json) }));
+  const rows = deleted.map((json) => deletedRowsFromJson(json));
   return tiles.withSealed({ ...change, added: added.map(tileObjectFromJson), deleted: rows });
 }
 

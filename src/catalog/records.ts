@@ -234,6 +234,8 @@ export interface TileSealedRecord extends TileCommit<'tile-sealed'> {
   readonly added: readonly TileObjectJson[];
   /** Rows that can be had back from now on. An object of them may be among `removed`, and stays. */
   readonly deleted?: readonly DeletedRowsJson[];
+  /** Which entries of `deleted` take the position of a removed one (tiles/tile-changes.ts). */
+  readonly remainderOf?: Readonly<Record<string, string>>;
 }
 
 /**
@@ -248,7 +250,15 @@ export interface RowsChanged extends TileCommit<'rows-changed'> {
   readonly atMs: number;
   /** The table whose rows are to go from all files, too, after a permanent DELETE. */
   readonly purged?: TableId;
-  readonly tiles: readonly Pick<TileSealedRecord, 'tile' | 'removed' | 'added' | 'deleted'>[];
+  readonly tiles: readonly Pick<
+    TileSealedRecord,
+    'tile' | 'removed' | 'added' | 'deleted' | 'remainderOf'
+  >[];
+  readonly mutationId?: string;
+  /** The number of rows that UNDO IMPORT has restored. */
+  readonly restoredRows?: number;
+  /** A measure name that leaves the schema. No object of the table has rows of it afterwards. */
+  readonly droppedMeasure?: { readonly table: TableId; readonly name: string };
   /**
    * The following steps of garbage collection change no rows. They have this kind of record because
    * earlier releases ignore unknown fields but not unknown kinds, so one can still roll back.

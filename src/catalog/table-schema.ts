@@ -106,6 +106,8 @@ export interface SchemaJson {
   /** Former names with the ids of dimensions, or the indexes of attributes. */
   readonly formerDimensions?: readonly (readonly [string, number])[];
   readonly formerAttributes?: readonly (readonly [string, number])[];
+  /** Types that have a measure_value column although all their measures have been dropped. */
+  readonly unusedScalarTypes?: readonly ScalarType[];
 }
 
 export class TableSchema {
@@ -254,6 +256,14 @@ export class TableSchema {
     });
   }
 
+  /**
+   * The schema without the measure name, which records may then use with any type. The column of its
+   * values stays, so that queries that name it keep working.
+   */
+  withoutMeasure(name: string): TableSchema {
+    return new TableSchema({ ...this.#parts, measures: this.#parts.measures.without(name) });
+  }
+
   /** How many attributes have been dropped. */
   get droppedCount(): number {
     return this.attributes.filter(isDropped).length;
@@ -270,6 +280,8 @@ export class TableSchema {
   }
 
   toJson(): SchemaJson {
+    const used = new Set([...this.measures.values()].map(({ type }) => type));
+    const unused = SCALAR_TYPES.filter((type) => this.scalarTypes.has(type) && !used.has(type));
     return {
       dimensions: this.dimensions,
       measures: [...this.measures].map(([name, { type, dimensionIds }]) => [
@@ -282,6 +294,7 @@ export class TableSchema {
       seriesKeys: [...this.#parts.seriesKeys],
       formerDimensions: formerIn(this.#parts.dimensionIds, this.dimensions),
       formerAttributes: formerIn(this.#parts.attributeIndexes, this.attributes.map(nameOf)),
+      ...(unused.length > 0 && { unusedScalarTypes: unused }),
     };
   }
 
@@ -299,6 +312,7 @@ export class TableSchema {
     const { dimensionIds, attributeIndexes } = schema.#parts;
     return new TableSchema({
       ...schema.#parts,
+      scalarTypes: new Set([...schema.scalarTypes, ...(json.unusedScalarTypes ?? [])]),
       comments: new Map(json.comments),
       seriesKeys: new Map(json.seriesKeys),
       dimensionIds: dimensionIds.withAll(json.formerDimensions ?? []),

@@ -8,7 +8,7 @@
  * be durable before the records are stored. Once the schema contains them, the same call with the
  * new schema returns undefined. The version rule comes later, in the memory store.
  */
-import { MEASURE_VALUE_BYTES_MAX, SERIES_BYTES_MAX } from '../base/limits/write.ts';
+import { SERIES_BYTES_MAX } from '../base/limits/write.ts';
 import type { MeasureType } from '../base/types.ts';
 import {
   type RecordShape,
@@ -22,8 +22,8 @@ import {
   type Rejection,
   SERIES_TOO_LARGE,
   schemaRejection,
-  VALUES_TOO_LARGE,
 } from './reasons.ts';
+import { totalSizeRejection } from './record-rules.ts';
 import type { TimeWindow } from './time-window.ts';
 import { typeName } from './value-type.ts';
 
@@ -51,9 +51,8 @@ function judge(rows: MergedRows, row: number, around: Circumstances): Rejection 
   const { table, window, draft } = around;
   const dimensions = rows.dimensions[row]!;
   if (dimensions.bytes > SERIES_BYTES_MAX) return SERIES_TOO_LARGE;
-  if (rows.measures[row] !== undefined && rows.valueBytes[row]! > MEASURE_VALUE_BYTES_MAX) {
-    return VALUES_TOO_LARGE;
-  }
+  const tooLarge = rows.measures[row] && totalSizeRejection(rows.valueBytes[row]!);
+  if (tooLarge !== undefined) return tooLarge;
   const key = table.partitionKey;
   if (key.kind === 'dimension' && key.enforcement === 'REQUIRED') {
     const { formerNames } = table.schema;

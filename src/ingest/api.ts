@@ -25,6 +25,8 @@ export type {
   RecordOutcome,
   RejectedRecord,
 } from './record-outcomes.ts';
+export { isValidVarcharSize, VALUE_LENGTH } from './record-rules.ts';
+export { type RowGroup, storedRowsError } from './stored-rows.ts';
 export {
   ABSENT,
   BIGINT,

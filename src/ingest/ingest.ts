@@ -119,6 +119,9 @@ export class Ingest {
     options.catalog.onChange((change) => {
       if (change.kind === 'table-deleted') this.#tables.delete(change.table.id);
       if (change.kind === 'columns-renamed') this.#forgetNames(change.table.id);
+      if (change.kind === 'tiles-changed' && change.droppedMeasure !== undefined) {
+        this.#forgetNames(change.droppedMeasure.table);
+      }
     });
   }
 

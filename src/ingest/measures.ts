@@ -2,7 +2,6 @@
  * The MeasureValues of multi-measure records after the merge with the common ones, in one table.
  * Their names are checked and their columns looked up once for all records of one shape.
  */
-import { MEASURES_PER_RECORD_MAX } from '../base/limits/write.ts';
 import type { StoredType } from '../base/types.ts';
 import type { Attribute, TableSchema } from '../catalog/api.ts';
 import { ATTRIBUTE_COLUMN_FIRST, attributeNameFault } from '../catalog/api.ts';
@@ -105,9 +104,6 @@ export function measureGroup(
 }
 
 function measuresFault(names: readonly string[]): string | undefined {
-  if (names.length > MEASURES_PER_RECORD_MAX) {
-    return `A multi-measure record can have at most ${MEASURES_PER_RECORD_MAX} measure values.`;
-  }
   const seen = new Set<string>();
   for (const name of names) {
     const fault = attributeNameFault(name);

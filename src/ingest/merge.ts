@@ -11,7 +11,6 @@
 import { known } from '../base/assert.ts';
 import { validation } from '../base/errors.ts';
 import { multiplyInt64 } from '../base/int64.ts';
-import { MEASURE_VALUE_BYTES_MAX } from '../base/limits/write.ts';
 import { measureNameFault } from '../catalog/api.ts';
 import { Cells } from '../memory/api.ts';
 import {
@@ -25,6 +24,7 @@ import { DimensionSet, dimensionGroup } from './dimensions.ts';
 import { type MeasureGroup, measureGroup } from './measures.ts';
 import type { MergedRows } from './merged-rows.ts';
 import { invalidValue, readValue } from './read-value.ts';
+import { isValidVarcharSize, valueCountError } from './record-rules.ts';
 import type { TableWrites } from './table-writes.ts';
 import { DOUBLE, MILLISECONDS, MULTI, nanosPerUnit, TIMESTAMP, VARCHAR } from './value-type.ts';
 
@@ -50,6 +50,7 @@ export function mergeRecords(decoded: DecodedWrite, writes: TableWrites, rows: M
     const type = decoded.measureType[row]! || decoded.measureType[COMMON_ROW]! || DOUBLE;
     rows.type[row] = type;
     if (type === TIMESTAMP) throw validation('TIMESTAMP is an invalid measure value type.');
+    checkValueCount(decoded, row, type);
     if (type === MULTI) mergeMeasures(merge, row);
     else mergeScalar(decoded, rows, row);
   }
@@ -101,15 +102,17 @@ function mergeVersion(decoded: DecodedWrite, rows: MergedRows, row: number): voi
   }
 }
 
+function checkValueCount({ scalarStart, measures }: DecodedWrite, row: number, type: number): void {
+  const own = scalarStart[row]!;
+  const hasScalar = own === SCALAR_IN_CELL || own >= 0 || scalarStart[COMMON_ROW]! >= 0;
+  const attributes = measures[row]!.length + measures[COMMON_ROW]!.length;
+  const error = valueCountError(type, hasScalar ? 1 : 0, attributes);
+  if (error !== undefined) throw validation(error);
+}
+
 function mergeMeasures({ decoded, writes, rows }: Merge, row: number): void {
   const shape = decoded.measures[row]!;
   const common = decoded.measures[COMMON_ROW]!;
-  if (shape.length + common.length === 0) {
-    throw validation('Measure values are required for a record of measure value type MULTI.');
-  }
-  if (decoded.scalarStart[row]! >= 0 || decoded.scalarStart[COMMON_ROW]! >= 0) {
-    throw validation('A record of measure value type MULTI must not have a measure value.');
-  }
   const group = measureGroup(writes, shape, common);
   if (group.fault !== undefined) throw validation(group.fault);
   rows.measures[row] = group;
@@ -142,9 +145,6 @@ export function measureCell(decoded: DecodedWrite, row: number, i: number): numb
 const scalarTarget = { cells: scratch, cell: 0, type: 0 };
 
 function mergeScalar(decoded: DecodedWrite, rows: MergedRows, row: number): void {
-  if (decoded.measures[row]!.length + decoded.measures[COMMON_ROW]!.length > 0) {
-    throw validation('Only a record of measure value type MULTI can have measure values.');
-  }
   rows.measures[row] = undefined;
   if (decoded.scalarStart[row] === SCALAR_IN_CELL) {
     const cell = decoded.cellStart[row]!;
@@ -158,7 +158,6 @@ function mergeScalar(decoded: DecodedWrite, rows: MergedRows, row: number): void
   const from = decoded.scalarStart[row]! >= 0 ? row : COMMON_ROW;
   const start = decoded.scalarStart[from]!;
   const end = decoded.scalarEnd[from]!;
-  if (start < 0) throw validation('Measure value is required for a record.');
   const type = rows.type[row]!;
   if (type !== VARCHAR) {
     scalarTarget.cells = rows.scalar;
@@ -167,7 +166,7 @@ function mergeScalar(decoded: DecodedWrite, rows: MergedRows, row: number): void
     if (readValue(decoded.source, start, end, scalarTarget)) return;
   }
   const text = decodeText(decoded.source, start, end);
-  if (type !== VARCHAR || end - start > MEASURE_VALUE_BYTES_MAX) {
+  if (type !== VARCHAR || !isValidVarcharSize(end - start)) {
     throw validation(invalidValue(text, type));
   }
   rows.scalar.i32[row * 2] = rows.texts.push(text) - 1;

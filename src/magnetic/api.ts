@@ -80,6 +80,7 @@ export {
   type ReportSink,
   storedReports,
 } from './report-sink.ts';
+export { textLiterals } from './sql-text.ts';
 export {
   type RowSink,
   SUMMARY_ROWS_PER_CELL_MIN,

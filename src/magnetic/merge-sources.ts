@@ -14,7 +14,7 @@
  *
  * A row of version 0 amends those that came before it (memory/version-rule.ts): measures that it
  * lacks stay as they are, and so does the version. A row that only such rows have made competes
- * with others as version 1.
+ * with others as version 1. An amended row no longer belongs to the load that stored it.
  *
  * Sources are joined one after the other, which takes about five times as long as reading their
  * rows, so callers read sources apart that have no row in common. Rejected rows are looked for only
@@ -68,7 +68,7 @@ function joined(merge: MergedSources, earlier: string, later: string): string {
     "WHEN b.ts_version > greatest(a.ts_version, 1) THEN 'b' ELSE 'a' END";
   const condition = key.map((name) => `a.${name} IS NOT DISTINCT FROM b.${name}`).join(' AND ');
   const chosen = values.map((name) => {
-    const both = name === 'ts_version' ? `a_${name}` : `coalesce(b_${name}, a_${name})`;
+    const both = amendedValue(name);
     const own = `WHEN 'a' THEN a_${name} WHEN 'b' THEN b_${name}`;
     return `CASE counts ${own} ELSE ${both} END AS ${name}`;
   });
@@ -76,6 +76,11 @@ function joined(merge: MergedSources, earlier: string, later: string): string {
     `SELECT ${[...key, ...chosen].join(', ')} FROM ` +
     `(SELECT ${pairs.join(', ')}, ${counts} AS counts FROM (${earlier}) AS a FULL JOIN (${later}) AS b ON ${condition})`
   );
+}
+
+function amendedValue(name: string): string {
+  if (name === 'ts_version') return `a_${name}`;
+  return name === LOAD_COLUMN ? `b_${name}` : `coalesce(b_${name}, a_${name})`;
 }
 
 /**

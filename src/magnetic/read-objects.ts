@@ -46,8 +46,11 @@ export interface ObjectsRead {
 /** Names rows by a file that positionsStatement() has written. */
 export interface NamedRows {
   readonly path: string;
-  /** Only the named rows, only the others, or all rows, with new values in those that are named. */
-  readonly wanted: 'these' | 'others' | 'all';
+  /**
+   * Only the named rows, only the others, all rows with new values in those that are named, or only
+   * the named rows with their new values.
+   */
+  readonly wanted: 'these' | 'others' | 'all' | 'updated';
   /** Ids of the measure columns for which the file has new values. */
   readonly changed?: readonly number[];
 }
@@ -92,7 +95,7 @@ function selectOf(read: ObjectsRead, list?: string): string {
   );
 }
 
-const JOINS = { these: 'SEMI', others: 'ANTI', all: 'LEFT' } as const;
+const JOINS = { these: 'SEMI', others: 'ANTI', all: 'LEFT', updated: 'INNER' } as const;
 
 function joinText({ path, wanted }: NamedRows, alias: string): string {
   const file = `read_parquet(${plainLiteral(path)})`;

@@ -263,19 +263,20 @@ function newRowChanges(parts: Parts, stores: Stores, keeper: TileKeeper): Change
     ...{ ...stores, clock: parts.clock, memory, keeper, timers: parts.platform.timers },
     reached: crashingAt(parts),
     keepsDeleted: parts.config.keepDeletedMs > 0,
+    keepDeletedMs: parts.config.keepDeletedMs,
     isOwned: (tile) => memory.isOwned(shardOf(tile, shards)),
     olderMembers,
     told: async () => await catalogBarrier?.pass(),
   });
   return async (change, signal) => {
-    const rows = await changeRows(change, signal);
+    const result = await changeRows(change, signal);
     const { accountId, accessKeyId } = change.caller;
     const { address, requestId } = change.sentBy ?? {};
     const operation = CHANGE_ACTIONS[change.kind];
     const resource = tableResource(change.name);
     const by = { accountId, accessKeyId, address, requestId };
-    trail.changed({ operation, resource, ...by, rows });
-    return rows;
+    trail.changed({ operation, resource, ...by, ...result });
+    return result;
   };
 }
 

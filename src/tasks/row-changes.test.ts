@@ -36,7 +36,15 @@ test('a statement that takes hours notices that it was carried out elsewhere mea
     ...{ isOwned: () => true, memory },
   };
   const request = { fromTime: 0n, untilTime: 2n ** 62n };
-  const change = { id: 'same', kind: 'update', table: table(), request } as unknown as RowsChange;
+  const change = {
+    id: 'same',
+    kind: 'update',
+    table: table(),
+    request,
+    steps: [],
+  } as unknown as RowsChange;
   const { signal } = new AbortController();
-  expect(await rowChanges(options as unknown as RowChangesOptions)(change, signal)).toBe(7);
+  expect(await rowChanges(options as unknown as RowChangesOptions)(change, signal)).toMatchObject({
+    rows: 7,
+  });
 });

@@ -1,9 +1,9 @@
 /**
- * Carries out statements that change rows (DELETE, UNDELETE, UPDATE): the objects with such rows
+ * Carries out mutations (DELETE, UNDELETE, UPDATE, UNDO IMPORT): the objects with such rows
  * get a deletion list or are written anew, and one record has all tiles take the new ones.
  *
  *   hot rows of the tiles concerned ─► sealed, as when memory is short
- *   each object that may have such rows ─► what becomes of it? (changed-objects.ts)
+ *   each object that may have such rows ─► what becomes of it? (mutation-steps.ts, changed-objects.ts)
  *   all objects known ─► record ──(others have replaced some meanwhile)──► these, once more
  *
  * Background work goes on between the steps. Before the record nothing has changed, and a crash
@@ -20,41 +20,44 @@ import {
   CHANGE_TRIES_MAX,
 } from '../base/limits/write.ts';
 import {
+  ATTRIBUTE_COLUMN_FIRST,
   areEpochsCurrent,
   type Catalog,
   type CatalogState,
+  COMMIT_PROTOCOL_FORMAT,
+  missingTable,
   type ReadSet,
   readSetOf,
   type TileRecord,
 } from '../catalog/api.ts';
+import type { Clock } from '../host/clock.ts';
 import type { Timers } from '../host/timers.ts';
 import type { MemoryStore } from '../memory/api.ts';
-import type { ChangeRows, RowsChange } from '../query/execute/api.ts';
+import {
+  type ChangeRows,
+  type MutationResult,
+  measureInUse,
+  type RowsChange,
+} from '../query/execute/api.ts';
 import { prunedTiles, RunFailure } from '../scan/api.ts';
-import {
-  type DeletedRowsJson,
-  generationsOf,
-  type Tile,
-  type TileObjectJson,
-  tileObjectToJson,
-} from '../tiles/api.ts';
-import {
-  ChangedObjects,
-  type ChangedObjectsOptions,
-  concerned,
-  type Outcome,
-} from './changed-objects.ts';
+import { generationsOf, type Tile, tileObjectToJson } from '../tiles/api.ts';
+import { ChangedObjects, type ChangedObjectsOptions } from './changed-objects.ts';
 import type { ReachCrashPoint } from './crash-points.ts';
+import { deletedRowsOf, firstMutationId, newMutationId } from './mutation-id.ts';
+import { differenceOf, type Outcome, pendingInputs, type StepInput } from './mutation-steps.ts';
 
 export interface RowChangesOptions extends ChangedObjectsOptions {
   readonly catalog: Catalog;
+  readonly clock: Clock;
+  /** How long a DELETE can be undone. By default, until background work has removed its rows. */
+  readonly keepDeletedMs?: number;
   readonly memory: Pick<MemoryStore, 'snapshot'>;
   readonly reached: ReachCrashPoint;
   /** Whether this process seals the hot rows of the tile, and has all of them. */
   readonly isOwned: (tile: TileId) => boolean;
   readonly timers: Pick<Timers, 'sleep'>;
   /** Names of the members of a cluster that could not read the record. */
-  readonly olderMembers: () => readonly string[];
+  readonly olderMembers: (format?: number) => readonly string[];
   /** Resolves when all other members know what is recorded. */
   readonly told: () => Promise<void>;
 }
@@ -62,10 +65,12 @@ export interface RowChangesOptions extends ChangedObjectsOptions {
 const SEALED_ELSEWHERE_POLL_MS = 100;
 /** What a tile takes in the record besides its objects. */
 const TILE_BYTES = 100;
+/** An upper bound for the time, the mutation id and the position of one object of deleted rows. */
+const DELETION_BYTES = 150;
 
 /** What the outcomes are together. The record is undefined if nothing changes. */
 interface Decision {
-  readonly rows: number;
+  readonly result: MutationResult;
   readonly record: Extract<TileRecord, { kind: 'rows-changed' }> | undefined;
 }
 
@@ -94,14 +99,17 @@ class RowChange {
     this.#change = change;
     this.#signal = signal;
     this.#sinceMs = options.clock.nowMs() - CHANGE_REPEATED_MS_MAX;
-    this.#objects = new ChangedObjects(options, change);
+    this.#objects = new ChangedObjects(options, change, (input) =>
+      this.#pending(options.catalog.state).some(({ basis }) => basis === input.basis),
+    );
   }
 
-  async run(): Promise<number> {
-    const earlier = this.#earlierRows(this.#options.catalog.state);
+  async run(): Promise<MutationResult> {
+    const earlier = this.#earlierResult(this.#options.catalog.state);
     if (earlier !== undefined) return earlier;
     let decision: Decision | undefined;
     this.#checkMembers();
+    this.#checkTargets(this.#options.catalog.state);
     try {
       await this.#sealHotRows();
       for (let tries = 0; decision === undefined; tries++) {
@@ -111,18 +119,55 @@ class RowChange {
       }
       this.#options.reached('change: recorded');
       await this.#options.told();
-      if (decision.rows === 0) this.#checkPurged();
-      return decision.rows;
+      if (decision.result.rows === 0) this.#checkPurged();
+      return decision.result;
     } finally {
       if (!this.#isRecording) this.#retireOthers(decision?.record);
     }
   }
 
-  /** The number of rows that the same statement has changed before, if it has. */
-  #earlierRows({ changes }: CatalogState): number | undefined {
+  /** The result of an earlier attempt of the same statement, if one has been committed. */
+  #earlierResult({ changes }: CatalogState): MutationResult | undefined {
     const { id } = this.#change;
     if (id === undefined) return undefined;
-    return changes.findLast((change) => change.id === id && change.atMs > this.#sinceMs)?.rows;
+    const done = changes.findLast((change) => change.id === id && change.atMs > this.#sinceMs);
+    if (done === undefined) return undefined;
+    const { rows, restoredRows = 0, mutationId = firstMutationId(this.#change) } = done;
+    return { rows, restoredRows, mutationId };
+  }
+
+  /** Returns the inputs that still need an outcome. Throws if the statement no longer applies. */
+  #pending(state: CatalogState): readonly StepInput[] {
+    if (this.#earlierResult(state) !== undefined) return [];
+    const pending = pendingInputs(state, this.#change, this.#outcomes);
+    this.#checkTargets(state);
+    return pending;
+  }
+
+  /** Throws ValidationException if a column or a mutation that the statement names is gone. */
+  #checkTargets(state: CatalogState): void {
+    const { table, steps, reverts } = this.#change;
+    const schema = state.tables.get(table.id)?.schema;
+    // Compactions remove the values of a dropped column, so even reading one would be wrong.
+    const used = steps.flatMap((step) => (step.kind === 'check' ? [] : step.columns));
+    const dropped = used.find((id) => schema?.isDropped(id));
+    if (dropped !== undefined) {
+      const name = table.schema.attributes[dropped - ATTRIBUTE_COLUMN_FIRST]?.name;
+      throw validation(
+        `Column '${name}' was dropped while the statement ran. Nothing was changed.`,
+      );
+    }
+    if (reverts === undefined) return;
+    const { clock, keepDeletedMs = Number.POSITIVE_INFINITY } = this.#options;
+    // Expired rows are removed tile by tile, so those that are left may be only a part.
+    const isKept = deletedRowsOf(state, this.#change).some(
+      ({ mutationId, atMs }) => mutationId === reverts && atMs > clock.nowMs() - keepDeletedMs,
+    );
+    if (isKept) return;
+    throw validation(
+      `Mutation '${reverts}' has no deleted rows in this table: the id is unknown, or its rows have ` +
+        'expired or been restored already. SHOW MUTATIONS lists what can be undone.',
+    );
   }
 
   /**
@@ -131,10 +176,11 @@ class RowChange {
    */
   async #sealHotRows(): Promise<void> {
     const { catalog, keeper, isOwned, timers } = this.#options;
+    const onlyRestores = this.#change.steps.every(({ kind }) => kind === 'undelete');
     const hot = new Set<GenerationId>();
     for (const tile of this.#tiles()) {
       // Rows come back only to tiles that have deleted ones.
-      if (this.#change.kind === 'undelete' && tile.deleted === undefined) continue;
+      if (onlyRestores && tile.deleted === undefined) continue;
       if (isOwned(tile.id) && !this.#hasHotRows(tile)) continue;
       for (const generation of generationsOf(tile)) hot.add(generation);
     }
@@ -168,9 +214,9 @@ class RowChange {
     for (;;) {
       this.#checkSignal();
       const { state } = this.#options.catalog;
-      const all = concerned(state, this.#change);
+      if (!state.tables.has(this.#change.table.id)) throw missingTable(this.#change.table.name);
       this.#refreshRead(state);
-      const next = all.find(({ basis }) => !this.#outcomes.has(basis));
+      const [next] = this.#pending(state);
       if (next === undefined) return;
       const outcome = await this.#objects.outcomeOf(next);
       if (outcome === undefined) continue;
@@ -191,8 +237,9 @@ class RowChange {
 
   /** Throws ValidationException if the change is too large for one record. */
   #measure({ added, deleted }: Outcome): void {
-    const objects = [...added, ...deleted.map(({ object }) => object)].map(tileObjectToJson);
-    this.#recordBytes += JSON.stringify(objects).length + TILE_BYTES;
+    const objects = [...added, ...deleted].map(tileObjectToJson);
+    this.#recordBytes +=
+      JSON.stringify(objects).length + TILE_BYTES + deleted.length * DELETION_BYTES;
     if (this.#recordBytes <= CHANGE_BYTES_MAX) return;
     const advice = 'Divide it into several statements, each for a part of the time.';
     throw validation(`The statement changes rows all over a very large table. ${advice}`);
@@ -200,15 +247,11 @@ class RowChange {
 
   /** Resolves with undefined after a conflict, or if there are objects whose outcome is not known. */
   async #record(): Promise<Decision | undefined> {
-    const { catalog, clock } = this.#options;
+    const { catalog } = this.#options;
     const { table, schema, epochs } = known(this.#read, 'a read set');
     let decision: Decision | undefined;
     const isCommitted = await catalog.changeTiles((state) => {
-      const earlier = this.#earlierRows(state);
-      decision =
-        earlier === undefined
-          ? decide(state, this.#change, this.#outcomes, clock.nowMs())
-          : { rows: earlier, record: undefined };
+      decision = this.#decide(state);
       const record = decision?.record;
       this.#isRecording = record !== undefined;
       if (record === undefined) return undefined;
@@ -217,6 +260,20 @@ class RowChange {
     });
     this.#isRecording = false;
     return isCommitted || decision?.record === undefined ? decision : undefined;
+  }
+
+  #decide(state: CatalogState): Decision | undefined {
+    // The record of an earlier call has not been committed, or there would be no further call.
+    this.#isRecording = false;
+    const earlier = this.#earlierResult(state);
+    if (earlier !== undefined) return { result: earlier, record: undefined };
+    if (this.#pending(state).length > 0) return undefined;
+    const { droppedMeasure } = this.#change;
+    if (droppedMeasure !== undefined) {
+      const owned = this.#tiles().filter(({ id }) => this.#options.isOwned(id));
+      if (owned.some((tile) => this.#hasHotRows(tile))) throw measureInUse(droppedMeasure);
+    }
+    return decide(state, this.#change, this.#outcomes, this.#options.clock.nowMs());
   }
 
   /** Gives up the new objects that are not in the record. */
@@ -232,7 +289,8 @@ class RowChange {
 
   /** Throws ValidationException for an UNDELETE that finds nothing as the rows are gone for good. */
   #checkPurged(): void {
-    const { kind, table, namesReplaced } = this.#change;
+    const { kind, table, steps } = this.#change;
+    const namesReplaced = steps.some((step) => step.kind === 'undelete' && step.namesReplaced);
     if (kind !== 'undelete' || namesReplaced) return;
     const { changes } = this.#options.catalog.state;
     if (!changes.some(({ purged }) => purged === table.id)) return;
@@ -242,7 +300,10 @@ class RowChange {
   }
 
   #checkMembers(): void {
-    const older = this.#options.olderMembers();
+    // An older member would keep the type of a dropped measure.
+    const { kind } = this.#change;
+    const format = kind === 'drop-measure' ? COMMIT_PROTOCOL_FORMAT : undefined;
+    const older = this.#options.olderMembers(format);
     if (older.length === 0) return;
     const names = older.join(', ');
     throw validation(`Rows can be changed when all members run this version. Older: ${names}.`);
@@ -258,30 +319,31 @@ function decide(
   change: RowsChange,
   outcomes: ReadonlyMap<string, Outcome>,
   atMs: number,
-): Decision | undefined {
-  let rows = 0;
-  const tiles = new Map<
-    TileId,
-    { removed: string[]; added: TileObjectJson[]; deleted: DeletedRowsJson[] }
-  >();
-  for (const { tile, object, basis } of concerned(state, change)) {
-    const outcome = outcomes.get(basis);
-    if (outcome === undefined) return undefined;
-    if (!outcome.isChanged) continue;
-    rows += outcome.rows;
-    const changes = tiles.get(tile) ?? { removed: [], added: [], deleted: [] };
-    tiles.set(tile, changes);
-    changes.removed.push(object.key);
-    changes.added.push(...outcome.added.map(tileObjectToJson));
-    changes.deleted.push(
-      ...outcome.deleted.map((each) => [each.atMs, tileObjectToJson(each.object)] as const),
-    );
+): Decision {
+  const { id, kind, table, isPermanent, droppedMeasure } = change;
+  const mutationId = newMutationId(state, change);
+  const { tiles, rows: stepRows } = differenceOf(state, change, outcomes, { atMs, mutationId });
+  const counts = stepRows.filter((_, at) => change.steps[at]?.kind !== 'check');
+  const [rows = 0, restoredRows = 0] = counts;
+  const result = { mutationId, rows, restoredRows };
+  if (tiles.length === 0 && !isPermanent && droppedMeasure === undefined) {
+    return { result, record: undefined };
   }
-  const { id, table, isPermanent } = change;
-  if (tiles.size === 0 && !isPermanent) return { rows, record: undefined };
-  const all = [...tiles].map(([tile, changes]) => ({ tile, ...changes }));
-  const by = { ...(id && { id }), ...(isPermanent && { purged: table.id }) };
-  return { rows, record: { v: 1, kind: 'rows-changed', rows, atMs, ...by, tiles: all } };
+  const record: Decision['record'] = {
+    v: 1,
+    kind: 'rows-changed',
+    rows,
+    atMs,
+    mutationId,
+    tiles,
+    ...(id && { id }),
+    ...(isPermanent && { purged: table.id }),
+    ...(kind === 'undo-import' && { restoredRows }),
+    ...(droppedMeasure !== undefined && {
+      droppedMeasure: { table: table.id, name: droppedMeasure },
+    }),
+  };
+  return { result, record };
 }
 
 /** Freezes the tile's active generation if that is one of these. */

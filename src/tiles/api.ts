@@ -24,6 +24,7 @@ export type {
   TileMerge,
   TileSealed,
 } from './tile-changes.ts';
+export { sealed } from './tile-changes.ts';
 export { TileIndex } from './tile-index.ts';
 export {
   type TileIndexJson,
@@ -34,6 +35,8 @@ export {
 export { type TileObject, thinned, withBase } from './tile-object.ts';
 export {
   type DeletedRowsJson,
+  deletedRowsFromJson,
+  deletedRowsToJson,
   type TileObjectJson,
   tileObjectFromJson,
   tileObjectToJson,

@@ -63,6 +63,11 @@ export interface TileSealed {
   readonly added: readonly TileObject[];
   /** Rows that are deleted from now on. An object that has no others may have been the tile's. */
   readonly deleted?: readonly DeletedRows[];
+  /**
+   * Maps keys in `deleted` to keys in `removed`. What is left of earlier deleted rows keeps their
+   * position in the order of deletion; all other entries of `deleted` are appended.
+   */
+  readonly remainderOf?: Readonly<Record<string, string>>;
 }
 
 export interface TileDivided {
@@ -92,7 +97,7 @@ export function withGenerationFrozen(tile: Tile): Tile {
 
 export function sealed(
   tile: Tile,
-  { generations, removed, added, deleted = [] }: Omit<TileSealed, 'tile'>,
+  { generations, removed, added, deleted = [], remainderOf = {} }: Omit<TileSealed, 'tile'>,
 ): Tile {
   for (const id of generations) {
     assert(generationsOf(tile).includes(id), `tile ${tile.id} has no generation ${id}`);
@@ -106,9 +111,13 @@ export function sealed(
   }
   const isSealed = (id: GenerationId | undefined) => generations.some((one) => one === id);
   const kept = tile.objects.filter(({ key }) => !removed.includes(key));
-  const left = (tile.deleted ?? []).filter(({ object }) => !removed.includes(object.key));
+  const earlier = (tile.deleted ?? []).flatMap((rows) => {
+    const { key } = rows.object;
+    if (!removed.includes(key)) return rows;
+    return deleted.filter(({ object }) => remainderOf[object.key] === key);
+  });
   return {
-    ...withDeleted(tile, [...left, ...deleted]),
+    ...withDeleted(tile, [...new Set([...earlier, ...deleted])]),
     frozen: tile.frozen.filter((id) => !isSealed(id)),
     active: isSealed(tile.active) ? undefined : tile.active,
     objects: inOrder([...kept, ...added]),

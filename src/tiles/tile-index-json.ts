@@ -8,7 +8,7 @@
  *       tile       its id, when its one generation has the same number and it has no objects;
  *                  else [id, [frozen generation, …], active generation or null, object, …,
  *                  deleted, …]
- *       deleted    [time in milliseconds, object]: rows that a statement deleted at that time
+ *       deleted    [time in milliseconds, object, optional mutation id]: rows deleted at that time
  *     object       tile-object-json.ts; its lists by their number in `numbers` and `texts`
  *
  * The nodes are one flat list, so that no reader recurses. Rectangles are not written: they follow
@@ -34,6 +34,8 @@ import {
 import { TileIndex } from './tile-index.ts';
 import {
   type DeletedRowsJson,
+  deletedRowsFromJson,
+  deletedRowsToJson,
   type ListReader,
   type ListWriter,
   objectFromJson,
@@ -100,7 +102,7 @@ function tileToJson(tile: Tile, lists: ListWriter): NodeJson {
   const { id, frozen, active, objects, deleted = [] } = tile;
   const isNew = storedIn(tile).length === 0 && frozen.length === 0 && Number(active) === id;
   if (isNew) return id;
-  const gone = deleted.map(({ atMs, object }) => [atMs, objectToJson(object, lists)] as const);
+  const gone = deleted.map((rows) => deletedRowsToJson(rows, lists));
   const there = objects.map((object) => objectToJson(object, lists));
   return [id, frozen, active ?? null, ...there, ...gone];
 }
@@ -150,9 +152,7 @@ function tileFromJson(
     return { id, table, rectangle, frozen: [], active: json as GenerationId, objects: [] };
   }
   const [id, frozen, active, ...stored] = json;
-  const deleted = stored.filter(isDeleted).map(([atMs, object]) => {
-    return { atMs, object: objectFromJson(object, lists) };
-  });
+  const deleted = stored.filter(isDeleted).map((rows) => deletedRowsFromJson(rows, lists));
   const objects = stored.filter((each) => !isDeleted(each)) as readonly TileObjectJson[];
   return {
     id: id as TileId,

@@ -13,8 +13,10 @@
  * A list is itself, or in a snapshot its number in a table of lists: most objects of a table have
  * the same columns.
  */
+
 import { assert } from '../base/assert.ts';
 import type { Nanos } from '../base/brand.ts';
+import type { DeletedRows } from './tile.ts';
 import { type TileObject, thinned } from './tile-object.ts';
 
 type NumbersJson = readonly number[] | number;
@@ -57,8 +59,24 @@ export interface ListReader {
   texts(json: TextsJson): readonly string[];
 }
 
-/** Deleted rows: when they were deleted, and the object that has them. */
-export type DeletedRowsJson = readonly [atMs: number, object: TileObjectJson];
+/** Deleted rows: when they were deleted, the object that has them, and the id of the mutation. */
+export type DeletedRowsJson = readonly [atMs: number, object: TileObjectJson, mutationId?: string];
+
+export function deletedRowsToJson(
+  { atMs, object, mutationId }: DeletedRows,
+  lists: ListWriter = EACH_ITSELF,
+): DeletedRowsJson {
+  const json = objectToJson(object, lists);
+  return mutationId === undefined ? [atMs, json] : [atMs, json, mutationId];
+}
+
+export function deletedRowsFromJson(
+  [atMs, json, mutationId]: DeletedRowsJson,
+  lists: ListReader = EACH_ITSELF,
+): DeletedRows {
+  const object = objectFromJson(json, lists);
+  return mutationId === undefined ? { atMs, object } : { atMs, object, mutationId };
+}
 
 const EACH_ITSELF: ListWriter & ListReader = {
   numbers: itself<number>,

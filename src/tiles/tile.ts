@@ -45,7 +45,7 @@ export interface Tile {
   readonly active: GenerationId | undefined;
   /** Objects of the magnetic store. Hot rows may have the same series and times as rows in them. */
   readonly objects: readonly TileObject[];
-  /** Rows that statements have deleted. No query reads them. Absent if there are none. */
+  /** Deleted rows, in the order of their deletion. No query reads them. Absent if there are none. */
   readonly deleted?: readonly DeletedRows[];
 }
 
@@ -54,6 +54,8 @@ export interface DeletedRows {
   readonly object: TileObject;
   /** When they were deleted. */
   readonly atMs: number;
+  /** The mutation that deleted them. Absent for rows that a load replaced, and in older metadata. */
+  readonly mutationId?: string;
 }
 
 /** Returns all objects that the tile needs: those with its rows, and those with deleted ones. */

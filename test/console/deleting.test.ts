@@ -29,7 +29,7 @@ async function openRows(): Promise<ConsolePage> {
   return page;
 }
 
-test('marked rows are counted, deleted, and taken back', async () => {
+test('marked rows are counted, deleted, and restored by Undo', async () => {
   const page = await openRows();
   const cell = (row: number) => page.getByRole('row').nth(row).getByRole('gridcell').first();
   await cell(1).click();
@@ -44,8 +44,8 @@ test('marked rows are counted, deleted, and taken back', async () => {
   await sent.click();
   await dialog.getByText('2 rows deleted.').waitFor();
   expect(await count()).toBe(58);
-  await dialog.getByRole('button', { name: 'Take it back' }).click();
-  await dialog.getByText('2 rows brought back.').waitFor();
+  await dialog.getByRole('button', { name: 'Undo' }).click();
+  await dialog.getByText('2 rows restored.').waitFor();
   expect(await count()).toBe(60);
   await dialog.getByRole('button', { name: 'Close' }).click();
   await page.getByRole('status').getByText('60 rows in').waitFor();

@@ -14,11 +14,11 @@ export async function changeBy(
   const parts = { catalog: catalog.own, caller: OWNER, memory, magnetic, clock };
   const prepared = prepareStatement(sql, parts);
   if (prepared.kind !== 'change') throw new Error(`${sql} changes no rows`);
-  const { rows: selected } = prepared;
-  const find: RowsChange['find'] = async (object, file, others) => {
-    const [[rows] = []] = await readRows(queryEngine, selected.sqlFor(object, file, others));
-    return Number(rows);
+  const execute: RowsChange['execute'] = async (text) => {
+    const rows = await readRows(queryEngine, text);
+    return rows.map((row) => row.map((value) => (value === null ? null : String(value))));
   };
-  const change = { ...selected, caller: { accountId: '', accessKeyId: '' }, find };
-  return await changeRows(change, new AbortController().signal);
+  const caller = { accountId: '', accessKeyId: '' };
+  const change = { ...prepared.mutation, caller, execute, queryId: sql };
+  return (await changeRows(change, new AbortController().signal)).rows;
 }

@@ -2,7 +2,9 @@
  * Sends the rows of an import from the place where it is to its end, and says what came of them.
  * Ctrl+C ends it at a place from which the next run goes on.
  */
+
 import type { TimestreamWriteClient } from '@aws-sdk/client-timestream-write';
+import { quotedName } from '../../base/sql-quotes.ts';
 import {
   type DoneRows,
   type Fault,
@@ -30,6 +32,7 @@ const FAULTS_TOLD_MAX = 5;
 const LATE = /time range .* of the memory store/;
 /** What the server says of rows that lose to one of the same series and time. */
 const LOST = /record already exists|record version .* is lower/;
+const TYPE_CONFLICT = /^(Measure|Multi-measure attribute) name (.+) already exists with type/;
 
 export interface RunOptions {
   readonly client: TimestreamWriteClient;
@@ -88,6 +91,7 @@ export async function runImport(begun: ImportState, options: RunOptions): Promis
   summarise(done.state, { seconds: progress.seconds, begun, target });
   tellFaults(done.faults, rejected, rejectedFile);
   if (done.faults.some(({ reason }) => LATE.test(reason))) tellOfLateRows(target);
+  explainTypeConflict(done.faults, target);
   if (done.faults.some(({ reason }) => LOST.test(reason))) {
     process.stderr.write(files.some(({ kind }) => kind === 'lines') ? LOST_POINTS : LOST_ROWS);
   }
@@ -191,6 +195,24 @@ function summarise(
   const of = rejected === 0 ? '' : `Of ${numberText(all)}, `;
   const left = empty === 0 ? '' : `, ${rowsText(empty)} without values`;
   process.stderr.write(`${of}${rows}${left}: ${durationText(seconds)}, ${rate} rows/s\n`);
+}
+
+/** A name keeps its type when its rows are deleted or undone, so this says how to free it. */
+function explainTypeConflict(
+  faults: readonly { readonly reason: string }[],
+  { database, table }: TableName,
+): void {
+  const [, kind, name] = faults.map(({ reason }) => TYPE_CONFLICT.exec(reason)).find(Boolean) ?? [];
+  if (name === undefined) return;
+  const alter = `ALTER TABLE ${quotedName(database)}.${quotedName(table)}`;
+  const advice =
+    kind === 'Measure'
+      ? `delete its rows and drop the measure:\n  ${alter} DROP MEASURE`
+      : `drop the column, which discards its values:\n  ${alter} DROP COLUMN`;
+  process.stderr.write(
+    `A name keeps its type even after its rows are deleted. To change the type of ${name},\n` +
+      `${advice} ${quotedName(name)}\n`,
+  );
 }
 
 const LOST_ROWS =

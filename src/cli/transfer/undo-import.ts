@@ -1,9 +1,8 @@
 /**
  * `tessera import --undo ID`: deletes the rows that one import or batch load task has stored, and
- * brings back those that it has replaced (base/load-column.ts). If it is interrupted between the two
- * statements, the same command finishes the work.
+ * restores those that it has replaced, in one atomic UNDO IMPORT statement.
  */
-import { paginateQuery } from '@aws-sdk/client-timestream-query';
+import type { TimestreamQueryClient } from '@aws-sdk/client-timestream-query';
 import { DescribeBatchLoadTaskCommand } from '@aws-sdk/client-timestream-write';
 import { LOAD_COLUMN_NAME, REPLACED_COLUMN_NAME } from '../../base/load-column.ts';
 import { findServer, queryClient, tellTarget, writeClient } from '../client.ts';
@@ -14,6 +13,7 @@ import type { ImportFlags } from '../flags.ts';
 import { usage } from './import-flags.ts';
 import { forgetImport, progressFileOf } from './import-state.ts';
 import { rowsText } from './progress.ts';
+import { rowsOf } from './target-table.ts';
 
 export async function undoImport(id: string, flags: ImportFlags): Promise<void> {
   const server = findServer(flags, 'QUERY');
@@ -23,36 +23,44 @@ export async function undoImport(id: string, flags: ImportFlags): Promise<void> 
     tellTarget(server);
     const { database, table } = await targetOf(id, flags);
     const name = `${database}.${table}`;
-    const from = `FROM ${quoted(database)}.${quoted(table)} WHERE`;
-    const stored = `${from} ${LOAD_COLUMN_NAME} = '${id}'`;
+    const target = `${quoted(database)}.${quoted(table)}`;
+    const { removed, restored } = await undo(queryClient(server), id, target);
     forgetImport(flags.progress ?? progressFileOf({ database, table }), id);
-    const removed = await changedRows(server, `DELETE ${stored}`);
-    const returned = await changedRows(
-      server,
-      `UNDELETE ${from} ${REPLACED_COLUMN_NAME} = '${id}'`,
-    );
-    if (removed + returned === 0) {
+    if (removed + restored === 0) {
       throw new CommandError(EXIT.failed, `${name} has no rows of the import ${id}`);
     }
+    const redo = `UNDELETE FROM ${target} WHERE ${LOAD_COLUMN_NAME} = '${id}'`;
     const next =
-      returned > 0
-        ? `, and ${rowsText(returned)} brought back that the import had replaced.`
-        : `. To have them back:\n  tessera query "UNDELETE ${stored.replaceAll('"', '\\"')}"`;
+      restored > 0
+        ? `, and ${rowsText(restored)} brought back that the import had replaced.`
+        : `. To have them back:\n  tessera query "${redo.replaceAll('"', '\\"')}"`;
     process.stderr.write(`${rowsText(removed)} removed from ${name}${next}\n`);
   } catch (error) {
     exitWith(explainFailure(error, server));
   }
 }
 
-async function changedRows(
-  server: ReturnType<typeof findServer>,
-  QueryString: string,
-): Promise<number> {
-  let rows = 0;
-  for await (const page of paginateQuery({ client: queryClient(server) }, { QueryString })) {
-    rows += Number(page.Rows?.[0]?.Data?.[0]?.ScalarValue ?? 0);
+/** How a server without UNDO IMPORT rejects the statement's first word. */
+const UNKNOWN_STATEMENT = /^The query syntax is invalid at line 1:1\b/;
+
+async function undo(
+  client: TimestreamQueryClient,
+  id: string,
+  table: string,
+): Promise<{ readonly removed: number; readonly restored: number }> {
+  const counts = async (sql: string) => (await rowsOf(client, sql)).flat().map(Number);
+  try {
+    const [removed = 0, restored = 0] = await counts(`UNDO IMPORT '${id}' FROM ${table}`);
+    return { removed, restored };
+  } catch (error) {
+    if (!UNKNOWN_STATEMENT.test((error as Error).message)) throw error;
   }
-  return rows;
+  // Older servers need two statements. If they are interrupted, the same command finishes the work.
+  const [removed = 0] = await counts(`DELETE FROM ${table} WHERE ${LOAD_COLUMN_NAME} = '${id}'`);
+  const [restored = 0] = await counts(
+    `UNDELETE FROM ${table} WHERE ${REPLACED_COLUMN_NAME} = '${id}'`,
+  );
+  return { removed, restored };
 }
 
 /** A batch load task knows its table. */

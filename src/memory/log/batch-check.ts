@@ -28,7 +28,13 @@ import {
   type VersionHalves,
   versionToBeat,
 } from '../tile/version-rule.ts';
-import { hasStoredCells, isSameInBatch, isStoredValue, type StoredRow } from './stored-value.ts';
+import {
+  belongsToLoad,
+  hasStoredCells,
+  isSameInBatch,
+  isStoredValue,
+  type StoredRow,
+} from './stored-value.ts';
 import type { ColumnTypes, WriteBatch } from './write-batch.ts';
 
 /**
@@ -170,8 +176,9 @@ function decideRow(
   const { tile, batch, types } = context;
   const incoming = versionOf(batch, row);
   if (amends(incoming)) {
-    const isKnown = typeof earlier !== 'number' && hasStoredCells(earlier, { batch, row }, tile);
-    return isKnown ? 'repeat' : 'amend';
+    // Even equal values take the row away from its load, as they do when the row is sealed.
+    if (typeof earlier === 'number' || belongsToLoad(earlier, tile)) return 'amend';
+    return hasStoredCells(earlier, { batch, row }, tile) ? 'repeat' : 'amend';
   }
   return decideVersion(incoming, earlierVersion(context, earlier), () =>
     typeof earlier === 'number'

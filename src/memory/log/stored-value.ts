@@ -51,6 +51,13 @@ export function isStoredValue(
   return filled === cells && hasStoredCells(stored, incoming, tile);
 }
 
+/** Whether an import or a batch load has stored the row. */
+export function belongsToLoad({ chunk, row }: StoredRow, { chunks }: StoredTexts): boolean {
+  const block = chunks.block(chunk);
+  const slot = block.layout.slotOf(LOAD_COLUMN_ID);
+  return slot >= 0 && !isNull(chunks.arena.slabs, block, slot, row);
+}
+
 /** Whether the stored row has all measures of the other one, with equal values. */
 export function hasStoredCells(
   stored: StoredRow,

@@ -16,6 +16,7 @@
  * Only the list of slices is copied, and only for tiles that lose a row. A series that only one
  * tile has costs one look at its key.
  */
+import { LOAD_COLUMN_ID } from '../../base/load-column.ts';
 import { isNull } from '../chunks/block.ts';
 import { bigintOf, hiOf, isLess, loOf } from '../chunks/halves.ts';
 import { type SeriesSlices, sharedSeries } from '../series/shared-series.ts';
@@ -220,6 +221,7 @@ class SeriesRows {
     const { slabs } = this.#reader;
     const [own, theirs] = [this.row, other.row];
     return theirs.block.layout.columns.every(({ id }, slot) => {
+      if (id === LOAD_COLUMN_ID) return true;
       const ownSlot = own.block.layout.slotOf(id);
       return (
         (ownSlot >= 0 && !isNull(slabs, own.block, ownSlot, own.row)) ||

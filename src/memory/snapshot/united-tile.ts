@@ -9,6 +9,7 @@
  */
 
 import type { GenerationId, TableId } from '../../base/brand.ts';
+import { LOAD_COLUMN_ID } from '../../base/load-column.ts';
 import type { StoredType } from '../../base/types.ts';
 import { ALL_TIMES } from '../../base/types.ts';
 import { SharedArena } from '../chunks/arena.ts';
@@ -70,6 +71,8 @@ export class UnitedTile {
       for (const { id, type } of block.layout.columns) this.#types.set(id, type);
       const { slabs, dictionary } = reader;
       addStoredCells(this.#batch, { slabs, block, row, dictionary }, columns);
+      // Only the newest row says which load the combined row belongs to.
+      columns.add(LOAD_COLUMN_ID);
     }
   }
 

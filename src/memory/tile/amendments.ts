@@ -7,8 +7,12 @@
  *               t2  in=1                  t2  out=5 in=1
  *               t2  out=5
  *
+ * The load id is not inherited: an amended row no longer belongs to the import that stored it, so
+ * undoing the import leaves the row alone.
+ *
  * Readers of the log and of the tile therefore never need to know which row another one amended.
  */
+import { LOAD_COLUMN_ID } from '../../base/load-column.ts';
 import { byteOf, type Slabs, slabOf } from '../chunks/arena.ts';
 import { type Block, isNull } from '../chunks/block.ts';
 import type { Chunks } from '../chunks/chunk.ts';
@@ -65,6 +69,7 @@ export class Amendments {
     for (; typeof earlier === 'number'; earlier = this.#earlier.get(earlier)) {
       first = earlier;
       addCells(whole, { batch, row: earlier }, columns);
+      columns.add(LOAD_COLUMN_ID);
     }
     let version = batch.version.i32.subarray(first * 2, first * 2 + 2);
     if (earlier !== undefined) {

@@ -19,8 +19,11 @@ export interface AlteredTable {
     | { readonly kind: 'undelete' };
 }
 
+/** Dropping a measure depends on the table's rows, so it runs as a mutation instead. */
+type Alteration = Exclude<ast.TableStatement, { kind: 'drop-measure' }>;
+
 export function alteredTable(
-  statement: ast.TableStatement,
+  statement: Alteration,
   table: Pick<TableSchema, 'ref'>,
   lookup: SchemaLookup,
 ): AlteredTable {
@@ -29,7 +32,7 @@ export function alteredTable(
 }
 
 function changeOf(
-  statement: ast.TableStatement,
+  statement: Alteration,
   { database }: TableRef,
   lookup: SchemaLookup,
 ): AlteredTable['change'] {

@@ -9,7 +9,13 @@ import type { LikePattern } from '../../base/like-matcher.ts';
 import type * as ast from '../parse/ast.ts';
 import { type AlteredTable, alteredTable } from './alter-table.ts';
 import { Analysis } from './analysis.ts';
-import { type AnalysedChange, analysedChange, countingQuery, rowsQuery } from './change.ts';
+import {
+  type AnalysedChange,
+  analysedChange,
+  countingQuery,
+  type NamedChange,
+  rowsQuery,
+} from './change.ts';
 import { fault, notYet, syntaxFault } from './fault.ts';
 import { lookUpTable, placeNamed, unknownDatabase } from './from.ts';
 import { analyseQuery } from './query.ts';
@@ -21,7 +27,7 @@ import { displayType, hasTrait, type ResultColumn, type SqlType } from './types.
 import { analyseUnload, type Unload } from './unload.ts';
 
 export type { AlteredTable } from './alter-table.ts';
-export type { AnalysedChange } from './change.ts';
+export type { AnalysedChange, NamedChange } from './change.ts';
 export { CATALOG } from './from.ts';
 export { queryErrorText } from './functions/engine-texts.ts';
 export {
@@ -81,7 +87,12 @@ export type CatalogStatement =
     }
   | { readonly kind: 'show-columns'; readonly database: string }
   | {
-      readonly kind: 'describe' | 'show-measures' | 'show-tiles' | 'show-create-table';
+      readonly kind:
+        | 'describe'
+        | 'show-measures'
+        | 'show-tiles'
+        | 'show-mutations'
+        | 'show-create-table';
       readonly table: TableSchema;
       readonly like?: LikePattern | undefined;
     }
@@ -93,6 +104,7 @@ export type AnalysedStatement =
   | { readonly kind: 'explain'; readonly analyze: boolean; readonly statement: AnalysedStatement }
   | { readonly kind: 'unload'; readonly query: AnalysedQuery; readonly unload: Unload }
   | { readonly kind: 'change'; readonly change: AnalysedChange; readonly query: AnalysedQuery }
+  | { readonly kind: 'named-change'; readonly change: NamedChange }
   | AlteredTable;
 
 export function analyse(statement: ast.Statement, lookup: SchemaLookup): AnalysedStatement {
@@ -114,6 +126,7 @@ export function analyse(statement: ast.Statement, lookup: SchemaLookup): Analyse
     case 'describe':
     case 'show-measures':
     case 'show-tiles':
+    case 'show-mutations':
     case 'show-create-table': {
       const { kind, table, like } = statement;
       return { kind, table: tableNamed(table, lookup), like: likeOf(like) };
@@ -128,25 +141,33 @@ export function analyse(statement: ast.Statement, lookup: SchemaLookup): Analyse
       const rows = query(rowsQuery(statement), lookup);
       return { kind: 'change', change: analysedChange(statement, rows, lookup), query: rows };
     }
+    case 'undelete-mutation':
+    case 'undo-import':
+      return undo(statement, lookup);
     case 'comment-on':
     case 'drop-column':
+    case 'drop-measure':
     case 'rename-column':
     case 'rename-table':
     case 'undelete-table':
       return tableStatement(statement, lookup);
     case 'explain':
       return explain(statement, lookup);
-    case 'unload': {
-      const unloaded = query(statement.query, lookup);
-      return {
-        kind: 'unload',
-        query: unloaded,
-        unload: analyseUnload(statement, unloaded.columns),
-      };
-    }
+    case 'unload':
+      return unload(statement, lookup);
     default:
       return assertNever(statement, 'statement');
   }
+}
+
+function unload(statement: ast.Unload, lookup: SchemaLookup): AnalysedStatement {
+  const unloaded = query(statement.query, lookup);
+  return { kind: 'unload', query: unloaded, unload: analyseUnload(statement, unloaded.columns) };
+}
+
+function undo({ kind, table, id, returnsId }: ast.Undo, lookup: SchemaLookup): AnalysedStatement {
+  const { ref } = tableNamed(table, lookup);
+  return { kind: 'named-change', change: { kind, table: ref, target: id.value, returnsId } };
 }
 
 /** The name is that of a database, or of a table if the client has set a database. */
@@ -159,6 +180,7 @@ function columnsNamed({ name, at }: ast.Identifier, lookup: SchemaLookup): Analy
 
 function explain({ statement, analyze }: ast.Explain, lookup: SchemaLookup): AnalysedStatement {
   const analysed = analyse(statement, lookup);
+  if (analysed.kind === 'named-change') throw notYet(`EXPLAIN of ${analysed.change.kind}`);
   if (analysed.kind !== 'change') return { kind: 'explain', analyze, statement: analysed };
   const { kind } = analysed.change;
   if (analyze) throw notYet(`EXPLAIN ANALYZE of ${kind.toUpperCase()}`);
@@ -193,7 +215,15 @@ function likeOf(like: ast.LikePattern | undefined): LikePattern | undefined {
   return like && { pattern: like.pattern.value, escape: like.escape?.value };
 }
 
-function tableStatement(statement: ast.TableStatement, lookup: SchemaLookup): AlteredTable {
+function tableStatement(statement: ast.TableStatement, lookup: SchemaLookup): AnalysedStatement {
+  if (statement.kind === 'drop-measure') {
+    const { ref: table } = tableNamed(statement.table, lookup);
+    const { kind, measure } = statement;
+    return {
+      kind: 'named-change',
+      change: { kind, table, target: measure.name, returnsId: false },
+    };
+  }
   if (statement.kind !== 'undelete-table') {
     return alteredTable(statement, tableNamed(statement.table, lookup), lookup);
   }

@@ -23,12 +23,22 @@ export interface AnalysedChange {
   readonly table: TableRef;
   /** Whether rows are deleted so that they cannot be brought back. */
   readonly isPermanent: boolean;
+  readonly returnsId: boolean;
   /** The rows that the statement changes, with their new values: filtered rows of one scan. */
   readonly rows: Relation;
   /** The measures that an UPDATE sets. */
   readonly values: readonly NewValue[];
   /** The highest number of a column. Those above it are free. */
   readonly lastColumn: ColumnId;
+}
+
+/** A statement that selects its rows by an id or a name instead of a condition. */
+export interface NamedChange {
+  readonly kind: ast.Undo['kind'] | 'drop-measure';
+  readonly table: TableRef;
+  /** The id of the mutation or the import, or the name of the measure. */
+  readonly target: string;
+  readonly returnsId: boolean;
 }
 
 interface NewValue {
@@ -68,8 +78,8 @@ export function analysedChange(
 ): AnalysedChange {
   const rows = query.relation.kind === 'project' ? query.relation.input : query.relation;
   const { table } = checkedScan(rows, statement);
-  const { kind, isPermanent } = statement;
-  const change = { kind, table, isPermanent };
+  const { kind, isPermanent, returnsId } = statement;
+  const change = { kind, table, isPermanent, returnsId };
   if (statement.kind !== 'update') {
     return { ...change, rows, values: [], lastColumn: query.lastColumn };
   }

@@ -1,10 +1,12 @@
 /** The execution of queries as other folders use it. */
 
 export { CHANGE_ACTIONS } from './prepare/analyse-allowed.ts';
+export { type MutationStep, measureInUse, type Precondition } from './prepare/plan-mutation.ts';
 export { type ValidatedStatement, validateStatement } from './prepare/plan-statement.ts';
 export type { BackupReport, MemberReport } from './prepare/present-rows.ts';
+export type { FileOfRows, SelectedRows } from './prepare/selected-rows.ts';
 export { EngineRoom, type EngineRoomOptions } from './run/engine-room.ts';
-export type { ChangeRows, ChangeTable, RowsChange } from './service/change-rows.ts';
+export type { ChangeRows, ChangeTable, MutationResult, RowsChange } from './service/change-rows.ts';
 export { type QueryMetrics, queryMetrics, roomMetrics } from './service/metrics.ts';
 export type { QueryInsights } from './service/query-insights.ts';
 export {

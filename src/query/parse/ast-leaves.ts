@@ -154,11 +154,13 @@ interface ShowColumns extends Node<'show-columns'> {
 }
 
 /**
- * Tells about one table. Timestream has no SHOW TILES, nor SHOW CREATE TABLE, which returns the
- * statement that would make the table in Trino.
+ * Tells about one table. Timestream has no SHOW TILES, SHOW MUTATIONS or SHOW CREATE TABLE. The
+ * last returns the statement that would make the table in Trino.
  */
 interface ShowTable
-  extends Node<'describe' | 'show-measures' | 'show-tiles' | 'show-create-table'> {
+  extends Node<
+    'describe' | 'show-measures' | 'show-tiles' | 'show-mutations' | 'show-create-table'
+  > {
   readonly table: QualifiedName;
   /** Only measures can be chosen by their names. */
   readonly like: LikePattern | undefined;
@@ -171,7 +173,13 @@ interface ShowTable
 type ShowPresent = Node<'show-queries' | 'show-members' | 'show-backups'>;
 
 /** Statements that change what the catalog says of a table. Timestream has none of them. */
-export type TableStatement = CommentOn | RenameTable | RenameColumn | DropColumn | UndeleteTable;
+export type TableStatement =
+  | CommentOn
+  | RenameTable
+  | RenameColumn
+  | DropColumn
+  | DropMeasure
+  | UndeleteTable;
 
 interface UndeleteTable extends Node<'undelete-table'> {
   readonly table: QualifiedName;
@@ -194,6 +202,11 @@ interface RenameTable extends Node<'rename-table'> {
 interface DropColumn extends Node<'drop-column'> {
   readonly table: QualifiedName;
   readonly column: Identifier;
+}
+
+interface DropMeasure extends Node<'drop-measure'> {
+  readonly table: QualifiedName;
+  readonly measure: Identifier;
 }
 
 interface RenameColumn extends Node<'rename-column'> {

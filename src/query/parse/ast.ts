@@ -39,7 +39,7 @@ export type * from './ast-leaves.ts';
 
 // --- statements ---
 
-export type Statement = QueryStatement | CatalogStatement | Unload | Change | Explain;
+export type Statement = QueryStatement | CatalogStatement | Unload | Change | Undo | Explain;
 
 export interface QueryStatement extends Node<'query-statement'> {
   readonly query: Query;
@@ -62,6 +62,15 @@ export interface Change extends Node<'delete' | 'undelete' | 'update'> {
   readonly assignments: readonly Assignment[];
   readonly where: Expression;
   readonly isPermanent: boolean;
+  /** Whether the statement ends with RETURNING mutation_id. */
+  readonly returnsId: boolean;
+}
+
+/** Extensions that revert an earlier change: UNDELETE … MUTATION 'id', and UNDO IMPORT 'id'. */
+export interface Undo extends Node<'undelete-mutation' | 'undo-import'> {
+  readonly table: QualifiedName;
+  readonly id: StringLiteral;
+  readonly returnsId: boolean;
 }
 
 export interface Assignment extends Node<'assignment'> {

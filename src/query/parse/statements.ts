@@ -58,6 +58,8 @@ function parseStatement(cursor: Cursor): Statement {
     case 'UNDELETE':
       if (cursor.isWord('TABLE', 1)) return parseUndeleteTable(cursor);
       return parseDelete(cursor, 'undelete');
+    case 'UNDO':
+      return parseUndoImport(cursor);
     case 'DELETE':
       return parseDelete(cursor, 'delete');
     case 'UPDATE':
@@ -68,8 +70,8 @@ function parseStatement(cursor: Cursor): Statement {
       return parseCommentOn(cursor);
     default:
       throw cursor.error(
-        'SELECT, WITH, VALUES, SHOW, DESCRIBE, UNLOAD, DELETE, UNDELETE, UPDATE, ALTER ' +
-          'or COMMENT',
+        'SELECT, WITH, VALUES, SHOW, DESCRIBE, UNLOAD, DELETE, UNDELETE, UPDATE, UNDO, ' +
+          'ALTER or COMMENT',
       );
   }
 }
@@ -90,6 +92,7 @@ function parseShow(cursor: Cursor): Statement {
     }
     case 'COLUMNS':
     case 'MEASURES':
+    case 'MUTATIONS':
     case 'TILES': {
       cursor.next();
       if (!takeFrom(cursor)) throw cursor.error('FROM');
@@ -114,8 +117,8 @@ function parseShow(cursor: Cursor): Statement {
       return { kind: showing(word), at };
     default:
       throw cursor.error(
-        'DATABASES, TABLES, COLUMNS, CREATE TABLE, MEASURES, FUNCTIONS, TILES, QUERIES, MEMBERS ' +
-          'or BACKUPS',
+        'DATABASES, TABLES, COLUMNS, CREATE TABLE, MEASURES, FUNCTIONS, TILES, MUTATIONS, ' +
+          'QUERIES, MEMBERS or BACKUPS',
       );
   }
 }
@@ -179,14 +182,46 @@ function parseUnloadOption(cursor: Cursor): UnloadOption {
   return { kind: 'unload-option', name, value: cursor.expression(), at };
 }
 
-/** [UN]DELETE FROM table WHERE condition. Only a DELETE can end with PERMANENTLY. */
+/**
+ * DELETE FROM table WHERE condition [PERMANENTLY]
+ * UNDELETE FROM table {WHERE condition | MUTATION 'id'}
+ */
 function parseDelete(cursor: Cursor, kind: Change['kind']): Statement {
   const { at } = cursor.next();
   cursor.expectWord('FROM');
   const table = parseQualifiedName(cursor);
+  if (kind === 'undelete' && cursor.takeWord('MUTATION')) {
+    const id = parseString(cursor);
+    return { kind: 'undelete-mutation', table, id, returnsId: parseReturning(cursor), at };
+  }
   const where = parseWhere(cursor);
   const isPermanent = kind === 'delete' && cursor.takeWord('PERMANENTLY');
-  return { kind, table, assignments: [], where, isPermanent, at };
+  return {
+    kind,
+    table,
+    assignments: [],
+    where,
+    isPermanent,
+    returnsId: parseReturning(cursor),
+    at,
+  };
+}
+
+/** UNDO IMPORT 'id' FROM table */
+function parseUndoImport(cursor: Cursor): Statement {
+  const { at } = cursor.next();
+  cursor.expectWord('IMPORT');
+  const id = parseString(cursor);
+  cursor.expectWord('FROM');
+  const table = parseQualifiedName(cursor);
+  return { kind: 'undo-import', table, id, returnsId: parseReturning(cursor), at };
+}
+
+/** [RETURNING mutation_id], with which every statement that changes rows may end. */
+function parseReturning(cursor: Cursor): boolean {
+  if (!cursor.takeWord('RETURNING')) return false;
+  if (!cursor.takeWord('MUTATION_ID')) throw cursor.error('mutation_id');
+  return true;
 }
 
 /** UPDATE table SET column = expression, … WHERE condition */
@@ -196,7 +231,8 @@ function parseUpdate(cursor: Cursor): Statement {
   cursor.expectWord('SET');
   const assignments = cursor.list(parseAssignment);
   const where = parseWhere(cursor);
-  return { kind: 'update', table, assignments, where, isPermanent: false, at };
+  const returnsId = parseReturning(cursor);
+  return { kind: 'update', table, assignments, where, isPermanent: false, returnsId, at };
 }
 
 function parseAssignment(cursor: Cursor): Assignment {

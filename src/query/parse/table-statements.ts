@@ -18,13 +18,16 @@ export function parseCommentOn(cursor: Cursor): TableStatement {
   return { kind: 'comment-on', table, column, comment, at };
 }
 
-/** ALTER TABLE table {RENAME TO name | RENAME COLUMN column TO name | DROP COLUMN column} */
+/** ALTER TABLE table {RENAME TO name | RENAME COLUMN column TO name | DROP {COLUMN | MEASURE} name} */
 export function parseAlterTable(cursor: Cursor): TableStatement {
   const { at } = cursor.next();
   cursor.expectWord('TABLE');
   const table = parseQualifiedName(cursor);
   if (cursor.takeWord('DROP')) {
-    cursor.expectWord('COLUMN');
+    if (cursor.takeWord('MEASURE')) {
+      return { kind: 'drop-measure', table, measure: parseIdentifier(cursor), at };
+    }
+    if (!cursor.takeWord('COLUMN')) throw cursor.error('COLUMN or MEASURE');
     return { kind: 'drop-column', table, column: parseIdentifier(cursor), at };
   }
   if (!cursor.takeWord('RENAME')) throw cursor.error('RENAME or DROP');

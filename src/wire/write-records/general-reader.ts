@@ -10,17 +10,14 @@
  * whether the table exists.
  */
 import { parseInt64 } from '../../base/int64.ts';
-import {
-  DIMENSIONS_PER_RECORD_MAX,
-  MEASURE_VALUE_BYTES_MAX,
-  RECORDS_PER_WRITE_MAX,
-} from '../../base/limits/write.ts';
+import { DIMENSIONS_PER_RECORD_MAX, RECORDS_PER_WRITE_MAX } from '../../base/limits/write.ts';
 import {
   ABSENT,
   COMMON_ROW,
   type DecodedWrite,
   DimensionSet,
   invalidValue,
+  isValidVarcharSize,
   MeasureShape,
   MULTI,
   NO_MEASURES,
@@ -29,6 +26,7 @@ import {
   TIME_READ,
   typeCode,
   unitCode,
+  VALUE_LENGTH,
   VARCHAR,
   valueBytes,
   WIRE_TYPES,
@@ -42,7 +40,7 @@ const TYPE_NAMES = WIRE_TYPES.slice(1);
 const UNIT_NAMES = WIRE_UNITS.slice(1);
 const ANY: Bounds = { min: 0, max: Number.MAX_SAFE_INTEGER };
 const NOT_EMPTY: Bounds = { min: 1, max: Number.MAX_SAFE_INTEGER };
-const VALUE: Bounds = { min: 1, max: MEASURE_VALUE_BYTES_MAX };
+const VALUE: Bounds = VALUE_LENGTH;
 const TIME: Bounds = { min: 1, max: 256 };
 const DIMENSIONS: Bounds = { min: 0, max: DIMENSIONS_PER_RECORD_MAX };
 
@@ -160,7 +158,7 @@ class GeneralReader {
       decoded.cells.i32[cell * 2] = decoded.texts.push(text) - 1;
       decoded.cells.i32[cell * 2 + 1] = 0;
       decoded.valueBytes[row]! += bytes.length;
-      if (bytes.length <= MEASURE_VALUE_BYTES_MAX) return;
+      if (isValidVarcharSize(bytes.length)) return;
     } else {
       decoded.valueBytes[row]! += valueBytes(type);
       const target = { cells: decoded.cells, cell, type };

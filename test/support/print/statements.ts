@@ -1,6 +1,12 @@
 /** Prints a statement as SQL in one canonical spelling, to test the parser. */
 import { assertNever } from '../../../src/base/assert.ts';
-import type { LikePattern, Statement, UnloadOption } from '../../../src/query/parse/ast.ts';
+import type {
+  Change,
+  LikePattern,
+  Statement,
+  Undo,
+  UnloadOption,
+} from '../../../src/query/parse/ast.ts';
 import { printExpression, printQuery } from './queries.ts';
 import { printIdentifier, printQualifiedName, printString } from './words.ts';
 
@@ -22,6 +28,8 @@ export function printStatement(statement: Statement): string {
       return `SHOW FUNCTIONS${printLike(statement.like)}`;
     case 'show-tiles':
       return `SHOW TILES FROM ${printQualifiedName(statement.table)}`;
+    case 'show-mutations':
+      return `SHOW MUTATIONS FROM ${printQualifiedName(statement.table)}`;
     case 'show-queries':
       return 'SHOW QUERIES';
     case 'show-members':
@@ -38,19 +46,13 @@ export function printStatement(statement: Statement): string {
       return `UNLOAD (${printQuery(query)}) TO ${printString(target.value)}${list}`;
     }
     case 'delete':
-    case 'undelete': {
-      const { kind, table, where, isPermanent } = statement;
-      const from = `${kind.toUpperCase()} FROM ${printQualifiedName(table)}`;
-      return `${from} WHERE ${printExpression(where)}${isPermanent ? ' PERMANENTLY' : ''}`;
-    }
-    case 'update': {
-      const { table, assignments, where } = statement;
-      const list = assignments.map(({ column, value }) => {
-        return `${printIdentifier(column)} = ${printExpression(value)}`;
-      });
-      const set = `UPDATE ${printQualifiedName(table)} SET ${list.join(', ')}`;
-      return `${set} WHERE ${printExpression(where)}`;
-    }
+    case 'undelete':
+    case 'update':
+    case 'undelete-mutation':
+    case 'undo-import':
+      return `${printMutation(statement)}${statement.returnsId ? ' RETURNING mutation_id' : ''}`;
+    case 'drop-measure':
+      return `ALTER TABLE ${printQualifiedName(statement.table)} DROP MEASURE ${printIdentifier(statement.measure)}`;
     case 'rename-table':
       return `ALTER TABLE ${printQualifiedName(statement.table)} RENAME TO ${printQualifiedName(statement.to)}`;
     case 'rename-column': {
@@ -75,6 +77,25 @@ export function printStatement(statement: Statement): string {
     default:
       return assertNever(statement);
   }
+}
+
+function printMutation(statement: Change | Undo): string {
+  const table = printQualifiedName(statement.table);
+  if ('id' in statement) {
+    const id = printString(statement.id.value);
+    return statement.kind === 'undo-import'
+      ? `UNDO IMPORT ${id} FROM ${table}`
+      : `UNDELETE FROM ${table} MUTATION ${id}`;
+  }
+  const { kind, assignments, isPermanent } = statement;
+  const where = `WHERE ${printExpression(statement.where)}`;
+  if (kind !== 'update') {
+    return `${kind.toUpperCase()} FROM ${table} ${where}${isPermanent ? ' PERMANENTLY' : ''}`;
+  }
+  const list = assignments.map(({ column, value }) => {
+    return `${printIdentifier(column)} = ${printExpression(value)}`;
+  });
+  return `UPDATE ${table} SET ${list.join(', ')} ${where}`;
 }
 
 function printOption({ name, value }: UnloadOption): string {

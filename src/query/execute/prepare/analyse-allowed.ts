@@ -5,6 +5,7 @@
  *     SELECT … FROM a.b        Select of a.b; SelectValues if it has no table at all
  *     UNLOAD (…) TO 's3://…'   Select and Unload of its tables, PutObject into the folder
  *     DELETE FROM a.b …        Select and DeleteRecords of a.b, also to EXPLAIN or UNDELETE it
+ *     UNDO IMPORT … FROM a.b   the same
  *     UPDATE a.b …             Select and UpdateRecords of a.b, also to EXPLAIN it
  *     ALTER TABLE … DROP …     DeleteRecords
  *     COMMENT ON, ALTER TABLE  UpdateTable; to rename a table CreateTable for the new name, too
@@ -46,7 +47,7 @@ export function analysed(
   // With a database that the client has set, the name may also be that of a table in it.
   const isTable = asked.kind === 'show-columns' && schema && !lookup.database(asked.database.name);
   if (asked.kind === 'show-columns' && !isTable) useTables(lookup, asked.database.name);
-  const statement = analyse(tree, lookup);
+  const statement = withMeasureResolved(analyse(tree, lookup), lookup);
   if (lookup.uses.length === 0) {
     for (const each of [...more, 'timestream:SelectValues'] as const) lookup.use(each, '*');
   }
@@ -63,6 +64,24 @@ export function analysed(
   return { statement, lookup };
 }
 
+/** DROP COLUMN means DROP MEASURE if the name is that of a measure, and of no column. */
+function withMeasureResolved(
+  statement: AnalysedStatement,
+  lookup: CatalogLookup,
+): AnalysedStatement {
+  if (statement.kind !== 'alter-table' || statement.change.kind !== 'drop-column') return statement;
+  const { ref: table } = statement.table;
+  const { column: target } = statement.change;
+  const schema = lookup.entry(table)?.schema;
+  if (!schema?.measures.has(target) || schema.formerNames.has(target)) return statement;
+  const folded = target.toLowerCase();
+  if (schema.columns.some(({ name }) => name.toLowerCase() === folded)) return statement;
+  return {
+    kind: 'named-change',
+    change: { kind: 'drop-measure', table, target, returnsId: false },
+  };
+}
+
 /** Asks for what tells the columns of all tables in the database. */
 function useTables(lookup: CatalogLookup, database: string): void {
   lookup.use('timestream:ListTables', databaseResource(database));
@@ -75,6 +94,9 @@ function useTables(lookup: CatalogLookup, database: string): void {
 export const CHANGE_ACTIONS = {
   delete: 'DeleteRecords',
   undelete: 'DeleteRecords',
+  'undelete-mutation': 'DeleteRecords',
+  'undo-import': 'DeleteRecords',
+  'drop-measure': 'DeleteRecords',
   update: 'UpdateRecords',
 } as const;
 
@@ -83,6 +105,7 @@ function actionsOf({ kind }: Statement): readonly Action[] {
   switch (kind) {
     case 'describe':
     case 'show-tiles':
+    case 'show-mutations':
     case 'show-create-table':
       return ['timestream:DescribeTable'];
     case 'show-measures':
@@ -91,9 +114,12 @@ function actionsOf({ kind }: Statement): readonly Action[] {
       return ['timestream:Select', 'timestream:Unload'];
     case 'delete':
     case 'undelete':
+    case 'undelete-mutation':
+    case 'undo-import':
     case 'update':
       return ['timestream:Select', `timestream:${CHANGE_ACTIONS[kind]}`];
     case 'drop-column':
+    case 'drop-measure':
       return ['timestream:DeleteRecords'];
     case 'undelete-table':
       return ['timestream:CreateTable'];

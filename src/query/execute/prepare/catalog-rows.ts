@@ -1,6 +1,6 @@
 /**
- * Answers SHOW and DESCRIBE from the catalog, without the engine. SHOW FUNCTIONS and SHOW TILES are
- * extensions of Timestream's language.
+ * Answers SHOW and DESCRIBE from the catalog, without the engine. SHOW FUNCTIONS, SHOW MUTATIONS and
+ * SHOW TILES are extensions of Timestream's language.
  *
  * Rows are sorted by name, except for the columns of a table, which have the order of SELECT *.
  */
@@ -48,6 +48,8 @@ export function catalogRows(
       return showMeasures(entryOf(statement.table), statement.like);
     case 'show-tiles':
       return showTiles(state, entryOf(statement.table), hot);
+    case 'show-mutations':
+      return showMutations(state, entryOf(statement.table));
     case 'show-create-table':
       return showCreateTable(entryOf(statement.table), statement.table);
     case 'show-queries':
@@ -167,6 +169,27 @@ function showFunctions(like: LikePattern | undefined): FixedResult {
     rows: functions
       .toSorted((a, b) => (a.name < b.name ? -1 : a.name > b.name ? 1 : 0))
       .map(({ name, signature, kind, doc }) => [name, signature, kind, doc]),
+  };
+}
+
+const MUTATION_COLUMNS = columnsOf({ mutation_id: 'varchar', time: 'timestamp', rows: 'bigint' });
+
+/** Lists the mutations whose deleted rows are still kept, the newest first. */
+function showMutations({ tiles }: AccountState, table: TableEntry): FixedResult {
+  const mutations = new Map<string, { readonly atMs: number; readonly rows: number }>();
+  for (const { deleted = [] } of tiles.within(table.id)) {
+    for (const { mutationId, atMs, object } of deleted) {
+      if (mutationId === undefined) continue;
+      const rows = (mutations.get(mutationId)?.rows ?? 0) + object.rows;
+      mutations.set(mutationId, { atMs, rows });
+    }
+  }
+  const newestFirst = [...mutations].sort(([, a], [, b]) => a.atMs - b.atMs).reverse();
+  return {
+    columns: MUTATION_COLUMNS,
+    rows: newestFirst.map(([id, { atMs, rows }]) => {
+      return [id, formatTimestamp(BigInt(Math.floor(atMs)) * 1_000_000n), String(rows)];
+    }),
   };
 }
 

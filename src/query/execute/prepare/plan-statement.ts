@@ -11,14 +11,16 @@ import { type AccountCatalog, type AlterTable, decideAlterTable } from '../../..
 import type { Clock } from '../../../host/clock.ts';
 import type {
   AlteredTable,
+  AnalysedChange,
   AnalysedQuery,
   AnalysedStatement,
+  NamedChange,
   ResultColumn,
   Unload,
 } from '../../analyse/api.ts';
 import { disabledFastPaths, parseStatement } from '../../parse/api.ts';
 import { type PlanContext, planQuery, type QueryPlan } from '../../plan/api.ts';
-import { columnsOf, type FixedResult } from '../run/fixed-pages.ts';
+import type { FixedResult } from '../run/fixed-pages.ts';
 import { type WireType, wireType } from '../run/page-encoder.ts';
 import { UNLOAD_COLUMNS } from '../unload/files-task.ts';
 import { analysed } from './analyse-allowed.ts';
@@ -26,7 +28,7 @@ import { CatalogLookup, type Reader, type Use } from './catalog-lookup.ts';
 import { catalogRows, type HotTiles } from './catalog-rows.ts';
 import { constantRow } from './constant-row.ts';
 import { explainResult } from './explain.ts';
-import { type SelectedRows, selectedRows } from './selected-rows.ts';
+import { ALTER_COLUMNS, type Mutation, mutationColumns, planMutation } from './plan-mutation.ts';
 import type { FoundQuery, StatementForms } from './statement-forms.ts';
 
 export interface PlanningParts {
@@ -60,7 +62,7 @@ export interface FixedStatement {
 export interface ChangeStatement {
   readonly kind: 'change';
   readonly columns: FixedResult['columns'];
-  readonly rows: SelectedRows;
+  readonly mutation: Mutation;
   readonly uses: readonly Use[];
 }
 
@@ -91,14 +93,6 @@ export interface PlanningTimes {
   readonly plan: number;
 }
 
-/** The columns of the answer to a statement that changes rows: their number. */
-export const CHANGE_COLUMNS = columnsOf({ rows: 'bigint' });
-
-/** The columns of the answer to a statement that alters a table, which is always true. */
-export const ALTER_COLUMNS: FixedResult['columns'] = [
-  { name: 'result', type: { kind: 'boolean' } },
-];
-
 const NO_TIMES: PlanningTimes = { parse: 0, analyse: 0, plan: 0 };
 
 /** `now` is the value of now(). Throws ValidationException if the statement is wrong. */
@@ -123,16 +117,14 @@ export function planStatement(
     const request = alteration(statement, lookup);
     return { kind: 'alter', columns: ALTER_COLUMNS, request, uses: lookup.uses };
   }
+  if (statement.kind === 'named-change') return changeStatement(statement.change, lookup, context);
   const query = queryOf(statement);
   if (query === undefined) {
     return { kind: 'fixed', result: fixedResult(statement, lookup, memory), uses: lookup.uses };
   }
   const [parameter] = query.parameters;
   if (parameter) throw validation(`The query has no value for its parameter @${parameter.name}`);
-  if (statement.kind === 'change') {
-    const rows = selectedRows(statement.change, lookup, context);
-    return { kind: 'change', columns: CHANGE_COLUMNS, rows, uses: lookup.uses };
-  }
+  if (statement.kind === 'change') return changeStatement(statement.change, lookup, context);
   const mayBeConstant = statement.kind === 'query' && fastPaths.allows('constant_row');
   const constants = mayBeConstant ? constantRow(query) : undefined;
   if (constants !== undefined) {
@@ -160,6 +152,15 @@ export function planStatement(
     times,
     ...(inner.kind === 'unload' && { unload: inner.unload }),
   };
+}
+
+function changeStatement(
+  change: AnalysedChange | NamedChange,
+  lookup: CatalogLookup,
+  context: PlanContext,
+): ChangeStatement {
+  const mutation = planMutation(change, lookup, context);
+  return { kind: 'change', columns: mutationColumns(change), mutation, uses: lookup.uses };
 }
 
 /** Returns the statement of a cached plan. Throws if the caller may not do what it does. */
@@ -202,6 +203,7 @@ function fixedResult(
       throw validation(`not supported yet: EXPLAIN of ${statement.statement.kind}`);
     case 'unload':
     case 'change':
+    case 'named-change':
     case 'alter-table':
     case 'query':
       throw new Error('a query is no fixed result');
@@ -246,8 +248,9 @@ export function validateStatement(
     const parameters = parametersOf(statement.query);
     return { columns: described(UNLOAD_COLUMNS), parameters, isUnload: true };
   }
-  if (statement.kind === 'change') {
-    return { columns: described(CHANGE_COLUMNS), parameters: parametersOf(statement.query) };
+  if (statement.kind === 'change' || statement.kind === 'named-change') {
+    const parameters = statement.kind === 'change' ? parametersOf(statement.query) : [];
+    return { columns: described(mutationColumns(statement.change)), parameters };
   }
   if (statement.kind === 'alter-table') {
     alteration(statement, lookup);

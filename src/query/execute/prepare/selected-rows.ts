@@ -10,9 +10,8 @@
 
 import { assert, known } from '../../../base/assert.ts';
 import { FastPaths } from '../../../base/fast-paths.ts';
-import { MEASURE_VALUE_BYTES_MAX } from '../../../base/limits/write.ts';
-import { REPLACED_COLUMN_ID } from '../../../base/load-column.ts';
-import type { TableEntry } from '../../../catalog/api.ts';
+import { LOAD_COLUMN_ID, REPLACED_COLUMN_ID } from '../../../base/load-column.ts';
+import { ALL_TIMES } from '../../../base/types.ts';
 import {
   type Held,
   objectColumn,
@@ -21,7 +20,7 @@ import {
   type ReadableObject,
 } from '../../../magnetic/api.ts';
 import type { SnapshotRequest } from '../../../memory/api.ts';
-import type { AnalysedChange, TableRef } from '../../analyse/api.ts';
+import type { AnalysedChange } from '../../analyse/api.ts';
 import { lowerQuery } from '../../lower/api.ts';
 import { columnName, type PlanContext, planQuery } from '../../plan/api.ts';
 import type { CatalogLookup } from './catalog-lookup.ts';
@@ -36,15 +35,16 @@ export interface FileOfRows extends ReadableObject {
 
 export interface SelectedRows {
   readonly kind: AnalysedChange['kind'];
-  /** The table as the statement names it. */
-  readonly name: TableRef;
-  readonly table: TableEntry;
-  /** Whether a DELETE also removes its rows from all files, and those that were deleted before. */
+  /** Whether a DELETE keeps no copy of its rows, and also takes those that were deleted before. */
   readonly isPermanent: boolean;
   /** All rows that the statement is about satisfy this. */
   readonly request: SnapshotRequest;
   /** Whether the statement is about rows that loads have replaced, which its condition says. */
   readonly namesReplaced: boolean;
+  /** If present, an UNDELETE considers only the rows that this mutation has deleted. */
+  readonly deletedBy?: string;
+  /** Ids of the measure columns that it reads or changes. */
+  readonly columns: readonly number[];
   /** Ids of the measure columns that it changes. */
   readonly changed: readonly number[];
   /**
@@ -57,12 +57,14 @@ export interface SelectedRows {
 
 const BIGINT = { kind: 'bigint' } as const;
 
+/** With `includesExpired`, rows past the table's retention are selected if they are still stored. */
 export function selectedRows(
   change: AnalysedChange,
   lookup: CatalogLookup,
   { nowNanos, fastPaths }: PlanContext,
+  includesExpired: boolean,
 ): SelectedRows {
-  const { kind, table: name, values, isPermanent } = change;
+  const { kind, values, isPermanent } = change;
   const position = { id: change.lastColumn + 1, type: BIGINT };
   const columns = values.map(({ column }) => ({
     name: '',
@@ -75,8 +77,10 @@ export function selectedRows(
   const context = { nowNanos, fastPaths: new FastPaths([...fastPaths.disabled, 'kernels']) };
   const plan = planQuery({ kind: 'query', ...query }, context);
   const sql = lowerQuery({ ...plan, outputs: [position, ...plan.outputs] }, context);
-  const scanned = new ScannedTable(known(plan.scans[0], 'a scan'), lookup, nowNanos);
-  const { table, request } = scanned;
+  // At the earliest possible time, no row has expired yet.
+  const retentionNow = includesExpired ? ALL_TIMES.fromTime : nowNanos;
+  const scanned = new ScannedTable(known(plan.scans[0], 'a scan'), lookup, retentionNow);
+  const { request } = scanned;
   const held = scanned.columns.map(({ source }) => heldBy(source));
   const items = scanned.columns.map((column, at) => {
     return `${objectColumn(held[at]!).name} AS ${column.name}`;
@@ -88,7 +92,11 @@ export function selectedRows(
     return source.columnId;
   });
   return {
-    ...{ kind, name, table, request, changed, isPermanent },
+    kind,
+    request,
+    changed,
+    isPermanent,
+    columns: [...scanned.measures.map(({ id }) => id), ...changed],
     namesReplaced: scanned.measures.some(({ id }) => id === REPLACED_COLUMN_ID),
     sqlFor(object, file, others = []) {
       const read = {
@@ -99,47 +107,42 @@ export function selectedRows(
       } as const;
       const stored = known(objectsRelation(read), 'a relation');
       const relation = `(SELECT ${items.join(', ')} FROM (${stored}))`;
-      const select = checked(
-        sql.replace(/tile_scan\(\d+\)/, () => relation),
-        values.map(({ column }) => column.type.kind),
-      );
+      const select = sql.replace(/tile_scan\(\d+\)/, () => relation);
+      if (kind === 'update') return updateStatement(select, file, changed);
       const left = others.length === 0 ? select : withoutRowsOf(others, object, select);
       const list = kind === 'delete' && object.base ? object.path : undefined;
-      return positionsStatement(left, { path: file, changed }, list);
+      return positionsStatement(left, { path: file }, list);
     },
   };
 }
 
-/** Refuses values that a record could not have. */
-function checked(select: string, types: readonly string[]): string {
-  if (!types.includes('varchar')) return select;
-  const names = types.map((_, at) => `v${at}`);
-  const tooLong = `A varchar value has at most ${MEASURE_VALUE_BYTES_MAX} bytes`;
-  const items = names.map((name, at) =>
-    types[at] === 'varchar'
-      ? `CASE WHEN strlen(${name}) > ${MEASURE_VALUE_BYTES_MAX} ` +
-        `THEN CAST(error('${tooLong}') AS VARCHAR) ELSE ${name} END`
-      : name,
-  );
-  const all = ['position', ...names].join(', ');
-  return `SELECT position, ${items.join(', ')} FROM (${select}) AS n(${all})`;
+/** An updated row no longer belongs to its load, so the file also has NULL for the load's id. */
+function updateStatement(select: string, path: string, changed: readonly number[]): string {
+  const rows = `SELECT *, CAST(NULL AS VARCHAR) FROM (${select})`;
+  return positionsStatement(rows, { path, changed: [...changed, LOAD_COLUMN_ID] });
 }
 
-/** Leaves out positions of rows whose key one of the other objects has. */
-function withoutRowsOf(others: readonly FileOfRows[], object: FileOfRows, select: string): string {
-  const dimensions = new Set([object, ...others].flatMap((each) => each.dimensions));
+/** Returns the primary key of the objects' rows, and a join condition on it for `o` and `t`. */
+export function rowKeyOf(objects: readonly FileOfRows[]) {
+  const dimensions = new Set(objects.flatMap((each) => each.dimensions));
   const key: readonly Held[] = [
     ...[...dimensions].map((dimensionId): Held => ({ kind: 'dimension', dimensionId })),
     { kind: 'measure-name' },
     { kind: 'time' },
   ];
+  const names = key.map((holds) => objectColumn(holds).name);
+  const isSame = names.map((name) => `o.${name} IS NOT DISTINCT FROM t.${name}`).join(' AND ');
+  return { key, isSame };
+}
+
+/** Leaves out positions of rows whose key one of the other objects has. */
+function withoutRowsOf(others: readonly FileOfRows[], object: FileOfRows, select: string): string {
+  const { key, isSame } = rowKeyOf([object, ...others]);
   const own = known(
     objectsRelation({ objects: [object], columns: key, hasPositions: true }),
     'a relation',
   );
   const theirs = known(objectsRelation({ objects: others, columns: key }), 'a relation');
-  const names = key.map((holds) => objectColumn(holds).name);
-  const isSame = names.map((name) => `o.${name} IS NOT DISTINCT FROM t.${name}`).join(' AND ');
   return (
     `SELECT o.position FROM (${own}) AS o SEMI JOIN (${select}) AS s(position) ` +
     `ON o.position = s.position ANTI JOIN (${theirs}) AS t ON ${isSame}`

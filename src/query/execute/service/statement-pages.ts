@@ -36,12 +36,8 @@ import {
   TileDictionaries,
 } from '../../../scan/api.ts';
 import type { BucketsOf } from '../../../substrate/buckets/api.ts';
-import {
-  ALTER_COLUMNS,
-  type AlterStatement,
-  CHANGE_COLUMNS,
-  type ChangeStatement,
-} from '../prepare/plan-statement.ts';
+import { ALTER_COLUMNS } from '../prepare/plan-mutation.ts';
+import type { AlterStatement, ChangeStatement } from '../prepare/plan-statement.ts';
 import type { PreparedQuery, PreparedStatement } from '../prepare/prepare-statement.ts';
 import type { QueryRoom } from '../run/engine-room.ts';
 import { FixedPages } from '../run/fixed-pages.ts';
@@ -113,7 +109,7 @@ export class StatementPages {
   of(prepared: PreparedStatement, asked: Asked): PageSource {
     const { request } = asked;
     const { accountId } = request.caller;
-    if (prepared.kind === 'change') return this.#changing(prepared, request);
+    if (prepared.kind === 'change') return this.#changing(prepared, asked);
     if (prepared.kind === 'alter') return this.#altering(prepared, request);
     const openAlone: Attempts['openAlone'] = (planned, signal) =>
       this.#options.preparer.openAlone(planned, request, signal);
@@ -138,18 +134,29 @@ export class StatementPages {
     return new AnalyzePages(source, () => ({ ...analyzed, readers }), this.#options.clock);
   }
 
-  #changing({ rows }: ChangeStatement, request: Asked['request']): PageSource {
+  #changing({ mutation, columns }: ChangeStatement, { queryId, request }: Asked): PageSource {
     const { sql, caller, clientToken, sentBy } = request;
-    const { sqlFor, ...about } = rows;
-    const { accountId } = caller;
     const changeRows = known(this.#options.changeRows, 'what changes rows');
     const id = clientToken && `${caller.accessKeyId} ${clientToken} ${crc32(sql)}`;
     return new FetchedPages(async (signal) => {
-      const find: RowsChange['find'] = (object, file, others) =>
-        this.#numberOf(sqlFor(object, file, others), accountId, signal);
-      const by = { caller, id, ...(sentBy && { sentBy }) };
-      const count = await changeRows({ ...about, find, ...by }, signal);
-      return new FixedPages({ columns: CHANGE_COLUMNS, rows: [[String(count)]] });
+      const execute: RowsChange['execute'] = (text, kinds) => {
+        const types = kinds.map((kind) => ({ kind }));
+        return this.#execute(
+          { kind: 'sql', types, sql: text, scans: [] },
+          caller.accountId,
+          signal,
+        );
+      };
+      const change = { ...mutation, execute, caller, id, queryId, ...(sentBy && { sentBy }) };
+      const { rows, restoredRows, mutationId } = await changeRows(change, signal);
+      const values = new Map([
+        ['rows', String(rows)],
+        ['restored_rows', String(restoredRows)],
+        ['mutation_id', mutationId],
+        ['result', 'true'],
+      ]);
+      const row = columns.map(({ name }) => known(values.get(name), `column ${name}`));
+      return new FixedPages({ columns, rows: [row] });
     });
   }
 
@@ -161,16 +168,26 @@ export class StatementPages {
     });
   }
 
-  /** Runs SQL in a query worker that answers with one number. */
-  async #numberOf(sql: string, accountId: string, signal: AbortSignal): Promise<number> {
-    const types = CHANGE_COLUMNS.map(({ type }) => type);
-    const run = this.#inRoom({ kind: 'sql', types, sql, scans: [] }, () => {}, accountId);
+  /** Runs SQL in a query worker, and resolves with all rows of its small result. */
+  async #execute(
+    statement: Statement,
+    accountId: string,
+    signal: AbortSignal,
+  ): ReturnType<RowsChange['execute']> {
+    const run = this.#inRoom(statement, () => {}, accountId);
     const cancel = (): void => run.cancel();
     signal.addEventListener('abort', cancel, { once: true });
     try {
       if (signal.aborted) throw new RunFailure('cancelled', 'cancelled');
-      const { rows } = await run.page({ rowsMax: 2, bytesMax: QUERY_PAGE_BYTES_MAX });
-      return Number(/"ScalarValue":"(\d+)"/.exec(Buffer.from(rows).toString())?.[1]);
+      const rows: { readonly Data: readonly { readonly ScalarValue?: string }[] }[] = [];
+      const request = { rowsMax: Number.MAX_SAFE_INTEGER, bytesMax: QUERY_PAGE_BYTES_MAX };
+      for (let isLast = false; !isLast; ) {
+        const page = await run.page(request);
+        rows.push(...JSON.parse(`[${Buffer.from(page.rows)}]`));
+        isLast = page.last;
+        page.free?.();
+      }
+      return rows.map(({ Data }) => Data.map(({ ScalarValue }) => ScalarValue ?? null));
     } finally {
       signal.removeEventListener('abort', cancel);
     }

@@ -1,0 +1,42 @@
+/** Counts what became of the rows of a running import, and shows it. */
+import type { DoneRows, Fault } from '../../src/formats/import/api.ts';
+import { countText, rowsText } from '../texts.ts';
+
+const FAULTS_SHOWN = 20;
+
+/** What became of the rows so far, with the first ones that were refused. */
+interface Outcome {
+  readonly stored: number;
+  readonly repeated: number;
+  readonly refused: number;
+  readonly empty: number;
+  readonly faults: readonly Fault[];
+}
+
+export const NOTHING: Outcome = { stored: 0, repeated: 0, refused: 0, empty: 0, faults: [] };
+
+export function withRows(
+  outcome: Outcome,
+  { stored, repeated, rejected, empty }: DoneRows,
+): Outcome {
+  return {
+    stored: outcome.stored + stored,
+    repeated: outcome.repeated + repeated,
+    refused: outcome.refused + rejected.length,
+    empty: outcome.empty + empty,
+    faults: [...outcome.faults, ...rejected].slice(0, FAULTS_SHOWN),
+  };
+}
+
+export function Progress({ outcome, rows }: { outcome: Outcome; rows: number }) {
+  const { stored, repeated, refused, empty } = outcome;
+  return (
+    <p role="status">
+      <meter min={0} max={rows} value={stored + repeated + refused + empty} aria-label="Progress" />
+      {rowsText(stored)} stored
+      {repeated > 0 && `, ${countText(repeated)} equal to stored ones`}
+      {empty > 0 && `, ${countText(empty)} without values`}
+      {refused > 0 && `, ${countText(refused)} refused`}
+    </p>
+  );
+}

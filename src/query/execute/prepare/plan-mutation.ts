@@ -1,0 +1,177 @@
+/**
+ * Plans a statement that changes rows as a sequence of steps. Each step sees the table as the
+ * previous one left it, and one record commits the difference (tasks/mutation-steps.ts).
+ *
+ *     DELETE, UNDELETE, UPDATE   the statement itself
+ *     UNDELETE … MUTATION        undelete all rows that the mutation deleted
+ *     UNDO IMPORT                check that no later import replaced its rows ─► delete its rows
+ *                                ─► undelete the rows that it replaced
+ *     DROP MEASURE               check that the measure has no rows ─► discard its deleted and
+ *                                expired rows, which must not return with the old type
+ */
+import { assert, known } from '../../../base/assert.ts';
+import { type ServiceError, validation } from '../../../base/errors.ts';
+import {
+  LOAD_COLUMN_ID,
+  LOAD_COLUMN_NAME,
+  REPLACED_COLUMN_ID,
+  REPLACED_COLUMN_NAME,
+} from '../../../base/load-column.ts';
+import { quotedName, quotedText } from '../../../base/sql-quotes.ts';
+import type { TableEntry } from '../../../catalog/api.ts';
+import { type Held, objectColumn, objectsRelation, textLiterals } from '../../../magnetic/api.ts';
+import type { SnapshotRequest } from '../../../memory/api.ts';
+import {
+  type AnalysedChange,
+  analyse,
+  type NamedChange,
+  type TableRef,
+} from '../../analyse/api.ts';
+import { parseStatement } from '../../parse/api.ts';
+import type { PlanContext } from '../../plan/api.ts';
+import { columnsOf, type FixedResult } from '../run/fixed-pages.ts';
+import { CatalogLookup } from './catalog-lookup.ts';
+import { type FileOfRows, rowKeyOf, type SelectedRows, selectedRows } from './selected-rows.ts';
+
+export interface Mutation {
+  readonly kind: AnalysedChange['kind'] | NamedChange['kind'];
+  /** The table as the statement names it. */
+  readonly name: TableRef;
+  readonly table: TableEntry;
+  /** The rows of all steps satisfy this. */
+  readonly request: SnapshotRequest;
+  readonly steps: readonly MutationStep[];
+  /** Whether the deleted rows also have to be erased from all files. */
+  readonly isPermanent: boolean;
+  /** The mutation that an UNDELETE … MUTATION reverts. */
+  readonly reverts?: string;
+  readonly droppedMeasure?: string;
+}
+
+export type MutationStep = SelectedRows | Precondition;
+
+/** A step that changes nothing, but rejects the whole statement if its query finds a row. */
+export interface Precondition {
+  readonly kind: 'check';
+  /** Whether it reads the table's current rows, or those that loads have replaced. */
+  readonly among: 'current' | 'replaced';
+  readonly request: SnapshotRequest;
+  /** Returns a query of one varchar column. For replaced rows, `current` may have their keys. */
+  sqlFor(object: FileOfRows, current: readonly FileOfRows[]): string;
+  errorFor(value: string): ServiceError;
+}
+
+/** The columns of the result of a statement that alters a table, which is always true. */
+export const ALTER_COLUMNS: FixedResult['columns'] = [
+  { name: 'result', type: { kind: 'boolean' } },
+];
+
+export function mutationColumns({
+  kind,
+  returnsId,
+}: AnalysedChange | NamedChange): FixedResult['columns'] {
+  if (kind === 'drop-measure') return ALTER_COLUMNS;
+  return columnsOf({
+    rows: 'bigint',
+    ...(kind === 'undo-import' && { restored_rows: 'bigint' }),
+    ...(returnsId && { mutation_id: 'varchar' }),
+  });
+}
+
+/** Throws ValidationException. The caller's permissions have been checked by then. */
+export function planMutation(
+  change: AnalysedChange | NamedChange,
+  lookup: CatalogLookup,
+  context: PlanContext,
+): Mutation {
+  const { kind, table: name } = change;
+  const table = known(lookup.entry(name), 'the table of a mutation');
+  if (!('target' in change)) {
+    const { isPermanent } = change;
+    const step = selectedRows(change, lookup, context, isPermanent);
+    return { kind, name, table, isPermanent, request: step.request, steps: [step] };
+  }
+  const plan = stepPlanner(name, lookup, context);
+  const { target } = change;
+  const common = { kind, name, table, isPermanent: false };
+  if (kind === 'undelete-mutation') {
+    const step = { ...plan('UNDELETE', 'true'), deletedBy: target };
+    return { ...common, request: step.request, steps: [step], reverts: target };
+  }
+  if (kind === 'undo-import') {
+    const remove = plan('DELETE', `${LOAD_COLUMN_NAME} = ${quotedText(target)}`);
+    const restore = plan('UNDELETE', `${REPLACED_COLUMN_NAME} = ${quotedText(target)}`);
+    const { request } = remove;
+    return { ...common, request, steps: [notReplacedSince(target, request), remove, restore] };
+  }
+  if (!table.schema.measures.has(target)) throw validation(`Measure '${target}' does not exist`);
+  const condition = `measure_name = ${quotedText(target)}`;
+  const discard = { ...plan('DELETE', condition), isPermanent: true };
+  const visible = plan('DELETE', condition, { includesExpired: false }).request;
+  const steps = [hasNoRows(target, visible), discard];
+  return { ...common, request: discard.request, steps, droppedMeasure: target };
+}
+
+function stepPlanner(name: TableRef, { state }: CatalogLookup, context: PlanContext) {
+  const lookup = new CatalogLookup(state, { require: () => {} }, { hasLoads: true });
+  const table = `${quotedName(name.database)}.${quotedName(name.table)}`;
+  return (verb: 'DELETE' | 'UNDELETE', condition: string, { includesExpired = true } = {}) => {
+    const statement = analyse(parseStatement(`${verb} FROM ${table} WHERE ${condition}`), lookup);
+    assert(statement.kind === 'change', 'a step changes rows');
+    return selectedRows(statement.change, lookup, context, includesExpired);
+  };
+}
+
+const LOAD: Held = { kind: 'measure', columnId: LOAD_COLUMN_ID, type: 'varchar' };
+const REPLACED_BY: Held = { kind: 'measure', columnId: REPLACED_COLUMN_ID, type: 'varchar' };
+
+/**
+ * Finds a later import whose undo would bring rows of this one back. A row that an ordinary write
+ * has changed since is no obstacle, because no undo touches it.
+ */
+function notReplacedSince(id: string, request: SnapshotRequest): Precondition {
+  const [load, replacedBy] = [LOAD, REPLACED_BY].map((holds) => objectColumn(holds).name);
+  const literal = textLiterals([id]);
+  return {
+    kind: 'check',
+    among: 'replaced',
+    request,
+    sqlFor(object, current) {
+      const { key, isSame } = rowKeyOf([object, ...current]);
+      const all = objectsRelation({ objects: [object], columns: [...key, LOAD, REPLACED_BY] });
+      const own = `(SELECT * FROM (${all}) WHERE ${load} = ${literal}) AS o`;
+      const theirs = objectsRelation({ objects: current, columns: [...key, LOAD] });
+      if (theirs === undefined) return `SELECT o.${replacedBy} FROM ${own} LIMIT 1`;
+      return (
+        `SELECT coalesce(t.${load}, o.${replacedBy}) FROM ${own} LEFT JOIN (${theirs}) AS t ` +
+        `ON ${isSame} WHERE t.time IS NULL OR t.${load} <> ${literal} LIMIT 1`
+      );
+    },
+    errorFor: (later) =>
+      validation(
+        `Import ${id} cannot be undone yet, because import ${later} has replaced some of its ` +
+          `rows. Undo import ${later} first. Nothing was changed.`,
+      ),
+  };
+}
+
+function hasNoRows(measure: string, visible: SnapshotRequest): Precondition {
+  const request = { ...visible, measureNames: [measure] };
+  return {
+    kind: 'check',
+    among: 'current',
+    request,
+    sqlFor(object) {
+      const columns = [{ kind: 'measure-name' }] as const;
+      return `SELECT * FROM (${objectsRelation({ objects: [object], columns, where: request })}) LIMIT 1`;
+    },
+    errorFor: measureInUse,
+  };
+}
+
+export function measureInUse(measure: string): ServiceError {
+  return validation(
+    `Measure '${measure}' cannot be dropped, because it has rows. ` +
+      `DELETE the rows WHERE measure_name = ${quotedText(measure)} first.`,
+  );
+}

@@ -1,0 +1,154 @@
+import fc from 'fast-check';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { Database } from '../../test/differential/database.ts';
+
+type Type = 'DOUBLE' | 'BIGINT' | 'VARCHAR' | 'BOOLEAN' | 'TIMESTAMP';
+/** A value as an SQL expression, and as the text of a record. NULL has no text. */
+type Value = readonly [sql: string, text: string | undefined];
+
+const string = (length: number, letter = 'x'): Value => [
+  `lpad('', ${length}, '${letter}')`,
+  letter.repeat(length),
+];
+const VALUES: Readonly<Record<Type, readonly Value[]>> = {
+  DOUBLE: [
+    ['1.5', '1.5'],
+    ['-1.7e308', '-1.7e308'],
+    ['nan()', 'NaN'],
+    ['infinity()', 'Infinity'],
+    ['-infinity()', '-Infinity'],
+  ],
+  BIGINT: [
+    ['7', '7'],
+    ['9223372036854775807', '9223372036854775807'],
+  ],
+  VARCHAR: [1, 0, 1024, 2039, 2040, 2041, 2047, 2048, 2049]
+    .map((length) => string(length))
+    .concat([string(1024, 'é'), string(1025, 'é')]),
+  BOOLEAN: [['true', 'true']],
+  TIMESTAMP: [
+    ['from_milliseconds(0)', '0'],
+    ['from_milliseconds(-1)', '-1'],
+    ['from_milliseconds(9000000000000)', '9000000000000'],
+  ],
+};
+const SCALARS = ['DOUBLE', 'BIGINT', 'VARCHAR', 'BOOLEAN'] as const;
+const scalarColumn = (type: Type) => `measure_value::${type.toLowerCase()}`;
+const ATTRIBUTES = {
+  d: 'DOUBLE',
+  n: 'BIGINT',
+  s: 'VARCHAR',
+  t: 'VARCHAR',
+  b: 'BOOLEAN',
+  at: 'TIMESTAMP',
+} as const;
+const TYPES = new Map<string, Type>([
+  ...SCALARS.map((type) => [scalarColumn(type), type] as const),
+  ...Object.entries(ATTRIBUTES),
+]);
+
+/** The values of a row as text, by column. */
+type Row = ReadonlyMap<string, string>;
+const validRow = (columns: readonly string[]): Row =>
+  new Map(columns.map((column) => [column, VALUES[TYPES.get(column)!][0]![1]!]));
+
+let database: Database;
+let hosts = 0;
+
+/** Resolves with whether WriteRecords accepts the row. The measure is named after its type. */
+async function write(host: string, measure: string, row: Row): Promise<boolean> {
+  const values = [...row].map(([Name, Value]) => ({ Name, Value, Type: TYPES.get(Name) }));
+  const attributes = values.filter(({ Name }) => Name in ATTRIBUTES);
+  const [scalar, second] = values.filter(({ Name }) => !(Name in ATTRIBUTES));
+  // A record has no way to express two scalar values.
+  if (second !== undefined) return false;
+  const record = {
+    Dimensions: [{ Name: 'host', Value: host }],
+    Time: String(database.world.clock.nowMs()),
+    MeasureName: measure,
+    MeasureValueType: scalar?.Type ?? 'MULTI',
+    MeasureValue: scalar?.Value,
+    MeasureValues: attributes.length > 0 ? attributes : undefined,
+  };
+  return !('error' in ((await database.world.write([record])) as object));
+}
+
+beforeAll(async () => {
+  database = await Database.open();
+  for (const type of SCALARS) await write('first', type, validRow([scalarColumn(type)]));
+  await write('first', 'MULTI', validRow(Object.keys(ATTRIBUTES)));
+});
+afterAll(() => database.close());
+
+const assignment = (columns: readonly string[]) =>
+  fc.constantFrom(...columns).chain((column) => {
+    const value = fc.constantFrom<Value>(['NULL', undefined], ...VALUES[TYPES.get(column)!]);
+    return fc.tuple(fc.constant(column), value);
+  });
+
+const updates = fc.constantFrom(...SCALARS, 'MULTI', 'MULTI', 'MULTI', 'MULTI').chain((measure) => {
+  const own = measure === 'MULTI' ? Object.keys(ATTRIBUTES) : [scalarColumn(measure)];
+  const mostlyOwn = fc.oneof(
+    { weight: 4, arbitrary: assignment(own) },
+    assignment([...TYPES.keys()]),
+  );
+  return fc.record({
+    measure: fc.constant(measure),
+    columns: fc.subarray(own, { minLength: 1 }),
+    assignments: fc.uniqueArray(mostlyOwn, {
+      minLength: 1,
+      maxLength: 3,
+      selector: ([name]) => name,
+    }),
+  });
+});
+
+test('an UPDATE is accepted exactly if WriteRecords accepts the resulting row', async () => {
+  const outcomes = new Set<boolean>();
+  const property = fc.asyncProperty(updates, async ({ measure, columns, assignments }) => {
+    const host = `h${++hosts}`;
+    const row = new Map(validRow(columns));
+    expect(await write(host, measure, row)).toBe(true);
+    const read = (name: string) =>
+      database.query(`SELECT ${[...TYPES.keys()]} FROM iot.sensors WHERE host = '${name}'`);
+    const before = await read(host);
+    for (const [column, [, text]] of assignments) {
+      if (text === undefined) row.delete(column);
+      else row.set(column, text);
+    }
+    const isValid = await write(`${host}-written`, measure, row);
+    const list = assignments.map(([column, [sql]]) => `${column} = ${sql}`);
+    const result = await database.query(`UPDATE iot.sensors SET ${list} WHERE host = '${host}'`);
+    const rejected = { error: expect.stringContaining('would store an invalid row') };
+    expect(result).toMatchObject(isValid ? { rows: [['1']] } : rejected);
+    expect(await read(host)).toEqual(isValid ? await read(`${host}-written`) : before);
+    outcomes.add(isValid);
+  });
+  await fc.assert(property, { numRuns: 100 });
+  expect(outcomes.size).toBe(2);
+}, 120_000);
+
+test('an UPDATE cannot give a row more attributes than a record may have', async () => {
+  const names = Array.from({ length: 257 }, (_, at) => `flag${at}`);
+  const record = (host: string, flags: readonly string[]) => ({
+    Dimensions: [{ Name: 'host', Value: host }],
+    Time: String(database.world.clock.nowMs()),
+    MeasureName: 'flags',
+    MeasureValueType: 'MULTI',
+    MeasureValues: flags.map((Name) => ({ Name, Value: 'true', Type: 'BOOLEAN' })),
+  });
+  await database.world.write([record('wide', names.slice(1)), record('narrow', ['flag0'])]);
+  const result = await database.query("UPDATE iot.sensors SET flag0 = true WHERE host = 'wide'");
+  expect(result).toMatchObject({ error: expect.stringContaining('at most 256 measure values') });
+});
+
+test.each([
+  ['n', "UPDATE iot.sensors SET n = 1 WHERE measure_name = 'MULTI'"],
+  ['d', 'DELETE FROM iot.sensors WHERE d IS NULL'],
+])('a statement fails if its column %s is dropped while it runs', async (column, sql) => {
+  await write(`h${++hosts}`, 'MULTI', validRow(['b', column]));
+  const running = database.query(sql);
+  await database.execute(`ALTER TABLE iot.sensors DROP COLUMN ${column}`);
+  const error = expect.stringContaining(`Column '${column}' was dropped while the statement ran`);
+  expect(await running).toMatchObject({ error });
+});
