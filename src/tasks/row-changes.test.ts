@@ -1,7 +1,9 @@
 import { expect, test } from 'vitest';
 import { newCatalog, OWNER } from '../../test/support/new-catalog.ts';
 import { newIngest } from '../../test/support/new-ingest.ts';
+import { COMMIT_PROTOCOL_FORMAT } from '../catalog/api.ts';
 import type { RowsChange } from '../query/execute/api.ts';
+import { newMutationId } from './mutation-id.ts';
 import { type RowChangesOptions, rowChanges } from './row-changes.ts';
 import { tableChanges } from './table-changes.ts';
 
@@ -47,4 +49,21 @@ test('a statement that takes hours notices that it was carried out elsewhere mea
   expect(await rowChanges(options as unknown as RowChangesOptions)(change, signal)).toMatchObject({
     rows: 7,
   });
+});
+
+test('a measure is not dropped while a member would keep its type', async () => {
+  const { catalog, clock } = await newCatalog();
+  const older = (format?: number) => (format === COMMIT_PROTOCOL_FORMAT ? olderMembers() : []);
+  const options = { catalog, clock, olderMembers: older } as unknown as RowChangesOptions;
+  const change = { kind: 'drop-measure' } as RowsChange;
+  await expect(rowChanges(options)(change, new AbortController().signal)).rejects.toThrow(message);
+});
+
+test('members agree on the id for a token, and a token that is used again gets a new one', async () => {
+  const { catalog, table } = await newIngest();
+  const attempt = (queryId: string) => ({ id: 'token', queryId, table: table() }) as RowsChange;
+  const mutationId = newMutationId(catalog.state, attempt('on one member'));
+  expect(newMutationId(catalog.state, attempt('on another member'))).toBe(mutationId);
+  const later = { ...catalog.state, changes: [{ id: 'token', atMs: 0, rows: 1, mutationId }] };
+  expect(newMutationId(later, attempt('a day later'))).not.toBe(mutationId);
 });

@@ -107,10 +107,15 @@ test('an UPDATE is accepted exactly if WriteRecords accepts the resulting row', 
   const outcomes = new Set<boolean>();
   const property = fc.asyncProperty(updates, async ({ measure, columns, assignments }) => {
     const host = `h${++hosts}`;
+    // With a time of its own, each case reads only its own tile.
+    database.world.clock.advance(1000);
+    const since = `time >= from_milliseconds(${database.world.clock.nowMs()})`;
     const row = new Map(validRow(columns));
     expect(await write(host, measure, row)).toBe(true);
     const read = (name: string) =>
-      database.query(`SELECT ${[...TYPES.keys()]} FROM iot.sensors WHERE host = '${name}'`);
+      database.query(
+        `SELECT ${[...TYPES.keys()]} FROM iot.sensors WHERE host = '${name}' AND ${since}`,
+      );
     const before = await read(host);
     for (const [column, [, text]] of assignments) {
       if (text === undefined) row.delete(column);
@@ -118,7 +123,9 @@ test('an UPDATE is accepted exactly if WriteRecords accepts the resulting row', 
     }
     const isValid = await write(`${host}-written`, measure, row);
     const list = assignments.map(([column, [sql]]) => `${column} = ${sql}`);
-    const result = await database.query(`UPDATE iot.sensors SET ${list} WHERE host = '${host}'`);
+    const result = await database.query(
+      `UPDATE iot.sensors SET ${list} WHERE host = '${host}' AND ${since}`,
+    );
     const rejected = { error: expect.stringContaining('would store an invalid row') };
     expect(result).toMatchObject(isValid ? { rows: [['1']] } : rejected);
     expect(await read(host)).toEqual(isValid ? await read(`${host}-written`) : before);

@@ -69,6 +69,19 @@ describe('the tile index as JSON', () => {
     });
   });
 
+  test('keeps the id of the mutation that deleted rows', () => {
+    const deleted = [{ atMs: 99, object: newObject('tiles/7/b', 10n, 10n), mutationId: 'ID' }];
+    const change = {
+      tile: 1 as TileId,
+      generations: [],
+      removed: ['tiles/7/b'],
+      added: [],
+      deleted,
+    };
+    const restored = tileIndexFromJson(throughText(tileIndexToJson(halves.withSealed(change))));
+    expect(restored.tile(change.tile)?.deleted).toEqual(deleted);
+  });
+
   test('of version 2 is read: no rows are deleted', () => {
     const json = { ...throughText(tileIndexToJson(halves)), v: 2 } as const;
     expect(tileIndexFromJson(json).within(7 as TableId)).toEqual(halves.within(7 as TableId));

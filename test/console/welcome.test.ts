@@ -47,3 +47,15 @@ test('a file of last year becomes a chart of all its time', async () => {
   await expect.poll(() => names.allTextContents()).toEqual(['celsius', 'humidity →']);
   await page.context().close();
 });
+
+test('an import can be undone from its dialog', async () => {
+  const page = await openConsole(browser, server);
+  const buffer = Buffer.from('time,site,celsius\n2025-01-01,north,1.5\n2025-01-02,north,2.5');
+  await page
+    .getByLabel('Import a file')
+    .setInputFiles({ name: 'wrong.csv', mimeType: 'text/csv', buffer });
+  await page.getByRole('button', { name: 'Import 2 rows' }).click();
+  await page.getByRole('button', { name: 'Undo' }).click();
+  await page.getByText('2 rows removed.').waitFor();
+  await page.context().close();
+});

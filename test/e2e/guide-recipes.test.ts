@@ -39,6 +39,9 @@ const recipe = (guide: string, text: string) => codeBlockWith(`docs/guides/${gui
 const SQL = {
   alter: recipe('alter-tables', 'RENAME COLUMN'),
   uniteColumns: recipe('alter-tables', 'coalesce('),
+  dropMeasure: recipe('alter-tables', 'DROP MEASURE'),
+  undoDelete: recipe('change-rows', 'SHOW MUTATIONS'),
+  undoImport: recipe('change-rows', 'UNDO IMPORT'),
   changeRows: recipe('change-rows', 'EXPLAIN DELETE'),
   prometheus: recipe('prometheus', 'node_load1'),
   unload: recipe('unload', 'UNLOAD (SELECT'),
@@ -147,6 +150,12 @@ describe('alter-tables.md', () => {
     await expect(rows('SELECT noise FROM plant.climate')).rejects.toThrow(/noise/);
   });
 
+  test('dropping a measure frees its name', async () => {
+    await createTable('plant.sensors', [single({ host: 'a' }, 'celsius', Date.now(), 21)]);
+    for (const sql of statementsOf(SQL.dropMeasure)) await rows(sql);
+    expect(await rows('SHOW MEASURES FROM plant.sensors')).toEqual([]);
+  });
+
   test('uniting two columns keeps one value for each row', async () => {
     await createTable('plant.sensors', [
       multi({ host: 'both' }, Date.now(), { temperature: 1.5, temprature: 9 }),
@@ -228,14 +237,22 @@ describe('change-rows.md', () => {
     ]);
   });
 
-  test('the two statements undo an import', async () => {
+  test('a DELETE is undone by its id', async () => {
+    await createTable('plant.sensors', [single({ host: 'a' }, 'celsius', Date.now(), 21)]);
+    const [remove = '', show = '', undo = ''] = statementsOf(SQL.undoDelete);
+    const [[, id] = []] = await rows(remove);
+    expect(await rows(show)).toEqual([[id, expect.any(String), '1']]);
+    expect(await rows(undo.replace("'ID'", `'${id}'`))).toEqual([['1']]);
+  });
+
+  test.each(['UNDO IMPORT', 'ts_replaced_by'])('%s undoes an import', async (text) => {
     const header = 'time,host,pressure';
     importCsv([header, '2026-03-01 08:00:00,a,1.5'], '--create');
     const second = [header, '2026-03-01 08:00:00,a,2.5', '2026-03-01 09:00:00,a,3.5'];
     const id = /--undo (\w+)/.exec(importCsv(second, '--replace'))?.[1] ?? '';
     const pressures = () => rows('SELECT pressure FROM plant.sensors ORDER BY time');
     expect(await pressures()).toEqual([['2.5'], ['3.5']]);
-    const block = recipe('change-rows', 'ts_replaced_by').replaceAll("'ID'", `'${id}'`);
+    const block = recipe('change-rows', text).replaceAll("'ID'", `'${id}'`);
     for (const sql of statementsOf(block)) await rows(sql);
     expect(await pressures()).toEqual([['1.5']]);
   });
