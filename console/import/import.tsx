@@ -366,7 +366,7 @@ function Sending({ start, show, rows, ...from }: SendingProps) {
   const outcome = useSignal(NOTHING);
   const state = useSignal<'ready' | 'running' | 'done' | Error>('ready');
   const stopping = useRef(new AbortController());
-  const finished = useRef<FinishedImport>();
+  const finished = useRef<FinishedImport | undefined>(undefined);
   const button = useRef<HTMLButtonElement>(null);
   useEffect(() => {
     // The dialog had only its button for closing when it was opened.

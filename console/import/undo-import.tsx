@@ -23,7 +23,7 @@ export function UndoImport({ database, table, load }: FinishedImport) {
     state.value = 'running';
     const name = `${quotedName(database)}.${quotedName(table)}`;
     state.value = await queryTexts(`UNDO IMPORT ${quotedText(load)} FROM ${name}`).then(
-      ([[rows] = []]) => Number(rows),
+      (result) => Number(result[0]?.[0]),
       (error: Error) => error,
     );
   };
