@@ -37,14 +37,10 @@ export function changeOf(
     case 'generation-frozen':
     case 'tile-cut':
     case 'tile-sealed':
+    case 'rows-changed':
     case 'tile-divided':
     case 'tiles-merged':
-      return { kind: 'tiles-changed', tiles: tilesChanged(before, record) };
-    case 'rows-changed': {
-      const change = { kind: 'tiles-changed', tiles: tilesChanged(before, record) } as const;
-      const { droppedMeasure } = record;
-      return droppedMeasure ? { ...change, droppedMeasure } : change;
-    }
+      return tileChangeOf(before, record);
     case 'shard-owned':
       return { kind: 'shard-owned', shard: record.shard, owner: record.owner };
     case 'of-account':
@@ -70,6 +66,12 @@ export function changeOf(
     default:
       return assertNever(record, 'catalog record');
   }
+}
+
+function tileChangeOf(before: CatalogState, record: TileRecord): CatalogChange {
+  const change = { kind: 'tiles-changed', tiles: tilesChanged(before, record) } as const;
+  const droppedMeasure = record.kind === 'rows-changed' ? record.droppedMeasure : undefined;
+  return droppedMeasure ? { ...change, droppedMeasure } : change;
 }
 
 const NOTHING: TileChanges = { touched: [], opened: [], frozen: [], dropped: [], retired: [] };

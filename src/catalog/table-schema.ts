@@ -257,8 +257,8 @@ export class TableSchema {
   }
 
   /**
-   * The schema without the measure name, which records may then use with any type. The column of its
-   * values stays, so that queries that name it keep working.
+   * The schema without the measure name, which records may then use with any type. The column of
+   * its values stays, so that queries that name it keep working.
    */
   withoutMeasure(name: string): TableSchema {
     return new TableSchema({ ...this.#parts, measures: this.#parts.measures.without(name) });

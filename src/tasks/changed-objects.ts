@@ -16,8 +16,8 @@
  *
  * Rows that a load has replaced are kept like deleted ones, in objects with the column that names
  * the load. An UNDELETE is about these if its condition names that column, and else about the
- * others. Replaced rows that cannot be restored, because their key is in use, are still kept, and so
- * are those of an UNDELETE … MUTATION.
+ * others. Replaced rows that cannot be restored, because their key is in use, are still kept, and
+ * so are those of an UNDELETE … MUTATION.
  */
 import { known } from '../base/assert.ts';
 import { LOAD_COLUMN_ID, REPLACED_COLUMN_ID } from '../base/load-column.ts';

@@ -3,7 +3,7 @@
  * get a deletion list or are written anew, and one record has all tiles take the new ones.
  *
  *   hot rows of the tiles concerned ─► sealed, as when memory is short
- *   each object that may have such rows ─► what becomes of it? (mutation-steps.ts, changed-objects.ts)
+ *   each object that may have such rows ─► its outcome (mutation-steps.ts, changed-objects.ts)
  *   all objects known ─► record ──(others have replaced some meanwhile)──► these, once more
  *
  * Background work goes on between the steps. Before the record nothing has changed, and a crash

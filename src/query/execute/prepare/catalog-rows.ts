@@ -1,6 +1,6 @@
 /**
- * Answers SHOW and DESCRIBE from the catalog, without the engine. SHOW FUNCTIONS, SHOW MUTATIONS and
- * SHOW TILES are extensions of Timestream's language.
+ * Answers SHOW and DESCRIBE from the catalog, without the engine. SHOW FUNCTIONS, SHOW MUTATIONS
+ * and SHOW TILES are extensions of Timestream's language.
  *
  * Rows are sorted by name, except for the columns of a table, which have the order of SELECT *.
  */
