@@ -43,6 +43,11 @@ export class KeptForBackup {
   readonly #options: KeptForBackupOptions;
   /** The first entry of each log that is not copied yet; undefined until the copier was heard. */
   #wanted: ReadonlyMap<string, number> | undefined;
+  /**
+   * Whether this member copies and has set the watermark itself. It then ignores those that it
+   * hears: it would keep publishing an outdated one until something new is copied.
+   */
+  #isOwnWatermark = false;
   #heard: { readonly report: SharedReport; readonly atMs: number } | undefined;
   /** Bytes of the entries before these indexes, for the logs that this member writes. */
   readonly #written = new Map<string, { readonly before: number; bytes: number }[]>();
@@ -56,7 +61,7 @@ export class KeptForBackup {
     this.#stopWatching = bus.watch(ROLE, ({ member, status }) => {
       const { wanted, ...report } = JSON.parse(String(status['backup']));
       this.#heard = { report: { member, ...report }, atMs: clock.elapsedMs() };
-      if (wanted !== undefined) this.#wanted = new Map(wanted);
+      if (wanted !== undefined && !this.#isOwnWatermark) this.#wanted = new Map(wanted);
     });
   }
 
@@ -86,12 +91,14 @@ export class KeptForBackup {
   /** Tells all members to keep the entries from these indexes on; all may go if there are none. */
   keep(wanted: ReadonlyMap<string, number>): void {
     this.#wanted = wanted;
+    this.#isOwnWatermark = this.#beat !== undefined;
     this.#beat?.();
   }
 
   end(): void {
     this.#stopBeating?.();
     this.#beat = undefined;
+    this.#isOwnWatermark = false;
   }
 
   /** Entries of the log from this index on must not be trimmed. */
