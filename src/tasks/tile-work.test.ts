@@ -6,6 +6,7 @@ import { newMagnetic } from '../../test/support/new-magnetic.ts';
 import { known } from '../base/assert.ts';
 import type { ShardId } from '../base/brand.ts';
 import type { RejectedReports } from '../magnetic/api.ts';
+import type { MemoryStore } from '../memory/api.ts';
 import { InMemoryLogs } from '../substrate/log/api.ts';
 import { TileKeeper } from './tile-keeper.ts';
 import { tileSettings } from './tile-settings.ts';
@@ -101,6 +102,42 @@ describe('a cut', () => {
     expect(tiles()).toHaveLength(2);
     await work.run(id, { kind: 'cut', parts: 1 });
     expect(tiles()).toHaveLength(2);
+  });
+});
+
+describe('a seal', () => {
+  it('waits for the writes to a generation that another member freezes meanwhile', async () => {
+    const log = new HandLog();
+    const world = await newIngest({ log });
+    const { catalog, memory } = world;
+    const { id } = known(catalog.state.tiles.within(world.table().id)[0], 'a tile');
+    await settled(log, world.write([record(1, 1)]));
+    const parts = await partsOf(world);
+    const sealedRows: number[] = [];
+    let inFlight: Promise<unknown> | undefined;
+    const watched: Partial<MemoryStore> = {
+      extentOf: (generation) => memory.extentOf(generation),
+      snapshot(generation, request) {
+        const taken = memory.snapshot(generation, request);
+        sealedRows.push(taken.statistics.rows);
+        return taken;
+      },
+      // While the first generation is drained, a write opens the next one, which is frozen too.
+      async freeze(generation) {
+        await memory.freeze(generation);
+        if (inFlight !== undefined) return;
+        inFlight = world.write([record(2, 2)]);
+        for (let turn = 0; turn < 10; turn++) await new Promise(setImmediate);
+        await catalog.changeTiles(() => ({ v: 1, kind: 'generation-frozen', tile: id }));
+      },
+    };
+
+    const work = new TileWork({ ...parts, memory: watched as MemoryStore });
+    const sealing = work.seal(id).catch((error: Error) => error.message);
+    for (let turn = 0; turn < 50; turn++) await new Promise(setImmediate);
+    expect(await settled(log, sealing)).toBe('nothing is sealed here');
+    await inFlight;
+    expect(sealedRows).toEqual([1, 1]);
   });
 });
 

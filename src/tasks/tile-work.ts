@@ -140,9 +140,14 @@ export class TileWork {
    * another generation.
    */
   async seal(id: TileId, options: { readonly roll?: boolean } = {}): Promise<void> {
-    await this.#freeze(id, options.roll ?? false);
+    let drained = await this.#freeze(id, options.roll ?? false);
     const { memory } = this.#options;
-    const found = this.#read(id);
+    let found = this.#read(id);
+    // Another member may have frozen a further generation, whose writes are still in flight.
+    while (found?.tile.frozen.some((generation) => !drained.includes(generation))) {
+      drained = await this.#drain(id);
+      found = this.#read(id);
+    }
     if (found === undefined || found.tile.frozen.length === 0) return;
     const { frozen, rectangle } = found.tile;
     const hasMisplaced = frozen.some((each) => hasMisplacedRows(found.tile, memory.extentOf(each)));
@@ -193,8 +198,9 @@ export class TileWork {
     return true;
   }
 
-  async #freeze(id: TileId, roll: boolean): Promise<void> {
-    const { catalog, memory, reached } = this.#options;
+  /** Resolves with the generations that are frozen and drained. */
+  async #freeze(id: TileId, roll: boolean): Promise<readonly GenerationId[]> {
+    const { reached } = this.#options;
     await this.#change(id, (state) => {
       const tile = state.tiles.tile(id);
       if (tile?.active === undefined) return undefined;
@@ -203,9 +209,17 @@ export class TileWork {
       return { v: 1, kind: 'generation-opened', tile: id, generation };
     });
     reached('seal: frozen');
+    const drained = await this.#drain(id);
+    reached('seal: drained');
+    return drained;
+  }
+
+  /** Waits for the writes in flight to the tile's frozen generations, and resolves with those. */
+  async #drain(id: TileId): Promise<readonly GenerationId[]> {
+    const { catalog, memory } = this.#options;
     const frozen = catalog.state.tiles.tile(id)?.frozen ?? [];
     for (const generation of frozen) await memory.freeze(generation);
-    reached('seal: drained');
+    return frozen;
   }
 
   /** Cuts the tile above the newest row that it has, or that a write under way can still bring. */
