@@ -70,6 +70,7 @@ export { type Erasure, type ErasureParty, erasureOf } from './erasures.ts';
 export { joinedFaults, joinedLines } from './fold-batch-loads.ts';
 export { type CatalogOptions, createCatalog } from './folded-catalog.ts';
 export { missingTable } from './missing.ts';
+export type { ReadSet } from './read-set.ts';
 export {
   type CatalogRecord,
   COMMIT_PROTOCOL_FORMAT,
@@ -101,7 +102,7 @@ export {
   type SchemaColumn,
   TableSchema,
 } from './table-schema.ts';
-export { areEpochsCurrent, type ReadSet, readSetOf } from './tile-commit.ts';
+export { areEpochsCurrent, readSetOf } from './tile-commit.ts';
 export type {
   PolicyVersion,
   SealedSecret,

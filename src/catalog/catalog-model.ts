@@ -30,10 +30,10 @@ import {
 import { type AccountKey, type DatabaseEntry, OWN_ACCOUNT, type TableEntry } from './entries.ts';
 import { type Erasure, withRequest } from './erasures.ts';
 import { foldCatalog } from './fold-catalog.ts';
+import type { EpochKey } from './read-set.ts';
 import type { CatalogRecord } from './records.ts';
 import type { ScheduledQueryEntry } from './scheduled-query.ts';
 import { type SchemaJson, TableSchema } from './table-schema.ts';
-import type { EpochKey } from './tile-commit.ts';
 import type { UserEntry } from './user.ts';
 
 type TagsJson = readonly (readonly [key: string, value: string])[];

@@ -21,7 +21,7 @@ import type { AccountKey, DatabaseEntry, TableEntry } from './entries.ts';
 import type { Erasure } from './erasures.ts';
 import type { BatchLoads } from './fold-batch-loads.ts';
 import type { ScheduledQueries } from './fold-scheduled-queries.ts';
-import type { EpochKey } from './tile-commit.ts';
+import type { EpochKey } from './read-set.ts';
 import type { UserEntry } from './user.ts';
 
 /** What belongs to all accounts together. */

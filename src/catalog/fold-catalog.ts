@@ -21,8 +21,9 @@ import { type AccountKey, type DatabaseEntry, OWN_ACCOUNT } from './entries.ts';
 import { withProgress, withRequest } from './erasures.ts';
 import { changedAccount } from './fold-account.ts';
 import { foldTiles } from './fold-tiles.ts';
+import type { EpochKey } from './read-set.ts';
 import type { AccountRecord, CatalogRecord, DatabaseGiven, RowsChanged } from './records.ts';
-import { checkReadSet, type EpochKey } from './tile-commit.ts';
+import { checkReadSet } from './tile-commit.ts';
 
 export function foldCatalog(state: CatalogState, record: CatalogRecord): CatalogState {
   switch (record.kind) {

@@ -18,17 +18,12 @@ import type { Decision } from './decision.ts';
 import { type AccountKey, OWN_ACCOUNT, type TableEntry } from './entries.ts';
 import type { ErasureProgress } from './erasures.ts';
 import { FoldedAccount } from './folded-account.ts';
+import type { EpochKey } from './read-set.ts';
 import type { CatalogRecord, RowsChanged, TileRecord } from './records.ts';
 import type { ExtendOutcome } from './schema-additions.ts';
 import { SchemaExtender } from './schema-extender.ts';
 import type { SchemaAdditions } from './table-schema.ts';
-import {
-  areEpochsCurrent,
-  CommitConflict,
-  type EpochKey,
-  readSetOf,
-  tilesOf,
-} from './tile-commit.ts';
+import { areEpochsCurrent, CommitConflict, readSetOf, tilesOf } from './tile-commit.ts';
 
 export interface CatalogOptions {
   readonly metadata: Metadata<CatalogState, CatalogRecord>;

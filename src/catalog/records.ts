@@ -13,9 +13,9 @@ import type { AccountSettings } from './account-settings.ts';
 import type { BatchLoadDefinition, BatchLoadStep, LoadModel } from './batch-load.ts';
 import type { AccountKey, MagneticWrites, PartitionKey, Retention, Tag } from './entries.ts';
 import type { ErasureProgress } from './erasures.ts';
+import type { ReadSet } from './read-set.ts';
 import type { ScheduledQueryDefinition, ScheduledRun } from './scheduled-query.ts';
 import type { SchemaAdditions } from './table-schema.ts';
-import type { ReadSet } from './tile-commit.ts';
 import type { UserEntry } from './user.ts';
 
 /**

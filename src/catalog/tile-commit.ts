@@ -13,28 +13,9 @@ import type { ShardId, TableId, TileId } from '../base/brand.ts';
 import { LOAD_COLUMNS } from '../base/load-column.ts';
 import { storedIn, type TileObject, tileVersion } from '../tiles/api.ts';
 import { type CatalogState, tableOf } from './catalog-state.ts';
+import type { EpochKey, ReadSet } from './read-set.ts';
 import type { TileRecord } from './records.ts';
 import { ATTRIBUTE_COLUMN_FIRST } from './table-schema.ts';
-
-export interface ReadSet {
-  readonly table: TableId;
-  /** The version of each tile that the record changes. */
-  readonly tiles: readonly (readonly [TileId, version: string])[];
-  /**
-   * The schema version, which is the number of dimensions and of multi-measure attributes. Ids are
-   * only ever appended, so a newer schema is no conflict unless the replaced objects use it.
-   */
-  readonly schema: readonly [dimensions: number, attributes: number];
-  /** The epochs that have to be unchanged, or null for those that have never been raised. */
-  readonly epochs: readonly (readonly [EpochKey, number | null])[];
-}
-
-/**
- * An epoch fences off the commits that began before it was raised. That of a shard is raised by
- * each new owner. That of a table is raised before unreferenced objects are deleted, because they
- * could be the uploads of a running commit.
- */
-export type EpochKey = `shard ${ShardId}` | `table ${TableId}`;
 
 /** Thrown for a record whose read set is out of date. Its author starts again from the new state. */
 export class CommitConflict extends Error {
