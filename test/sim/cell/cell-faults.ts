@@ -1,5 +1,6 @@
 /** What a simulated cell has to live with. Each thing happens at random, and may last for a while. */
 import { readdirSync, rmSync, statSync, truncateSync } from 'node:fs';
+import { NATS_SILENCE_MS_MAX } from '../../../src/base/limits/substrate.ts';
 import type { Random } from '../../../src/host/random.ts';
 import { nameOf, type SimCell, ZONES, type Zone } from './sim-cell.ts';
 
@@ -12,10 +13,16 @@ const PAUSE_MS_MAX = 12_000;
 const AWAY_MS_MAX = 10_000;
 /** NATS servers choose another leader within this time. */
 const ELECTION_MS_MAX = 9000;
+/** An outage outlasts the timeout of the NATS client by up to this time. */
+const OUTAGE_EXCESS_MS_MAX = 10_000;
+/** The kinds of metadata records that can trigger an outage. The empty string matches any. */
+const OUTAGE_TRIGGERS = ['tile-sealed', 'rows-changed', ''];
 
 type Happening = readonly [weight: number, name: string, happen: () => string | undefined];
 /** These happen in every life. */
 const HARMLESS = ['nothing', 'all connections are there'];
+/** Faults that a run asks for by name are frequent in it, even if they are rare otherwise. */
+const CHOSEN_WEIGHT_MIN = 12;
 
 export class CellFaults {
   /** How often each kind of thing has happened. */
@@ -23,6 +30,8 @@ export class CellFaults {
   readonly #cell: SimCell;
   readonly #random: Random;
   readonly #happenings: readonly Happening[];
+  /** Ends the NATS outage; undefined while there is none. */
+  #endOutage: (() => void) | undefined;
 
   /** With `only`, all other faults are left out. */
   constructor(cell: SimCell, random: Random, only?: readonly string[]) {
@@ -47,9 +56,22 @@ export class CellFaults {
       [4, 'a disk is full', () => this.#fill()],
       [3, 'a clock jumps', () => this.#jump()],
       [3, 'a member seems older', () => this.#age()],
+      [1, 'NATS is lost after a cut', () => this.#armOutage(['tile-cut'])],
+      [1, 'NATS is lost after a record', () => this.#armOutage(OUTAGE_TRIGGERS)],
+      [3, 'a WAL append fails', () => this.#failAppends()],
+      [4, 'the store times out', () => this.#disturbStore('timeoutOneIn', 'time out')],
+      [4, 'the store responds late', () => this.#disturbStore('lateOneIn', 'get a late response')],
     ];
+    const unknown = only?.find((name) => !all.some(([, known]) => known === name));
+    if (unknown !== undefined) {
+      const names = all.map(([, name]) => name).join('\n');
+      throw new Error(`there is no fault '${unknown}'; the faults are:\n${names}`);
+    }
     const wanted = only && [...HARMLESS, ...only];
-    this.#happenings = all.filter(([, name]) => wanted?.includes(name) ?? true);
+    const weightMin = only === undefined ? 0 : CHOSEN_WEIGHT_MIN;
+    this.#happenings = all
+      .filter(([, name]) => wanted?.includes(name) ?? true)
+      .map(([weight, name, happen]) => [Math.max(weight, weightMin), name, happen]);
   }
 
   /** Lets one of the things happen, or nothing. Returns a sentence about it. */
@@ -71,7 +93,10 @@ export class CellFaults {
     ground.network.heal();
     ground.network.lostOneIn = 0;
     ground.network.older = undefined;
-    ground.refusesOneIn = 0;
+    Object.assign(ground.storeFaults, { throttleOneIn: 0, timeoutOneIn: 0, lateOneIn: 0 });
+    ground.nats.onRecord = undefined;
+    ground.nats.failingAppends = 0;
+    this.#endOutage?.();
     ground.full.clear();
     for (const machine of machines.values()) machine.setClock({ aheadMs: 0, haste: 0 });
   }
@@ -81,6 +106,8 @@ export class CellFaults {
   }
 
   #pass(): string {
+    // Clients could not undo anything within its retention if days passed during one outage.
+    if (this.#endOutage !== undefined) return 'nothing, as NATS is lost';
     const hours = 1 + this.#random.integer(6);
     this.#cell.ground.time.leaptMs += hours * HOUR_MS;
     return `${hours} hours pass`;
@@ -183,6 +210,52 @@ export class CellFaults {
     return `the disk of ${place} is full for ${forMs} ms`;
   }
 
+  /**
+   * Cuts members off from NATS at the worst moment: just after one of them has sent a metadata
+   * record, or just after the record was stored. The outage lasts until the append has timed out.
+   */
+  #armOutage(triggers: readonly string[]): string {
+    const { nats, network, time } = this.#cell.ground;
+    if (this.#endOutage !== undefined || nats.onRecord !== undefined) {
+      return 'nothing, as an outage is already planned';
+    }
+    const trigger = triggers[this.#random.integer(triggers.length)]!;
+    const moment = this.#random.integer(3) === 0 ? 'sent' : 'stored';
+    const isTotal = this.#random.integer(4) > 0;
+    const forMs = NATS_SILENCE_MS_MAX + 1000 + this.#random.integer(OUTAGE_EXCESS_MS_MAX);
+    nats.onRecord = ({ member, kind, stage }) => {
+      if (stage !== moment || !kind.includes(trigger)) return;
+      nats.onRecord = undefined;
+      const names = isTotal ? ZONES.map(nameOf) : [member];
+      const restores = names.map((name) => network.sever(name, 'nats'));
+      const cancel = time.after(forMs, () => this.#endOutage?.());
+      this.#endOutage = () => {
+        this.#endOutage = undefined;
+        cancel();
+        for (const restore of restores) restore();
+      };
+      this.#cell.tell(`${names.join(', ')}: no NATS for ${forMs} ms, after ${member} sent ${kind}`);
+    };
+    return `NATS will be lost when the next ${trigger || 'metadata'} record is ${moment}`;
+  }
+
+  #failAppends(): string {
+    const count = 1 + this.#random.integer(3);
+    this.#cell.ground.nats.failingAppends = count;
+    return `the next ${count} WAL appends fail with an unknown outcome`;
+  }
+
+  #disturbStore(fault: 'timeoutOneIn' | 'lateOneIn', effect: string): string {
+    const { storeFaults, time } = this.#cell.ground;
+    const oneIn = 2 + this.#random.integer(4);
+    const forMs = this.#random.integer(2 * AWAY_MS_MAX);
+    storeFaults[fault] = oneIn;
+    time.after(forMs, () => {
+      storeFaults[fault] = 0;
+    });
+    return `one in ${oneIn} uploads and deletes will ${effect}, for ${forMs} ms`;
+  }
+
   #elect(): string {
     const zone = this.#anyZone;
     this.#cell.ground.leaderZone = zone;
@@ -197,9 +270,9 @@ export class CellFaults {
 
   #refuse(): string {
     const { ground } = this.#cell;
-    ground.refusesOneIn = [0, 2, 5][this.#random.integer(3)]!;
-    if (ground.refusesOneIn === 0) return 'the store takes all requests';
-    return `the store refuses one in ${ground.refusesOneIn} requests`;
+    ground.storeFaults.throttleOneIn = [0, 2, 5][this.#random.integer(3)]!;
+    if (ground.storeFaults.throttleOneIn === 0) return 'the store takes all requests';
+    return `the store refuses one in ${ground.storeFaults.throttleOneIn} requests`;
   }
 }
 

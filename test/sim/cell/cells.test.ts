@@ -1,11 +1,11 @@
 /**
- * Whole cells in simulated time (cell-life.ts).
+ * Whole cells in simulated time (cell-run.ts).
  *
  *     TESSERA_TEST_SEED=123 TESSERA_SIM_STEPS=500 npx vitest run test/sim/cell
  */
 import { expect, test } from 'vitest';
 import { testSeed } from '../../support/test-seed.ts';
-import { liveInCell } from './cell-life.ts';
+import { runCell } from './cell-run.ts';
 
 const steps = Number(process.env['TESSERA_SIM_STEPS'] ?? 40);
 
@@ -14,8 +14,9 @@ test(`a cell keeps its promises (seed ${testSeed}, ${steps} steps)`, {
 }, async () => {
   const lines: string[] = [];
   const isVerbose = process.env['TESSERA_SIM_VERBOSE'] !== undefined;
-  const report = await liveInCell({
-    ...{ seed: testSeed, steps },
+  const report = await runCell({
+    seed: testSeed,
+    steps,
     tell: (line) => {
       lines.push(line);
       if (isVerbose) process.stderr.write(`${line}\n`);
@@ -29,12 +30,14 @@ test(`a cell keeps its promises (seed ${testSeed}, ${steps} steps)`, {
   expect(report.rowsCompared).toBeGreaterThan(steps);
 });
 
-test('a seed has the same story each time', { timeout: 600_000 }, async () => {
-  const story = async (): Promise<readonly string[]> => {
+test('a seed has the same trace each time', { timeout: 600_000 }, async () => {
+  const trace = async (): Promise<readonly string[]> => {
     const lines: string[] = [];
-    await liveInCell({ seed: testSeed, steps: 15, tell: (line) => lines.push(line) });
+    await runCell({ seed: testSeed, steps: 15, tell: (line) => lines.push(line) });
     // Ids that nobody may guess do not follow from the seed.
-    return lines.map((line) => line.replace(/[A-Z0-9]{50,}|[0-9a-f]{12,}|\/tmp\/[\w-]+/g, 'id'));
+    return lines.map((line) =>
+      line.replace(/[A-Z0-9]{50,}|[0-9a-fA-F]{12,}|\/tessera-[\w-]+/g, 'id'),
+    );
   };
-  expect(await story()).toEqual(await story());
+  expect(await trace()).toEqual(await trace());
 });

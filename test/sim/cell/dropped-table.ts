@@ -14,7 +14,7 @@ const RetentionProperties = {
 };
 
 export class DroppedTable {
-  readonly faults: string[] = [];
+  readonly violations: string[] = [];
   lives = 0;
   #sdk: SimSdk;
   #name = 'brief';
@@ -104,7 +104,7 @@ export class DroppedTable {
       const most = least + (this.#doubtful.get(Number(life)) ?? 0);
       if (Number(count) >= least && Number(count) <= most) continue;
       const what = `has ${count} rows of life ${life}, not ${least} to ${most}`;
-      this.faults.push(`life ${this.lives} of ${this.#name} ${what}`);
+      this.violations.push(`life ${this.lives} of ${this.#name} ${what}`);
     }
   }
 }

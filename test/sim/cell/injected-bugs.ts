@@ -3,9 +3,10 @@
  * or the objects that the composition root has built. A simulation that missed them would prove
  * nothing, so the injected-bugs-*.test.ts files check that each one is found.
  */
+
+import { Registry } from 'prom-client';
 import type { LogIndex } from '../../../src/base/brand.ts';
 import type { Catalog, EndedRun } from '../../../src/catalog/api.ts';
-import { createRegistry } from '../../../src/host/metrics.ts';
 import { nodeDisk } from '../../../src/host/node-disk.ts';
 import { objectReports } from '../../../src/magnetic/api.ts';
 import type { Member } from '../../../src/server/member.ts';
@@ -17,6 +18,7 @@ import type { FollowedLogs, SharedLog } from '../../../src/substrate/log/api.ts'
 import type { GuardedLog } from '../../../src/substrate/metadata/api.ts';
 import { InMemoryObjects } from '../../../src/substrate/objects/api.ts';
 import { OWNER } from '../../support/new-catalog.ts';
+import { COMMIT_BUGS } from './commit-bugs.ts';
 
 export interface StartedMember {
   readonly member: Member;
@@ -36,9 +38,12 @@ export interface InjectedBug {
   afterStart?(started: StartedMember): void;
 }
 
+/** A new cell has started before its metadata log has this many records. */
+const STARTUP_RECORDS = 30;
 const YEARS_MS = 20 * 365 * 24 * 3_600_000;
 
 export const INJECTED_BUGS = {
+  ...COMMIT_BUGS,
   'early-ack': {
     description: 'rows are acknowledged before they are durable',
     wrapLogs: patchingOwnedLogs((log) => {
@@ -98,7 +103,10 @@ export const INJECTED_BUGS = {
     description: 'a metadata append that lost a race is taken for a success',
     wrapMetadataLog(log) {
       const appendAt = log.appendAt.bind(log);
-      log.appendAt = (expected, payload) => appendAt(expected, payload).then(() => 'appended');
+      log.appendAt = async (expected, payload) => {
+        const outcome = await appendAt(expected, payload);
+        return expected < STARTUP_RECORDS ? outcome : 'appended';
+      };
       return log;
     },
   },
@@ -184,7 +192,7 @@ function startRivalScheduler({ member, parts }: StartedMember): void {
   };
   newSchedules({
     ...parts,
-    registry: createRegistry(),
+    registry: new Registry(),
     catalog: { accounts: () => stores.catalog.accounts(), forAccount } as unknown as Catalog,
     ingest: writing.ingest,
     notifications: writing.notifications,

@@ -1,4 +1,4 @@
-/** Faults that do not end by themselves, so that a random life cannot have them. */
+/** Faults that do not end by themselves, so that a random run cannot have them. */
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { seededRandom } from '../../support/seeded-random.ts';
 import { SimCell, ZONES } from './sim-cell.ts';

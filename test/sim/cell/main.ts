@@ -1,16 +1,16 @@
 /**
- * `npm run sim`: tells the lives of cells, each of which follows from its seed, and ends with the
- * first promise that breaks.
+ * `npm run sim`: runs simulated cells, one for each seed, and stops at the first violation.
  *
- *     npm run sim -- --seed 7                the story of one life
- *     npm run sim -- --seed 1 --lives 50     fifty lives, with a line for each
- *     npm run sim -- --seed 1 --bug wal-overtrimmed
+ *     npm run sim -- --seed 7                the event trace of one run
+ *     npm run sim -- --seed 1 --lives 50     fifty runs, with a line for each
+ *     npm run sim -- --seed 1 --bug wal-overtrimmed --fault 'a member is killed' --fault 'hours pass'
  */
 import { parseArgs } from 'node:util';
-import { type CellReport, liveInCell } from './cell-life.ts';
+import { type CellReport, runCell } from './cell-run.ts';
 import { type BugName, INJECTED_BUGS } from './injected-bugs.ts';
 
-const USAGE = 'usage: npm run sim -- [--seed N] [--steps N] [--lives N] [--bug NAME]';
+const USAGE =
+  'usage: npm run sim -- [--seed N] [--steps N] [--lives N] [--bug NAME] [--fault NAME]…';
 const HOUR_MS = 3_600_000;
 
 function write(line: string): void {
@@ -41,6 +41,7 @@ function readOptions() {
         steps: { type: 'string', default: '100' },
         lives: { type: 'string', default: '1' },
         bug: { type: 'string' },
+        fault: { type: 'string', multiple: true },
       },
     }).values;
   } catch (error) {
@@ -60,19 +61,20 @@ if (options.bug !== undefined && bug === undefined) {
 const [first, steps] = [countOf('seed', options.seed), countOf('steps', options.steps)];
 const lives = countOf('lives', options.lives);
 for (let seed = first; seed < first + lives; seed++) {
-  const story: string[] = [];
-  const tell = lives === 1 ? write : (line: string): void => void story.push(line);
+  const trace: string[] = [];
+  const tell = lives === 1 ? write : (line: string): void => void trace.push(line);
   try {
     const startMs = process.cpuUsage().user / 1000;
-    const report = await liveInCell({ seed, steps, bug, tell });
+    const report = await runCell({ seed, steps, bug, faults: options.fault, tell });
     const seconds = ((process.cpuUsage().user / 1000 - startMs) / 1000).toFixed(1);
-    write(`seed ${seed}: all promises are kept, in ${seconds} s of processor time`);
+    write(`seed ${seed}: no violation, in ${seconds} s of CPU time`);
     write(textOf(report));
   } catch (error) {
-    for (const line of story) write(line);
-    write(`\nseed ${seed}, ${steps} steps: a promise is broken\n${(error as Error).message}`);
+    for (const line of trace) write(line);
+    write(`\nseed ${seed}, ${steps} steps: a violation\n${(error as Error).message}`);
     const named = bug === undefined ? '' : ` --bug ${bug}`;
-    write(`\nAgain: npm run sim -- --seed ${seed} --steps ${steps}${named}`);
+    const faults = (options.fault ?? []).map((fault) => ` --fault '${fault}'`).join('');
+    write(`\nAgain: npm run sim -- --seed ${seed} --steps ${steps}${named}${faults}`);
     process.exit(1);
   }
 }

@@ -13,7 +13,7 @@ const CLOCKS_DIFFER_MS = 60_000;
 const LATE_S_MAX = 100;
 
 export class ScheduleWatcher {
-  readonly faults: string[] = [];
+  readonly violations: string[] = [];
   /** Messages of successful runs, by the time of the schedule in seconds. */
   readonly #told = new Map<number, string>();
   #sdk: SimSdk;
@@ -74,7 +74,7 @@ export class ScheduleWatcher {
     }
     const other = this.#told.get(atS);
     if (other !== undefined)
-      this.faults.push(`the run of ${atS} is told by ${other} and ${member}`);
+      this.violations.push(`the run of ${atS} is told by ${other} and ${member}`);
     this.#told.set(atS, member);
   }
 
@@ -90,10 +90,11 @@ export class ScheduleWatcher {
     }
     for (const [at, time] of times.slice(1).entries()) {
       if (time - times[at]! === EVERY_MS) continue;
-      this.faults.push(`after the run of ${times[at]} comes that of ${time}`);
+      this.violations.push(`after the run of ${times[at]} comes that of ${time}`);
     }
-    if ((times[0] ?? 0) > this.#createdMs + EVERY_MS) this.faults.push('the first run is missing');
+    if ((times[0] ?? 0) > this.#createdMs + EVERY_MS)
+      this.violations.push('the first run is missing');
     const last = times.at(-1) ?? this.#createdMs;
-    if (last <= dueMs - EVERY_MS) this.faults.push(`no run has left a row after ${last}`);
+    if (last <= dueMs - EVERY_MS) this.violations.push(`no run has left a row after ${last}`);
   }
 }

@@ -16,15 +16,16 @@ const START_AGAIN_MS = 1000;
 export class SimCell {
   readonly ground: CellGround;
   readonly machines: ReadonlyMap<Zone, SimMachine>;
-  readonly #tell: (line: string) => void;
+  readonly tell: (line: string) => void;
   readonly #processes = new Map<Zone, SimProcess>();
   readonly #members = new Map<Zone, SimMember>();
   readonly #gateways = new Map<Zone, SimGateway>();
   #hasEnded = false;
+  #startFailure = 'no start has failed';
 
   constructor(ground: CellGround, tell: (line: string) => void) {
     this.ground = ground;
-    this.#tell = tell;
+    this.tell = tell;
     this.machines = new Map(ZONES.map((zone) => [zone, new SimMachine(ground.time)]));
     for (const zone of ZONES) {
       this.startGateway(zone);
@@ -71,12 +72,13 @@ export class SimCell {
     openMember({ ground, name, zone, process, exit }).then(
       (member) => {
         if (!process.isAlive) return;
-        this.#tell(`${name} serves`);
+        this.tell(`${name} serves`);
         this.#members.set(zone, member);
       },
       (error: unknown) => {
         if (!process.isAlive) return;
-        this.#tell(`${name} does not start: ${(error as Error).message}`);
+        this.#startFailure = `${name} does not start: ${(error as Error).message}`;
+        this.tell(this.#startFailure);
         exit();
       },
     );
@@ -108,7 +110,9 @@ export class SimCell {
     const served = async (): Promise<void> => {
       while (this.#members.size < ZONES.length) await this.ground.time.sleep(100);
     };
-    await this.ground.time.until(served(), RECOVERY_MS_MAX);
+    await this.ground.time.until(served(), RECOVERY_MS_MAX).catch((error: Error) => {
+      throw new Error(`not all members serve (${error.message}); ${this.#startFailure}`);
+    });
   }
 
   end(): void {

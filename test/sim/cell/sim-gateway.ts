@@ -4,8 +4,8 @@
  */
 import { EventEmitter } from 'node:events';
 import type { IncomingMessage, RequestOptions } from 'node:http';
+import { Registry } from 'prom-client';
 import { ServiceError } from '../../../src/base/errors.ts';
-import { createRegistry } from '../../../src/host/metrics.ts';
 import type { Outgoing } from '../../../src/host/outgoing.ts';
 import type { Timers } from '../../../src/host/timers.ts';
 import { MemberChoice } from '../../../src/nodes/api.ts';
@@ -48,7 +48,7 @@ export class SimGateway implements ApiDoor {
     const { clock, timers } = process;
     const place = network.join(name, process);
     this.#gateway = new Gateway({
-      ...{ clock, timers, metrics: gatewayMetrics(createRegistry()) },
+      ...{ clock, timers, metrics: gatewayMetrics(new Registry()) },
       members: new MemberChoice({ bus: place, clock, timers, zone }),
       outgoing: outgoingOf(place, timers),
     });

@@ -32,8 +32,6 @@ export interface CellGround extends CellEars {
   readonly network: SimNetwork;
   readonly nats: SimNats;
   readonly objects: Objects;
-  /** When each file was put into a store. */
-  readonly putMs: Map<string, number>;
   /** Where the backup is. */
   readonly backup: Objects;
   readonly random: Random;
@@ -43,8 +41,8 @@ export interface CellGround extends CellEars {
   readonly buckets: Buckets;
   /** The zone of the leader of the metadata. */
   leaderZone: string;
-  /** One in so many requests to the object store is refused; 0 for none. */
-  refusesOneIn: number;
+  /** One in so many requests to an object store is throttled, times out or is answered late; 0 for none. */
+  readonly storeFaults: { throttleOneIn: number; timeoutOneIn: number; lateOneIn: number };
   /** The set names the members whose disks are full, and has `nats` if the servers' are. */
   readonly full: Set<string>;
   /** The bug that is injected into all members. */
@@ -94,9 +92,8 @@ function newCell(
     nats: new SimNats({ isFenced }),
     objects: new InMemoryObjects(nodeDisk),
     backup: new InMemoryObjects(nodeDisk),
-    putMs: new Map(),
     leaderZone: 'a',
-    refusesOneIn: 0,
+    storeFaults: { throttleOneIn: 0, timeoutOneIn: 0, lateOneIn: 0 },
     full: new Set(),
   };
 }

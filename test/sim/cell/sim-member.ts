@@ -3,12 +3,13 @@
  * configuration, on simulated storage and a simulated platform (sim-platform.ts). Nothing is wired
  * here, so whatever a server does behind its HTTP listener, a simulated member does too.
  */
+
+import { Registry } from 'prom-client';
 import { Trail } from '../../../src/access/api.ts';
 import { KeptForBackup } from '../../../src/backup/api.ts';
 import { singleCell } from '../../../src/cells/api.ts';
 import { type Config, readConfig } from '../../../src/host/config/config.ts';
 import type { Logger } from '../../../src/host/logger.ts';
-import { createRegistry } from '../../../src/host/metrics.ts';
 import { nodeDisk } from '../../../src/host/node-disk.ts';
 import { Readiness } from '../../../src/operate/api.ts';
 import {
@@ -53,7 +54,7 @@ export async function openMember(context: MemberContext): Promise<SimMember> {
   const parts: Parts = {
     config: configOf(context),
     logger: loggerOf(ground, name),
-    registry: createRegistry(),
+    registry: new Registry(),
     readiness: new Readiness(),
     clock: process.longClock,
     certificates: { own: undefined, authorities: () => '' },

@@ -4,14 +4,20 @@
  *
  * Whatever a process sends takes time to arrive, and so does the answer. So an entry may be durable
  * whose owner has died, or hears only later that another one has taken over.
+ *
+ * Requests have unknown outcomes, as with the real servers. One about the metadata times out after
+ * 30 seconds, and an append to a WAL can fail. In both cases the request may have taken effect, may
+ * take effect later, or may never do so.
  */
 import type { KeptForBackup } from '../../../src/backup/api.ts';
 import type { LogIndex } from '../../../src/base/brand.ts';
 import { ServiceError } from '../../../src/base/errors.ts';
+import { NATS_SILENCE_MS_MAX } from '../../../src/base/limits/substrate.ts';
 import {
   type FollowedLogs,
   LogClosed,
   type LogEntry,
+  LogFailed,
   type LogFollower,
   LogIncomplete,
   LogTrimmed,
@@ -20,6 +26,7 @@ import {
   StaleWriter,
 } from '../../../src/substrate/log/api.ts';
 import type { GuardedLog } from '../../../src/substrate/metadata/api.ts';
+import { NatsSilent } from '../../../src/substrate/nats/api.ts';
 import type { CellGround } from './sim-ground.ts';
 import type { SimProcess } from './sim-process.ts';
 
@@ -28,6 +35,8 @@ const METADATA = 'metadata';
 const AGAIN_MS = 250;
 /** How often owners look whether their streams exist. */
 const LOOK_MS = 5000;
+/** A request that its sender has given up can still arrive within this time after a reconnect. */
+const STRAGGLER_MS_MAX = 3000;
 
 class Stream {
   /** When the stream vanished, by simulated time. */
@@ -73,11 +82,21 @@ class Stream {
   }
 }
 
+export interface RecordEvent {
+  readonly member: string;
+  readonly kind: string;
+  readonly stage: 'sent' | 'stored';
+}
+
 /** The servers, which outlive all members. */
 export class SimNats {
   readonly #streams = new Map<string, Stream>();
   /** Whether a log refuses the entries of earlier owners. */
   readonly isFenced: boolean;
+  /** Called with each metadata record when a member sends it, and again when it is stored. */
+  onRecord: ((event: RecordEvent) => void) | undefined;
+  /** The number of coming WAL appends that fail with an unknown outcome. */
+  failingAppends = 0;
 
   constructor({ isFenced }: { readonly isFenced: boolean }) {
     this.isFenced = isFenced;
@@ -164,6 +183,44 @@ export class NatsClient implements FollowedLogs {
     });
   }
 
+  /** Like ask(), but throws NatsSilent if there is no response in time. */
+  askOrTimeOut<T>(what: string, work: () => T, stream: Stream): Promise<T> {
+    return new Promise((resolve, reject) => {
+      let hasTimedOut = false;
+      const cancel = this.#options.process.timers.after(NATS_SILENCE_MS_MAX, () => {
+        hasTimedOut = true;
+        reject(new NatsSilent(what, undefined));
+      });
+      const arrive = (): T | undefined => (hasTimedOut ? void this.#lateOrNever(work) : work());
+      this.ask(arrive, stream)
+        .finally(cancel)
+        .then((result) => resolve(result as T), reject);
+    });
+  }
+
+  /** Decides whether the next append to a WAL fails. If so, `store` runs now, later or never. */
+  failsAppend(store: () => void): boolean {
+    const { nats, random } = this.#options.ground;
+    if (nats.failingAppends === 0) return false;
+    nats.failingAppends -= 1;
+    if (random.integer(3) === 0) store();
+    else this.#lateOrNever(store);
+    return true;
+  }
+
+  #lateOrNever(work: () => unknown): void {
+    const { random, time } = this.#options.ground;
+    if (random.integer(3) === 0) return;
+    time.after(random.integer(2) * random.integer(STRAGGLER_MS_MAX), work);
+  }
+
+  onRecord(record: Uint8Array, stage: RecordEvent['stage']): void {
+    const { ground, name: member } = this.#options;
+    if (ground.nats.onRecord === undefined) return;
+    const [, kind = ''] = /"kind":"([\w-]+)"/.exec(Buffer.from(record).toString()) ?? [];
+    ground.nats.onRecord({ member, kind, stage });
+  }
+
   /** Lets entries go that the backup does not need either. */
   trim(name: string, stream: Stream, upTo: number): void {
     const keptFrom = this.#options.kept?.keptFrom(name) ?? Number.POSITIVE_INFINITY;
@@ -176,7 +233,8 @@ export class NatsClient implements FollowedLogs {
     });
     if (isWanted?.() === false) throw new StaleWriter('the log is not wanted any more');
     const stream = this.#options.ground.nats.stream(name);
-    const { owner, end } = await this.ask(
+    const { owner, end } = await this.askOrTimeOut(
+      `take over ${name}`,
       () => ({ owner: ++stream.owner, end: stream.end }),
       stream,
     );
@@ -194,28 +252,75 @@ export class NatsClient implements FollowedLogs {
 
   async openMetadata(): Promise<GuardedLog> {
     const stream = await this.ask(() => this.#options.ground.nats.stream(METADATA));
-    const follower = new Follower(this, stream);
-    const ask = <T>(work: () => T): Promise<T> => this.ask(work, stream);
-    return {
-      get first() {
-        return stream.first as LogIndex;
-      },
-      appendAt: (expected, payload) =>
-        ask(() => {
-          if (stream.end !== expected) return 'conflict';
-          stream.push(new Uint8Array(payload));
-          return 'appended';
-        }),
-      async *read(from) {
-        yield* await ask(() => between(stream, from, stream.end));
-      },
-      catchUp: () => ask(() => {}),
-      async *follow() {
-        for await (const { index } of follower.entries(stream.end as LogIndex)) yield index + 1;
-      },
-      trim: (upTo) => ask(() => this.trim(METADATA, stream, upTo)),
-      close: () => follower.close(),
-    };
+    const log = new MetadataStream(this, stream);
+    await log.catchUp();
+    return log;
+  }
+}
+
+/** The metadata log, which behaves like src/substrate/metadata/guarded-stream.ts. */
+class MetadataStream implements GuardedLog {
+  readonly isShared = true;
+  readonly #client: NatsClient;
+  readonly #stream: Stream;
+  readonly #follower: Follower;
+  /** The end of the log as far as this process has read it. */
+  #end = 0;
+
+  constructor(client: NatsClient, stream: Stream) {
+    this.#client = client;
+    this.#stream = stream;
+    this.#follower = new Follower(client, stream);
+  }
+
+  get first(): LogIndex {
+    return this.#stream.first as LogIndex;
+  }
+
+  async appendAt(expected: LogIndex, payload: Uint8Array): Promise<'appended' | 'conflict'> {
+    if (expected < this.#end) return 'conflict';
+    const record = new Uint8Array(payload);
+    this.#client.onRecord(record, 'sent');
+    return await this.#request('append to the metadata', () => {
+      if (this.#stream.end !== expected) return 'conflict';
+      this.#stream.push(record);
+      this.#client.onRecord(record, 'stored');
+      return 'appended';
+    });
+  }
+
+  async *read(from: LogIndex): AsyncGenerator<LogEntry> {
+    yield* between(this.#stream, from, this.#end);
+  }
+
+  catchUp(): Promise<void> {
+    return this.#request('describe the metadata', () => {});
+  }
+
+  async *follow(): AsyncGenerator<number> {
+    for await (const { index } of this.#follower.entries(this.#end as LogIndex)) {
+      this.#end = Math.max(this.#end, index + 1);
+      yield this.#end;
+    }
+  }
+
+  trim(upTo: LogIndex): Promise<void> {
+    return this.#request('trim the metadata', () => {
+      this.#client.trim(METADATA, this.#stream, upTo);
+    });
+  }
+
+  close(): Promise<void> {
+    return this.#follower.close();
+  }
+
+  /** Each response also tells the process about the records before it. */
+  async #request<T>(what: string, work: () => T): Promise<T> {
+    const stream = this.#stream;
+    const withEnd = () => ({ result: work(), end: stream.end });
+    const { result, end } = await this.#client.askOrTimeOut(what, withEnd, stream);
+    this.#end = Math.max(this.#end, end);
+    return result;
   }
 }
 
@@ -284,7 +389,8 @@ class OwnedLog implements SharedLog {
         for (const { entry } of group) this.#stream.push(entry);
         return undefined;
       };
-      const refusal = await this.#client.ask(store, this.#stream).catch((error: Error) => error);
+      const send = () => (this.#client.failsAppend(store) ? failed() : store());
+      const refusal = await this.#client.ask(send, this.#stream).catch((error: Error) => error);
       // Another owner may have come while the answer was on its way.
       this.#refusal = refusal ?? (this.#isOurs ? undefined : stale());
       if (this.#refusal !== undefined) {
@@ -301,6 +407,7 @@ class OwnedLog implements SharedLog {
   }
 
   async confirm(): Promise<void> {
+    if (this.#refusal !== undefined) throw this.#refusal;
     const isOurs = await this.#client.ask(() => this.#isOurs, this.#stream);
     if (!isOurs) throw stale();
   }
@@ -380,4 +487,5 @@ function settled<T>(work: () => T): { readonly value: T } | { readonly error: un
 
 const gone = () => new LogIncomplete('of rows', 'its NATS streams are gone');
 const full = () => new ServiceError('ThrottlingException', 'The NATS servers have no room.');
+const failed = () => new LogFailed('the log could not be written: timeout');
 const stale = () => new StaleWriter('the log has another owner');

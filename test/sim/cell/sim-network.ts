@@ -46,6 +46,7 @@ export class SimNetwork {
   readonly #random: Random;
   readonly #places = new Map<string, Place>();
   readonly #cuts = new Set<string>();
+  readonly #severed = new Set<string>();
   /** One in so many heartbeats is lost, and as many come twice, or late; 0 for none. */
   lostOneIn = 0;
   /**
@@ -65,6 +66,12 @@ export class SimNetwork {
     this.#cuts.add(pair(one, other));
   }
 
+  /** Cuts a connection until the returned function is called. heal() does not restore it. */
+  sever(one: string, other: string): () => void {
+    this.#severed.add(pair(one, other));
+    return () => this.#severed.delete(pair(one, other));
+  }
+
   /** All connections are there, and quick. */
   heal(): void {
     this.#cuts.clear();
@@ -72,7 +79,7 @@ export class SimNetwork {
   }
 
   isCut(one: string, other: string): boolean {
-    return this.#cuts.has(pair(one, other));
+    return this.#cuts.has(pair(one, other)) || this.#severed.has(pair(one, other));
   }
 
   slow(place: string, ms: number): void {

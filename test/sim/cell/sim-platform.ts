@@ -16,6 +16,9 @@ import type { SimPlace } from './sim-network.ts';
 import type { SimProcess } from './sim-process.ts';
 import { StoreClient } from './sim-store.ts';
 
+/** Writing an object takes up to this long, so that other work can overtake it. */
+const SEAL_MS_MAX = 200;
+
 export interface MemberContext {
   readonly ground: CellGround;
   readonly name: string;
@@ -74,6 +77,7 @@ function objectWriter(context: MemberContext, memory: MemoryStore): ObjectWriter
   return {
     async seal(order) {
       const result = await context.process.hear(time.during(() => sealer.seal(order)));
+      await context.process.timers.sleep(context.ground.random.integer(SEAL_MS_MAX));
       const drafts = result.written.map(({ draft }) => draft);
       checkRoom(context, drafts);
       return result;

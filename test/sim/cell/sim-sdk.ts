@@ -30,6 +30,20 @@ export interface Called {
 }
 
 export type Row = readonly string[];
+/** The values of a row by column name, without those that are NULL. */
+export type NamedRow = Readonly<Record<string, string>>;
+
+interface PageOptions {
+  readonly rowsMax?: number;
+  /** The pause between two pages. */
+  readonly restMs?: number;
+}
+
+interface Page {
+  readonly Rows: readonly { readonly Data: readonly { readonly ScalarValue?: string }[] }[];
+  readonly ColumnInfo: readonly { readonly Name: string }[];
+  readonly NextToken?: string;
+}
 
 export class SimError extends Error {
   readonly detail: Readonly<Record<string, unknown>>;
@@ -69,7 +83,7 @@ export class SimSdk {
   }
 
   /** Sends a request until it is answered, however long faults last. Throws SimError. */
-  async call(name: string, request: object): Promise<Called> {
+  async call(name: string, request: object, mayRetry = () => true): Promise<Called> {
     const { time, random, tell } = this.#options;
     const startMs = time.nowMs;
     for (let tries = 1; ; tries++) {
@@ -86,6 +100,7 @@ export class SimSdk {
         if (!RETRIED.test(message) || LOST_PAGE.test(message)) throw error;
         tell(`${name} fails, and is sent again: ${message}`);
         await time.sleep(100 + random.integer(500));
+        if (!mayRetry()) throw new Error(`${name} can no longer be repeated`);
       }
     }
   }
@@ -95,30 +110,65 @@ export class SimSdk {
     return `${++this.#calls}`.padStart(32, '0');
   }
 
-  /** Reads the whole result, page by page, and begins anew when a page is lost. */
-  async query(sql: string, { rowsMax = 1000, restMs = 0 } = {}): Promise<readonly Row[]> {
+  /**
+   * Executes a statement that returns one row. It is not retried once hours have passed, because
+   * members remember its token only for an hour.
+   */
+  async execute(
+    sql: string,
+    token: string,
+  ): Promise<{ readonly result: NamedRow; readonly isClean: boolean }> {
+    const { leaptMs } = this;
+    const request = { QueryString: sql, ClientToken: token };
+    let isClean = true;
+    for (let next = {}; ; ) {
+      const called = await this.call(
+        'Query',
+        { ...request, ...next },
+        () => this.leaptMs === leaptMs,
+      );
+      const page = called.answer as unknown as Page;
+      isClean &&= called.isClean;
+      // A retry that has found the effect of the first attempt has no rows.
+      if (page.Rows === undefined) return { result: {}, isClean };
+      const [result] = namedRowsOf(page);
+      if (result !== undefined) return { result, isClean };
+      next = { NextToken: page.NextToken };
+    }
+  }
+
+  /** Reads the whole result, page by page, and starts again when a page is lost. */
+  async query(sql: string, options: PageOptions = {}): Promise<readonly Row[]> {
+    const rows = (await this.#allPages(sql, options)).flatMap((page) => page.Rows);
+    return rows.map(({ Data }) => Data.map(({ ScalarValue }) => ScalarValue as string));
+  }
+
+  async queryNamed(sql: string): Promise<readonly NamedRow[]> {
+    return (await this.#allPages(sql, {})).flatMap(namedRowsOf);
+  }
+
+  async #allPages(
+    sql: string,
+    { rowsMax = 1000, restMs = 0 }: PageOptions,
+  ): Promise<readonly Page[]> {
     for (;;) {
       try {
         return await this.#pages({ QueryString: sql, MaxRows: rowsMax }, restMs);
       } catch (error) {
         if (!LOST_PAGE.test((error as Error).message)) throw error;
-        this.tell(`a query begins anew: ${(error as Error).message}`);
+        this.tell(`a query starts again: ${(error as Error).message}`);
       }
     }
   }
 
-  async #pages(request: object, restMs: number): Promise<readonly Row[]> {
-    const rows: Row[] = [];
+  async #pages(request: object, restMs: number): Promise<readonly Page[]> {
+    const pages: Page[] = [];
     const call = { ...request, ClientToken: this.newToken() };
     for (let next = {}; ; ) {
-      const { answer } = await this.call('Query', { ...call, ...next });
-      const { Rows, NextToken } = answer as {
-        readonly Rows: readonly { readonly Data: readonly { readonly ScalarValue: string }[] }[];
-        readonly NextToken?: string;
-      };
-      rows.push(...Rows.map(({ Data }) => Data.map(({ ScalarValue }) => ScalarValue)));
-      if (NextToken === undefined) return rows;
-      next = { NextToken };
+      const page = (await this.call('Query', { ...call, ...next })).answer as unknown as Page;
+      pages.push(page);
+      if (page.NextToken === undefined) return pages;
+      next = { NextToken: page.NextToken };
       await this.sleep(restMs);
     }
   }
@@ -132,10 +182,18 @@ export class SimSdk {
       gone.abort();
       throw new Error(`ServiceUnavailable: no answer by ${door.name}`);
     });
-    const asked = door.ask(name, Buffer.from(JSON.stringify(request)), gone.signal);
+    const bytes = request instanceof Buffer ? request : Buffer.from(JSON.stringify(request));
+    const asked = door.ask(name, bytes, gone.signal);
     const { status, body } = await Promise.race([asked, late]);
     const answer = JSON.parse(body) as Called['answer'];
     if (status !== 200) throw new SimError(answer);
     return answer;
   }
+}
+
+function namedRowsOf({ Rows, ColumnInfo }: Page): readonly NamedRow[] {
+  return Rows.map(({ Data }) => {
+    const entries = Data.map(({ ScalarValue }, at) => [ColumnInfo[at]!.Name, ScalarValue]);
+    return Object.fromEntries(entries.filter(([, value]) => value !== undefined));
+  });
 }

@@ -1,7 +1,11 @@
 /**
- * The object store of a simulated cell as one member sees it. It is slow, and can refuse requests
- * for a while.
+ * The object store of a simulated cell as one member sees it. It can be slow, throttle requests and
+ * respond late. An upload or a delete can also time out, and has then taken effect, takes effect
+ * later, or never does.
  */
+
+import { readWhole } from '../../../src/host/disk.ts';
+import { nodeDisk } from '../../../src/host/node-disk.ts';
 import type { Objects, PutOutcome } from '../../../src/substrate/objects/api.ts';
 import { checkRoom } from './sim-disk.ts';
 import type { CellGround } from './sim-ground.ts';
@@ -18,6 +22,8 @@ export interface StoreClientOptions {
 
 /** Clients of S3 repeat a request so often before they give up. */
 const TRIES_MAX = 3;
+/** Timeouts, late responses and requests that take effect late all take up to this long. */
+const DELAY_MS_MAX = 6000;
 
 export class StoreClient implements Objects {
   readonly #options: StoreClientOptions;
@@ -27,13 +33,13 @@ export class StoreClient implements Objects {
   }
 
   putIfAbsent(key: string, body: Uint8Array): Promise<PutOutcome> {
-    return this.#ask(({ objects }) => objects.putIfAbsent(key, body));
+    return this.#write(({ objects }) => objects.putIfAbsent(key, body));
   }
 
-  putFileIfAbsent(key: string, path: string): Promise<PutOutcome> {
-    const { putMs, time } = this.#options.ground;
-    putMs.set(key, time.dayMs);
-    return this.#ask(({ objects }) => objects.putFileIfAbsent(key, path));
+  async putFileIfAbsent(key: string, path: string): Promise<PutOutcome> {
+    const outcome = await this.putIfAbsent(key, await readWhole(nodeDisk, path));
+    await nodeDisk.remove(path);
+    return outcome;
   }
 
   get(key: string): Promise<Uint8Array | undefined> {
@@ -61,11 +67,27 @@ export class StoreClient implements Objects {
   }
 
   delete(key: string): Promise<void> {
-    return this.#ask(({ objects }) => objects.delete(key));
+    return this.#write(({ objects }) => objects.delete(key));
   }
 
   localPath(): undefined {
     return undefined;
+  }
+
+  async #write<T>(work: (options: StoreClientOptions) => Promise<T>): Promise<T> {
+    const { ground, process } = this.#options;
+    const { random, time, storeFaults } = ground;
+    const happens = (oneIn: number): boolean => oneIn > 0 && random.integer(oneIn) === 0;
+    if (!process.isAlive || !happens(storeFaults.timeoutOneIn)) {
+      const result = await this.#ask(work);
+      if (happens(storeFaults.lateOneIn)) await process.timers.sleep(random.integer(DELAY_MS_MAX));
+      return result;
+    }
+    const timeoutMs = random.integer(DELAY_MS_MAX);
+    const effectMs = [0, timeoutMs + random.integer(DELAY_MS_MAX), undefined][random.integer(3)];
+    if (effectMs !== undefined) time.after(effectMs, () => void work(this.#options));
+    await process.timers.sleep(timeoutMs);
+    throw new Error('the request to the object store timed out');
   }
 
   async #ask<T>(work: (options: StoreClientOptions) => Promise<T>): Promise<T> {
@@ -85,7 +107,7 @@ export class StoreClient implements Objects {
   }
 
   #isRefused(): boolean {
-    const { refusesOneIn, random } = this.#options.ground;
-    return refusesOneIn > 0 && random.integer(refusesOneIn) === 0;
+    const { storeFaults, random } = this.#options.ground;
+    return storeFaults.throttleOneIn > 0 && random.integer(storeFaults.throttleOneIn) === 0;
   }
 }

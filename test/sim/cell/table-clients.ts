@@ -25,13 +25,18 @@ interface SentRow {
   acknowledged: number;
 }
 
+interface Filter {
+  readonly host?: string;
+  readonly sinceMs?: number;
+}
+
 interface Expected {
   readonly version: number;
   readonly timeMs: number;
 }
 
 export class TableClients {
-  readonly faults: string[] = [];
+  readonly violations: string[] = [];
   rowsCompared = 0;
   #sdk: SimSdk;
   /** Rows by host and time. */
@@ -87,7 +92,7 @@ export class TableClients {
       if (reason === undefined) row.acknowledged = Math.max(row.acknowledged, version);
       // A record that a newer version has beaten tells that this newer one is stored.
       else if (!/version/.test(reason) && !this.#isNearlyExpired(row)) {
-        this.faults.push(`${key} is rejected: ${reason}`);
+        this.violations.push(`${key} is rejected: ${reason}`);
       }
     }
   }
@@ -104,48 +109,60 @@ export class TableClients {
       if (chosen !== undefined) return chosen[0];
     }
     const isLate = random.integer(10) === 0;
-    const agoMs = random.integer(isLate ? KEPT_MS - 2 * CLOCKS_DIFFER_MS : HOUR_MS);
+    // Current rows are newer than all others, so they belong above the latest cut of a tile.
+    const recentMs = random.integer(4) === 0 ? 1 : HOUR_MS;
+    const agoMs = random.integer(isLate ? KEPT_MS - 2 * CLOCKS_DIFFER_MS : recentMs);
     return `h${random.integer(HOSTS)} ${Math.floor((nowMs - agoMs) / 1000) * 1000}`;
   }
 
   async ask(): Promise<void> {
     const { random } = this.#sdk;
-    const kind = random.integer(5);
+    const kind = random.integer(6);
     if (kind === 0) await this.#count();
     else if (kind === 1) await this.#group();
     else if (kind === 2) await this.readAll();
-    else if (kind === 3) await this.#read('', { rowsMax: 200, restMs: random.integer(8000) });
-    else await this.#read(` WHERE host = 'h${random.integer(HOSTS)}'`);
+    else if (kind === 3) await this.#read({}, { rowsMax: 200, restMs: random.integer(8000) });
+    else if (kind === 4) await this.readRecent();
+    else await this.#read({ host: `h${random.integer(HOSTS)}` });
+  }
+
+  /** Reads by time, which misses rows that are stored in the wrong tile. */
+  readRecent(): Promise<void> {
+    return this.#read({ sinceMs: this.#sdk.nowMs - this.#sdk.random.integer(40_000) });
   }
 
   readAll(): Promise<void> {
-    return this.#read('');
+    return this.#read({});
   }
 
-  async #read(where: string, pages = {}): Promise<void> {
+  async #read({ host, sinceMs = 0 }: Filter, pages = {}): Promise<void> {
+    const conditions = [
+      ...(host === undefined ? [] : [`host = '${host}'`]),
+      ...(sinceMs === 0 ? [] : [`time >= from_milliseconds(${sinceMs})`]),
+    ];
+    const where = conditions.length === 0 ? '' : ` WHERE ${conditions.join(' AND ')}`;
     const before = this.#acknowledged();
     const startMs = this.#sdk.nowMs;
     const sql = `SELECT host, to_milliseconds(time) AS t, measure_value::bigint AS v FROM sim.cell${where}`;
     const found = new Map<string, number>();
-    for (const [host, time, value] of await this.#sdk.query(sql, pages)) {
-      const key = `${host} ${time}`;
-      if (found.has(key)) this.faults.push(`${key} is there twice, by ${sql}`);
+    for (const [series, time, value] of await this.#sdk.query(sql, pages)) {
+      const key = `${series} ${time}`;
+      if (found.has(key)) this.violations.push(`${key} is there twice, by ${sql}`);
       found.set(key, Number(value));
       if (!this.#rows.get(key)?.sent.has(Number(value))) {
-        this.faults.push(`${key} has ${value}, which nobody has sent, by ${sql}`);
+        this.violations.push(`${key} has ${value}, which nobody has sent, by ${sql}`);
       }
       if (Number(time) < startMs - KEPT_MS - CLOCKS_DIFFER_MS) {
-        this.faults.push(`${key} is there, which has expired, by ${sql}`);
+        this.violations.push(`${key} is there, which has expired, by ${sql}`);
       }
     }
-    const host = /'(.*)'/.exec(where)?.[1];
     for (const [key, row] of before) {
       if (host !== undefined && !key.startsWith(`${host} `)) continue;
-      if (this.#isNearlyExpired(row)) continue;
+      if (row.timeMs < sinceMs || this.#isNearlyExpired(row)) continue;
       this.rowsCompared += 1;
       const value = found.get(key) ?? 0;
       if (value < row.version) {
-        this.faults.push(`${key} has ${value}, not ${row.version}, by ${sql}`);
+        this.violations.push(`${key} has ${value}, not ${row.version}, by ${sql}`);
       }
     }
   }
@@ -158,7 +175,7 @@ export class TableClients {
     const oldestMs = startMs - KEPT_MS - CLOCKS_DIFFER_MS;
     const most = [...this.#rows.values()].filter(({ timeMs }) => timeMs >= oldestMs).length;
     if (Number(count) >= least && Number(count) <= most) return;
-    this.faults.push(`${count} rows are counted, not ${least} to ${most}`);
+    this.violations.push(`${count} rows are counted, not ${least} to ${most}`);
   }
 
   async #group(): Promise<void> {
@@ -171,7 +188,7 @@ export class TableClients {
     const rows = await this.#sdk.query(sql);
     const found = new Map(rows.map(([host = '', value]) => [host, Number(value)]));
     const isWhole = rows.length === found.size;
-    if (!isWhole) this.faults.push(`a group is there twice, by ${sql}`);
+    if (!isWhole) this.violations.push(`a group is there twice, by ${sql}`);
     for (const [host, version] of newest) {
       const isKept = [...this.#rows].some(
         ([key, row]) =>
@@ -179,7 +196,7 @@ export class TableClients {
       );
       const value = found.get(host) ?? 0;
       if (isKept && value < version) {
-        this.faults.push(`${host} has at most ${value}, not ${version}, by ${sql}`);
+        this.violations.push(`${host} has at most ${value}, not ${version}, by ${sql}`);
       }
     }
   }

@@ -1,0 +1,255 @@
+/**
+ * One random run of a whole cell: members and gateways in three zones, clients, and faults at any
+ * moment. All of it follows from one seed.
+ *
+ *   steps: clients act, and a fault may begin ─► the faults end ─► all rows are checked
+ *                                                                    └─► again in a restored backup
+ *
+ * Each client knows what it may expect of a response, and reports a violation when it gets
+ * something else. When the faults have ended, every member serves again within RECOVERY_MS_MAX.
+ */
+import './at-once.ts';
+import type { Random } from '../../../src/host/random.ts';
+import { LogTrimmed } from '../../../src/substrate/log/api.ts';
+import { seededRandom } from '../../support/seeded-random.ts';
+import { CellFaults } from './cell-faults.ts';
+import { DroppedTable } from './dropped-table.ts';
+import type { BugName } from './injected-bugs.ts';
+import { MutationWorkload } from './mutation-workload.ts';
+import { ScheduleWatcher } from './schedule-watcher.ts';
+import { RECOVERY_MS_MAX, SimCell } from './sim-cell.ts';
+import { besides, type CellGround, leaveGround, newGround } from './sim-ground.ts';
+import { restoreInto } from './sim-restore.ts';
+import { SimSdk } from './sim-sdk.ts';
+import { ERASED_MESSAGE, StoreAuditor } from './store-auditor.ts';
+import { TableClients } from './table-clients.ts';
+
+const STEP_MS = 1500;
+/** After this time without faults the backup has everything. */
+const BACKED_UP_MS = 12_000;
+/** Errors in a member's log that no fault can excuse. */
+const FORBIDDEN_ERRORS =
+  /objects of tiles are missing|does not apply and was skipped|so the backup lacks it|malformed entry/;
+
+export interface CellReport {
+  /** How often each kind of fault was chosen. */
+  readonly happened: Record<string, number>;
+  /** Time with its events, and hours in which nothing happened. */
+  readonly simulatedMs: number;
+  readonly leaptMs: number;
+  readonly rowsCompared: number;
+  readonly statements: number;
+  readonly erasures: number;
+  readonly runs: number;
+  readonly tables: number;
+}
+
+export interface CellRunOptions {
+  readonly seed: number;
+  readonly steps: number;
+  readonly bug?: BugName | undefined;
+  /** The kinds of faults that may happen; all if absent. */
+  readonly faults?: readonly string[] | undefined;
+  /** With false the shared table is left alone, which makes a run several times cheaper. */
+  readonly mutates?: boolean | undefined;
+  /** Receives the event trace, line by line. */
+  readonly tell?: (line: string) => void;
+}
+
+/** Rejects with the violations that were found first. */
+export async function runCell(options: CellRunOptions): Promise<CellReport> {
+  let run: CellRun | undefined;
+  const ground = await newGround({
+    ...options,
+    log: (member, level, what, text) => run?.onLog({ member, level, what, text }),
+    notify: (member, notification) => run?.schedule.hear(member, notification),
+  });
+  try {
+    run = new CellRun(ground, options);
+    return await run.run();
+  } finally {
+    await leaveGround(ground);
+  }
+}
+
+interface LogLine {
+  readonly member: string;
+  readonly level: string;
+  readonly what: unknown;
+  readonly text: string | undefined;
+}
+
+class CellRun {
+  readonly schedule: ScheduleWatcher;
+  readonly #options: CellRunOptions;
+  readonly #ground: CellGround;
+  readonly #random: Random;
+  readonly #cell: SimCell;
+  readonly #table: TableClients;
+  readonly #mutations: MutationWorkload;
+  readonly #dropped: DroppedTable;
+  readonly #auditor: StoreAuditor;
+  readonly #violations: string[] = [];
+  #phase = 'in the original cell';
+
+  constructor(ground: CellGround, options: CellRunOptions) {
+    this.#options = options;
+    this.#ground = ground;
+    this.#random = seededRandom(options.seed);
+    this.#cell = new SimCell(ground, this.#tell);
+    this.#auditor = new StoreAuditor(this.#cell);
+    const sdk = this.#sdkOf(this.#cell);
+    this.#table = new TableClients(sdk);
+    this.#mutations = new MutationWorkload(sdk, (host) => this.#auditor.onErased(host));
+    this.#dropped = new DroppedTable(sdk);
+    this.schedule = new ScheduleWatcher(sdk);
+  }
+
+  readonly #tell = (line: string): void => {
+    const atS = this.#ground.time.nowMs / 1000;
+    this.#options.tell?.(`${atS.toFixed(3).padStart(9)} s  ${line}`);
+  };
+
+  get #clients() {
+    return [this.#table, this.#mutations, this.#dropped, this.schedule];
+  }
+
+  onLog({ member, level, what, text = '' }: LogLine): void {
+    const fields = typeof what === 'string' ? what : JSON.stringify(what, errorText);
+    this.#tell(`${member} ${level}: ${text} ${fields}`);
+    // A member that was cut off during an erasure finds the metadata log truncated, and restarts.
+    const isBehind = Object.values(what ?? {}).some((value) => value instanceof LogTrimmed);
+    if ((level === 'fatal' && !isBehind) || FORBIDDEN_ERRORS.test(text + fields)) {
+      this.#violations.push(`${member}: ${text} ${fields}`);
+    }
+    if (text === ERASED_MESSAGE) this.#inBackground(this.#auditor.onErasureLogged(member));
+  }
+
+  async run(): Promise<CellReport> {
+    try {
+      return await this.#run();
+    } catch (error) {
+      // A violation explains more than the timeout that may follow from it.
+      this.#check();
+      throw error;
+    }
+  }
+
+  async #run(): Promise<CellReport> {
+    const { time } = this.#ground;
+    const faults = new CellFaults(this.#cell, this.#random, this.#options.faults);
+    await this.#cell.settle();
+    for (const client of this.#clients) await this.#within(client.begin());
+    for (let step = 1; step <= this.#options.steps; step++) {
+      this.#startClients();
+      time.after(this.#random.integer(STEP_MS), () => this.#tell(faults.happen()));
+      await this.#within(time.sleep(STEP_MS));
+      this.#auditor.checkPlacement();
+      await this.#auditor.checkReferences();
+      this.#check();
+    }
+    faults.end();
+    this.#tell('the faults end');
+    await this.#cell.settle();
+    await this.#readAll();
+    await this.#awaitErasures();
+    await this.#restore();
+    return {
+      happened: faults.happened,
+      simulatedMs: time.nowMs,
+      leaptMs: time.leaptMs,
+      rowsCompared: this.#table.rowsCompared,
+      statements: this.#mutations.statements,
+      erasures: this.#auditor.erasuresVerified,
+      runs: this.schedule.runs,
+      tables: this.#dropped.lives,
+    };
+  }
+
+  async #readAll(): Promise<void> {
+    await this.#within(Promise.all([this.#mutations.settled(), this.#dropped.settled()]));
+    await this.#within(this.#ground.time.sleep(STEP_MS));
+    this.#auditor.checkPlacement();
+    await this.#auditor.checkReferences();
+    await this.#within(this.#table.readAll());
+    await this.#within(this.#table.readRecent());
+    await this.#within(this.#mutations.check());
+    await this.#within(this.#dropped.check());
+    // A scheduled run that has failed is retried after half a minute, and the next ones follow it.
+    await this.#ground.time.until(this.schedule.check(), 2 * RECOVERY_MS_MAX);
+    this.#check();
+  }
+
+  async #awaitErasures(): Promise<void> {
+    const { time } = this.#ground;
+    const untilMs = time.nowMs + 2 * RECOVERY_MS_MAX;
+    while (this.#auditor.pendingErasure !== undefined && time.nowMs < untilMs) {
+      await this.#within(time.sleep(STEP_MS));
+    }
+    const { pendingErasure } = this.#auditor;
+    if (pendingErasure) this.#violations.push(`an erasure is never completed: ${pendingErasure}`);
+    this.#check();
+  }
+
+  async #restore(): Promise<void> {
+    await this.#within(this.#ground.time.sleep(BACKED_UP_MS));
+    this.#cell.end();
+    const ground = besides(this.#ground, this.#options.seed + 4);
+    const { entries, objects } = await this.#within(restoreInto(ground));
+    this.#tell(`another cell begins with a backup of ${entries} entries and ${objects} objects`);
+    const cell = new SimCell(ground, this.#tell);
+    try {
+      await cell.settle();
+      const sdk = this.#sdkOf(cell);
+      for (const client of this.#clients) client.moveTo(sdk);
+      this.#phase = 'after a restore';
+      await this.#readAll();
+    } finally {
+      cell.end();
+    }
+  }
+
+  #sdkOf(cell: SimCell): SimSdk {
+    const random = seededRandom(this.#options.seed + 3);
+    const door = () => cell.doorFor(random);
+    return new SimSdk({ time: this.#ground.time, random, door, tell: this.#tell });
+  }
+
+  #check(): void {
+    const reported = [...this.#clients, this.#auditor].flatMap(({ violations }) => violations);
+    const all = [...this.#violations, ...reported];
+    if (all.length === 0) return;
+    const when = `seed ${this.#options.seed}, ${this.#ground.time.nowMs} ms, ${this.#phase}`;
+    throw new Error(`${when}: ${all.join('\n')}`);
+  }
+
+  /** Clients act at random moments of a step, so that faults begin in the middle of their work. */
+  #startClients(): void {
+    const acts = [
+      ...Array.from({ length: this.#random.integer(8) }, () => () => this.#table.write()),
+      ...Array.from({ length: this.#random.integer(4) }, () => () => this.#table.ask()),
+      ...(this.#options.mutates === false ? [] : [() => this.#mutations.burst()]),
+      ...(this.#random.integer(3) === 0 ? [() => this.#dropped.act()] : []),
+    ];
+    for (const act of acts) {
+      this.#ground.time.after(this.#random.integer(STEP_MS), () => this.#inBackground(act()));
+    }
+  }
+
+  #inBackground(work: Promise<void>): void {
+    work.catch((error: unknown) => this.#violations.push(`a client gives up: ${textOf(error)}`));
+  }
+
+  #within<T>(work: Promise<T>): Promise<T> {
+    return this.#ground.time.until(work, RECOVERY_MS_MAX);
+  }
+}
+
+function textOf(error: unknown): string {
+  return error instanceof Error ? (error.stack ?? error.message) : String(error);
+}
+
+function errorText(_: string, value: unknown): unknown {
+  if (typeof value === 'bigint') return String(value);
+  return value instanceof Error ? `${value.name}: ${value.message}` : value;
+}
