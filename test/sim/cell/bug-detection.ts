@@ -54,10 +54,10 @@ const DETECTIONS: Readonly<Record<BugName, Detection>> = {
   'replica-skips-entry': { steps: 30, faults: [PAUSE, CUT], violation: LOST_ROWS },
   'no-read-barrier': { steps: 20, faults: [PAUSE], violation: LOST_ROWS },
   'metadata-overtrimmed': {
-    steps: 10,
+    steps: 20,
     faults: [KILL],
     mutates: true,
-    violation: /does not start.*metadata|Table sim\.cell does not exist/,
+    violation: /does not start.*metadata/,
   },
   'metadata-conflict-ignored': { steps: 8, mutates: true, violation: /does not apply/ },
   'seal-drops-objects': {

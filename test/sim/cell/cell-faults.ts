@@ -221,7 +221,8 @@ export class CellFaults {
     }
     const trigger = triggers[this.#random.integer(triggers.length)]!;
     const moment = this.#random.integer(3) === 0 ? 'sent' : 'stored';
-    const isTotal = this.#random.integer(4) > 0;
+    // If only its author is cut off, a tile that is being cut just gets another owner.
+    const isTotal = this.#random.integer(4) > 0 || trigger === 'tile-cut';
     const forMs = NATS_SILENCE_MS_MAX + 1000 + this.#random.integer(OUTAGE_EXCESS_MS_MAX);
     nats.onRecord = ({ member, kind, stage }) => {
       if (stage !== moment || !kind.includes(trigger)) return;
