@@ -169,8 +169,8 @@ export class SeriesEditor {
   }
 
   /**
-   * Restores some deleted rows while they are sent again; in either order they end up with their new
-   * value. The UNDELETE leaves the oldest row out, so it takes the time to rewrite an object.
+   * Restores some deleted rows while they are sent again; in either order they end up with their
+   * new value. The UNDELETE leaves the oldest row out, so it takes the time to rewrite an object.
    */
   async #undeleteWhileResending(series: OpenSeries): Promise<void> {
     if (series.deleted.size < 2) await this.#delete(series);
