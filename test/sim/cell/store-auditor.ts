@@ -7,9 +7,11 @@
  *   - every erasure is completed once the faults have ended.
  */
 import { rmSync, writeFileSync } from 'node:fs';
+import { ALL_TIMES } from '../../../src/base/types.ts';
 import { storedObjects } from '../../../src/catalog/api.ts';
 import { readRows } from '../../../src/engine/api.ts';
-import { generationsOf } from '../../../src/tiles/api.ts';
+import type { MemoryStore } from '../../../src/memory/api.ts';
+import { generationsOf, type Tile } from '../../../src/tiles/api.ts';
 import type { SimCell } from './sim-cell.ts';
 
 export const ERASED_MESSAGE = 'permanently deleted rows are in no file any more';
@@ -84,8 +86,7 @@ export class StoreAuditor {
     for (const { name, stores } of this.#cell.members) {
       const { tables, tiles } = stores.catalog.state;
       for (const tile of [...tables.keys()].flatMap((table) => tiles.within(table))) {
-        const extents = generationsOf(tile).map((each) => stores.rows.memory.extentOf(each));
-        if (!extents.some((extent) => extent && extent.newest >= tile.rectangle.timeHi)) continue;
+        if (!hasRowsAbove(stores.rows.memory, tile)) continue;
         this.violations.push(`${name} has rows in tile ${tile.id} that are beyond its time range`);
       }
     }
@@ -102,4 +103,14 @@ export class StoreAuditor {
       this.violations.push(`the metadata names object ${key}, which is not in the store`);
     }
   }
+}
+
+/** Counts stored rows, as a generation's extent also covers writes that the log has refused. */
+function hasRowsAbove(memory: MemoryStore, tile: Tile): boolean {
+  const above = { ...ALL_TIMES, fromTime: tile.rectangle.timeHi };
+  return generationsOf(tile).some((generation) => {
+    const snapshot = memory.snapshot(generation, above);
+    snapshot.release();
+    return snapshot.statistics.rows > 0;
+  });
 }
