@@ -120,8 +120,8 @@ function Import({ survey }: { survey: DroppedFiles }) {
       <Apart apart={apart} />
       {questions.length === 0 && apart.value.isSettled && (
         <Sending
-          start={(around) => {
-            return importRows(target, around, rowsOf(survey, mapping, apart.value.dimension));
+          start={(controls) => {
+            return importRows(target, controls, rowsOf(survey, mapping, apart.value.dimension));
           }}
           show={() => {
             showNextFiles();
@@ -347,13 +347,13 @@ function Zone({ survey, mapping: { time }, hints }: ZoneProps) {
   );
 }
 
-interface Around {
+interface ImportControls {
   readonly signal: AbortSignal;
   readonly onDone: (rows: DoneRows) => void;
 }
 
 interface SendingProps {
-  readonly start: (around: Around) => Promise<FinishedImport>;
+  readonly start: (controls: ImportControls) => Promise<FinishedImport>;
   /** Leaves the dialog for the rows in the table. */
   readonly show: () => void;
   readonly rows: number;
@@ -443,7 +443,7 @@ function rowsOf({ store, files }: DroppedFiles, mapping?: Mapping, dimension?: s
 /** Makes database and table if they do not exist. */
 async function importRows(
   to: Parameters<typeof rowSender>[0],
-  { signal, onDone }: Around,
+  { signal, onDone }: ImportControls,
   batches: ReturnType<typeof importBatches>,
 ): Promise<FinishedImport> {
   const { database, table } = to;

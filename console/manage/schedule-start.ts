@@ -1,5 +1,5 @@
 /**
- * Makes a scheduled query of one that somebody has run: each run computes the latest whole bins,
+ * Turns a query into a scheduled query: each run computes the latest whole bins,
  * and its columns become time, dimensions and measures of a table beside the one that it reads.
  */
 import { tablesIn } from '../../src/query/edit/api.ts';

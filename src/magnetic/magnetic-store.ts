@@ -244,7 +244,7 @@ export class MagneticStore {
 
   /**
    * Sets aside what a former process has left: objects that no tile has and that this process has
-   * not put. Objects that are set aside but belong to a tile again are brought back. The
+   * not put. Objects that are set aside but belong to a tile again are restored. The
    * references are consulted again whenever an object is about to be deleted.
    */
   async collectGarbage(references: ObjectReferences): Promise<FoundObjects> {

@@ -48,7 +48,9 @@ export class SimGateway implements ApiDoor {
     const { clock, timers } = process;
     const place = network.join(name, process);
     this.#gateway = new Gateway({
-      ...{ clock, timers, metrics: gatewayMetrics(new Registry()) },
+      clock,
+      timers,
+      metrics: gatewayMetrics(new Registry()),
       members: new MemberChoice({ bus: place, clock, timers, zone }),
       outgoing: outgoingOf(place, timers),
     });

@@ -34,7 +34,11 @@ export async function restoreInto(ground: CellGround): Promise<Restored> {
   await nodeDisk.makeFolder(drafts);
   const log = await client.openMetadata();
   return await restore({
-    ...{ stored, moment, metadataLog: METADATA, disk: nodeDisk, random },
+    stored,
+    moment,
+    metadataLog: METADATA,
+    disk: nodeDisk,
+    random,
     into: {
       drafts,
       takeObject: (key, draft) => objects.putFileIfAbsent(key, draft),
