@@ -20,7 +20,7 @@ export default defineConfig({
         extends: true,
         test: {
           name: 'sim',
-          include: ['test/{sim,differential}/**/*.test.ts'],
+          include: ['test/{sim,differential,backup}/**/*.test.ts'],
           testTimeout: 120_000,
           maxWorkers,
         },

@@ -21,8 +21,8 @@ services:
     volumes: ["data:/data"]
     # The server divides it among its parts.
     mem_limit: 2g
-    # What has begun is answered first.
-    stop_grace_period: 30s
+    # Enough to finish running requests, and to wait for --backup-stop-timeout.
+    stop_grace_period: 40s
     cap_drop: [ALL]
     security_opt: ["no-new-privileges:true"]
     logging: { driver: local }

@@ -196,10 +196,10 @@ const BEHIND_MS_MAX = 60_000;
 
 const BACKUP_COLUMNS: readonly FactColumn<ShownRow>[] = [
   { head: 'Target', kind: 'name', cell: ([target]) => target },
-  { head: 'Every moment from', cell: ([, from]) => from && serverTimeText(from).slice(0, 19) },
+  { head: 'Restorable from', cell: ([, from]) => from && serverTimeText(from).slice(0, 19) },
   { head: 'Last change', cell: ([, , last]) => last && serverTimeText(last).slice(0, 19) },
   {
-    head: 'Behind',
+    head: 'Lag',
     kind: 'number',
     cell: ([, , , ms]) => (
       <span class={Number(ms) > BEHIND_MS_MAX ? 'fault' : ''}>
@@ -208,7 +208,7 @@ const BACKUP_COLUMNS: readonly FactColumn<ShownRow>[] = [
     ),
   },
   { head: 'Size', kind: 'number', cell: ([, , , , bytes]) => bytes && bytesText(Number(bytes)) },
-  { head: 'Proved', cell: ([, , , , , proved]) => proved && serverTimeText(proved).slice(0, 19) },
+  { head: 'Last verified', cell: ([, , , , , at]) => at && serverTimeText(at).slice(0, 19) },
 ];
 
 const QUERY_COLUMNS: readonly FactColumn<ShownRow>[] = [
@@ -233,14 +233,16 @@ function Members() {
   );
 }
 
-/** What can be brought back. Without a backup there is nothing to show here. */
+/** Shows what can be restored, and why the backup is failing. It is hidden without a backup. */
 function Backup() {
   const rows = useRows('SHOW BACKUPS', EVERY_MS);
   if (!Array.isArray(rows) || rows.length === 0) return null;
+  const error = rows[0]?.[8];
   return (
     <>
       <h2>Backup</h2>
       <FactTable rows={rows} keyOf={([target]) => `${target}`} columns={BACKUP_COLUMNS} />
+      {error && <p class="fault">{error}</p>}
     </>
   );
 }

@@ -3,8 +3,16 @@
 groups:
   - name: tessera
     rules:
+      # This matches the targets that have been a Tessera process within a week, whatever their job.
+      - alert: TesseraDown
+        expr: up == 0 and on (job, instance) max_over_time(tessera_process_start_time_seconds[7d])
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} is down, or cannot be scraped"
+          runbook: docs/guides/runbooks.md#server-down
       - alert: TesseraDiskFull
-        expr: increase(tessera_disk_short_total[10m]) > 0
+        expr: tessera_disk_full > 0 or increase(tessera_disk_short_total[10m]) > 0
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.instance }} refuses writes: its disk is almost full"
@@ -73,8 +81,15 @@ groups:
         for: 1m
         labels: { severity: warning }
         annotations:
-          summary: "The backup of {{ $labels.instance }} lacks what was written in the last minutes"
-          runbook: docs/guides/backup.md#when-the-backup-stops
+          summary: "The last five minutes of {{ $labels.instance }} cannot be restored from its backup"
+          runbook: docs/guides/runbooks.md#backup-failing
+      - alert: TesseraBackupFailing
+        expr: tessera_backup_failing > 0
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: "The backup of {{ $labels.instance }} is failing"
+          runbook: docs/guides/runbooks.md#backup-failing
       - alert: TesseraClockWrong
         expr: abs(tessera_cluster_clock_ahead_seconds) > 10 or tessera_clock_ahead_seconds > 0
         for: 1m

@@ -18,6 +18,7 @@ export const LIMIT_MODULES = [
   'unload',
   'store',
   'substrate',
+  'backup',
   'cluster',
   'memory',
   'time',

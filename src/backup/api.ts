@@ -1,43 +1,54 @@
 /**
- * Backups, as other folders may use them.
+ * Continuous backup and point-in-time recovery (docs/internals/backup.md).
  *
- *   a server     Moments ─► Copier ─► target           a few seconds behind
- *   a command    target ─► findMoment ─► restore       a folder that any server opens
+ *   a server    restore point index ─► Archiver ─► repository     a few seconds behind
+ *   a command   repository ─► timeline ─► restore point ─► a new data directory, cluster or table
  */
 
-export { BackupDamaged } from './backup-damaged.ts';
+export { Archiver, type ArchiverOptions } from './archiver.ts';
+export { bytesOfChain, type RestorePoint } from './chains.ts';
+export { captureMetadata } from './checkpoint.ts';
 export {
-  bytesOfChain,
-  findMoment,
-  lastPart,
-  listChains,
-  provedMsOf,
-  type StoredMoment,
-} from './chains.ts';
-export {
-  type BackupMetrics,
-  Copier,
-  type CopierOptions,
-  type CopyReport,
-  type MetadataCopy,
-} from './copier.ts';
-export { copyOnce, type WholeMoment } from './copy-once.ts';
+  type Candidate,
+  candidateIn,
+  candidatesAt,
+  forkedIdentity,
+  restorePointOf,
+} from './choose-timeline.ts';
+export { ClusterIndex } from './cluster-index.ts';
+export { ClusterProgress } from './cluster-progress.ts';
+export { BackupDamaged, RepositoryChanged, RepositoryMismatch } from './errors.ts';
+export { forgetTimeline } from './expiry.ts';
 export { FileCopies } from './file-copies.ts';
-export { KeptForBackup, type SharedReport } from './kept-for-backup.ts';
-export { serverOf } from './layout.ts';
-export { Moments, type NotedMoments } from './moments.ts';
-export { copyFromAny, ObjectCopies } from './object-copies.ts';
-export { tableNamed, withOneTable } from './one-table.ts';
 export {
-  CLUSTER_ID_KEY,
-  clusterIdIn,
-  type Progress,
-  progressInFolder,
-  readProgress,
-  serverIdIn,
-  writeServerId,
-} from './progress.ts';
-export { type Restored, type RestoredFolder, restore } from './restore.ts';
-export { SharedMoments } from './shared-moments.ts';
-export { SharedProgress } from './shared-progress.ts';
-export { openTarget, readTarget, type StoredBackup, type Target } from './target.ts';
+  clusterIdentity,
+  directoryIdentity,
+  type Identity,
+  type IdentityStore,
+} from './identity.ts';
+export { newId, objectKey } from './layout.ts';
+export { copyFromAny, fetchCopy, ObjectCopies, stagingPath } from './object-copies.ts';
+export { localProgress, type Progress, readLocalProgress } from './progress.ts';
+export { rekey } from './rekey.ts';
+export {
+  checkRepository,
+  isRepository,
+  openRepository,
+  type Repository,
+  type RepositoryReader,
+  readRepository,
+} from './repository.ts';
+export {
+  type RestoreDestination,
+  type RestoreSource,
+  type RestoreSummary,
+  restore,
+  restoreLogs,
+} from './restore.ts';
+export { type SourceState, storeSnapshot } from './snapshot.ts';
+export type { BackupMetrics, BackupStatus } from './status.ts';
+export { type UploadedTable, uploadTable } from './table-upload.ts';
+export { type BackupFiles, openTarget, readTarget, type Target } from './target.ts';
+export { listTimelines, type Timeline } from './timelines.ts';
+export { TimestampIndex } from './timestamp-index.ts';
+export { BackupWatermark } from './watermark.ts';

@@ -1,130 +1,138 @@
 /**
- * Puts small parts of a backup together. A quiet server makes thousands of them a day, and reading
- * each from a store takes longer than all their entries.
+ * Concatenates small WAL segments into bundles. A quiet server writes thousands of segments a day,
+ * and fetching them one by one would take longer than replaying them.
  *
- *   bundles/<chain>/<first number>-<last number>
+ *   4 bytes per segment: its length, little-endian; then the segments, unchanged
  *
- *   4 bytes for each part, its length, little-endian; then the parts as they were
- *
- * The number of parts follows from the name. They are deleted when the bundle is there. Large parts
- * stay as they are, and so does the last one. The key of a bundled part is free again, so a member
- * of a cluster that puts a part has to look whether another one has bundled a part of that number.
+ * The number of segments follows from the bundle's name. They are deleted once the bundle exists.
+ * Large segments are never bundled, and neither is the newest one. The key of a bundled segment is
+ * free again, so a cluster member that has stored a segment must check that no bundle contains one
+ * of the same number.
  */
-import { BACKUP_BUNDLE_BYTES, BACKUP_PARTS_AHEAD } from '../base/limits/substrate.ts';
-import type { Objects } from '../substrate/objects/api.ts';
-import { BackupDamaged } from './backup-damaged.ts';
-import { type BundleName, bundleKey, bundlesOf, parsePartsKey, partKey } from './layout.ts';
-import type { StoredBackup } from './target.ts';
+import { BACKUP_BUNDLE_BYTES, BACKUP_SEGMENTS_AHEAD } from '../base/limits/backup.ts';
+import type { Objects, StoredObjects } from '../substrate/objects/api.ts';
+import { BackupDamaged } from './errors.ts';
+import {
+  bundleKey,
+  bundlesOf,
+  parseSegmentRange,
+  type SegmentRange,
+  segmentKey,
+} from './layout.ts';
 
 const LENGTH_BYTES = 4;
 
-/** Puts these parts together, as far as they follow each other. */
-export async function bundleParts(
+/** Bundles each run of consecutive numbers. */
+export async function bundleSegments(
   objects: Objects,
   chain: string,
   numbers: readonly number[],
 ): Promise<void> {
   for (let at = 0; at < numbers.length; ) {
-    const parts: Uint8Array[] = [];
+    const segments: Uint8Array[] = [];
     const first = numbers[at] ?? 0;
     let bytes = 0;
-    while (numbers[at] === first + parts.length && bytes < BACKUP_BUNDLE_BYTES) {
-      const part = await objects.get(partKey(chain, first + parts.length));
-      if (part === undefined) break;
-      parts.push(part);
-      bytes += part.length;
+    while (numbers[at] === first + segments.length && bytes < BACKUP_BUNDLE_BYTES) {
+      const segment = await objects.get(segmentKey(chain, first + segments.length));
+      if (segment === undefined) break;
+      segments.push(segment);
+      bytes += segment.length;
       at += 1;
     }
-    if (parts.length === 0) at += 1;
-    if (parts.length < 2) continue;
-    const lengths = Buffer.alloc(parts.length * LENGTH_BYTES);
-    for (const [place, { length }] of parts.entries()) {
-      lengths.writeUInt32LE(length, place * LENGTH_BYTES);
+    if (segments.length === 0) at += 1;
+    if (segments.length < 2) continue;
+    const lengths = Buffer.alloc(segments.length * LENGTH_BYTES);
+    for (const [ordinal, { length }] of segments.entries()) {
+      lengths.writeUInt32LE(length, ordinal * LENGTH_BYTES);
     }
-    const last = first + parts.length - 1;
-    await objects.putIfAbsent(
-      bundleKey({ chain, first, last }),
-      Buffer.concat([lengths, ...parts]),
-    );
-    for (let number = first; number <= last; number++) await objects.delete(partKey(chain, number));
+    const last = first + segments.length - 1;
+    const bundle = Buffer.concat([lengths, ...segments]);
+    await objects.putIfAbsent(bundleKey({ chain, first, last }), bundle);
+    for (let number = first; number <= last; number++) {
+      await objects.delete(segmentKey(chain, number));
+    }
   }
 }
 
-/** Whether the part is in a bundle, and others have therefore been put after it. */
-export async function isBundled(objects: Objects, chain: string, number: number): Promise<boolean> {
-  for await (const key of objects.list(bundlesOf(chain))) {
-    const { first, last } = parsePartsKey(key) ?? { first: 0, last: -1 };
-    if (first <= number && number <= last) return true;
-  }
-  return false;
+/** Whether the segment is in a bundle, which implies that later segments exist. */
+export async function isBundled(
+  objects: StoredObjects,
+  chain: string,
+  number: number,
+): Promise<boolean> {
+  return bundleWith(await listBundles(objects, chain), number) !== undefined;
 }
 
-/** Reads the parts of a chain, in bundles or not. */
-export class PackedParts {
-  readonly #stored: Pick<StoredBackup, 'get' | 'list'>;
+/** Reads the packed segments of a chain in ascending order, whether they are bundled or not. */
+export class SegmentFiles {
+  readonly #objects: StoredObjects;
   readonly #chain: string;
-  #bundles: readonly BundleName[] | undefined;
-  /** The parts of the bundle that was read last. */
-  #open: { readonly first: number; readonly parts: readonly Uint8Array[] } | undefined;
-  /** Parts that are on their way, by number. */
-  readonly #ahead = new Map<number, Promise<Uint8Array | undefined>>();
+  #bundles: readonly SegmentRange[] | undefined;
+  /** The bundle that was read last. */
+  #open: { readonly first: number; readonly segments: readonly Uint8Array[] } | undefined;
+  /** Reads that have been started ahead of time, by segment number. */
+  readonly #prefetched = new Map<number, Promise<Uint8Array | undefined>>();
 
-  constructor(stored: Pick<StoredBackup, 'get' | 'list'>, chain: string) {
-    this.#stored = stored;
+  constructor(objects: StoredObjects, chain: string) {
+    this.#objects = objects;
     this.#chain = chain;
   }
 
-  /** Numbers have to ascend. Undefined if there is no such part. */
+  /** Resolves with undefined if there is no such segment. */
   async get(number: number): Promise<Uint8Array | undefined> {
-    const inBundle = await this.#inBundle(number);
-    if (inBundle !== undefined) return inBundle;
-    for (let next = number; next < number + BACKUP_PARTS_AHEAD; next++) {
-      if (!this.#ahead.has(next)) this.#ahead.set(next, this.#read(next));
+    const bundled = await this.#fromBundle(number);
+    if (bundled !== undefined) return bundled;
+    for (let next = number; next < number + BACKUP_SEGMENTS_AHEAD; next++) {
+      if (!this.#prefetched.has(next)) this.#prefetched.set(next, this.#read(next));
     }
-    const found = await this.#ahead.get(number);
-    this.#ahead.delete(number);
+    const found = await this.#prefetched.get(number);
+    this.#prefetched.delete(number);
     if (found !== undefined) return found;
-    // The part may have been bundled just now, or have come since it was asked for.
+    // The segment may have been bundled just now, or stored after it was prefetched.
     this.#bundles = undefined;
-    return (await this.#inBundle(number)) ?? (await this.#read(number));
+    return (await this.#fromBundle(number)) ?? (await this.#read(number));
   }
 
   #read(number: number): Promise<Uint8Array | undefined> {
-    const packed = this.#stored.get(partKey(this.#chain, number));
-    packed.catch(() => {}); // The error is thrown when the part is wanted.
+    const packed = this.#objects.get(segmentKey(this.#chain, number));
+    packed.catch(() => {}); // The error is thrown when the segment is requested.
     return packed;
   }
 
-  async #inBundle(number: number): Promise<Uint8Array | undefined> {
-    const open = this.#open?.parts[number - this.#open.first];
+  async #fromBundle(number: number): Promise<Uint8Array | undefined> {
+    const open = this.#open?.segments[number - this.#open.first];
     if (open !== undefined) return open;
-    this.#bundles ??= await this.#list();
-    const bundle = this.#bundles.find(({ first, last }) => first <= number && number <= last);
+    this.#bundles ??= await listBundles(this.#objects, this.#chain);
+    const bundle = bundleWith(this.#bundles, number);
     if (bundle === undefined) return undefined;
-    const key = bundleKey(bundle);
-    const bytes = await this.#stored.get(key);
-    if (bytes === undefined) throw new BackupDamaged(`${key} is missing`);
-    this.#open = { first: bundle.first, parts: partsIn(bundle, bytes) };
-    return this.#open.parts[number - bundle.first];
-  }
-
-  async #list(): Promise<readonly BundleName[]> {
-    const found: BundleName[] = [];
-    for await (const key of this.#stored.list(bundlesOf(this.#chain))) {
-      const name = parsePartsKey(key);
-      if (name !== undefined) found.push(name);
-    }
-    return found;
+    const bytes = await this.#objects.get(bundleKey(bundle));
+    if (bytes === undefined) throw new BackupDamaged(`${bundleKey(bundle)} is missing`);
+    this.#open = { first: bundle.first, segments: splitBundle(bundle, bytes) };
+    return this.#open.segments[number - bundle.first];
   }
 }
 
-function partsIn({ first, last }: BundleName, bytes: Uint8Array): readonly Uint8Array[] {
-  const count = last - first + 1;
-  const lengths = new DataView(bytes.buffer, bytes.byteOffset, count * LENGTH_BYTES);
+async function listBundles(objects: StoredObjects, chain: string): Promise<SegmentRange[]> {
+  const bundles: SegmentRange[] = [];
+  for await (const key of objects.list(bundlesOf(chain))) {
+    const range = parseSegmentRange(key);
+    if (range !== undefined) bundles.push(range);
+  }
+  return bundles;
+}
+
+function bundleWith(bundles: readonly SegmentRange[], number: number): SegmentRange | undefined {
+  return bundles.find(({ first, last }) => first <= number && number <= last);
+}
+
+function splitBundle(bundle: SegmentRange, bytes: Uint8Array): readonly Uint8Array[] {
+  const count = bundle.last - bundle.first + 1;
   let at = count * LENGTH_BYTES;
-  return Array.from({ length: count }, (_, place) => {
+  if (bytes.length < at) throw new BackupDamaged(`${bundleKey(bundle)} is truncated`);
+  const lengths = new DataView(bytes.buffer, bytes.byteOffset, at);
+  return Array.from({ length: count }, (_, ordinal) => {
     const from = at;
-    at += lengths.getUint32(place * LENGTH_BYTES, true);
+    at += lengths.getUint32(ordinal * LENGTH_BYTES, true);
     return bytes.subarray(from, at);
   });
 }

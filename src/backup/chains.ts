@@ -1,164 +1,162 @@
-/** Reads which moments a backup has, and the files that describe them. */
-import { type CatalogState, catalogModel, storedObjects } from '../catalog/api.ts';
-import type { LogEntry } from '../substrate/log/api.ts';
-import { replayMetadata } from '../substrate/metadata/api.ts';
-import { BackupDamaged } from './backup-damaged.ts';
-import { PackedParts } from './bundles.ts';
+/** Reads the checkpoints and WAL segments of chains, and finds the restore points in them. */
+import type { Objects, StoredObjects } from '../substrate/objects/api.ts';
+import { isBundled, SegmentFiles } from './bundles.ts';
+import { type Checkpoint, decodeCheckpoint, type LogRange } from './checkpoint.ts';
+import { BackupDamaged } from './errors.ts';
 import {
   bundlesOf,
-  firstInNextFolder,
-  POINTS,
-  type PointName,
-  parsePointKey,
-  partFolder,
-  partKey,
-  partsOf,
-  pointKey,
-  proofsOf,
+  CHECKPOINTS,
+  type CheckpointName,
+  checkpointKey,
+  checkpointsOf,
+  firstInNextDirectory,
+  parseCheckpointKey,
+  segmentDirectory,
+  segmentKey,
+  segmentsOf,
+  verificationsOf,
 } from './layout.ts';
-import { decodePart, type Part } from './part.ts';
-import { decodePoint, type LogReach, type Point } from './point.ts';
-import type { StoredBackup } from './target.ts';
+import { decodeSegment, type Segment } from './segment.ts';
 
-type Stored = Pick<StoredBackup, 'get' | 'list'>;
+/** The checkpoints of each chain, oldest first. The chains are in the order of their start. */
+export type Chains = ReadonlyMap<string, readonly CheckpointName[]>;
 
-/** The names of all points, oldest first, by chain. */
-export async function listChains(
-  stored: Stored,
-): Promise<ReadonlyMap<string, readonly PointName[]>> {
-  const chains = new Map<string, PointName[]>();
-  for await (const key of stored.list(POINTS)) {
-    const name = parsePointKey(key);
+/** A state of the database that can be restored. */
+export interface RestorePoint {
+  /** When its last entry became durable. */
+  readonly atMs: number;
+  /** The requested time, which selects the listing of the users' buckets. */
+  readonly requestedMs: number;
+  readonly checkpoint: Checkpoint;
+  /** The segment with its last entry. */
+  readonly lastSegment: number;
+  readonly ranges: ReadonlyMap<string, LogRange>;
+}
+
+export async function listKeys(objects: Pick<Objects, 'list'>, prefix: string): Promise<string[]> {
+  const keys: string[] = [];
+  for await (const key of objects.list(prefix)) keys.push(key);
+  return keys;
+}
+
+/** Lists the chains that have a checkpoint. Others cannot be restored yet. */
+export async function listChains(objects: StoredObjects): Promise<Chains> {
+  const chains = new Map<string, CheckpointName[]>();
+  for await (const key of objects.list(CHECKPOINTS)) {
+    const name = parseCheckpointKey(key);
     if (name === undefined) continue;
-    const points = chains.get(name.chain);
-    if (points === undefined) chains.set(name.chain, [name]);
-    else points.push(name);
+    const checkpoints = chains.get(name.chain);
+    if (checkpoints === undefined) chains.set(name.chain, [name]);
+    else checkpoints.push(name);
   }
-  for (const points of chains.values()) points.sort((a, b) => a.part - b.part);
+  for (const checkpoints of chains.values()) checkpoints.sort((a, b) => a.segment - b.segment);
   return chains;
 }
 
-/** Throws BackupDamaged when the point is missing or damaged. */
-export async function readPoint(stored: Stored, name: PointName): Promise<Point> {
-  const key = pointKey(name);
-  const packed = await stored.get(key);
+/** Throws BackupDamaged if the checkpoint is missing or damaged. */
+export async function readCheckpoint(
+  objects: StoredObjects,
+  name: CheckpointName,
+): Promise<Checkpoint> {
+  const key = checkpointKey(name);
+  const packed = await objects.get(key);
   if (packed === undefined) throw new BackupDamaged(`${key} is missing`);
-  return await decodePoint(key, packed);
+  return await decodeCheckpoint(key, packed);
 }
 
-export interface NumberedPart extends Part {
-  readonly number: number;
-}
-
-/** Reads the parts from this number on. */
-export async function* readParts(
-  stored: Stored,
+/** Reads the segments from this number to the last one. Throws BackupDamaged at a gap. */
+export async function* readSegments(
+  objects: StoredObjects,
   chain: string,
   from: number,
-): AsyncGenerator<NumberedPart> {
-  const parts = new PackedParts(stored, chain);
+): AsyncGenerator<Segment & { readonly number: number }> {
+  const files = new SegmentFiles(objects, chain);
   for (let number = from; ; number++) {
-    const key = partKey(chain, number);
-    const packed = await parts.get(number);
-    if (packed !== undefined) {
-      yield { number, ...(await decodePart(key, packed)) };
-      continue;
+    const key = segmentKey(chain, number);
+    let packed = await files.get(number);
+    if (packed === undefined) {
+      const last = await lastSegmentKey(objects, chain, number);
+      if (last === undefined || last <= key) return;
+      // A running server may have stored both segments since the first attempt.
+      packed = await files.get(number);
+      if (packed === undefined) throw new BackupDamaged(`${key} is missing`);
     }
-    for await (const other of stored.list(partFolder(chain, number))) {
-      if (other > key) throw new BackupDamaged(`${key} is missing`);
-    }
-    return;
+    yield { number, ...(await decodeSegment(key, packed)) };
   }
 }
 
-/** Returns the last part from this one on; undefined if there is none. */
-export async function lastPart(
-  stored: Stored,
+export async function hasSegment(
+  objects: StoredObjects,
+  chain: string,
+  number: number,
+): Promise<boolean> {
+  const isStored = (await listKeys(objects, segmentKey(chain, number))).length > 0;
+  return isStored || (await isBundled(objects, chain, number));
+}
+
+/** Returns the time of the chain's newest restore point. Throws BackupDamaged. */
+export async function newestMsOf(objects: StoredObjects, newest: CheckpointName): Promise<number> {
+  const key = await lastSegmentKey(objects, newest.chain, newest.segment);
+  const packed = key === undefined ? undefined : await objects.get(key);
+  if (key === undefined || packed === undefined) return newest.atMs;
+  const { advances } = await decodeSegment(key, packed);
+  return advances.reduce((latest, { atMs }) => Math.max(latest, atMs), newest.atMs);
+}
+
+/** Looks in the directory of the segment `from`, and in the following ones. */
+async function lastSegmentKey(
+  objects: StoredObjects,
   chain: string,
   from: number,
-): Promise<Part | undefined> {
+): Promise<string | undefined> {
   let last: string | undefined;
-  for (let number = from; ; number = firstInNextFolder(number)) {
-    let isEmpty = true;
-    for await (const key of stored.list(partFolder(chain, number))) [last, isEmpty] = [key, false];
-    if (isEmpty) break;
+  for (let number = from; ; number = firstInNextDirectory(number)) {
+    const keys = await listKeys(objects, segmentDirectory(chain, number));
+    if (keys.length === 0 && number > from) return last;
+    last = keys.at(-1) ?? last;
   }
-  const packed = last === undefined ? undefined : await stored.get(last);
-  return packed && (await decodePart(last ?? '', packed));
 }
 
-/** The chain's own files take these bytes; objects are common to all. */
+/** Returns the size of the chain's own files. The objects are shared, and are not counted. */
 export async function bytesOfChain(
-  stored: Pick<StoredBackup, 'bytesOf'>,
+  objects: Pick<Objects, 'bytesOf'>,
   chain: string,
 ): Promise<number> {
-  const folders = [partsOf(chain), bundlesOf(chain), `${POINTS}${chain}/`];
-  const bytes = await Promise.all(folders.map((folder) => stored.bytesOf(folder)));
+  const prefixes = [segmentsOf(chain), bundlesOf(chain), checkpointsOf(chain)];
+  const bytes = await Promise.all(prefixes.map((prefix) => objects.bytesOf(prefix)));
   return bytes.reduce((sum, each) => sum + each, 0);
 }
 
-/** When the chain was read back last; undefined if it never was. */
-export async function provedMsOf(stored: Stored, chain: string): Promise<number | undefined> {
-  let newest: number | undefined;
-  for await (const key of stored.list(proofsOf(chain))) {
-    newest = Number(key.slice(proofsOf(chain).length));
-  }
-  return newest;
-}
-
-/** Returns the metadata of the point, with the records that follow. */
-export function stateOf(point: Point, records?: Iterable<LogEntry>): CatalogState {
-  const { snapshot: key, snapshotBytes: bytes, position } = point;
-  return replayMetadata(catalogModel, { key, bytes, position }, records);
-}
-
-/** Returns the keys of the objects that tiles had at the point. */
-export function objectsAt(point: Point): readonly string[] {
-  return storedObjects(stateOf(point)).map(({ key }) => key);
-}
-
-/** A moment that can be brought back. */
-export interface StoredMoment {
-  /** When the last entry before it became durable. */
-  readonly atMs: number;
-  /** The time that was asked for, up to which files of users' buckets count. */
-  readonly askedMs: number;
-  readonly point: Point;
-  /** The part that has this entry; the one before the point's if there is none after it. */
-  readonly lastPart: number;
-  readonly reach: ReadonlyMap<string, LogReach>;
-}
-
-/** Returns the newest state that any chain has of this time; undefined if all begin later. */
-export async function findMoment(stored: Stored, atMs: number): Promise<StoredMoment | undefined> {
-  let found: StoredMoment | undefined;
-  for (const points of (await listChains(stored)).values()) {
-    const name = points.findLast((point) => point.atMs <= atMs);
-    if (name === undefined) continue;
-    const moment = await momentAfter(stored, await readPoint(stored, name), atMs);
-    if (found === undefined || moment.atMs >= found.atMs) found = moment;
-  }
-  return found;
+/** Returns when the chain was last verified; undefined if it never was. */
+export async function verifiedMsOf(
+  objects: StoredObjects,
+  chain: string,
+): Promise<number | undefined> {
+  const newest = (await listKeys(objects, verificationsOf(chain))).at(-1);
+  return newest === undefined ? undefined : Number(newest.slice(verificationsOf(chain).length));
 }
 
 /**
- * The clock may have been set back, and then a time has been twice. The last entry of this time
- * counts, with all entries before it.
+ * Finds the newest restore point up to the requested time, starting at a checkpoint. If the clock
+ * was set back, a time occurs twice. The later occurrence counts, with all entries before it.
  */
-async function momentAfter(stored: Stored, point: Point, atMs: number): Promise<StoredMoment> {
-  const reach = new Map(Object.entries(point.reach));
-  const next = new Map(reach);
-  const askedMs = atMs;
-  let moment: StoredMoment = {
-    ...{ atMs: point.atMs, askedMs, point, lastPart: point.part - 1, reach },
-  };
-  for await (const { number, advances } of readParts(stored, point.chain, point.part)) {
-    for (const { log, durable, first, atMs: sinceMs, isPartial } of advances) {
-      next.set(log, { durable, first });
-      if (isPartial || sinceMs > atMs) continue;
-      moment = { atMs: sinceMs, askedMs, point, lastPart: number, reach: new Map(next) };
+export async function restorePointAfter(
+  objects: StoredObjects,
+  name: CheckpointName,
+  requestedMs: number,
+): Promise<RestorePoint> {
+  const checkpoint = await readCheckpoint(objects, name);
+  const ranges = new Map(Object.entries(checkpoint.ranges));
+  const base = { requestedMs, checkpoint };
+  const { chain, segment, atMs: checkpointMs } = checkpoint;
+  let found = { ...base, atMs: checkpointMs, lastSegment: segment - 1, ranges: new Map(ranges) };
+  for await (const { number, advances } of readSegments(objects, chain, segment)) {
+    for (const { log, durable, first, atMs, isPartial } of advances) {
+      ranges.set(log, { durable, first });
+      if (isPartial || atMs > requestedMs) continue;
+      found = { ...base, atMs, lastSegment: number, ranges: new Map(ranges) };
     }
-    if (advances.length > 0 && advances.every((one) => one.atMs > atMs)) break;
+    if (advances.length > 0 && advances.every(({ atMs }) => atMs > requestedMs)) break;
   }
-  return moment;
+  return found;
 }

@@ -9,13 +9,13 @@ import { testSeed } from '../../test/support/test-seed.ts';
 import { known } from '../base/assert.ts';
 import { nodeDisk } from '../host/node-disk.ts';
 import { systemTimers } from '../host/timers.ts';
-import { FileCopies, filesAt, removeExpiredFiles } from './file-copies.ts';
+import { FileCopies, filesAt, removeListings } from './file-copies.ts';
 import { openTarget } from './target.ts';
 
 const random = seededRandom(testSeed);
 const root = mkdtempSync(join(tmpdir(), 'tessera-files-'));
 const folder = `${root}/buckets`;
-const server = 'abc';
+const timeline = 'abc';
 const MINUTE = 60_000;
 const STEPS = 30;
 
@@ -24,11 +24,11 @@ afterEach(() => rmSync(root, { recursive: true, force: true }));
 it(`has the files of each kept time, and nothing else (seed ${testSeed})`, async () => {
   let nowMs = Date.parse('2026-01-01T00:00:00Z');
   const machine = { disk: nodeDisk, random, timers: systemTimers };
-  const place = { kind: 'folder', folder: `${root}/target`, key: undefined } as const;
-  const target = await openTarget(place, { ...machine, folder: root });
+  const place = { kind: 'folder', folder: `${root}/target`, passphrase: undefined } as const;
+  const target = { ...(await openTarget(place, machine)), stagingDir: root };
   const clock = { nowMs: () => nowMs, elapsedMs: () => nowMs };
-  const around = { logger: { warn: () => {} }, onCopied: () => {} };
-  const open = () => new FileCopies({ ...machine, ...around, clock, folder, server });
+  const deps = { logger: { warn: () => {} }, onCopied: () => {} };
+  const open = () => new FileCopies({ ...machine, ...deps, clock, directory: folder });
   let copies = open();
   const files = new Map<string, string>();
   const states: { readonly atMs: number; readonly files: ReadonlyMap<string, string> }[] = [];
@@ -45,14 +45,14 @@ it(`has the files of each kept time, and nothing else (seed ${testSeed})`, async
       files.set(path, text);
     }
     if (random.integer(5) === 0) copies = open();
-    await copies.copy(target);
+    await copies.copy(target, timeline);
     states.push({ atMs: nowMs, files: new Map(files) });
   }
   const keptFrom = states[STEPS / 2]!.atMs;
-  await removeExpiredFiles(target, server, keptFrom);
+  await removeListings(target.objects, timeline, keptFrom);
   const used = new Set<string>();
   for (const state of states.slice(STEPS / 2)) {
-    const found = (await filesAt(target.objects, server, state.atMs)) ?? [];
+    const found = await filesAt(target.objects, timeline, state.atMs);
     const texts = found.map(async ({ path, copy }) => {
       used.add(`objects/${copy}`);
       const bytes = known(await target.objects.get(`objects/${copy}`), copy);

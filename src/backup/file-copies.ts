@@ -1,145 +1,170 @@
 /**
- * Copies the files of users' buckets. They may change, unlike objects, so each look makes a list of
- * what is there:
+ * Copies the files in the users' buckets. Unlike objects they can change, so each scan that finds a
+ * change stores a listing of all of them:
  *
- *   all files ─► those that are new or changed: objects/files/<random> ─► files/<server>/<time>
+ *   new or changed files ─► objects/files/<random> ─► listing in files/<timeline>/<time>
  *
- * The names of copies are never used again. So a copy is needed no longer when the oldest list that
- * is kept does not have it, and an older one did.
+ * The name of a copy is never reused. A copy can therefore be deleted once the oldest retained
+ * listing no longer has it.
  */
-import { BACKUP_FILES_MAX, BACKUP_FILES_MS, BACKUP_FILES_REST } from '../base/limits/substrate.ts';
+import {
+  BACKUP_FILES_MAX,
+  BACKUP_FILES_MS,
+  BACKUP_FILES_PAUSE_FACTOR,
+} from '../base/limits/backup.ts';
 import type { Clock } from '../host/clock.ts';
 import { copyWhole, type Disk, ifMissing, isMissing, removeIfThere } from '../host/disk.ts';
 import type { Logger } from '../host/logger.ts';
 import { type Random, randomHex } from '../host/random.ts';
 import { fileChecksum } from '../magnetic/api.ts';
-import { filesKey, filesOf, objectKey } from './layout.ts';
-import { pack, unpack } from './packed.ts';
-import type { StoredBackup, Target } from './target.ts';
+import type { Objects, StoredObjects } from '../substrate/objects/api.ts';
+import { listKeys } from './chains.ts';
+import { pack, unpack } from './envelope.ts';
+import { BUCKET_FILES, listingKey, listingsOf, objectKey } from './layout.ts';
+import type { Repository } from './repository.ts';
+import { ifDamaged } from './timelines.ts';
 
+/** An entry of a listing, as it is stored. */
 export interface CopiedFile {
-  /** The path below the folder of the buckets. */
+  /** The path below the directory of the buckets. */
   readonly path: string;
   readonly bytes: number;
   readonly modifiedMs: number;
   readonly crc32: number;
-  /** The name of the copy, as an object. */
+  /** The key of the copy, below `objects/`. */
   readonly copy: string;
 }
 
 export interface FileCopiesOptions {
-  /** The folder of the buckets. It need not exist. */
-  readonly folder: string;
-  readonly server: string;
+  /** The directory of the buckets, which need not exist. */
+  readonly directory: string;
   readonly disk: Disk;
   readonly random: Random;
   readonly clock: Clock;
   readonly logger: Pick<Logger, 'warn'>;
-  /** Called with the bytes of each file that was copied. */
+  /** Called with the size of each file that was copied. */
   readonly onCopied: (bytes: number) => void;
 }
 
-type Found = Pick<CopiedFile, 'path' | 'bytes' | 'modifiedMs'>;
+type Destination = Pick<Repository, 'objects' | 'stagingDir'>;
+type FoundFile = Pick<CopiedFile, 'path' | 'bytes' | 'modifiedMs'>;
 
-/** Files that are being put, which are no part of a bucket yet. */
-const DRAFTS = '.drafts';
+/** The directory of uploads in progress, which are not part of a bucket yet. */
+const UPLOADS = '.drafts';
 const NAME_BYTES = 12;
 
 export class FileCopies {
   readonly #options: FileCopiesOptions;
-  #copied: readonly CopiedFile[] | undefined;
+  /** The newest listing, and the repository and timeline in which it is known to be intact. */
+  #cached:
+    | { readonly repository: Destination; readonly timeline: string; files: readonly CopiedFile[] }
+    | undefined;
   #dueMs = Number.NEGATIVE_INFINITY;
-  #work: Promise<void> | undefined;
+  #running: Promise<void> | undefined;
 
   constructor(options: FileCopiesOptions) {
     this.#options = options;
   }
 
-  /** Begins to copy what is new, if it is time. Nothing waits for that, as files may be large. */
-  copySoon(target: Target): void {
+  /** Starts a scan if one is due. The archiver does not wait for it, as files may be large. */
+  copyInBackground(repository: Destination, timeline: string): void {
     const { clock, logger } = this.#options;
     const startMs = clock.elapsedMs();
-    if (this.#work !== undefined || startMs < this.#dueMs) return;
-    this.#work = this.copy(target)
-      .catch((err: unknown) => {
-        logger.warn({ err }, 'files of buckets were not copied to the backup; it is tried again');
-      })
+    if (this.#running !== undefined || startMs < this.#dueMs) return;
+    this.#running = this.#scan(repository, timeline)
+      .catch((err: unknown) => logger.warn({ err }, 'backing up bucket files failed; retrying'))
       .finally(() => {
         const tookMs = clock.elapsedMs() - startMs;
-        this.#dueMs = startMs + tookMs + Math.max(BACKUP_FILES_MS, BACKUP_FILES_REST * tookMs);
-        this.#work = undefined;
+        const pauseMs = Math.max(BACKUP_FILES_MS, BACKUP_FILES_PAUSE_FACTOR * tookMs);
+        this.#dueMs = startMs + tookMs + pauseMs;
+        this.#running = undefined;
       });
   }
 
-  /** Copies what is new now. */
-  async copy(target: Target): Promise<void> {
-    const { server, clock, logger } = this.#options;
-    this.#copied ??= (await filesAt(target.objects, server, Number.POSITIVE_INFINITY)) ?? [];
+  /** Resolves when all files that exist now are in the repository. */
+  async copy(repository: Destination, timeline: string): Promise<void> {
+    await this.#running;
+    await this.#scan(repository, timeline);
+  }
+
+  /** Makes the next scan, which is due at once, check that the copies still exist. */
+  invalidate(): void {
+    this.#cached = undefined;
+    this.#dueMs = Number.NEGATIVE_INFINITY;
+  }
+
+  async #scan(repository: Destination, timeline: string): Promise<void> {
+    const { clock, logger } = this.#options;
+    if (this.#cached?.repository !== repository || this.#cached.timeline !== timeline) {
+      this.#cached = { repository, timeline, files: await intactFiles(repository, timeline) };
+    }
+    const cached = this.#cached;
     const atMs = clock.nowMs();
-    const before = new Map(this.#copied.map((file) => [file.path, file]));
+    const before = new Map(cached.files.map((file) => [file.path, file]));
     const files: CopiedFile[] = [];
     let isChanged = false;
     for await (const found of this.#walk('')) {
       if (files.length === BACKUP_FILES_MAX) {
-        logger.warn({ files: BACKUP_FILES_MAX }, 'there are more files in buckets than are copied');
+        logger.warn(
+          { limit: BACKUP_FILES_MAX },
+          'too many files in buckets; some are not backed up',
+        );
         break;
       }
       const old = before.get(found.path);
       const isSame = old?.bytes === found.bytes && old.modifiedMs === found.modifiedMs;
-      const file = isSame ? old : await this.#copyOne(target, found);
+      const file = isSame ? old : await this.#copyOne(repository, found);
       if (file === undefined) continue;
       isChanged ||= !isSame;
       files.push(file);
     }
     if (!isChanged && files.length === before.size) return;
-    const list = await pack('backup-files', files, []);
-    await target.objects.putIfAbsent(filesKey(server, atMs), list);
-    this.#copied = files;
+    const listing = await pack('listing', files, []);
+    await repository.objects.putIfAbsent(listingKey(timeline, atMs), listing);
+    cached.files = files;
   }
 
-  /** Returns undefined when the file has gone or changed meanwhile. The next look finds it. */
-  async #copyOne(target: Target, found: Found): Promise<CopiedFile | undefined> {
-    const { folder, disk, random, onCopied } = this.#options;
+  /** Resolves with undefined if the file has changed or vanished. The next scan deals with it. */
+  async #copyOne(repository: Destination, found: FoundFile): Promise<CopiedFile | undefined> {
+    const { directory, disk, random, onCopied } = this.#options;
     const name = randomHex(random, NAME_BYTES);
-    const [path, draft, copy] = [
-      `${folder}/${found.path}`,
-      `${target.drafts}/${name}`,
-      `files/${name}`,
-    ];
+    const staged = `${repository.stagingDir}/${name}`;
     try {
-      await copyWhole(disk, path, draft);
+      await copyWhole(disk, `${directory}/${found.path}`, staged);
     } catch (error) {
-      if (isMissing(error)) return undefined;
+      if (isMissing(error) && (await this.#stat(found.path)) === undefined) return undefined;
       throw error;
     }
-    const { bytes, crc32 } = await fileChecksum(disk, draft);
-    const now = await this.#look(found.path);
-    if (bytes !== found.bytes || now?.modifiedMs !== found.modifiedMs) {
-      await removeIfThere(disk, draft);
-      return undefined;
+    try {
+      const { bytes, crc32 } = await fileChecksum(disk, staged);
+      const now = await this.#stat(found.path);
+      if (bytes !== found.bytes || now?.modifiedMs !== found.modifiedMs) return undefined;
+      const copy = `files/${name}`;
+      await repository.objects.putFileIfAbsent(objectKey(copy), staged);
+      onCopied(bytes);
+      return { path: found.path, bytes, modifiedMs: found.modifiedMs, crc32, copy };
+    } finally {
+      await removeIfThere(disk, staged);
     }
-    await target.objects.putFileIfAbsent(objectKey(copy), draft);
-    onCopied(bytes);
-    return { ...found, crc32, copy };
   }
 
-  async *#walk(within: string): AsyncGenerator<Found> {
-    const { disk, folder } = this.#options;
-    for (const { name, kind } of (await disk.list(`${folder}/${within}`).catch(ifMissing)) ?? []) {
-      if (name === DRAFTS) continue;
-      const path = within + name;
+  async *#walk(prefix: string): AsyncGenerator<FoundFile> {
+    const { disk, directory } = this.#options;
+    const entries = (await disk.list(`${directory}/${prefix}`).catch(ifMissing)) ?? [];
+    for (const { name, kind } of entries) {
+      if (name === UPLOADS) continue;
       if (kind === 'folder') {
-        yield* this.#walk(`${path}/`);
+        yield* this.#walk(`${prefix}${name}/`);
         continue;
       }
-      const found = await this.#look(path);
+      const found = await this.#stat(prefix + name);
       if (found !== undefined) yield found;
     }
   }
 
-  async #look(path: string): Promise<Found | undefined> {
-    const { disk, folder } = this.#options;
-    const file = await disk.open(`${folder}/${path}`, 'read').catch(ifMissing);
+  async #stat(path: string): Promise<FoundFile | undefined> {
+    const { disk, directory } = this.#options;
+    const file = await disk.open(`${directory}/${path}`, 'read').catch(ifMissing);
     if (file === undefined) return undefined;
     try {
       return { path, bytes: await file.size(), modifiedMs: await file.modifiedMs() };
@@ -149,46 +174,54 @@ export class FileCopies {
   }
 }
 
-type Stored = Pick<StoredBackup, 'get' | 'list'>;
-
-/** The files that there were at this time; undefined if none have ever been copied. */
+/** Returns the files that existed at this time. Throws BackupDamaged. */
 export async function filesAt(
-  stored: Stored,
-  server: string,
+  objects: StoredObjects,
+  timeline: string,
   atMs: number,
-): Promise<readonly CopiedFile[] | undefined> {
-  let newest: string | undefined;
-  for await (const key of stored.list(filesOf(server))) {
-    if (timeOf(server, key) <= atMs) newest = key;
-  }
-  return newest === undefined ? undefined : await readFiles(stored, newest);
+): Promise<readonly CopiedFile[]> {
+  const keys = await listKeys(objects, listingsOf(timeline));
+  const newest = keys.findLast((key) => timeOf(timeline, key) <= atMs);
+  return newest === undefined ? [] : await readListing(objects, newest);
 }
 
-/** Removes lists, and copies that only they have, which no moment from this time on needs. */
-export async function removeExpiredFiles(
-  { objects }: Target,
-  server: string,
-  keptFromMs: number,
+/**
+ * Deletes the listings that no restore point from `horizonMs` on needs, and the copies that only
+ * they have. Without a horizon, it deletes all of the timeline's.
+ */
+export async function removeListings(
+  objects: Objects,
+  timeline: string,
+  horizonMs?: number,
 ): Promise<void> {
-  const keys: string[] = [];
-  for await (const key of objects.list(filesOf(server))) keys.push(key);
-  const kept = keys.findLastIndex((key) => timeOf(server, key) <= keptFromMs);
-  if (kept <= 0) return;
-  const needed = new Set((await readFiles(objects, keys[kept]!)).map(({ copy }) => copy));
-  for (const key of keys.slice(0, kept)) {
-    for (const { copy } of await readFiles(objects, key)) {
+  const keys = await listKeys(objects, listingsOf(timeline));
+  const oldestKept =
+    horizonMs === undefined
+      ? keys.length
+      : keys.findLastIndex((key) => timeOf(timeline, key) <= horizonMs);
+  if (oldestKept <= 0) return;
+  const kept = keys[oldestKept];
+  const needed = new Set((kept ? await readListing(objects, kept) : []).map(({ copy }) => copy));
+  for (const key of keys.slice(0, oldestKept)) {
+    for (const { copy } of (await readListing(objects, key).catch(ifDamaged)) ?? []) {
       if (!needed.has(copy)) await objects.delete(objectKey(copy));
     }
     await objects.delete(key);
   }
 }
 
-async function readFiles(stored: Pick<Stored, 'get'>, key: string): Promise<readonly CopiedFile[]> {
-  const packed = await stored.get(key);
-  if (packed === undefined) return [];
-  return (await unpack('backup-files', key, packed)).head as readonly CopiedFile[];
+/** Returns the newest listing. A file whose copy is gone gets a size that makes it look changed. */
+async function intactFiles({ objects }: Destination, timeline: string): Promise<CopiedFile[]> {
+  const files = (await filesAt(objects, timeline, Number.POSITIVE_INFINITY).catch(ifDamaged)) ?? [];
+  const stored = new Set(files.length === 0 ? [] : await listKeys(objects, BUCKET_FILES));
+  return files.map((file) => (stored.has(objectKey(file.copy)) ? file : { ...file, bytes: -1 }));
 }
 
-function timeOf(server: string, key: string): number {
-  return Number(key.slice(filesOf(server).length));
+async function readListing(objects: StoredObjects, key: string): Promise<readonly CopiedFile[]> {
+  const packed = await objects.get(key);
+  return packed ? ((await unpack('listing', key, packed)).header as readonly CopiedFile[]) : [];
+}
+
+function timeOf(timeline: string, key: string): number {
+  return Number(key.slice(listingsOf(timeline).length));
 }

@@ -1,126 +1,168 @@
 /**
- * The files of a backup, as keys below its target:
+ * The names of the files in a backup repository:
  *
- *   points/<chain>/<time>-<part>            metadata as a whole, at one moment (point.ts)
- *   parts/<chain>/<thousand>/<number>       what the logs got since the part before (part.ts)
- *   bundles/<chain>/<first>-<last>          small parts, together (bundles.ts)
- *   objects/tiles/<table id>/<name>         objects of the magnetic store, each copied once
- *   files/<server>/<time>                   files of users' buckets at a time (file-copies.ts)
- *   objects/files/<name>                    their copies
- *   proofs/<chain>/<time>                   when a part of the backup was read back last
- *   progress/<server>/<chain>/<part>        how far a cluster's backup was at this part
+ *   repository.json, repository.copy.json   identity and keys (manifest.ts)
+ *   timelines/<timeline>/origin             where the timeline was forked (timelines.ts)
+ *   timelines/<timeline>/diverged           exists once a fork has changes of its own
+ *   points/<chain>/<time>-<segment>         checkpoints of all metadata (checkpoint.ts)
+ *   parts/<chain>/<thousand>/<number>       WAL segments (segment.ts)
+ *   bundles/<chain>/<first>-<last>          small segments, concatenated (bundles.ts)
+ *   objects/tiles/<table id>/<name>         objects of the magnetic store
+ *   files/<timeline>/<time>                 listings of the users' buckets (file-copies.ts)
+ *   objects/files/<name>                    the files in these listings
+ *   proofs/<chain>/<time>                   the time of the last verification
+ *   progress/<timeline>/<chain>/<segment>   where a cluster resumes (cluster-progress.ts)
  *
- * A chain is an unbroken sequence of parts. Another one begins when a server cannot continue the
- * last one: its folder was restored, or it has run without a backup. Its name is the time at which
- * it begins and the id of the server, which stays the same in a restored folder. Objects are common
- * to all chains, because their names are never used again.
+ * A timeline is the history of one data directory or cluster; every restored copy gets a new one.
+ * It consists of chains, which are sequences of WAL segments without a gap. A new chain starts when
+ * the previous one cannot be continued, for example after the server has run without a backup. All
+ * timelines share the objects, because an object's name is never reused.
  */
 import { type Random, randomHex } from '../host/random.ts';
 
-export interface PointName {
+export interface CheckpointName {
   readonly chain: string;
-  /** The point is complete, and a restore can use it, for moments from this time on. */
+  /** The checkpoint is complete, and a restore can start from it, for times from this one on. */
   readonly atMs: number;
-  /** The number of the first part after the point. */
-  readonly part: number;
+  /** The number of the first segment after the checkpoint. */
+  readonly segment: number;
 }
 
-export const POINTS = 'points/';
-export const PARTS = 'parts/';
-export const BUNDLES = 'bundles/';
-const SERVER_BYTES = 6;
-const PARTS_PER_FOLDER = 1000;
-const POINT = /^points\/([^/]+)\/(\d{15})-(\d{12})$/;
-const BUNDLE = /^bundles\/([^/]+)\/(\d{12})-(\d{12})$/;
-const PART = /^parts\/([^/]+)\/\d+\/(\d{12})$/;
-
-export function newServerId(random: Random): string {
-  return randomHex(random, SERVER_BYTES);
-}
-
-/** The names of chains sort by the times at which they begin. */
-export function newChain(nowMs: number, server: string): string {
-  return `${new Date(nowMs).toISOString().replaceAll(':', '.')}-${server}`;
-}
-
-export function serverOf(chain: string): string {
-  return chain.slice(chain.lastIndexOf('-') + 1);
-}
-
-export function pointKey({ chain, atMs, part }: PointName): string {
-  return `${POINTS}${chain}/${digits(Math.ceil(atMs), 15)}-${digits(part, 12)}`;
-}
-
-export function parsePointKey(key: string): PointName | undefined {
-  const [, chain, atMs, part] = POINT.exec(key) ?? [];
-  return chain === undefined ? undefined : { chain, atMs: Number(atMs), part: Number(part) };
-}
-
-export function partsOf(chain: string): string {
-  return `${PARTS}${chain}/`;
-}
-
-/** The beginning of the keys of a thousand parts, of which this is one. */
-export function partFolder(chain: string, part: number): string {
-  return `${partsOf(chain)}${digits(Math.floor(part / PARTS_PER_FOLDER), 9)}/`;
-}
-
-export function firstInNextFolder(part: number): number {
-  return (Math.floor(part / PARTS_PER_FOLDER) + 1) * PARTS_PER_FOLDER;
-}
-
-export function partKey(chain: string, part: number): string {
-  return `${partFolder(chain, part)}${digits(part, 12)}`;
-}
-
-/** Parts with these numbers that are in one file. */
-export interface BundleName {
+/** Consecutive segments that are stored in one file. */
+export interface SegmentRange {
   readonly chain: string;
   readonly first: number;
   readonly last: number;
+}
+
+export const MANIFEST_PREFIX = 'repository.';
+export const MANIFEST = `${MANIFEST_PREFIX}json`;
+export const MANIFEST_COPY = `${MANIFEST_PREFIX}copy.json`;
+export const TIMELINES = 'timelines/';
+export const CHECKPOINTS = 'points/';
+export const SEGMENTS = 'parts/';
+export const BUNDLES = 'bundles/';
+export const OBJECTS = 'objects/';
+export const BUCKET_FILES = `${OBJECTS}files/`;
+const LISTINGS = 'files/';
+const VERIFICATIONS = 'proofs/';
+const PROGRESS = 'progress/';
+
+/** The prefixes of all files but the manifest. Anything else in the target is left alone. */
+export const DATA_PREFIXES = [
+  TIMELINES,
+  CHECKPOINTS,
+  SEGMENTS,
+  BUNDLES,
+  OBJECTS,
+  LISTINGS,
+  VERIFICATIONS,
+  PROGRESS,
+];
+
+const ID_BYTES = 6;
+const SEGMENTS_PER_DIRECTORY = 1000;
+const CHECKPOINT = /^points\/([^/]+)\/(\d{15})-(\d{12})$/;
+const BUNDLE = /^bundles\/([^/]+)\/(\d{12})-(\d{12})$/;
+const SEGMENT = /^parts\/([^/]+)\/\d+\/(\d{12})$/;
+
+/** Returns an id for a timeline, a repository or a key. */
+export function newId(random: Random): string {
+  return randomHex(random, ID_BYTES);
+}
+
+/** The names of chains sort by their start times. */
+export function chainName(startMs: number, timeline: string): string {
+  return `${new Date(startMs).toISOString().replaceAll(':', '.')}-${timeline}`;
+}
+
+export function timelineOf(chain: string): string {
+  return chain.slice(chain.lastIndexOf('-') + 1);
+}
+
+export function startMsOf(chain: string): number {
+  return Date.parse(chain.slice(0, chain.lastIndexOf('-')).replace(/T(\d+)\.(\d+)\./, 'T$1:$2:'));
+}
+
+export function originKey(timeline: string): string {
+  return `${TIMELINES}${timeline}/origin`;
+}
+
+export function divergedKey(timeline: string): string {
+  return `${TIMELINES}${timeline}/diverged`;
+}
+
+export function checkpointsOf(chain: string): string {
+  return `${CHECKPOINTS}${chain}/`;
+}
+
+export function checkpointKey({ chain, atMs, segment }: CheckpointName): string {
+  return `${checkpointsOf(chain)}${digits(Math.ceil(atMs), 15)}-${digits(segment, 12)}`;
+}
+
+export function parseCheckpointKey(key: string): CheckpointName | undefined {
+  const [, chain, atMs, segment] = CHECKPOINT.exec(key) ?? [];
+  return chain === undefined ? undefined : { chain, atMs: Number(atMs), segment: Number(segment) };
+}
+
+export function segmentsOf(chain: string): string {
+  return `${SEGMENTS}${chain}/`;
+}
+
+/** Returns the prefix that the segment shares with up to a thousand others. */
+export function segmentDirectory(chain: string, segment: number): string {
+  return `${segmentsOf(chain)}${digits(Math.floor(segment / SEGMENTS_PER_DIRECTORY), 9)}/`;
+}
+
+export function firstInNextDirectory(segment: number): number {
+  return (Math.floor(segment / SEGMENTS_PER_DIRECTORY) + 1) * SEGMENTS_PER_DIRECTORY;
+}
+
+export function segmentKey(chain: string, segment: number): string {
+  return `${segmentDirectory(chain, segment)}${digits(segment, 12)}`;
 }
 
 export function bundlesOf(chain: string): string {
   return `${BUNDLES}${chain}/`;
 }
 
-export function bundleKey({ chain, first, last }: BundleName): string {
+export function bundleKey({ chain, first, last }: SegmentRange): string {
   return `${bundlesOf(chain)}${digits(first, 12)}-${digits(last, 12)}`;
 }
 
-/** Reads the key of a part or a bundle. */
-export function parsePartsKey(key: string): BundleName | undefined {
-  const [, chain, first = '', last = first] = PART.exec(key) ?? BUNDLE.exec(key) ?? [];
+/** Parses the key of a segment or of a bundle. */
+export function parseSegmentRange(key: string): SegmentRange | undefined {
+  const [, chain, first = '', last = first] = SEGMENT.exec(key) ?? BUNDLE.exec(key) ?? [];
   return chain === undefined ? undefined : { chain, first: Number(first), last: Number(last) };
 }
 
-export function filesOf(server: string): string {
-  return `files/${server}/`;
+export function listingsOf(timeline: string): string {
+  return `${LISTINGS}${timeline}/`;
 }
 
-export function filesKey(server: string, atMs: number): string {
-  return `${filesOf(server)}${digits(Math.floor(atMs), 15)}`;
+export function listingKey(timeline: string, atMs: number): string {
+  return `${listingsOf(timeline)}${digits(Math.floor(atMs), 15)}`;
 }
 
-export function proofsOf(chain: string): string {
-  return `proofs/${chain}/`;
+export function verificationsOf(chain: string): string {
+  return `${VERIFICATIONS}${chain}/`;
 }
 
-export function proofKey(chain: string, atMs: number): string {
-  return `${proofsOf(chain)}${digits(Math.floor(atMs), 15)}`;
+export function verificationKey(chain: string, atMs: number): string {
+  return `${verificationsOf(chain)}${digits(Math.floor(atMs), 15)}`;
 }
 
-export function progressOf(server: string): string {
-  return `progress/${server}/`;
+export function progressOf(timeline: string): string {
+  return `${PROGRESS}${timeline}/`;
 }
 
-export function progressKey(chain: string, part: number): string {
-  return `${progressOf(serverOf(chain))}${chain}/${digits(part, 12)}`;
+export function progressKey(chain: string, segment: number): string {
+  return `${progressOf(timelineOf(chain))}${chain}/${digits(segment, 12)}`;
 }
 
-/** Where the backup has an object of the server. */
+/** Returns the key of the backup's copy of an object. */
 export function objectKey(key: string): string {
-  return `objects/${key}`;
+  return `${OBJECTS}${key}`;
 }
 
 function digits(value: number, length: number): string {

@@ -1,20 +1,22 @@
 /**
- * Copies objects of the magnetic store to the target of a backup, each once:
+ * Copies the objects of the magnetic store into a repository, each of them once:
  *
- *   same store       the store copies it ─► read back when it is its turn to be proved
- *   any other place  a file here ─► checked ─► put
+ *   in the same store, unencrypted   the store copies it itself
+ *   anywhere else                    staged in a local file ─► checksum verified ─► uploaded
  *
- * A damaged file is not put: it would take the place of a copy that could replace the object.
+ * A damaged object is not uploaded, as it would take the place of a copy that could repair it.
  */
-import { BACKUP_COPIES_AT_ONCE_MAX, BACKUP_PROVED_OBJECTS } from '../base/limits/substrate.ts';
-import { Places } from '../base/places.ts';
+import { forEachLimited } from '../base/for-each-limited.ts';
+import { BACKUP_COPIES_AT_ONCE_MAX, BACKUP_VERIFIED_OBJECTS } from '../base/limits/backup.ts';
 import { copyWhole, type Disk, isMissing, removeIfThere } from '../host/disk.ts';
 import { type Random, randomHex } from '../host/random.ts';
 import { fileChecksum } from '../magnetic/api.ts';
 import type { Objects } from '../substrate/objects/api.ts';
-import { BackupDamaged } from './backup-damaged.ts';
-import { objectKey } from './layout.ts';
-import type { Target } from './target.ts';
+import { BackupDamaged } from './errors.ts';
+import { OBJECTS, objectKey } from './layout.ts';
+import type { Repository } from './repository.ts';
+import type { BackupFiles } from './target.ts';
+import { ifDamaged } from './timelines.ts';
 
 export interface CopiedObject {
   readonly key: string;
@@ -23,122 +25,145 @@ export interface CopiedObject {
 }
 
 export interface ObjectCopiesOptions {
-  /** Where the objects are, if that is a store which might copy them itself. */
+  /** The store of the objects, if it might be able to copy them itself. */
   readonly source?: Objects;
-  /** Copies the object to a new file. Returns false if it is missing. */
+  /** Copies an object to a new local file. Resolves with false if it is missing. */
   readonly fetch: (key: string, path: string) => Promise<boolean>;
   readonly disk: Disk;
   readonly random: Random;
-  /** Called with the bytes of each object that was copied. */
+  /** Called with the size of each object that was copied. */
   readonly onCopied: (bytes: number) => void;
-  /** Called for each object that is not copied; `what` says that it is missing or damaged. */
-  readonly onLost: (key: string, what: string) => void;
+  /** Called for each object that cannot be copied, with "is missing" or "is damaged". */
+  readonly onLost: (key: string, reason: string) => void;
 }
+
+type Destination = Pick<Repository, 'objects' | 'stagingDir'>;
 
 const NAME_BYTES = 12;
 
 export class ObjectCopies {
+  /** The keys of the objects whose last copy failed, because the original is missing or damaged. */
+  readonly lost = new Set<string>();
   readonly #options: ObjectCopiesOptions;
-  readonly #places = new Places(BACKUP_COPIES_AT_ONCE_MAX);
 
   constructor(options: ObjectCopiesOptions) {
     this.#options = options;
   }
 
-  /** Copies those that the target lacks, and returns their number. They are then durable there. */
-  async copyMissing(target: Target, objects: readonly CopiedObject[]): Promise<number> {
+  copy(repository: Destination, objects: readonly CopiedObject[]): Promise<void> {
+    return forEachLimited(objects, BACKUP_COPIES_AT_ONCE_MAX, (object) =>
+      this.#copy(repository, object),
+    );
+  }
+
+  /** Copies those objects that the repository lacks, and resolves with their number. */
+  async copyMissing(repository: Destination, objects: readonly CopiedObject[]): Promise<number> {
     const missing = new Map(objects.map((object) => [objectKey(object.key), object]));
     if (missing.size > 0) {
-      for await (const key of target.objects.list(objectKey(''))) missing.delete(key);
+      for await (const key of repository.objects.list(OBJECTS)) missing.delete(key);
     }
-    await this.copy(target, [...missing.values()]);
+    await this.copy(repository, [...missing.values()]);
     return missing.size;
   }
 
   /**
-   * Reads some copies back, and makes those anew that are damaged. Returns their keys. The objects
-   * must be in the target.
+   * Reads a random sample of the copies back, and all of them if the sample has a damaged one.
+   * Replaces the damaged copies, and resolves with their number.
    */
-  async prove(target: Target, objects: readonly CopiedObject[]): Promise<readonly string[]> {
-    const { random } = this.#options;
-    const damaged: string[] = [];
-    const count = Math.min(objects.length, BACKUP_PROVED_OBJECTS);
-    const first = random.integer(Math.max(1, objects.length));
-    for (let chosen = 0; chosen < count; chosen++) {
-      const object = objects[(first + chosen) % objects.length]!;
-      const key = objectKey(object.key);
-      const draft = `${target.drafts}/${randomHex(random, NAME_BYTES)}`;
-      if (await this.#isWhole(target, object, draft)) continue;
-      damaged.push(key);
-      await target.objects.delete(key);
-      // The store might copy a damaged object again.
-      await this.#copyByFile(target, object);
+  async verify(
+    repository: Destination,
+    objects: readonly CopiedObject[],
+    { readsAll }: { readonly readsAll: boolean },
+  ): Promise<number> {
+    let damaged = 0;
+    const repair = async (object: CopiedObject): Promise<void> => {
+      if (await this.#isIntact(repository, object)) return;
+      damaged += 1;
+      await repository.objects.delete(objectKey(object.key));
+      // The store itself might copy a damaged original again.
+      await this.#copyThroughFile(repository, object);
+    };
+    const first = this.#options.random.integer(Math.max(1, objects.length));
+    const rotated = [...objects.slice(first), ...objects.slice(0, first)];
+    await forEachLimited(rotated.slice(0, BACKUP_VERIFIED_OBJECTS), 1, repair);
+    if (readsAll || damaged > 0) {
+      const rest = rotated.slice(BACKUP_VERIFIED_OBJECTS);
+      await forEachLimited(rest, BACKUP_COPIES_AT_ONCE_MAX, repair);
     }
     return damaged;
   }
 
-  async #isWhole(
-    { objects }: Target,
-    { key, bytes, crc32 }: CopiedObject,
-    draft: string,
-  ): Promise<boolean> {
-    const { disk } = this.#options;
+  async #isIntact({ objects, stagingDir }: Destination, object: CopiedObject): Promise<boolean> {
+    const { disk, random } = this.#options;
+    const path = stagingPath(stagingDir, random);
     try {
-      if (!(await objects.getFile(objectKey(key), draft))) return true;
-      const found = await fileChecksum(disk, draft);
-      return found.bytes === bytes && found.crc32 === crc32;
-    } catch (error) {
-      if (!(error instanceof BackupDamaged)) throw error;
-      return false;
+      return (
+        (await fetchCopy(objects, object, { disk, path }).then(() => true, ifDamaged)) ?? false
+      );
     } finally {
-      await removeIfThere(disk, draft);
+      await removeIfThere(disk, path);
     }
   }
 
-  async copy(target: Target, objects: readonly CopiedObject[]): Promise<void> {
-    await Promise.all(objects.map((object) => this.#places.run(() => this.#copy(target, object))));
-  }
-
-  async #copy(target: Target, object: CopiedObject): Promise<void> {
+  async #copy(repository: Destination, object: CopiedObject): Promise<void> {
     const { source, onCopied } = this.#options;
-    const { objects } = target;
-    const key = objectKey(object.key);
-    const outcome = source && (await objects.copyIfAbsent?.(key, source, object.key));
-    if (outcome === undefined) await this.#copyByFile(target, object);
-    else onCopied(object.bytes);
+    const { key, bytes } = object;
+    const outcome =
+      source && (await repository.objects.copyIfAbsent?.(objectKey(key), source, key));
+    if (outcome === undefined) return await this.#copyThroughFile(repository, object);
+    this.lost.delete(key);
+    onCopied(bytes);
   }
 
-  async #copyByFile(target: Target, object: CopiedObject): Promise<void> {
+  async #copyThroughFile(repository: Destination, object: CopiedObject): Promise<void> {
     const { disk, random, fetch, onCopied, onLost } = this.#options;
     const { key, bytes, crc32 } = object;
-    const draft = `${target.drafts}/${randomHex(random, NAME_BYTES)}`;
-    if (!(await fetch(key, draft))) {
-      onLost(key, 'is missing');
-      return;
+    const path = stagingPath(repository.stagingDir, random);
+    try {
+      const found = (await fetch(key, path)) ? await fileChecksum(disk, path) : undefined;
+      if (found?.bytes !== bytes || found.crc32 !== crc32) {
+        if (!this.lost.has(key)) onLost(key, found === undefined ? 'is missing' : 'is damaged');
+        this.lost.add(key);
+        return;
+      }
+      await repository.objects.putFileIfAbsent(objectKey(key), path);
+      this.lost.delete(key);
+      onCopied(bytes);
+    } finally {
+      await removeIfThere(disk, path);
     }
-    const found = await fileChecksum(disk, draft);
-    if (found.bytes !== bytes || found.crc32 !== crc32) {
-      await removeIfThere(disk, draft);
-      onLost(key, 'is damaged');
-      return;
-    }
-    await target.objects.putFileIfAbsent(objectKey(key), draft);
-    onCopied(bytes);
   }
 }
 
+export function stagingPath(stagingDir: string, random: Random): string {
+  return `${stagingDir}/${randomHex(random, NAME_BYTES)}`;
+}
+
+/** Fetches the copy of an object into a new local file. Throws BackupDamaged. */
+export async function fetchCopy(
+  files: BackupFiles,
+  { key, bytes, crc32 }: CopiedObject,
+  { disk, path }: { readonly disk: Disk; readonly path: string },
+): Promise<void> {
+  const name = objectKey(key);
+  if (!(await files.getFile(name, path))) throw new BackupDamaged(`${name} is missing`);
+  const found = await fileChecksum(disk, path);
+  if (found.bytes === bytes && found.crc32 === crc32) return;
+  throw new BackupDamaged(`${name} does not match its checksum`);
+}
+
 /**
- * Copies a file that is at one of these places to a new one. Returns false if it is at none. The
- * file may be moved while it is looked for.
+ * Copies a file that is at one of several paths. Resolves with false if it is at none. Each path is
+ * tried twice, because the file may be moved from one to another meanwhile.
  */
 export async function copyFromAny(
   disk: Disk,
-  paths: readonly string[],
+  sources: readonly string[],
   path: string,
 ): Promise<boolean> {
-  for (const place of [...paths, ...paths]) {
+  for (const source of [...sources, ...sources]) {
     try {
-      await copyWhole(disk, place, path);
+      await copyWhole(disk, source, path);
       return true;
     } catch (error) {
       if (!isMissing(error)) throw error;

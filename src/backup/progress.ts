@@ -1,143 +1,135 @@
 /**
- * What a server remembers of its backup in `<folder>/state.json`, to continue it after a restart.
- * The target knows the same; a part that was put just before a crash is found there. Members of a
- * cluster keep it in the target (shared-progress.ts).
+ * How far a chain has been archived, so that another process can continue it. A single server keeps
+ * this in `backup/state.json`, and a cluster in the repository (cluster-progress.ts). Segments that
+ * were stored after the progress was last saved are found in the repository.
  */
-import { assert } from '../base/assert.ts';
 import { type Disk, ifMissing, readWhole, removeIfThere, replaceWhole } from '../host/disk.ts';
-import type { Random } from '../host/random.ts';
 import type { Objects } from '../substrate/objects/api.ts';
-import { newServerId } from './layout.ts';
-import type { NotePlace } from './moments.ts';
-import type { LogReach } from './point.ts';
-import type { Target } from './target.ts';
+import type { LogRange } from './checkpoint.ts';
+import type { IndexPosition } from './restore-point-index.ts';
 
 export interface Progress {
   readonly chain: string;
-  /** The number of the next part. */
-  readonly part: number;
-  /** The place after the last copied note. */
-  readonly after: NotePlace;
-  /** Entries of each log below this index are copied. */
-  readonly copied: ReadonlyMap<string, number>;
-  /** The time of the last moment that is copied. */
+  /** The number of the next segment. */
+  readonly segment: number;
+  /** The position after the last archived advance. */
+  readonly after: IndexPosition;
+  /** The entries of each log below this index are archived. */
+  readonly watermark: ReadonlyMap<string, number>;
+  /** The time of the newest restore point. */
   readonly untilMs: number;
-  /** The last advance of each log that is copied, whichever process has copied it. */
-  readonly reach: Readonly<Record<string, LogReach>>;
-  /** For some parts of each log, the number of the part and the index of its first entry. */
-  readonly starts: ReadonlyMap<string, readonly PartStart[]>;
-  /** Numbers of small parts since the last point. */
+  /** The last archived advance of each log. */
+  readonly ranges: Readonly<Record<string, LogRange>>;
+  /** A sparse index for each log, from entries to the segments that start with them. */
+  readonly starts: ReadonlyMap<string, readonly SegmentStart[]>;
+  /** The numbers of the small segments that are not bundled yet. */
   readonly small: readonly number[];
-  /** Objects that tiles got since the last point. */
+  /** Objects that tiles have gained, and that no checkpoint lists as added yet. */
   readonly added: readonly string[];
 }
 
-export type PartStart = readonly [index: number, part: number];
+export type SegmentStart = readonly [index: number, segment: number];
 
-/** Keeps the progress for the next process that continues the backup. */
 export interface ProgressStore {
-  /** Undefined when there is nothing to continue. */
-  read(target: Target): Promise<Progress | undefined>;
-  write(target: Target, progress: Progress, at?: { readonly isPoint: boolean }): Promise<void>;
-  /** Called when this process gives the chain up. */
-  forget(): Promise<void>;
-  /** Called when this process copies no more. */
-  end(): Promise<void>;
-  /** Whether others may continue the chain while this process copies. */
+  /** Whether other processes may continue the chain concurrently. */
   readonly isShared: boolean;
+  /** Resolves with undefined if there is no chain to continue. */
+  read(objects: Objects): Promise<Progress | undefined>;
+  write(objects: Objects, progress: Progress, isCheckpoint: boolean): Promise<void>;
+  /** Called when this process abandons the chain. */
+  forget(): Promise<void>;
+  /** Called when this process stops archiving. */
+  flush(): Promise<void>;
 }
 
-export function progressInFolder(disk: Disk, folder: string): ProgressStore {
-  return {
-    read: () => readProgress(disk, folder),
-    write: (_, progress) => writeProgress(disk, folder, progress),
-    forget: () => forgetProgress(disk, folder),
-    end: () => Promise.resolve(),
-    isShared: false,
-  };
+interface StoredProgress {
+  readonly v: number;
+  readonly chain: string;
+  readonly part: number;
+  readonly after: { readonly file: string; readonly offset: number };
+  readonly copied: readonly (readonly [string, number])[];
+  readonly untilMs?: number;
+  readonly reach?: Readonly<Record<string, { readonly durable: number; readonly first: number }>>;
+  readonly starts: readonly (readonly [string, readonly SegmentStart[]])[];
+  readonly small: readonly number[];
+  readonly added: readonly string[];
 }
 
 const VERSION = 1;
 
-/** Reads the id of the server, which it gets with its first backup. */
-export async function serverIdIn(
-  folder: string,
-  { disk, random }: { readonly disk: Disk; readonly random: Random },
-): Promise<string> {
-  const path = `${folder}/server`;
-  const bytes = await readWhole(disk, path).catch(ifMissing);
-  const found = bytes && Buffer.from(bytes).toString().trim();
-  if (found !== undefined && /^[0-9a-f]+$/.test(found)) return found;
-  const id = newServerId(random);
-  await writeServerId(disk, folder, id);
-  return id;
+export function localProgress(disk: Disk, directory: string): ProgressStore {
+  return {
+    isShared: false,
+    read: () => readLocalProgress(disk, directory),
+    write: (_, progress) => replaceWhole(disk, pathIn(directory), encodeProgress(progress)),
+    async forget() {
+      if (await removeIfThere(disk, pathIn(directory))) await disk.syncFolder(directory);
+    },
+    flush: () => Promise.resolve(),
+  };
 }
 
-/** Where a cluster keeps the id that a server has in its data folder. */
-export const CLUSTER_ID_KEY = 'backup/server';
-
-/** Reads the id of a cluster, which it gets with its first backup. */
-export async function clusterIdIn(objects: Objects, random: Random): Promise<string> {
-  await objects.putIfAbsent(CLUSTER_ID_KEY, Buffer.from(newServerId(random)));
-  const stored = await objects.get(CLUSTER_ID_KEY);
-  assert(stored !== undefined, 'the id of the cluster is not deleted');
-  return Buffer.from(stored).toString();
-}
-
-export async function writeServerId(disk: Disk, folder: string, id: string): Promise<void> {
-  await replaceWhole(disk, `${folder}/server`, Buffer.from(`${id}\n`));
-}
-
-export async function readProgress(disk: Disk, folder: string): Promise<Progress | undefined> {
-  const bytes = await readWhole(disk, pathIn(folder)).catch(ifMissing);
+export async function readLocalProgress(
+  disk: Disk,
+  directory: string,
+): Promise<Progress | undefined> {
+  const bytes = await readWhole(disk, pathIn(directory)).catch(ifMissing);
   return bytes && decodeProgress(bytes);
 }
 
-/** Returns undefined for what this version does not know. The backup then begins anew. */
+export function encodeProgress(progress: Progress): Uint8Array {
+  const { chain, after, untilMs, small, added } = progress;
+  const stored: StoredProgress = {
+    v: VERSION,
+    chain,
+    part: progress.segment,
+    after,
+    copied: [...progress.watermark],
+    untilMs,
+    reach: progress.ranges,
+    starts: [...progress.starts],
+    small,
+    added,
+  };
+  return Buffer.from(`${JSON.stringify(stored)}\n`);
+}
+
+/** Returns undefined for a damaged file or an unknown version. A new chain is started then. */
 export function decodeProgress(bytes: Uint8Array): Progress | undefined {
   try {
-    const json = JSON.parse(Buffer.from(bytes).toString());
-    if (json.v !== VERSION) return undefined;
-    const { untilMs = 0, reach = {} } = json;
-    const maps = { copied: new Map(json.copied), starts: new Map(json.starts) };
-    return { ...json, ...maps, untilMs, reach } as Progress;
+    const stored = JSON.parse(Buffer.from(bytes).toString()) as StoredProgress;
+    if (stored.v !== VERSION) return undefined;
+    return {
+      chain: stored.chain,
+      segment: stored.part,
+      after: stored.after,
+      watermark: new Map(stored.copied),
+      untilMs: stored.untilMs ?? 0,
+      ranges: stored.reach ?? {},
+      starts: new Map(stored.starts),
+      small: stored.small,
+      added: stored.added,
+    };
   } catch {
     return undefined;
   }
 }
 
-export function encodeProgress(progress: Progress): Uint8Array {
-  const [copied, starts] = [[...progress.copied], [...progress.starts]];
-  return Buffer.from(`${JSON.stringify({ v: VERSION, ...progress, copied, starts })}\n`);
-}
-
-async function writeProgress(disk: Disk, folder: string, progress: Progress): Promise<void> {
-  await replaceWhole(disk, pathIn(folder), encodeProgress(progress));
-}
-
-/** The number of a part before which no part has entries of the log from this index on. */
-export function partWith({ starts, part }: Progress, log: string, index: number): number {
+/** Returns a segment such that no earlier one has entries of the log from this index on. */
+export function segmentWith({ starts, segment }: Progress, log: string, index: number): number {
   const found = starts.get(log)?.findLast(([first]) => first <= index);
-  return found?.[1] ?? starts.get(log)?.[0]?.[1] ?? part;
+  return found?.[1] ?? starts.get(log)?.[0]?.[1] ?? segment;
 }
 
-/** Keeps what finds parts from this number on. */
+/** Drops the part of the sparse index that leads to segments before this one. */
 export function startsFrom(starts: Progress['starts'], from: number): Progress['starts'] {
-  const needed = ([, all]: readonly [string, readonly PartStart[]]) =>
-    all.slice(
-      Math.max(
-        0,
-        all.findLastIndex(([, part]) => part <= from),
-      ),
-    );
-  return new Map([...starts].map((entry) => [entry[0], needed(entry)]));
+  const needed = [...starts].map(([log, all]) => {
+    const first = all.findLastIndex(([, segment]) => segment <= from);
+    return [log, all.slice(Math.max(0, first))] as const;
+  });
+  return new Map(needed);
 }
 
-/** The next process then begins anew. */
-async function forgetProgress(disk: Disk, folder: string): Promise<void> {
-  if (await removeIfThere(disk, pathIn(folder))) await disk.syncFolder(folder);
-}
-
-function pathIn(folder: string): string {
-  return `${folder}/state.json`;
+function pathIn(directory: string): string {
+  return `${directory}/state.json`;
 }

@@ -1,165 +1,177 @@
 /**
- * Makes the content of a new data folder from a backup, as it was at one moment:
+ * Fills a new data directory or cluster with the state of a restore point:
  *
- *   parts ─► rows' log, records ─► objects that tiles had ─► access keys ─► metadata
+ *   WAL segments ─► logs ─► objects ─► bucket files ─► access keys, identity and metadata
  *
- * The metadata come last. A server refuses a folder that lacks them, so an interrupted restore is
- * never taken for a whole one.
+ * The metadata come last. A server refuses to start without them, so an interrupted restore is
+ * never mistaken for a complete one.
  */
-import { BACKUP_COPIES_AT_ONCE_MAX } from '../base/limits/substrate.ts';
-import { Places } from '../base/places.ts';
-import { type CatalogState, storedObjects } from '../catalog/api.ts';
+import type { GenerationId } from '../base/brand.ts';
+import { forEachLimited } from '../base/for-each-limited.ts';
+import { BACKUP_COPIES_AT_ONCE_MAX } from '../base/limits/backup.ts';
+import { type CatalogState, storedObjects, type TableEntry } from '../catalog/api.ts';
 import type { Disk } from '../host/disk.ts';
-import { type Random, randomHex } from '../host/random.ts';
-import { fileChecksum } from '../magnetic/api.ts';
+import type { Random } from '../host/random.ts';
+import { MalformedEntry, readEntrySize } from '../memory/api.ts';
 import type { Log, LogEntry } from '../substrate/log/api.ts';
-import type { TileObject } from '../tiles/api.ts';
-import { BackupDamaged } from './backup-damaged.ts';
-import { readParts, type StoredMoment, stateOf } from './chains.ts';
+import type { StoredObjects } from '../substrate/objects/api.ts';
+import { generationsOf } from '../tiles/api.ts';
+import { type RestorePoint, readSegments } from './chains.ts';
+import { catalogAt } from './checkpoint.ts';
+import { BackupDamaged } from './errors.ts';
 import { type CopiedFile, filesAt } from './file-copies.ts';
-import { objectKey, serverOf } from './layout.ts';
-import type { StoredBackup } from './target.ts';
+import { timelineOf } from './layout.ts';
+import { fetchCopy, stagingPath } from './object-copies.ts';
+import type { BackupFiles } from './target.ts';
 
-type RestoredLog = Pick<Log, 'append' | 'close'>;
+export type RestoredLog = Pick<Log, 'append' | 'close'>;
 
-/** The data folder that is made. */
-export interface RestoredFolder {
-  /** A folder for copies of objects, on their file system. */
-  readonly drafts: string;
-  /** Makes an object of the copy, which moves away. */
-  takeObject(key: string, draft: string): Promise<unknown>;
-  /** Opens a new log, whose first entry gets this index. */
-  openLog(name: string, first: number): Promise<RestoredLog>;
-  /** Makes a file of users' buckets of the copy, which moves away. */
-  takeFile(file: Pick<CopiedFile, 'path' | 'modifiedMs'>, draft: string): Promise<void>;
-  writeCredentials(text: string): Promise<void>;
-  /** Makes the metadata log begin with this state. */
-  writeMetadata(state: CatalogState, position: number): Promise<void>;
+/** Opens a new log, whose first entry should get this index. */
+export type OpenRestoredLog = (name: string, first: number) => Promise<RestoredLog>;
+
+/** A new data directory or cluster. */
+export interface RestoreDestination {
+  /** A directory for fetched files, on the file system of the objects. */
+  readonly stagingDir: string;
+  readonly openLog: OpenRestoredLog;
+  /** Moves a staged file into the store as an object. */
+  takeObject(key: string, staged: string): Promise<unknown>;
+  /** Moves a staged file into a user's bucket. */
+  takeFile(file: Pick<CopiedFile, 'path' | 'modifiedMs'>, staged: string): Promise<void>;
+  /** Completes the restore. The metadata log continues at `position`. */
+  commit(metadata: RestoredMetadata): Promise<void>;
 }
 
-export interface RestoreOptions {
-  readonly stored: StoredBackup;
-  readonly moment: StoredMoment;
+export interface RestoredMetadata {
+  readonly state: CatalogState;
+  readonly position: number;
+  /** The contents of credentials.json, if the backup has them. */
+  readonly credentials: string | undefined;
+}
+
+export interface RestoreSource {
+  readonly files: BackupFiles;
+  readonly point: RestorePoint;
   readonly metadataLog: string;
-  /** Chooses what is restored of the metadata, and with them of the objects. */
-  readonly choose?: (state: CatalogState) => CatalogState;
-  readonly into: RestoredFolder;
+}
+
+export interface RestoreOptions extends RestoreSource {
+  readonly into: RestoreDestination;
   readonly disk: Disk;
   readonly random: Random;
-  /** Called with what is done and what there is to do, in bytes of objects and in parts. */
-  readonly onProgress?: (done: { readonly bytes: number; readonly ofBytes: number }) => void;
+  /** Called with the size of each restored object, and that of all of them. */
+  readonly onProgress?: (bytes: number, totalBytes: number) => void;
 }
 
-export interface Restored {
-  readonly state: CatalogState;
+export interface RestoreSummary {
+  readonly tables: number;
+  /** A row that was overwritten counts once for each version that is still stored. */
+  readonly rows: number;
   readonly objects: number;
   readonly bytes: number;
-  readonly entries: number;
-  /** Files of users' buckets. */
+  /** Files in users' buckets. */
   readonly files: number;
 }
 
-const NAME_BYTES = 12;
-
-/** Throws BackupDamaged when something that the moment needs is missing or damaged. */
-export async function restore(options: RestoreOptions): Promise<Restored> {
-  const { moment, metadataLog, into, choose } = options;
-  const { point, reach } = moment;
-  const { records, entries } = await restoreLogs(options);
-  const whole = stateOf(point, records);
-  const state = choose?.(whole) ?? whole;
-  const objects = storedObjects(state);
-  const bytes = await restoreObjects(options, objects);
-  // One table needs no files.
-  const files = choose === undefined ? await restoreFiles(options) : 0;
-  if (point.credentials !== undefined) await into.writeCredentials(point.credentials);
-  await into.writeMetadata(state, reach.get(metadataLog)?.durable ?? point.position);
-  return { state, objects: objects.length, bytes, entries, files };
+export interface RestoredLogs extends RestoredMetadata {
+  /** The number of rows that the logs have for each generation. */
+  readonly rowsOf: ReadonlyMap<GenerationId, number>;
 }
 
-/** Returns the metadata records after the point. */
-async function restoreLogs({ stored, moment, metadataLog, into }: RestoreOptions) {
-  const { point, reach, lastPart } = moment;
+/** Throws BackupDamaged if anything that the restore point needs is missing or damaged. */
+export async function restore(options: RestoreOptions): Promise<RestoreSummary> {
+  const { files, into, disk, random, onProgress } = options;
+  const restored = await restoreLogs(options, into.openLog);
+  const objects = storedObjects(restored.state);
+  const bytes = objects.reduce((sum, object) => sum + object.bytes, 0);
+  await forEachLimited(objects, BACKUP_COPIES_AT_ONCE_MAX, async (object) => {
+    const path = stagingPath(into.stagingDir, random);
+    await fetchCopy(files, object, { disk, path });
+    await into.takeObject(object.key, path);
+    onProgress?.(object.bytes, bytes);
+  });
+  const fileCount = await restoreFiles(options);
+  await into.commit(restored);
+  const tables = [...restored.state.tables.values()].filter((one) => one.droppedMs === undefined);
+  const rows = tables.reduce((sum, table) => sum + storedRows(restored, table), 0);
+  return { tables: tables.length, rows, objects: objects.length, bytes, files: fileCount };
+}
+
+/** Writes the entries of the restore point into new logs, and replays its metadata. */
+export async function restoreLogs(
+  { files, point, metadataLog }: Omit<RestoreSource, 'files'> & { readonly files: StoredObjects },
+  openLog: OpenRestoredLog,
+): Promise<RestoredLogs> {
+  const { checkpoint, ranges, lastSegment } = point;
+  const endOf = (name: string): number => ranges.get(name)?.durable ?? 0;
   const logs = new Map<string, { readonly log: RestoredLog; next: number }>();
-  for (const [name, { first }] of reach) {
-    if (name !== metadataLog) logs.set(name, { log: await into.openLog(name, first), next: first });
+  for (const [name, { first }] of ranges) {
+    if (name !== metadataLog) logs.set(name, { log: await openLog(name, first), next: first });
   }
+  const { position } = checkpoint.snapshot;
   const records: LogEntry[] = [];
-  let count = 0;
-  for await (const part of readParts(stored, point.chain, point.from)) {
-    if (part.number > lastPart) break;
-    for (const [name, entries] of part.logs) {
-      const end = reach.get(name)?.durable ?? 0;
-      const before = entries.filter(({ index }) => index < end);
+  const rowsOf = new Map<GenerationId, number>();
+  const segments = readSegments(files, checkpoint.chain, checkpoint.firstNeeded);
+  for await (const segment of lastSegment < checkpoint.firstNeeded ? [] : segments) {
+    for (const [name, entries] of segment.logs) {
       const restored = logs.get(name);
+      const from = restored?.next ?? position;
+      const needed = entries.filter(({ index }) => index >= from && index < endOf(name));
       if (restored === undefined) {
-        records.push(...before.filter(({ index }) => index >= point.position));
+        for (const record of needed) records.push(record);
         continue;
       }
-      const wanted = before.filter(({ index }) => index >= restored.next);
-      await Promise.all(wanted.map(({ payload }) => restored.log.append(payload)));
-      restored.next += wanted.length;
-      count += wanted.length;
+      await Promise.all(needed.map(({ payload }) => restored.log.append(payload)));
+      restored.next += needed.length;
+      for (const entry of needed) countRows(rowsOf, entry);
     }
+    if (segment.number === lastSegment) break;
   }
   for (const [name, { log, next }] of logs) {
     await log.close();
-    const end = reach.get(name)?.durable ?? 0;
-    if (next !== end)
-      throw new BackupDamaged(`entries ${next} to ${end - 1} of ${name} are missing`);
+    if (next === endOf(name)) continue;
+    throw new BackupDamaged(`entries ${next} to ${endOf(name) - 1} of the log ${name} are missing`);
   }
-  const end = reach.get(metadataLog)?.durable ?? 0;
-  if (point.position + records.length < end) {
-    throw new BackupDamaged(`metadata records before ${end} are missing`);
+  if (position + records.length < endOf(metadataLog)) {
+    throw new BackupDamaged(`metadata records before ${endOf(metadataLog)} are missing`);
   }
-  return { records, entries: count };
+  const { credentials } = checkpoint;
+  const state = catalogAt(checkpoint, records);
+  return { state, position: position + records.length, credentials, rowsOf };
+}
+
+function countRows(rowsOf: Map<GenerationId, number>, { payload }: LogEntry): void {
+  try {
+    const { generation, rows } = readEntrySize(payload);
+    rowsOf.set(generation, (rowsOf.get(generation) ?? 0) + rows);
+  } catch (error) {
+    // After --accept-loss, a log has placeholders for the entries that were lost.
+    if (!(error instanceof MalformedEntry)) throw error;
+  }
+}
+
+function storedRows({ state, rowsOf }: RestoredLogs, { id }: TableEntry): number {
+  let rows = 0;
+  for (const tile of state.tiles.within(id)) {
+    for (const object of tile.objects) rows += object.rows;
+    for (const generation of generationsOf(tile)) rows += rowsOf.get(generation) ?? 0;
+  }
+  return rows;
 }
 
 /** Returns the number of files. */
-async function restoreFiles({
-  stored,
-  moment,
-  into,
-  disk,
-  random,
-}: RestoreOptions): Promise<number> {
-  const files = (await filesAt(stored, serverOf(moment.point.chain), moment.askedMs)) ?? [];
-  for (const { copy, bytes, crc32, ...file } of files) {
-    if (file.path.split('/').includes('..')) throw new BackupDamaged(`${file.path} is no path`);
-    const draft = `${into.drafts}/${randomHex(random, NAME_BYTES)}`;
-    const isThere = await stored.copy(objectKey(copy), draft);
-    const found = isThere ? await fileChecksum(disk, draft) : undefined;
-    if (found?.bytes !== bytes || found.crc32 !== crc32) {
-      const what = isThere ? 'does not match its checksum' : 'is missing';
-      throw new BackupDamaged(`${objectKey(copy)} ${what}, the copy of ${file.path}`);
+async function restoreFiles({ files, point, into, disk, random }: RestoreOptions): Promise<number> {
+  const listing = await filesAt(files, timelineOf(point.checkpoint.chain), point.requestedMs);
+  for (const file of listing) {
+    if (file.path.split('/').includes('..')) {
+      throw new BackupDamaged(`a listing of bucket files has the invalid path ${file.path}`);
     }
-    await into.takeFile(file, draft);
+    const path = stagingPath(into.stagingDir, random);
+    await fetchCopy(files, { ...file, key: file.copy }, { disk, path }).catch((error: unknown) => {
+      if (!(error instanceof BackupDamaged)) throw error;
+      throw new BackupDamaged(`${error.message}; it is the copy of ${file.path}`);
+    });
+    await into.takeFile(file, path);
   }
-  return files.length;
-}
-
-/** Returns the number of their bytes. */
-async function restoreObjects(
-  options: RestoreOptions,
-  objects: readonly TileObject[],
-): Promise<number> {
-  const { stored, into, disk, random, onProgress } = options;
-  const ofBytes = objects.reduce((sum, { bytes }) => sum + bytes, 0);
-  let done = 0;
-  const places = new Places(BACKUP_COPIES_AT_ONCE_MAX);
-  const restoreOne = async ({ key, bytes, crc32 }: TileObject): Promise<void> => {
-    const draft = `${into.drafts}/${randomHex(random, NAME_BYTES)}`;
-    if (!(await stored.copy(objectKey(key), draft))) {
-      throw new BackupDamaged(`${objectKey(key)} is missing, which this moment needs`);
-    }
-    const found = await fileChecksum(disk, draft);
-    if (found.bytes !== bytes || found.crc32 !== crc32) {
-      throw new BackupDamaged(`${objectKey(key)} does not match its checksum`);
-    }
-    await into.takeObject(key, draft);
-    done += bytes;
-    onProgress?.({ bytes: done, ofBytes });
-  };
-  await Promise.all(objects.map((object) => places.run(() => restoreOne(object))));
-  return ofBytes;
+  return listing.length;
 }

@@ -1,6 +1,10 @@
-/** Where a backup is: a folder, or the keys of a bucket that begin with a prefix. */
+/**
+ * The target of a backup, which is a directory or a prefix in a bucket. This file knows nothing of
+ * the contents; repository.ts adds identity and encryption.
+ */
+import { ServiceUnfit } from '../base/service-unfit.ts';
 import type { BackupPlace } from '../host/config/backup-config.ts';
-import { copyWhole, type Disk, isMissing, makeDurableFolder } from '../host/disk.ts';
+import { copyWhole, type Disk, isMissing } from '../host/disk.ts';
 import type { Random } from '../host/random.ts';
 import type { Timers } from '../host/timers.ts';
 import {
@@ -8,97 +12,62 @@ import {
   FolderObjects,
   type Objects,
   openS3Objects,
+  type ReplaceableObjects,
 } from '../substrate/objects/api.ts';
-import { encryptedObjects, FileCipher } from './encrypted-files.ts';
 
-export interface Target {
-  readonly objects: Objects;
-  /** A local folder for copies of objects that are about to be put. */
-  readonly drafts: string;
+export interface Target<Store extends Objects = Objects> {
+  readonly objects: Store;
+  /** A directory from which files are moved into the target without a copy, if there is one. */
+  readonly stagingDir: string | undefined;
   close(): void;
 }
 
-/** What is needed to read a backup. */
-export interface StoredBackup {
-  /** The whole file; undefined if there is none. */
-  get(key: string): Promise<Uint8Array | undefined>;
-  /** Copies a file to a new one on the local disk. Returns false if there is none. */
-  copy(key: string, path: string): Promise<boolean>;
-  list(prefix: string): AsyncIterable<string>;
-  bytesOf(prefix: string): Promise<number>;
+/** Reads the files of a backup. Unlike in other stores, getFile() never creates a hard link. */
+export type BackupFiles = Pick<Objects, 'get' | 'getFile' | 'list' | 'bytesOf'>;
+
+export interface ReadOnlyTarget {
+  readonly objects: BackupFiles;
   close(): void;
 }
 
-interface Machine {
+interface TargetDeps {
   readonly disk: Disk;
   readonly random: Random;
   readonly timers: Timers;
 }
 
-/** Only one server may write to a target. */
 export async function openTarget(
   place: BackupPlace,
-  machine: Machine & { readonly folder: string },
-): Promise<Target> {
-  const target = await openPlain(place, machine);
-  if (place.key === undefined) return target;
-  const cipher = new FileCipher(place.key, machine);
-  return { ...target, objects: encryptedObjects(target.objects, cipher) };
-}
-
-async function openPlain(
-  place: BackupPlace,
-  { folder, ...machine }: Machine & { readonly folder: string },
-): Promise<Target> {
+  deps: TargetDeps,
+): Promise<Target<ReplaceableObjects>> {
   if (place.kind === 'folder') {
-    await makeDurableFolder(machine.disk, place.folder, place.folder);
-    const objects = await DirectoryObjects.open({ ...machine, folder: place.folder });
-    return { objects, drafts: `${place.folder}/.drafts`, close: () => {} };
+    const objects = await DirectoryObjects.open({ ...deps, folder: place.folder });
+    return { objects, stagingDir: objects.stagingDir, close: () => {} };
   }
-  const objects = await openS3Objects({ ...machine, ...place });
-  const drafts = `${folder}/drafts`;
-  await machine.disk.makeFolder(drafts);
-  for (const { name } of await machine.disk.list(drafts)) {
-    await machine.disk.remove(`${drafts}/${name}`);
-  }
-  return { objects, drafts, close: () => objects.close() };
+  const objects = await openS3Objects({ ...deps, ...place });
+  return { objects, stagingDir: undefined, close: () => objects.close() };
 }
 
-/** Opens a backup without changing it, also while a server writes to it. */
-export async function readTarget(place: BackupPlace, machine: Machine): Promise<StoredBackup> {
-  const stored = await readPlain(place, machine);
-  if (place.key === undefined) return stored;
-  const cipher = new FileCipher(place.key, machine);
-  return {
-    ...stored,
-    async get(key) {
-      const bytes = await stored.get(key);
-      return bytes && cipher.decrypt(key, bytes);
-    },
-    async copy(key, path) {
-      const isThere = await stored.copy(key, path);
-      if (isThere) await cipher.decryptFile(key, path);
-      return isThere;
-    },
+/** Opens a target without changing it, so that it needs no permission to write. */
+export async function readTarget(place: BackupPlace, deps: TargetDeps): Promise<ReadOnlyTarget> {
+  if (place.kind === 'folder') {
+    return { objects: directoryFiles(deps.disk, place.folder), close: () => {} };
+  }
+  const store = await openS3Objects({ ...deps, ...place, isReadOnly: true });
+  const objects: BackupFiles = {
+    get: (key) => store.get(key).catch((error) => explain(key, error)),
+    getFile: (key, path) => store.getFile(key, path).catch((error) => explain(key, error)),
+    list: (prefix) => store.list(prefix),
+    bytesOf: (prefix) => store.bytesOf(prefix),
   };
+  return { objects, close: () => store.close() };
 }
 
-async function readPlain(place: BackupPlace, machine: Machine): Promise<StoredBackup> {
-  const { disk } = machine;
-  if (place.kind === 's3') {
-    const objects = await openS3Objects({ ...machine, ...place, isReadOnly: true });
-    return {
-      get: (key) => objects.get(key),
-      copy: (key, path) => objects.getFile(key, path),
-      list: (prefix) => objects.list(prefix),
-      bytesOf: (prefix) => objects.bytesOf(prefix),
-      close: () => objects.close(),
-    };
-  }
-  const objects = new FolderObjects(disk, place.folder);
+function directoryFiles(disk: Disk, directory: string): BackupFiles {
+  const objects = new FolderObjects(disk, directory);
   return {
     get: (key) => objects.get(key),
-    async copy(key, path) {
+    async getFile(key, path) {
       try {
         await copyWhole(disk, objects.localPath(key), path);
         return true;
@@ -109,6 +78,15 @@ async function readPlain(place: BackupPlace, machine: Machine): Promise<StoredBa
     },
     list: (prefix) => objects.list(prefix),
     bytesOf: (prefix) => objects.bytesOf(prefix),
-    close: () => {},
   };
+}
+
+/** Names the file that a store did not return, which its own error does not. */
+function explain(key: string, cause: Error): never {
+  const reason =
+    cause.name === 'InvalidObjectState'
+      ? 'it is in an archive storage class; restore it in the bucket first, and exclude the ' +
+        "backup from the bucket's lifecycle rules"
+      : `${cause.name}: ${cause.message}`;
+  throw new ServiceUnfit(`${key} cannot be read: ${reason}`, { cause });
 }

@@ -1,7 +1,7 @@
 /**
- * Thrown when NATS or the object store, which a cluster depends on, cannot be used as it is. The
- * message is one sentence for the operator: what is wrong, and how to correct it.
+ * Thrown when something that the server depends on, such as NATS, an object store or a backup,
+ * cannot be used as it is. The message is for the operator: what is wrong, and how to correct it.
  */
 export class ServiceUnfit extends Error {
-  override readonly name = 'ServiceUnfit';
+  override readonly name: string = 'ServiceUnfit';
 }

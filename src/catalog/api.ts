@@ -48,7 +48,7 @@ export type {
   UpdateTable,
 } from './catalog.ts';
 export { catalogModel } from './catalog-model.ts';
-export type { AccountState, CatalogState } from './catalog-state.ts';
+export { type AccountState, type CatalogState, onlyTables } from './catalog-state.ts';
 export {
   attributeNameFault,
   dimensionNameFault,
@@ -56,6 +56,7 @@ export {
   utf8Length,
 } from './column-names.ts';
 export { decideAlterTable } from './decide-alter-table.ts';
+export { tableInRestore } from './decide-table-restore.ts';
 export type {
   DatabaseEntry,
   MagneticWrites,
@@ -76,6 +77,8 @@ export {
   COMMIT_PROTOCOL_FORMAT,
   MUTATIONS_FORMAT,
   RECORDS_FORMAT,
+  type RestoredDefinition,
+  TABLE_RESTORE_FORMAT,
   type TileRecord,
 } from './records.ts';
 export type { SavedView } from './saved-view.ts';
@@ -102,7 +105,7 @@ export {
   type SchemaColumn,
   TableSchema,
 } from './table-schema.ts';
-export { areEpochsCurrent, readSetOf } from './tile-commit.ts';
+export { areEpochsCurrent, isWithinSchema, readSetOf } from './tile-commit.ts';
 export type {
   PolicyVersion,
   SealedSecret,

@@ -24,6 +24,7 @@ export function changeOf(
     case 'table-updated':
     case 'table-dropped':
     case 'table-restored':
+    case 'table-restore-started':
       return { kind: 'table-updated', table: tableOf(after, record.id) };
     case 'table-altered': {
       const { kind } = record.change;

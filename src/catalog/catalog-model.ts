@@ -89,6 +89,7 @@ export const catalogModel: MetadataModel<CatalogState, CatalogRecord> = {
     'table-deleted': 1,
     'table-dropped': 1,
     'table-restored': 1,
+    'table-restore-started': 1,
     'schema-extended': 1,
     'tags-changed': 1,
     'account-changed': 1,

@@ -112,6 +112,28 @@ export function accountState(state: CatalogState, account: AccountKey): AccountS
   return { ...part, account, tables, tiles, shards, owners, next };
 }
 
+/** Returns a catalog with these tables and their databases, and without users, jobs or erasures. */
+export function onlyTables(state: CatalogState, tables: readonly TableEntry[]): CatalogState {
+  const ids = new Set(tables.map(({ id }) => id));
+  const accounts = [...state.accounts].map(([key, { databases, databaseNames }]) => {
+    const reduced = [...databases].map(([name, database]) => {
+      const kept = [...database.tables].filter(([, id]) => ids.has(id));
+      return [name, { ...database, tables: PersistentMap.of(kept) }] as const;
+    });
+    return [
+      key,
+      { ...EMPTY_ACCOUNT, databases: PersistentMap.of(reduced), databaseNames },
+    ] as const;
+  });
+  return {
+    ...state,
+    accounts: PersistentMap.of(accounts),
+    tables: PersistentMap.of(tables.map((table) => [table.id, table] as const)),
+    tiles: TileIndex.fromTrees([...state.tiles.trees].filter(([id]) => ids.has(id))),
+    erasures: [],
+  };
+}
+
 export function databaseOf(state: AccountState, id: DatabaseId): DatabaseEntry {
   const name = known(state.databaseNames.get(id), `database ${id}`);
   return known(state.databases.get(name), `database ${name}`);

@@ -64,6 +64,11 @@ export interface CreateTable extends TableName {
   readonly tags?: readonly Tag[];
 }
 
+export interface StartTableRestore extends CreateTable {
+  /** A RestoredDefinition, as a client has sent it. */
+  readonly definition: unknown;
+}
+
 export interface UpdateTable extends TableName {
   readonly retention?: Retention;
   readonly magneticWrites?: MagneticWrites;
@@ -193,6 +198,9 @@ export interface AccountCatalog {
   deleteTable(name: TableName): Promise<void>;
   /** Removes a deleted table for good. */
   forgetTable(id: TableId): Promise<void>;
+  /** Creates a hidden table for the objects of a backup (decide-table-restore.ts). */
+  startTableRestore(request: StartTableRestore): Promise<TableEntry>;
+  completeTableRestore(id: TableId): Promise<void>;
   /** The tables of one database, or of all. */
   listTables(database: string | undefined, page: PageRequest): Page<TableEntry>;
 

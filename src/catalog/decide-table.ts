@@ -52,7 +52,7 @@ export function existingTable({ database, table }: TableName): ServiceError {
 }
 
 /** Why the database cannot get a table of this name. */
-function takenFault(
+export function takenFault(
   state: AccountState,
   database: DatabaseEntry,
   name: string,
@@ -110,6 +110,7 @@ export function decideUndeleteTable(state: AccountState, name: TableName): Decis
   const dropped = [...state.tables.values()].filter(
     (table) =>
       table.droppedMs !== undefined &&
+      !table.isRestoring &&
       table.account === state.account &&
       table.database === name.database &&
       table.name === name.table,

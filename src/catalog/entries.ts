@@ -74,5 +74,7 @@ export interface TableEntry {
   readonly comment?: string | undefined;
   /** When the table was deleted; absent if it was not. It can be had back for a while. */
   readonly droppedMs?: number;
+  /** Set while the table is being restored from a backup. It also has `droppedMs` then. */
+  readonly isRestoring?: true;
   readonly schema: TableSchema;
 }

@@ -2,6 +2,7 @@
 import { assert, assertNever, known } from '../base/assert.ts';
 import type { DatabaseId, TableId, TileId } from '../base/brand.ts';
 import { PersistentMap } from '../base/persistent-map.ts';
+import { emptyTree } from '../tiles/api.ts';
 import { type AccountState, databaseOf, tableOf, withTable } from './catalog-state.ts';
 import type { DatabaseEntry, TableEntry } from './entries.ts';
 import { foldBatchLoads } from './fold-batch-loads.ts';
@@ -11,6 +12,7 @@ import type {
   DatabaseCreated,
   TableAltered,
   TableCreated,
+  TableRestoreStarted,
   TableUpdated,
   TagsChanged,
 } from './records.ts';
@@ -29,6 +31,8 @@ export function changedAccount(state: AccountState, record: AccountRecord): Acco
       return deleteDatabase(state, record.id);
     case 'table-created':
       return createTable(state, record);
+    case 'table-restore-started':
+      return startRestore(state, record);
     case 'table-updated':
       return withTable(state, updatedTable(tableOf(state, record.id), record));
     case 'table-altered':
@@ -40,7 +44,7 @@ export function changedAccount(state: AccountState, record: AccountRecord): Acco
       return withTable(withoutNamed(state, table), table);
     }
     case 'table-restored': {
-      const { droppedMs: _, ...table } = tableOf(state, record.id);
+      const { droppedMs, isRestoring, ...table } = tableOf(state, record.id);
       return withNamed(withTable(state, table), table.id);
     }
     case 'tags-changed':
@@ -123,6 +127,24 @@ function createTable(state: AccountState, record: TableCreated): AccountState {
     tiles: state.tiles.withTable(id, tile),
     next: { ...state.next, table: (id + 1) as TableId, tile: (tile + 1) as TileId },
   };
+}
+
+function startRestore(state: AccountState, record: TableRestoreStarted): AccountState {
+  const { id, tile, definition, expiresMs } = record;
+  const { createdMs, updatedMs, comment, cuts } = definition;
+  const created = createTable(state, { ...record, kind: 'table-created' });
+  const table: TableEntry = {
+    ...tableOf(created, id),
+    createdMs,
+    updatedMs,
+    ...(comment && { comment }),
+    schema: TableSchema.fromJson(definition.schema),
+    droppedMs: expiresMs,
+    isRestoring: true,
+  };
+  const tiles = state.tiles.withTree(id, emptyTree(cuts, { table: id, first: tile }));
+  const next = { ...created.next, tile: (tile + tiles.within(id).length) as TileId };
+  return withTable({ ...state, tiles, next }, table);
 }
 
 function updatedTable(table: TableEntry, record: TableUpdated): TableEntry {

@@ -31,6 +31,7 @@ import type {
   Page,
   PageRequest,
   RefuseChange,
+  StartTableRestore,
   TableName,
   UpdateDatabase,
   UpdateTable,
@@ -64,6 +65,7 @@ import {
   decideUpdateTable,
   requireTable,
 } from './decide-table.ts';
+import { decideCompleteRestore, decideStartRestore } from './decide-table-restore.ts';
 import { decideTags, resolveArn } from './decide-tags.ts';
 import type { Decision } from './decision.ts';
 import {
@@ -196,6 +198,20 @@ export class FoldedAccount implements AccountCatalog {
 
   async forgetTable(id: TableId): Promise<void> {
     await this.#change((state) => decideForgetTable(state, id));
+  }
+
+  async startTableRestore(request: StartTableRestore): Promise<TableEntry> {
+    const nowMs = this.#nowMs;
+    let id = this.state.next.table;
+    const state = await this.#change((state) => {
+      id = state.next.table;
+      return decideStartRestore(state, request, nowMs);
+    });
+    return known(state.tables.get(id), 'the new table');
+  }
+
+  async completeTableRestore(id: TableId): Promise<void> {
+    await this.#change((state) => decideCompleteRestore(state, id));
   }
 
   listTables(database: string | undefined, page: PageRequest): Page<TableEntry> {

@@ -8,14 +8,14 @@
  */
 
 import type { DatabaseId, GenerationId, ShardId, TableId, TileId } from '../base/brand.ts';
-import type { DeletedRowsJson, TileObjectJson } from '../tiles/api.ts';
+import type { DeletedRowsJson, TileCuts, TileObjectJson } from '../tiles/api.ts';
 import type { AccountSettings } from './account-settings.ts';
 import type { BatchLoadDefinition, BatchLoadStep, LoadModel } from './batch-load.ts';
 import type { AccountKey, MagneticWrites, PartitionKey, Retention, Tag } from './entries.ts';
 import type { ErasureProgress } from './erasures.ts';
 import type { ReadSet } from './read-set.ts';
 import type { ScheduledQueryDefinition, ScheduledRun } from './scheduled-query.ts';
-import type { SchemaAdditions } from './table-schema.ts';
+import type { SchemaAdditions, SchemaJson } from './table-schema.ts';
 import type { UserEntry } from './user.ts';
 
 /**
@@ -23,11 +23,13 @@ import type { UserEntry } from './user.ts';
  * of a cluster has to know before one of them may write it. Members tell each other which one they
  * know.
  */
-export const RECORDS_FORMAT = 6;
+export const RECORDS_FORMAT = 7;
 /** Members from this format on know all kinds of records that statements write. */
 export const MUTATIONS_FORMAT = 5;
 /** Members from this format on state their read sets, and take part in erasures. */
 export const COMMIT_PROTOCOL_FORMAT = 6;
+/** Members from this format on know the record that starts the restore of a table. */
+export const TABLE_RESTORE_FORMAT = 7;
 
 interface RecordOf<Kind extends string> {
   readonly v: 1;
@@ -65,6 +67,28 @@ export interface TableCreated extends RecordOf<'table-created'> {
   /** The tile that the table starts with. The tile's first generation has the same number. */
   readonly tile: TileId;
   readonly atMs: number;
+}
+
+/** What a table of a backup has beyond the settings of CreateTable. */
+export interface RestoredDefinition {
+  readonly createdMs: number;
+  readonly updatedMs: number;
+  readonly comment?: string | undefined;
+  /** Without its measure names, which follow in `schema-extended` records. */
+  readonly schema: SchemaJson;
+  readonly cuts: TileCuts;
+}
+
+/**
+ * Creates a table that stays hidden until a `table-restored` record (decide-table-restore.ts). Its
+ * tiles are empty, and have consecutive ids from `tile` on.
+ */
+export interface TableRestoreStarted
+  extends RecordOf<'table-restore-started'>,
+    Omit<TableCreated, 'kind'> {
+  readonly definition: RestoredDefinition;
+  /** From this time on, the table counts as deleted. */
+  readonly expiresMs: number;
 }
 
 /** Absent members stay as they are. */
@@ -107,7 +131,7 @@ export interface TableDropped extends RecordOf<'table-dropped'> {
   readonly atMs: number;
 }
 
-/** A dropped table has its name again. */
+/** A dropped table has its name again, or one from a backup is complete. */
 export interface TableRestored extends RecordOf<'table-restored'> {
   readonly id: TableId;
 }
@@ -331,6 +355,7 @@ export type AccountRecord =
   | TableDeleted
   | TableDropped
   | TableRestored
+  | TableRestoreStarted
   | TagsChanged
   | AccountChanged;
 

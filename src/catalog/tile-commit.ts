@@ -92,7 +92,10 @@ function removedBy({ tiles }: CatalogState, record: TileRecord): readonly TileOb
   });
 }
 
-function isWithinSchema(object: TileObject, [dimensions, attributes]: ReadSet['schema']): boolean {
+export function isWithinSchema(
+  object: TileObject,
+  [dimensions, attributes]: ReadSet['schema'],
+): boolean {
   return (
     object.dimensions.every((id) => id < dimensions) &&
     object.columns.every((id) => id < ATTRIBUTE_COLUMN_FIRST + attributes || LOAD_COLUMNS.has(id))

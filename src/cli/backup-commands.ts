@@ -6,12 +6,15 @@ import type { BackupFlags, CreateBackupFlags, RestoreFlags } from './flags.ts';
 import { examples } from './help.ts';
 import { flagOf } from './setting-flags.ts';
 
-const AT = 'moment to look at, such as 2026-12-18T08:00:00Z [default: the newest one]';
+const AT = 'point in time, such as 2026-12-18T08:00:00Z [default: the newest one]';
+const TIMELINE = 'timeline, as backup list shows it [default: the one that has all changes]';
 
 export function addBackup(program: Command): void {
   const backup = program
     .command('backup')
-    .description('copies of data folders: those that tessera serve --backup makes, and others')
+    .description(
+      'create, inspect and restore backups; tessera serve --backup writes one continuously',
+    )
     .addHelpText(
       'before',
       examples(
@@ -22,8 +25,8 @@ export function addBackup(program: Command): void {
     );
   const create = ofTarget(backup.command('create <target>'))
     .description(
-      'copy a data folder once, also that of a running server, or a cluster, with the flags of any ' +
-        'member; such copies stay',
+      'store a snapshot of a data directory, or of a cluster given the flags of any member, even ' +
+        'while it is in use; snapshots never expire',
     )
     .addHelpText(
       'before',
@@ -39,7 +42,7 @@ export function addBackup(program: Command): void {
     });
   takeSettings(create);
   ofTarget(backup.command('list <target>'))
-    .description('show which moments can be brought back')
+    .description('show the timelines, and the times that can be restored')
     .addHelpText('before', examples('tessera backup list /mnt/other-disk/tessera'))
     .option('--json', 'one JSON object a line')
     .action(async (target: string, flags: BackupFlags) => {
@@ -47,21 +50,46 @@ export function addBackup(program: Command): void {
       await listBackups(target, flags);
     });
   ofTarget(backup.command('verify <target>'))
-    .description('read all that a moment needs, and check it; fails when something is missing')
+    .description('read and check everything that a restore needs; fails if anything is damaged')
     .addHelpText('before', examples('tessera backup verify s3://backups/tessera'))
     .option('--at <time>', AT)
+    .option('--timeline <id>', TIMELINE)
     .action(async (target: string, flags: RestoreFlags) => {
       const { verifyBackup } = await import('./backup/restore.ts');
       await verifyBackup(target, flags);
     });
   addRestore(backup);
+  addMaintenance(backup);
+}
+
+function addMaintenance(backup: Command): void {
+  ofTarget(backup.command('rekey <target>'))
+    .description(
+      'add, change or remove the passphrase: TESSERA_BACKUP_KEY has the current one, and ' +
+        'TESSERA_BACKUP_NEW_KEY the new one',
+    )
+    .addHelpText('before', examples('tessera backup rekey s3://backups/tessera'))
+    .option('--remove', 'decrypt the backup')
+    .option('--reencrypt', 'replace the data key as well, which rewrites every file')
+    .action(async (target: string, flags: BackupFlags) => {
+      const { rekeyBackup } = await import('./backup/rekey.ts');
+      await rekeyBackup(target, flags);
+    });
+  ofTarget(backup.command('forget <target> <timeline>'))
+    .description('delete a timeline or a snapshot, with the objects that only it needs')
+    .addHelpText('before', examples('tessera backup forget s3://backups/tessera 5f0c2a9be417'))
+    .option('--force', 'delete it even if it has the newest data')
+    .action(async (target: string, timeline: string, flags: BackupFlags) => {
+      const { forgetBackup } = await import('./backup/forget.ts');
+      await forgetBackup(target, timeline, flags);
+    });
 }
 
 function addRestore(backup: Command): void {
   const restore = withEndpoint(ofTarget(backup.command('restore <target>')))
     .description(
-      'bring back what was stored at a moment: all of it as a data folder, or one table into a ' +
-        'running server',
+      'restore a point in time: everything into a new data directory or cluster, or a table or ' +
+        'database into a running server',
     )
     .addHelpText(
       'before',
@@ -73,13 +101,16 @@ function addRestore(backup: Command): void {
       ),
     )
     .option('--at <time>', AT)
-    .option('--into <folder>', 'new data folder; tessera serve --data starts on it')
+    .option('--timeline <id>', TIMELINE)
+    .option('--into <directory>', 'new data directory, for tessera serve --data')
     .option(
       '--into-cluster',
       'fill a new cluster, before its members start; with the flags of any member',
     )
-    .option('--table <database.table>', 'only this table, into the server that --data names')
-    .option('--as <database.table>', 'name that the table gets there [default: its own]')
+    .option('--table <database.table>', 'only this table, into the running server')
+    .option('--database <name>', 'only the tables of this database, into the running server')
+    .option('--as <name>', 'name that the table or database gets there [default: its own]')
+    .option('--account <id>', 'account that had the table or database, if several had one')
     .action(async (target: string, flags: RestoreFlags) => {
       const { restoreBackup } = await import('./backup/restore.ts');
       await restoreBackup(target, flags);

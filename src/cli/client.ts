@@ -83,8 +83,11 @@ export function queryClient(place: ServerPlace): TimestreamQueryClient {
   return client;
 }
 
-export function writeClient(place: ServerPlace): TimestreamWriteClient {
-  const client = new TimestreamWriteClient(settings(place));
+export function writeClient(
+  place: ServerPlace,
+  retries: { readonly maxAttempts?: number } = {},
+): TimestreamWriteClient {
+  const client = new TimestreamWriteClient({ ...settings(place), ...retries });
   signAnyway(client.config, place);
   return client;
 }

@@ -2,7 +2,14 @@
 
 import { endProcess } from '../host/end-process.ts';
 
-export const EXIT = { ok: 0, failed: 1, usage: 2, cannotConnect: 3, interrupted: 130 } as const;
+export const EXIT = {
+  ok: 0,
+  failed: 1,
+  usage: 2,
+  cannotConnect: 3,
+  notBackedUp: 4,
+  interrupted: 130,
+} as const;
 
 export class CommandError extends Error {
   override readonly name = 'CommandError';

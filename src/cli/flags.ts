@@ -49,7 +49,10 @@ export interface RestoreFlags extends BackupFlags, EndpointFlags {
   readonly at?: string;
   readonly into?: string;
   readonly intoCluster?: boolean;
+  readonly timeline?: string;
   readonly table?: string;
+  readonly database?: string;
+  readonly account?: string;
   readonly as?: string;
 }
 

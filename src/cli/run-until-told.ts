@@ -24,8 +24,9 @@ export async function runUntilTold(start: () => Promise<Started>, logger: Logger
   try {
     const started = await start();
     tuneForServing();
-    process.stdout.write(`${started.banner.join('\n')}\n`);
+    // Whoever has seen the banner may send a signal, and expects an orderly stop.
     const stopOnce = stopWhenTold(started);
+    process.stdout.write(`${started.banner.join('\n')}\n`);
     void npmIsGone.then(stopOnce);
   } catch (error) {
     if (!(error instanceof StartFailure)) throw error;
@@ -39,7 +40,7 @@ function stopWhenTold(started: Started): () => void {
   const stop = (): void => {
     if (stopping) endProcess(EXIT.interrupted);
     stopping = true;
-    void started.stop().then(() => endProcess(EXIT.ok));
+    void started.stop().then((code) => endProcess(code ?? EXIT.ok));
   };
   const stopOnce = (): void => {
     if (!stopping) stop();

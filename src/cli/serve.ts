@@ -14,6 +14,7 @@ import { nodeWarning } from '../host/node-support.ts';
 import { VERSION } from '../host/version.ts';
 import { type RunningServer, startServer } from '../server/server.ts';
 import { checkedConfig } from './checked-config.ts';
+import { EXIT } from './exit.ts';
 import { consoleLink, endpointLines, fromHere, keyText, regionText } from './export-lines.ts';
 import { NEXT_STEPS } from './next-steps.ts';
 import { type ReadyServer, removeReadyFile, writeReadyFile } from './ready-file.ts';
@@ -47,9 +48,9 @@ async function start(parts: StartParts): Promise<Started> {
   writeReadyFile(config, ready, logger);
   return {
     banner,
-    async stop() {
+    stop() {
       removeReadyFile(config, logger);
-      await stop();
+      return stop();
     },
   };
 }
@@ -85,7 +86,7 @@ async function startOne(config: Config, logger: Logger): Promise<Started & Ready
     banner: serverBanner({ config, server, readyMs }),
     async stop() {
       withdraw();
-      await server.stop();
+      return (await server.stop()).isBackedUp ? EXIT.ok : EXIT.notBackedUp;
     },
   };
 }

@@ -15,5 +15,6 @@ export interface StartParts {
 /** A running server, and the text that its user is shown. */
 export interface Started {
   readonly banner: readonly string[];
-  stop(): Promise<void>;
+  /** Resolves with the exit code, if that is not 0. */
+  stop(): Promise<number> | Promise<void>;
 }

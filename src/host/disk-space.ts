@@ -26,6 +26,7 @@ export interface DiskMetrics {
   readonly free: { set(bytes: number): void };
   readonly spilled: { set(bytes: number): void };
   readonly short: { inc(): void };
+  readonly full: { set(is: 0 | 1): void };
 }
 
 export interface DiskSpaceOptions {
@@ -116,6 +117,7 @@ export class DiskSpace {
     if (free < least === this.#isShort) return;
     this.#isShort = !this.#isShort;
     const { logger, metrics } = this.#options;
+    metrics.full.set(this.#isShort ? 1 : 0);
     if (this.#isShort) {
       metrics.short.inc();
       logger.error({ free }, 'the disk is almost full; refusing writes until there is room');

@@ -8,7 +8,7 @@ import type { Decompress } from './column-chunk.ts';
 const { zstdDecompressSync: native } = zlib as {
   readonly zstdDecompressSync?: (
     bytes: Uint8Array,
-    options: { readonly chunkSize: number },
+    options: { readonly chunkSize: number; readonly maxOutputLength: number },
   ) => Uint8Array;
 };
 /** Node takes no smaller chunks. */
@@ -21,11 +21,12 @@ export function zstdDecoder(): Promise<Decompress> {
   return loaded;
 }
 
-/** With room for the whole page nothing is joined afterwards. */
+/** One chunk for the whole output avoids a copy. Output beyond the stated length is an error. */
 function inOnePiece(decompress: NonNullable<typeof native>): Decompress {
   return (bytes, length) => {
     try {
-      return decompress(bytes, { chunkSize: Math.max(CHUNK_BYTES_MIN, length) });
+      const size = Math.max(CHUNK_BYTES_MIN, length);
+      return decompress(bytes, { chunkSize: size, maxOutputLength: size });
     } catch (cause) {
       throw new Error('a page of an object cannot be decompressed', { cause });
     }

@@ -37,7 +37,7 @@ export type {
 } from './contract.ts';
 export { followCatalog, openGenerations } from './follow-catalog.ts';
 export { WouldReplace } from './log/batch-check.ts';
-export { MalformedEntry } from './log/batch-format.ts';
+export { MalformedEntry, readEntrySize } from './log/batch-format.ts';
 export { type EntrySummary, summarizeEntry } from './log/entry-summary.ts';
 export {
   Cells,

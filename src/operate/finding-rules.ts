@@ -24,7 +24,7 @@ const FSYNC_SECONDS_MAX = 0.05;
 const FSYNCS_MIN = 100;
 const FAILURES_MAX = 3;
 const WEEK_SECONDS = 7 * 86_400;
-const HOUR_SECONDS = 3600;
+const BACKUP_LAG_SECONDS_MAX = 60;
 const DAY_SECONDS = 86_400;
 
 const SCARCE: readonly (readonly [reason: string, text: string, advice: string])[] = [
@@ -121,13 +121,23 @@ const OF_SERVERS: readonly Rule[] = [
     },
   },
   {
+    name: 'backup-failing',
+    runbook: 'backup-failing',
+    find(values) {
+      if (values.of('tessera_backup_failing') === 0) return NOTHING;
+      const text = 'The backup is failing, so the newest writes may not be restorable.';
+      return [[text, 'SHOW BACKUPS and the log give the reason.']];
+    },
+  },
+  {
     name: 'backup-behind',
-    runbook: 'restore-a-backup',
+    runbook: 'backup-failing',
     find(values) {
       const lag = values.of('tessera_backup_lag_seconds');
-      if (lag <= HOUR_SECONDS) return NOTHING;
-      const text = `The backup lacks what was stored in the last ${Math.round(lag / 60)} minutes.`;
-      return [[text, 'See in the log why it cannot be written.']];
+      if (lag <= BACKUP_LAG_SECONDS_MAX) return NOTHING;
+      const span = lag < 2 * 60 ? `${Math.round(lag)} seconds` : `${Math.round(lag / 60)} minutes`;
+      const text = `The writes of the last ${span} cannot be restored from the backup.`;
+      return [[text, 'Check the log for errors, and whether the target is slow.']];
     },
   },
   {

@@ -1,44 +1,35 @@
-/** Connects the copier of a backup with what it copies. */
+/** Connects the archiver to the logs, objects and metadata of a member. */
 
 import {
+  Archiver,
   type BackupMetrics,
-  Copier,
+  type BackupStatus,
+  captureMetadata,
+  clusterIdentity,
   copyFromAny,
+  directoryIdentity,
   FileCopies,
-  type MetadataCopy,
+  localProgress,
   ObjectCopies,
-  progressInFolder,
-  type SharedReport,
 } from '../backup/api.ts';
 import { known } from '../base/assert.ts';
 import type { LogIndex } from '../base/brand.ts';
-import { catalogModel, storedObjects } from '../catalog/api.ts';
+import { type Caller, isAdministrator } from '../base/caller.ts';
+import type { BackupConfig } from '../host/config/backup-config.ts';
 import { credentialsFileOf } from '../host/credentials.ts';
 import { type Disk, ifMissing, makeDurableFolder, readWhole } from '../host/disk.ts';
+import { emptyFolder } from '../host/scratch-folder.ts';
 import { asideKeyOf } from '../magnetic/api.ts';
 import type { BackupReport } from '../query/execute/api.ts';
-import { encodeSnapshot } from '../substrate/metadata/api.ts';
 import type { Objects } from '../substrate/objects/api.ts';
-import type { BackupMemory } from './backup-memory.ts';
-import { ClusterBackup, lagMs } from './cluster-backup.ts';
+import { ClusterBackup, type CommonArchiverOptions } from './cluster-backup.ts';
 import { backupFolderOf, METADATA_LOG, SHARD_LOG } from './data-folder.ts';
 import type { Parts } from './parts.ts';
-import type { DiskUsage, Platform } from './platform.ts';
+import type { DiskUsage } from './platform.ts';
 import type { Storage } from './storage.ts';
 import type { Stores } from './stores.ts';
 
-interface RunningBackup {
-  /** Since when stored data have been waiting to be copied by this process. */
-  readonly behindSinceMs: number | undefined;
-  /** Undefined while the process that copies, in a cluster, is not known. */
-  readonly report:
-    | (Partial<Pick<SharedReport, 'member'>> & Omit<SharedReport, 'member'>)
-    | undefined;
-  /** Copies what is left, and ends the backup. */
-  stop(): Promise<void>;
-}
-
-type CopiedStores = Pick<Stores, 'metadata' | 'rows'> & {
+type BackedUpStores = Pick<Stores, 'metadata' | 'rows'> & {
   readonly metrics: BackupMetrics;
   readonly disk: DiskUsage;
 };
@@ -46,132 +37,132 @@ type CopiedStores = Pick<Stores, 'metadata' | 'rows'> & {
 export class ServerBackup {
   readonly #parts: Parts;
   readonly #storage: Storage;
-  #running: RunningBackup | undefined;
+  readonly #createdMs: number;
+  #running: Pick<Archiver, 'status' | 'stop'> | undefined;
 
   constructor(parts: Parts, storage: Storage) {
     this.#parts = parts;
     this.#storage = storage;
+    this.#createdMs = parts.platform.clock.elapsedMs();
   }
 
-  /** For how long stored data have been waiting for this process to copy them. */
-  get lagMs(): number {
-    return lagMs(this.#running ?? this.#storage.backup?.moments, this.#parts.platform.clock);
+  get status(): BackupStatus {
+    const { config, platform } = this.#parts;
+    if (config.backup === undefined) return { lagMs: 0 };
+    return this.#running?.status ?? { lagMs: platform.clock.elapsedMs() - this.#createdMs };
   }
 
-  /** What SHOW BACKUPS answers. */
-  get reports(): readonly BackupReport[] {
-    const { backup } = this.#parts.config;
+  /** Returns the rows of SHOW BACKUPS. Only the operator may see where the backup is. */
+  reportsFor(caller: Caller): readonly BackupReport[] {
+    const { backup, accountId } = this.#parts.config;
     if (backup === undefined) return [];
-    const { member, behindMs = 0, copied } = this.#running?.report ?? {};
-    return [{ target: backup.target, member, behindMs, copied }];
+    const { error, ...status } = this.status;
+    if (caller.accountId === accountId && isAdministrator(caller)) {
+      return [{ ...status, target: backup.target, error }];
+    }
+    return [{ ...status, error: error && 'the backup is failing' }];
   }
 
-  /** Does nothing when no backup is wanted. */
-  async start(stores: CopiedStores): Promise<void> {
-    const { backup: memory, cluster, objects } = this.#storage;
-    const common = await commonOptions(this.#parts, objects, stores);
-    if (common === undefined) return;
+  /** Does nothing if no backup is configured. */
+  async start(stores: BackedUpStores): Promise<void> {
+    const { backup } = this.#parts.config;
+    if (backup === undefined) return;
+    const { cluster } = this.#storage;
+    const common = await this.#commonOptions(backup, stores);
     const { rows, metadata } = stores;
-    const { platform } = this.#parts;
     this.#running =
       cluster === undefined
-        ? memory && startAlone(this.#storage, memory, { stores, common, platform })
-        : new ClusterBackup({ cluster, objects, rows, metadata, common, random: platform.random });
+        ? this.#startArchiver(common, stores.disk)
+        : new ClusterBackup({ cluster, rows, metadata, common });
   }
 
-  async stop(): Promise<void> {
-    await this.#running?.stop();
+  /** Resolves with false if acknowledged writes could not be archived in time. */
+  async stop(): Promise<boolean> {
+    const { config, logger } = this.#parts;
+    if (config.backup === undefined || this.#running === undefined) return true;
+    if (await this.#running.stop(config.backup.stopTimeoutMs)) return true;
+    logger.error(
+      { reason: this.status.error ?? 'it has taken longer than --backup-stop-timeout' },
+      'the backup may lack the last writes; they are stored, and the next start backs them up',
+    );
+    return false;
+  }
+
+  async #commonOptions(
+    { place, retentionMs }: BackupConfig,
+    { metadata, rows, metrics }: BackedUpStores,
+  ): Promise<CommonArchiverOptions> {
+    const { config, logger, platform } = this.#parts;
+    const { disk, random, clock, timers } = platform;
+    const { objects, cluster } = this.#storage;
+    await makeDurableFolder(disk, backupFolderOf(config.dataDir), config.dataDir);
+    const stagingDir = `${backupFolderOf(config.dataDir)}/drafts`;
+    await emptyFolder(stagingDir);
+    const identityStore = cluster
+      ? clusterIdentity(objects)
+      : directoryIdentity(disk, config.dataDir);
+    const copies = new ObjectCopies({
+      disk,
+      random,
+      source: objects,
+      fetch: (key, path) => fetchObject(objects, disk, key, path),
+      onCopied: metrics.bytes.inc,
+      onLost: (key, reason) => logger.error({ key }, `an object ${reason}, so the backup lacks it`),
+    });
+    return {
+      disk,
+      random,
+      clock,
+      timers,
+      logger,
+      metrics,
+      copies,
+      retentionMs,
+      stagingDir,
+      identityStore,
+      identity: await identityStore.readOrCreate(random),
+      passphrase: place.passphrase,
+      metadataLog: METADATA_LOG,
+      openTarget: () => platform.openBackupTarget(place),
+      hasData: () => metadata.state.tables.size > 0,
+      trimLogs: () => rows.memory.trimLogs(),
+      captureMetadata: () => captureMetadata(metadata),
+      readCredentials: () => readCredentialsFile(disk, config.dataDir),
+    };
+  }
+
+  #startArchiver(common: CommonArchiverOptions, usage: DiskUsage): Archiver {
+    const { backup, localLogs, bucketFolder } = this.#storage;
+    const { index, progress } = known(backup, 'the state of the backup');
+    const logs = known(localLogs, 'logs');
+    index.isDiskLow = () => usage.isLow;
+    const onCopied = common.metrics.bytes.inc;
+    const archiver = new Archiver({
+      ...common,
+      index,
+      progress,
+      progressStore: localProgress(common.disk, backupFolderOf(this.#parts.config.dataDir)),
+      files: new FileCopies({ ...common, directory: bucketFolder, onCopied }),
+      logs: [METADATA_LOG, SHARD_LOG],
+      firstOf: (log) => logs.firstOf(log),
+      readLog: (log, from) => logs.read(log, from as LogIndex),
+    });
+    archiver.start();
+    return archiver;
   }
 }
 
-type CommonOptions = NonNullable<Awaited<ReturnType<typeof commonOptions>>>;
-
-/** What is copied in the same way in a cluster. */
-async function commonOptions(
-  { config, logger, platform }: Parts,
-  objects: Objects,
-  { metadata, rows, metrics }: CopiedStores,
-) {
-  if (config.backup === undefined) return undefined;
-  const { place, keptMs } = config.backup;
-  const folder = backupFolderOf(config.dataDir);
-  const { disk, random, clock, timers } = platform;
-  await makeDurableFolder(disk, folder, config.dataDir);
-  const machine = { disk, random, timers };
-  const fetch = (key: string, path: string) => fetchObject(objects, disk, key, path);
-  const onLost = (key: string, what: string): void =>
-    logger.error({ key }, `an object ${what}, so the backup lacks it`);
-  return {
-    files: undefined,
-    clock,
-    timers,
-    keptMs,
-    metrics,
-    logger,
-    openTarget: () => platform.openBackupTarget(place, folder),
-    trimLogs: () => rows.memory.trimLogs(),
-    copyMetadata: () => metadataCopy(metadata),
-    readCredentials: () => credentialsIn(disk, config.dataDir),
-    copies: new ObjectCopies({
-      ...{ ...machine, onLost, fetch, source: objects, onCopied: metrics.bytes.inc },
-    }),
-  };
-}
-
-/** A file must not be linked, because the backup may be on the same disk. */
+/** A local file is copied and not linked, because the backup may be on the same disk. */
 function fetchObject(objects: Objects, disk: Disk, key: string, path: string): Promise<boolean> {
   const paths = [key, asideKeyOf(key)].flatMap((one) => objects.localPath(one) ?? []);
   return paths.length === 0 ? objects.getFile(key, path) : copyFromAny(disk, paths, path);
 }
 
-function startAlone(
-  { localLogs, bucketFolder }: Storage,
-  { moments, progress, folder, server }: BackupMemory,
-  {
-    stores,
-    common,
-    platform,
-  }: { readonly stores: CopiedStores; readonly common: CommonOptions; readonly platform: Platform },
-): RunningBackup {
-  const { disk, random, clock } = platform;
-  moments.isDiskLow = () => stores.disk.isLow;
-  const logs = known(localLogs, 'logs');
-  const files = new FileCopies({
-    folder: bucketFolder,
-    server,
-    disk,
-    random,
-    clock,
-    logger: common.logger,
-    onCopied: common.metrics.bytes.inc,
-  });
-  const copier = new Copier({
-    ...{ ...common, moments, progress, server, files },
-    store: progressInFolder(disk, folder),
-    logs: [METADATA_LOG, SHARD_LOG],
-    metadataLog: METADATA_LOG,
-    firstOf: (log) => logs.firstOf(log),
-    readLog: (log, from) => logs.read(log, from as LogIndex),
-  });
-  copier.start();
-  return {
-    get behindSinceMs() {
-      return moments.behindSinceMs;
-    },
-    get report() {
-      return { behindMs: lagMs(moments, clock), copied: copier.report };
-    },
-    stop: () => copier.stop(),
-  };
-}
-
-function metadataCopy({ state, position }: Stores['metadata']): MetadataCopy {
-  const objects = storedObjects(state);
-  return { position, objects, ...encodeSnapshot(catalogModel.snapshot, state, position) };
-}
-
-/** Undefined when the access keys are not in the data folder. */
-async function credentialsIn(disk: Disk, dataDir: string): Promise<string | undefined> {
+/** Resolves with undefined if the access keys are not in the data directory. */
+export async function readCredentialsFile(
+  disk: Disk,
+  dataDir: string,
+): Promise<string | undefined> {
   const bytes = await readWhole(disk, credentialsFileOf(dataDir)).catch(ifMissing);
   return bytes && Buffer.from(bytes).toString();
 }

@@ -1,177 +1,176 @@
 /**
- * The backup of a cluster. The member that owns the first shard copies the logs of all; when it is
- * gone, the next owner goes on where it stopped:
+ * The backup of a cluster. The owner of the first shard is the backup leader, and archives the logs
+ * of all shards. When ownership moves, the new owner continues where the previous one stopped.
  *
- *   own the first shard ─► read how far the target is ─► copy ─► another owns it: stop
- *
- * For a moment two members may believe that they own it. Then one finds that the next part is there
- * already, and reads anew how far the target is.
+ * For a moment, two members may both believe that they lead. One of them then finds that its next
+ * segment exists already, and reloads the progress from the repository. The same mechanism lets the
+ * last members of a cluster that is shutting down archive their writes, although none owns a shard.
  */
 import {
-  Copier,
-  type CopierOptions,
-  clusterIdIn,
-  SharedMoments,
-  SharedProgress,
-  type SharedReport,
+  Archiver,
+  type ArchiverOptions,
+  type BackupStatus,
+  type BackupWatermark,
+  ClusterIndex,
+  ClusterProgress,
 } from '../backup/api.ts';
-import type { LogIndex, ShardId } from '../base/brand.ts';
-import { BACKUP_MOMENT_MS, BACKUP_MOMENT_TRIES_MAX } from '../base/limits/substrate.ts';
-import type { Clock } from '../host/clock.ts';
-import type { Random } from '../host/random.ts';
-import type { FollowedLogs, LogEntry } from '../substrate/log/api.ts';
+import { known } from '../base/assert.ts';
+import type { LogIndex } from '../base/brand.ts';
+import {
+  BACKUP_HANDOVER_MS_MAX,
+  BACKUP_RESTORE_POINT_ATTEMPTS_MAX,
+  BACKUP_RESTORE_POINT_MS,
+} from '../base/limits/backup.ts';
+import type { FollowedLogs, LogBounds, LogEntry } from '../substrate/log/api.ts';
 import { LogTrimmed } from '../substrate/log/api.ts';
-import type { Objects } from '../substrate/objects/api.ts';
 import { METADATA_LOG, shardLogName } from './data-folder.ts';
 import { LogReaders } from './log-readers.ts';
-import { isFirst, type Rows, type WrittenRows } from './rows.ts';
+import { isFirst, type Rows } from './rows.ts';
 import type { ClusterSubstrate } from './storage.ts';
 import type { Stores } from './stores.ts';
 
-type Common = Omit<
-  CopierOptions,
-  'moments' | 'progress' | 'store' | 'server' | 'logs' | 'metadataLog' | 'firstOf' | 'readLog'
+/** The options of the archiver that are the same for a single server and in a cluster. */
+export type CommonArchiverOptions = Omit<
+  ArchiverOptions,
+  'index' | 'progress' | 'progressStore' | 'logs' | 'firstOf' | 'readLog' | 'files'
 >;
 
 export interface ClusterBackupOptions {
   readonly cluster: ClusterSubstrate;
-  readonly objects: Objects;
   readonly rows: Rows;
   readonly metadata: Stores['metadata'];
-  readonly random: Random;
-  /** What the copier needs in a cluster as well as in a server alone. */
-  readonly common: Common;
+  readonly common: CommonArchiverOptions;
 }
+
+type LogEnds = ReadonlyMap<string, number>;
 
 export class ClusterBackup {
   readonly #options: ClusterBackupOptions;
-  #copying: { readonly moments: SharedMoments; stop(): Promise<void> } | undefined;
-  #work: Promise<void> = Promise.resolve();
-  readonly #endLooking: () => void;
+  readonly #watermark: BackupWatermark;
+  #leading: Pick<Archiver, 'status' | 'stop'> | undefined;
+  #transition: Promise<unknown> = Promise.resolve();
+  #isInTransition = false;
+  readonly #stopPolling: () => void;
 
   constructor(options: ClusterBackupOptions) {
     this.#options = options;
-    this.#endLooking = options.common.timers.every(BACKUP_MOMENT_MS, () => this.#look());
-    this.#look();
+    this.#watermark = known(options.cluster.backupWatermark, 'the watermark of the backup');
+    const { timers } = options.common;
+    this.#stopPolling = timers.every(BACKUP_RESTORE_POINT_MS, () => this.#reconcile());
+    this.#reconcile();
   }
 
-  get behindSinceMs(): number | undefined {
-    return this.#copying?.moments.behindSinceMs;
+  /** Every member reports what the leader says. */
+  get status(): BackupStatus {
+    const own = this.#leading?.status;
+    return own ? { ...own, member: this.#options.rows.name } : this.#watermark.leaderStatus;
   }
 
-  /** What the member that copies says, which may be this one. */
-  get report(): SharedReport | undefined {
-    return this.#options.cluster.keptForBackup?.heard;
+  /** While other members keep running, they archive this one's writes, and there is no need to wait. */
+  async stop(timeoutMs: number): Promise<boolean> {
+    const { rows } = this.#options;
+    this.#stopPolling();
+    await this.#transition;
+    await this.#leading?.stop(BACKUP_HANDOVER_MS_MAX);
+    if (rows.members().some(({ name, state }) => name !== rows.name && state === 'running')) {
+      return true;
+    }
+    this.#leading = this.#lead(() => this.#endsInNats());
+    return await this.#leading.stop(timeoutMs);
   }
 
-  async stop(): Promise<void> {
-    this.#endLooking();
-    this.#queue(() => this.#end());
-    await this.#work;
-  }
-
-  #look(): void {
-    const isOurs = isFirst(this.#options.rows.memory);
-    if (isOurs === (this.#copying !== undefined)) return;
-    this.#queue(() => (isFirst(this.#options.rows.memory) ? this.#begin() : this.#end()));
-  }
-
-  #queue(work: () => Promise<void>): void {
-    const { logger } = this.#options.common;
-    this.#work = this.#work.then(work).catch((err: unknown) => {
-      logger.warn({ err }, 'the backup did not begin; it is tried again');
+  #reconcile(): void {
+    const leading = this.#leading;
+    const isLeader = isFirst(this.#options.rows.memory);
+    if (this.#isInTransition || isLeader === (leading !== undefined)) return;
+    if (leading === undefined) {
+      this.#leading = this.#lead(() => this.#endsAtOwners());
+      return;
+    }
+    this.#leading = undefined;
+    this.#isInTransition = true;
+    this.#transition = leading.stop(BACKUP_HANDOVER_MS_MAX).finally(() => {
+      this.#isInTransition = false;
     });
   }
 
-  async #begin(): Promise<void> {
-    if (this.#copying !== undefined) return;
-    const { cluster, objects, rows, random, common } = this.#options;
-    const { clock, timers, logger } = common;
-    const { keptForBackup: kept, logs } = cluster;
-    const { written, shards } = rows;
-    if (written === undefined || kept === undefined) return;
-    const server = await clusterIdIn(objects, random);
-    const rowLogs = Array.from({ length: shards }, (_, shard) => shardLogName(shard));
-    const names = [METADATA_LOG, ...rowLogs];
-    const readers = new LogReaders(logs);
-    const ends = () => this.#ends(written);
-    const firstOf = (log: string) => this.#firstOf(log);
-    const readLog = (log: string, from: number): AsyncIterable<LogEntry> =>
-      log === METADATA_LOG
-        ? this.#options.metadata.records(from as LogIndex)
-        : readers.read(log, from as LogIndex);
-    const moments = new SharedMoments({
-      ...{ logs: names, ends, firstOf, keep: (wanted) => kept.keep(wanted) },
-      glance: () => `${this.#options.metadata.position} ${written.glance()}`,
-      ...{ clock, timers, random },
+  #lead(rowEnds: () => Promise<LogEnds>): Pick<Archiver, 'status' | 'stop'> {
+    const { cluster, rows, metadata, common } = this.#options;
+    const watermark = this.#watermark;
+    const readers = new LogReaders(cluster.logs);
+    const source = {
+      logs: [METADATA_LOG, ...this.#shardLogs],
+      ends: () => this.#consistentEnds(rowEnds),
+      firstOf: async (log: string) =>
+        log === METADATA_LOG ? metadata.position : (await boundsOf(cluster.logs, log)).first,
+      readLog: (log: string, from: number): AsyncIterable<LogEntry> =>
+        log === METADATA_LOG
+          ? metadata.records(from as LogIndex)
+          : readers.read(log, from as LogIndex),
+    };
+    const index = new ClusterIndex({
+      ...common,
+      ...source,
+      retain: (first) => watermark.retain(first),
+      changeToken: () => `${metadata.position} ${rows.written?.glance()}`,
     });
-    const entryAt = (log: string, index: number) => firstEntry(readLog(log, index));
-    const copier = new Copier({
-      ...{ ...common, moments, server, logs: names, metadataLog: METADATA_LOG, firstOf, readLog },
-      progress: undefined,
-      store: new SharedProgress({ server, ends, entryAt }),
-    });
-    logger.info({ server }, 'this member copies the cluster to its backup');
-    kept.begin(() => ({ behindMs: lagMs(moments, clock), copied: copier.report }));
-    copier.start();
-    this.#copying = {
-      moments,
-      async stop() {
-        await copier.stop();
-        moments.stop();
-        kept.end();
-        await readers.close();
+    const { timeline } = common.identity;
+    const entryAt = (log: string, at: number) => firstEntry(source.readLog(log, at));
+    const progressStore = new ClusterProgress({ timeline, ends: source.ends, entryAt });
+    const ofCluster = { index, progressStore, progress: undefined, files: undefined };
+    const archiver = new Archiver({ ...common, ...source, ...ofCluster });
+    common.logger.info({ timeline }, 'this member is the backup leader');
+    watermark.lead(() => archiver.status);
+    archiver.start();
+    return {
+      get status() {
+        return archiver.status;
+      },
+      async stop(timeoutMs) {
+        const isArchived = await archiver.stop(timeoutMs);
+        index.stop();
+        watermark.resign();
+        await readers.close().catch((err: unknown) => common.logger.info({ err }, 'closing a log'));
+        return isArchived;
       },
     };
   }
 
-  async #end(): Promise<void> {
-    const copying = this.#copying;
-    this.#copying = undefined;
-    await copying?.stop();
+  get #shardLogs(): readonly string[] {
+    return Array.from({ length: this.#options.rows.shards }, (_, shard) => shardLogName(shard));
   }
 
-  async #firstOf(log: string): Promise<number> {
-    const { metadata, cluster } = this.#options;
-    if (log === METADATA_LOG) return metadata.position;
-    return await firstIn(cluster.logs, log);
+  async #endsAtOwners(): Promise<LogEnds> {
+    const ends = await known(this.#options.rows.written, 'the ends of the logs').ends();
+    return new Map([...ends].map(([shard, end]) => [shardLogName(shard), end]));
+  }
+
+  /** This takes longer than asking the owners, but also works when there are none. */
+  async #endsInNats(): Promise<LogEnds> {
+    const { logs } = this.#options.cluster;
+    const endOf = async (log: string) => [log, (await boundsOf(logs, log)).durable] as const;
+    return new Map(await Promise.all(this.#shardLogs.map(endOf)));
   }
 
   /**
-   * Rows may move into objects, or get a place, by a record. So no record may come between the two
-   * looks at the metadata.
+   * A metadata record can move rows into an object, or open the generation that they belong to. So
+   * the ends of the shards' logs count only if the metadata have not changed meanwhile.
    */
-  async #ends(written: WrittenRows): Promise<ReadonlyMap<string, number>> {
+  async #consistentEnds(rowEnds: () => Promise<LogEnds>): Promise<LogEnds> {
     const { metadata } = this.#options;
-    for (let tries = 0; tries < BACKUP_MOMENT_TRIES_MAX; tries++) {
+    for (let attempt = 0; attempt < BACKUP_RESTORE_POINT_ATTEMPTS_MAX; attempt++) {
       const { position } = metadata;
-      const rows = await written.ends();
+      const ends = [...(await rowEnds())].sort(([a], [b]) => (a < b ? -1 : 1));
       await metadata.catchUp();
-      if (metadata.position !== position) continue;
-      const ends = [...rows].map(([shard, end]) => [logOf(shard), end] as const);
-      return new Map([...ends.sort(([a], [b]) => (a < b ? -1 : 1)), [METADATA_LOG, position]]);
+      if (metadata.position === position) return new Map([...ends, [METADATA_LOG, position]]);
     }
-    throw new Error('the metadata change too often to find a moment between two changes');
+    throw new Error('the metadata change too often to find a restore point between two changes');
   }
 }
 
-/** For how long stored data have been waiting to be copied. */
-export function lagMs(
-  backup: { readonly behindSinceMs: number | undefined } | undefined,
-  clock: Clock,
-): number {
-  const sinceMs = backup?.behindSinceMs;
-  return sinceMs === undefined ? 0 : Math.max(0, clock.nowMs() - sinceMs);
-}
-
-function logOf(shard: ShardId): string {
-  return shardLogName(shard);
-}
-
-async function firstIn(logs: FollowedLogs, log: string): Promise<number> {
+async function boundsOf(logs: FollowedLogs, log: string): Promise<LogBounds> {
   const follower = await logs.follow(log);
-  const bounds = await follower.bounds().finally(() => follower.close());
-  return bounds.first;
+  return await follower.bounds().finally(() => follower.close());
 }
 
 async function firstEntry(entries: AsyncIterable<LogEntry>): Promise<LogEntry | undefined> {

@@ -3,7 +3,7 @@
  * objects in a bucket. Its data folder holds only copies.
  */
 
-import { KeptForBackup } from '../backup/api.ts';
+import { BackupWatermark } from '../backup/api.ts';
 import { ServiceUnfit } from '../base/service-unfit.ts';
 import { systemClock } from '../host/clock.ts';
 import type { ClusterConfig, StoreConfig } from '../host/config/config.ts';
@@ -80,10 +80,11 @@ export async function clusterStorage(options: ClusterStorageOptions): Promise<St
     onSilence: (sentence) => onDoubt(`${sentence}; waiting for it`),
   });
   const bus = new NatsBus(connection, space);
-  const forBackup = { ...machine, bus, member: cluster.member ?? zone, room: () => state };
-  const kept = options.hasBackup ? new KeptForBackup(forBackup) : undefined;
-  const keptFrom = (log: string): number => kept?.keptFrom(log) ?? Number.POSITIVE_INFINITY;
-  const ownObserver = kept === undefined ? observer : counting(kept, observer);
+  const forBackup = { ...machine, bus, member: cluster.member ?? zone, natsState: () => state };
+  const watermark = options.hasBackup ? new BackupWatermark(forBackup) : undefined;
+  const keptFrom = (log: string): number =>
+    watermark?.retainedFrom(log) ?? Number.POSITIVE_INFINITY;
+  const ownObserver = watermark === undefined ? observer : counting(watermark, observer);
   const ofLogs = { space, zone, keptFrom, acceptLoss, observer: ownObserver };
   const logs = new JetStreamLogs({ connection, ...ofLogs });
   const metadataName = `${space}-${METADATA_LOG}`;
@@ -101,11 +102,11 @@ export async function clusterStorage(options: ClusterStorageOptions): Promise<St
     spillFolder,
     cluster: {
       ...{ bus, logs, natsState: () => state },
-      ...(kept && { keptForBackup: kept }),
+      ...(watermark && { backupWatermark: watermark }),
       ...watchServers(askServers, () => state),
     },
     async release() {
-      kept?.stop();
+      watermark?.stop();
       await bus.close();
       objects.close();
       await connection.close();
@@ -114,11 +115,11 @@ export async function clusterStorage(options: ClusterStorageOptions): Promise<St
   };
 }
 
-function counting(kept: KeptForBackup, observer: LogObserver): LogObserver {
+function counting(watermark: BackupWatermark, observer: LogObserver): LogObserver {
   return {
     ...observer,
     flushed(flush) {
-      kept.flushed(flush);
+      watermark.flushed(flush);
       observer.flushed?.(flush);
     },
   };

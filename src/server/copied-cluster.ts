@@ -1,14 +1,13 @@
 /**
- * Reads what a cluster stores at one moment, for a copy that is made once. The process that does so
- * is no member, and the members do not notice it:
- *
- *   metadata ─► ends of all logs ─► no new metadata meanwhile: a moment
+ * Reads the state of a cluster at one point in time, for `tessera backup create`. The process is not
+ * a member, and the members do not notice it. The ends of the shards' logs count only if the
+ * metadata have not changed while they were read.
  */
-import type { WholeMoment } from '../backup/api.ts';
+import { captureMetadata, type SourceState } from '../backup/api.ts';
 import { known } from '../base/assert.ts';
 import type { ShardId } from '../base/brand.ts';
 import { ServiceUnfit } from '../base/service-unfit.ts';
-import { catalogModel, storedObjects } from '../catalog/api.ts';
+import { catalogModel } from '../catalog/api.ts';
 import { systemClock } from '../host/clock.ts';
 import type { Config } from '../host/config/config.ts';
 import type { Logger } from '../host/logger.ts';
@@ -18,7 +17,7 @@ import {
   type LogFollower,
   LogTrimmed,
 } from '../substrate/log/api.ts';
-import { encodeSnapshot, readMetadata } from '../substrate/metadata/api.ts';
+import { readMetadata } from '../substrate/metadata/api.ts';
 import type { Objects } from '../substrate/objects/api.ts';
 import { METADATA_LOG, shardLogName } from './data-folder.ts';
 import { storageOfCluster } from './restored-cluster.ts';
@@ -26,7 +25,7 @@ import { storageOfCluster } from './restored-cluster.ts';
 export interface CopiedCluster {
   readonly objects: Objects;
   /** Throws LogTrimmed when the cluster changes too fast, so that it is worth another attempt. */
-  moment(): Promise<WholeMoment>;
+  capture(): Promise<SourceState>;
   close(): Promise<void>;
 }
 
@@ -48,7 +47,7 @@ export async function openCopiedCluster(options: {
   }
   const metadata = await storage.openMetadataLog();
   const followers: LogFollower[] = [];
-  const reachOf = async (log: string) => {
+  const rangeOf = async (log: string) => {
     const follower = await logs.follow(log);
     followers.push(follower);
     const { first, durable } = await follower.bounds();
@@ -56,22 +55,24 @@ export async function openCopiedCluster(options: {
   };
   return {
     objects,
-    async moment() {
+    async capture() {
       await metadata.catchUp();
       const shape = { log: metadata, objects, model: catalogModel, prefix: METADATA_LOG };
       const { state, position } = await readMetadata(shape);
       const atMs = systemClock.nowMs();
       const shards = Array.from({ length: state.shards }, (_, shard) => shard as ShardId);
-      const reach = await Promise.all(shards.map((shard) => reachOf(shardLogName(shard))));
+      const ranges = await Promise.all(shards.map((shard) => rangeOf(shardLogName(shard))));
       // A record may say that rows have moved into an object.
       await metadata.catchUp();
       for await (const _ of metadata.read(position)) {
         throw new LogTrimmed('the metadata have changed in the meantime');
       }
-      const snapshot = encodeSnapshot(catalogModel.snapshot, state, position);
       return {
-        ...{ atMs, metadataLog: METADATA_LOG, logs: new Map(reach), credentials: undefined },
-        metadata: { position, objects: storedObjects(state), ...snapshot },
+        atMs,
+        metadata: captureMetadata({ state, position }),
+        metadataLog: METADATA_LOG,
+        logs: new Map(ranges),
+        credentials: undefined,
       };
     },
     async close() {

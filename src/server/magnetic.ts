@@ -79,7 +79,7 @@ function referencesOf(
   { backup, cluster }: Storage,
   { catalog, metadata, areFencesHonored }: Dependencies,
 ): ObjectReferences {
-  const progress = backup?.moments ?? cluster?.keptForBackup;
+  const progress = backup?.index ?? cluster?.backupWatermark;
   return {
     async live() {
       await catalog.catchUp();
@@ -92,7 +92,7 @@ function referencesOf(
     },
     watchBackup() {
       const { position } = metadata;
-      return () => progress === undefined || progress.keptFrom(METADATA_LOG) >= position;
+      return () => progress === undefined || progress.retainedFrom(METADATA_LOG) >= position;
     },
   };
 }

@@ -76,7 +76,12 @@ export interface Member<L extends Listener = Listener> extends MemberServices {
   readonly keys: readonly AccessKey[];
   readonly recovered: RecoverySummary;
   /** Answers the requests in progress, then stops all components in order. */
-  stop(): Promise<void>;
+  stop(): Promise<StopOutcome>;
+}
+
+export interface StopOutcome {
+  /** False if the backup may lack acknowledged writes. */
+  readonly isBackedUp: boolean;
 }
 
 /** Resolves when the member serves. */
@@ -94,7 +99,7 @@ export async function startMember<L extends Listener>(
   const { url, trail } = listener;
 
   const backup = new ServerBackup(parts, storage);
-  const metrics = diskMetrics(parts.registry, () => backup.lagMs);
+  const metrics = diskMetrics(parts.registry, () => backup.status);
   if (!config.inMemory && !config.cluster && !config.backup) metrics.withoutBackup.set(1);
   const disk = await watchDisk(parts, storage.spillFolder, metrics);
   const self = { url, token, disk, storeRule: callers.storeRule, ...localHandlers(forMembers) };
@@ -136,7 +141,7 @@ interface Running extends MemberServices {
   readonly unwatchClock: () => void;
 }
 
-async function stop(parts: Parts, storage: Storage, running: Running): Promise<void> {
+async function stop(parts: Parts, storage: Storage, running: Running): Promise<StopOutcome> {
   const { stores, queries, writing, snapshots, listener, backup, reading } = running;
   parts.readiness.draining();
   running.unwatchClock();
@@ -144,14 +149,17 @@ async function stop(parts: Parts, storage: Storage, running: Running): Promise<v
   await listener.drain();
   queries.stop();
   snapshots.close();
+  const { logger, platform } = parts;
+  const isQuiet = await stopInOrder({ writing: () => writing.stop() }, logger, platform.timers);
+  // The backup has a timeout of its own, and gets its turn even if background work has not ended.
+  const isBackedUp = await backup.stop();
   const components = {
-    writing: () => writing.stop(),
-    backup: () => backup.stop(),
     queries: () => Promise.all([reading.residents.stop(), reading.room.stop()]),
     stores: () => stores.close(),
     storage: () => storage.release(),
   };
-  await stopInOrder(components, parts.logger, parts.platform.timers);
+  if (isQuiet && (await stopInOrder(components, logger, platform.timers))) logger.info('stopped');
+  return { isBackedUp };
 }
 
 /** Handles requests between members for the cases in which this member is itself the target. */

@@ -3,7 +3,7 @@
  * its cluster.
  */
 import { Counter, Gauge } from 'prom-client';
-import type { BackupMetrics } from '../backup/api.ts';
+import type { BackupMetrics, BackupStatus } from '../backup/api.ts';
 import type { DiskMetrics } from '../host/disk-space.ts';
 import type { Registry } from '../host/metrics.ts';
 import type { ServerState, ServersState } from '../substrate/nats/api.ts';
@@ -13,17 +13,12 @@ export interface StorageMetrics extends DiskMetrics {
   readonly withoutBackup: { set(is: 0 | 1): void };
 }
 
-/** `backupLagMs` returns for how long stored data has been waiting for its backup. */
-export function diskMetrics(registry: Registry, backupLagMs = () => 0): StorageMetrics {
+export function diskMetrics(
+  registry: Registry,
+  backupStatus = (): BackupStatus => ({ lagMs: 0 }),
+): StorageMetrics {
   const registers = [registry];
-  new Gauge({
-    name: 'tessera_backup_lag_seconds',
-    help: 'For how long stored data has been waiting to be copied to the backup; 0 if none is.',
-    registers,
-    collect() {
-      this.set(backupLagMs() / 1000);
-    },
-  });
+  backupGauges(registry, backupStatus);
   return {
     withoutBackup: new Gauge({
       name: 'tessera_backup_missing',
@@ -53,12 +48,36 @@ export function diskMetrics(registry: Registry, backupLagMs = () => 0): StorageM
       help: 'Disk space that running queries take because they have no memory left.',
       registers,
     }),
+    full: new Gauge({
+      name: 'tessera_disk_full',
+      help: 'Whether writes are being rejected because the disk is almost full.',
+      registers,
+    }),
     short: new Counter({
       name: 'tessera_disk_short_total',
       help: 'How often the disk was almost full, so that writes were refused.',
       registers,
     }),
   };
+}
+
+function backupGauges(registry: Registry, status: () => BackupStatus): void {
+  new Gauge({
+    name: 'tessera_backup_lag_seconds',
+    help: 'For how long an acknowledged write has not been restorable from the backup; 0 if all are.',
+    registers: [registry],
+    collect() {
+      this.set(status().lagMs / 1000);
+    },
+  });
+  new Gauge({
+    name: 'tessera_backup_failing',
+    help: 'Whether the last attempt to back up has failed, or the backup lacks an object.',
+    registers: [registry],
+    collect() {
+      this.set(status().error === undefined ? 0 : 1);
+    },
+  });
 }
 
 function copiedBytes(registry: Registry): BackupMetrics['bytes'] {

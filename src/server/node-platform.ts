@@ -1,22 +1,39 @@
 /** The production implementation of the ports in platform.ts: real time, disks, threads and sockets. */
 import { openTarget } from '../backup/api.ts';
-import { systemClock } from '../host/clock.ts';
+import { ManualClock, systemClock } from '../host/clock.ts';
 import type { Config } from '../host/config/config.ts';
 import { DiskSpace } from '../host/disk-space.ts';
 import { endProcess } from '../host/end-process.ts';
 import { httpPost } from '../host/http-post.ts';
 import type { Logger } from '../host/logger.ts';
+import { createRegistry } from '../host/metrics.ts';
 import { nodeDisk } from '../host/node-disk.ts';
 import { systemRandom } from '../host/random.ts';
 import { systemTimers } from '../host/timers.ts';
+import { Readiness } from '../operate/api.ts';
 import { EngineRoom } from '../query/execute/api.ts';
 import { openS3Buckets } from '../substrate/buckets/api.ts';
 import { openSns, type Receiver, WebhookReceiver } from '../substrate/notifications/api.ts';
 import { ThreadSealer } from '../tasks/api.ts';
-import type { Certificates } from './certificate.ts';
+import { type Certificates, openCertificates } from './certificate.ts';
 import { newOutgoing } from './outgoing.ts';
+import type { Parts } from './parts.ts';
 import type { Platform } from './platform.ts';
 import { warmUp } from './warm-up.ts';
+
+/** Returns what all components of a member on this machine share. */
+export function nodeParts(config: Config, logger: Logger): Parts {
+  const certificates = openCertificates(config, logger);
+  return {
+    config,
+    logger,
+    registry: createRegistry(),
+    readiness: new Readiness(),
+    clock: config.clock === 'manual' ? new ManualClock(systemClock.nowMs()) : systemClock,
+    certificates,
+    platform: nodePlatform(config, certificates, logger),
+  };
+}
 
 export function nodePlatform(config: Config, certificates: Certificates, logger: Logger): Platform {
   const machine = { disk: nodeDisk, random: systemRandom, timers: systemTimers };
@@ -30,7 +47,7 @@ export function nodePlatform(config: Config, certificates: Certificates, logger:
     memberClient: (headers) => httpPost(newOutgoing({ config, certificates, logger }), headers),
     openBuckets: (store) =>
       openS3Buckets({ ...machine, access: { ...store, region: config.region } }),
-    openBackupTarget: (place, folder) => openTarget(place, { ...machine, folder }),
+    openBackupTarget: (place) => openTarget(place, machine),
     openReceivers: () => openReceivers(config),
     exit: () => endProcess(1),
   };

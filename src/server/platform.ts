@@ -43,8 +43,7 @@ export interface Platform {
   memberClient(headers: Readonly<Record<string, string>>): HttpPost;
   /** Connects to the S3-compatible store that holds the users' buckets. */
   openBuckets(store: StoreConfig): Promise<Buckets & { close(): void }>;
-  /** `folder` is a local directory for staging files. */
-  openBackupTarget(place: BackupPlace, folder: string): Promise<Target>;
+  openBackupTarget(place: BackupPlace): Promise<Target>;
   /** Returns the configured receivers of notifications about scheduled queries. */
   openReceivers(): Promise<readonly Receiver[]>;
   /** Terminates the process after a fatal error, without any cleanup. */

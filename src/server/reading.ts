@@ -3,6 +3,7 @@
  * of parts and the query service.
  */
 import type { ShardId } from '../base/brand.ts';
+import type { Caller } from '../base/caller.ts';
 import { queryPlacesOf } from '../catalog/api.ts';
 import type { ReadParts } from '../nodes/api.ts';
 import {
@@ -61,7 +62,7 @@ export function openReading(
 
 /** Parts of the server that are made after the query service. */
 interface LaterParts {
-  readonly backup: { readonly reports: readonly BackupReport[] };
+  readonly backup: { reportsFor(caller: Caller): readonly BackupReport[] };
   readonly writing: { readonly changeRows: ChangeRows; readonly changeTable: ChangeTable };
 }
 
@@ -95,7 +96,7 @@ export function newQueries(
     logger,
     metrics: queryMetrics(registry),
     members,
-    backups: () => later().backup.reports,
+    backups: (caller) => later().backup.reportsFor(caller),
     idPrefix,
     changeRows: (change, signal) => later().writing.changeRows(change, signal),
     changeTable: (request, by) => later().writing.changeTable(request, by),

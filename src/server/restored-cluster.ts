@@ -2,22 +2,23 @@
  * Fills the NATS servers and the bucket of a new cluster with a restored backup. The members are
  * started afterwards.
  */
-import { CLUSTER_ID_KEY } from '../backup/api.ts';
+import { clusterIdentity, type Identity } from '../backup/api.ts';
 import { MEMBER_BEAT_MS } from '../base/limits/cluster.ts';
 import { ServiceUnfit } from '../base/service-unfit.ts';
-import { catalogModel } from '../catalog/api.ts';
+import { type CatalogState, catalogModel } from '../catalog/api.ts';
 import type { Config } from '../host/config/config.ts';
 import type { Logger } from '../host/logger.ts';
 import { nodeDisk } from '../host/node-disk.ts';
 import { systemTimers } from '../host/timers.ts';
 import { MEMBER_ROLE } from '../nodes/api.ts';
+import type { Log } from '../substrate/log/api.ts';
 import { beginAnew, type GuardedLog, readMetadata } from '../substrate/metadata/api.ts';
 import type { Objects } from '../substrate/objects/api.ts';
 import { openCertificates } from './certificate.ts';
 import { clusterStorage } from './cluster-storage.ts';
 import { METADATA_LOG } from './data-folder.ts';
 import { natsSecurity } from './outgoing.ts';
-import type { OpenRestoredFolder } from './restored-folder.ts';
+import type { OpenDestination } from './restored-directory.ts';
 import type { ClusterSubstrate, Storage } from './storage.ts';
 
 export interface NewClusterOptions {
@@ -25,8 +26,7 @@ export interface NewClusterOptions {
   readonly config: Config;
   /** A folder for copies of objects. */
   readonly scratch: string;
-  /** The id of the cluster or server whose backup is restored. */
-  readonly server: string;
+  readonly identity: Identity;
   readonly logger: Logger;
 }
 
@@ -35,7 +35,7 @@ export async function storageOfCluster({
   config,
   scratch,
   logger,
-}: Omit<NewClusterOptions, 'server'>): Promise<Storage> {
+}: Omit<NewClusterOptions, 'identity'>): Promise<Storage> {
   const { cluster, store, region } = config;
   if (cluster === undefined || store === undefined) throw new ServiceUnfit('there is no cluster');
   const certificates = openCertificates(config, logger);
@@ -48,11 +48,10 @@ export async function storageOfCluster({
 }
 
 /** Throws ServiceUnfit when the cluster is in use. */
-export async function newCluster(options: NewClusterOptions): Promise<OpenRestoredFolder> {
-  const { server } = options;
+export async function newCluster(options: NewClusterOptions): Promise<OpenDestination> {
+  const { identity } = options;
   const storage = await storageOfCluster(options);
   const { objects, logs } = storage;
-  const shape = { model: catalogModel, prefix: METADATA_LOG, objects };
   const metadata = await storage.openMetadataLog();
   try {
     await refuseUsed(metadata, objects, storage.cluster);
@@ -61,28 +60,45 @@ export async function newCluster(options: NewClusterOptions): Promise<OpenRestor
     await storage.release();
     throw error;
   }
+  const opened = new Map<string, Log>();
   return {
-    drafts: storage.magneticFolder,
-    takeObject: (key, draft) => objects.putFileIfAbsent(key, draft),
+    stagingDir: storage.magneticFolder,
+    takeObject: (key, staged) => objects.putFileIfAbsent(key, staged),
     async openLog(name) {
       const log = await logs.open(name, { writer: `restore-${process.pid}` });
-      // An attempt that was interrupted may have left entries.
+      // An interrupted attempt may have left entries.
       await log.trim(log.next);
+      opened.set(name, log);
       return log;
     },
-    // Users of a cluster have their buckets in its store.
-    takeFile: (_, draft) => nodeDisk.remove(draft),
-    // Members have their access keys in a file of their own.
-    writeCredentials: () => Promise.resolve(),
-    async writeMetadata(state) {
-      await objects.putIfAbsent(CLUSTER_ID_KEY, Buffer.from(server));
-      await beginAnew(metadata, shape, { ...state, owners: new Map() });
-    },
+    // The users of a cluster have their buckets in its store.
+    takeFile: (_, staged) => nodeDisk.remove(staged),
+    commit: ({ state }) =>
+      commitToCluster({ objects, metadata, logs: opened }, { state, identity }),
     async close() {
       await metadata.close();
       await storage.release();
     },
   };
+}
+
+/** Completes a restore. The access keys are left out, as members have a file of their own. */
+export async function commitToCluster(
+  cluster: {
+    readonly objects: Objects;
+    readonly metadata: GuardedLog;
+    readonly logs: ReadonlyMap<string, Pick<Log, 'next'>>;
+  },
+  { state, identity }: { readonly state: CatalogState; readonly identity: Identity },
+): Promise<void> {
+  const { objects, metadata, logs } = cluster;
+  const restoredEnds: Record<string, number> = { [METADATA_LOG]: metadata.first };
+  for await (const { index } of metadata.read(metadata.first))
+    restoredEnds[METADATA_LOG] = index + 1;
+  for (const [name, { next }] of logs) restoredEnds[name] = next;
+  await clusterIdentity(objects).write({ ...identity, restoredEnds });
+  const shape = { model: catalogModel, prefix: METADATA_LOG, objects };
+  await beginAnew(metadata, shape, { ...state, owners: new Map() });
 }
 
 async function refuseUsed(

@@ -8,16 +8,16 @@
  * runs it too.
  */
 import { resolve } from 'node:path';
-import { ManualClock, systemClock } from '../host/clock.ts';
+import { clusterIdentity } from '../backup/api.ts';
 import type { Config } from '../host/config/config.ts';
 import type { AccessKey } from '../host/credentials.ts';
 import type { Logger } from '../host/logger.ts';
-import { createRegistry } from '../host/metrics.ts';
 import type { OwnCertificate } from '../host/tls/certificate.ts';
 import type { RecoverySummary } from '../memory/api.ts';
-import { Readiness, type ResettableServer } from '../operate/api.ts';
+import type { ResettableServer } from '../operate/api.ts';
+import { checkBackup, prepareDataDirectory } from './backup-at-start.ts';
 import { openCells } from './cells.ts';
-import { openCertificates } from './certificate.ts';
+import { METADATA_LOG } from './data-folder.ts';
 import {
   credentialsOf,
   listenAt,
@@ -28,10 +28,17 @@ import {
   newWriteDoors,
   openDoor,
 } from './door.ts';
-import { type Listener, type ListenerDeps, type MemberServices, startMember } from './member.ts';
-import { nodePlatform } from './node-platform.ts';
+import {
+  type Listener,
+  type ListenerDeps,
+  type MemberServices,
+  type StopOutcome,
+  startMember,
+} from './member.ts';
+import { nodeParts } from './node-platform.ts';
 import type { Parts } from './parts.ts';
 import { explainStart } from './start-failure.ts';
+import type { Storage } from './storage.ts';
 import { openStorage } from './stores.ts';
 
 export interface RunningServer {
@@ -43,7 +50,7 @@ export interface RunningServer {
   /** Undefined for plain HTTP. */
   readonly certificate: OwnCertificate | undefined;
   /** Answers the requests that have begun, then ends all parts in order. */
-  stop(): Promise<void>;
+  stop(): Promise<StopOutcome>;
 }
 
 /** The longest a request may take to be answered once the server has been told to stop. */
@@ -53,18 +60,9 @@ const DRAIN_MS_MAX = 10_000;
 export async function startServer(config: Config, logger: Logger): Promise<RunningServer> {
   const dataDir = resolve(config.dataDir);
   try {
-    const certificates = openCertificates(config, logger);
-    const parts: Parts = {
-      config,
-      logger,
-      registry: createRegistry(),
-      readiness: new Readiness(),
-      clock: config.clock === 'manual' ? new ManualClock(systemClock.nowMs()) : systemClock,
-      certificates,
-      platform: nodePlatform(config, certificates, logger),
-    };
+    const parts = nodeParts(config, logger);
     const cells = await openCells(config, logger);
-    const storage = await openStorage(parts, dataDir);
+    const storage = await openCheckedStorage(parts, dataDir);
     const credentials = credentialsOf(config, dataDir);
     const listen = (deps: ListenerDeps) => listenOnHttp(parts, deps);
     const member = await startMember({ parts, storage, credentials, cells, listen });
@@ -76,6 +74,25 @@ export async function startServer(config: Config, logger: Logger): Promise<Runni
   } catch (error) {
     throw explainStart(error, { ...config, dataDir });
   }
+}
+
+/** Refuses a backup that belongs to another database, or that needs another passphrase. */
+async function openCheckedStorage(parts: Parts, dataDir: string): Promise<Storage> {
+  const { config, logger } = parts;
+  if (!config.inMemory && !config.cluster) await prepareDataDirectory(config, dataDir, logger);
+  const storage = await openStorage(parts, dataDir);
+  if (config.cluster && config.backup) {
+    const { objects } = storage;
+    const identity = await clusterIdentity(objects).readOrCreate(parts.platform.random);
+    const hasData = !(await objects.list(`${METADATA_LOG}/`)[Symbol.asyncIterator]().next()).done;
+    await checkBackup(config.backup, { identity, hasData }, logger).catch(
+      async (error: unknown) => {
+        await storage.release();
+        throw error;
+      },
+    );
+  }
+  return storage;
 }
 
 interface HttpListener extends Listener {

@@ -5,6 +5,7 @@
  * folder that cannot be used or is in use, damage, credentials that cannot be read. Any other error
  * is a bug of Tessera's and keeps its stack.
  */
+import { BackupDamaged } from '../backup/api.ts';
 import { ServiceUnfit } from '../base/service-unfit.ts';
 import { InvalidCells } from '../cells/api.ts';
 import type { Config } from '../host/config/config.ts';
@@ -27,6 +28,7 @@ const DENIED = new Set(['EACCES', 'EPERM']);
 /** Codes of errors that come from a file in the place of a folder, or the other way round. */
 const MISPLACED = new Set(['EEXIST', 'ENOTDIR', 'EISDIR']);
 const EXPLAINED = [
+  BackupDamaged,
   FolderLocked,
   InvalidCells,
   InvalidCertificate,

@@ -13,11 +13,12 @@ const STOP_MS_MAX = 1500;
 /** Functions that stop each part, under the part's name for the log. */
 export type PartsToStop = Readonly<Record<string, () => Promise<unknown>>>;
 
+/** Resolves with whether all parts have stopped in time. */
 export async function stopInOrder(
   parts: PartsToStop,
   logger: Logger,
   timers: Timers = systemTimers,
-): Promise<void> {
+): Promise<boolean> {
   let cancel = (): void => {};
   const late = new Promise<'late'>((resolve) => {
     cancel = timers.after(STOP_MS_MAX, () => resolve('late'));
@@ -28,8 +29,8 @@ export async function stopInOrder(
     );
     if ((await Promise.race([stopped, late])) !== 'late') continue;
     logger.warn({ part }, 'a part does not stop in time; ending without it');
-    return;
+    return false;
   }
   cancel();
-  logger.info({}, 'stopped');
+  return true;
 }

@@ -3,7 +3,7 @@
  * (data-folder.ts), or in memory.
  */
 
-import type { KeptForBackup } from '../backup/api.ts';
+import { type BackupWatermark, directoryIdentity } from '../backup/api.ts';
 import { systemClock } from '../host/clock.ts';
 import { makeDurableFolder } from '../host/disk.ts';
 import { lockFolder } from '../host/folder-lock.ts';
@@ -27,7 +27,7 @@ import {
 import { type GuardedLog, guardOwnLog } from '../substrate/metadata/api.ts';
 import type { ServersState } from '../substrate/nats/api.ts';
 import { DirectoryObjects, InMemoryObjects, type Objects } from '../substrate/objects/api.ts';
-import { type BackupMemory, openBackupMemory } from './backup-memory.ts';
+import { type BackupState, openBackupState } from './backup-state.ts';
 import {
   asideFolderOf,
   bucketFolderOf,
@@ -50,8 +50,8 @@ export interface ClusterSubstrate {
   natsServers(): ReadonlyMap<string, boolean>;
   /** What the NATS servers say of themselves, as far as that is known. */
   natsState(): ServersState;
-  /** What the logs keep for the backup; absent when there is none. */
-  readonly keptForBackup?: KeptForBackup;
+  /** What the logs retain for the backup; absent when there is none. */
+  readonly backupWatermark?: BackupWatermark;
 }
 
 export interface Storage {
@@ -80,7 +80,7 @@ export interface Storage {
   /** The logs, where they are in the data folder. */
   readonly localLogs?: LocalLogs;
   /** What was copied to the backup; absent when there is none. */
-  readonly backup?: BackupMemory;
+  readonly backup?: BackupState;
   /** To be called when everything that uses the storage has been closed. */
   release(): Promise<void>;
 }
@@ -141,7 +141,9 @@ export async function folderStorage(options: FolderStorageOptions): Promise<Stor
   await emptyFolder(spillFolder);
   const objects = await DirectoryObjects.open({ ...machine, folder: objectFolder });
   const aside = asideFolderOf(dataDir, new Date(systemClock.nowMs()));
-  const backup = options.hasBackup ? await openBackupMemory(dataDir) : undefined;
+  // Every directory has an identity, so that `tessera backup create` need not write to it.
+  await directoryIdentity(nodeDisk, dataDir).readOrCreate(systemRandom);
+  const backup = options.hasBackup ? await openBackupState(dataDir) : undefined;
   let hasMetadata = false;
   const logs = new LocalLogs({
     ...machine,
@@ -149,7 +151,7 @@ export async function folderStorage(options: FolderStorageOptions): Promise<Stor
     extents,
     lease: lock,
     observer: backup === undefined ? options.observer : both(backup, options.observer),
-    keptFrom: (log) => backup?.moments.keptFrom(log) ?? Number.POSITIVE_INFINITY,
+    keptFrom: (log) => backup?.index.retainedFrom(log) ?? Number.POSITIVE_INFINITY,
     asideFor: (log) => (acceptLoss && log !== METADATA_LOG ? `${aside}/log/${log}` : undefined),
     traceOf: async (log) => {
       if (log === METADATA_LOG) return trace;
@@ -177,8 +179,8 @@ export async function folderStorage(options: FolderStorageOptions): Promise<Stor
   };
 }
 
-/** The backup notes an entry before anybody hears that it is durable. */
-function both({ moments: { observer } }: BackupMemory, other: LogObserver): LogObserver {
+/** The timestamp index records an entry before anyone learns that it is durable. */
+function both({ index: { observer } }: BackupState, other: LogObserver): LogObserver {
   return {
     ...other,
     recovered(recovery) {

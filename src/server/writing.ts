@@ -20,6 +20,7 @@ import {
   type ReachCrashPoint,
   rowChanges,
   type ScheduleKeeper,
+  TableRestores,
   TileKeeper,
   type TileSettings,
   tableChanges,
@@ -46,6 +47,7 @@ export interface Writing {
   readonly notifications: QueryNotifications;
   readonly changeRows: ChangeRows;
   readonly changeTable: ChangeTable;
+  readonly tableRestores: TableRestores;
   /** Seals rows until there is room in memory, also before background work begins. */
   makeRoom(): Promise<void>;
   /**
@@ -95,6 +97,7 @@ export function startWriting(
     notifications,
     changeRows: newRowChanges(parts, stores, keeper),
     changeTable: newTableChanges(parts, stores),
+    tableRestores: newTableRestores(parts, storage, stores),
     makeRoom: () => keeper.makeRoom(),
     async begin() {
       keeper.start();
@@ -294,6 +297,14 @@ function newTableChanges(parts: Parts, { catalog, rows }: Stores): ChangeTable {
     const operation = isLoss ? CHANGE_ACTIONS.delete : 'UpdateTable';
     trail.changed({ operation, resource: tableResource(request), ...by });
   };
+}
+
+function newTableRestores(
+  { clock, platform: { disk } }: Parts,
+  { objects }: Storage,
+  { catalog, magnetic, rows: { olderMembers } }: Stores,
+): TableRestores {
+  return new TableRestores({ catalog, magnetic, objects, disk, clock, olderMembers });
 }
 
 /** Ends the process where a test wants it. */

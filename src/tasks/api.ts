@@ -18,5 +18,6 @@ export { ScheduleKeeper, type ScheduleKeeperOptions } from './schedules/schedule
 export { planSeal } from './seal-order.ts';
 export { type Sealer, ThreadSealer } from './sealer.ts';
 export { tableChanges } from './table-changes.ts';
+export { TableRestores } from './table-restores.ts';
 export { TileKeeper, type TileKeeperOptions } from './tile-keeper.ts';
 export { type TileSettings, tileSettings } from './tile-settings.ts';

@@ -275,7 +275,8 @@ export class TileKeeper {
     let best: { readonly tile: Tile; readonly need: TileNeed } | undefined;
     for (const id of this.#watched) {
       const tile = catalog.state.tiles.tile(id);
-      if (tile === undefined) {
+      // The tiles of a table that is being restored must stay as they are until it is complete.
+      if (tile === undefined || catalog.tableById(tile.table)?.isRestoring) {
         this.#watched.delete(id);
         continue;
       }

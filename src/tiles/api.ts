@@ -27,6 +27,9 @@ export type {
 export { sealed } from './tile-changes.ts';
 export { TileIndex } from './tile-index.ts';
 export {
+  cutsOf,
+  emptyTree,
+  type TileCuts,
   type TileIndexJson,
   type TileIndexJsonV1,
   tileIndexFromJson,

@@ -18,7 +18,7 @@
  * is [[table id, tree], …], where a tree is ["space" | "time", "coordinate", below, above] or a tile
  * [id, state]. In that version a tile had no objects, and one generation with the tile's number.
  */
-import { assert } from '../base/assert.ts';
+import { assert, known } from '../base/assert.ts';
 import type { GenerationId, TableId, TileId } from '../base/brand.ts';
 import { SharedLists } from './shared-lists.ts';
 import {
@@ -71,20 +71,43 @@ export function tileIndexToJson(index: TileIndex): TileIndexJson {
     numbers: (list: readonly number[]) => numbers.numberOf(list),
     texts: (list: readonly string[]) => texts.numberOf(list),
   };
-  const tables = [...index.trees].map(([table, tree]) => {
-    const nodes: NodeJson[] = [];
-    const waiting = [tree];
-    for (let node = waiting.pop(); node !== undefined; node = waiting.pop()) {
-      if (node.kind === 'fork') {
-        nodes.push(`${node.axis === 'space' ? 's' : 't'}${node.at}`);
-        waiting.push(node.above, node.below);
-      } else {
-        nodes.push(tileToJson(node.tile, lists));
-      }
-    }
-    return [table, nodes] as const;
-  });
+  const tables = [...index.trees].map(
+    ([table, tree]) => [table, nodesOf(tree, (tile) => tileToJson(tile, lists))] as const,
+  );
   return { v: 4, numbers: numbers.all, texts: texts.all, tables };
+}
+
+/** The shape of a table's tree: its nodes as above, with null for each tile. */
+export type TileCuts = readonly (string | null)[];
+
+export function cutsOf(index: TileIndex, table: TableId): TileCuts {
+  return nodesOf(known(index.trees.get(table), `the tiles of table ${table}`), () => null);
+}
+
+/** Returns a tree of this shape, whose tiles have consecutive ids, and neither rows nor generations. */
+export function emptyTree(
+  cuts: TileCuts,
+  { table, first }: { readonly table: TableId; readonly first: TileId },
+): TileTree {
+  let next: number = first;
+  const nodes = cuts.map((cut) => cut ?? next++);
+  return treeFromNodes(nodes, (id, rectangle) =>
+    leaf({ id: id as TileId, table, rectangle, frozen: [], active: undefined, objects: [] }),
+  );
+}
+
+function nodesOf<T>(tree: TileTree, toNode: (tile: Tile) => T): readonly (string | T)[] {
+  const nodes: (string | T)[] = [];
+  const waiting = [tree];
+  for (let node = waiting.pop(); node !== undefined; node = waiting.pop()) {
+    if (node.kind === 'fork') {
+      nodes.push(`${node.axis === 'space' ? 's' : 't'}${node.at}`);
+      waiting.push(node.above, node.below);
+    } else {
+      nodes.push(toNode(node.tile));
+    }
+  }
+  return nodes;
 }
 
 export function tileIndexFromJson(json: TileIndexJson | TileIndexJsonV1): TileIndex {

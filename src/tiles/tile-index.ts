@@ -135,6 +135,19 @@ export class TileIndex {
     return new TileIndex(trees, this.#tiles.with(id, tile), this.totals);
   }
 
+  /** Adds a table with all tiles of this tree. */
+  withTree(table: TableId, tree: TileTree): TileIndex {
+    assert(!this.#trees.has(table), `table ${table} has tiles already`);
+    const tiles: Tile[] = [];
+    visitTiles(tree, WHOLE_PLANE, (tile) => tiles.push(tile));
+    for (const { id } of tiles) assert(!this.#tiles.has(id), `tile ${id} exists already`);
+    return new TileIndex(
+      this.#trees.with(table, tree),
+      this.#tiles.withAll(tiles.map((tile) => [tile.id, tile] as const)),
+      changed(this.totals, [], tiles),
+    );
+  }
+
   withoutTable(table: TableId): TileIndex {
     const tiles = this.within(table);
     return new TileIndex(

@@ -14,6 +14,7 @@ export { writeRecords } from './operations/write-records.ts';
 export type { OtherDoor } from './other-door.ts';
 export { queriesAtMembers } from './queries-at-members.ts';
 export { S3Door } from './s3/s3-door.ts';
+export { createTableRequest } from './shapes/table.ts';
 export { authorizationInHeader } from './sigv4/authorization.ts';
 export { SignatureVerifier } from './sigv4/sigv4.ts';
 export { WriteThreads } from './write-threads/write-threads.ts';

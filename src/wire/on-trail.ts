@@ -9,7 +9,7 @@ import { ServiceError } from '../base/errors.ts';
 import { isJsonObject, parseJson } from './json.ts';
 import type { Handler, RequestContext } from './operation.ts';
 
-const CHANGES = /^(Create|Update|Delete|Give|Tag|Untag|Execute|Resume)/;
+const CHANGES = /^(Create|Complete|Update|Delete|Give|Tag|Untag|Execute|Resume)/;
 /** A larger body has records, and its resource is not worth the time. */
 const BODY_BYTES_MAX = 512 * 1024;
 

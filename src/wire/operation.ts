@@ -12,7 +12,7 @@ import type { DecodedWrite, Ingest } from '../ingest/api.ts';
 import type { CatalogBarrier, Peers } from '../nodes/api.ts';
 import type { QueryService } from '../query/execute/api.ts';
 import type { BucketsOf } from '../substrate/buckets/api.ts';
-import type { QueryNotifications, ScheduleKeeper } from '../tasks/api.ts';
+import type { QueryNotifications, ScheduleKeeper, TableRestores } from '../tasks/api.ts';
 import type { WriteThreads } from './write-threads/write-threads.ts';
 
 /** The parts of a server that carry operations out. */
@@ -22,6 +22,7 @@ export interface OperationParts {
   readonly ingest: Ingest;
   readonly writeThreads: WriteThreads;
   readonly queries: QueryService;
+  readonly tableRestores: TableRestores;
   readonly schedules: ScheduleKeeper;
   readonly notifications: QueryNotifications;
   readonly clock: Clock;

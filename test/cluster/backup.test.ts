@@ -41,7 +41,8 @@ async function startMembers(parts: CommonParts, args: readonly string[]) {
 
 /** The member that owns the first shard copies. */
 async function copying(members: ReadonlyMap<Zone, Tessera>): Promise<Zone> {
-  const copies = (zone: Zone) => members.get(zone)!.log().includes('this member copies');
+  const copies = (zone: Zone) =>
+    members.get(zone)!.log().includes('this member is the backup leader');
   await expect.poll(() => CLUSTER_ZONES.some(copies), { timeout: 60_000 }).toBe(true);
   return CLUSTER_ZONES.find(copies)!;
 }
@@ -92,8 +93,9 @@ async function expectCopiedOnce(
 async function expectRows(
   { query }: Tessera,
   { due, sent }: { readonly due: ReadonlySet<number>; readonly sent: ReadonlySet<number> },
+  table = 'rows',
 ): Promise<void> {
-  const rows = await rowsOf(query, 'SELECT measure_value::bigint FROM plant.rows');
+  const rows = await rowsOf(query, `SELECT measure_value::bigint FROM plant.${table}`);
   const values = rows.map(({ Data }) => Number(Data?.[0]?.ScalarValue));
   expect(new Set(values).size).toBe(values.length);
   expect([...due].filter((value) => !values.includes(value))).toEqual([]);
@@ -167,6 +169,19 @@ test('what a cluster had acknowledged is back when all of its disks are lost', {
   await expect.poll(chains, { timeout: 60_000 }).toBe(begun + 1);
   const verified = await runCommand(['backup', 'verify', TARGET], environment);
   expect(verified.code, verified.stderr).toBe(0);
+  expect(verified.stdout).toContain('unchanged since');
+
+  // A table is restored through any member, and the last members to stop archive it.
+  const { url, accessKeyId, secretAccessKey } = again.get('b')!;
+  const key = { AWS_ACCESS_KEY_ID: accessKeyId, AWS_SECRET_ACCESS_KEY: secretAccessKey };
+  const table = ['backup', 'restore', TARGET, '--table', 'plant.rows', '--as', 'plant.copy'];
+  const copied = await runCommand([...table, '--endpoint', url], { ...environment, ...key });
+  expect(copied.code, copied.stderr).toBe(0);
+  await expectRows(again.get('c')!, acknowledged, 'copy');
+  expect(await Promise.all([...again.values()].map((member) => member.stop()))).toEqual([0, 0, 0]);
+  expect((await runCommand(['backup', 'verify', TARGET], environment)).stdout).toContain(
+    '3 tables',
+  );
 
   async function chains(): Promise<number> {
     const listed = await runCommand(['backup', 'list', TARGET, '--json'], environment);

@@ -17,7 +17,7 @@ const { open } = serveConsole([record], ['--backup', folder]);
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
 test.each(['light', 'dark'] as const)(
-  'tells from when on moments can be brought back, in a %s window',
+  'shows the times that can be restored, in a %s window',
   async (colorScheme) => {
     const page = await open({ colorScheme });
     await page.getByRole('link', { name: 'Now' }).click();

@@ -287,25 +287,3 @@ test('a running server can be copied once, as it was at one moment', async () =>
   isEnough = true;
   await written;
 });
-
-test('a deleted table comes back into the running server', async () => {
-  const backup = `${await newFolder()}/backup`;
-  const running = await start(backup);
-  const story = new Story(running, backup);
-  for (let step = 0; step < 10; step++) await story.step();
-  await story.copied();
-  const { atMs, model } = story.moments.at(-1)!;
-  const [[table, rows] = ['', new Map()]] = model;
-  const names = { DatabaseName: 'life', TableName: table };
-  await life!.server.write.send(new DeleteTableCommand(names));
-  const { dataDir } = life!.server;
-  const time = ['--at', new Date(atMs).toISOString()];
-  const restore = ['backup', 'restore', backup, ...time, '--data', dataDir, '--table'];
-  for (const name of [table, `${table}_again`]) {
-    const back = await runCommand([...restore, `life.${table}`, '--as', `life.${name}`]);
-    expect(back.code, back.stderr).toBe(0);
-    expect((await modelOf(life!)).get(name)).toEqual(rows);
-  }
-  const refused = await runCommand([...restore, `life.${table}`]);
-  expect(refused.stderr).toContain(`there is a table life.${table}`);
-});

@@ -43,7 +43,7 @@ const NOT_RUN: Readonly<Record<string, string>> = {
 /** These commands run until they are stopped, while the rest of the document is tried out. */
 const SERVER = /^(npm start|npx tessera serve)\b/;
 const ALL = 'all documents';
-const DEMO = /^npx tessera demo$/m;
+const DEMO = /^npx tessera demo( --data \S+)?$/m;
 const hasAwsCommand = spawnSync('aws', ['--version']).status === 0;
 const hasOpenssl = spawnSync('openssl', ['version']).status === 0;
 
@@ -77,7 +77,7 @@ describe.each(documents.filter(({ blocks }) => blocks.length > 0))('$path', ({ p
     test.skipIf(reason !== undefined)(reason ? `${title} (${reason})` : title, async () => {
       if (SERVER.test(block.script)) return await startServer(path, block.script);
       if (served !== path && served !== ALL) await startServer(ALL, 'npm start');
-      runBlock(block.script);
+      runBlock(block.script, path);
     });
   }
 
@@ -99,11 +99,11 @@ function reasonAgainst({ script }: GuideBlock): string | undefined {
   return Object.entries(NOT_RUN).find(([start]) => script.startsWith(start))?.[1];
 }
 
-function runBlock(script: string): void {
+function runBlock(script: string, path: string): void {
   // The program's own commands find the server without these variables.
   const needsExports = /^aws |\$AWS_/m.test(script);
   const pasted = needsExports ? `${exportLines?.script}\n${script}` : script;
-  const { status, stdout, stderr } = folder.run(placed(pasted));
+  const { status, stdout, stderr } = folder.run(placed(pasted, path));
   expect(status, `${stdout}\n${stderr}`).toBe(0);
   if (DEMO.test(script) && served === ALL) hasSamples = true;
   // A query without results prints only the names of its columns.
@@ -113,7 +113,7 @@ function runBlock(script: string): void {
 
 async function startServer(path: string, command: string): Promise<void> {
   served = command === 'npm start' ? ALL : path;
-  address = await folder.start(placed(command));
+  address = await folder.start(placed(command, path));
 }
 
 /** Deletes what documents have created, except for the sample data. */
@@ -132,13 +132,15 @@ async function removeTables(): Promise<void> {
 }
 
 /** Replaces the places in the text by those of the test. */
-function placed(script: string): string {
+function placed(script: string, path: string): string {
+  // The backup guide's directory is not the default one, so its commands have to name it.
+  const named = path.endsWith('/backup.md') ? join(folder.path, 'var-lib-tessera') : dataFolder();
   return script
     .replace(DEMO, hasSamples && served === ALL ? 'true' : '$& --hours 1')
     .replaceAll('http://127.0.0.1:8453', address.url)
     .replace('AWS_ACCESS_KEY_ID=…', `AWS_ACCESS_KEY_ID=${address.accessKeyId}`)
     .replace('AWS_SECRET_ACCESS_KEY=…', `AWS_SECRET_ACCESS_KEY=${address.secretAccessKey}`)
-    .replaceAll('/var/lib/tessera', dataFolder())
+    .replaceAll('/var/lib/tessera', named)
     .replaceAll('/backup/', `${folder.path}/backup-`)
     .replace('--port 9000', '--port 0')
     .replace(/\bDIR\b/, dataFolder());

@@ -18,7 +18,7 @@ import { createProgram } from '../../src/cli/program.ts';
 import { makeDataDir, startTessera, type Tessera } from '../support/tessera.ts';
 
 const RELEASED = join(import.meta.dirname, '..', 'released');
-const versions = readdirSync(RELEASED);
+const versions = readdirSync(RELEASED).filter((name) => name !== 'backups');
 
 interface Answers {
   readonly queries: readonly {

@@ -15,7 +15,7 @@ import {
   type Metadata,
   openMetadata,
 } from '../../src/substrate/metadata/api.ts';
-import { InMemoryObjects } from '../../src/substrate/objects/api.ts';
+import { InMemoryObjects, type Objects } from '../../src/substrate/objects/api.ts';
 import { FaultyDisk } from './faulty-disk.ts';
 
 export interface CatalogWorld {
@@ -52,7 +52,7 @@ export async function newCatalog(
 /** One over a log that others may append to. */
 export async function shareCatalog(
   log: GuardedLog,
-  objects = new InMemoryObjects(new FaultyDisk()),
+  objects: Objects = new InMemoryObjects(new FaultyDisk()),
 ): Promise<Omit<CatalogWorld, 'reopen'>> {
   const clock = new ManualClock(START_MS);
   const fail = (error: unknown) => {

@@ -142,65 +142,6 @@ export const NATS_VERSION_SAFE = [2, 12, 15] as const;
 /** Message size (`max_payload`) that the NATS servers must allow. @public */
 export const NATS_PAYLOAD_BYTES_MIN = 8 * 1024 * 1024;
 
-// --- backups ---
-
-/**
- * Interval at which new entries of the logs are copied. With the time for sending them, a copy is
- * less than ten seconds behind.
- */
-export const BACKUP_EVERY_MS = 5000;
-/**
- * Interval at which a moment of a cluster is noted that can be brought back, if anything is new.
- * Each look takes one message to every owner.
- */
-export const BACKUP_MOMENT_MS = 1000;
-/** Attempts to find such a moment between two changes of the metadata, which take milliseconds. */
-export const BACKUP_MOMENT_TRIES_MAX = 20;
-/** Moments of a cluster that wait for the backup: those of an hour. Later ones are united. */
-export const BACKUP_MOMENTS_WAITING_MAX = 3600;
-/** Parts after which a cluster's backup records how far it is, for the next member that copies. */
-export const BACKUP_PARTS_RECORDED = 32;
-/**
- * Part of its limit that a NATS server's store may take while it keeps entries for the backup only.
- * @public
- */
-export const BACKUP_NATS_SHARE_MAX = 0.8;
-/** Interval at which the files of users' buckets are looked at, to copy those that have changed. */
-export const BACKUP_FILES_MS = 30_000;
-/** The next look is this many times as far away as one takes, so that it costs a hundredth. */
-export const BACKUP_FILES_REST = 100;
-/** Files of users' buckets that a backup copies. Each change makes a list of all. @public */
-export const BACKUP_FILES_MAX = 100_000;
-/** Bytes of log entries that are sent at once, and that a restore holds in memory. */
-export const BACKUP_PART_BYTES = 8 * 1024 * 1024;
-/** Size below which parts are put together later, and up to which. Stores charge for each file. */
-export const BACKUP_BUNDLE_BYTES = 4 * 1024 * 1024;
-/** Moments that one part of a backup describes, at about 40 bytes each. */
-export const BACKUP_PART_MOMENTS_MAX = 50_000;
-/** Objects that are copied at once, which is enough to use a fast network. */
-export const BACKUP_COPIES_AT_ONCE_MAX = 4;
-/**
- * Interval at which the metadata are copied as a whole. A restore replays the records of this time,
- * which takes less than a second.
- */
-export const BACKUP_POINT_MS = 3_600_000;
-/**
- * Bytes of the logs that are kept for a backup that cannot be reached, beside what a server needs
- * itself. Beyond them the backup begins anew, and lacks the moments in between. @public
- */
-export const BACKUP_WAITING_BYTES_MAX = 4 * 1024 ** 3;
-/** Size at which the file of moments is continued by another, so that copied ones can be removed. */
-export const BACKUP_MOMENTS_FILE_BYTES = 1024 * 1024;
-/** The longest that a server that is told to stop waits for its last entries to be copied. */
-export const BACKUP_STOP_MS_MAX = 1000;
-/** Parts that are read ahead of the one that is being restored. Each takes up to 8 MB of memory. */
-export const BACKUP_PARTS_AHEAD = 8;
-/** Interval at which a backup is read back and compared with the source. */
-export const BACKUP_PROOF_MS = 24 * 3_600_000;
-/** Objects and parts that are read back each time, because all of them may be terabytes. */
-export const BACKUP_PROVED_OBJECTS = 8;
-export const BACKUP_PROVED_PARTS = 100;
-
 // --- room of NATS servers ---
 
 /** Interval at which members look how full the NATS servers and their streams are. */

@@ -1,24 +1,23 @@
-/** `tessera backup create`: copies a data folder or a cluster once, also while it is in use. */
+/** `tessera backup create`: stores a snapshot of a data directory or cluster, which may be in use. */
 import {
+  captureMetadata,
+  clusterIdentity,
   copyFromAny,
-  copyOnce,
+  directoryIdentity,
   FileCopies,
+  type Identity,
   ObjectCopies,
-  openTarget,
-  type WholeMoment,
+  openRepository,
+  type SourceState,
+  storeSnapshot,
 } from '../../backup/api.ts';
 import type { LogIndex } from '../../base/brand.ts';
-import { catalogModel, storedObjects } from '../../catalog/api.ts';
 import { type BackupPlace, checkPlace } from '../../host/config/backup-config.ts';
 import { environmentName } from '../../host/config/options.ts';
-import { credentialsFileOf } from '../../host/credentials.ts';
-import { ifMissing, readWhole } from '../../host/disk.ts';
 import { createLogger, type Logger } from '../../host/logger.ts';
 import { nodeDisk } from '../../host/node-disk.ts';
-import { systemRandom } from '../../host/random.ts';
-import { newTemporaryFolder, removeFolder } from '../../host/scratch-folder.ts';
-import { systemTimers } from '../../host/timers.ts';
 import { asideKeyOf } from '../../magnetic/api.ts';
+import { readCredentialsFile } from '../../server/backup.ts';
 import { openCopiedCluster } from '../../server/copied-cluster.ts';
 import {
   bucketFolderOf,
@@ -27,8 +26,8 @@ import {
   objectFolderOf,
   SHARD_LOG,
 } from '../../server/data-folder.ts';
+import { isoTime, MACHINE } from '../../server/open-backup.ts';
 import { glanceAtLog, LogTrimmed, readStoredLog } from '../../substrate/log/api.ts';
-import { encodeSnapshot } from '../../substrate/metadata/api.ts';
 import { FolderObjects } from '../../substrate/objects/api.ts';
 import { checkedConfig } from '../checked-config.ts';
 import { defaultFolder } from '../endpoint-flags.ts';
@@ -38,74 +37,74 @@ import { StoredFolder } from '../inspect/stored-folder.ts';
 import { countText, sizeText } from '../inspect/text.ts';
 import { flagsByName } from '../setting-flags.ts';
 import { writeOut } from '../write-out.ts';
-import { timeText } from './list.ts';
-import { placeOf, withExplanation } from './open.ts';
+import { placeOf, withExplanation, withTemporaryDirectory, writeTarget } from './open.ts';
 
-/** A running server may change its metadata, or trim its logs, while they are read. */
-const TRIES_MAX = 20;
+/** A running server may change its metadata, or truncate its logs, while they are read. */
+const ATTEMPTS_MAX = 20;
 
-/** What is copied: a data folder or a cluster. */
+/** A data directory or a cluster. */
 interface Source {
   readonly name: string;
+  readonly identity: Identity | undefined;
   readonly copies: ObjectCopies;
-  /** Absent where users have their buckets in a store. */
-  readonly bucketFolder?: string;
-  /** Throws LogTrimmed when it is worth another attempt. */
-  moment(): Promise<WholeMoment>;
+  /** Absent if the users' buckets are in an object store. */
+  readonly bucketDirectory?: string;
+  /** Throws LogTrimmed if it is worth another attempt. */
+  capture(): Promise<SourceState>;
   close(): Promise<void>;
 }
 
-export async function createBackup(target: string, flags: CreateBackupFlags): Promise<void> {
-  await withExplanation(async () => {
-    const place = placeOf(target, flags);
-    let bytes = 0;
-    const onCopied = (copied: number): void => {
-      bytes += copied;
-    };
-    const scratch = await newTemporaryFolder();
-    let source: Source | undefined;
-    try {
-      source = isOfCluster(flags)
-        ? await clusterSource(flags, { scratch: `${scratch}/cluster`, onCopied })
-        : await folderSource(flags, { place, onCopied });
-      const { atMs, metadata } = await copy(source, { place, scratch, onCopied });
-      const count = countText(metadata.objects.length, 'object');
-      const copied = `${count}, ${sizeText(bytes)} of them new`;
-      await writeOut(`copied ${source.name} as of ${timeText(atMs)}: ${copied}\n`);
-    } finally {
-      await source?.close();
-      await removeFolder(scratch);
-    }
-  });
-}
-
 interface Copied {
-  /** Called with the bytes of each object and file. */
+  /** Called with the size of each object and file. */
   readonly onCopied: (bytes: number) => void;
 }
 
-async function copy(
-  { moment, copies, bucketFolder: folder }: Source,
-  around: Copied & { readonly place: BackupPlace; readonly scratch: string },
-): Promise<WholeMoment> {
-  const { place, scratch, onCopied } = around;
-  const machine = { disk: nodeDisk, random: systemRandom, timers: systemTimers };
-  const opened = await openTarget(place, { ...machine, folder: scratch });
-  const logger = quietLogger();
-  try {
-    return await again(async () => {
-      const found = await moment();
-      const clock = { nowMs: () => found.atMs, elapsedMs: () => 0 };
-      const copyFiles = async (server: string) => {
-        if (folder === undefined) return;
-        await new FileCopies({ ...machine, folder, logger, onCopied, server, clock }).copy(opened);
+export async function createBackup(target: string, flags: CreateBackupFlags): Promise<void> {
+  let bytes = 0;
+  const onCopied = (copied: number): void => {
+    bytes += copied;
+  };
+  const create = async (scratch: string): Promise<void> => {
+    const place = placeOf(target, flags);
+    const source = isOfCluster(flags)
+      ? await clusterSource(flags, { scratch, onCopied })
+      : await directorySource(flags, { place, onCopied });
+    const { atMs, metadata, timeline } = await copy(source, { place, onCopied }).finally(
+      source.close,
+    );
+    const objects = `${countText(metadata.objects.length, 'object')}, ${sizeText(bytes)} of them new`;
+    await writeOut(
+      `copied ${source.name} as of ${isoTime(atMs)}: ${objects}\n  timeline  ${timeline}\n`,
+    );
+  };
+  await withExplanation(() => withTemporaryDirectory(create));
+}
+
+function copy(
+  { capture, copies, identity, bucketDirectory: directory }: Source,
+  { place, onCopied }: Copied & { readonly place: BackupPlace },
+): Promise<SourceState & { readonly timeline: string }> {
+  return writeTarget(place, async (target, stagingDir) => {
+    const writer = { identity, hasData: true };
+    const repository = await openRepository(target, { ...MACHINE, ...place, stagingDir, writer });
+    return await withRetries(async () => {
+      const source = await capture();
+      const clock = { nowMs: () => source.atMs, elapsedMs: () => 0 };
+      const copyFiles = async (timeline: string): Promise<void> => {
+        if (directory === undefined) return;
+        const files = new FileCopies({
+          ...MACHINE,
+          directory,
+          clock,
+          onCopied,
+          logger: quietLogger(),
+        });
+        await files.copy(repository, timeline);
       };
-      await copyOnce(opened, { moment: found, copies, copyFiles, random: systemRandom });
-      return found;
+      const options = { source, identity, copies, copyFiles, random: MACHINE.random };
+      return { ...source, timeline: await storeSnapshot(repository, options) };
     });
-  } finally {
-    opened.close();
-  }
+  });
 }
 
 /** The variables of a member say where its cluster is, too, unless a folder is named. */
@@ -124,14 +123,18 @@ async function clusterSource(
   return {
     ...cluster,
     name: `the cluster ${config.cluster?.space}`,
+    identity: await clusterIdentity(objects).readOrCreate(MACHINE.random),
     copies: new ObjectCopies({
-      ...{ disk: nodeDisk, random: systemRandom, source: objects, onCopied, onLost: refuseLoss },
+      ...MACHINE,
+      source: objects,
+      onCopied,
+      onLost: refuseLoss,
       fetch: (key, path) => objects.getFile(key, path),
     }),
   };
 }
 
-async function folderSource(
+async function directorySource(
   { data = defaultFolder() }: CreateBackupFlags,
   { place, onCopied }: Copied & { readonly place: BackupPlace },
 ): Promise<Source> {
@@ -140,8 +143,9 @@ async function folderSource(
   return {
     name: folder.dataDir,
     copies: copiesOf(folder, onCopied),
-    bucketFolder: bucketFolderOf(folder.dataDir),
-    moment: () => momentOf(folder),
+    identity: await directoryIdentity(nodeDisk, folder.dataDir).read(),
+    bucketDirectory: bucketFolderOf(folder.dataDir),
+    capture: () => captureDirectory(folder),
     close: async () => {},
   };
 }
@@ -153,10 +157,11 @@ function quietLogger(): Logger {
 function copiesOf({ dataDir }: StoredFolder, onCopied: (bytes: number) => void): ObjectCopies {
   const objects = new FolderObjects(nodeDisk, objectFolderOf(dataDir));
   return new ObjectCopies({
-    ...{ disk: nodeDisk, random: systemRandom, onCopied },
+    ...MACHINE,
+    onCopied,
     fetch: (key, path) => {
-      const places = [key, asideKeyOf(key)].map((one) => objects.localPath(one));
-      return copyFromAny(nodeDisk, places, path);
+      const paths = [key, asideKeyOf(key)].map((one) => objects.localPath(one));
+      return copyFromAny(nodeDisk, paths, path);
     },
     onLost: refuseLoss,
   });
@@ -166,21 +171,21 @@ function refuseLoss(key: string, what: string): never {
   throw new CommandError(EXIT.failed, `${key} ${what}; see tessera inspect objects`);
 }
 
-async function again<T>(attempt: () => Promise<T>): Promise<T> {
+async function withRetries<T>(attempt: () => Promise<T>): Promise<T> {
   for (let count = 1; ; count++) {
     try {
       return await attempt();
     } catch (error) {
-      if (!(error instanceof LogTrimmed) || count === TRIES_MAX) throw error;
+      if (!(error instanceof LogTrimmed) || count === ATTEMPTS_MAX) throw error;
     }
   }
 }
 
 /**
- * Finds where both logs end at one moment. A record may say that rows have moved, so no record may
- * come between the two looks at the metadata log.
+ * Finds the ends of both logs at one point in time. A metadata record can move rows into an object,
+ * so the end of the rows' log counts only if the metadata have not changed meanwhile.
  */
-async function momentOf(folder: StoredFolder): Promise<WholeMoment> {
+async function captureDirectory(folder: StoredFolder): Promise<SourceState> {
   const logs = logFolderOf(folder.dataDir);
   const { state, position, damage } = await folder.catalog();
   if (damage !== undefined) throw new CommandError(EXIT.failed, `${damage.file}: ${damage.why}`);
@@ -188,16 +193,12 @@ async function momentOf(folder: StoredFolder): Promise<WholeMoment> {
   const atMs = Date.now();
   const { next } = await glanceAtLog(nodeDisk, `${logs}/${METADATA_LOG}`);
   if (next !== position) throw new LogTrimmed('the metadata have changed in the meantime');
-  const credentials = await readWhole(nodeDisk, credentialsFileOf(folder.dataDir)).catch(ifMissing);
   const entries = readStoredLog(nodeDisk, rows, rows.first as LogIndex);
   return {
     atMs,
-    metadata: {
-      ...{ position, objects: storedObjects(state) },
-      ...encodeSnapshot(catalogModel.snapshot, state, position),
-    },
+    metadata: captureMetadata({ state, position }),
     metadataLog: METADATA_LOG,
     logs: new Map([[SHARD_LOG, { first: rows.first, durable: rows.next, entries }]]),
-    credentials: credentials && Buffer.from(credentials).toString(),
+    credentials: await readCredentialsFile(nodeDisk, folder.dataDir),
   };
 }

@@ -1,53 +1,69 @@
-/** `tessera backup list`: the moments that can be brought back, and the room that they take. */
-import { bytesOfChain, lastPart, listChains, provedMsOf } from '../../backup/api.ts';
+/** `tessera backup list`: the timelines of a backup, and the times that can be restored. */
+import { bytesOfChain, candidatesAt } from '../../backup/api.ts';
+import { describeTimeline, isoTime, type OpenBackup } from '../../server/open-backup.ts';
 import type { BackupFlags } from '../flags.ts';
 import { aligned, sizeText } from '../inspect/text.ts';
 import { writeOut } from '../write-out.ts';
-import { noBackup, withBackup } from './open.ts';
+import { readBackup } from './open.ts';
 
-interface Chain {
+/** A span of time without a gap. This is also a line of `--json`. */
+interface Span {
+  readonly timeline: string;
+  readonly parent: string | undefined;
+  readonly origin: string;
   readonly from: string;
   readonly until: string;
-  /** When a part of it was read back last. */
+  readonly verified: string | undefined;
+  /** The same as `verified`, under the name that version 0.3.0 used. */
   readonly proved: string | undefined;
-  /** Without the objects, which all chains share. */
+  /** Without the objects, which all timelines share. */
   readonly bytes: number;
   readonly chain: string;
 }
 
-const HEADS = ['every moment from', 'last change', 'proved', 'size', 'chain'];
+const HEADINGS = ['timeline', 'restorable from', 'last change', 'last verified', 'size', 'origin'];
 
 export async function listBackups(target: string, flags: BackupFlags): Promise<void> {
-  await withBackup(target, flags, async (stored) => {
-    const chains: Chain[] = [];
-    for (const [chain, points] of await listChains(stored)) {
-      const [first, newest] = [points[0], points.at(-1)];
-      if (first === undefined || newest === undefined) continue;
-      const last = await lastPart(stored, chain, newest.part);
-      const untilMs = Math.max(newest.atMs, ...(last?.advances ?? []).map(({ atMs }) => atMs));
-      const provedMs = await provedMsOf(stored, chain);
-      chains.push({
-        from: timeText(first.atMs),
-        until: timeText(untilMs),
-        proved: provedMs === undefined ? undefined : timeText(provedMs),
-        bytes: await bytesOfChain(stored, chain),
-        chain,
-      });
-    }
-    if (chains.length === 0) throw noBackup(target);
-    chains.sort((a, b) => (a.from < b.from ? -1 : 1));
-    if (flags.json) {
-      await writeOut(`${chains.map((chain) => JSON.stringify(chain)).join('\n')}\n`);
-      return;
-    }
-    const lines = chains.map(({ from, until, proved = '', bytes, chain }) => {
-      return [from, until, proved, sizeText(bytes), chain];
+  await readBackup(target, flags, async (backup) => {
+    const spans = await spansOf(backup);
+    if (flags.json)
+      return await writeOut(spans.map((span) => `${JSON.stringify(span)}\n`).join(''));
+    const rows = spans.map(({ timeline, from, until, verified = '', bytes, origin }) => {
+      return [timeline, from, until, verified, sizeText(bytes), origin];
     });
-    const all = sizeText(await stored.bytesOf(''));
-    await writeOut(`${aligned([HEADS, ...lines]).join('\n')}\nwith all objects: ${all}\n`);
+    const { objects, keyring } = backup.repository;
+    const total = sizeText(await objects.bytesOf(''));
+    const ids = candidatesAt(backup.timelines, Number.POSITIVE_INFINITY).map(
+      (one) => one.timeline.id,
+    );
+    const lines = [
+      ...aligned([HEADINGS, ...rows]),
+      `with all objects: ${total}, ${keyring === undefined ? 'not encrypted' : 'encrypted'}`,
+      ids.length === 1
+        ? `a restore uses the timeline ${ids[0]}`
+        : `a restore needs --timeline, as these have diverged: ${ids.join(', ')}`,
+    ];
+    await writeOut(`${lines.join('\n')}\n`);
   });
 }
 
-export function timeText(ms: number): string {
-  return new Date(ms).toISOString();
+async function spansOf({ repository, timelines }: OpenBackup): Promise<readonly Span[]> {
+  const spans: Span[] = [];
+  for (const timeline of timelines) {
+    for (const { name, fromMs, untilMs, verifiedMs } of timeline.chains) {
+      const verified = verifiedMs === undefined ? undefined : isoTime(verifiedMs);
+      spans.push({
+        timeline: timeline.id,
+        parent: timeline.origin?.ancestors.at(-1)?.timeline,
+        origin: describeTimeline(timeline),
+        from: isoTime(fromMs),
+        until: isoTime(untilMs),
+        verified,
+        proved: verified,
+        bytes: await bytesOfChain(repository.objects, name),
+        chain: name,
+      });
+    }
+  }
+  return spans.sort((a, b) => (a.from < b.from ? -1 : 1));
 }

@@ -1,14 +1,17 @@
 /** Opens the target of a backup for commands, and explains what is wrong with it. */
-import { BackupDamaged, readTarget, type StoredBackup } from '../../backup/api.ts';
+import { BackupDamaged, openTarget, RepositoryChanged } from '../../backup/api.ts';
 import { ServiceUnfit } from '../../base/service-unfit.ts';
 import { type BackupPlace, backupPlace } from '../../host/config/backup-config.ts';
 import { settingsOf } from '../../host/config/config.ts';
 import { ConfigError } from '../../host/config/config-error.ts';
-import { nodeDisk } from '../../host/node-disk.ts';
-import { systemRandom } from '../../host/random.ts';
-import { systemTimers } from '../../host/timers.ts';
+import { FolderLocked } from '../../host/folder-lock.ts';
+import { newTemporaryFolder, removeFolder } from '../../host/scratch-folder.ts';
+import { MACHINE, type OpenBackup, withBackup } from '../../server/open-backup.ts';
+import { UnknownRecord } from '../../substrate/metadata/api.ts';
 import { CommandError, EXIT, exitWith } from '../exit.ts';
 import type { BackupFlags } from '../flags.ts';
+
+const EXPECTED = [BackupDamaged, FolderLocked, RepositoryChanged, ServiceUnfit, UnknownRecord];
 
 /** Throws ConfigError. */
 export function placeOf(target: string, { backupEndpoint }: BackupFlags): BackupPlace {
@@ -16,7 +19,7 @@ export function placeOf(target: string, { backupEndpoint }: BackupFlags): Backup
   return backupPlace(target, settingsOf({ flags, environment: process.env }));
 }
 
-/** Ends the process with one sentence when the backup cannot be used. */
+/** Exits with a message, and without a stack trace, if the backup cannot be used. */
 export async function withExplanation(work: () => Promise<void>): Promise<void> {
   try {
     await work();
@@ -25,26 +28,41 @@ export async function withExplanation(work: () => Promise<void>): Promise<void> 
   }
 }
 
-export async function withBackup(
+/** Opens a backup that has at least one restore point, for reading. */
+export async function readBackup(
   target: string,
   flags: BackupFlags,
-  use: (stored: StoredBackup) => Promise<void>,
+  use: (backup: OpenBackup) => Promise<void>,
 ): Promise<void> {
-  await withExplanation(async () => {
-    const machine = { disk: nodeDisk, random: systemRandom, timers: systemTimers };
-    const stored = await readTarget(placeOf(target, flags), machine);
-    await use(stored).finally(() => stored.close());
-  });
+  await withExplanation(() =>
+    withBackup(placeOf(target, flags), async (backup) => {
+      if (backup.timelines.length === 0) throw noBackup(target);
+      await use(backup);
+      if (backup.repository.plainFiles === 0) return;
+      process.stderr.write(
+        `tessera: warning: ${backup.repository.plainFiles} files of this encrypted backup were ` +
+          'not encrypted; tessera backup rekey encrypts all of them\n',
+      );
+    }),
+  );
 }
 
-function explained(error: unknown): CommandError {
-  if (error instanceof CommandError) return error;
-  if (error instanceof ConfigError) return new CommandError(EXIT.usage, error.message);
-  const isExpected = error instanceof BackupDamaged || error instanceof ServiceUnfit;
-  // Errors of the operating system, such as ENOSPC, name the file and the reason.
-  const isRefusal = error instanceof Error && 'syscall' in error;
-  if (isExpected || isRefusal) return new CommandError(EXIT.failed, error.message);
-  throw error;
+/** Opens a target for writing, with a local directory for staging files. */
+export async function writeTarget<T>(
+  place: BackupPlace,
+  use: (target: Awaited<ReturnType<typeof openTarget>>, stagingDir: string) => Promise<T>,
+): Promise<T> {
+  const target = await openTarget(place, MACHINE);
+  return await withTemporaryDirectory((directory) => use(target, directory)).finally(target.close);
+}
+
+export async function withTemporaryDirectory<T>(use: (path: string) => Promise<T>): Promise<T> {
+  const directory = await newTemporaryFolder();
+  try {
+    return await use(directory);
+  } finally {
+    await removeFolder(directory);
+  }
 }
 
 export function noBackup(target: string): CommandError {
@@ -52,4 +70,19 @@ export function noBackup(target: string): CommandError {
     EXIT.failed,
     `there is no backup in ${target}, or it is not complete yet`,
   );
+}
+
+export function usageError(message: string): CommandError {
+  return new CommandError(EXIT.usage, message);
+}
+
+function explained(error: unknown): CommandError {
+  if (error instanceof CommandError) return error;
+  if (error instanceof ConfigError) return usageError(error.message);
+  if (!(error instanceof Error)) throw error;
+  // Errors of the operating system name the file and the reason. Those of a store have metadata.
+  const isExpected = EXPECTED.some((kind) => error instanceof kind) || 'syscall' in error;
+  if (isExpected) return new CommandError(EXIT.failed, error.message);
+  if ('$metadata' in error) return new CommandError(EXIT.failed, `${error.name}: ${error.message}`);
+  throw error;
 }

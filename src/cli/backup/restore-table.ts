@@ -1,144 +1,129 @@
 /**
- * `tessera backup restore --table`: brings a table of a backup into a running server.
+ * `tessera backup restore --table` and `--database`: restores tables into a running server.
  *
- *   backup ─► scratch folder ─► a server on it ─► export ─► import ─► compare both sides
+ *   restore point ─► rows of the WAL sealed ─► all objects uploaded ─► the tables become visible
  */
-import type { StoredBackup, StoredMoment } from '../../backup/api.ts';
-import { tableNamed, withOneTable } from '../../backup/api.ts';
-import type { Retention } from '../../catalog/api.ts';
-import { createLogger } from '../../host/logger.ts';
-import { newTemporaryFolder, removeFolder } from '../../host/scratch-folder.ts';
-import { StartFailure } from '../../server/start-failure.ts';
-import { findServer, queryClient, type ServerPlace, tellTarget, writeClient } from '../client.ts';
-import type { TableName } from '../demo/write.ts';
+import {
+  CreateDatabaseCommand,
+  type TimestreamWriteClient,
+} from '@aws-sdk/client-timestream-write';
+import { type UploadedTable, uploadTable } from '../../backup/api.ts';
+import type { CatalogState, TableEntry, TableName } from '../../catalog/api.ts';
+import { isoTime, MACHINE, type OpenBackup, selectPoint } from '../../server/open-backup.ts';
+import { type SealedTables, sealTables } from '../../server/sealed-tables.ts';
+import { storedIn } from '../../tiles/api.ts';
+import { createTableRequest } from '../../wire/api.ts';
+import { callOperation } from '../call-operation.ts';
+import { findServer, type ServerPlace, tellTarget, writeClient } from '../client.ts';
 import { CommandError, EXIT } from '../exit.ts';
 import { explainFailure } from '../explain-failure.ts';
 import type { RestoreFlags } from '../flags.ts';
-import { KeptProcess } from '../processes/kept-process.ts';
-import { serverProcess } from '../processes/server-process.ts';
-import { compareTables } from '../transfer/compare-tables.ts';
-import { writeFiles } from '../transfer/export.ts';
-import { readManifest, saveManifest } from '../transfer/export-manifest.ts';
-import { storeFiles } from '../transfer/import.ts';
-import { rowsText } from '../transfer/progress.ts';
+import { Progress, rowsText } from '../transfer/progress.ts';
 import { findTable } from '../transfer/target-table.ts';
 import { writeOut } from '../write-out.ts';
-import { timeText } from './list.ts';
-import { restoreFolder } from './restore-moment.ts';
+import { withTemporaryDirectory } from './open.ts';
+import { describePoint, requestOf } from './restore-point.ts';
+import { newNameOf, selectTables } from './table-names.ts';
 
-const CONNECTIONS = '4';
+interface Upload {
+  readonly sealed: SealedTables;
+  readonly flags: RestoreFlags;
+  readonly server: ServerPlace;
+  readonly client: TimestreamWriteClient;
+  readonly stagingDir: string;
+}
 
-export async function restoreTable(
-  stored: StoredBackup,
-  moment: StoredMoment,
-  flags: RestoreFlags & { readonly table: string },
-): Promise<void> {
-  const source = nameOf('--table', flags.table);
-  const target = nameOf('--as', flags.as ?? flags.table);
+/** Attempts for each request. A restore may take hours, and should survive a failover. */
+const ATTEMPTS_MAX = 10;
+
+export async function restoreTables(backup: OpenBackup, flags: RestoreFlags): Promise<void> {
   const server = findServer(flags, 'WRITE');
+  const selected = await selectPoint(backup, requestOf(flags));
+  const time = isoTime(selected.point.atMs);
   tellTarget(server);
-  await refuseExisting(server, target);
-  const work = await newTemporaryFolder();
+  const client = writeClient(server, { maxAttempts: ATTEMPTS_MAX });
+  await withTemporaryDirectory(async (stagingDir) => {
+    const select = async (state: CatalogState) => {
+      const tables = selectTables(state, flags, time);
+      for (const table of tables) await refuseExisting({ client, server }, newNameOf(table, flags));
+      return tables;
+    };
+    const sealed = await sealTables(selected, select, `${stagingDir}/data`);
+    await uploadAll({ sealed, flags, server, client, stagingDir });
+    for (const table of sealed.tables) {
+      const objects = sealed.tiles.within(table.id).flatMap((tile) => tile.objects);
+      const rows = rowsText(objects.reduce((sum, object) => sum + object.rows, 0));
+      await writeOut(`${fullName(newNameOf(table, flags))} has ${rows}, as of ${time}\n`);
+    }
+    await writeOut(describePoint(backup, selected));
+  });
+}
+
+/** The tables become visible only when all of them have been uploaded. */
+async function uploadAll(upload: Upload): Promise<void> {
+  const { sealed, flags, server, client, stagingDir } = upload;
+  const objects = sealed.tables.flatMap(({ id }) => sealed.tiles.within(id).flatMap(storedIn));
+  const totalBytes = objects.reduce((sum, { bytes }) => sum + bytes, 0);
+  const progress = new Progress('restoring', totalBytes);
+  const call = (operation: string, body: Uint8Array) =>
+    callOperation(client, operation, body).catch((error) => Promise.reject(explain(error, server)));
+  const pending: UploadedTable[] = [];
   try {
-    const dataDir = `${work}/data`;
-    let retention: Retention | undefined;
-    await restoreFolder(stored, moment, dataDir, (state) => {
-      const table = tableNamed(state, flags.table);
-      if (table === undefined) {
-        const what = `there was no table ${flags.table} at ${timeText(moment.atMs)}`;
-        throw new CommandError(EXIT.failed, what);
-      }
-      retention = table.retention;
-      return withOneTable(state, table);
-    });
-    const scratch = await serveScratch(dataDir, work);
-    const copied = { source, target, dataDir, work, retention, flags, server };
-    const rows = await copyTable(copied).finally(() => scratch.stop());
-    const name = `${target.database}.${target.table}`;
-    await writeOut(`${name} has ${rowsText(rows)}, as of ${timeText(moment.atMs)}\n`);
-  } catch (error) {
-    if (error instanceof StartFailure) throw new CommandError(EXIT.failed, error.message);
-    throw explainFailure(error, server);
+    for (const table of sealed.tables) {
+      const name = newNameOf(table, flags);
+      if (pending.length === 0) await createDatabase(upload, table, name.database);
+      const uploaded = await uploadTable({
+        ...MACHINE,
+        ...sealed,
+        table,
+        call,
+        stagingDir,
+        createRequest: createTableRequest(table, name),
+        onProgress: (bytes) => progress.add({ bytes }),
+      });
+      pending.push(uploaded);
+    }
+    for (; pending[0] !== undefined; pending.shift()) await pending[0].complete();
   } finally {
-    await removeFolder(work);
+    progress.end();
+    for (const uploaded of pending) await uploaded.abort();
   }
 }
 
-function nameOf(flag: string, written: string): TableName {
-  const [database = '', table = '', ...rest] = written.split('.');
-  if (database !== '' && table !== '' && rest.length === 0) return { database, table };
-  throw new CommandError(EXIT.usage, `${flag} is '${written}'; expected DATABASE.TABLE`);
+/** Creates the database as the backup has it, unless it exists. */
+async function createDatabase(
+  { sealed, client, server }: Upload,
+  { account, database }: TableEntry,
+  DatabaseName: string,
+): Promise<void> {
+  const source = sealed.state.accounts.get(account)?.databases.get(database);
+  const Tags = [...(source?.tags ?? [])].map(([Key, Value]) => ({ Key, Value }));
+  const command = new CreateDatabaseCommand({ DatabaseName, Tags, KmsKeyId: source?.kmsKeyArn });
+  await client.send(command).catch((error: Error) => {
+    if (error.name !== 'ConflictException') throw explain(error, server);
+  });
 }
 
-/** Rows that came later would stay among those of the backup. */
-async function refuseExisting(server: ServerPlace, target: TableName): Promise<void> {
-  const existing = await findTable(writeClient(server), target).catch((error: unknown) => {
-    throw explainFailure(error, server);
+async function refuseExisting(
+  { client, server }: Pick<Upload, 'client' | 'server'>,
+  name: TableName,
+): Promise<void> {
+  const existing = await findTable(client, name).catch((error: Error) => {
+    throw explain(error, server);
   });
   if (existing === undefined) return;
-  const name = `${target.database}.${target.table}`;
   throw new CommandError(
     EXIT.failed,
-    `there is a table ${name}; restore it under another name, such as --as ${name}_before`,
+    `there is a table ${fullName(name)}; delete it first, or choose another name with --as`,
   );
 }
 
-/** Nothing in the environment is meant for this server, which nobody else knows. */
-async function serveScratch(dataDir: string, work: string): Promise<KeptProcess> {
-  const environment = Object.entries(process.env).filter(([name]) => !name.startsWith('TESSERA_'));
-  const flags = { data: dataDir, port: '0', host: '127.0.0.1', 'log-level': 'error' };
-  return await KeptProcess.start({
-    name: 'the server of the restored table',
-    kind: serverProcess(flags, Object.fromEntries(environment)),
-    restartPauseMs: 1000,
-    record: `${work}/server`,
-    logger: createLogger({ level: 'silent', format: 'json' }),
-  });
+function explain(error: Error, server: ServerPlace): CommandError {
+  if (error.name !== 'UnknownOperationException') return explainFailure(error, server);
+  const message = `${server.url} cannot restore tables: it runs an older release, or only discovery`;
+  return new CommandError(EXIT.failed, message);
 }
 
-interface CopiedTable {
-  readonly source: TableName;
-  readonly target: TableName;
-  /** The data folder of the server that has the source. */
-  readonly dataDir: string;
-  readonly work: string;
-  /** The retention that the table had. */
-  readonly retention: Retention | undefined;
-  readonly flags: RestoreFlags;
-  readonly server: ServerPlace;
-}
-
-/** Returns the number of rows. Throws CommandError when the copy is not the same. */
-async function copyTable(copied: CopiedTable): Promise<number> {
-  const { source, target, dataDir, work, retention, flags, server } = copied;
-  const folder = `${work}/rows`;
-  const scratch = findServer({ data: dataDir }, 'QUERY');
-  const output = { ...source, data: dataDir, to: folder, format: 'csv', connections: CONNECTIONS };
-  await writeFiles(undefined, { ...output, format: 'csv', gzip: true }, scratch);
-  const manifest = readManifest(folder);
-  if (manifest?.table === undefined || retention === undefined) return 0;
-  saveManifest(folder, {
-    ...manifest,
-    table: {
-      ...manifest.table,
-      retention: {
-        MemoryStoreRetentionPeriodInHours: retention.memoryHours,
-        MagneticStoreRetentionPeriodInDays: retention.magneticDays,
-      },
-    },
-  });
-  const place = { ...(flags.endpoint && { endpoint: flags.endpoint }), data: flags.data };
-  const files = { progress: `${work}/import.json`, rejected: `${work}/rejected.csv` };
-  await storeFiles([folder], { ...place, ...target, ...files, connections: CONNECTIONS }, server);
-  const compared = await compareTables(source, manifest, {
-    source: queryClient(scratch),
-    target: queryClient(findServer(place, 'QUERY')),
-    targetName: target,
-  });
-  if (compared.differences.length === 0) return compared.target;
-  throw new CommandError(
-    EXIT.failed,
-    `${rowsText(compared.target)} of ${compared.source} are back; the others are older than the ` +
-      `table keeps them, or were refused (${compared.differences.join(', ')} differ)`,
-  );
+function fullName({ database, table }: TableName): string {
+  return `${database}.${table}`;
 }

@@ -1,85 +1,136 @@
-/** `tessera backup restore` and `verify`: everything that was stored at a moment. */
+/** `tessera backup restore` and `verify`: everything that was stored at a point in time. */
 import { resolve } from 'node:path';
-import type { Restored, RestoredFolder, StoredMoment } from '../../backup/api.ts';
+import { type RestoreDestination, type RestoreSummary, restore } from '../../backup/api.ts';
 import type { LogIndex } from '../../base/brand.ts';
+import { createLogger } from '../../host/logger.ts';
 import { nodeDisk } from '../../host/node-disk.ts';
 import { OWN_COMMAND } from '../../host/own-command.ts';
-import { newTemporaryFolder, removeFolder } from '../../host/scratch-folder.ts';
-import { isFilled } from '../../server/restored-folder.ts';
-import { CommandError, EXIT } from '../exit.ts';
+import {
+  candidatesFor,
+  isoTime,
+  MACHINE,
+  type OpenBackup,
+  pointOf,
+  type SelectedPoint,
+  selectPoint,
+} from '../../server/open-backup.ts';
+import { newCluster } from '../../server/restored-cluster.ts';
+import { contentsOf, newDataDirectory } from '../../server/restored-directory.ts';
+import { checkedConfig } from '../checked-config.ts';
 import type { RestoreFlags } from '../flags.ts';
 import { countText, sizeText } from '../inspect/text.ts';
+import { flagsByName } from '../setting-flags.ts';
+import { Progress, rowsText } from '../transfer/progress.ts';
 import { writeOut } from '../write-out.ts';
-import { timeText } from './list.ts';
-import { withBackup } from './open.ts';
-import { restoreCluster, restoreFolder, restoreMoment, wantedMoment } from './restore-moment.ts';
+import { readBackup, usageError, withTemporaryDirectory } from './open.ts';
+import { describePoint, requestOf } from './restore-point.ts';
 
 export async function restoreBackup(target: string, flags: RestoreFlags): Promise<void> {
-  const { into, table } = flags;
-  await withBackup(target, flags, async (stored) => {
-    if (table !== undefined) {
-      if (into !== undefined) throw usage('--table goes into a running server; leave out --into');
-      const moment = await wantedMoment(stored, target, flags);
-      const { restoreTable } = await import('./restore-table.ts');
-      return await restoreTable(stored, moment, { ...flags, table });
-    }
-    if (flags.intoCluster) {
-      if (into !== undefined) throw usage('give one of --into and --into-cluster');
-      const moment = await wantedMoment(stored, target, flags);
-      const restored = await restoreCluster(stored, moment, flags);
-      const next = 'start its members, with the access keys that they had';
-      return await writeOut(`restored ${textOf(restored, moment)} into the cluster\n${next}\n`);
-    }
-    if (into === undefined) {
-      throw usage(
-        '--into FOLDER restores everything, --into-cluster too, and --table DATABASE.TABLE one table',
+  const { into, intoCluster, table, database } = flags;
+  await readBackup(target, flags, async (backup) => {
+    if ([into, intoCluster, table, database].filter((one) => one !== undefined).length !== 1) {
+      throw usageError(
+        'give one of --into DIRECTORY and --into-cluster, which restore everything, or of ' +
+          '--table and --database, which restore into a running server',
       );
     }
-    const dataDir = resolve(into);
-    if (await isFilled(dataDir)) {
-      throw usage(`${dataDir} is not empty; a backup is restored into a new folder`);
+    if (flags.as !== undefined && (table ?? database) === undefined) {
+      throw usageError('--as is for --table and --database');
     }
-    const moment = await wantedMoment(stored, target, flags);
-    const restored = await restoreFolder(stored, moment, dataDir);
-    await writeOut(
-      `restored ${textOf(restored, moment)} into ${dataDir}\n` +
-        `start a server on it: ${OWN_COMMAND} serve --data ${into}\n`,
-    );
+    if (into !== undefined) return await restoreDirectory(backup, into, flags);
+    if (intoCluster) return await restoreCluster(backup, flags);
+    const { restoreTables } = await import('./restore-table.ts');
+    await restoreTables(backup, flags);
   });
 }
 
-function usage(what: string): CommandError {
-  return new CommandError(EXIT.usage, what);
-}
-
+/** If several timelines could be meant, all of them are verified. */
 export async function verifyBackup(target: string, flags: RestoreFlags): Promise<void> {
-  await withBackup(target, flags, async (stored) => {
-    const moment = await wantedMoment(stored, target, flags);
-    const drafts = await newTemporaryFolder();
-    try {
-      const restored = await restoreMoment(stored, moment, nowhere(drafts));
-      await writeOut(`whole: ${textOf(restored, moment)}\n`);
-    } finally {
-      await removeFolder(drafts);
+  await readBackup(target, flags, async (backup) => {
+    for (const candidate of candidatesFor(backup, requestOf(flags))) {
+      const selected = await pointOf(backup, candidate);
+      const summary = await withTemporaryDirectory((directory) =>
+        restoreWithProgress(selected, discarding(directory)),
+      );
+      await writeOut(
+        `whole: ${summaryText(summary, selected)}\n${describePoint(backup, selected)}`,
+      );
     }
   });
 }
 
-/** Takes everything, and keeps nothing. */
-function nowhere(drafts: string): RestoredFolder {
+async function restoreDirectory(backup: OpenBackup, path: string, flags: RestoreFlags) {
+  const dataDir = resolve(path);
+  const contents = await contentsOf(dataDir);
+  if (contents !== 'empty' && contents !== 'interrupted') {
+    throw usageError(`${dataDir} is not empty; a backup is restored into a new directory`);
+  }
+  const selected = await selectPoint(backup, requestOf(flags));
+  const into = await newDataDirectory(dataDir, {
+    identity: selected.identity,
+    logger: newLogger(),
+  });
+  const summary = await restoreWithProgress(selected, into).finally(() => into.close());
+  await writeOut(
+    `restored ${summaryText(summary, selected)} into ${dataDir}\n` +
+      describePoint(backup, selected) +
+      `start a server on it: ${OWN_COMMAND} serve --data ${path}\n`,
+  );
+}
+
+/** The flags are those of any member. */
+async function restoreCluster(backup: OpenBackup, flags: RestoreFlags): Promise<void> {
+  const { data: _, ...settings } = flags;
+  const config = checkedConfig(flagsByName(settings));
+  const selected = await selectPoint(backup, requestOf(flags));
+  const { identity } = selected;
+  const summary = await withTemporaryDirectory(async (scratch) => {
+    const into = await newCluster({ config, scratch, identity, logger: newLogger() });
+    return await restoreWithProgress(selected, into).finally(() => into.close());
+  });
+  await writeOut(
+    `restored ${summaryText(summary, selected)} into the cluster\n` +
+      describePoint(backup, selected) +
+      'start its members, with the access keys that they had\n',
+  );
+}
+
+async function restoreWithProgress(
+  selected: SelectedPoint,
+  into: RestoreDestination,
+): Promise<RestoreSummary> {
+  let progress: Progress | undefined;
+  const onProgress = (bytes: number, totalBytes: number): void => {
+    progress ??= new Progress('reading', totalBytes);
+    progress.add({ bytes });
+  };
+  return await restore({ ...MACHINE, ...selected, into, onProgress }).finally(() =>
+    progress?.end(),
+  );
+}
+
+function newLogger() {
+  return createLogger({ level: 'warn', format: 'pretty' });
+}
+
+/** Returns a destination that accepts everything and keeps nothing. */
+function discarding(stagingDir: string): RestoreDestination {
   return {
-    drafts,
-    takeObject: (_, draft) => nodeDisk.remove(draft),
-    takeFile: (_, draft) => nodeDisk.remove(draft),
+    stagingDir,
+    takeObject: (_, staged) => nodeDisk.remove(staged),
+    takeFile: (_, staged) => nodeDisk.remove(staged),
     openLog: async () => ({ append: async () => 0 as LogIndex, close: async () => {} }),
-    writeCredentials: async () => {},
-    writeMetadata: async () => {},
+    commit: async () => {},
   };
 }
 
-function textOf({ state, objects, bytes, files }: Restored, { atMs }: StoredMoment): string {
-  const tables = countText(state.tables.size, 'table');
-  const older = `${countText(objects, 'object')} of ${sizeText(bytes)}`;
-  const ofBuckets = files === 0 ? '' : `, ${countText(files, 'file')} of buckets`;
-  return `${tables}, ${older}${ofBuckets}, as of ${timeText(atMs)}`;
+function summaryText(summary: RestoreSummary, { point }: SelectedPoint): string {
+  const { tables, rows, objects, bytes, files } = summary;
+  return [
+    countText(tables, 'table'),
+    rowsText(rows),
+    `${countText(objects, 'object')} of ${sizeText(bytes)}`,
+    ...(files === 0 ? [] : [countText(files, 'bucket file')]),
+    `as of ${isoTime(point.atMs)}`,
+  ].join(', ');
 }

@@ -1,11 +1,11 @@
-/** Where backups are, and how long their moments are kept. */
+/** The settings of a backup: its target, its passphrase, and how long restore points are kept. */
 import { resolve } from 'node:path';
 import { ConfigError } from './config-error.ts';
 import type { OptionName } from './options.ts';
 
 export type BackupPlace = {
-  /** Encrypts the backup; undefined for one that is not encrypted. */
-  readonly key: string | undefined;
+  /** Undefined for a backup that is not encrypted. */
+  readonly passphrase: string | undefined;
 } & (
   | { readonly kind: 'folder'; readonly folder: string }
   | {
@@ -28,24 +28,40 @@ export interface BackupConfig {
   /** The place as the user has written it. */
   readonly target: string;
   readonly place: BackupPlace;
-  /** How long moments are kept. */
-  readonly keptMs: number;
+  /** How long restore points are kept. */
+  readonly retentionMs: number;
+  /** How long a stopping server waits for its last writes to be archived. */
+  readonly stopTimeoutMs: number;
+  readonly restoresIfEmpty: boolean;
 }
 
 /** Shorter ones can be guessed. */
 const KEY_CHARACTERS_MIN = 16;
 const PREFIX = /^[A-Za-z0-9_=-][A-Za-z0-9._=-]*(\/[A-Za-z0-9_=-][A-Za-z0-9._=-]*)*$/;
 
-/** Undefined when no backup is wanted. Throws ConfigError. */
-export function backupConfig(value: (name: OptionName) => string): BackupConfig | undefined {
+/** Returns undefined if no backup is configured. Throws ConfigError. */
+export function backupConfig(
+  value: (name: OptionName) => string,
+  parsed: Pick<BackupConfig, 'stopTimeoutMs' | 'restoresIfEmpty'>,
+): BackupConfig | undefined {
   const target = value('backup');
-  if (target === '') return undefined;
-  return { target, place: backupPlace(target, value), keptMs: keptMs(value('backup-keep')) };
+  if (target === '') {
+    if (parsed.restoresIfEmpty) throw new ConfigError('restore-if-empty is given without backup');
+    return undefined;
+  }
+  const place = backupPlace(target, value);
+  return { ...parsed, target, place, retentionMs: retentionMs(value('backup-keep')) };
+}
+
+/** Returns undefined for an empty setting. Throws ConfigError. */
+export function passphraseOf(name: string, text: string): string | undefined {
+  if (text === '' || text.length >= KEY_CHARACTERS_MIN) return text || undefined;
+  throw new ConfigError(`${name} has fewer than ${KEY_CHARACTERS_MIN} characters`);
 }
 
 const HOUR_MS = 3_600_000;
 
-function keptMs(text: string): number {
+function retentionMs(text: string): number {
   const [, count = '', unit] = /^([1-9]\d{0,5})([hd])$/.exec(text) ?? [];
   if (unit !== undefined) return Number(count) * HOUR_MS * (unit === 'd' ? 24 : 1);
   throw new ConfigError(`backup-keep is '${text}'; expected hours or days, such as 12h or 30d`);
@@ -53,12 +69,9 @@ function keptMs(text: string): number {
 
 /** Reads a target as users write it: a folder, or `s3://bucket/prefix`. Throws ConfigError. */
 export function backupPlace(target: string, value: (name: OptionName) => string): BackupPlace {
-  const key = value('backup-key') || undefined;
-  if (key !== undefined && key.length < KEY_CHARACTERS_MIN) {
-    throw new ConfigError(`backup-key has fewer than ${KEY_CHARACTERS_MIN} characters`);
-  }
+  const passphrase = passphraseOf('backup-key', value('backup-key'));
   if (!/^[a-z][a-z0-9]+:\/\//i.test(target)) {
-    return { kind: 'folder', folder: resolve(target), key };
+    return { kind: 'folder', folder: resolve(target), passphrase };
   }
   const [, bucket, prefix = ''] = /^s3:\/\/([^/]+)\/(.*?)\/*$/.exec(target) ?? [];
   if (bucket === undefined || !PREFIX.test(prefix)) {
@@ -77,7 +90,7 @@ export function backupPlace(target: string, value: (name: OptionName) => string)
   const credentials = accessKeyId === '' ? undefined : { accessKeyId, secretAccessKey };
   const endpoint = value('backup-endpoint') || undefined;
   const access = { endpoint, region: value('region'), credentials };
-  return { kind: 's3', bucket, prefix, access, key };
+  return { kind: 's3', bucket, prefix, access, passphrase };
 }
 
 /** Refuses a folder that is lost together with the data folder. Throws ConfigError. */

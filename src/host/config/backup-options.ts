@@ -6,21 +6,37 @@ export const BACKUP_OPTIONS = [
     type: 'text',
     default: '',
     description:
-      'where to copy everything that is stored, within ten seconds: a folder on another disk, or ' +
-      's3://bucket/prefix; the same at all members of a cluster',
+      'target of a continuous backup: a directory on another disk, or ' +
+      's3://bucket/prefix; the same for all members of a cluster',
   },
   {
     name: 'backup-keep',
     type: 'text',
     default: '14d',
-    description: 'how long every moment can be brought back, in h or d; older ones are removed',
+    description: 'how far back a point-in-time restore can go, in h or d',
   },
   {
     name: 'backup-key',
     type: 'text',
     default: '',
     secret: true,
-    description: 'text that encrypts the backup; without it nobody can restore what it encrypts',
+    description: 'passphrase that encrypts the backup; it cannot be restored without it',
+  },
+  {
+    name: 'backup-stop-timeout',
+    type: 'integer',
+    min: 1,
+    max: 86_400,
+    default: 20,
+    description:
+      'seconds that a stopping server waits for the backup of its last writes; after that it ' +
+      'exits with code 4',
+  },
+  {
+    name: 'restore-if-empty',
+    type: 'switch',
+    default: false,
+    description: 'restore the newest state from the backup if the data directory has no database',
   },
   {
     name: 'backup-endpoint',

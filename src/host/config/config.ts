@@ -12,13 +12,7 @@ import { type Environment, settingIn } from './environment.ts';
 import { dividedBytes, type MemoryPlan, memoryRefusal, sealMemoryBytes } from './memory-plan.ts';
 import { type NatsConfig, natsConfig } from './nats-config.ts';
 import { type NotificationConfig, notificationConfig } from './notification-config.ts';
-import {
-  environmentName,
-  fileEnvironmentName,
-  OPTIONS,
-  type Option,
-  type OptionName,
-} from './options.ts';
+import { environmentName, OPTIONS, type Option, type OptionName } from './options.ts';
 
 export interface Config extends MemoryPlan {
   readonly port: number;
@@ -145,7 +139,10 @@ export function readConfig(sources: ConfigSources): Config {
     store: storeConfig(value),
     accountBuckets: bucketGrants(value('account-buckets')),
     notifications: notificationConfig(value),
-    backup: backupConfig(value),
+    backup: backupConfig(value, {
+      stopTimeoutMs: integer('backup-stop-timeout', value('backup-stop-timeout')) * 1000,
+      restoresIfEmpty: switchValue('restore-if-empty', value('restore-if-empty')),
+    }),
     region: value('region'),
     ...memoryPlan(value, sources),
     objectFilesBytesMax: bytes('object-files-limit', value('object-files-limit'), machineBytes),
@@ -218,6 +215,9 @@ function checkBackup({ backup, cluster, inMemory, cells, dataDir }: Config): voi
       `backup is '${backup.target}', and nats is given; the members of a cluster share one target ` +
         'in a store: s3://bucket/prefix',
     );
+  }
+  if (cluster !== undefined && backup.restoresIfEmpty) {
+    throw new ConfigError('restore-if-empty is given with nats; use backup restore --into-cluster');
   }
   if (inMemory) throw new ConfigError('backup is given with in-memory, which stores nothing');
   if (cells > 1) {
@@ -340,6 +340,11 @@ export function settingsOf(
   return (name) => rawValue(name, sources);
 }
 
+/** Reads a secret that is no setting of the server, from a variable or from a file. */
+export function secretVariable(name: string, environment: Environment): string {
+  return secretInFile(name, environment[name], environment) ?? environment[name] ?? '';
+}
+
 function optionOf(name: OptionName): Option {
   return OPTIONS.find((option) => option.name === name) as Option;
 }
@@ -348,7 +353,8 @@ function rawValue(name: OptionName, sources: Pick<ConfigSources, 'flags' | 'envi
   const flag = sources.flags[name];
   if (flag !== undefined) return String(flag);
   const setting = settingIn(sources.environment, name);
-  const inFile = optionOf(name).secret && secretInFile(name, setting, sources.environment);
+  const inFile =
+    optionOf(name).secret && secretInFile(environmentName(name), setting, sources.environment);
   return inFile ?? setting ?? String(optionOf(name).default);
 }
 
@@ -357,15 +363,15 @@ function rawValue(name: OptionName, sources: Pick<ConfigSources, 'flags' | 'envi
  * secrets in files. Undefined when the variable is missing or empty.
  */
 function secretInFile(
-  name: OptionName,
+  name: string,
   setting: string | undefined,
   environment: Environment,
 ): string | undefined {
-  const variable = fileEnvironmentName(name);
+  const variable = `${name}_FILE`;
   const file = environment[variable];
   if (!file) return undefined;
   if (setting) {
-    throw new ConfigError(`${environmentName(name)} and ${variable} are both set; set one of them`);
+    throw new ConfigError(`${name} and ${variable} are both set; set one of them`);
   }
   const text = readSecret(variable, file).replace(/\r?\n$/, '');
   if (text === '') throw new ConfigError(`${variable} is '${file}'; that file is empty`);

@@ -13,6 +13,8 @@ import {
 export type Environment = Readonly<Record<string, string | undefined>>;
 
 const PREFIX = 'TESSERA_';
+/** The variable from which `tessera backup rekey` reads the new passphrase. */
+export const NEW_BACKUP_KEY = 'TESSERA_BACKUP_NEW_KEY';
 
 /**
  * Kubernetes and Docker describe services named `tessera…` to each container in such variables, for
@@ -30,6 +32,8 @@ export function settingIn(environment: Environment, option: OptionName): string 
 /** A sentence for each variable that looks like a setting but is not one. */
 export function unknownSettings(environment: Environment): readonly string[] {
   const settings = [
+    NEW_BACKUP_KEY,
+    `${NEW_BACKUP_KEY}_FILE`,
     ...OPTIONS.map(({ name }) => environmentName(name)),
     ...OPTIONS.filter((option: Option) => option.secret).map(({ name }) =>
       fileEnvironmentName(name),

@@ -171,6 +171,12 @@ export function readEntryOwner(payload: Uint8Array): {
   return { generation: idAt(header, 8) as GenerationId, table: idAt(header, 16) as TableId };
 }
 
+/** Reads only the entry's generation and its number of rows. */
+export function readEntrySize(payload: Uint8Array): { generation: GenerationId; rows: number } {
+  const header = headerOf(payload);
+  return { generation: idAt(header, 8) as GenerationId, rows: header.getInt32(24, true) };
+}
+
 /** The views lie over `payload` itself if it is aligned, and over a copy otherwise. */
 export function decodeEntry(payload: Uint8Array): Entry {
   const header = headerOf(payload);
@@ -193,7 +199,7 @@ export function decodeEntry(payload: Uint8Array): Entry {
   const expected = sectionBytes(counts) + textBytes;
   check(expected === payload.length, `${payload.length} bytes instead of ${expected}`);
 
-  const bytes = (payload.byteOffset & 7) === 0 ? payload : payload.slice();
+  const bytes = (payload.byteOffset & 7) === 0 ? payload : new Uint8Array(payload);
   const sections = sectionsOf(bytes.buffer, bytes.byteOffset, counts);
   checkSections(sections);
   const generation = idAt(header, 8) as GenerationId;

@@ -18,7 +18,13 @@ import { OBJECT_PART_BYTES } from '../../base/limits/substrate.ts';
 import type { Disk } from '../../host/disk.ts';
 import { type Random, randomHex } from '../../host/random.ts';
 import type { Timers } from '../../host/timers.ts';
-import { mayPass, refusal, type S3Access, S3Requests } from '../objects/s3-requests.ts';
+import {
+  continuationOf,
+  mayPass,
+  refusal,
+  type S3Access,
+  S3Requests,
+} from '../objects/s3-requests.ts';
 import { uploadInParts } from '../objects/upload-in-parts.ts';
 import {
   BucketError,
@@ -74,7 +80,7 @@ export class S3Buckets implements Buckets {
         const key = decodeURIComponent(Key.replaceAll('+', '%20'));
         yield { key, bytes, etag: plain(ETag), modifiedMs: LastModified?.getTime() ?? 0 };
       }
-      from = answer.NextContinuationToken;
+      from = continuationOf(answer);
     } while (from !== undefined);
   }
 

@@ -3,7 +3,7 @@
 export { DirectoryObjects } from './directory-objects.ts';
 export { FolderObjects } from './folder-objects.ts';
 export { InMemoryObjects } from './in-memory-objects.ts';
-export type { Objects, PutOutcome, StoredObjects } from './objects.ts';
+export type { Objects, PutOutcome, ReplaceableObjects, StoredObjects } from './objects.ts';
 export { checkObjectKey } from './objects.ts';
 export { openS3Objects } from './open-s3-objects.ts';
 export type { S3Objects } from './s3-objects.ts';

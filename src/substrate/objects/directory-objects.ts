@@ -22,7 +22,7 @@ import {
 import { DurableFolders } from '../../host/durable-folders.ts';
 import { type Random, randomHex } from '../../host/random.ts';
 import { FolderObjects } from './folder-objects.ts';
-import { checkObjectKey, type Objects, type PutOutcome } from './objects.ts';
+import { checkObjectKey, type PutOutcome, type ReplaceableObjects } from './objects.ts';
 
 const DRAFTS = '.drafts';
 
@@ -32,7 +32,7 @@ export interface DirectoryObjectsOptions {
   readonly random: Random;
 }
 
-export class DirectoryObjects implements Objects {
+export class DirectoryObjects implements ReplaceableObjects {
   readonly #folder: string;
   readonly #disk: Disk;
   readonly #random: Random;
@@ -54,6 +54,11 @@ export class DirectoryObjects implements Objects {
     await makeDurableFolder(disk, drafts, folder);
     for (const { name } of await disk.list(drafts)) await disk.remove(`${drafts}/${name}`);
     return new DirectoryObjects(options);
+  }
+
+  /** A directory for files that are to become objects without being copied. */
+  get stagingDir(): string {
+    return `${this.#folder}/${DRAFTS}`;
   }
 
   async putIfAbsent(key: string, body: Uint8Array): Promise<PutOutcome> {
@@ -81,6 +86,15 @@ export class DirectoryObjects implements Objects {
     const outcome = await this.#place(draft, key);
     await this.#disk.remove(path);
     return outcome;
+  }
+
+  async replaceFile(key: string, path: string): Promise<void> {
+    const [staged, final] = [this.#draftPath(), this.localPath(key)];
+    await copyWhole(this.#disk, path, staged);
+    await this.#folders.ensure(parentFolder(final));
+    await this.#disk.rename(staged, final);
+    await this.#disk.syncFolder(parentFolder(final));
+    await this.#disk.remove(path);
   }
 
   get(key: string): Promise<Uint8Array | undefined> {
@@ -135,6 +149,6 @@ export class DirectoryObjects implements Objects {
   }
 
   #draftPath(): string {
-    return `${this.#folder}/${DRAFTS}/${randomHex(this.#random, 12)}`;
+    return `${this.stagingDir}/${randomHex(this.#random, 12)}`;
   }
 }

@@ -54,6 +54,12 @@ export interface Objects {
   localPath(key: string): string | undefined;
 }
 
+/** A store whose objects can be overwritten, which only re-encrypting a backup does. */
+export interface ReplaceableObjects extends Objects {
+  /** Like putFileIfAbsent(), but atomically replaces an existing object. */
+  replaceFile(key: string, path: string): Promise<void>;
+}
+
 /** The functions that are needed to read objects. */
 export type StoredObjects = Pick<Objects, 'get' | 'list'>;
 

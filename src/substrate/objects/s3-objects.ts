@@ -24,11 +24,16 @@ import {
   PutObjectCommand,
 } from '@aws-sdk/client-s3';
 import { OBJECT_PART_BYTES } from '../../base/limits/substrate.ts';
-import { type Disk, type DiskFile, removeIfThere } from '../../host/disk.ts';
+import { type Disk, type DiskFile, readWhole, removeIfThere } from '../../host/disk.ts';
 import { type Random, randomHex } from '../../host/random.ts';
 import type { Timers } from '../../host/timers.ts';
-import { checkObjectKey, type Objects, type PutOutcome } from './objects.ts';
-import { refusal, type S3Access, S3Requests } from './s3-requests.ts';
+import {
+  checkObjectKey,
+  type Objects,
+  type PutOutcome,
+  type ReplaceableObjects,
+} from './objects.ts';
+import { continuationOf, refusal, type S3Access, S3Requests } from './s3-requests.ts';
 import { allowed, tryBucket } from './try-bucket.ts';
 import { type PutPlace, uploadInParts } from './upload-in-parts.ts';
 
@@ -54,7 +59,7 @@ const NOT_IMPLEMENTED = 501;
 /** The name is hidden, so it cannot be the key of an object. */
 const PROBE = '.probe';
 
-export class S3Objects implements Objects {
+export class S3Objects implements ReplaceableObjects {
   readonly #options: S3ObjectsOptions;
   readonly #requests: S3Requests;
   #refusesPuts = false;
@@ -105,6 +110,21 @@ export class S3Objects implements Objects {
     }
     await disk.remove(path);
     return outcome;
+  }
+
+  async replaceFile(key: string, path: string): Promise<void> {
+    checkObjectKey(key);
+    const { disk } = this.#options;
+    const place = this.#newPlace(key);
+    const file = await disk.open(path, 'read');
+    try {
+      const bytes = await file.size();
+      if (bytes > OBJECT_PART_BYTES) await this.#putInParts(place, file, bytes);
+      else await this.#put(place, await readWhole(disk, path));
+    } finally {
+      await file.close();
+    }
+    await disk.remove(path);
   }
 
   /** Stores refuse to copy more than 5 GB at once. */
@@ -182,7 +202,7 @@ export class S3Objects implements Objects {
         const key = name.slice(ours.length);
         if (key !== PROBE) yield { key, bytes };
       }
-      from = answer.NextContinuationToken;
+      from = continuationOf(answer);
     } while (from !== undefined);
   }
 
@@ -210,9 +230,13 @@ export class S3Objects implements Objects {
     }
     const place = this.#newPlace(key);
     if ((await this.#markOf(place)) !== undefined) return 'present';
+    await this.#putInParts(place, file, bytes);
+    return 'stored';
+  }
+
+  async #putInParts(place: PutPlace, file: DiskFile, bytes: number): Promise<void> {
     const isOurs = async () => (await this.#markOf(place)) === place.mark;
     await uploadInParts({ requests: this.#requests, place, file, bytes, isOurs });
-    return 'stored';
   }
 
   async #putOrBeRefused(place: PutPlace, body: Uint8Array): Promise<PutOutcome> {

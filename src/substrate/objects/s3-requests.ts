@@ -92,6 +92,14 @@ export function refusal(error: unknown): number | undefined {
   return error instanceof S3ServiceException ? error.$metadata.httpStatusCode : undefined;
 }
 
+/** Returns the token for the next page of a listing. Some stores end the last page with an empty one. */
+export function continuationOf(page: {
+  readonly IsTruncated?: boolean | undefined;
+  readonly NextContinuationToken?: string | undefined;
+}): string | undefined {
+  return page.IsTruncated === false ? undefined : page.NextContinuationToken || undefined;
+}
+
 const FORBIDDEN = 403;
 const NOT_IMPLEMENTED = 501;
 /** A time-out, two conditional puts at once, or too many requests. */

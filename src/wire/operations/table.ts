@@ -38,6 +38,13 @@ import { loadRows } from './load-rows.ts';
 import { prepareQuery } from './prepare-query.ts';
 import { query } from './query.ts';
 import { resumeBatchLoadTask } from './resume-batch-load-task.ts';
+import {
+  completeTableRestore,
+  createTableRestore,
+  deleteTableRestore,
+  updateTableRestore,
+  uploadRestoredChunk,
+} from './table-restore.ts';
 import { tagResource } from './tag-resource.ts';
 import { untagResource } from './untag-resource.ts';
 import { updateAccountSettings } from './update-account-settings.ts';
@@ -84,6 +91,12 @@ export const OPERATIONS: Readonly<Record<string, OperationEntry>> = {
   UpdateTable: { make: updateTable, mayRepeat: true },
   DeleteTable: { make: deleteTable, mayRepeat: false, knownToMembers: true },
   ListTables: { make: listTables, mayRepeat: true },
+  // A second restore would stay hidden, and be removed later.
+  CreateTableRestore: { make: createTableRestore, mayRepeat: false },
+  UpdateTableRestore: { make: updateTableRestore, mayRepeat: true },
+  UploadRestoredChunk: { make: uploadRestoredChunk, mayRepeat: true },
+  CompleteTableRestore: { make: completeTableRestore, mayRepeat: true, knownToMembers: true },
+  DeleteTableRestore: { make: deleteTableRestore, mayRepeat: false },
   // Policies may depend on tags.
   TagResource: { make: tagResource, mayRepeat: true, knownToMembers: true },
   UntagResource: { make: untagResource, mayRepeat: true, knownToMembers: true },

@@ -14,6 +14,7 @@ import {
   type RejectedDataLocation,
   type Retention,
   type TableEntry,
+  type TableName,
   tableArn,
 } from '../../catalog/api.ts';
 import type { JsonObject } from '../json.ts';
@@ -29,6 +30,7 @@ import {
   text,
   type ValueOf,
 } from './shape.ts';
+import { renderTags } from './tag.ts';
 
 const RETENTION_PROPERTIES = structure({
   MemoryStoreRetentionPeriodInHours: required(integer({ min: 1, max: MEMORY_RETENTION_HOURS_MAX })),
@@ -106,19 +108,37 @@ function s3From(configuration: ValueOf<typeof S3_CONFIGURATION>): RejectedDataLo
 }
 
 export function renderTable(table: TableEntry, scope: ArnScope): JsonObject {
+  const { RetentionProperties, ...others } = renderProperties(table);
   return {
     Arn: tableArn(scope, table.database, table.name),
     TableName: table.name,
     DatabaseName: table.database,
     TableStatus: 'ACTIVE',
-    RetentionProperties: {
-      MemoryStoreRetentionPeriodInHours: table.retention.memoryHours,
-      MagneticStoreRetentionPeriodInDays: table.retention.magneticDays,
-    },
+    RetentionProperties,
     CreationTime: epochSeconds(table.createdMs),
     LastUpdatedTime: epochSeconds(table.updatedMs),
-    MagneticStoreWriteProperties: renderMagneticWrites(table.magneticWrites),
-    Schema: { CompositePartitionKey: [renderPartitionKey(table.partitionKey)] },
+    ...others,
+  };
+}
+
+/** Returns a CreateTable request for a table with the same settings and tags. */
+export function createTableRequest(table: TableEntry, name: TableName): JsonObject {
+  return {
+    DatabaseName: name.database,
+    TableName: name.table,
+    ...renderProperties(table),
+    Tags: renderTags([...table.tags].map(([key, value]) => ({ key, value }))),
+  };
+}
+
+function renderProperties({ retention, magneticWrites, partitionKey }: TableEntry) {
+  return {
+    RetentionProperties: {
+      MemoryStoreRetentionPeriodInHours: retention.memoryHours,
+      MagneticStoreRetentionPeriodInDays: retention.magneticDays,
+    },
+    MagneticStoreWriteProperties: renderMagneticWrites(magneticWrites),
+    Schema: { CompositePartitionKey: [renderPartitionKey(partitionKey)] },
   };
 }
 

@@ -16,13 +16,14 @@ import { CellFaults } from './cell-faults.ts';
 import { DroppedTable } from './dropped-table.ts';
 import type { BugName } from './injected-bugs.ts';
 import { MutationWorkload } from './mutation-workload.ts';
+import { RestoredTable } from './restored-table.ts';
 import { ScheduleWatcher } from './schedule-watcher.ts';
 import { RECOVERY_MS_MAX, SimCell } from './sim-cell.ts';
 import { besides, type CellGround, leaveGround, newGround } from './sim-ground.ts';
-import { restoreInto } from './sim-restore.ts';
+import { newestPoint, restoreInto } from './sim-restore.ts';
 import { SimSdk } from './sim-sdk.ts';
 import { ERASED_MESSAGE, StoreAuditor } from './store-auditor.ts';
-import { TableClients } from './table-clients.ts';
+import { TABLE, TableClients } from './table-clients.ts';
 
 const STEP_MS = 1500;
 /** After this time without faults the backup has everything. */
@@ -42,6 +43,8 @@ export interface CellReport {
   readonly erasures: number;
   readonly runs: number;
   readonly tables: number;
+  /** Rows that were compared after the restore of a table. */
+  readonly restoredRows: number;
 }
 
 export interface CellRunOptions {
@@ -88,6 +91,7 @@ class CellRun {
   readonly #table: TableClients;
   readonly #mutations: MutationWorkload;
   readonly #dropped: DroppedTable;
+  readonly #restored: RestoredTable;
   readonly #auditor: StoreAuditor;
   readonly #violations: string[] = [];
   #phase = 'in the original cell';
@@ -102,6 +106,7 @@ class CellRun {
     this.#table = new TableClients(sdk);
     this.#mutations = new MutationWorkload(sdk, (host) => this.#auditor.onErased(host));
     this.#dropped = new DroppedTable(sdk);
+    this.#restored = new RestoredTable(sdk, ground, TABLE.TableName);
     this.schedule = new ScheduleWatcher(sdk);
   }
 
@@ -111,7 +116,7 @@ class CellRun {
   };
 
   get #clients() {
-    return [this.#table, this.#mutations, this.#dropped, this.schedule];
+    return [this.#table, this.#mutations, this.#dropped, this.#restored, this.schedule];
   }
 
   onLog({ member, level, what, text = '' }: LogLine): void {
@@ -163,6 +168,7 @@ class CellRun {
       erasures: this.#auditor.erasuresVerified,
       runs: this.schedule.runs,
       tables: this.#dropped.lives,
+      restoredRows: this.#restored.rowsCompared,
     };
   }
 
@@ -175,6 +181,7 @@ class CellRun {
     await this.#within(this.#table.readRecent());
     await this.#within(this.#mutations.check());
     await this.#within(this.#dropped.check());
+    await this.#within(this.#restored.check());
     // A scheduled run that has failed is retried after half a minute, and the next ones follow it.
     await this.#ground.time.until(this.schedule.check(), 2 * RECOVERY_MS_MAX);
     this.#check();
@@ -195,8 +202,8 @@ class CellRun {
     await this.#within(this.#ground.time.sleep(BACKED_UP_MS));
     this.#cell.end();
     const ground = besides(this.#ground, this.#options.seed + 4);
-    const { entries, objects } = await this.#within(restoreInto(ground));
-    this.#tell(`another cell begins with a backup of ${entries} entries and ${objects} objects`);
+    const { rows, objects } = await this.#within(restoreInto(ground));
+    this.#tell(`another cell begins with a backup of ${rows} rows and ${objects} objects`);
     const cell = new SimCell(ground, this.#tell);
     try {
       await cell.settle();
@@ -204,6 +211,12 @@ class CellRun {
       for (const client of this.#clients) client.moveTo(sdk);
       this.#phase = 'after a restore';
       await this.#readAll();
+      // The new cell continues the backup on its own timeline, which a restore must then choose.
+      await this.#within(this.#table.write());
+      await this.#within(ground.time.sleep(BACKED_UP_MS));
+      const { timeline } = (await this.#within(newestPoint(ground))).candidate;
+      if (timeline.origin?.ancestors.length !== 1)
+        throw new Error('the restored cell has no timeline');
     } finally {
       cell.end();
     }
@@ -230,6 +243,7 @@ class CellRun {
       ...Array.from({ length: this.#random.integer(4) }, () => () => this.#table.ask()),
       ...(this.#options.mutates === false ? [] : [() => this.#mutations.burst()]),
       ...(this.#random.integer(3) === 0 ? [() => this.#dropped.act()] : []),
+      ...(this.#options.bug === undefined ? [() => this.#restored.act()] : []),
     ];
     for (const act of acts) {
       this.#ground.time.after(this.#random.integer(STEP_MS), () => this.#inBackground(act()));

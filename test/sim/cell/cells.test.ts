@@ -28,6 +28,7 @@ test(`a cell keeps its promises (seed ${testSeed}, ${steps} steps)`, {
   });
   if (isVerbose) process.stderr.write(`${JSON.stringify(report)}\n`);
   expect(report.rowsCompared).toBeGreaterThan(steps);
+  expect(report.restoredRows).toBeGreaterThan(0);
 });
 
 test('a seed has the same trace each time', { timeout: 600_000 }, async () => {

@@ -6,7 +6,7 @@
 
 import { Registry } from 'prom-client';
 import { Trail } from '../../../src/access/api.ts';
-import { KeptForBackup } from '../../../src/backup/api.ts';
+import { BackupWatermark } from '../../../src/backup/api.ts';
 import { singleCell } from '../../../src/cells/api.ts';
 import { type Config, readConfig } from '../../../src/host/config/config.ts';
 import type { Logger } from '../../../src/host/logger.ts';
@@ -107,9 +107,9 @@ async function openStorage(
   const { bug } = ground;
   const { clock, timers } = process;
   const natsState = () => STATE_UNKNOWN;
-  const keptForBackup = new KeptForBackup({ bus, member: name, clock, timers, room: natsState });
-  const kept = bug?.trimsWithoutBackup ? undefined : keptForBackup;
-  const client = new NatsClient({ ground, process, name, kept });
+  const backupWatermark = new BackupWatermark({ bus, member: name, clock, timers, natsState });
+  const watermark = bug?.trimsWithoutBackup ? undefined : backupWatermark;
+  const client = new NatsClient({ ground, process, name, watermark });
   const logs = bug?.wrapLogs?.(client) ?? client;
   const magneticFolder = magneticFolderOf(dataDir);
   await nodeDisk.makeFolder(magneticFolder);
@@ -130,7 +130,7 @@ async function openStorage(
       natsServers: () => new Map(),
       natsState,
       metadataZone: async () => ground.leaderZone,
-      keptForBackup,
+      backupWatermark,
     },
     release: async () => {},
   };

@@ -9,7 +9,7 @@
  * 30 seconds, and an append to a WAL can fail. In both cases the request may have taken effect, may
  * take effect later, or may never do so.
  */
-import type { KeptForBackup } from '../../../src/backup/api.ts';
+import type { BackupWatermark } from '../../../src/backup/api.ts';
 import type { LogIndex } from '../../../src/base/brand.ts';
 import { ServiceError } from '../../../src/base/errors.ts';
 import { NATS_SILENCE_MS_MAX } from '../../../src/base/limits/substrate.ts';
@@ -140,7 +140,7 @@ export interface NatsClientOptions {
   /** The name of the member, as the network knows it. */
   readonly name: string;
   /** Says which entries are not to be trimmed yet. */
-  readonly kept: Pick<KeptForBackup, 'keptFrom'> | undefined;
+  readonly watermark: Pick<BackupWatermark, 'retainedFrom'> | undefined;
 }
 
 /** The servers as one member sees them. */
@@ -223,7 +223,7 @@ export class NatsClient implements FollowedLogs {
 
   /** Lets entries go that the backup does not need either. */
   trim(name: string, stream: Stream, upTo: number): void {
-    const keptFrom = this.#options.kept?.keptFrom(name) ?? Number.POSITIVE_INFINITY;
+    const keptFrom = this.#options.watermark?.retainedFrom(name) ?? Number.POSITIVE_INFINITY;
     stream.trim(Math.min(upTo, keptFrom));
   }
 

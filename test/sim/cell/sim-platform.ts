@@ -3,7 +3,6 @@
  * threads runs in this one, on an engine that all members share, while simulated time stands still.
  */
 import { readRows } from '../../../src/engine/api.ts';
-import { nodeDisk } from '../../../src/host/node-disk.ts';
 import type { MemoryStore } from '../../../src/memory/api.ts';
 import type { ObjectWriter, Platform, QueryWorkers } from '../../../src/server/platform.ts';
 import { GivenBuckets } from '../../../src/substrate/buckets/api.ts';
@@ -52,10 +51,9 @@ export function simPlatform(context: MemberContext, place: SimPlace): Platform {
     memberClient: () => place.post,
     openBuckets: async () =>
       Object.assign(new GivenBuckets(ground.buckets, () => true), { close() {} }),
-    async openBackupTarget(_place, drafts) {
-      await nodeDisk.makeFolder(drafts);
+    async openBackupTarget() {
       const target = { ground, name, process, objects: ground.backup, place: 'backup' };
-      return { objects: new StoreClient(target), drafts, close() {} };
+      return { objects: new StoreClient(target), stagingDir: undefined, close() {} };
     },
     openReceivers: async () => [receiverOf(context)],
     exit: context.exit,

@@ -1,55 +1,56 @@
 /** Restores the backup of a simulated cell into a new one, as `tessera backup restore --into-cluster` does. */
 import {
-  CLUSTER_ID_KEY,
-  findMoment,
-  type Restored,
+  candidatesAt,
+  forkedIdentity,
+  listTimelines,
+  type RestoreSummary,
   restore,
-  type StoredBackup,
-  serverOf,
+  restorePointOf,
 } from '../../../src/backup/api.ts';
-import { catalogModel } from '../../../src/catalog/api.ts';
 import { nodeDisk } from '../../../src/host/node-disk.ts';
-import { beginAnew } from '../../../src/substrate/metadata/api.ts';
+import { METADATA_LOG } from '../../../src/server/data-folder.ts';
+import { commitToCluster } from '../../../src/server/restored-cluster.ts';
+import type { Log } from '../../../src/substrate/log/api.ts';
 import type { CellGround } from './sim-ground.ts';
 import { NatsClient } from './sim-nats.ts';
 import { SimProcess } from './sim-process.ts';
 
-const METADATA = 'metadata';
+/** Finds the newest restore point. Throws unless exactly one timeline could be meant. */
+export async function newestPoint({ backup: files }: CellGround) {
+  const candidates = candidatesAt(await listTimelines(files), Number.POSITIVE_INFINITY);
+  const [candidate] = candidates;
+  if (candidate === undefined || candidates.length > 1) {
+    throw new Error(`the backup has ${candidates.length} timelines to choose from`);
+  }
+  const point = await restorePointOf(files, candidate);
+  return { files, candidate, point, metadataLog: METADATA_LOG };
+}
 
-/** Fills a new cell, whose members are started afterwards, with the newest moment of the backup. */
-export async function restoreInto(ground: CellGround): Promise<Restored> {
-  const { time, objects, random, folder, backup } = ground;
-  const stored: StoredBackup = {
-    get: (key) => backup.get(key),
-    copy: (key, path) => backup.getFile(key, path),
-    list: (prefix) => backup.list(prefix),
-    bytesOf: (prefix) => backup.bytesOf(prefix),
-    close() {},
-  };
-  const moment = await findMoment(stored, Number.POSITIVE_INFINITY);
-  if (moment === undefined) throw new Error('there is no backup');
+/** Fills a new cell, whose members are started afterwards, with the newest restore point. */
+export async function restoreInto(ground: CellGround): Promise<RestoreSummary> {
+  const { time, objects, random, folder } = ground;
+  const source = await newestPoint(ground);
+  const identity = forkedIdentity(source.candidate, source.point, random);
   const process = new SimProcess(time);
-  const client = new NatsClient({ ground, process, name: 'restore', kept: undefined });
-  const drafts = `${folder}/restore`;
-  await nodeDisk.makeFolder(drafts);
-  const log = await client.openMetadata();
+  const client = new NatsClient({ ground, process, name: 'restore', watermark: undefined });
+  const stagingDir = `${folder}/restore`;
+  await nodeDisk.makeFolder(stagingDir);
+  const metadata = await client.openMetadata();
+  const logs = new Map<string, Log>();
   return await restore({
-    stored,
-    moment,
-    metadataLog: METADATA,
+    ...source,
     disk: nodeDisk,
     random,
     into: {
-      drafts,
-      takeObject: (key, draft) => objects.putFileIfAbsent(key, draft),
-      openLog: (name) => client.open(name, { writer: 'restore' }),
-      takeFile: async () => {},
-      writeCredentials: async () => {},
-      async writeMetadata(state) {
-        await objects.putIfAbsent(CLUSTER_ID_KEY, Buffer.from(serverOf(moment.point.chain)));
-        const shape = { model: catalogModel, prefix: METADATA, objects };
-        await beginAnew(log, shape, { ...state, owners: new Map() });
+      stagingDir,
+      takeObject: (key, staged) => objects.putFileIfAbsent(key, staged),
+      async openLog(name) {
+        const log = await client.open(name, { writer: 'restore' });
+        logs.set(name, log);
+        return log;
       },
+      takeFile: async () => {},
+      commit: ({ state }) => commitToCluster({ objects, metadata, logs }, { state, identity }),
     },
   });
 }

@@ -16,7 +16,7 @@ const MAGNETIC_DAYS = 1;
 const KEPT_MS = (MEMORY_HOURS + MAGNETIC_DAYS * 24) * HOUR_MS;
 /** What the clock of a member may differ from the true time. It decides what has expired for it. */
 const CLOCKS_DIFFER_MS = (JUMP_MINUTES_MAX + 1) * 60_000;
-const TABLE = { DatabaseName: 'sim', TableName: 'cell' };
+export const TABLE = { DatabaseName: 'sim', TableName: 'cell' };
 
 interface SentRow {
   readonly timeMs: number;

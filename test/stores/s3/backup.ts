@@ -41,10 +41,15 @@ test('a backup in a store goes on when the store is back, and can be restored', 
     expect((await runCommand(['backup', 'verify', target], environment)).code).toBe(0);
     const keyless = { ...environment, TESSERA_BACKUP_KEY: '' };
     const refused = await runCommand(['backup', 'verify', target], keyless);
-    expect(refused.stderr).toContain('is encrypted; the variable TESSERA_BACKUP_KEY has the key');
+    expect(refused.stderr).toContain('is encrypted; set TESSERA_BACKUP_KEY');
+    const changed = { ...environment, TESSERA_BACKUP_KEY: `${key}, changed` };
+    const rekeying = { ...environment, TESSERA_BACKUP_NEW_KEY: changed.TESSERA_BACKUP_KEY };
+    expect((await runCommand(['backup', 'rekey', target, '--reencrypt'], rekeying)).stderr).toBe(
+      '',
+    );
     const into = `${folder}/restored`;
     const restore = ['backup', 'restore', target, '--into', into];
-    expect((await runCommand(restore, environment)).stderr).toBe('');
+    expect((await runCommand(restore, changed)).stderr).toBe('');
     const restored = await startTessera({ dataDir: into });
     const rows = lifeOn(restored).rows('SELECT host FROM life.kept ORDER BY host');
     await expect(rows).resolves.toEqual([['a'], ['b']]);

@@ -3,8 +3,8 @@
  * get those of the moment when they run:
  *
  *   SHOW MEMBERS    the processes that store rows. A server alone is the only one.
- *   SHOW BACKUPS    what can be brought back, and how far the copy is behind. There is one row, or
- *                   none without a backup.
+ *   SHOW BACKUPS    what can be restored, and how far the backup lags. There is one row, or none
+ *                   without a backup.
  *   SHOW QUERIES    what queries do at present, those of the caller or, for an administrator, of
  *                   the account. Queries with more pages than their client has fetched are among
  *                   them, as they hold rows.
@@ -28,20 +28,20 @@ export interface MemberReport {
   readonly version: string | undefined;
 }
 
+/** See backup/status.ts for the meaning of the fields. */
 export interface BackupReport {
-  /** The target as the operator has written it. */
-  readonly target: string;
-  /** The process that copies. */
-  readonly member: string | undefined;
-  /** For how long stored data have been waiting to be copied. */
-  readonly behindMs: number;
-  /** Undefined while the process that copies does not know yet. */
-  readonly copied:
+  /** The target as the operator has written it. Absent for callers who may not see it. */
+  readonly target?: string;
+  readonly lagMs: number;
+  readonly error?: string | undefined;
+  readonly timeline?: string | undefined;
+  readonly member?: string | undefined;
+  readonly contents?:
     | {
         readonly fromMs: number;
         readonly untilMs: number;
         readonly bytes: number;
-        readonly provedMs: number;
+        readonly verifiedMs: number | undefined;
       }
     | undefined;
 }
@@ -69,8 +69,15 @@ export const MEMBERS: FixedResult = {
 
 export const BACKUPS: FixedResult = {
   columns: columnsOf({
-    ...{ target: 'varchar', oldest_moment: 'timestamp', last_change: 'timestamp' },
-    ...{ behind_ms: 'bigint', bytes: 'bigint', proved: 'timestamp', member: 'varchar' },
+    target: 'varchar',
+    oldest_moment: 'timestamp',
+    last_change: 'timestamp',
+    behind_ms: 'bigint',
+    bytes: 'bigint',
+    proved: 'timestamp',
+    member: 'varchar',
+    timeline: 'varchar',
+    error: 'varchar',
   }),
   rows: [],
 };
@@ -107,12 +114,19 @@ function memberRow(now: bigint) {
   ];
 }
 
-function backupRow({ target, member, behindMs, copied }: BackupReport) {
-  const timeOf = (ms: number) => formatTimestamp(BigInt(Math.floor(ms)) * 1_000_000n);
+function backupRow({ target, member, lagMs, contents, timeline, error }: BackupReport) {
+  const timeOf = (ms: number | undefined) =>
+    ms === undefined ? null : formatTimestamp(BigInt(Math.floor(ms)) * 1_000_000n);
   return [
-    ...[target, copied ? timeOf(copied.fromMs) : null, copied ? timeOf(copied.untilMs) : null],
-    ...[String(Math.round(behindMs)), copied ? String(copied.bytes) : null],
-    ...[copied ? timeOf(copied.provedMs) : null, member ?? null],
+    target ?? null,
+    timeOf(contents?.fromMs),
+    timeOf(contents?.untilMs),
+    String(Math.ceil(lagMs)),
+    contents ? String(contents.bytes) : null,
+    timeOf(contents?.verifiedMs),
+    member ?? null,
+    timeline ?? null,
+    error ?? null,
   ];
 }
 

@@ -94,8 +94,8 @@ export interface QueryServiceOptions extends PreparerOptions {
   readonly changeTable?: ChangeTable;
   /** Tells what SHOW MEMBERS answers. */
   readonly members?: () => readonly MemberReport[];
-  /** Tells what SHOW BACKUPS answers. */
-  readonly backups?: () => readonly BackupReport[];
+  /** Returns the rows of SHOW BACKUPS. */
+  readonly backups?: (caller: Caller) => readonly BackupReport[];
   /** The beginning of all query ids, by which other members know that the queries are here. */
   readonly idPrefix?: string;
 }
@@ -272,7 +272,8 @@ class Queries implements QueryService {
   }
 
   #present(fixed: FixedStatement, caller: Caller): FixedStatement {
-    const { clock, members = () => [], backups = () => [] } = this.#options;
+    const { clock, members = () => [] } = this.#options;
+    const backups = () => this.#options.backups?.(caller) ?? [];
     const now = nowNanos(clock);
     const queries = () => this.#runs.running(isSeenBy(caller), now);
     return { ...fixed, result: withPresentRows(fixed.result, now, { members, backups, queries }) };

@@ -1,0 +1,111 @@
+/**
+ * A checkpoint of a backup: all metadata at one point in time. A restore starts from the newest
+ * checkpoint before the requested time, and replays the WAL segments that follow it.
+ *
+ *   header  StoredHeader
+ *   bytes   the metadata snapshot, in the format of the metadata log
+ */
+import { type CatalogState, catalogModel, storedObjects } from '../catalog/api.ts';
+import type { LogEntry } from '../substrate/log/api.ts';
+import { encodeSnapshot, replayMetadata } from '../substrate/metadata/api.ts';
+import { pack, unpack } from './envelope.ts';
+import type { CheckpointName } from './layout.ts';
+import type { CopiedObject } from './object-copies.ts';
+
+/** The entries of a log that a server needs at a restore point. */
+export interface LogRange {
+  /** Entries below this index were durable. */
+  readonly durable: number;
+  /** Entries below this index were no longer needed. */
+  readonly first: number;
+}
+
+export interface MetadataSnapshot {
+  /** The snapshot contains the metadata records below this index. */
+  readonly position: number;
+  readonly name: string;
+  readonly bytes: Uint8Array;
+}
+
+/** A metadata snapshot, and the objects that it refers to. */
+export interface CapturedMetadata extends MetadataSnapshot {
+  readonly objects: readonly CopiedObject[];
+}
+
+export interface Checkpoint extends CheckpointName {
+  /** The number of the first segment with an entry that a restore needs. */
+  readonly firstNeeded: number;
+  readonly snapshot: MetadataSnapshot;
+  readonly ranges: Readonly<Record<string, LogRange>>;
+  /** Objects that tiles have gained since the previous checkpoint, even if only for a while. */
+  readonly added: readonly string[];
+  /** The contents of credentials.json, if the server keeps its access keys there. */
+  readonly credentials: string | undefined;
+  /**
+   * The `--backup-keep` of the server that wrote it. Undefined in checkpoints of version 0.3.0,
+   * whose `added` may also list objects that are newer than the snapshot.
+   */
+  readonly retentionMs: number | undefined;
+}
+
+interface StoredHeader {
+  readonly chain: string;
+  readonly atMs: number;
+  readonly part: number;
+  readonly from: number;
+  readonly position: number;
+  readonly snapshot: string;
+  readonly reach: Readonly<Record<string, { readonly durable: number; readonly first: number }>>;
+  readonly added: readonly string[];
+  readonly credentials?: string | undefined;
+  readonly retentionMs?: number | undefined;
+}
+
+export async function encodeCheckpoint(checkpoint: Checkpoint): Promise<Uint8Array> {
+  const { chain, atMs, snapshot, added, credentials, retentionMs } = checkpoint;
+  const header: StoredHeader = {
+    chain,
+    atMs,
+    part: checkpoint.segment,
+    from: checkpoint.firstNeeded,
+    position: snapshot.position,
+    snapshot: snapshot.name,
+    reach: checkpoint.ranges,
+    added,
+    credentials,
+    retentionMs,
+  };
+  return await pack('checkpoint', header, [snapshot.bytes]);
+}
+
+/** Throws BackupDamaged. */
+export async function decodeCheckpoint(name: string, packed: Uint8Array): Promise<Checkpoint> {
+  const { header, bytes } = await unpack('checkpoint', name, packed);
+  const stored = header as StoredHeader;
+  return {
+    chain: stored.chain,
+    atMs: stored.atMs,
+    segment: stored.part,
+    firstNeeded: stored.from,
+    snapshot: { position: stored.position, name: stored.snapshot, bytes },
+    ranges: stored.reach,
+    added: stored.added,
+    credentials: stored.credentials,
+    retentionMs: stored.retentionMs,
+  };
+}
+
+export function captureMetadata(metadata: {
+  readonly state: CatalogState;
+  readonly position: LogEntry['index'];
+}): CapturedMetadata {
+  const { state, position } = metadata;
+  const { name, bytes } = encodeSnapshot(catalogModel.snapshot, state, position);
+  return { position, name, bytes, objects: storedObjects(state) };
+}
+
+/** Returns the checkpoint's metadata, with the given later records applied. */
+export function catalogAt({ snapshot }: Checkpoint, records?: Iterable<LogEntry>): CatalogState {
+  const { name: key, bytes, position } = snapshot;
+  return replayMetadata(catalogModel, { key, bytes, position }, records);
+}

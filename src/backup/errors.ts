@@ -1,0 +1,20 @@
+/** The errors of this directory. Their messages are complete explanations for the operator. */
+import { ServiceUnfit } from '../base/service-unfit.ts';
+
+/** A file of a backup is missing or damaged, or was written by a newer release. */
+export class BackupDamaged extends Error {
+  override readonly name = 'BackupDamaged';
+}
+
+/**
+ * The repository must not be used with these settings: it belongs to another database, or needs
+ * another passphrase. Retrying does not help.
+ */
+export class RepositoryMismatch extends ServiceUnfit {
+  override readonly name = 'RepositoryMismatch';
+}
+
+/** The repository has been emptied, replaced or re-encrypted since it was opened. */
+export class RepositoryChanged extends Error {
+  override readonly name = 'RepositoryChanged';
+}

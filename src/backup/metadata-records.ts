@@ -1,0 +1,37 @@
+/** What the backup has to know about the records of the metadata log. */
+import { type CatalogRecord, catalogModel } from '../catalog/api.ts';
+import type { LogEntry } from '../substrate/log/api.ts';
+import { parseRecord } from '../substrate/metadata/api.ts';
+import { tileObjectFromJson } from '../tiles/api.ts';
+import type { CopiedObject } from './object-copies.ts';
+
+/** Records that a server writes by itself, and that change nothing that a user could see. */
+const MAINTENANCE: ReadonlySet<string> = new Set<CatalogRecord['kind']>([
+  'generation-opened',
+  'generation-frozen',
+  'tile-cut',
+  'tile-sealed',
+  'tile-divided',
+  'tiles-merged',
+  'shards-fixed',
+  'shard-owned',
+]);
+
+/** Returns the objects that the records add to tiles. */
+export function addedObjects(records: readonly LogEntry[]): readonly CopiedObject[] {
+  return records.flatMap(({ index, payload }) => {
+    const record = parseRecord(payload, index) as CatalogRecord;
+    if (record.kind !== 'tile-sealed' && record.kind !== 'rows-changed') return [];
+    const tiles = record.kind === 'tile-sealed' ? [record] : record.tiles;
+    return tiles.flatMap(({ added, deleted = [] }) =>
+      [...added, ...deleted.map(([, object]) => object)].map(tileObjectFromJson),
+    );
+  });
+}
+
+export function isUserChange({ index, payload }: LogEntry): boolean {
+  const record = parseRecord(payload, index) as CatalogRecord;
+  // Other kinds are the metadata log's own marks. Garbage collection writes changes of no tiles.
+  if (!(record.kind in catalogModel.versions)) return false;
+  return record.kind === 'rows-changed' ? record.tiles.length > 0 : !MAINTENANCE.has(record.kind);
+}

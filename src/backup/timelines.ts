@@ -1,0 +1,135 @@
+/**
+ * Reads the timelines of a repository, and registers new ones.
+ *
+ *   original  ●────────●─────────────●──────►
+ *                      │ restore     └─ ●        a snapshot by `tessera backup create`
+ *   fork               └────●──────────────►     diverged once it has changes of its own
+ */
+import type { Objects, StoredObjects } from '../substrate/objects/api.ts';
+import { listChains, listKeys, newestMsOf, verifiedMsOf } from './chains.ts';
+import { pack, unpack } from './envelope.ts';
+import { BackupDamaged } from './errors.ts';
+import type { TimelinePoint } from './identity.ts';
+import {
+  type CheckpointName,
+  divergedKey,
+  originKey,
+  startMsOf,
+  TIMELINES,
+  timelineOf,
+} from './layout.ts';
+
+/** What a timeline records about itself. This is also the stored form. */
+export interface TimelineOrigin {
+  readonly database: string;
+  readonly ancestors: readonly TimelinePoint[];
+  /** Whether this is a single restore point of the parent, made by `tessera backup create`. */
+  readonly isSnapshot: boolean;
+}
+
+export interface Chain {
+  readonly name: string;
+  readonly checkpoints: readonly CheckpointName[];
+  /** Every time from `fromMs` to `untilMs` can be restored. */
+  readonly fromMs: number;
+  readonly untilMs: number;
+  /** Whether the newest segment is unreadable. `untilMs` is then too early. */
+  readonly isDamaged: boolean;
+  readonly verifiedMs: number | undefined;
+}
+
+export interface Timeline {
+  readonly id: string;
+  /** Undefined for what version 0.3.0 wrote, and for snapshots of its data directories. */
+  readonly origin: TimelineOrigin | undefined;
+  readonly isSnapshot: boolean;
+  /** Whether it has changes that its parent lacks. This is true for an original. */
+  readonly isDiverged: boolean;
+  /** In the order of their start. There is at least one. */
+  readonly chains: readonly Chain[];
+  readonly startMs: number;
+  /** The time of the newest restore point. */
+  readonly untilMs: number;
+  /** The last time at which its server is known to have run. */
+  readonly lastSeenMs: number;
+}
+
+/** Lists the timelines that have a restore point, in the order of their start. */
+export async function listTimelines(objects: StoredObjects): Promise<readonly Timeline[]> {
+  const chainsOf = new Map<string, Chain[]>();
+  for (const [name, checkpoints] of await listChains(objects)) {
+    const earlier = chainsOf.get(timelineOf(name)) ?? [];
+    chainsOf.set(timelineOf(name), [...earlier, await readChain(objects, name, checkpoints)]);
+  }
+  const files = new Set(await listKeys(objects, TIMELINES));
+  const timelines: Timeline[] = [];
+  for (const [id, chains] of chainsOf) {
+    const origin = files.has(originKey(id)) ? await readOrigin(objects, id) : undefined;
+    const untilMs = Math.max(...chains.map((chain) => chain.untilMs));
+    timelines.push({
+      id,
+      origin,
+      // A server of version 0.3.0 verifies each chain as soon as it has a checkpoint.
+      isSnapshot: origin?.isSnapshot ?? chains.every(({ verifiedMs }) => verifiedMs === undefined),
+      isDiverged: !origin?.ancestors.length || files.has(divergedKey(id)),
+      chains,
+      startMs: Math.min(...chains.map(({ name }) => startMsOf(name))),
+      untilMs,
+      lastSeenMs: Math.max(untilMs, ...chains.map(({ verifiedMs = 0 }) => verifiedMs)),
+    });
+  }
+  return timelines;
+}
+
+/**
+ * Orders the chains of a timeline by how recent their data is. A chain is named with a time after
+ * the end of the previous one, so this holds even if the clock was set back in between.
+ */
+export function recencyOf({ name, untilMs }: Chain): number {
+  return Math.max(untilMs, startMsOf(name));
+}
+
+export async function registerTimeline(
+  objects: Objects,
+  timeline: string,
+  { database, ancestors, isSnapshot }: TimelineOrigin,
+): Promise<void> {
+  if ((await listKeys(objects, originKey(timeline))).length > 0) return;
+  const packed = await pack('timeline', { database, ancestors, isSnapshot }, []);
+  await objects.putIfAbsent(originKey(timeline), packed);
+}
+
+export async function markDiverged(objects: Objects, timeline: string): Promise<void> {
+  await objects.putIfAbsent(divergedKey(timeline), new Uint8Array(0));
+}
+
+/** Turns BackupDamaged into undefined: `await read().catch(ifDamaged)`. */
+export function ifDamaged(error: unknown): undefined {
+  if (!(error instanceof BackupDamaged)) throw error;
+}
+
+export async function readChain(
+  objects: StoredObjects,
+  name: string,
+  checkpoints: readonly CheckpointName[],
+): Promise<Chain> {
+  const [oldest, newest] = [checkpoints[0]!, checkpoints.at(-1)!];
+  const untilMs = await newestMsOf(objects, newest).catch(ifDamaged);
+  return {
+    name,
+    checkpoints,
+    fromMs: oldest.atMs,
+    untilMs: untilMs ?? newest.atMs,
+    isDamaged: untilMs === undefined,
+    verifiedMs: await verifiedMsOf(objects, name),
+  };
+}
+
+/** A timeline with a damaged origin can still be restored. It counts as unrelated to the others. */
+async function readOrigin(objects: StoredObjects, id: string): Promise<TimelineOrigin> {
+  const read = async () => {
+    const packed = await objects.get(originKey(id));
+    return packed && ((await unpack('timeline', originKey(id), packed)).header as TimelineOrigin);
+  };
+  return (await read().catch(ifDamaged)) ?? { database: id, ancestors: [], isSnapshot: false };
+}

@@ -1,0 +1,70 @@
+/** Reads a sample of a server's backup back, and repairs the copies of objects. */
+import { BACKUP_VERIFIED_SEGMENTS } from '../base/limits/backup.ts';
+import type { StoredObjects } from '../substrate/objects/api.ts';
+import { listKeys, readCheckpoint, readSegments } from './chains.ts';
+import { BackupDamaged } from './errors.ts';
+import {
+  bundlesOf,
+  type CheckpointName,
+  parseSegmentRange,
+  segmentKey,
+  segmentsOf,
+  verificationKey,
+  verificationsOf,
+} from './layout.ts';
+import type { CopiedObject, ObjectCopies } from './object-copies.ts';
+import type { Repository } from './repository.ts';
+
+export interface VerificationOptions {
+  /** The chain's newest checkpoint. */
+  readonly checkpoint: CheckpointName;
+  /** The number of segments that the chain should have. */
+  readonly segments: number;
+  /** The objects that the tiles have now. */
+  readonly objects: readonly CopiedObject[];
+  readonly copies: ObjectCopies;
+  readonly nowMs: number;
+}
+
+/**
+ * Resolves with the number of objects that had to be copied again. Segments and checkpoints cannot
+ * be repaired, so for these it throws BackupDamaged.
+ */
+export async function verifyChain(
+  repository: Repository,
+  { checkpoint, segments, objects, copies, nowMs }: VerificationOptions,
+): Promise<number> {
+  const { objects: files, hasLeftovers } = repository;
+  const { chain, firstNeeded } = await readCheckpoint(files, checkpoint);
+  await requireSegments(files, chain, { from: firstNeeded, until: segments });
+  const sampleFrom = Math.max(firstNeeded, segments - BACKUP_VERIFIED_SEGMENTS);
+  for await (const { number } of readSegments(files, chain, sampleFrom)) {
+    if (number + 1 >= segments) break;
+  }
+  const missing = await copies.copyMissing(repository, objects);
+  const damaged = await copies.verify(repository, objects, { readsAll: hasLeftovers });
+  const earlier = await listKeys(files, verificationsOf(chain));
+  const key = verificationKey(chain, nowMs);
+  await files.putIfAbsent(key, new Uint8Array(0));
+  for (const other of earlier) if (other !== key) await files.delete(other);
+  return missing + damaged;
+}
+
+/** Checks by their names alone that all segments in a range exist. */
+async function requireSegments(
+  files: StoredObjects,
+  chain: string,
+  { from, until }: { readonly from: number; readonly until: number },
+): Promise<void> {
+  // In this order, a segment that is bundled meanwhile is listed at least once.
+  const keys = [
+    ...(await listKeys(files, segmentsOf(chain))),
+    ...(await listKeys(files, bundlesOf(chain))),
+  ];
+  const ranges = keys.flatMap((key) => parseSegmentRange(key) ?? []);
+  let next = from;
+  for (const { first, last } of ranges.sort((a, b) => a.first - b.first)) {
+    if (first <= next) next = Math.max(next, last + 1);
+  }
+  if (next < until) throw new BackupDamaged(`${segmentKey(chain, next)} is missing`);
+}

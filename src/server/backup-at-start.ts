@@ -1,0 +1,90 @@
+/**
+ * What a server does about its backup before it serves: it checks the passphrase and the owner, and
+ * with `--restore-if-empty` it restores an empty data directory. A server that is refused leaves
+ * the directory as it was, so that the operator can restore into it.
+ */
+import {
+  checkRepository,
+  directoryIdentity,
+  type Identity,
+  newId,
+  RepositoryMismatch,
+  readTarget,
+  restore,
+} from '../backup/api.ts';
+import { BACKUP_START_CHECK_MS_MAX } from '../base/limits/backup.ts';
+import { ServiceUnfit } from '../base/service-unfit.ts';
+import type { BackupConfig } from '../host/config/backup-config.ts';
+import type { Config } from '../host/config/config.ts';
+import type { Logger } from '../host/logger.ts';
+import { within } from '../host/timers.ts';
+import { isoTime, MACHINE, type OpenBackup, selectPoint, withBackup } from './open-backup.ts';
+import { contentsOf, newDataDirectory } from './restored-directory.ts';
+
+/** Must be called before a single server opens its data directory. Throws ServiceUnfit. */
+export async function prepareDataDirectory(
+  { backup }: Config,
+  dataDir: string,
+  logger: Logger,
+): Promise<void> {
+  if (backup?.restoresIfEmpty && (await contentsOf(dataDir)) !== 'database') {
+    await restoreNewest(backup, dataDir, logger);
+  }
+  const contents = await contentsOf(dataDir);
+  if (contents === 'interrupted') {
+    throw new ServiceUnfit(
+      `a restore into ${dataDir} has not finished; wait for it, or run it again with the same ` +
+        'directory',
+    );
+  }
+  if (backup === undefined) return;
+  const identity = await directoryIdentity(MACHINE.disk, dataDir).read();
+  await checkBackup(backup, { identity, hasData: contents === 'database' }, logger);
+}
+
+/**
+ * Throws RepositoryMismatch. A store that does not answer is no reason not to serve: the archiver
+ * makes the same check before it writes anything.
+ */
+export async function checkBackup(
+  { place, target }: BackupConfig,
+  writer: { readonly identity: Identity | undefined; readonly hasData: boolean },
+  logger: Logger,
+): Promise<void> {
+  const check = async (): Promise<unknown> => {
+    const { objects, close } = await readTarget(place, MACHINE);
+    await checkRepository(objects, { ...MACHINE, ...place, writer }).finally(close);
+    return undefined;
+  };
+  const limit = { limitMs: BACKUP_START_CHECK_MS_MAX, late: () => 'its store does not answer' };
+  const err = await within(
+    MACHINE.timers,
+    limit,
+    check().catch((error: unknown) => error),
+  );
+  if (err instanceof RepositoryMismatch) {
+    throw new RepositoryMismatch(`cannot back up to ${target}: ${err.message}`);
+  }
+  if (err !== undefined) logger.warn({ err }, 'the backup could not be checked; starting anyway');
+}
+
+/** Does nothing if the target has no backup, as on the very first start. */
+async function restoreNewest({ place }: BackupConfig, dataDir: string, logger: Logger) {
+  await withBackup(place, async (backup) => {
+    if (backup.timelines.length === 0) return await adoptDatabase(backup, dataDir);
+    const selected = await selectPoint(backup, {});
+    const source = { timeline: selected.candidate.timeline.id, at: isoTime(selected.point.atMs) };
+    logger.info(source, 'the data directory is empty; restoring it from the backup');
+    const into = await newDataDirectory(dataDir, { identity: selected.identity, logger });
+    const summary = await restore({ ...MACHINE, ...selected, into }).finally(() => into.close());
+    logger.warn({ ...source, ...summary }, 'restored the data directory from the backup');
+  });
+}
+
+/** The disk may have been lost before the first checkpoint, when there is nothing to restore. */
+async function adoptDatabase({ repository }: OpenBackup, dataDir: string): Promise<void> {
+  const database = repository.manifest?.database;
+  if (database === undefined) return;
+  const identity = { database, timeline: newId(MACHINE.random), ancestors: [] };
+  await directoryIdentity(MACHINE.disk, dataDir).write(identity);
+}

@@ -1,0 +1,111 @@
+/** Opens a backup for a restore, and selects the restore point. Commands and the server use this. */
+import {
+  type Candidate,
+  candidateIn,
+  candidatesAt,
+  forkedIdentity,
+  type Identity,
+  listTimelines,
+  type RepositoryReader,
+  type RestoreSource,
+  readRepository,
+  readTarget,
+  restorePointOf,
+  type Timeline,
+} from '../backup/api.ts';
+import { ServiceUnfit } from '../base/service-unfit.ts';
+import type { BackupPlace } from '../host/config/backup-config.ts';
+import { nodeDisk } from '../host/node-disk.ts';
+import { OWN_COMMAND } from '../host/own-command.ts';
+import { systemRandom } from '../host/random.ts';
+import { systemTimers } from '../host/timers.ts';
+import { METADATA_LOG } from './data-folder.ts';
+
+export interface OpenBackup {
+  readonly repository: RepositoryReader;
+  readonly timelines: readonly Timeline[];
+}
+
+export interface SelectedPoint extends RestoreSource {
+  readonly candidate: Candidate;
+  /** The identity that a copy of this restore point gets. */
+  readonly identity: Identity;
+}
+
+export interface RestoreRequest {
+  /** By default, the newest restore point. */
+  readonly atMs?: number | undefined;
+  readonly timeline?: string | undefined;
+}
+
+export const MACHINE = { disk: nodeDisk, random: systemRandom, timers: systemTimers };
+
+export async function withBackup<T>(
+  place: BackupPlace,
+  use: (backup: OpenBackup) => Promise<T>,
+): Promise<T> {
+  const target = await readTarget(place, MACHINE);
+  try {
+    const repository = await readRepository(target.objects, { ...MACHINE, ...place });
+    return await use({ repository, timelines: await listTimelines(repository.objects) });
+  } finally {
+    target.close();
+  }
+}
+
+/** Returns the timelines that could be meant. Throws ServiceUnfit if there is none. */
+export function candidatesFor(
+  { timelines }: OpenBackup,
+  request: RestoreRequest,
+): readonly Candidate[] {
+  const { atMs = Number.POSITIVE_INFINITY, timeline: id } = request;
+  const hint = `see ${OWN_COMMAND} backup list`;
+  const named = timelines.find((timeline) => timeline.id === id);
+  if (id !== undefined && named === undefined) {
+    throw new ServiceUnfit(`the backup has no timeline ${id}; ${hint}`);
+  }
+  const candidates = named
+    ? [candidateIn(timelines, named, atMs) ?? []].flat()
+    : candidatesAt(timelines, atMs);
+  if (candidates.length > 0) return candidates;
+  throw new ServiceUnfit(`the backup has no restore point as early as ${isoTime(atMs)}; ${hint}`);
+}
+
+/** Throws ServiceUnfit unless exactly one timeline can be meant. */
+export async function selectPoint(
+  backup: OpenBackup,
+  request: RestoreRequest,
+): Promise<SelectedPoint> {
+  const candidates = candidatesFor(backup, request);
+  if (candidates.length === 1) return await pointOf(backup, candidates[0]!);
+  const lines = candidates.map(
+    ({ timeline, untilMs }) =>
+      `  ${timeline.id}   up to ${isoTime(untilMs)}   ${describeTimeline(timeline)}`,
+  );
+  throw new ServiceUnfit(
+    `the backup has ${lines.length} timelines, and none has all changes of the others; choose ` +
+      `one with ${OWN_COMMAND} backup restore --timeline ID\n${lines.join('\n')}`,
+  );
+}
+
+export async function pointOf(
+  { repository }: OpenBackup,
+  candidate: Candidate,
+): Promise<SelectedPoint> {
+  const files = repository.objects;
+  const point = await restorePointOf(files, candidate);
+  const identity = forkedIdentity(candidate, point, systemRandom);
+  return { files, point, metadataLog: METADATA_LOG, candidate, identity };
+}
+
+export function describeTimeline({ origin, isSnapshot, isDiverged }: Timeline): string {
+  const parent = origin?.ancestors.at(-1);
+  if (parent === undefined) return isSnapshot ? 'snapshot' : 'original';
+  if (isSnapshot) return `snapshot of ${parent.timeline}`;
+  const fork = `forked from ${parent.timeline} at ${isoTime(parent.atMs)}`;
+  return isDiverged ? fork : `${fork}, unchanged since`;
+}
+
+export function isoTime(ms: number): string {
+  return new Date(ms).toISOString();
+}

@@ -1,0 +1,161 @@
+/**
+ * Turns some tables of a restore point into objects alone, so that they can be sent to a running
+ * server. If they have rows in the WAL, a temporary member replays and seals these, as a server
+ * would. It fetches only those objects of the backup that it has to merge them with.
+ */
+
+import { Trail } from '../access/api.ts';
+import {
+  type BackupFiles,
+  fetchCopy,
+  objectKey,
+  type RestoreSource,
+  restoreLogs,
+} from '../backup/api.ts';
+import { MAGNETIC_RETENTION_DAYS_MAX } from '../base/limits/catalog.ts';
+import { type CatalogState, onlyTables, storedObjects, type TableEntry } from '../catalog/api.ts';
+import { singleCell } from '../cells/api.ts';
+import { readConfig } from '../host/config/config.ts';
+import { temporaryCredentials } from '../host/credentials.ts';
+import { copyWhole } from '../host/disk.ts';
+import { createLogger } from '../host/logger.ts';
+import { machineMemory } from '../host/memory-limit.ts';
+import { nodeDisk } from '../host/node-disk.ts';
+import type { Objects } from '../substrate/objects/api.ts';
+import { generationsOf, type TileIndex, type TileObject } from '../tiles/api.ts';
+import { objectFolderOf } from './data-folder.ts';
+import { type Member, startMember } from './member.ts';
+import { nodeParts } from './node-platform.ts';
+import type { SelectedPoint } from './open-backup.ts';
+import { newDataDirectory } from './restored-directory.ts';
+import { openStorage } from './stores.ts';
+
+export interface SealedTables {
+  /** The metadata of the restore point. */
+  readonly state: CatalogState;
+  readonly tables: readonly TableEntry[];
+  /** The tiles of these tables, none of which has rows outside its objects. */
+  readonly tiles: TileIndex;
+  /** Copies one of their objects to a new local file. Throws BackupDamaged. */
+  fetch(object: StoredFile, path: string): Promise<void>;
+}
+
+type StoredFile = Pick<TileObject, 'key' | 'bytes' | 'crc32'>;
+
+/** The longest `--keep-deleted`, so that the member forgets no deleted rows. */
+const KEEP_DELETED_HOURS = '8760';
+
+/** `dataDir` is a new directory, which the caller removes when it has fetched all objects. */
+export async function sealTables(
+  source: RestoreSource & Pick<SelectedPoint, 'identity'>,
+  select: (state: CatalogState) => Promise<readonly TableEntry[]>,
+  dataDir: string,
+): Promise<SealedTables> {
+  const logger = createLogger({ level: 'fatal', format: 'pretty' });
+  const into = await newDataDirectory(dataDir, { identity: source.identity, logger });
+  const prepare = async () => {
+    const restored = await restoreLogs(source, into.openLog);
+    const tables = await select(restored.state);
+    // Whether rows have expired is for the receiving server to decide.
+    const unexpiring = tables.map((table) => {
+      const retention = { ...table.retention, magneticDays: MAGNETIC_RETENTION_DAYS_MAX };
+      return { ...table, retention, magneticWrites: { enabled: true } };
+    });
+    const reduced = onlyTables(restored.state, unexpiring);
+    await into.commit({ ...restored, state: reduced, credentials: undefined });
+    return { ...restored, tables, reduced };
+  };
+  const { state, tables, reduced, rowsOf } = await prepare().finally(() => into.close());
+  const archived = new Map(storedObjects(reduced).map((object) => [object.key, object]));
+  const generations = tables.flatMap(({ id }) => state.tiles.within(id).flatMap(generationsOf));
+  const hasHotRows = generations.some((generation) => rowsOf.has(generation));
+  const tiles = hasHotRows
+    ? await sealInMember(dataDir, (own) => withArchived(own, source.files, archived))
+    : state.tiles;
+  const fetch = (object: StoredFile, path: string): Promise<void> =>
+    archived.has(object.key)
+      ? fetchCopy(source.files, object, { disk: nodeDisk, path })
+      : copyWhole(nodeDisk, `${objectFolderOf(dataDir)}/${object.key}`, path);
+  return { state, tables, tiles, fetch };
+}
+
+async function sealInMember(
+  dataDir: string,
+  objectsOf: (own: Objects) => Objects,
+): Promise<TileIndex> {
+  const flags = {
+    data: dataDir,
+    auth: 'none',
+    'keep-deleted': KEEP_DELETED_HOURS,
+    'query-workers': '1',
+    'write-threads': '0',
+  };
+  const config = readConfig({
+    flags,
+    environment: {},
+    machineBytes: machineMemory(),
+    terminal: false,
+  });
+  const logger = createLogger({ level: 'fatal', format: 'pretty' });
+  const parts = nodeParts(config, logger);
+  const storage = await openStorage(parts, dataDir);
+  const member = await startMember({
+    parts: { ...parts, platform: { ...parts.platform, warmUp: async () => {} } },
+    storage: { ...storage, objects: objectsOf(storage.objects) },
+    credentials: temporaryCredentials(),
+    cells: singleCell(),
+    listen: async () => {
+      const trail = new Trail(parts);
+      return { url: 'http://localhost', trail, serve() {}, drain: async () => {} };
+    },
+  });
+  try {
+    await sealAll(member);
+    // Background work must not replace objects after this.
+    await member.writing.tileScheduler.stop();
+    return member.stores.catalog.state.tiles;
+  } finally {
+    await member.stop();
+  }
+}
+
+/** Throws if a seal fails. One that has lost a conflict with background work is repeated. */
+async function sealAll({ stores: { catalog, rows }, writing }: Member): Promise<void> {
+  for (;;) {
+    const { tables, tiles } = catalog.state;
+    const hot = [...tables.keys()]
+      .flatMap((table) => tiles.within(table))
+      .filter((tile) => generationsOf(tile).some((one) => rows.memory.usageOf(one)?.rows));
+    if (hot.length === 0) return;
+    await writing.tileScheduler.between(async (work) => {
+      for (const { id } of hot) await work.seal(id);
+    });
+  }
+}
+
+/** Returns a store that has the archived objects in addition to its own, and deletes none of them. */
+function withArchived(
+  own: Objects,
+  files: BackupFiles,
+  archived: ReadonlyMap<string, StoredFile>,
+): Objects {
+  return {
+    putIfAbsent: (key, body) => own.putIfAbsent(key, body),
+    putFileIfAbsent: (key, path) => own.putFileIfAbsent(key, path),
+    get: (key) => (archived.has(key) ? files.get(objectKey(key)) : own.get(key)),
+    async getFile(key, path) {
+      const object = archived.get(key);
+      if (object === undefined) return await own.getFile(key, path);
+      await fetchCopy(files, object, { disk: nodeDisk, path });
+      return true;
+    },
+    async *list(prefix) {
+      const keys = [...archived.keys()].filter((key) => key.startsWith(prefix));
+      for await (const key of own.list(prefix)) keys.push(key);
+      yield* keys.sort();
+    },
+    bytesOf: (prefix) => own.bytesOf(prefix),
+    delete: (key) => own.delete(key),
+    localPath: () => undefined,
+  };
+}

@@ -1,0 +1,289 @@
+/**
+ * A server reduced to what its backup depends on: the real data directory, logs, catalog, start-up
+ * checks and archiver. Rows are strings, objects are random bytes, and the test decides when time
+ * passes and when the archiver runs.
+ */
+import { writeFile } from 'node:fs/promises';
+import { crc32 } from 'node:zlib';
+import { vi } from 'vitest';
+import { type BackupStatus, directoryIdentity, openTarget } from '../../src/backup/api.ts';
+import { known } from '../../src/base/assert.ts';
+import type { LogIndex, Nanos } from '../../src/base/brand.ts';
+import { BACKUP_INTERVAL_MS } from '../../src/base/limits/backup.ts';
+import { storedObjects } from '../../src/catalog/api.ts';
+import { type Clock, systemClock } from '../../src/host/clock.ts';
+import type { BackupPlace } from '../../src/host/config/backup-config.ts';
+import { readConfig } from '../../src/host/config/config.ts';
+import { createLogger } from '../../src/host/logger.ts';
+import { nodeDisk } from '../../src/host/node-disk.ts';
+import type { Random } from '../../src/host/random.ts';
+import type { Timers } from '../../src/host/timers.ts';
+import { ServerBackup } from '../../src/server/backup.ts';
+import { prepareDataDirectory } from '../../src/server/backup-at-start.ts';
+import { MACHINE } from '../../src/server/open-backup.ts';
+import { folderStorage } from '../../src/server/storage.ts';
+import { tileObjectToJson } from '../../src/tiles/api.ts';
+import { shareCatalog } from '../support/new-catalog.ts';
+
+export const MINUTE = 60_000;
+export const HOUR = 60 * MINUTE;
+export const RETENTION_MS = 6 * HOUR;
+
+const logger = createLogger({ level: 'silent', format: 'json' });
+/** The number of failed attempts after which a stopping server's time is up. */
+const STOP_ATTEMPTS = 3;
+
+/** What all servers of a test share. */
+export class World {
+  readonly root: string;
+  readonly random: Random;
+  readonly clock: Clock = { nowMs: () => this.nowMs, elapsedMs: () => this.elapsedMs };
+  elapsedMs = 0;
+  /** Added to the elapsed time, this gives the time of day. */
+  epochMs = Date.now();
+  passphrase: string | undefined;
+  /** A target that "loses responses" may store a file although the request fails. */
+  outage: 'none' | 'down' | 'loses responses' = 'none';
+  /** Called before each upload. */
+  onUpload: (key: string) => Promise<void> = async () => {};
+  #count = 0;
+
+  constructor(root: string, random: Random) {
+    this.root = root;
+    this.random = random;
+    vi.spyOn(systemClock, 'nowMs').mockImplementation(() => this.nowMs);
+  }
+
+  get nowMs(): number {
+    return this.epochMs + this.elapsedMs;
+  }
+
+  get target(): string {
+    return `${this.root}/target`;
+  }
+
+  get place(): BackupPlace {
+    return { kind: 'folder', folder: this.target, passphrase: this.passphrase };
+  }
+
+  unique(prefix: string): string {
+    return `${prefix}-${++this.#count}`;
+  }
+
+  async openTarget() {
+    const target = await openTarget(this.place, MACHINE);
+    const put = target.objects.putIfAbsent.bind(target.objects);
+    target.objects.putIfAbsent = async (key, body) => {
+      await this.onUpload(key);
+      if (this.outage === 'none') return await put(key, body);
+      if (this.outage === 'loses responses' && this.random.integer(2) === 0) await put(key, body);
+      throw new Error('the target is unreachable');
+    };
+    return target;
+  }
+}
+
+/** What a server had at one time. */
+export interface State {
+  readonly atMs: number;
+  /** All rows that were ever written, of which the log needs those from `first` on. */
+  readonly rows: readonly string[];
+  readonly first: number;
+  readonly objects: readonly string[];
+}
+
+export class ModelServer {
+  readonly dataDir: string;
+  /** The states that it has had, oldest first. */
+  history: readonly State[];
+  readonly #world: World;
+  #open: Awaited<ReturnType<ModelServer['open']>> | undefined;
+  #nextRound: (() => void) | undefined;
+  #onIdle = (): void => {};
+  #onTimeout = (): void => {};
+  #attempts = 0;
+
+  readonly #timers: Timers = {
+    after: (delayMs, callback) => {
+      if (delayMs === BACKUP_INTERVAL_MS) {
+        this.#nextRound = callback;
+        this.#onIdle();
+      } else {
+        this.#onTimeout = callback;
+      }
+      return () => {};
+    },
+    every: () => () => {},
+    sleep: async () => {
+      if (++this.#attempts < STOP_ATTEMPTS) return;
+      this.#onTimeout();
+      await new Promise(() => {});
+    },
+  };
+
+  constructor(world: World, history: readonly State[] = []) {
+    this.#world = world;
+    this.history = history;
+    this.dataDir = `${world.root}/${world.unique('data')}`;
+  }
+
+  get isRunning(): boolean {
+    return this.#open !== undefined;
+  }
+
+  get status(): BackupStatus {
+    return this.#running.backup.status;
+  }
+
+  get index() {
+    return known(this.#running.storage.backup, 'a backup').index;
+  }
+
+  get state(): State {
+    return this.history.at(-1) ?? { atMs: 0, rows: [], first: 0, objects: [] };
+  }
+
+  async timeline(): Promise<string | undefined> {
+    return (await directoryIdentity(nodeDisk, this.dataDir).read())?.timeline;
+  }
+
+  /** Resolves after the first round of archiving. Throws what a start would. */
+  async start(flags: Readonly<Record<string, string | boolean>> = {}): Promise<void> {
+    this.#open = await this.open(flags);
+    if (flags['backup'] !== '') await this.#idle();
+  }
+
+  async open(changed: Readonly<Record<string, string | boolean>>) {
+    const world = this.#world;
+    const { dataDir } = this;
+    const flags = {
+      data: dataDir,
+      backup: world.target,
+      'backup-keep': `${RETENTION_MS / HOUR}h`,
+      'backup-key': world.passphrase ?? '',
+      ...changed,
+    };
+    const config = readConfig({ flags, environment: {}, machineBytes: 2 ** 32, terminal: false });
+    await prepareDataDirectory(config, dataDir, logger);
+    const hasBackup = config.backup !== undefined;
+    const options = { dataDir, logger, hasBackup, acceptLoss: false, onLockLost() {} };
+    const storage = await folderStorage({ ...options, observer: {} });
+    const { catalog, metadata } = await shareCatalog(
+      await storage.openMetadataLog(),
+      storage.objects,
+    );
+    const rows = await storage.logs.open('shard-0', { writer: 'test' });
+    if (catalog.state.tables.size === 0) {
+      await catalog.own.createDatabase({ name: 'plant', region: 'us-east-1' });
+      await catalog.own.createTable({ database: 'plant', table: 'rows' });
+    }
+    const openBackupTarget = () => world.openTarget();
+    const platform = { ...MACHINE, clock: world.clock, timers: this.#timers, openBackupTarget };
+    const backup = new ServerBackup({ config, logger, platform } as never, storage);
+    const memory = { trimLogs: () => rows.trim(this.state.first as LogIndex) };
+    const metrics = { bytes: { inc() {}, total: () => 0 }, failures: { inc() {} } };
+    await backup.start({ metadata, rows: { memory }, metrics, disk: { isLow: false } } as never);
+    return { storage, catalog, metadata, rows, backup };
+  }
+
+  /** Lets the archiver run one round. */
+  async archive(): Promise<void> {
+    const round = this.#nextRound;
+    this.#nextRound = undefined;
+    round?.();
+    if (round !== undefined) await this.#idle();
+  }
+
+  /** Resolves with whether the server reports that the backup has all of its writes. */
+  async stop(): Promise<boolean> {
+    this.#attempts = 0;
+    const isBackedUp = await this.#running.backup.stop();
+    await this.kill();
+    return isBackedUp;
+  }
+
+  async kill(): Promise<void> {
+    const { rows, metadata, storage } = this.#running;
+    this.#open = undefined;
+    this.#nextRound = undefined;
+    await rows.close();
+    await metadata.close();
+    await storage.release();
+  }
+
+  async write(count = 1): Promise<void> {
+    const rows = [...this.state.rows];
+    this.#world.elapsedMs += 1;
+    for (let at = 0; at < count; at++) {
+      rows.push(this.#world.unique('row'));
+      await this.#running.rows.append(Buffer.from(rows.at(-1)!));
+    }
+    this.#record({ rows });
+  }
+
+  /** Rows leave the log, and the tile gets an object, possibly instead of others. */
+  async seal({ replaces = true } = {}): Promise<void> {
+    const { random } = this.#world;
+    const { catalog, rows, storage } = this.#running;
+    const { id, table, objects } = this.#tile;
+    this.#world.elapsedMs += 1;
+    const key = `tiles/${table}/${this.#world.unique('object')}.parquet`;
+    const body = Buffer.from(`PAR1 ${key}`);
+    await storage.objects.putIfAbsent(key, body);
+    const time = 0n as Nanos;
+    const contents = { dimensions: [], columns: [], measureNames: [], dimensionValues: new Map() };
+    const file = { key, rows: 1, bytes: body.length, crc32: crc32(body) };
+    const added = [tileObjectToJson({ ...file, ...contents, minTime: time, maxTime: time })];
+    const removed = objects.filter(() => replaces && random.integer(3) === 0).map((one) => one.key);
+    const change = { tile: id, generations: [], removed, added };
+    await catalog.changeTiles(() => ({ v: 1, kind: 'tile-sealed', ...change }));
+    const first = Math.max(this.state.first, this.state.rows.length - random.integer(10));
+    await rows.trim(first as LogIndex);
+    this.#record({ first });
+  }
+
+  /** Deletes all rows of an object, or restores them. The object itself stays the same. */
+  async deleteOrUndelete(): Promise<void> {
+    const { id, objects, deleted = [] } = this.#tile;
+    const restored = this.#world.random.integer(2) === 0 ? deleted[0]?.object : undefined;
+    const chosen = restored ?? objects[0];
+    if (chosen === undefined) return;
+    this.#world.elapsedMs += 1;
+    const atMs = this.#world.nowMs;
+    const json = tileObjectToJson(chosen);
+    const change = restored ? { added: [json] } : { added: [], deleted: [[atMs, json] as const] };
+    const tiles = [{ tile: id, removed: [chosen.key], ...change }];
+    await this.#running.catalog.changeTiles(() => {
+      return { v: 1, kind: 'rows-changed', rows: 1, atMs, tiles };
+    });
+    this.#record({});
+  }
+
+  async damageObject(key: string): Promise<void> {
+    await nodeDisk.remove(`${this.dataDir}/objects/${key}`);
+    await writeFile(`${this.dataDir}/objects/${key}`, 'damaged');
+  }
+
+  #record(changes: Partial<State>): void {
+    const objects = storedObjects(this.#running.catalog.state).map(({ key }) => key);
+    const state = { ...this.state, ...changes, atMs: this.#world.nowMs, objects: objects.sort() };
+    this.history = [...this.history, state];
+    this.#world.elapsedMs += 1;
+  }
+
+  get #running() {
+    return known(this.#open, 'a running server');
+  }
+
+  get #tile() {
+    const { tables, tiles } = this.#running.catalog.state;
+    return known(tiles.within([...tables.keys()][0]!)[0], 'a tile');
+  }
+
+  async #idle(): Promise<void> {
+    if (this.#nextRound !== undefined) return;
+    await new Promise<void>((resolve) => {
+      this.#onIdle = resolve;
+    });
+  }
+}
