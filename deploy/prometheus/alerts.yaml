@@ -3,9 +3,9 @@
 groups:
   - name: tessera
     rules:
-      # This matches the targets that have been a Tessera process within a week, whatever their job.
+      # This matches the targets that have been a Tessera server or member within a week, whatever their job.
       - alert: TesseraDown
-        expr: up == 0 and on (job, instance) max_over_time(tessera_process_start_time_seconds[7d])
+        expr: up == 0 and on (job, instance) max_over_time(tessera_disk_size_bytes[7d])
         for: 2m
         labels: { severity: critical }
         annotations:

@@ -27,7 +27,7 @@ export {
   type IdentityStore,
 } from './identity.ts';
 export { newId, objectKey } from './layout.ts';
-export { copyFromAny, fetchCopy, ObjectCopies, stagingPath } from './object-copies.ts';
+export { copyFromAny, fetchCopy, ObjectCopies } from './object-copies.ts';
 export { localProgress, type Progress, readLocalProgress } from './progress.ts';
 export { rekey } from './rekey.ts';
 export {

@@ -8,9 +8,9 @@
 import { type CatalogState, catalogModel, storedObjects } from '../catalog/api.ts';
 import type { LogEntry } from '../substrate/log/api.ts';
 import { encodeSnapshot, replayMetadata } from '../substrate/metadata/api.ts';
+import type { TileObject } from '../tiles/api.ts';
 import { pack, unpack } from './envelope.ts';
 import type { CheckpointName } from './layout.ts';
-import type { CopiedObject } from './object-copies.ts';
 
 /** The entries of a log that a server needs at a restore point. */
 export interface LogRange {
@@ -26,6 +26,8 @@ export interface MetadataSnapshot {
   readonly name: string;
   readonly bytes: Uint8Array;
 }
+
+export type CopiedObject = Pick<TileObject, 'key' | 'bytes' | 'crc32'>;
 
 /** A metadata snapshot, and the objects that it refers to. */
 export interface CapturedMetadata extends MetadataSnapshot {

@@ -7,10 +7,10 @@ import { BACKUP_PROGRESS_SEGMENTS } from '../base/limits/backup.ts';
 import type { LogEntry } from '../substrate/log/api.ts';
 import type { Objects } from '../substrate/objects/api.ts';
 import { listKeys, readSegments } from './chains.ts';
+import { ifDamaged } from './errors.ts';
 import { progressKey, progressOf } from './layout.ts';
 import { decodeProgress, encodeProgress, type Progress, type ProgressStore } from './progress.ts';
 import type { Segment } from './segment.ts';
-import { ifDamaged } from './timelines.ts';
 
 export interface ClusterProgressOptions {
   readonly timeline: string;

@@ -18,3 +18,8 @@ export class RepositoryMismatch extends ServiceUnfit {
 export class RepositoryChanged extends Error {
   override readonly name = 'RepositoryChanged';
 }
+
+/** Turns BackupDamaged into undefined: `await read().catch(ifDamaged)`. */
+export function ifDamaged(error: unknown): undefined {
+  if (!(error instanceof BackupDamaged)) throw error;
+}

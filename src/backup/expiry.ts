@@ -15,6 +15,7 @@ import { storedObjects } from '../catalog/api.ts';
 import type { Objects } from '../substrate/objects/api.ts';
 import { type Chains, listChains, listKeys, readCheckpoint, readSegments } from './chains.ts';
 import { type Checkpoint, catalogAt } from './checkpoint.ts';
+import { ifDamaged } from './errors.ts';
 import { removeListings } from './file-copies.ts';
 import {
   BUNDLES,
@@ -30,7 +31,7 @@ import {
   verificationsOf,
 } from './layout.ts';
 import { addedObjects } from './metadata-records.ts';
-import { type Chain, ifDamaged, recencyOf, type Timeline } from './timelines.ts';
+import { type Chain, recencyOf, type Timeline } from './timelines.ts';
 
 export interface ExpiryOptions {
   readonly timelines: readonly Timeline[];

@@ -20,9 +20,9 @@ import { fileChecksum } from '../magnetic/api.ts';
 import type { Objects, StoredObjects } from '../substrate/objects/api.ts';
 import { listKeys } from './chains.ts';
 import { pack, unpack } from './envelope.ts';
+import { ifDamaged } from './errors.ts';
 import { BUCKET_FILES, listingKey, listingsOf, objectKey } from './layout.ts';
 import type { Repository } from './repository.ts';
-import { ifDamaged } from './timelines.ts';
 
 /** An entry of a listing, as it is stored. */
 export interface CopiedFile {

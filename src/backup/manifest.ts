@@ -1,6 +1,6 @@
 /**
- * The manifest, which gives a backup repository its identity and holds its keys. It is stored twice,
- * unencrypted, because an encrypted backup is lost without it:
+ * The manifest, which gives a backup repository its identity and holds its keys. It is stored
+ * twice, unencrypted, because an encrypted backup is lost without it:
  *
  *   { "tessera": "backup-repository", "v": 2, "id": …, "database": …, "keyId": …,
  *     "encryption": { "kdf": "scrypt", "cost": 32768, "salt": …, "keyring": … }, "crc32": … }

@@ -3,7 +3,7 @@ import { type CatalogRecord, catalogModel } from '../catalog/api.ts';
 import type { LogEntry } from '../substrate/log/api.ts';
 import { parseRecord } from '../substrate/metadata/api.ts';
 import { tileObjectFromJson } from '../tiles/api.ts';
-import type { CopiedObject } from './object-copies.ts';
+import type { CopiedObject } from './checkpoint.ts';
 
 /** Records that a server writes by itself, and that change nothing that a user could see. */
 const MAINTENANCE: ReadonlySet<string> = new Set<CatalogRecord['kind']>([

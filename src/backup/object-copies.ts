@@ -12,17 +12,11 @@ import { copyWhole, type Disk, isMissing, removeIfThere } from '../host/disk.ts'
 import { type Random, randomHex } from '../host/random.ts';
 import { fileChecksum } from '../magnetic/api.ts';
 import type { Objects } from '../substrate/objects/api.ts';
-import { BackupDamaged } from './errors.ts';
+import type { CopiedObject } from './checkpoint.ts';
+import { BackupDamaged, ifDamaged } from './errors.ts';
 import { OBJECTS, objectKey } from './layout.ts';
 import type { Repository } from './repository.ts';
 import type { BackupFiles } from './target.ts';
-import { ifDamaged } from './timelines.ts';
-
-export interface CopiedObject {
-  readonly key: string;
-  readonly bytes: number;
-  readonly crc32: number;
-}
 
 export interface ObjectCopiesOptions {
   /** The store of the objects, if it might be able to copy them itself. */

@@ -13,7 +13,7 @@ import { removeIfThere, writeWhole } from '../host/disk.ts';
 import type { ReplaceableObjects } from '../substrate/objects/api.ts';
 import { listKeys } from './chains.ts';
 import { FileCipher, type Keyring } from './cipher.ts';
-import { RepositoryMismatch } from './errors.ts';
+import { ifDamaged, RepositoryMismatch } from './errors.ts';
 import { DATA_PREFIXES, MANIFEST, MANIFEST_COPY, newId } from './layout.ts';
 import { encodeManifest, type Manifest, newKeyring, withKeyring } from './manifest.ts';
 import {
@@ -22,7 +22,6 @@ import {
   type RepositoryKeys,
   readRepository,
 } from './repository.ts';
-import { ifDamaged } from './timelines.ts';
 
 export interface RekeyOptions extends RepositoryDeps {
   /** Undefined to remove the encryption. */

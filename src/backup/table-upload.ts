@@ -17,7 +17,8 @@ import {
   tileObjectToJson,
   withBase,
 } from '../tiles/api.ts';
-import { type CopiedObject, stagingPath } from './object-copies.ts';
+import type { CopiedObject } from './checkpoint.ts';
+import { stagingPath } from './object-copies.ts';
 
 /** Calls an operation of the server, with retries, and resolves with its response. */
 export type CallServer = (operation: string, body: Uint8Array) => Promise<unknown>;

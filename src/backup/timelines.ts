@@ -8,7 +8,7 @@
 import type { Objects, StoredObjects } from '../substrate/objects/api.ts';
 import { listChains, listKeys, newestMsOf, verifiedMsOf } from './chains.ts';
 import { pack, unpack } from './envelope.ts';
-import { BackupDamaged } from './errors.ts';
+import { ifDamaged } from './errors.ts';
 import type { TimelinePoint } from './identity.ts';
 import {
   type CheckpointName,
@@ -103,12 +103,7 @@ export async function markDiverged(objects: Objects, timeline: string): Promise<
   await objects.putIfAbsent(divergedKey(timeline), new Uint8Array(0));
 }
 
-/** Turns BackupDamaged into undefined: `await read().catch(ifDamaged)`. */
-export function ifDamaged(error: unknown): undefined {
-  if (!(error instanceof BackupDamaged)) throw error;
-}
-
-export async function readChain(
+async function readChain(
   objects: StoredObjects,
   name: string,
   checkpoints: readonly CheckpointName[],

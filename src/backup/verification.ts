@@ -2,6 +2,7 @@
 import { BACKUP_VERIFIED_SEGMENTS } from '../base/limits/backup.ts';
 import type { StoredObjects } from '../substrate/objects/api.ts';
 import { listKeys, readCheckpoint, readSegments } from './chains.ts';
+import type { CopiedObject } from './checkpoint.ts';
 import { BackupDamaged } from './errors.ts';
 import {
   bundlesOf,
@@ -12,7 +13,7 @@ import {
   verificationKey,
   verificationsOf,
 } from './layout.ts';
-import type { CopiedObject, ObjectCopies } from './object-copies.ts';
+import type { ObjectCopies } from './object-copies.ts';
 import type { Repository } from './repository.ts';
 
 export interface VerificationOptions {

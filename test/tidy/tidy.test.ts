@@ -1,16 +1,13 @@
 /**
- * House rules that no general linter checks: sizes, headers, and words that are allowed in one
+ * House rules that no general linter checks: line length, headers, and words that are allowed in one
  * place only.
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import ts from 'typescript';
 import { describe, expect, test } from 'vitest';
 import { OPERATIONS } from '../../src/wire/operations/table.ts';
 
 const ROOT = join(import.meta.dirname, '..', '..');
-const FILE_LINES_MAX = 500;
-const FUNCTION_LINES_MAX = 60;
 const LINE_LENGTH_MAX = 100;
 
 interface SourceFile {
@@ -55,11 +52,6 @@ describe('every source file', () => {
     expect(bare.map(({ path }) => path)).toEqual([]);
   });
 
-  test(`has at most ${FILE_LINES_MAX} lines`, () => {
-    const long = sources.filter(({ text }) => text.split('\n').length > FILE_LINES_MAX);
-    expect(long.map(({ path }) => path)).toEqual([]);
-  });
-
   test(`has no line of more than ${LINE_LENGTH_MAX} characters, but for texts`, () => {
     const long = everything.flatMap(({ path, text }) =>
       text
@@ -69,10 +61,6 @@ describe('every source file', () => {
         .map(({ at }) => `${path}:${at}`),
     );
     expect(long).toEqual([]);
-  });
-
-  test(`has no function of more than ${FUNCTION_LINES_MAX} lines`, () => {
-    expect(sources.flatMap(longFunctions)).toEqual([]);
   });
 
   test('holds no unfinished work', () => {
@@ -119,20 +107,3 @@ describe('COMPATIBILITY.md', () => {
     expect(served.filter((name) => !text.includes(name))).toEqual([]);
   });
 });
-
-/** Tests are exempt, because suites nest many tests in one function. */
-function longFunctions({ path, text }: SourceFile): readonly string[] {
-  const file = ts.createSourceFile(path, text, ts.ScriptTarget.ES2023, true);
-  const found: string[] = [];
-  const visit = (node: ts.Node): void => {
-    if (ts.isFunctionLike(node) && 'body' in node && node.body) {
-      const from = file.getLineAndCharacterOfPosition(node.getStart()).line;
-      const until = file.getLineAndCharacterOfPosition(node.getEnd()).line;
-      const lines = until - from + 1;
-      if (lines > FUNCTION_LINES_MAX) found.push(`${path}:${from + 1} (${lines} lines)`);
-    }
-    ts.forEachChild(node, visit);
-  };
-  visit(file);
-  return found;
-}

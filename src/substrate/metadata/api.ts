@@ -13,7 +13,6 @@ export type {
   SnapshotCodec,
 } from './metadata.ts';
 export {
-  foldOrSkip,
   MetadataContended,
   MetadataDamaged,
   OutcomeUnknown,

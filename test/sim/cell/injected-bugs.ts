@@ -73,17 +73,20 @@ export const INJECTED_BUGS = {
     isUnfenced: true,
   },
   'replica-skips-entry': {
-    description: 'a replica skips an entry when it resumes reading',
-    wrapLogs: (logs) => ({
-      list: () => logs.list(),
-      open: (name, options) => logs.open(name, options),
-      async follow(name) {
-        const follower = await logs.follow(name);
+    description: 'a replica drops the rows of a WAL entry now and then',
+    afterStart({ member }) {
+      const { memory } = member.stores.rows;
+      const replicate = memory.replicate.bind(memory);
+      memory.replicate = (shard, follower) => {
         const entries = follower.entries.bind(follower);
-        follower.entries = (from) => entries((from > 0 ? from + 1 : from) as LogIndex);
-        return follower;
-      },
-    }),
+        follower.entries = async function* (from) {
+          for await (const entry of entries(from)) {
+            yield entry.index % 10 === 9 ? { ...entry, payload: new Uint8Array(0) } : entry;
+          }
+        };
+        return replicate(shard, follower);
+      };
+    },
   },
   'no-read-barrier': {
     description: 'queries do not wait for the rows of other members',
