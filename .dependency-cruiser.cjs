@@ -1,7 +1,7 @@
 /**
  * The import layers of ARCHITECTURE.md, from the lowest to the highest. A module imports only from
- * lower layers, and from another folder only its api.ts. `base`, `host` and `server` are open, and
- * tests may import anything.
+ * lower layers, and from another folder only its api.ts. `base`, `host`, `http` and `server` are
+ * open, and tests may import anything.
  */
 const LAYERS = [
   ['base'],
@@ -12,8 +12,9 @@ const LAYERS = [
   ['memory', 'magnetic'],
   ['ingest', 'scan'],
   ['query'],
-  ['tasks', 'cells', 'nodes', 'access', 'backup'],
-  ['wire', 'protocols', 'operate'],
+  ['maintenance', 'jobs', 'cells', 'cluster', 'access', 'backup'],
+  ['http'],
+  ['api'],
   ['server'],
   ['cli'],
 ];
@@ -36,8 +37,8 @@ const upwards = LAYERS.slice(0, -1).flatMap((layer, level) =>
 );
 
 /** Modules of other folders import only the api.ts of a folder. */
-const doors = LAYERS.flat()
-  .filter((folder) => !['base', 'host', 'server'].includes(folder))
+const entryPoints = LAYERS.flat()
+  .filter((folder) => !['base', 'host', 'http', 'server'].includes(folder))
   .map((folder) => ({
     name: `${folder}-is-entered-by-its-api`,
     severity: 'error',
@@ -50,7 +51,7 @@ const PURE = '^src/(base|tiles|formats|query/(parse|analyse|plan|lower))/';
 module.exports = {
   forbidden: [
     ...upwards,
-    ...doors,
+    ...entryPoints,
     {
       name: 'query-flows-one-way',
       comment: 'parse ← analyse ← plan ← lower ← execute',
@@ -78,11 +79,15 @@ module.exports = {
       to: { dependencyTypes: ['core'] },
     },
     {
-      name: 'only-the-substrate-and-the-doors-touch-the-machine',
+      name: 'only-the-substrate-and-the-endpoints-touch-the-machine',
       severity: 'error',
       from: {
         path: '^src/',
-        pathNot: [NOT_A_TEST, '^src/(host|substrate|engine|wire|server|cli)/', '^src/[^/]+\\.ts$'],
+        pathNot: [
+          NOT_A_TEST,
+          '^src/(host|substrate|engine|http|api/(timestream|s3|iam)|server|cli)/',
+          '^src/[^/]+\\.ts$',
+        ],
       },
       to: {
         dependencyTypes: ['core'],

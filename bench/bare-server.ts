@@ -6,7 +6,7 @@ import { type ChildProcess, fork } from 'node:child_process';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { fileURLToPath } from 'node:url';
-import { known } from '../src/base/assert.ts';
+import { assertDefined } from '../src/base/assert.ts';
 import { childMessage } from './child-message.ts';
 
 const SELF = fileURLToPath(import.meta.url);
@@ -26,7 +26,7 @@ export class BareServer {
   }
 
   get pid(): number {
-    return known(this.#child.pid, 'a running process');
+    return assertDefined(this.#child.pid, 'a running process');
   }
 
   /** Answers all further requests with these bodies, in turn. */

@@ -91,7 +91,9 @@ async function newTable(server: BenchServer): Promise<string> {
   const TableName = `table_${tables++}`;
   const MagneticStoreWriteProperties = { EnableMagneticStoreWrites: true };
   await server.call('CreateTable', {
-    ...{ DatabaseName: 'bench', TableName, MagneticStoreWriteProperties },
+    DatabaseName: 'bench',
+    TableName,
+    MagneticStoreWriteProperties,
   });
   return TableName;
 }
@@ -139,7 +141,9 @@ function writeRows(file: string, rows: number, { hosts, stepMs }: (typeof KINDS)
 
 async function load(server: BenchServer, table: string, key: string): Promise<undefined> {
   const created = await server.call('CreateBatchLoadTask', {
-    ...{ TargetDatabaseName: 'bench', TargetTableName: table, ReportConfiguration: {} },
+    TargetDatabaseName: 'bench',
+    TargetTableName: table,
+    ReportConfiguration: {},
     DataSourceConfiguration: {
       DataSourceS3Configuration: { BucketName: 'bench', ObjectKeyPrefix: key },
       DataFormat: 'CSV',

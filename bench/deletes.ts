@@ -41,7 +41,9 @@ const DELETED = {
 
 const folder = mkdtempSync(join(tmpdir(), 'tessera-bench-'));
 const engine = await openEngine({
-  ...{ memoryLimitBytes: 2 ** 30, threads: 1, tempDirectory: join(folder, 'spill') },
+  memoryLimitBytes: 2 ** 30,
+  threads: 1,
+  tempDirectory: join(folder, 'spill'),
   allowedDirectories: [folder],
 });
 console.log(`machine   ${describeMachine()}`);

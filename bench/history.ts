@@ -107,7 +107,10 @@ async function measureTessera(
   const isLoaded = existsSync(dataDir);
   const memoryLimit = textFlag('memory-limit');
   const tessera = new Tessera({
-    ...{ dataDir, hours: SCOPE.hours, memoryHours: MEMORY_HOURS, takes: 'lines' },
+    dataDir,
+    hours: SCOPE.hours,
+    memoryHours: MEMORY_HOURS,
+    takes: 'lines',
     flags: memoryLimit === undefined ? [] : ['--memory-limit', memoryLimit],
   });
   await stage.start(tessera);

@@ -16,7 +16,7 @@ import { systemClock } from '../src/host/clock.ts';
 import { nodeDisk } from '../src/host/node-disk.ts';
 import { systemRandom } from '../src/host/random.ts';
 import { createMemoryStore, type MemoryStore, WriteBatch } from '../src/memory/api.ts';
-import { InMemoryLogs, LocalLogs, type Log } from '../src/substrate/log/api.ts';
+import { InMemoryLogs, LocalLogs, type Log } from '../src/substrate/wal/api.ts';
 import { cpuMs, describeMachine, median } from './machine.ts';
 
 const TILE = 1 as GenerationId;

@@ -326,7 +326,10 @@ function records(): Kind {
         { Name: 'hostname', Value: `host_${client}_${Math.floor(row / ROWS_PER_SERIES)}` },
         { Name: 'region', Value: `r${client % 7}` },
       ],
-      ...{ MeasureName: 'cpu', MeasureValueType: 'MULTI', MeasureValues, Time: String(START_MS) },
+      MeasureName: 'cpu',
+      MeasureValueType: 'MULTI',
+      MeasureValues,
+      Time: String(START_MS),
     }));
     const body = { DatabaseName: 'bench', TableName: 'cpu', Records };
     return new RowSender(`/ HTTP/1.1\r\n${target('WriteRecords')}`, JSON.stringify(body));

@@ -111,7 +111,8 @@ async function measure(contestants: readonly Contestant[]): Promise<void> {
 async function newUser(UserName: string, Statement: object) {
   const { accessKeyId, secretAccessKey } = server.target;
   const iam = new IAMClient({
-    ...{ endpoint: `http://127.0.0.1:${server.port}`, region: 'us-east-1' },
+    endpoint: `http://127.0.0.1:${server.port}`,
+    region: 'us-east-1',
     credentials: { accessKeyId, secretAccessKey },
   });
   await iam.send(new CreateUserCommand({ UserName }));

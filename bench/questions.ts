@@ -112,7 +112,9 @@ async function askTessera(stage: Stage, dataDir: string): Promise<readonly Quest
   for (const [at, question] of questions.entries()) {
     const sql = question.sql(asking.dialect, table);
     results.push({
-      ...{ question, sql, mixed: mixed[at] as Asked },
+      question,
+      sql,
+      mixed: mixed[at] as Asked,
       stored: await measured(asking, question),
       duckDb: await measured(duckDb, question),
       part: await measured(asking, question, part),

@@ -18,12 +18,12 @@ import { createRegistry } from '../src/host/metrics.ts';
 import { nodeDisk } from '../src/host/node-disk.ts';
 import { systemRandom } from '../src/host/random.ts';
 import { MagneticStore, magneticMetrics } from '../src/magnetic/api.ts';
+import { planSeal } from '../src/maintenance/seal-order.ts';
+import type { WrittenFile } from '../src/maintenance/seal-protocol.ts';
+import { writeOrder } from '../src/maintenance/write-order.ts';
 import { createMemoryStore, type MemoryStore, WriteBatch } from '../src/memory/api.ts';
-import { InMemoryLogs } from '../src/substrate/log/api.ts';
 import { InMemoryObjects } from '../src/substrate/objects/api.ts';
-import { planSeal } from '../src/tasks/seal-order.ts';
-import type { WrittenDraft } from '../src/tasks/seal-protocol.ts';
-import { writeOrder } from '../src/tasks/write-order.ts';
+import { InMemoryLogs } from '../src/substrate/wal/api.ts';
 import type { TileObject } from '../src/tiles/api.ts';
 import { WHOLE_PLANE } from '../src/tiles/api.ts';
 import { numberFlag } from './flags.ts';
@@ -169,7 +169,7 @@ async function seal(world: World, work: Work): Promise<readonly TileObject[]> {
   return await Promise.all(result.written.map((draft) => put(magnetic, draft)));
 }
 
-async function put(magnetic: MagneticStore, written: WrittenDraft): Promise<TileObject> {
+async function put(magnetic: MagneticStore, written: WrittenFile): Promise<TileObject> {
   const { draft, summary, ...contents } = written;
   const stored = await magnetic.put(TABLE, draft, summary);
   return { ...contents, ...stored, bytes: statSync(magnetic.path(stored.key)).size };
@@ -190,7 +190,7 @@ async function newWorld(): Promise<World> {
     memoryLimitBytes: GIBIBYTE,
     threads: 1,
     tempDirectory: join(folder, 'spill'),
-    allowedDirectories: magnetic.engineFolders,
+    allowedDirectories: magnetic.engineDirs,
   });
   const memory = createMemoryStore({ memoryLimitBytes: 8 * GIBIBYTE });
   await memory.own(SHARD, log);

@@ -16,7 +16,7 @@ import { systemClock } from '../src/host/clock.ts';
 import { nodeDisk } from '../src/host/node-disk.ts';
 import { systemRandom } from '../src/host/random.ts';
 import { createMemoryStore, type MemoryStore, WriteBatch } from '../src/memory/api.ts';
-import { LocalLogs } from '../src/substrate/log/api.ts';
+import { LocalLogs } from '../src/substrate/wal/api.ts';
 import { numberFlag } from './flags.ts';
 import { describeMachine } from './machine.ts';
 

@@ -9,7 +9,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { known } from '../src/base/assert.ts';
+import { assertDefined } from '../src/base/assert.ts';
 import { sendOne } from './load.ts';
 import { cpuSeconds } from './machine.ts';
 import { sign, type Target } from './signed-requests.ts';
@@ -75,14 +75,15 @@ export class BenchServer {
     });
     const server = new BenchServer(child, banner, performance.now() - fromMs);
     // Lines that were logged before this one wait in the pipe.
-    createInterface({ input: known(child.stderr ?? undefined, 'its stderr') }).on('line', (line) =>
-      server.#readLog(line),
+    createInterface({ input: assertDefined(child.stderr ?? undefined, 'its stderr') }).on(
+      'line',
+      (line) => server.#readLog(line),
     );
     return server;
   }
 
   get pid(): number {
-    return known(this.#process.pid, 'a running process');
+    return assertDefined(this.#process.pid, 'a running process');
   }
 
   get url(): string {

@@ -100,7 +100,10 @@ function contestantsOf(name: string, { port, pid, target }: BenchServer): Contes
     { name: `query, ${name}`, port, pid, requests: queries, cpuUs: [] },
     {
       name: `describe, ${name}`,
-      ...{ port, pid, requests: Array.from({ length: REQUESTS }, () => describe), cpuUs: [] },
+      port,
+      pid,
+      requests: Array.from({ length: REQUESTS }, () => describe),
+      cpuUs: [],
     },
   ];
 }

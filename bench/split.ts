@@ -63,8 +63,12 @@ async function measureRun(server: BenchServer, name: string): Promise<Run> {
   await server.call('CreateDatabase', { DatabaseName: 'bench' });
   await createTable(server, 'cpu', { memoryHours: 48, magneticDays: 30 });
   const fleet = new Fleet({
-    ...{ target: server.target, table: 'cpu', hosts: HOSTS },
-    ...{ intervalMs: 1000, values: 'integers', measures: MEASURES },
+    target: server.target,
+    table: 'cpu',
+    hosts: HOSTS,
+    intervalMs: 1000,
+    values: 'integers',
+    measures: MEASURES,
   });
   const spanMs = ((REQUESTS * RECORDS_PER_REQUEST) / HOSTS) * 1000;
   const fromMs = Math.floor(Date.now() / 1000) * 1000 - spanMs;

@@ -61,8 +61,11 @@ async function measureSize(folder: string, values: ValueKind): Promise<void> {
   await server.call('CreateDatabase', { DatabaseName: 'bench' });
   await createTable(server, 'cpu', { memoryHours: MEMORY_HOURS, magneticDays: 365 });
   const fleet = new Fleet({
-    ...{ target: server.target, table: 'cpu', hosts: HOSTS },
-    ...{ intervalMs: INTERVAL_MS, values },
+    target: server.target,
+    table: 'cpu',
+    hosts: HOSTS,
+    intervalMs: INTERVAL_MS,
+    values,
   });
   const untilMs = Math.floor(Date.now() / HOUR_MS) * HOUR_MS;
   await writeAll(server, fleet.requests(untilMs - HOURS * HOUR_MS, untilMs));

@@ -78,13 +78,22 @@ async function unload(format: 'CSV' | 'PARQUET', isCompressed: boolean): Promise
   const run = new ThreadRun(
     { engine, slabs: new Slabs(), dictionaries: new TileDictionaries(), files },
     {
-      ...{ kind: 'sql', sql: 'SELECT * FROM source', scans: [] },
+      kind: 'sql',
+      sql: 'SELECT * FROM source',
+      scans: [],
       types: TYPES.map((kind): SqlType => ({ kind })),
       files: {
         names: NAMES,
         unload: {
-          ...{ bucket: 'bench', prefix: '', format, isCompressed, partitionColumns: 0 },
-          ...{ delimiter: ',', escapedBy: '\\', hasHeader: false, fileBytesMax: DISK_BYTES },
+          bucket: 'bench',
+          prefix: '',
+          format,
+          isCompressed,
+          partitionColumns: 0,
+          delimiter: ',',
+          escapedBy: '\\',
+          hasHeader: false,
+          fileBytesMax: DISK_BYTES,
         },
       },
     },

@@ -43,7 +43,10 @@ for (const isLate of [false, true]) {
 
 async function measureWeek(dataDir: string, isLate: boolean): Promise<void> {
   const server = await BenchServer.start(dataDir, [
-    ...['--clock', 'manual', '--tile-rows', String(TILE_ROWS)],
+    '--clock',
+    'manual',
+    '--tile-rows',
+    String(TILE_ROWS),
   ]);
   await server.call('CreateDatabase', { DatabaseName: 'bench' });
   await createTable(server, 'cpu', { memoryHours: MEMORY_HOURS, magneticDays: 30 });

@@ -5,8 +5,8 @@
  * Three real NATS servers on this machine. A stall is the longest time without an acknowledgement.
  */
 import { systemTimers } from '../src/host/timers.ts';
-import { JetStreamLogs, type Log } from '../src/substrate/log/api.ts';
-import { StreamLane } from '../src/substrate/log/jetstream-stream.ts';
+import { JetStreamLogs, type Log } from '../src/substrate/wal/api.ts';
+import { StreamLane } from '../src/substrate/wal/jetstream-stream.ts';
 import { LogTraffic } from '../test/support/log-traffic.ts';
 import { type NatsServers, startNatsServers, type Zone } from '../test/support/nats-servers.ts';
 import { numberFlag } from './flags.ts';

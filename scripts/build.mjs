@@ -24,10 +24,10 @@ const { output } = await build({
   // suites.
   input: {
     main: 'src/main.ts',
-    'room-thread': 'src/query/execute/run/room-thread.ts',
-    'seal-thread': 'src/tasks/seal-thread.ts',
+    'query-thread': 'src/query/execute/run/query-thread.ts',
+    'seal-thread': 'src/maintenance/seal-thread.ts',
     testing: 'src/testing.ts',
-    'write-thread': 'src/wire/write-threads/write-thread.ts',
+    'write-thread': 'src/api/timestream/write-threads/write-thread.ts',
   },
   platform: 'node',
   // DuckDB is machine code of 70 MB, which npm chooses for each machine.

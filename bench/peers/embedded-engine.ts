@@ -155,7 +155,11 @@ async function answer(demand: Demand): Promise<Done> {
   const cpu = cpuMs() - cpuBefore;
   const sent = demand.kind === 'ask' && demand.sendsRows ? table : NO_ROWS;
   return {
-    ...{ ms, cpuMs: cpu, answer: answerOf(table.columns, table.rows) },
-    ...{ table: sent, bytes, error },
+    ms,
+    cpuMs: cpu,
+    answer: answerOf(table.columns, table.rows),
+    table: sent,
+    bytes,
+    error,
   };
 }

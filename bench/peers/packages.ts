@@ -68,8 +68,11 @@ export async function fetchJars(folder: string, artifact: string): Promise<strin
   );
   const jars = join(into, 'jars');
   await install(into, 'mvn', [
-    ...['--quiet', '--batch-mode', 'dependency:copy-dependencies'],
-    ...['-DincludeScope=runtime', `-DoutputDirectory=${jars}`],
+    '--quiet',
+    '--batch-mode',
+    'dependency:copy-dependencies',
+    '-DincludeScope=runtime',
+    `-DoutputDirectory=${jars}`,
   ]);
   return jars;
 }

@@ -49,9 +49,15 @@ class Asker {
 
   question(): RandomQuestion {
     const forms = [
-      ...[() => this.#groups(), () => this.#groups(), () => this.#groups(), () => this.#top()],
-      ...[() => this.#newest(), () => this.#groupsTwice(), () => this.#steps()],
-      ...[() => this.#search(), () => this.#besideAll()],
+      () => this.#groups(),
+      () => this.#groups(),
+      () => this.#groups(),
+      () => this.#top(),
+      () => this.#newest(),
+      () => this.#groupsTwice(),
+      () => this.#steps(),
+      () => this.#search(),
+      () => this.#besideAll(),
     ];
     const question = this.#random.of(forms)();
     return this.#isApproximate ? { ...question, tolerance: PERCENTILE_TOLERANCE } : question;

@@ -96,7 +96,10 @@ export function questionsJson(results: readonly QuestionResult[], about: object)
     ...about,
     questions: results.map(({ sql, stored, mixed, part, duckDb, clickHouse }) => ({
       sql,
-      ...{ stored: times(stored), mixed: times(mixed), part: times(part), duckdb: times(duckDb) },
+      stored: times(stored),
+      mixed: times(mixed),
+      part: times(part),
+      duckdb: times(duckDb),
       ...(clickHouse && { clickhouse: times(clickHouse) }),
     })),
   };

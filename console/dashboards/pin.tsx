@@ -22,7 +22,9 @@ export function Pin({ run }: { run: Run }) {
       String(fields.get(name)).trim(),
     );
     const panel: Panel = {
-      ...{ title, text: run.text, look: tab.value.look.value },
+      title,
+      text: run.text,
+      look: tab.value.look.value,
       ...(/\$__(database|table)/.test(run.text) &&
         chosenTable.value && { table: chosenTable.value }),
     };

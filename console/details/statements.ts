@@ -41,13 +41,18 @@ export function quantitiesOf(
   const own = columns
     .filter(({ kind }) => kind === 'dimension' || kind === 'multi')
     .map(({ name, kind, type, comment }) => ({
-      ...{ name, type: type.kind, isDimension: kind === 'dimension', value: columnText(name) },
+      name,
+      type: type.kind,
+      isDimension: kind === 'dimension',
+      value: columnText(name),
       ...(comment && { comment }),
     }));
   const single = measures
     .filter(([, type]) => type !== 'multi')
     .map(([name, type]) => ({
-      ...{ name: name ?? '', type: type ?? '', isDimension: false },
+      name: name ?? '',
+      type: type ?? '',
+      isDimension: false,
       value: `measure_value::${type}`,
       condition: `measure_name = '${(name ?? '').replaceAll("'", "''")}'`,
     }));

@@ -16,7 +16,7 @@ import {
   type Fault,
   findClash,
   importBatches,
-  placeOf,
+  locationOf,
   surveyMapping,
   withFileNames,
   writeBatches,
@@ -156,7 +156,7 @@ function useApart(survey: DroppedFiles, mapping: Mapping | undefined): Signal<Se
       mapping === undefined ? undefined : findClash(survey.store, survey.files, mapping);
     Promise.resolve(found).then(
       (files) => {
-        const clash = files && ([placeOf(files[0]), placeOf(files[1])] as const);
+        const clash = files && ([locationOf(files[0]), locationOf(files[1])] as const);
         if (!isOutdated) apart.value = { isSettled: clash === undefined, clash };
       },
       () => {
@@ -278,15 +278,28 @@ function Questions({ all, hints }: { all: readonly Question[]; hints: Signal<Map
 function Open({ question, answer }: { question: Question; answer: (choice: string) => void }) {
   const { about, column, place, why, choices } = question;
   const names: Readonly<Record<string, string>> = {
-    ...{ dmy: 'The day comes first', mdy: 'The month comes first' },
-    ...{ '.': 'A point separates decimals', ',': 'A comma separates decimals' },
-    ...{ text: 'Like 14:30', hhmm: 'Hours and minutes: 1430', hhmmss: 'Down to seconds: 143000' },
-    ...{ dotted: 'Hours and minutes: 14.30', hours: 'Hours', ending: 'Hours that end then' },
-    ...{ counted: 'Hours counted from midnight', 'half-hours': 'Half hours, counted' },
-    ...{ 'quarter-hours': 'Quarter hours, counted' },
-    ...{ minutes: 'Minutes of the day', seconds: 'Seconds of the day', days: 'Parts of a day' },
-    ...{ first: 'The first one', second: 'The second one', ymd: 'The year comes first' },
-    ...{ dimension: 'Take what is left', measure: 'Take the text', 'left out': 'Leave it out' },
+    dmy: 'The day comes first',
+    mdy: 'The month comes first',
+    '.': 'A point separates decimals',
+    ',': 'A comma separates decimals',
+    text: 'Like 14:30',
+    hhmm: 'Hours and minutes: 1430',
+    hhmmss: 'Down to seconds: 143000',
+    dotted: 'Hours and minutes: 14.30',
+    hours: 'Hours',
+    ending: 'Hours that end then',
+    counted: 'Hours counted from midnight',
+    'half-hours': 'Half hours, counted',
+    'quarter-hours': 'Quarter hours, counted',
+    minutes: 'Minutes of the day',
+    seconds: 'Seconds of the day',
+    days: 'Parts of a day',
+    first: 'The first one',
+    second: 'The second one',
+    ymd: 'The year comes first',
+    dimension: 'Take what is left',
+    measure: 'Take the text',
+    'left out': 'Leave it out',
   };
   return (
     <div class="advice">

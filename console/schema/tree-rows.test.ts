@@ -33,8 +33,15 @@ test('opens what was opened, and a database that is alone', () => {
   expect(shown(treeRows(known(), new Set(), ''))).toEqual(['plant', 'shop', 'spare']);
   const open = new Set(['plant', 'plant\npumps', 'spare']);
   expect(shown(treeRows(known(), open, ''))).toEqual([
-    ...['plant', '  pumps', '  growth', '    Site', '    flow', '  valves'],
-    ...['shop', 'spare', '  no-tables'],
+    'plant',
+    '  pumps',
+    '  growth',
+    '    Site',
+    '    flow',
+    '  valves',
+    'shop',
+    'spare',
+    '  no-tables',
   ]);
   expect(shown(treeRows(known(['shop']), new Set(), ''))).toEqual(['shop', '  orders']);
   expect(shown(treeRows(known(['shop']), new Set(['shop']), ''))).toEqual(['shop']);

@@ -176,8 +176,12 @@ function rowAfter(
 ): number | undefined {
   const row = all[at];
   const steps: Readonly<Record<string, number>> = {
-    ...{ ArrowDown: 1, ArrowUp: -1, PageDown: page, PageUp: -page },
-    ...{ Home: -all.length, End: all.length },
+    ArrowDown: 1,
+    ArrowUp: -1,
+    PageDown: page,
+    PageUp: -page,
+    Home: -all.length,
+    End: all.length,
   };
   if (key in steps) return at + (steps[key] ?? 0);
   if (row === undefined || (key !== 'ArrowRight' && key !== 'ArrowLeft')) return undefined;

@@ -10,7 +10,7 @@ export const LIMIT_MODULES = [
   'write',
   'catalog',
   'access',
-  'doors',
+  'requests',
   'buckets',
   'formats',
   'batch-load',

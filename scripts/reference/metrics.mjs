@@ -5,7 +5,7 @@ import { code, page, sentence, table } from './markdown.mjs';
 /** Every `metrics.ts` but the one that makes the registry; a test compares with the sources. */
 export const METRIC_MODULES = [
   {
-    module: 'wire/metrics',
+    module: 'http/metrics',
     title: 'API',
     make: (m, registry) => {
       m.wireMetrics(registry);
@@ -19,9 +19,9 @@ export const METRIC_MODULES = [
     make: (m, registry) => m.refusalCounter(registry),
   },
   {
-    module: 'protocols/metrics',
+    module: 'api/common/metrics',
     title: 'Other protocols',
-    make: (m, registry) => m.doorMetrics(registry),
+    make: (m, registry) => m.endpointMetrics(registry),
   },
   {
     module: 'ingest/metrics',
@@ -44,10 +44,14 @@ export const METRIC_MODULES = [
     make: (m, registry) => m.magneticMetrics(registry, () => ({})),
   },
   {
-    module: 'tasks/metrics',
-    title: 'Background work',
+    module: 'maintenance/metrics',
+    title: 'Maintenance',
+    make: (m, registry) => m.tileTaskMetrics(registry, () => ({})),
+  },
+  {
+    module: 'jobs/metrics',
+    title: 'Scheduled queries and batch loads',
     make: (m, registry) => {
-      m.tileTaskMetrics(registry, () => ({}));
       m.scheduledRunCounter(registry);
       m.batchLoadCounter(registry);
       m.notificationCounter(registry);
@@ -58,15 +62,15 @@ export const METRIC_MODULES = [
     title: 'Query',
     make: (m, registry) => {
       m.queryMetrics(registry);
-      m.roomMetrics(registry);
+      m.workerPoolMetrics(registry);
     },
   },
   {
     module: 'scan/metrics',
     title: 'Queries in a cluster',
     make: (m, registry) => {
-      m.sentPartsMetrics(registry);
-      m.partRunnerMetrics(registry);
+      m.remoteFragmentMetrics(registry);
+      m.fragmentRunnerMetrics(registry);
     },
   },
   {
@@ -77,7 +81,7 @@ export const METRIC_MODULES = [
       m.clusterMetrics(registry, () => ({}));
     },
   },
-  { module: 'substrate/log/metrics', title: 'Log', make: (m, reg) => m.logMetrics(reg) },
+  { module: 'substrate/wal/metrics', title: 'Log', make: (m, reg) => m.logMetrics(reg) },
 ];
 
 export async function metricsPage(load) {

@@ -1,4 +1,6 @@
 /** What other folders may use of the part that knows who callers are and what they may do. */
+
+export { AuditLog } from './audit-log.ts';
 export { accountOwner, Callers } from './callers.ts';
 export { IamError } from './iam-error.ts';
 export { type Claim, KeyGuard } from './key-guard.ts';
@@ -7,6 +9,5 @@ export type { CallerOf, Origin } from './origin.ts';
 export { MANAGED_POLICIES } from './policy/managed-policies.ts';
 export type { FoundPolicy, SharedPolicies } from './shared-policies.ts';
 export { StoreRule } from './store-rule.ts';
-export { Trail } from './trail.ts';
 export { userArn } from './user-caller.ts';
 export type { Users } from './users.ts';

@@ -22,7 +22,7 @@ import { type Policy, readPolicy } from './policy/policy.ts';
 import { SecretBox } from './secret-box.ts';
 import { documentInUse, findPolicy, SharedPolicies } from './shared-policies.ts';
 import type { StoreRule } from './store-rule.ts';
-import { UserCaller, type UserCallerParts } from './user-caller.ts';
+import { UserCaller, type UserCallerDeps } from './user-caller.ts';
 import { Users } from './users.ts';
 
 export interface CallersOptions {
@@ -36,7 +36,7 @@ export interface CallersOptions {
   readonly logger?: Pick<Logger, 'warn'>;
 }
 
-/** Keeps the catalogs of a cluster's members together (nodes/catalog-barrier.ts). */
+/** Keeps the catalogs of a cluster's members together (cluster/catalog-barrier.ts). */
 export interface SharedCatalog {
   /** Resolves when the other members know what was recorded before the call. */
   pass(): Promise<void>;
@@ -172,7 +172,7 @@ export class Callers {
     throw new ServiceError('UnrecognizedClientException', message);
   }
 
-  #userCaller(about: Omit<UserCallerParts, 'permissions' | 'storeRule' | 'clock'>): UserCaller {
+  #userCaller(about: Omit<UserCallerDeps, 'permissions' | 'storeRule' | 'clock'>): UserCaller {
     return new UserCaller({
       user: about.user,
       accessKeyId: about.accessKeyId,

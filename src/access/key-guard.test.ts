@@ -1,9 +1,9 @@
 import { Registry } from 'prom-client';
 import { beforeEach, expect, it } from 'vitest';
-import { REFUSALS_LOGGED_MAX, SIGNATURES_WRONG_MAX } from '../base/limits/doors.ts';
+import { REFUSALS_LOGGED_MAX, SIGNATURES_WRONG_MAX } from '../base/limits/requests.ts';
+import { AuditLog } from './audit-log.ts';
 import { type Claim, KeyGuard } from './key-guard.ts';
 import { refusalCounter } from './metrics.ts';
-import { Trail } from './trail.ts';
 
 let nowMs: number;
 let lines: Record<string, unknown>[];
@@ -16,7 +16,7 @@ beforeEach(() => {
   const clock = { elapsedMs: () => nowMs };
   guard = new KeyGuard({
     clock,
-    trail: new Trail({ clock, logger: { info: log } as never }),
+    auditLog: new AuditLog({ clock, logger: { info: log } as never }),
     refusals: refusalCounter(new Registry()),
     accountOf: (accessKeyId) => (accessKeyId.startsWith('KEY') ? '1' : undefined),
   });
@@ -68,7 +68,7 @@ it('logs the same refusal once a minute, with its number', () => {
   fail(50, () => claim('203.0.113.7'));
   expect(lines).toEqual([
     expect.objectContaining({
-      trail: 'refusal',
+      auditLog: 'refusal',
       operation: 'Query',
       accountId: '1',
       accessKeyId: 'KEY',

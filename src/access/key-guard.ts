@@ -17,10 +17,10 @@ import {
   SIGNATURES_WRONG_MAX,
   SIGNATURES_WRONG_PER_SECOND,
   WRONG_SIGNERS_MAX,
-} from '../base/limits/doors.ts';
+} from '../base/limits/requests.ts';
 import type { Clock } from '../host/clock.ts';
+import type { AuditLog } from './audit-log.ts';
 import type { RefusalCounter } from './metrics.ts';
-import type { Trail } from './trail.ts';
 
 /** A request that claims to be made with an access key. */
 export interface Claim {
@@ -35,7 +35,7 @@ export interface Claim {
 
 export interface KeyGuardOptions {
   readonly clock: Pick<Clock, 'elapsedMs'>;
-  readonly trail: Trail;
+  readonly auditLog: AuditLog;
   readonly refusals: RefusalCounter;
   /** The account of a key; undefined if there is no such key. */
   readonly accountOf: (accessKeyId: string) => string | undefined;
@@ -48,13 +48,13 @@ interface Wrong {
 }
 
 export class KeyGuard {
-  readonly trail: Trail;
+  readonly auditLog: AuditLog;
   readonly #options: KeyGuardOptions;
   readonly #wrong = new LRUCache<string, Wrong>({ max: WRONG_SIGNERS_MAX });
 
   constructor(options: KeyGuardOptions) {
     this.#options = options;
-    this.trail = options.trail;
+    this.auditLog = options.auditLog;
   }
 
   /** Throws ThrottlingException if too many claims like this one were wrong lately. */
@@ -88,7 +88,7 @@ export class KeyGuard {
     const { accessKeyId, operation, requestId } = claim;
     const accountId = this.#options.accountOf(accessKeyId);
     const address = clientOf(claim);
-    this.trail.refused({ operation, accountId, accessKeyId, address, requestId }, outcome);
+    this.auditLog.refused({ operation, accountId, accessKeyId, address, requestId }, outcome);
   }
 
   #idOf(claim: Claim): string {

@@ -53,7 +53,13 @@ const ID_LENGTH = 17;
 const FIRST_VERSION = 'v1';
 
 const OF_AWS: readonly FoundPolicy[] = MANAGED_POLICIES.map(({ name, arn, document }) => ({
-  ...{ id: name.toUpperCase(), name, arn, path: '/', description: '', createdMs: 0, tags: [] },
+  id: name.toUpperCase(),
+  name,
+  arn,
+  path: '/',
+  description: '',
+  createdMs: 0,
+  tags: [],
   versions: [{ id: FIRST_VERSION, createdMs: 0, document }],
   inUse: FIRST_VERSION,
 }));
@@ -113,7 +119,10 @@ export class SharedPolicies {
     checkPolicy(document);
     const createdMs = this.#nowMs();
     const created: SharedPolicy = {
-      ...{ ...about, id: ID_PREFIX + randomId(ID_LENGTH), createdMs, inUse: FIRST_VERSION },
+      ...about,
+      id: ID_PREFIX + randomId(ID_LENGTH),
+      createdMs,
+      inUse: FIRST_VERSION,
       versions: [{ id: FIRST_VERSION, createdMs, document }],
     };
     await this.#record(accountId, (present) => {

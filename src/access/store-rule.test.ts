@@ -5,7 +5,8 @@ import { StoreRule, type StoreRuleOptions } from './store-rule.ts';
 
 const [OWN, ANN, BOB] = ['000000000000', '111111111111', '222222222222'] as const;
 const keyOf = (accountId?: string) => ({
-  ...{ accessKeyId: `KEY${accountId}`, secretAccessKey: 'secret' },
+  accessKeyId: `KEY${accountId}`,
+  secretAccessKey: 'secret',
   ...(accountId && { accountId }),
 });
 
@@ -33,7 +34,9 @@ describe('the buckets of a store', () => {
   test('are all for an account that is the only one with keys', () => {
     const only = ruleFor({ keys: [keyOf(ANN), keyOf(ANN)], objectBucket: 'objects' });
     expect([ANN, OWN, BOB].map((account) => only.allows(account, 'objects'))).toEqual([
-      ...[true, true, false],
+      true,
+      true,
+      false,
     ]);
     expect(ruleFor({ keys: [keyOf(ANN), keyOf(BOB)] }).allows(ANN, 'files')).toBe(false);
   });

@@ -9,7 +9,7 @@ import type { Permissions } from './policy/permissions.ts';
 import { findPolicy } from './shared-policies.ts';
 import type { StoreRule } from './store-rule.ts';
 
-export interface UserCallerParts {
+export interface UserCallerDeps {
   readonly user: UserEntry;
   readonly accessKeyId: string;
   readonly permissions: Permissions;
@@ -29,32 +29,32 @@ interface Question {
 export class UserCaller implements Caller {
   readonly accountId: string;
   readonly accessKeyId: string;
-  readonly #parts: UserCallerParts;
+  readonly #deps: UserCallerDeps;
 
-  constructor(parts: UserCallerParts) {
-    this.#parts = parts;
-    this.accountId = parts.account.accountId;
-    this.accessKeyId = parts.accessKeyId;
+  constructor(deps: UserCallerDeps) {
+    this.#deps = deps;
+    this.accountId = deps.account.accountId;
+    this.accessKeyId = deps.accessKeyId;
   }
 
   get arn(): string {
-    return userArn(this.accountId, this.#parts.user);
+    return userArn(this.accountId, this.#deps.user);
   }
 
   /** Whether this is still the caller for a request from there, with these permissions. */
   isFor({ region, address, scheme }: Origin, permissions: Permissions): boolean {
-    const { origin } = this.#parts;
-    if (permissions !== this.#parts.permissions) return false;
+    const { origin } = this.#deps;
+    if (permissions !== this.#deps.permissions) return false;
     return origin.address === address && origin.region === region && origin.scheme === scheme;
   }
 
   get userId(): string {
-    return this.#parts.user.id;
+    return this.#deps.user.id;
   }
 
   require(action: Action, resource: string, asked: AskedWith = {}): void {
     const { accountId } = this;
-    const { permissions, storeRule, account } = this.#parts;
+    const { permissions, storeRule, account } = this.#deps;
     const facts: Facts = (key) => this.#fact(key, { action, resource, asked });
     const { state } = account;
     const verdict = permissions.judge({ accountId, action, resource, facts, state });
@@ -80,11 +80,11 @@ export class UserCaller implements Caller {
     if (action.startsWith('s3:')) return `arn:aws:s3:::${resource}`;
     const { accountId } = this;
     if (action.startsWith('iam:')) return `arn:aws:iam::${accountId}:${resource}`;
-    return resourceArn({ region: this.#parts.origin.region, accountId }, resource);
+    return resourceArn({ region: this.#deps.origin.region, accountId }, resource);
   }
 
   #fact(key: FactKey, question: Question): readonly string[] | undefined {
-    const { user, origin, clock } = this.#parts;
+    const { user, origin, clock } = this.#deps;
     const { tags = [], tagKeys = tags.map((tag) => tag.key), prefix } = question.asked;
     switch (key as string) {
       case 'aws:username':
@@ -122,7 +122,7 @@ export class UserCaller implements Caller {
 
   /** None for a resource that does not exist. */
   #tagsOf({ action, resource }: Question): readonly Tag[] {
-    const { account } = this.#parts;
+    const { account } = this.#deps;
     if (action.startsWith('iam:')) {
       const arn = this.#arnOf(action, resource);
       const { users } = account.state;

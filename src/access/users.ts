@@ -3,7 +3,7 @@
  * catalog. A change is done when all members of a cluster know it, so that none of them lets in who
  * has lost a key or a permission.
  *
- * Who may do this is judged before, by the same policies (wire/iam/).
+ * Who may do this is judged before, by the same policies (api/iam/).
  */
 import {
   ACCESS_KEYS_PER_USER_MAX,
@@ -69,8 +69,14 @@ export class Users {
   async create(accountId: string, { name, path, tags, boundary }: NewUser): Promise<UserEntry> {
     requireNames({ user: name, path });
     const user: UserEntry = {
-      ...{ id: ID_PREFIX + randomId(ID_LENGTH), name, path, tags },
-      ...{ createdMs: this.#nowMs(), keys: [], policies: [], attached: [] },
+      id: ID_PREFIX + randomId(ID_LENGTH),
+      name,
+      path,
+      tags,
+      createdMs: this.#nowMs(),
+      keys: [],
+      policies: [],
+      attached: [],
       ...(boundary !== undefined && { boundary }),
     };
     await this.#record(accountId, name, (present, state) => {

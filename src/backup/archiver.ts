@@ -5,7 +5,7 @@
  */
 import { BACKUP_INTERVAL_MS, BACKUP_STOP_RETRY_MS } from '../base/limits/backup.ts';
 import { type Timers, within } from '../host/timers.ts';
-import { LogDiverged, LogTrimmed } from '../substrate/log/api.ts';
+import { LogDiverged, LogTrimmed } from '../substrate/wal/api.ts';
 import { ArchiveSession, type ArchiveSessionDeps } from './archive-session.ts';
 import { OtherWriter } from './chain-writer.ts';
 import { BackupDamaged, RepositoryMismatch } from './errors.ts';

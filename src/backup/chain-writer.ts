@@ -7,7 +7,7 @@
  * A segment is stored only if its number is free, so two processes cannot both continue a chain.
  */
 import { BACKUP_BUNDLE_BYTES } from '../base/limits/backup.ts';
-import type { LogEntry } from '../substrate/log/api.ts';
+import type { LogEntry } from '../substrate/wal/api.ts';
 import { bundleSegments, isBundled, SegmentFiles } from './bundles.ts';
 import {
   type CapturedMetadata,

@@ -6,8 +6,8 @@
  *   bytes   the metadata snapshot, in the format of the metadata log
  */
 import { type CatalogState, catalogModel, storedObjects } from '../catalog/api.ts';
-import type { LogEntry } from '../substrate/log/api.ts';
 import { encodeSnapshot, replayMetadata } from '../substrate/metadata/api.ts';
+import type { LogEntry } from '../substrate/wal/api.ts';
 import type { TileObject } from '../tiles/api.ts';
 import { pack, unpack } from './envelope.ts';
 import type { CheckpointName } from './layout.ts';
@@ -50,6 +50,7 @@ export interface Checkpoint extends CheckpointName {
   readonly retentionMs: number | undefined;
 }
 
+// @format backup-checkpoint
 interface StoredHeader {
   readonly chain: string;
   readonly atMs: number;

@@ -9,14 +9,14 @@ import { afterEach, expect, it } from 'vitest';
 import { shareCatalog } from '../../test/support/new-catalog.ts';
 import { seededRandom } from '../../test/support/seeded-random.ts';
 import { testSeed } from '../../test/support/test-seed.ts';
-import { known } from '../base/assert.ts';
+import { assertDefined } from '../base/assert.ts';
 import type { LogIndex } from '../base/brand.ts';
 import { BACKUP_INTERVAL_MS } from '../base/limits/backup.ts';
 import { nodeDisk } from '../host/node-disk.ts';
 import type { Timers } from '../host/timers.ts';
-import { InMemoryLogs, type Log, type LogEntry } from '../substrate/log/api.ts';
 import { guardOwnLog } from '../substrate/metadata/api.ts';
-import { FolderObjects, InMemoryObjects } from '../substrate/objects/api.ts';
+import { InMemoryObjects, ReadOnlyDirectoryObjects } from '../substrate/objects/api.ts';
+import { InMemoryLogs, type Log, type LogEntry } from '../substrate/wal/api.ts';
 import {
   Archiver,
   ClusterIndex,
@@ -38,7 +38,7 @@ const MINUTE = 60_000;
 const random = seededRandom(testSeed);
 const root = mkdtempSync(join(tmpdir(), 'tessera-shared-'));
 const place = { kind: 'folder', folder: `${root}/target`, passphrase: undefined } as const;
-const files = new FolderObjects(nodeDisk, place.folder);
+const files = new ReadOnlyDirectoryObjects(nodeDisk, place.folder);
 const close = async (): Promise<void> => {};
 const noObjects = { fetch: async () => false, onCopied: () => {}, onLost: () => {} };
 const UNCHANGING = {
@@ -90,7 +90,7 @@ class Cluster {
   async write(): Promise<void> {
     this.nowMs += 1 + random.integer(20 * MINUTE);
     for (let count = random.integer(4); count > 0; count--) {
-      const log = known(this.logs.get(SHARDS[random.integer(SHARDS.length)]!), 'a log');
+      const log = assertDefined(this.logs.get(SHARDS[random.integer(SHARDS.length)]!), 'a log');
       await log.append(Buffer.from(`${this.#rows++}`));
     }
     this.counts.push({ atMs: this.nowMs, rows: this.#rows });
@@ -126,7 +126,7 @@ class Cluster {
     const readLog = (log: string, from: number): AsyncIterable<LogEntry> =>
       log === METADATA
         ? this.#metadata.records(from as LogIndex)
-        : known(this.logs.get(log), log).read(from as LogIndex);
+        : assertDefined(this.logs.get(log), log).read(from as LogIndex);
     const ends = async () =>
       new Map([
         ...[...this.logs].map(([log, { durable }]) => [log, durable] as const),
@@ -176,7 +176,7 @@ class Cluster {
 /** Returns the numbers of the rows that the newest restore point up to this time has. */
 async function rowsAt(atMs: number): Promise<readonly number[]> {
   const [candidate] = candidatesAt(await listTimelines(files), atMs);
-  const point = await restorePointOf(files, known(candidate, 'a restore point'));
+  const point = await restorePointOf(files, assertDefined(candidate, 'a restore point'));
   const rows: number[] = [];
   const append = async (entry: Uint8Array) => rows.push(Number(Buffer.from(entry))) as LogIndex;
   await restoreLogs({ files, point, metadataLog: METADATA }, async (_, first) => {

@@ -4,8 +4,8 @@
  * then the segments after it.
  */
 import { BACKUP_PROGRESS_SEGMENTS } from '../base/limits/backup.ts';
-import type { LogEntry } from '../substrate/log/api.ts';
 import type { Objects } from '../substrate/objects/api.ts';
+import type { LogEntry } from '../substrate/wal/api.ts';
 import { listKeys, readSegments } from './chains.ts';
 import { ifDamaged } from './errors.ts';
 import { progressKey, progressOf } from './layout.ts';

@@ -30,6 +30,7 @@ interface Contents {
   readonly bytes: Uint8Array;
 }
 
+// @format backup-envelope
 interface Envelope {
   readonly tessera: string;
   readonly v: number;

@@ -1,5 +1,5 @@
 /** The errors of this directory. Their messages are complete explanations for the operator. */
-import { ServiceUnfit } from '../base/service-unfit.ts';
+import { UnusableDependency } from '../base/unusable-dependency.ts';
 
 /** A file of a backup is missing or damaged, or was written by a newer release. */
 export class BackupDamaged extends Error {
@@ -10,7 +10,7 @@ export class BackupDamaged extends Error {
  * The repository must not be used with these settings: it belongs to another database, or needs
  * another passphrase. Retrying does not help.
  */
-export class RepositoryMismatch extends ServiceUnfit {
+export class RepositoryMismatch extends UnusableDependency {
   override readonly name = 'RepositoryMismatch';
 }
 

@@ -6,7 +6,7 @@ import { dirname, join } from 'node:path';
 import { afterEach, expect, it } from 'vitest';
 import { seededRandom } from '../../test/support/seeded-random.ts';
 import { testSeed } from '../../test/support/test-seed.ts';
-import { known } from '../base/assert.ts';
+import { assertDefined } from '../base/assert.ts';
 import { nodeDisk } from '../host/node-disk.ts';
 import { systemTimers } from '../host/timers.ts';
 import { FileCopies, filesAt, removeListings } from './file-copies.ts';
@@ -55,7 +55,7 @@ it(`has the files of each kept time, and nothing else (seed ${testSeed})`, async
     const found = await filesAt(target.objects, timeline, state.atMs);
     const texts = found.map(async ({ path, copy }) => {
       used.add(`objects/${copy}`);
-      const bytes = known(await target.objects.get(`objects/${copy}`), copy);
+      const bytes = assertDefined(await target.objects.get(`objects/${copy}`), copy);
       return [path, Buffer.from(bytes).toString()] as const;
     });
     expect(new Map(await Promise.all(texts))).toEqual(state.files);

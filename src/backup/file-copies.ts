@@ -24,6 +24,7 @@ import { ifDamaged } from './errors.ts';
 import { BUCKET_FILES, listingKey, listingsOf, objectKey } from './layout.ts';
 import type { Repository } from './repository.ts';
 
+// @format backup-listing
 /** An entry of a listing, as it is stored. */
 export interface CopiedFile {
   /** The path below the directory of the buckets. */

@@ -6,7 +6,13 @@
  *   backup/origin.json   exists in a restored copy, and takes precedence
  */
 import { assert } from '../base/assert.ts';
-import { type Disk, ifMissing, makeDurableFolder, readWhole, replaceWhole } from '../host/disk.ts';
+import {
+  type Disk,
+  ifMissing,
+  makeDurableDirectory,
+  readWhole,
+  replaceWhole,
+} from '../host/disk.ts';
 import type { Random } from '../host/random.ts';
 import type { Objects } from '../substrate/objects/api.ts';
 import { BackupDamaged } from './errors.ts';
@@ -18,6 +24,7 @@ export interface TimelinePoint {
   readonly atMs: number;
 }
 
+// @format backup-identity
 export interface Identity {
   /** The same in all copies that descend from one original. */
   readonly database: string;
@@ -47,7 +54,7 @@ const ORIGIN_FILE = 'backup/origin.json';
 /** Only the process that holds the directory's lock may write. */
 export function directoryIdentity(disk: Disk, dataDir: string): IdentityStore {
   const replace = async (name: string, bytes: Uint8Array): Promise<void> => {
-    await makeDurableFolder(disk, `${dataDir}/backup`, dataDir);
+    await makeDurableDirectory(disk, `${dataDir}/backup`, dataDir);
     await replaceWhole(disk, `${dataDir}/${name}`, bytes);
   };
   const get = (name: string) => readWhole(disk, `${dataDir}/${name}`).catch(ifMissing);

@@ -20,6 +20,7 @@ import { decrypt, encrypt, KEY_BYTES, type Keyring } from './cipher.ts';
 import { BackupDamaged, RepositoryMismatch } from './errors.ts';
 import { MANIFEST, MANIFEST_COPY, MANIFEST_PREFIX } from './layout.ts';
 
+// @format backup-manifest
 export interface Manifest {
   /** Differs whenever a repository is created, even for the same database in the same place. */
   readonly id: string;
@@ -40,6 +41,7 @@ interface Encryption {
   readonly keyring: string;
 }
 
+// @format backup-keyring
 interface StoredKeyring {
   readonly dataKey?: string | undefined;
   readonly previousKeys: readonly string[];

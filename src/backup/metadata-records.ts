@@ -1,7 +1,7 @@
 /** What the backup has to know about the records of the metadata log. */
 import { type CatalogRecord, catalogModel } from '../catalog/api.ts';
-import type { LogEntry } from '../substrate/log/api.ts';
 import { parseRecord } from '../substrate/metadata/api.ts';
+import type { LogEntry } from '../substrate/wal/api.ts';
 import { tileObjectFromJson } from '../tiles/api.ts';
 import type { CopiedObject } from './checkpoint.ts';
 

@@ -3,8 +3,8 @@
  * a restored copy gets its first change, and forks it when another server turns out to write to it.
  */
 import type { Random } from '../host/random.ts';
-import { LogTrimmed } from '../substrate/log/api.ts';
 import type { Objects } from '../substrate/objects/api.ts';
+import { LogTrimmed } from '../substrate/wal/api.ts';
 import type { ArchiveSource } from './chain-writer.ts';
 import type { Identity, IdentityStore } from './identity.ts';
 import { newId } from './layout.ts';

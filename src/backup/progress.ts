@@ -42,6 +42,7 @@ export interface ProgressStore {
   flush(): Promise<void>;
 }
 
+// @format backup-progress
 interface StoredProgress {
   readonly v: number;
   readonly chain: string;
@@ -63,7 +64,7 @@ export function localProgress(disk: Disk, directory: string): ProgressStore {
     read: () => readLocalProgress(disk, directory),
     write: (_, progress) => replaceWhole(disk, pathIn(directory), encodeProgress(progress)),
     async forget() {
-      if (await removeIfThere(disk, pathIn(directory))) await disk.syncFolder(directory);
+      if (await removeIfThere(disk, pathIn(directory))) await disk.syncDirectory(directory);
     },
     flush: () => Promise.resolve(),
   };

@@ -2,7 +2,7 @@
  * The interface through which the archiver learns which log entries there are, and when they became
  * durable. A single server implements it in timestamp-index.ts, and a cluster in cluster-index.ts.
  */
-import type { LogEntry } from '../substrate/log/api.ts';
+import type { LogEntry } from '../substrate/wal/api.ts';
 
 /** States that all entries of a log below `durable` had become durable at a certain time. */
 export interface Advance {

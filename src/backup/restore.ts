@@ -13,8 +13,8 @@ import { type CatalogState, storedObjects, type TableEntry } from '../catalog/ap
 import type { Disk } from '../host/disk.ts';
 import type { Random } from '../host/random.ts';
 import { MalformedEntry, readEntrySize } from '../memory/api.ts';
-import type { Log, LogEntry } from '../substrate/log/api.ts';
 import type { StoredObjects } from '../substrate/objects/api.ts';
+import type { Log, LogEntry } from '../substrate/wal/api.ts';
 import { generationsOf } from '../tiles/api.ts';
 import { type RestorePoint, readSegments } from './chains.ts';
 import { catalogAt } from './checkpoint.ts';

@@ -10,7 +10,7 @@
  */
 import type { LogIndex } from '../base/brand.ts';
 import { BACKUP_SEGMENT_ADVANCES_MAX, BACKUP_SEGMENT_BYTES } from '../base/limits/backup.ts';
-import type { LogEntry } from '../substrate/log/api.ts';
+import type { LogEntry } from '../substrate/wal/api.ts';
 import { pack, unpack } from './envelope.ts';
 import type { Advance, IndexPosition } from './restore-point-index.ts';
 
@@ -29,6 +29,7 @@ type StoredAdvance = readonly [
   isPartial?: 1,
 ];
 
+// @format backup-segment
 interface StoredHeader {
   readonly after: { readonly file: string; readonly offset: number };
   readonly logs: Readonly<Record<string, { readonly first: number; readonly lengths: number[] }>>;

@@ -3,8 +3,8 @@
  * timeline with a single restore point, so it never expires.
  */
 import type { Random } from '../host/random.ts';
-import type { LogEntry } from '../substrate/log/api.ts';
 import type { Objects } from '../substrate/objects/api.ts';
+import type { LogEntry } from '../substrate/wal/api.ts';
 import { listKeys } from './chains.ts';
 import { type CapturedMetadata, encodeCheckpoint, type LogRange } from './checkpoint.ts';
 import { BackupDamaged } from './errors.ts';

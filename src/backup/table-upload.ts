@@ -1,6 +1,6 @@
 /**
  * Sends a table of a backup to a running server: its definition, and its objects byte for byte.
- * The server's side is in wire/operations/table-restore.ts. The table must have no rows in a log.
+ * The server's side is in api/timestream/operations/table-restore.ts. The table must have no rows in a log.
  */
 import type { TileId } from '../base/brand.ts';
 import { forEachLimited } from '../base/for-each-limited.ts';

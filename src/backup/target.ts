@@ -2,16 +2,16 @@
  * The target of a backup, which is a directory or a prefix in a bucket. This file knows nothing of
  * the contents; repository.ts adds identity and encryption.
  */
-import { ServiceUnfit } from '../base/service-unfit.ts';
-import type { BackupPlace } from '../host/config/backup-config.ts';
+import { UnusableDependency } from '../base/unusable-dependency.ts';
+import type { BackupLocation } from '../host/config/backup-config.ts';
 import { copyWhole, type Disk, isMissing } from '../host/disk.ts';
 import type { Random } from '../host/random.ts';
 import type { Timers } from '../host/timers.ts';
 import {
   DirectoryObjects,
-  FolderObjects,
   type Objects,
   openS3Objects,
+  ReadOnlyDirectoryObjects,
   type ReplaceableObjects,
 } from '../substrate/objects/api.ts';
 
@@ -37,7 +37,7 @@ interface TargetDeps {
 }
 
 export async function openTarget(
-  place: BackupPlace,
+  place: BackupLocation,
   deps: TargetDeps,
 ): Promise<Target<ReplaceableObjects>> {
   if (place.kind === 'folder') {
@@ -49,7 +49,7 @@ export async function openTarget(
 }
 
 /** Opens a target without changing it, so that it needs no permission to write. */
-export async function readTarget(place: BackupPlace, deps: TargetDeps): Promise<ReadOnlyTarget> {
+export async function readTarget(place: BackupLocation, deps: TargetDeps): Promise<ReadOnlyTarget> {
   if (place.kind === 'folder') {
     return { objects: directoryFiles(deps.disk, place.folder), close: () => {} };
   }
@@ -64,7 +64,7 @@ export async function readTarget(place: BackupPlace, deps: TargetDeps): Promise<
 }
 
 function directoryFiles(disk: Disk, directory: string): BackupFiles {
-  const objects = new FolderObjects(disk, directory);
+  const objects = new ReadOnlyDirectoryObjects(disk, directory);
   return {
     get: (key) => objects.get(key),
     async getFile(key, path) {
@@ -88,5 +88,5 @@ function explain(key: string, cause: Error): never {
       ? 'it is in an archive storage class; restore it in the bucket first, and exclude the ' +
         "backup from the bucket's lifecycle rules"
       : `${cause.name}: ${cause.message}`;
-  throw new ServiceUnfit(`${key} cannot be read: ${reason}`, { cause });
+  throw new UnusableDependency(`${key} cannot be read: ${reason}`, { cause });
 }

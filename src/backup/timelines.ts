@@ -19,6 +19,7 @@ import {
   timelineOf,
 } from './layout.ts';
 
+// @format backup-timeline
 /** What a timeline records about itself. This is also the stored form. */
 export interface TimelineOrigin {
   readonly database: string;

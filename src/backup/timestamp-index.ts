@@ -35,7 +35,7 @@ import {
   type LogFlush,
   type LogObserver,
   type LogRecovery,
-} from '../substrate/log/api.ts';
+} from '../substrate/wal/api.ts';
 import type { IndexedAdvance, IndexPosition, RestorePointIndex } from './restore-point-index.ts';
 
 export interface TimestampIndexOptions {

@@ -12,8 +12,8 @@ import {
 import type { Clock } from '../host/clock.ts';
 import type { Timers } from '../host/timers.ts';
 import type { Bus } from '../substrate/bus/api.ts';
-import type { LogFlush } from '../substrate/log/api.ts';
 import type { ServersState } from '../substrate/nats/api.ts';
+import type { LogFlush } from '../substrate/wal/api.ts';
 import type { BackupStatus } from './status.ts';
 
 const ROLE = 'backup';
@@ -32,6 +32,7 @@ export interface BackupWatermarkOptions {
   readonly natsState: () => ServersState;
 }
 
+// @format backup-heartbeat
 /** The heartbeat as it is sent. Members of version 0.3.0 send neither `error` nor `timeline`. */
 interface Heartbeat {
   readonly wanted: readonly (readonly [string, number])[] | undefined;

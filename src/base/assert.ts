@@ -17,7 +17,7 @@ export function assertNever(value: never, what = 'value'): never {
 }
 
 /** Returns the value, which must be defined. */
-export function known<T>(value: T | undefined | null, what: string): T {
+export function assertDefined<T>(value: T | undefined | null, what: string): T {
   if (value === undefined || value === null) throw new AssertionError(`${what} is missing`);
   return value;
 }

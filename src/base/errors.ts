@@ -4,7 +4,7 @@
  * There are two kinds of failure, and only two:
  *
  *   ServiceError     a mistake of the caller, or a condition outside the program. It is thrown in
- *                    any folder, and wire/respond.ts turns it into an AWS error body and status.
+ *                    any folder, and http/respond.ts turns it into an AWS error body and status.
  *   AssertionError   a bug in Tessera (base/assert.ts). It is not caught: the process logs it and
  *                    exits.
  *

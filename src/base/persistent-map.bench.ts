@@ -28,8 +28,16 @@ const MAPS: Readonly<Record<string, Make>> = {
 };
 
 const DIMENSIONS = [
-  ...['region', 'datacenter', 'rack', 'os', 'arch', 'team', 'service', 'service_version'],
-  ...['service_environment', 'hostname'],
+  'region',
+  'datacenter',
+  'rack',
+  'os',
+  'arch',
+  'team',
+  'service',
+  'service_version',
+  'service_environment',
+  'hostname',
 ];
 
 function compare<K extends string | number>(what: string, keys: readonly K[]): void {

@@ -45,9 +45,19 @@ describe('schedules', () => {
   });
 
   test.each([
-    ...['rate(5 minute)', 'rate(0 minutes)', 'rate(30 seconds)', 'rate(1.5 hours)'],
-    ...['cron(0 12 * * *)', 'cron(60 * * * ? *)', 'cron(* * ? * ? *)', 'cron(0 0 1 * MON *)'],
-    ...['cron(0/0 * * * ? *)', 'cron(0 5-3 * * ? *)', 'cron(0 0 ? * 8 *)', 'every day', ''],
+    'rate(5 minute)',
+    'rate(0 minutes)',
+    'rate(30 seconds)',
+    'rate(1.5 hours)',
+    'cron(0 12 * * *)',
+    'cron(60 * * * ? *)',
+    'cron(* * ? * ? *)',
+    'cron(0 0 1 * MON *)',
+    'cron(0/0 * * * ? *)',
+    'cron(0 5-3 * * ? *)',
+    'cron(0 0 ? * 8 *)',
+    'every day',
+    '',
   ])('%j is none', (expression) => {
     expect(parseSchedule(expression)).toBeUndefined();
   });

@@ -55,7 +55,7 @@ export const INITIAL_ACCOUNT_SETTINGS: AccountSettings = {
  * How many statements of the account may run at once in the query workers, and how many workers may
  * read for one. An account that has not lowered MaxQueryTCU may use them all.
  */
-export function queryPlacesOf({ maxQueryTcu }: AccountSettings): number {
+export function queryConcurrencyOf({ maxQueryTcu }: AccountSettings): number {
   const isLowered = maxQueryTcu < QUERY_TCU_DEFAULT;
   return isLowered ? maxQueryTcu / QUERY_TCU_STEP : Number.POSITIVE_INFINITY;
 }

@@ -78,7 +78,9 @@ describe('accounts', () => {
     const own = { v: 1, kmsKeyArn: 'k', tags: [], atMs: 1 } as const;
     await metadata.change(({ next: { database: id } }) => ({
       ...own,
-      ...{ kind: 'database-created', id, name: 'iot' },
+      kind: 'database-created',
+      id,
+      name: 'iot',
     }));
     await catalog.settleAccounts([ACCOUNT]);
     await catalog.settleAccounts([ACCOUNT, OTHER]);

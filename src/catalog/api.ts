@@ -10,7 +10,7 @@ export {
   type AccountSettings,
   type AccountSettingsUpdate,
   type Notification,
-  queryPlacesOf,
+  queryConcurrencyOf,
 } from './account-settings.ts';
 export { type ArnScope, databaseArn, resourceArn, scheduledQueryArn, tableArn } from './arn.ts';
 export type {
@@ -21,10 +21,10 @@ export type {
   CreateBatchLoad,
   CsvConfiguration,
   LoadAttribute,
-  LoadFault,
+  LoadError,
   LoadMapping,
   LoadModel,
-  LoadPlace,
+  LoadPosition,
   LoadProgress,
 } from './batch-load.ts';
 export type {
@@ -50,9 +50,9 @@ export type {
 export { catalogModel } from './catalog-model.ts';
 export { type AccountState, type CatalogState, onlyTables } from './catalog-state.ts';
 export {
-  attributeNameFault,
-  dimensionNameFault,
-  measureNameFault,
+  attributeNameError,
+  dimensionNameError,
+  measureNameError,
   utf8Length,
 } from './column-names.ts';
 export { decideAlterTable } from './decide-alter-table.ts';
@@ -68,7 +68,7 @@ export type {
   Tags,
 } from './entries.ts';
 export { type Erasure, type ErasureParty, erasureOf } from './erasures.ts';
-export { joinedFaults, joinedLines } from './fold-batch-loads.ts';
+export { joinedErrors, joinedLines } from './fold-batch-loads.ts';
 export { type CatalogOptions, createCatalog } from './folded-catalog.ts';
 export { missingTable } from './missing.ts';
 export type { ReadSet } from './read-set.ts';
@@ -92,7 +92,7 @@ export type {
   ScheduledRun,
   ScheduledTarget,
 } from './scheduled-query.ts';
-export type { ExtendOutcome, SchemaFault } from './schema-additions.ts';
+export type { ExtendOutcome, SchemaError } from './schema-additions.ts';
 export { type RecordShape, SchemaDraft } from './schema-draft.ts';
 export { storedObjects } from './stored-objects.ts';
 export {

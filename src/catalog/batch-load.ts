@@ -98,7 +98,7 @@ export interface LoadProgress {
 }
 
 /** How far a task has come: everything before this place is stored, or counted as a failure. */
-export interface LoadPlace {
+export interface LoadPosition {
   readonly key: string;
   readonly etag: string;
   /** Bytes of the file, as UTF-8, that have been read, and the lines in them. */
@@ -107,7 +107,7 @@ export interface LoadPlace {
 }
 
 /** A reason for which something was not loaded. */
-export interface LoadFault {
+export interface LoadError {
   /** The key of the file; absent where the reason concerns the whole task. */
   readonly file?: string;
   readonly reason: string;
@@ -129,9 +129,9 @@ export interface BatchLoadEntry {
   readonly status: BatchLoadStatus;
   readonly progress: LoadProgress;
   /** Absent before the first file. */
-  readonly place?: LoadPlace;
+  readonly place?: LoadPosition;
   /** What the report will tell. It is forgotten when the task has ended. */
-  readonly faults: readonly LoadFault[];
+  readonly faults: readonly LoadError[];
   readonly message?: string;
   /** Only for a task that has stopped. */
   readonly resumableUntilMs?: number;

@@ -1,5 +1,5 @@
 /** Translates a record into the change that stores, caches and tasks are told about. */
-import { assertNever, known } from '../base/assert.ts';
+import { assertDefined, assertNever } from '../base/assert.ts';
 import type { GenerationId, TableId, TileId } from '../base/brand.ts';
 import { generationsOf, storedIn, type Tile, tileObjectFromJson, withBase } from '../tiles/api.ts';
 import type { CatalogChange, TileChanges } from './catalog.ts';
@@ -95,7 +95,7 @@ function lostTiles(tiles: readonly Tile[]): TileChanges {
 }
 
 function tilesChanged(before: CatalogState, record: TileRecord): TileChanges {
-  const tileBefore = (id: TileId): Tile => known(before.tiles.tile(id), `tile ${id}`);
+  const tileBefore = (id: TileId): Tile => assertDefined(before.tiles.tile(id), `tile ${id}`);
   switch (record.kind) {
     case 'generation-opened': {
       const { table, active } = tileBefore(record.tile);

@@ -22,7 +22,7 @@ import { type TileIndexJson, tileIndexFromJson, tileIndexToJson } from '../tiles
 import type { AccountSettings } from './account-settings.ts';
 import type { BatchLoadEntry } from './batch-load.ts';
 import {
-  type AccountPart,
+  type AccountEntry,
   type CatalogState,
   EMPTY_ACCOUNT,
   EMPTY_CATALOG,
@@ -57,6 +57,7 @@ interface AccountJson {
   readonly users?: readonly UserEntry[];
 }
 
+// @format metadata-snapshot
 interface CatalogJson extends AccountJson {
   readonly tables: readonly TableJson[];
   readonly tiles: TileIndexJson;
@@ -145,7 +146,7 @@ function toJson(state: CatalogState): CatalogJson {
   };
 }
 
-function accountToJson(part: AccountPart): AccountJson {
+function accountToJson(part: AccountEntry): AccountJson {
   return {
     databases: [...part.databases.values()].map(({ tables: _, tags, ...database }) => ({
       ...database,
@@ -180,7 +181,7 @@ function fromJson(json: CatalogJson): CatalogState {
     else others.push(table);
   }
   const accounts = [[OWN_ACCOUNT, json] as const, ...(json.accounts ?? [])].map(
-    ([key, part]): [AccountKey, AccountPart] => [
+    ([key, part]): [AccountKey, AccountEntry] => [
       key,
       accountFromJson(part, (database) => tablesOf.get(`${key}/${database}`) ?? []),
     ],
@@ -210,7 +211,7 @@ function erasuresOf(changes: CatalogState['changes']): readonly Erasure[] {
 function accountFromJson(
   json: AccountJson,
   tablesOf: (database: string) => readonly TableEntry[],
-): AccountPart {
+): AccountEntry {
   const databases = json.databases.map((database): [string, DatabaseEntry] => {
     const tables = tablesOf(database.name).map(({ name, id }): [string, TableId] => [name, id]);
     const entry = { ...database, tags: new Map(database.tags), tables: PersistentMap.of(tables) };

@@ -49,22 +49,32 @@ const definition = {
   errorReportConfiguration: { s3Configuration: { bucketName: 'b' } },
 };
 const RUN = {
-  ...{ invocationMs: atMs + 300_000, triggerMs: atMs + 300_001 },
+  invocationMs: atMs + 300_000,
+  triggerMs: atMs + 300_001,
   executionStats: {
-    ...{ executionTimeInMillis: 1, cumulativeBytesScanned: 2 },
-    ...{ recordsIngested: 3, queryResultRows: 4 },
+    executionTimeInMillis: 1,
+    cumulativeBytesScanned: 2,
+    recordsIngested: 3,
+    queryResultRows: 4,
   },
 };
 
 const load = {
   dataSourceConfiguration: {
-    ...{ dataSourceS3Configuration: { bucketName: 'b' }, dataFormat: 'CSV' as const },
+    dataSourceS3Configuration: { bucketName: 'b' },
+    dataFormat: 'CSV' as const,
   },
-  ...{ dataModelConfiguration: {}, reportConfiguration: {}, recordVersion: '1' },
+  dataModelConfiguration: {},
+  reportConfiguration: {},
+  recordVersion: '1',
 };
 const PROGRESS = {
-  ...{ recordsProcessed: 3, recordsIngested: 1, parseFailures: 1, recordIngestionFailures: 1 },
-  ...{ fileFailures: 0, bytesMetered: 9 },
+  recordsProcessed: 3,
+  recordsIngested: 1,
+  parseFailures: 1,
+  recordIngestionFailures: 1,
+  fileFailures: 0,
+  bytesMetered: 9,
 };
 
 /** `whole` is the state of all accounts. */
@@ -228,7 +238,8 @@ const request: fc.Arbitrary<Ask> = fc.oneof(
         const step = { progress: PROGRESS, faults, place, resumableUntilMs: atMs + 1 };
         const ended = { status: 'FAILED' as const, progress: PROGRESS, faults: [], message: 'm' };
         return decideBatchLoadStep(state, id, {
-          ...{ step: what === 'end' ? ended : { ...step, status }, atMs },
+          step: what === 'end' ? ended : { ...step, status },
+          atMs,
         });
       },
   ),

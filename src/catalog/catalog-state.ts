@@ -1,7 +1,7 @@
 /**
  * The catalog's state, which fold-catalog.ts makes from records. It is immutable.
  *
- *     accounts  ── key ──► AccountPart { databases: name ► DatabaseEntry { tables: name ► id } }
+ *     accounts  ── key ──► AccountEntry { databases: name ► DatabaseEntry { tables: name ► id } }
  *     tables    ── id ───► TableEntry
  *     tiles     ── id ───► TileIndex, changed together with its table by the same record
  *
@@ -12,7 +12,7 @@
  * table.
  */
 
-import { known } from '../base/assert.ts';
+import { assertDefined } from '../base/assert.ts';
 import type { DatabaseId, ShardId, TableId, TileId } from '../base/brand.ts';
 import { PersistentMap } from '../base/persistent-map.ts';
 import { TileIndex } from '../tiles/api.ts';
@@ -44,7 +44,7 @@ interface SharedState {
 }
 
 /** What belongs to one account. */
-export interface AccountPart {
+export interface AccountEntry {
   readonly databases: PersistentMap<string, DatabaseEntry>;
   readonly databaseNames: PersistentMap<DatabaseId, string>;
   /** Scheduled queries by id. */
@@ -58,7 +58,7 @@ export interface AccountPart {
 
 export interface CatalogState extends SharedState {
   /** Accounts of which nothing is known have no entry. */
-  readonly accounts: PersistentMap<AccountKey, AccountPart>;
+  readonly accounts: PersistentMap<AccountKey, AccountEntry>;
   /** Whether databases were made since accounts have databases of their own. */
   readonly areSeparate: boolean;
   /** Statements that have changed rows lately, so that none is carried out twice. */
@@ -80,11 +80,11 @@ export interface RowsChangeDone {
 }
 
 /** The catalog as one account sees it. */
-export interface AccountState extends SharedState, AccountPart {
+export interface AccountState extends SharedState, AccountEntry {
   readonly account: AccountKey;
 }
 
-export const EMPTY_ACCOUNT: AccountPart = {
+export const EMPTY_ACCOUNT: AccountEntry = {
   databases: PersistentMap.empty(),
   databaseNames: PersistentMap.empty(),
   scheduledQueries: PersistentMap.empty(),
@@ -135,12 +135,12 @@ export function onlyTables(state: CatalogState, tables: readonly TableEntry[]): 
 }
 
 export function databaseOf(state: AccountState, id: DatabaseId): DatabaseEntry {
-  const name = known(state.databaseNames.get(id), `database ${id}`);
-  return known(state.databases.get(name), `database ${name}`);
+  const name = assertDefined(state.databaseNames.get(id), `database ${id}`);
+  return assertDefined(state.databases.get(name), `database ${name}`);
 }
 
 export function tableOf(state: Pick<SharedState, 'tables'>, id: TableId): TableEntry {
-  return known(state.tables.get(id), `table ${id}`);
+  return assertDefined(state.tables.get(id), `table ${id}`);
 }
 
 /** The table with this name, if there is one. */

@@ -14,7 +14,7 @@ const RESERVED_PREFIXES = ['ts_', 'measure_value', 'measure_name'] as const;
 // biome-ignore lint/suspicious/noControlCharactersInRegex: the expression refuses these characters
 const UNQUOTABLE = /["\u0000-\u001f\u2028\u2029]/;
 
-export function dimensionNameFault(name: string): string | undefined {
+export function dimensionNameError(name: string): string | undefined {
   if (UNQUOTABLE.test(name)) {
     return (
       `The dimension name '${name}' is invalid. ` +
@@ -24,12 +24,12 @@ export function dimensionNameFault(name: string): string | undefined {
   return nameFault('dimension', name, DIMENSION_NAME_BYTES_MAX);
 }
 
-export function measureNameFault(name: string): string | undefined {
+export function measureNameError(name: string): string | undefined {
   return nameFault('measure', name, MEASURE_NAME_BYTES_MAX);
 }
 
 /** Checks the name of a value of a multi-measure record, which becomes a column. */
-export function attributeNameFault(name: string): string | undefined {
+export function attributeNameError(name: string): string | undefined {
   return nameFault('multi-measure attribute', name, MEASURE_NAME_BYTES_MAX);
 }
 

@@ -7,7 +7,7 @@ import { ServiceError, validation } from '../base/errors.ts';
 import { COMMENT_CHARS_MAX, FORMER_NAMES_MAX } from '../base/limits/catalog.ts';
 import type { AlterTable } from './catalog.ts';
 import { type AccountState, findTable } from './catalog-state.ts';
-import { attributeNameFault, dimensionNameFault } from './column-names.ts';
+import { attributeNameError, dimensionNameError } from './column-names.ts';
 import { checkName } from './decide-database.ts';
 import { decideUndeleteTable, existingTable, requireTable } from './decide-table.ts';
 import type { Decision } from './decision.ts';
@@ -77,7 +77,7 @@ function checkedColumnName(
     return validation(`Column '${name}' has the same name in all tables, and cannot be renamed`);
   }
   if (to === name) return undefined;
-  const fault = kind === 'dimension' ? dimensionNameFault(to) : attributeNameFault(to);
+  const fault = kind === 'dimension' ? dimensionNameError(to) : attributeNameError(to);
   if (fault !== undefined) return validation(fault);
   if (schema.column(to) !== undefined) {
     const advice =

@@ -58,7 +58,11 @@ export function decideCreateBatchLoad(
   const over = tasks.filter(isOver).sort((a, b) => a.updatedMs - b.updatedMs);
   const surplus = Math.max(0, tasks.length + 1 - BATCH_LOADS_KEPT_MAX);
   return {
-    ...{ v: 1, kind: 'batch-load-created', id: made.id, definition, model },
+    v: 1,
+    kind: 'batch-load-created',
+    id: made.id,
+    definition,
+    model,
     ...(clientToken !== undefined && { clientToken }),
     ...(creator !== undefined && { creator }),
     forgotten: over.slice(0, surplus).map(({ id }) => id),

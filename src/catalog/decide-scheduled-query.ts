@@ -52,7 +52,11 @@ export function decideCreateScheduledQuery(
     );
   }
   return {
-    ...{ v: 1, kind: 'scheduled-query-created', id: `${name}-${made.digits}`, definition, tags },
+    v: 1,
+    kind: 'scheduled-query-created',
+    id: `${name}-${made.digits}`,
+    definition,
+    tags,
     ...(clientToken !== undefined && { clientToken }),
     ...(creator !== undefined && { creator }),
     atMs: made.atMs,

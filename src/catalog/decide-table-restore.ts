@@ -14,7 +14,7 @@ import { STORED_TYPES } from '../base/types.ts';
 import type { StartTableRestore } from './catalog.ts';
 import type { AccountState } from './catalog-state.ts';
 import { utf8Length } from './column-names.ts';
-import { decideCreateTable, takenFault } from './decide-table.ts';
+import { decideCreateTable, takenError } from './decide-table.ts';
 import type { Decision } from './decision.ts';
 import type { TableEntry } from './entries.ts';
 import { changedAccount } from './fold-account.ts';
@@ -59,7 +59,7 @@ export function decideCompleteRestore(state: AccountState, id: TableId): Decisio
   if (table instanceof ServiceError) return table;
   const database = state.databases.get(table.database);
   if (database === undefined) return missingDatabase(table.database);
-  return takenFault(state, database, table.name) ?? { v: 1, kind: 'table-restored', id };
+  return takenError(state, database, table.name) ?? { v: 1, kind: 'table-restored', id };
 }
 
 export function tableInRestore(state: AccountState, id: TableId): TableEntry | ServiceError {

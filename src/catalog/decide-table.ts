@@ -26,7 +26,7 @@ export function decideCreateTable(
   if (fault !== undefined) return fault;
   const database = state.databases.get(request.database);
   if (database === undefined) return missingDatabase(request.database);
-  const taken = takenFault(state, database, name);
+  const taken = takenError(state, database, name);
   if (taken !== undefined) return taken;
   return {
     v: 1,
@@ -52,7 +52,7 @@ export function existingTable({ database, table }: TableName): ServiceError {
 }
 
 /** Why the database cannot get a table of this name. */
-export function takenFault(
+export function takenError(
   state: AccountState,
   database: DatabaseEntry,
   name: string,
@@ -105,7 +105,7 @@ export function decideDeleteTable(
 export function decideUndeleteTable(state: AccountState, name: TableName): Decision {
   const database = state.databases.get(name.database);
   if (database === undefined) return missingDatabase(name.database);
-  const taken = takenFault(state, database, name.table);
+  const taken = takenError(state, database, name.table);
   if (taken !== undefined) return taken;
   const dropped = [...state.tables.values()].filter(
     (table) =>

@@ -1,6 +1,6 @@
 /**
  * Databases and tables as the catalog holds them. They are immutable, with times in milliseconds
- * since the epoch. wire/shapes converts them to the form of the API.
+ * since the epoch. api/timestream/shapes converts them to the form of the API.
  */
 import type { DatabaseId, TableId } from '../base/brand.ts';
 import type { PersistentMap } from '../base/persistent-map.ts';

@@ -1,5 +1,5 @@
 /** Applies records to what belongs to one account: databases, tables, tags and so on. */
-import { assert, assertNever, known } from '../base/assert.ts';
+import { assert, assertDefined, assertNever } from '../base/assert.ts';
 import type { DatabaseId, TableId, TileId } from '../base/brand.ts';
 import { PersistentMap } from '../base/persistent-map.ts';
 import { emptyTree } from '../tiles/api.ts';
@@ -193,14 +193,14 @@ function deleteTable(state: AccountState, id: TableId): AccountState {
 
 /** Takes the table out of the names of its database. */
 function withoutNamed(state: AccountState, { database: of, name }: TableEntry): AccountState {
-  const database = known(state.databases.get(of), `database ${of}`);
+  const database = assertDefined(state.databases.get(of), `database ${of}`);
   return withDatabase(state, { ...database, tables: database.tables.without(name) });
 }
 
 /** Enters the table into the names of its database. */
 function withNamed(state: AccountState, id: TableId): AccountState {
   const { database: of, name } = tableOf(state, id);
-  const database = known(state.databases.get(of), `database ${of}`);
+  const database = assertDefined(state.databases.get(of), `database ${of}`);
   assert(!database.tables.has(name), `table ${of}.${name} exists`);
   return withDatabase(state, { ...database, tables: database.tables.with(name, id) });
 }

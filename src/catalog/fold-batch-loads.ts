@@ -1,7 +1,7 @@
 /** Applies records to the batch load tasks of the catalog. */
-import { assertNever, known } from '../base/assert.ts';
+import { assertDefined, assertNever } from '../base/assert.ts';
 import type { PersistentMap } from '../base/persistent-map.ts';
-import { type BatchLoadEntry, isOver, type LoadFault, type LoadProgress } from './batch-load.ts';
+import { type BatchLoadEntry, isOver, type LoadError, type LoadProgress } from './batch-load.ts';
 import type { BatchLoadRecord } from './records.ts';
 
 /** Batch load tasks by id. */
@@ -23,16 +23,22 @@ export function foldBatchLoads(loads: BatchLoads, record: BatchLoadRecord): Batc
       const { definition, model, clientToken, creator, forgotten, atMs } = record;
       const kept = forgotten.reduce((left, each) => left.without(each), loads);
       return kept.with(id, {
-        ...{ id, definition, model, createdMs: atMs, updatedMs: atMs, status: 'CREATED' },
+        id,
+        definition,
+        model,
+        createdMs: atMs,
+        updatedMs: atMs,
+        status: 'CREATED',
         ...(clientToken !== undefined && { clientToken }),
         ...(creator !== undefined && { creator }),
-        ...{ progress: NO_PROGRESS, faults: [] },
+        progress: NO_PROGRESS,
+        faults: [],
       });
     }
     case 'batch-load-moved': {
       const { message: _, resumableUntilMs: __, ...entry } = batchLoadOf(loads, id);
       const { step, atMs } = record;
-      const faults = isOver(step) ? [] : joinedFaults(entry.faults, step.faults);
+      const faults = isOver(step) ? [] : joinedErrors(entry.faults, step.faults);
       return loads.with(id, { ...entry, ...step, faults, updatedMs: atMs });
     }
     case 'batch-load-forgotten':
@@ -43,14 +49,14 @@ export function foldBatchLoads(loads: BatchLoads, record: BatchLoadRecord): Batc
 }
 
 export function batchLoadOf(loads: BatchLoads, id: string): BatchLoadEntry {
-  return known(loads.get(id), `batch load task ${id}`);
+  return assertDefined(loads.get(id), `batch load task ${id}`);
 }
 
 /** Adds the lines of later faults to earlier ones with the same reason. */
-export function joinedFaults(
-  earlier: readonly LoadFault[],
-  later: readonly LoadFault[],
-): readonly LoadFault[] {
+export function joinedErrors(
+  earlier: readonly LoadError[],
+  later: readonly LoadError[],
+): readonly LoadError[] {
   if (later.length === 0) return earlier;
   const faults = new Map(earlier.map((fault) => [keyOf(fault), fault]));
   for (const fault of later) {
@@ -61,11 +67,11 @@ export function joinedFaults(
   return [...faults.values()];
 }
 
-function keyOf({ file = '', reason }: LoadFault): string {
+function keyOf({ file = '', reason }: LoadError): string {
   return `${reason}\n${file}`;
 }
 
-type Lines = LoadFault['lines'];
+type Lines = LoadError['lines'];
 
 /** Makes one range of those that touch. */
 export function joinedLines(...parts: readonly Lines[]): Lines {

@@ -1,5 +1,5 @@
 /** Applies records to the scheduled queries of the catalog. */
-import { assertNever, known } from '../base/assert.ts';
+import { assertDefined, assertNever } from '../base/assert.ts';
 import { SCHEDULED_FAILURES_KEPT } from '../base/limits/catalog.ts';
 import type { PersistentMap } from '../base/persistent-map.ts';
 import type { ScheduledQueryRan, ScheduledQueryRecord } from './records.ts';
@@ -18,7 +18,12 @@ export function foldScheduledQueries(
     case 'scheduled-query-created': {
       const { definition, clientToken, creator, atMs } = record;
       return queries.with(id, {
-        ...{ id, definition, isEnabled: true, createdMs: atMs, scheduledMs: atMs, failedRuns: [] },
+        id,
+        definition,
+        isEnabled: true,
+        createdMs: atMs,
+        scheduledMs: atMs,
+        failedRuns: [],
         ...(clientToken !== undefined && { clientToken }),
         ...(creator !== undefined && { creator }),
         tags: tagsOf(record.tags),
@@ -43,7 +48,7 @@ export function foldScheduledQueries(
 }
 
 export function scheduledQueryOf(queries: ScheduledQueries, id: string): ScheduledQueryEntry {
-  return known(queries.get(id), `scheduled query ${id}`);
+  return assertDefined(queries.get(id), `scheduled query ${id}`);
 }
 
 function afterRun(

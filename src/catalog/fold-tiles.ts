@@ -1,7 +1,7 @@
 /**
  * Applies records to the tile index. Throws if the result would break an invariant of the index.
  */
-import { assert, assertNever, known } from '../base/assert.ts';
+import { assert, assertDefined, assertNever } from '../base/assert.ts';
 import type { Nanos, TileId } from '../base/brand.ts';
 import { deletedRowsFromJson, type TileIndex, tileObjectFromJson } from '../tiles/api.ts';
 import type { TileRecord, TileSealedRecord } from './records.ts';
@@ -45,7 +45,7 @@ function changed(tiles: TileIndex, record: TileRecord): TileIndex {
       return tiles.withDivided({ tile: record.tile, cuts, above: record.above });
     }
     case 'tiles-merged':
-      return known(tiles.withMerge(record), 'tiles that can be merged');
+      return assertDefined(tiles.withMerge(record), 'tiles that can be merged');
     default:
       return assertNever(record, 'tile record');
   }

@@ -2,7 +2,7 @@
  * Implements the catalog as one account sees it. A change is decided on the account's own state
  * (decide-*.ts), so that no request can name what belongs to another account.
  */
-import { known } from '../base/assert.ts';
+import { assertDefined } from '../base/assert.ts';
 import type { TableId } from '../base/brand.ts';
 import { ServiceError, validation } from '../base/errors.ts';
 import type { Clock } from '../host/clock.ts';
@@ -145,13 +145,13 @@ export class FoldedAccount implements AccountCatalog {
   async createDatabase(request: CreateDatabase): Promise<DatabaseEntry> {
     const made = { kmsKeyArn: this.#keyArn(request), atMs: this.#nowMs };
     const state = await this.#change((state) => decideCreateDatabase(state, request, made));
-    return known(state.databases.get(request.name), 'the new database');
+    return assertDefined(state.databases.get(request.name), 'the new database');
   }
 
   async updateDatabase(request: UpdateDatabase): Promise<DatabaseEntry> {
     const made = { kmsKeyArn: this.#keyArn(request), atMs: this.#nowMs };
     const state = await this.#change((state) => decideUpdateDatabase(state, request.name, made));
-    return known(state.databases.get(request.name), 'the updated database');
+    return assertDefined(state.databases.get(request.name), 'the updated database');
   }
 
   async deleteDatabase(name: string): Promise<void> {
@@ -173,13 +173,13 @@ export class FoldedAccount implements AccountCatalog {
   async createTable(request: CreateTable): Promise<TableEntry> {
     const atMs = this.#nowMs;
     const state = await this.#change((state) => decideCreateTable(state, request, atMs));
-    return known(findTable(state, request), 'the new table');
+    return assertDefined(findTable(state, request), 'the new table');
   }
 
   async updateTable(request: UpdateTable): Promise<TableEntry> {
     const atMs = this.#nowMs;
     const state = await this.#change((state) => decideUpdateTable(state, request, atMs));
-    return known(findTable(state, request), 'the updated table');
+    return assertDefined(findTable(state, request), 'the updated table');
   }
 
   async alterTable(request: AlterTable, refuse?: RefuseChange): Promise<void> {
@@ -207,7 +207,7 @@ export class FoldedAccount implements AccountCatalog {
       id = state.next.table;
       return decideStartRestore(state, request, nowMs);
     });
-    return known(state.tables.get(id), 'the new table');
+    return assertDefined(state.tables.get(id), 'the new table');
   }
 
   async completeTableRestore(id: TableId): Promise<void> {
@@ -231,7 +231,10 @@ export class FoldedAccount implements AccountCatalog {
   async createScheduledQuery(request: CreateScheduledQuery): Promise<ScheduledQueryEntry> {
     const made = { digits: randomHex(systemRandom, 8), atMs: this.#nowMs };
     const state = await this.#change((state) => decideCreateScheduledQuery(state, request, made));
-    return known(findScheduledQuery(state, request.definition.name), 'the new scheduled query');
+    return assertDefined(
+      findScheduledQuery(state, request.definition.name),
+      'the new scheduled query',
+    );
   }
 
   async switchScheduledQuery(id: string, isEnabled: boolean): Promise<void> {
@@ -266,7 +269,7 @@ export class FoldedAccount implements AccountCatalog {
     const id = randomHex(systemRandom, 16).toUpperCase();
     const made = { id, atMs: this.#nowMs };
     const state = await this.#change((state) => decideCreateBatchLoad(state, request, made));
-    return known(state.batchLoads.get(id) ?? findBatchLoad(state, request), 'the new task');
+    return assertDefined(state.batchLoads.get(id) ?? findBatchLoad(state, request), 'the new task');
   }
 
   listBatchLoads(status: BatchLoadStatus | undefined, page: PageRequest): Page<BatchLoadEntry> {

@@ -2,7 +2,7 @@
  * The List operations return names in ascending order, page by page. A token contains the last name
  * of its page, so a page costs one binary search and its own items.
  */
-import { known } from '../base/assert.ts';
+import { assertDefined } from '../base/assert.ts';
 import { validation } from '../base/errors.ts';
 import { hash32 } from '../base/hash.ts';
 import { BATCH_LOADS_PAGE_MAX } from '../base/limits/batch-load.ts';
@@ -26,7 +26,7 @@ export function listDatabases(state: AccountState, page: PageRequest): Page<Data
   const names = state.databases.sortedKeys;
   const from = after === undefined ? 0 : firstAfter(names, after);
   const chosen = names.slice(from, from + max);
-  const items = chosen.map((name) => known(state.databases.get(name), `database ${name}`));
+  const items = chosen.map((name) => assertDefined(state.databases.get(name), `database ${name}`));
   return pageOf(items, from + max < names.length, (last) => encodePageToken(scope, [last.name]));
 }
 
@@ -45,11 +45,14 @@ export function listTables(
   const items: TableEntry[] = [];
   let at = afterDatabase === undefined ? 0 : firstNotBefore(names, afterDatabase);
   for (; at < names.length && items.length <= max; at++) {
-    const { name, tables } = known(state.databases.get(names[at]!), `database ${names[at]}`);
+    const { name, tables } = assertDefined(
+      state.databases.get(names[at]!),
+      `database ${names[at]}`,
+    );
     const continued = name === afterDatabase && afterTable !== undefined;
     const from = continued ? firstAfter(tables.sortedKeys, afterTable) : 0;
     for (const table of tables.sortedKeys.slice(from, from + max + 1 - items.length)) {
-      items.push(tableOf(state, known(tables.get(table), `table ${table}`)));
+      items.push(tableOf(state, assertDefined(tables.get(table), `table ${table}`)));
     }
   }
   return pageOf(items.slice(0, max), items.length > max, (last) =>
@@ -99,7 +102,7 @@ export function listTags(tags: Tags, page: PageRequest, arn: string): Page<Tag> 
   const from = after === undefined ? 0 : firstAfter(keys, after);
   const items = keys
     .slice(from, from + max)
-    .map((key) => ({ key, value: known(tags.get(key), `tag ${key}`) }));
+    .map((key) => ({ key, value: assertDefined(tags.get(key), `tag ${key}`) }));
   return pageOf(items, from + max < keys.length, (last) => encodePageToken(scope, [last.key]));
 }
 

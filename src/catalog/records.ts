@@ -377,6 +377,7 @@ export interface DatabaseGiven extends RecordOf<'database-given'> {
   readonly to: AccountKey;
 }
 
+// @format metadata-record
 export type CatalogRecord =
   | TileRecord
   | AccountRecord

@@ -14,7 +14,7 @@ import {
 import type { MeasureType, StoredType } from '../base/types.ts';
 import type { SchemaAdditions, TableSchema } from './table-schema.ts';
 
-export type SchemaFault =
+export type SchemaError =
   | {
       readonly kind: 'measure-type-conflict';
       readonly name: string;
@@ -39,7 +39,7 @@ export type SchemaFault =
 
 export type ExtendOutcome =
   | { readonly kind: 'extended'; readonly schema: TableSchema }
-  | { readonly kind: 'refused'; readonly fault: SchemaFault }
+  | { readonly kind: 'refused'; readonly fault: SchemaError }
   /** The table was deleted in the meantime. */
   | { readonly kind: 'table-gone' };
 
@@ -73,7 +73,7 @@ function lacksMeasure(schema: TableSchema, measure: SchemaAdditions['measures'][
 export function checkAdditions(
   schema: TableSchema,
   additions: SchemaAdditions,
-): SchemaFault | undefined {
+): SchemaError | undefined {
   const measures = new Map<string, MeasureType>();
   const dimensions = new Set<string>(additions.dimensions);
   for (const { name, type, dimensions: seen } of additions.measures) {
@@ -114,7 +114,7 @@ interface Names {
   readonly dimensionsMax: number;
 }
 
-function checkCounts(schema: TableSchema, names: Names): SchemaFault | undefined {
+function checkCounts(schema: TableSchema, names: Names): SchemaError | undefined {
   const dimensions = count(
     names.dimensions.keys(),
     (name) => schema.dimensionId(name) === undefined,

@@ -11,7 +11,7 @@
  * again.
  */
 import type { MeasureType } from '../base/types.ts';
-import { checkAdditions, missingFrom, type SchemaFault } from './schema-additions.ts';
+import { checkAdditions, missingFrom, type SchemaError } from './schema-additions.ts';
 import type { Attribute, SchemaAdditions, TableSchema } from './table-schema.ts';
 
 /** The names and types of one record that the schema must contain. */
@@ -41,7 +41,7 @@ export class SchemaDraft {
     return this.#schema;
   }
 
-  take(shape: RecordShape): SchemaFault | undefined {
+  take(shape: RecordShape): SchemaError | undefined {
     if (this.#last !== undefined && isSame(shape, this.#last)) return undefined;
     const wanted: SchemaAdditions = {
       measures: [
@@ -77,7 +77,7 @@ export class SchemaDraft {
 }
 
 /** The names of one record differ, but may mean the same column since it was renamed. */
-function repeatedColumn(schema: TableSchema, shape: RecordShape): SchemaFault | undefined {
+function repeatedColumn(schema: TableSchema, shape: RecordShape): SchemaError | undefined {
   const { formerNames } = schema;
   if (formerNames.size === 0) return undefined;
   const names = new Set([...shape.dimensions, ...shape.attributes.map(({ name }) => name)]);

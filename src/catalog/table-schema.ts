@@ -19,7 +19,7 @@
  * A schema is immutable. `extended()` returns a larger one for additions that were checked before
  * (schema-additions.ts). A look-up by name computes one hash.
  */
-import { known } from '../base/assert.ts';
+import { assertDefined } from '../base/assert.ts';
 import { PersistentMap } from '../base/persistent-map.ts';
 import type { MeasureType, StoredType } from '../base/types.ts';
 
@@ -223,15 +223,22 @@ export class TableSchema {
     const id = dimensions.indexOf(name);
     if (id >= 0) {
       return new TableSchema({
-        ...{ ...parts, comments, dimensions: dimensions.with(id, to) },
+        ...parts,
+        comments,
+        dimensions: dimensions.with(id, to),
         dimensionIds: parts.dimensionIds.with(to, id),
-        seriesKeys: new Map(parts.seriesKeys).set(id, known(this.seriesKey(id), 'a dimension')),
+        seriesKeys: new Map(parts.seriesKeys).set(
+          id,
+          assertDefined(this.seriesKey(id), 'a dimension'),
+        ),
       });
     }
     const index = attributes.findIndex((attribute) => attribute.name === name);
-    const attribute = { ...known(attributes[index], `column ${name}`), name: to };
+    const attribute = { ...assertDefined(attributes[index], `column ${name}`), name: to };
     return new TableSchema({
-      ...{ ...parts, comments, attributes: attributes.with(index, attribute) },
+      ...parts,
+      comments,
+      attributes: attributes.with(index, attribute),
       attributeIndexes: parts.attributeIndexes.with(to, index),
     });
   }
@@ -250,7 +257,8 @@ export class TableSchema {
     const place = `${DROPPED}${index}`;
     const names = [...attributeIndexes].filter(([, at]) => at === index).map(([each]) => each);
     return new TableSchema({
-      ...{ ...this.#parts, comments },
+      ...this.#parts,
+      comments,
       attributes: attributes.with(index, { ...attribute, name: place }),
       attributeIndexes: attributeIndexes.withoutAll(names).with(place, index),
     });

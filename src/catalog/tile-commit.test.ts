@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { START_MS } from '../../test/support/new-catalog.ts';
 import { newIngest } from '../../test/support/new-ingest.ts';
-import { known } from '../base/assert.ts';
+import { assertDefined } from '../base/assert.ts';
 import type { Nanos, ShardId } from '../base/brand.ts';
 import { type TileObject, tileObjectToJson } from '../tiles/api.ts';
 import { catalogModel, type ReadSet, readSetOf, type TileRecord } from './api.ts';
@@ -37,9 +37,9 @@ async function newWorld() {
   await catalog.ownShard(SHARD, 'first');
   await write('host');
   const table = world.table().id;
-  const { id: tile } = known(catalog.state.tiles.within(table)[0], 'a tile');
+  const { id: tile } = assertDefined(catalog.state.tiles.within(table)[0], 'a tile');
   await catalog.changeTiles(() => ({ v: 1, kind: 'generation-frozen', tile }));
-  const { frozen: generations } = known(catalog.state.tiles.tile(tile), 'the tile');
+  const { frozen: generations } = assertDefined(catalog.state.tiles.tile(tile), 'the tile');
   const seal = (read: ReadSet): TileRecord => {
     const added = [objectJson('sealed')];
     return { v: 1, kind: 'tile-sealed', tile, generations, removed: [], added, read };

@@ -5,7 +5,7 @@
  * the one that the client has used. Several cells share a file (cells-file.ts) that assigns
  * accounts to cells, and that may change while they run.
  */
-import { known } from '../base/assert.ts';
+import { assertDefined } from '../base/assert.ts';
 
 export interface Cell {
   readonly name: string;
@@ -72,7 +72,7 @@ export class MappedCells implements CellDirectory {
 
   cellOf(accountId: string): Cell {
     const { cells } = this.#map;
-    return known(cells.get(this.#nameOf(accountId)), `the cell of account ${accountId}`);
+    return assertDefined(cells.get(this.#nameOf(accountId)), `the cell of account ${accountId}`);
   }
 
   isHere(accountId: string): boolean {

@@ -1,7 +1,7 @@
 /** The commands for backups: their flags, and what `--help` says of them. */
 import { type Command, Option } from 'commander';
 import { environmentName, groupedOptions } from '../host/config/options.ts';
-import { defaultFolder, withEndpoint } from './endpoint-flags.ts';
+import { defaultDirectory, withEndpoint } from './endpoint-flags.ts';
 import type { BackupFlags, CreateBackupFlags, RestoreFlags } from './flags.ts';
 import { examples } from './help.ts';
 import { flagOf } from './setting-flags.ts';
@@ -35,7 +35,7 @@ export function addBackup(program: Command): void {
         'tessera backup create s3://backups/before-the-update --nats 10.0.1.1:4222 --zone a …',
       ),
     )
-    .addOption(new Option('--data <folder>', 'data folder').default(undefined, defaultFolder()))
+    .addOption(new Option('--data <folder>', 'data folder').default(undefined, defaultDirectory()))
     .action(async (target: string, flags: CreateBackupFlags) => {
       const { createBackup } = await import('./backup/create.ts');
       await createBackup(target, flags);

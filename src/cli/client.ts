@@ -22,7 +22,7 @@ import { IAMClient } from '@aws-sdk/client-iam';
 import { TimestreamQueryClient } from '@aws-sdk/client-timestream-query';
 import { TimestreamWriteClient } from '@aws-sdk/client-timestream-write';
 import { type AccessKey, credentialsFileOf, readCredentials } from '../host/credentials.ts';
-import { defaultFolder } from './endpoint-flags.ts';
+import { defaultDirectory } from './endpoint-flags.ts';
 import { CommandError, EXIT } from './exit.ts';
 import type { EndpointFlags } from './flags.ts';
 import { findRunningServer, type RunningServer } from './running-server.ts';
@@ -35,7 +35,7 @@ const NO_KEY: AccessKey = { accessKeyId: 'none', secretAccessKey: 'none' };
 const DEFAULT_URL = 'http://127.0.0.1:8453';
 const REAL_SERVICE = 'aws';
 
-export interface ServerPlace {
+export interface ServerAddress {
   readonly url: string;
   /** The flag or setting that gave the address, as people know it; undefined when none did. */
   readonly namedBy: string | undefined;
@@ -47,8 +47,11 @@ export interface ServerPlace {
 }
 
 /** Finds the server that offers this API. Throws CommandError if none runs on the named folder. */
-export function findServer({ endpoint, data }: EndpointFlags, api: 'QUERY' | 'WRITE'): ServerPlace {
-  const dataDir = resolve(data ?? defaultFolder());
+export function findServer(
+  { endpoint, data }: EndpointFlags,
+  api: 'QUERY' | 'WRITE',
+): ServerAddress {
+  const dataDir = resolve(data ?? defaultDirectory());
   const found = findRunningServer(dataDir);
   if (data !== undefined && endpoint === undefined && found === undefined) {
     throw new CommandError(
@@ -71,20 +74,20 @@ export function findServer({ endpoint, data }: EndpointFlags, api: 'QUERY' | 'WR
 }
 
 /** Says on stderr where a command writes to, before it does so. */
-export function tellTarget({ url, namedBy }: ServerPlace): void {
+export function tellTarget({ url, namedBy }: ServerAddress): void {
   const address = url === REAL_SERVICE ? 'Amazon Timestream' : url;
   const why = namedBy === undefined || namedBy === '--endpoint' ? '' : ` (${namedBy})`;
   process.stderr.write(`Writing to ${address}${why}\n`);
 }
 
-export function queryClient(place: ServerPlace): TimestreamQueryClient {
+export function queryClient(place: ServerAddress): TimestreamQueryClient {
   const client = new TimestreamQueryClient(settings(place));
   signAnyway(client.config, place);
   return client;
 }
 
 export function writeClient(
-  place: ServerPlace,
+  place: ServerAddress,
   retries: { readonly maxAttempts?: number } = {},
 ): TimestreamWriteClient {
   const client = new TimestreamWriteClient({ ...settings(place), ...retries });
@@ -93,7 +96,7 @@ export function writeClient(
 }
 
 /** A client for the server's users, who are at the same address as everything else. */
-export function iamClient(place: ServerPlace): IAMClient {
+export function iamClient(place: ServerAddress): IAMClient {
   const client = new IAMClient({ ...settings(place), endpoint: place.url });
   signAnyway(client.config, place);
   return client;
@@ -122,7 +125,7 @@ export function regionInUse(): string {
 }
 
 /** Throws InvalidCredentials. */
-function settings(place: ServerPlace) {
+function settings(place: ServerAddress) {
   const { url, isDiscovered, running, dataDir } = place;
   const region = regionInUse();
   if (url === REAL_SERVICE) return { region };
@@ -164,7 +167,7 @@ function keyInFolder(dataDir: string): AccessKey | undefined {
  */
 function signAnyway(
   config: Pick<TimestreamQueryClient['config'], 'credentials'>,
-  { url }: ServerPlace,
+  { url }: ServerAddress,
 ): void {
   if (url === REAL_SERVICE) return;
   const found = config.credentials;

@@ -4,16 +4,16 @@
  *   the server that is named ──► /ready, with its findings ─────────────┐
  *                            └─► SHOW MEMBERS ──► /ready of each member ─┴─► sentences, exit code
  *
- * Each process finds out by itself what is wrong with it (operate/findings.ts). Here is added only
+ * Each process finds out by itself what is wrong with it (api/admin/findings.ts). Here is added only
  * what it cannot know: that it does not answer, and how its clock differs from the one here.
  */
 import { get as getPlainly, type IncomingMessage } from 'node:http';
 import { get as getSecurely } from 'node:https';
 import { text as textOf } from 'node:stream/consumers';
 import { QueryCommand } from '@aws-sdk/client-timestream-query';
+import type { Finding } from '../api/admin/api.ts';
 import { DOCTOR_WAIT_MS_MAX } from '../base/limits/time.ts';
-import type { Finding } from '../operate/api.ts';
-import { findServer, queryClient, type ServerPlace } from './client.ts';
+import { findServer, queryClient, type ServerAddress } from './client.ts';
 import { EXIT, exitWith } from './exit.ts';
 import { explainFailure } from './explain-failure.ts';
 import type { EndpointFlags } from './flags.ts';
@@ -73,7 +73,7 @@ function isShared(fault: Fault): boolean {
 }
 
 /** Asks a process what is wrong with it. */
-async function examine(place: Pick<ServerPlace, 'url' | 'running'>): Promise<readonly Fault[]> {
+async function examine(place: Pick<ServerAddress, 'url' | 'running'>): Promise<readonly Fault[]> {
   const response = await get(place);
   const page = JSON.parse(await textOf(response)) as ReadyPage;
   const { findings = [] } = page;
@@ -106,7 +106,7 @@ function clockFaults({ headers }: IncomingMessage): readonly Fault[] {
 }
 
 /** The other members of its cluster. A server alone has no zone. */
-async function membersOf(server: ServerPlace): Promise<readonly Member[]> {
+async function membersOf(server: ServerAddress): Promise<readonly Member[]> {
   const client = queryClient(server);
   const { Rows = [] } = await client.send(new QueryCommand({ QueryString: 'SHOW MEMBERS' }));
   return Rows.flatMap(({ Data = [] }) => {
@@ -129,7 +129,7 @@ async function examineMember({ url, state }: Member): Promise<readonly Fault[]> 
   }
 }
 
-function get(place: Pick<ServerPlace, 'url' | 'running'>): Promise<IncomingMessage> {
+function get(place: Pick<ServerAddress, 'url' | 'running'>): Promise<IncomingMessage> {
   const agent = agentFor(place);
   const ask = agent === undefined ? getPlainly : getSecurely;
   const signal = AbortSignal.timeout(DOCTOR_WAIT_MS_MAX);

@@ -11,10 +11,10 @@ export function withEndpoint(command: Command): Command {
 export function dataFlag(): Option {
   const text = 'data folder of a server on this machine: tells its address and access key';
   // The flag has no value of its own, so that a folder that was given can be told from the default.
-  return new Option('--data <folder>', text).default(undefined, defaultFolder());
+  return new Option('--data <folder>', text).default(undefined, defaultDirectory());
 }
 
 /** The folder of commands that are given none. */
-export function defaultFolder(): string {
+export function defaultDirectory(): string {
   return process.env[environmentName('data')] ?? './tessera-data';
 }

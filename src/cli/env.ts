@@ -5,7 +5,7 @@
 import { resolve } from 'node:path';
 import { OWN_COMMAND } from '../host/own-command.ts';
 import { regionInUse } from './client.ts';
-import { defaultFolder } from './endpoint-flags.ts';
+import { defaultDirectory } from './endpoint-flags.ts';
 import { CommandError, EXIT, exitWith } from './exit.ts';
 import { consoleLink, endpointLines, keyText, regionText } from './export-lines.ts';
 import type { EndpointFlags } from './flags.ts';
@@ -13,7 +13,7 @@ import { findRunningServer } from './running-server.ts';
 import { writeOut } from './write-out.ts';
 
 export async function printEnvironment({ data }: Pick<EndpointFlags, 'data'>): Promise<void> {
-  const dataDir = resolve(data ?? defaultFolder());
+  const dataDir = resolve(data ?? defaultDirectory());
   const running = findRunningServer(dataDir);
   if (running === undefined) {
     const advice = `Start one with \`${OWN_COMMAND} serve\`, or name its folder with --data.`;

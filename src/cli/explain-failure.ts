@@ -1,6 +1,6 @@
 /** Explains why a request failed, in a sentence for the terminal that names the address. */
 import { OWN_COMMAND } from '../host/own-command.ts';
-import type { ServerPlace } from './client.ts';
+import type { ServerAddress } from './client.ts';
 import { CommandError, EXIT } from './exit.ts';
 
 /** Codes with which systems report that nobody answers at an address. */
@@ -33,7 +33,7 @@ function silenceOf({ code, cause }: Failure): string | undefined {
   return SILENCE.find((known) => known === (code ?? cause?.code));
 }
 
-export function explainFailure(error: unknown, place: ServerPlace): CommandError {
+export function explainFailure(error: unknown, place: ServerAddress): CommandError {
   if (error instanceof CommandError) return error;
   const { name, message, code, reason } = error as Failure;
   if (reason instanceof Error) return explainFailure(reason, place);
@@ -81,7 +81,7 @@ export function explainFailure(error: unknown, place: ServerPlace): CommandError
   return new CommandError(EXIT.failed, `${name}: ${message}${who}`);
 }
 
-function whatToDo({ namedBy, dataDir }: ServerPlace): string {
+function whatToDo({ namedBy, dataDir }: ServerAddress): string {
   if (namedBy === undefined) {
     return `No server is ready on ${dataDir} either: start one with \`${OWN_COMMAND} serve\`, or name its folder with --data.`;
   }

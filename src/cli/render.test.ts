@@ -31,8 +31,14 @@ test('rows stand from top to bottom where their columns do not fit', () => {
     ['b', null, '2.5'],
   ];
   expect(renderTable(HEADS, rows, 40).trimEnd().split('\n')).toEqual([
-    ...['row 1', '  host  a', `  time  ${TIME}`, '  cpu   1.5'],
-    ...['row 2', '  host  b', '  time  NULL', '  cpu   2.5'],
+    'row 1',
+    '  host  a',
+    `  time  ${TIME}`,
+    '  cpu   1.5',
+    'row 2',
+    '  host  b',
+    '  time  NULL',
+    '  cpu   2.5',
   ]);
   expect(renderTable(HEADS, [], 40)).toContain('host');
 });
@@ -45,9 +51,18 @@ test('rows that come later have the heads again only when a column gets wider', 
   const text =
     table.rows([['a', '10']]) + table.rows([['b', null]]) + table.rows([['日本語', '1']]);
   expect((text + table.end()).trimEnd().split('\n')).toEqual([
-    ...['┌────┬────────┐', '│ at │      n │', '│    │ bigint │', '├────┼────────┤'],
-    ...['│ a  │     10 │', '│ b  │   NULL │', '└────┴────────┘'],
-    ...['┌────────┬────────┐', '│ at     │      n │', '│        │ bigint │', '├────────┼────────┤'],
-    ...['│ 日本語 │      1 │', '└────────┴────────┘'],
+    '┌────┬────────┐',
+    '│ at │      n │',
+    '│    │ bigint │',
+    '├────┼────────┤',
+    '│ a  │     10 │',
+    '│ b  │   NULL │',
+    '└────┴────────┘',
+    '┌────────┬────────┐',
+    '│ at     │      n │',
+    '│        │ bigint │',
+    '├────────┼────────┤',
+    '│ 日本語 │      1 │',
+    '└────────┴────────┘',
   ]);
 });

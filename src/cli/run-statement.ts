@@ -11,7 +11,7 @@ import {
 } from '@aws-sdk/client-timestream-query';
 import type { TextRow } from '../formats/api.ts';
 import { caretAt, caretUnder, type Mistake, mistakeIn, placeNamed } from '../query/edit/api.ts';
-import { queryClient, type ServerPlace } from './client.ts';
+import { queryClient, type ServerAddress } from './client.ts';
 import { datumText, typeName } from './datum.ts';
 import { CommandError, EXIT } from './exit.ts';
 import { explainFailure } from './explain-failure.ts';
@@ -22,11 +22,11 @@ import { WaitingLine } from './waiting-line.ts';
 import { writeOut } from './write-out.ts';
 
 export class StatementRunner {
-  readonly #server: ServerPlace;
+  readonly #server: ServerAddress;
   readonly #client: TimestreamQueryClient;
   #format: RowFormat;
 
-  constructor(server: ServerPlace, format: RowFormat | undefined) {
+  constructor(server: ServerAddress, format: RowFormat | undefined) {
     this.#format = format ?? (process.stdout.isTTY ? 'table' : 'csv');
     this.#server = server;
     this.#client = queryClient(server);
@@ -120,7 +120,7 @@ function endWithConnection({ middlewareStack }: TimestreamQueryClient): void {
 export function explainQueryFailure(
   error: unknown,
   sql: string,
-  server: ServerPlace,
+  server: ServerAddress,
   mistake?: Mistake,
 ): CommandError {
   const { exitCode, message } = explainFailure(error, server);

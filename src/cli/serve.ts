@@ -20,7 +20,7 @@ import { NEXT_STEPS } from './next-steps.ts';
 import { type ReadyServer, removeReadyFile, writeReadyFile } from './ready-file.ts';
 import { runUntilTold } from './run-until-told.ts';
 import { announceServer } from './running-server.ts';
-import type { ServeFlags, Started, StartParts } from './started.ts';
+import type { ServeFlags, StartDeps, Started } from './started.ts';
 
 /** The key for servers that accept any, because SDKs sign in any case. */
 const ANY_KEY: AccessKey = { accessKeyId: 'any', secretAccessKey: 'any' };
@@ -31,17 +31,18 @@ export async function serve(flags: ServeFlags): Promise<void> {
   const logger = createLogger({ level, format, cell });
   const warnings = [
     ...[nodeWarning(process.version, new Date()) ?? []].flat(),
-    ...[...unknownSettings(process.env), ...retiredSettings(flags, process.env)],
+    ...unknownSettings(process.env),
+    ...retiredSettings(flags, process.env),
   ];
   for (const warning of warnings) logger.warn(warning);
   await runUntilTold(() => start({ config, flags, logger }), logger);
 }
 
-async function start(parts: StartParts): Promise<Started> {
-  const { config, logger } = parts;
+async function start(deps: StartDeps): Promise<Started> {
+  const { config, logger } = deps;
   if (config.cells > 1) {
     const { serveCells } = await import('./cells/serve-cells.ts');
-    return await serveCells(parts);
+    return await serveCells(deps);
   }
   removeReadyFile(config, logger);
   const { banner, stop, ...ready } = await startOne(config, logger);

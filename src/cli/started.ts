@@ -6,7 +6,7 @@ import type { Logger } from '../host/logger.ts';
 /** The flags of the command line; those that were not given are absent. */
 export type ServeFlags = Readonly<Partial<Record<OptionName, string | boolean>>>;
 
-export interface StartParts {
+export interface StartDeps {
   readonly config: Config;
   readonly flags: ServeFlags;
   readonly logger: Logger;

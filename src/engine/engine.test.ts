@@ -201,11 +201,16 @@ describe('errors', () => {
 
   test('of the memory limit are the same when a function meets it', async () => {
     const small = await openEngine({
-      ...{ memoryLimitBytes: 2 ** 24, threads: 1 },
-      ...{ tempDirectory: SPILL_FOLDER, allowedDirectories: [] },
+      memoryLimitBytes: 2 ** 24,
+      threads: 1,
+      tempDirectory: SPILL_FOLDER,
+      allowedDirectories: [],
     });
     small.registerFunction({
-      ...{ name: 'wide', parameters: ['bigint'], result: 'varchar', nulls: 'propagate' },
+      name: 'wide',
+      parameters: ['bigint'],
+      result: 'varchar',
+      nulls: 'propagate',
       run: (_, rows, result) => {
         for (let row = 0; row < rows; row++) result.setText(row, 'x'.repeat(20_000));
       },
@@ -229,8 +234,11 @@ describe('openEngine()', () => {
 
 test('an engine has more threads while a large statement runs', async () => {
   const own = await openEngine({
-    ...{ memoryLimitBytes: 2 ** 27, threads: 1, threadsMax: 3 },
-    ...{ tempDirectory: SPILL_FOLDER, allowedDirectories: [] },
+    memoryLimitBytes: 2 ** 27,
+    threads: 1,
+    threadsMax: 3,
+    tempDirectory: SPILL_FOLDER,
+    allowedDirectories: [],
   });
   const count = "SELECT current_setting('threads')::VARCHAR";
   const threads = async () => (await readRows(own, count))[0]?.[0];

@@ -10,7 +10,7 @@
  */
 
 import duckdb from '@duckdb/node-bindings';
-import { assert, known } from '../base/assert.ts';
+import { assert, assertDefined } from '../base/assert.ts';
 import { interruptedError, type ThrownErrors, toEngineError } from './engine-error.ts';
 import { readVector } from './read-vector.ts';
 import type { VectorView } from './vector.ts';
@@ -101,7 +101,7 @@ export class QueryStream implements ResultStream {
   }
 
   async #fetch(): Promise<duckdb.DataChunk | null> {
-    const statement = known(this.#statement, 'a prepared statement');
+    const statement = assertDefined(this.#statement, 'a prepared statement');
     this.#result ??= await duckdb.execute_prepared_streaming(statement);
     return duckdb.fetch_chunk(this.#result);
   }

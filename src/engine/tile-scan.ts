@@ -12,7 +12,7 @@
  * scan is dropped.
  */
 import duckdb from '@duckdb/node-bindings';
-import { known } from '../base/assert.ts';
+import { assertDefined } from '../base/assert.ts';
 import type { ThrownErrors } from './engine-error.ts';
 import { ScanCells } from './scan-buffer.ts';
 import { ROWS, RUNS, type ScanForm, type ScanOutput, tableText } from './scan-output.ts';
@@ -75,7 +75,7 @@ export class TileScans {
   }
 
   #known(id: number): Scan {
-    return known(this.#scans.get(id), `scan ${id}`);
+    return assertDefined(this.#scans.get(id), `scan ${id}`);
   }
 
   #bind(info: duckdb.TableFunctionBindInfo, form: ScanForm): void {

@@ -8,7 +8,7 @@
  * DuckDB.
  */
 import duckdb from '@duckdb/node-bindings';
-import { assert, known } from '../base/assert.ts';
+import { assert, assertDefined } from '../base/assert.ts';
 import { STEP_TEXT_BYTES_MAX, TEXT_BYTES_MAX } from '../base/limits/query.ts';
 import { TEXT_TOO_LARGE } from '../base/too-large.ts';
 import { TEXT_CELL_BYTES, type TextCells, writeInline } from './text-view.ts';
@@ -53,7 +53,7 @@ export class VectorWriter implements ResultVector, TextCells {
   }
 
   get child(): VectorWriter {
-    return known(this.#child, 'the child of a list');
+    return assertDefined(this.#child, 'the child of a list');
   }
 
   /**

@@ -17,7 +17,7 @@ export {
   type Mapping,
   type MeasureColumn,
   mappedColumns,
-  mappingFault,
+  mappingError,
   type NamedOrFixed,
   type RepeatedHour,
   TIME_FORMATS,

@@ -34,7 +34,10 @@ const UNIT_DIGITS = { s: 0, ms: 3, us: 6, ns: 9 } as const;
 const PLAIN_UNITS = /^[1-9]\d*$/;
 /** What turns a count of a unit into nanoseconds, by the digits that the unit has. */
 const ZEROS: Readonly<Record<number, string>> = {
-  ...{ 0: '000000000', 3: '000000', 6: '000', 9: '' },
+  0: '000000000',
+  3: '000000',
+  6: '000',
+  9: '',
 };
 
 const LOOKALIKES = /[\u0300-\u036f\u00a0\u202f]/;

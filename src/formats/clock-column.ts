@@ -33,7 +33,9 @@ const PART_NAME =
 
 /** Seconds of what is counted from midnight on, by the format. */
 const COUNTED: Partial<Readonly<Record<ClockFormat, number>>> = {
-  ...{ counted: 3600, 'half-hours': 1800, 'quarter-hours': 900 },
+  counted: 3600,
+  'half-hours': 1800,
+  'quarter-hours': 900,
 };
 
 /** Whether the numbers of a format go on through an hour that comes twice, or is left out. */

@@ -37,9 +37,17 @@ const SEVERAL_BYTES = [
 ] as const;
 
 const OTHER_NAMES: Readonly<Record<string, string>> = {
-  ...{ cp1252: 'windows-1252', ansi: 'windows-1252', 'utf-16': 'utf-16le' },
-  ...{ ibm850: 'cp850', 'dos-850': 'cp850', 850: 'cp850' },
-  ...{ mac: 'macintosh', cp932: 'shift_jis', cp936: 'gb18030', cp949: 'euc-kr', cp950: 'big5' },
+  cp1252: 'windows-1252',
+  ansi: 'windows-1252',
+  'utf-16': 'utf-16le',
+  ibm850: 'cp850',
+  'dos-850': 'cp850',
+  850: 'cp850',
+  mac: 'macintosh',
+  cp932: 'shift_jis',
+  cp936: 'gb18030',
+  cp949: 'euc-kr',
+  cp950: 'big5',
 };
 
 /** The bytes around characters beyond ASCII that are enough to guess from. */

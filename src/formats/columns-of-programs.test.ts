@@ -33,7 +33,9 @@ const numbers = (count: number) => Array.from({ length: count }, (_, at) => Stri
 test('ids that a spreadsheet has cut are a question, as several would become one', () => {
   const cut = ['1.2E+12', '1001', '1.2E+12'];
   const question = {
-    ...{ about: 'place', column: 'device_id', place: { line: 2, text: '1.2E+12' } },
+    about: 'place',
+    column: 'device_id',
+    place: { line: 2, text: '1.2E+12' },
     choices: ['dimension', 'left out'],
   };
   expect(mapped(guessOf('device_id', cut))).toMatchObject([question]);

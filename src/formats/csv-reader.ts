@@ -119,7 +119,7 @@ export class CsvReader {
   /** Takes the next bytes of the file, which the caller may change afterwards. */
   add(chunk: Uint8Array): void {
     // One more byte is needed for the line break that ends the last line.
-    if (this.#until + chunk.length >= this.bytes.length) this.#makeRoom(chunk.length + 1);
+    if (this.#until + chunk.length >= this.bytes.length) this.#makeSpace(chunk.length + 1);
     this.bytes.set(chunk, this.#until);
     this.#until += chunk.length;
   }
@@ -171,7 +171,7 @@ export class CsvReader {
     return this.#text.slice(start - this.#start, end - this.#start);
   }
 
-  #makeRoom(bytes: number): void {
+  #makeSpace(bytes: number): void {
     const { bytes: old } = this;
     const rest = this.#until - this.#at;
     if (rest + bytes > old.length) this.bytes = new Uint8Array(2 * (rest + bytes));

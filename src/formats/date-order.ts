@@ -86,8 +86,10 @@ export class DigitDates {
     const [, first = '', second = '', third = '', clock = ''] = found;
     if (clock !== '') this.isDays = false;
     const [month, day] = {
-      ...{ iso: [second, third], ymd: [second, third] },
-      ...{ dmy: [second, first], mdy: [first, second] },
+      iso: [second, third],
+      ymd: [second, third],
+      dmy: [second, first],
+      mdy: [first, second],
     }[form] as [string, string];
     return isMonth(month) && isDay(day) && isClock(clock);
   }

@@ -16,7 +16,11 @@ const PART_NAMES: Readonly<Record<DatePart | 'year', RegExp>> = {
 };
 
 const RANGES: Readonly<Record<DatePart, readonly [number, number]>> = {
-  ...{ month: [1, 12], day: [1, 31], dayOfYear: [1, 366], minute: [0, 59], second: [0, 60] },
+  month: [1, 12],
+  day: [1, 31],
+  dayOfYear: [1, 366],
+  minute: [0, 59],
+  second: [0, 60],
 };
 
 export interface FoundParts {

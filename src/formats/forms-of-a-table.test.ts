@@ -166,7 +166,9 @@ test('answers of InfluxDB 2 are read without what they say about themselves', ()
       MeasureValues: [{ Name: '_value', Value, Type: 'DOUBLE' }],
     });
   expect(records).toEqual([
-    ...[record('a', '0.5'), record('b', '0.5'), record('a', '1.5')],
+    record('a', '0.5'),
+    record('b', '0.5'),
+    record('a', '1.5'),
     expect.objectContaining({
       Dimensions: [
         { Name: '_field', Value: 'usage' },

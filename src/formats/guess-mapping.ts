@@ -134,8 +134,11 @@ export function guessMapping(from: GuessedFrom): Guess {
   // A record needs a dimension. Lines of line protocol without tags get the same one.
   if (dimensions.size === 0) dimensions.set('_measurement', fixed);
   const mapping = {
-    ...{ time, measureName, dimensions: Object.fromEntries(dimensions) },
-    ...{ measures: Object.fromEntries(measures), ...(decimal === ',' && { decimal }) },
+    time,
+    measureName,
+    dimensions: Object.fromEntries(dimensions),
+    measures: Object.fromEntries(measures),
+    ...(decimal === ',' && { decimal }),
     ...(from.isExact && { isExact: true }),
     ...(hints.missing?.length && { missing: hints.missing }),
   };
@@ -196,7 +199,10 @@ function placesOf(columns: readonly SourceColumn[], by: PlacedBy) {
       const isNumber = type === 'double' || type === 'bigint';
       const missing = isNumber ? missingMarksOf(profile) : [];
       measures.set(own, {
-        ...{ column: name, type, ...timeStyle({ name, profile }, type, by), ...decimal },
+        column: name,
+        type,
+        ...timeStyle({ name, profile }, type, by),
+        ...decimal,
         ...(missing.length > 0 && { missing }),
       });
     }
@@ -401,7 +407,10 @@ function shortenedNames(
     'A spreadsheet has cut the digits of this long number, so several names may have become one. ' +
     'Give the column the number format 0 there, and save the file again.';
   return (isExact ? [] : cut).map(({ name, profile }) => ({
-    ...{ about: 'place', column: name, place: profile.shortened, why },
+    about: 'place',
+    column: name,
+    place: profile.shortened,
+    why,
     choices: ['dimension', 'left out'],
   }));
 }

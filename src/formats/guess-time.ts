@@ -71,7 +71,10 @@ export function guessTime(
   if (typeof zone === 'object') return zone;
   if (isCounted(clock?.clockFormat) && zone === undefined) return countedQuestion(column, clock!);
   return {
-    ...{ column: column.name, ...clock, ...(parts && { parts: parts.names }), format: settled },
+    column: column.name,
+    ...clock,
+    ...(parts && { parts: parts.names }),
+    format: settled,
     ...(zone !== undefined && { zone }),
     ...(hints.repeated !== undefined && { repeated: hints.repeated }),
   };

@@ -21,8 +21,10 @@ function pointsOf(text: string, size: number, isScattered = false) {
 }
 
 const record = (fields: object, time = '1797580800000000000') => ({
-  ...{ Dimensions: [{ Name: 'host', Value: 'a b' }], MeasureName: 'cpu' },
-  ...{ ...fields, Time: time },
+  Dimensions: [{ Name: 'host', Value: 'a b' }],
+  MeasureName: 'cpu',
+  ...fields,
+  Time: time,
 });
 
 test.each([3, 1000])('points are read from chunks of %i bytes', (size) => {

@@ -108,7 +108,7 @@ export function mappedColumns({ time, dimensions, measureName, measures }: Mappi
 }
 
 /** Returns a sentence that says what is wrong with a mapping somebody has written. */
-export function mappingFault(value: unknown): string | undefined {
+export function mappingError(value: unknown): string | undefined {
   const { time, dimensions, measureName, measures, decimal } = (value ?? {}) as Partial<Mapping>;
   if (typeof time?.column !== 'string') return 'time.column has to name a column.';
   if (!TIME_FORMATS.includes(time.format)) {

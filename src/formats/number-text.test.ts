@@ -35,6 +35,10 @@ test('integers have 64 bits, and no fraction but zero', () => {
     '-9223372036854775808',
   ];
   expect(texts.map(toInteger)).toEqual([
-    ...['12', undefined, '9223372036854775807', undefined, '-9223372036854775808'],
+    '12',
+    undefined,
+    '9223372036854775807',
+    undefined,
+    '-9223372036854775808',
   ]);
 });

@@ -77,7 +77,7 @@ export class RecordBuilder {
     this.#columns = columns;
     this.#width = columns.length;
     const field = (name: string, column: string, read: CellReader, type: ValueType): Field => {
-      const own = { ...{ name, column, read, type }, at: columns.indexOf(column) };
+      const own = { name, column, read, type, at: columns.indexOf(column) };
       this.#fields.push(own);
       return own;
     };
@@ -98,7 +98,8 @@ export class RecordBuilder {
     const fields = Object.entries(measures).map(
       ([name, { column, type, format = 'iso', ...own }]) => {
         const ownStyle = {
-          ...{ ...style, decimal: own.decimal ?? decimal },
+          ...style,
+          decimal: own.decimal ?? decimal,
           ...(own.zone !== undefined && { zone: existingZone(own.zone) }),
           missing: [...missing, ...(own.missing ?? [])],
         };

@@ -59,18 +59,21 @@ test.each([
 
 test('hours are those of the day, and a day of 1 to 24 is a question', () => {
   expect(timesOf(['Date,Hour,n', '2026-10-13,0,1', '2026-10-13,13,2'])).toEqual([
-    ...['2026-10-13T00:00', '2026-10-13T13:00'],
+    '2026-10-13T00:00',
+    '2026-10-13T13:00',
   ]);
   const from1 = ['Date,Hour,n', '2026-10-13,1,1', '2026-10-13,24,2'];
   expect(timesOf(from1)).toEqual(['? clock']);
   expect(timesOf(from1, { time: { clockFormat: 'ending' } })).toEqual([
-    ...['2026-10-13T00:00', '2026-10-13T23:00'],
+    '2026-10-13T00:00',
+    '2026-10-13T23:00',
   ]);
 });
 
 test('ten digits are a date if all of them can be one, and else seconds', () => {
   expect(timesOf(['time,n', '2026110113,1', '2026110114,2'])).toEqual([
-    ...['2026-11-01T13:00', '2026-11-01T14:00'],
+    '2026-11-01T13:00',
+    '2026-11-01T14:00',
   ]);
   expect(timesOf(['time,n', '2026110113,1', '2026110199,2'])[0]).toMatch(/^2034-03/);
 });
@@ -118,7 +121,8 @@ test('days without a clock are a question where a series has several rows a day'
     '? place',
   ]);
   expect(timesOf(['date,duration,n', '2026-10-13,00:30,1', '2026-10-14,01:30,2'])).toEqual([
-    ...['2026-10-13T00:00', '2026-10-14T00:00'],
+    '2026-10-13T00:00',
+    '2026-10-14T00:00',
   ]);
 });
 
@@ -151,7 +155,10 @@ test('the hour that comes twice is told by the order of the rows', () => {
   expect(timesOf(['time,site,n', ...both], berlin)).toEqual(utc.flatMap((time) => [time, time]));
   const hourly = night(['01:00', '02:00', '02:00', '03:00']);
   expect(timesOf(['time,site,n', ...hourly], berlin)).toEqual([
-    ...['2026-10-24T23:00', '2026-10-25T00:00', '2026-10-25T01:00', '2026-10-25T02:00'],
+    '2026-10-24T23:00',
+    '2026-10-25T00:00',
+    '2026-10-25T01:00',
+    '2026-10-25T02:00',
   ]);
 });
 

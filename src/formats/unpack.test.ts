@@ -31,8 +31,11 @@ async function tablesOf(name: string, bytes: Uint8Array): Promise<Record<string,
 
 test('an archive has its tables, without what systems and people add to them', async () => {
   const bytes = await archive({
-    ...{ 'may.csv': TABLE, 'more/june.csv': TABLE },
-    ...{ '__MACOSX/._may.csv': 'x', '.DS_Store': 'x', 'read me.pdf': 'x' },
+    'may.csv': TABLE,
+    'more/june.csv': TABLE,
+    '__MACOSX/._may.csv': 'x',
+    '.DS_Store': 'x',
+    'read me.pdf': 'x',
   });
   expect(await tablesOf('a.zip', bytes)).toEqual({ 'may.csv': TABLE, 'more/june.csv': TABLE });
 });

@@ -62,7 +62,9 @@ class ArchiveReader extends Reader<StoredFile> {
 async function* unzipped(file: StoredFile, entry: Entry): AsyncGenerator<Uint8Array> {
   const { readable, writable } = new TransformStream<Uint8Array, Uint8Array>();
   const done = (entry as FileEntry).getData(writable, {
-    ...{ checkSignature: true, useWebWorkers: false, useCompressionStream: true },
+    checkSignature: true,
+    useWebWorkers: false,
+    useCompressionStream: true,
   });
   // The reader of the stream meets the error, too.
   done.catch(() => {});

@@ -154,7 +154,9 @@ function randomWay(choice: Choice): Way {
     ] as const),
   ]);
   return {
-    ...{ separator, decimal, group },
+    separator,
+    decimal,
+    group,
     missing: choice.of(['', 'NA', 'NaN', 'NULL', '\\N', '-999', 'unavailable', '-']),
     words: choice.of([
       ['true', 'false'],
@@ -188,16 +190,20 @@ function fileOf(rows: readonly Row[], way: Way): Uint8Array {
   const table = rows.map((row) => [
     ...write(partsOf(row.time), row.time),
     row.site,
-    ...[numberText(row.celsius, way), numberText(row.count, way)],
+    numberText(row.celsius, way),
+    numberText(row.count, way),
     way.words[row.isOn ? 0 : 1],
   ]);
   const above = {
-    ...{ '': [], Report: ['Report of plant 7', ''], comment: ['# exported by hand'] },
+    '': [],
+    Report: ['Report of plant 7', ''],
+    comment: ['# exported by hand'],
     logger: [line(['TOA5', 'Weir', 'CR1000', '40213']), line(['Interval', '60'])],
     sep: [`sep=${separator}`],
   }[way.above];
   const below = {
-    ...{ '': [], count: [`(${rows.length} rows)`] },
+    '': [],
+    count: [`(${rows.length} rows)`],
     total: [line(['Total', ...names.slice(1).map(() => ''), '', '1', '2', ''])],
   }[way.below];
   const head = line([...names, 'site', 'celsius', 'count', 'on']);

@@ -7,7 +7,7 @@ import type { Nanos } from '../base/brand.ts';
 
 export interface Clock {
   /** How far the machine's clock is ahead of `nowMs()`, if this one does not believe it yet. */
-  doubtedMs?(): number;
+  skewMs?(): number;
   /** Milliseconds since the Unix epoch, UTC, with a fraction if the clock has one. */
   nowMs(): number;
   /** Monotonic milliseconds from an arbitrary start. */

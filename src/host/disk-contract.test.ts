@@ -7,8 +7,8 @@ import { seededRandom } from '../../test/support/seeded-random.ts';
 import {
   copyWhole,
   type Disk,
-  makeDurableFolder,
-  parentFolder,
+  makeDurableDirectory,
+  parentDirectory,
   readWhole,
   writeWhole,
 } from './disk.ts';
@@ -27,7 +27,7 @@ const implementations: Record<string, () => Promise<{ disk: Disk; folder: string
   },
   simulated: async () => {
     const disk = new FaultyDisk();
-    await disk.makeFolder('/disk');
+    await disk.makeDirectory('/disk');
     return { disk, folder: '/disk' };
   },
 };
@@ -66,7 +66,7 @@ describe.each(Object.entries(implementations))('disk %s', (_name, create) => {
     expect(Buffer.from(await readWhole(disk, `${folder}/a`)).toString()).toBe('b');
     await disk.link(`${folder}/a`, `${folder}/z`);
     await expect(disk.link(`${folder}/a`, `${folder}/z`)).rejects.toMatchObject({ code: 'EEXIST' });
-    await makeDurableFolder(disk, `${folder}/m/n`, folder);
+    await makeDurableDirectory(disk, `${folder}/m/n`, folder);
     expect(await disk.list(folder)).toEqual([
       { name: 'a', kind: 'file' },
       { name: 'm', kind: 'folder' },
@@ -75,7 +75,7 @@ describe.each(Object.entries(implementations))('disk %s', (_name, create) => {
     await disk.remove(`${folder}/a`);
     await expect(disk.remove(`${folder}/a`)).rejects.toMatchObject({ code: 'ENOENT' });
     await expect(disk.list(`${folder}/none`)).rejects.toMatchObject({ code: 'ENOENT' });
-    expect(parentFolder(`${folder}/a`)).toBe(folder);
+    expect(parentDirectory(`${folder}/a`)).toBe(folder);
   });
 });
 
@@ -97,7 +97,7 @@ describe('faulty disk', () => {
   it('keeps bytes that were written to a journal without a sync', async () => {
     const disk = new FaultyDisk();
     const journal = await disk.open('/journal', 'journal');
-    await disk.syncFolder('/');
+    await disk.syncDirectory('/');
     await journal.write([Buffer.from('written')], 0);
     disk.failNth('datasync', 1);
     await expect(journal.write([Buffer.from('not')], 7)).rejects.toThrow('EIO');
@@ -110,7 +110,7 @@ describe('faulty disk', () => {
     const file = await disk.open('/synced', 'create');
     await file.write([Buffer.from('durable')], 0);
     await file.datasync();
-    await disk.syncFolder('/');
+    await disk.syncDirectory('/');
     await file.write([Buffer.from('lost')], 7);
     await writeWhole(disk, '/unnamed', Buffer.from('x'));
     disk.powerCut(loss, seededRandom(1));
@@ -129,7 +129,7 @@ describe('faulty disk', () => {
     for (let seed = 0; seed < 40; seed++) {
       const disk = new FaultyDisk();
       const file = await disk.open('/f', 'create');
-      await disk.syncFolder('/');
+      await disk.syncDirectory('/');
       await file.write([new Uint8Array(1024).fill(1)], 0);
       disk.powerCut('torn', seededRandom(seed));
       const bytes = await readWhole(disk, '/f');
@@ -141,7 +141,7 @@ describe('faulty disk', () => {
   it('fails the nth call, and forgets what a failed sync had pending', async () => {
     const disk = new FaultyDisk();
     const file = await disk.open('/f', 'create');
-    await disk.syncFolder('/');
+    await disk.syncDirectory('/');
     disk.failNth('write', 2, { keepBytes: 1 });
     disk.failNth('datasync', 1);
     await file.write([Buffer.from('ab')], 0);

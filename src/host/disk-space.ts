@@ -30,7 +30,7 @@ export interface DiskMetrics {
 }
 
 export interface DiskSpaceOptions {
-  readonly spillFolder: string;
+  readonly spillDir: string;
   /** Bytes that all spilling queries of the process may take together. */
   readonly spillBytesMax: number;
   /** Number of engines that may spill at the same time. */
@@ -87,9 +87,9 @@ export class DiskSpace {
   }
 
   async #look(): Promise<void> {
-    const { spillFolder, spillBytesMax, engines, logger, metrics } = this.#options;
+    const { spillDir, spillBytesMax, engines, logger, metrics } = this.#options;
     try {
-      const [disk, spilled] = await Promise.all([freeSpace(spillFolder), bytesWithin(spillFolder)]);
+      const [disk, spilled] = await Promise.all([freeSpace(spillDir), bytesWithin(spillDir)]);
       const free = disk.freeBytes;
       const reserve = Math.min(DISK_RESERVE_BYTES, disk.totalBytes * DISK_RESERVE_SHARE_MAX);
       const most = Math.min(spillBytesMax, spilled + Math.max(0, free - reserve)) / engines;

@@ -3,7 +3,7 @@
  * that tests can replace node-disk.ts by a disk that fails or loses power (test/support/faulty-disk.ts).
  *
  * Bytes survive a power failure after datasync() of their file. A created, renamed or removed name
- * survives after syncFolder() of its folder. Nothing else is guaranteed; in particular, writes that
+ * survives after syncDirectory() of its folder. Nothing else is guaranteed; in particular, writes that
  * were not synced may survive in any order.
  *
  * Callers join paths with `/`. A missing file or folder causes an Error with `code: 'ENOENT'`, as
@@ -44,15 +44,15 @@ export interface Disk {
   /** Removes a file. Fails with ENOENT if it is not there. */
   remove(path: string): Promise<void>;
   /**
-   * Creates the folder and its missing parents, which are durable after syncFolder() of their
+   * Creates the folder and its missing parents, which are durable after syncDirectory() of their
    * parents.
    */
-  makeFolder(path: string): Promise<void>;
+  makeDirectory(path: string): Promise<void>;
   /** Entries of a folder, sorted by name. */
   list(folder: string): Promise<readonly DiskEntry[]>;
-  syncFolder(folder: string): Promise<void>;
+  syncDirectory(folder: string): Promise<void>;
   /** Tells the folder from its copies, however it is named. */
-  folderId(folder: string): Promise<string>;
+  directoryId(folder: string): Promise<string>;
 }
 
 export interface DiskEntry {
@@ -95,7 +95,7 @@ export async function readWhole(disk: Disk, path: string): Promise<Uint8Array> {
 }
 
 /**
- * Creates a file with the durable bytes that `fill` writes. Its name is durable after syncFolder().
+ * Creates a file with the durable bytes that `fill` writes. Its name is durable after syncDirectory().
  * If this fails, the file is removed, because there may be no room for it.
  */
 export async function createWhole<T>(
@@ -168,20 +168,20 @@ export async function replaceWhole(disk: Disk, path: string, bytes: Uint8Array):
   await removeIfThere(disk, draft);
   await writeWhole(disk, draft, bytes);
   await disk.rename(draft, path);
-  await disk.syncFolder(parentFolder(path));
+  await disk.syncDirectory(parentDirectory(path));
 }
 
-export function parentFolder(path: string): string {
+export function parentDirectory(path: string): string {
   const slash = path.lastIndexOf('/');
   if (slash < 0) return '.';
   return slash === 0 ? '/' : path.slice(0, slash);
 }
 
 /** Creates the folder so that it and its parents up to `root` survive a power failure. */
-export async function makeDurableFolder(disk: Disk, path: string, root: string): Promise<void> {
-  await disk.makeFolder(path);
-  for (let at = path; at.length >= root.length; at = parentFolder(at)) {
-    await disk.syncFolder(parentFolder(at));
-    if (at === parentFolder(at)) break;
+export async function makeDurableDirectory(disk: Disk, path: string, root: string): Promise<void> {
+  await disk.makeDirectory(path);
+  for (let at = path; at.length >= root.length; at = parentDirectory(at)) {
+    await disk.syncDirectory(parentDirectory(at));
+    if (at === parentDirectory(at)) break;
   }
 }

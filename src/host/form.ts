@@ -3,7 +3,7 @@
  * that is quadratic in the number of fields, so the fields are counted first.
  */
 import { ServiceError } from '../base/errors.ts';
-import { FORM_FIELDS_MAX } from '../base/limits/doors.ts';
+import { FORM_FIELDS_MAX } from '../base/limits/requests.ts';
 
 /** Throws ValidationException if the form has more than FORM_FIELDS_MAX fields. */
 export function parseForm(body: Uint8Array): URLSearchParams {

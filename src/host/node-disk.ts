@@ -35,7 +35,7 @@ export const nodeDisk: Disk = {
   rename: (from, to) => fs.promises.rename(from, to),
   link: (from, to) => fs.promises.link(from, to),
   remove: (path) => fs.promises.unlink(path),
-  async makeFolder(path) {
+  async makeDirectory(path) {
     await fs.promises.mkdir(path, { recursive: true, mode: 0o700 });
   },
   async list(folder) {
@@ -45,7 +45,7 @@ export const nodeDisk: Disk = {
     );
     return found.sort((a, b) => (a.name < b.name ? -1 : 1));
   },
-  async syncFolder(folder) {
+  async syncDirectory(folder) {
     const fd = await openFile(folder, 'r');
     try {
       await syncFile(fd);
@@ -53,7 +53,7 @@ export const nodeDisk: Disk = {
       await closeFile(fd);
     }
   },
-  async folderId(folder) {
+  async directoryId(folder) {
     const { dev, ino } = await fs.promises.stat(folder, { bigint: true });
     return `${dev}:${ino}`;
   },

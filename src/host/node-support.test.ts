@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { nodeVersions, nodeWarning } from './node-support.ts';
-import { PROGRAM_FOLDER } from './program-folder.ts';
+import { PROGRAM_DIRECTORY } from './program-directory.ts';
 
 const ADVICE = 'Tessera is made for Node 24: install that, and start it again';
 
@@ -21,7 +21,7 @@ test.each([
 });
 
 test('the package and the README name the versions of the program', () => {
-  const read = (name: string) => readFileSync(join(PROGRAM_FOLDER, name), 'utf8');
+  const read = (name: string) => readFileSync(join(PROGRAM_DIRECTORY, name), 'utf8');
   const { oldest, madeFor } = nodeVersions();
   const { engines } = JSON.parse(read('package.json')) as { engines: { node: string } };
   expect(engines.node).toBe(`>=${oldest}`);

@@ -4,7 +4,7 @@
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { PROGRAM_FOLDER } from './program-folder.ts';
+import { PROGRAM_DIRECTORY } from './program-directory.ts';
 
 export interface NodeVersions {
   /** The oldest version with which the program runs. */
@@ -16,7 +16,7 @@ export interface NodeVersions {
 }
 
 export function nodeVersions(): NodeVersions {
-  const file = join(PROGRAM_FOLDER, 'bin', 'node-versions.json');
+  const file = join(PROGRAM_DIRECTORY, 'bin', 'node-versions.json');
   return JSON.parse(readFileSync(file, 'utf8')) as NodeVersions;
 }
 

@@ -56,7 +56,7 @@ test.each([
   ],
 ])(
   'in %s messages suggest a command that works there',
-  (_, programFolder, called, folder, command) => {
-    expect(commandFor({ programFolder, called, workingFolder: folder })).toBe(command);
+  (_, programDir, called, folder, command) => {
+    expect(commandFor({ programDir, called, workingDir: folder })).toBe(command);
   },
 );

@@ -11,21 +11,21 @@
  * tessera-db` outside of the project, where npx would fetch what has the name.
  */
 import { dirname, join, relative, sep } from 'node:path';
-import { PROGRAM_FOLDER } from './program-folder.ts';
+import { PROGRAM_DIRECTORY } from './program-directory.ts';
 
 export interface Place {
-  readonly programFolder: string;
+  readonly programDir: string;
   /** The file that Node was told to run, which for a global program is a link. */
   readonly called: string;
-  readonly workingFolder: string;
+  readonly workingDir: string;
 }
 
-export function commandFor({ programFolder, called, workingFolder }: Place): string {
-  const isInstalled = isInPackages(programFolder);
+export function commandFor({ programDir, called, workingDir }: Place): string {
+  const isInstalled = isInPackages(programDir);
   if (isInstalled && !isInPackages(called)) return 'tessera';
-  const project = isInstalled ? dirname(dirname(programFolder)) : programFolder;
-  const [first] = relative(project, workingFolder).split(sep);
-  if (first === '..') return quoted(join(programFolder, 'bin', 'tessera.cjs'));
+  const project = isInstalled ? dirname(dirname(programDir)) : programDir;
+  const [first] = relative(project, workingDir).split(sep);
+  if (first === '..') return quoted(join(programDir, 'bin', 'tessera.cjs'));
   return isInstalled ? 'npx tessera-db' : 'npx tessera';
 }
 
@@ -39,7 +39,7 @@ function quoted(path: string): string {
 }
 
 export const OWN_COMMAND = commandFor({
-  programFolder: PROGRAM_FOLDER,
+  programDir: PROGRAM_DIRECTORY,
   called: process.argv[1] ?? '',
-  workingFolder: process.cwd(),
+  workingDir: process.cwd(),
 });

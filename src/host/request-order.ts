@@ -11,11 +11,11 @@
  * have taken.
  *
  * Requests of an account begin in the order in which their bodies were complete. Accounts take
- * turns (places.ts), so one with few requests does not wait for the hundreds of another.
+ * turns (semaphore.ts), so one with few requests does not wait for the hundreds of another.
  */
 import { ServiceError } from '../base/errors.ts';
-import { REQUEST_WAIT_MS_MAX } from '../base/limits/doors.ts';
-import { Places } from '../base/places.ts';
+import { REQUEST_WAIT_MS_MAX } from '../base/limits/requests.ts';
+import { Semaphore } from '../base/semaphore.ts';
 import type { Clock } from './clock.ts';
 import type { Timers } from './timers.ts';
 
@@ -63,7 +63,7 @@ const CROWDED = new ServiceError(
 
 export class RequestOrder {
   readonly #options: RequestOrderOptions;
-  readonly #turns = new Places(1);
+  readonly #turns = new Semaphore(1);
   /** Bytes of all requests that wait to begin. */
   #waiting = 0;
   /** How many requests of each account wait to begin, or are on their way. */

@@ -34,9 +34,9 @@ export function admitRecords(
   { window, dimensionsMax }: { readonly window: TimeWindow; readonly dimensionsMax: number },
 ): SchemaAdditions | undefined {
   const draft = new SchemaDraft(table.schema, dimensionsMax);
-  const around = { table, window, draft };
+  const deps = { table, window, draft };
   for (let row = 0; row < rows.count; row++) {
-    rows.rejection[row] = judge(rows, row, around);
+    rows.rejection[row] = judge(rows, row, deps);
   }
   return draft.additions;
 }
@@ -47,8 +47,8 @@ interface Circumstances {
   readonly draft: SchemaDraft;
 }
 
-function judge(rows: MergedRows, row: number, around: Circumstances): Rejection | undefined {
-  const { table, window, draft } = around;
+function judge(rows: MergedRows, row: number, deps: Circumstances): Rejection | undefined {
+  const { table, window, draft } = deps;
   const dimensions = rows.dimensions[row]!;
   if (dimensions.bytes > SERIES_BYTES_MAX) return SERIES_TOO_LARGE;
   const tooLarge = rows.measures[row] && totalSizeRejection(rows.valueBytes[row]!);

@@ -2,8 +2,10 @@
  * Ingest as `wire` uses it: the columns that a request is decoded into, and the call that stores
  * them.
  *
- *   wire/write-records ── DecodedWrite ──► Ingest.write() ──► ingested | rejected
+ *   api/timestream/write-records ── DecodedWrite ──► Ingest.write() ──► ingested | rejected
  */
+
+export type { CheckedRow, EarlierRows, EarlierSources } from './conflict-checker.ts';
 export {
   COMMON_ROW,
   type DecodedMemory,
@@ -16,7 +18,6 @@ export {
 export { DimensionSet } from './dimensions.ts';
 export type { OtherOwners, RecordsLeft, ShardRows } from './ingest.ts';
 export { Ingest, type IngestOptions } from './ingest.ts';
-export type { EarlierRows, EarlierSources, JudgedRow } from './judge-rows.ts';
 export { MeasureShape, NO_MEASURES } from './measures.ts';
 export { invalidValue, readValue } from './read-value.ts';
 export type {

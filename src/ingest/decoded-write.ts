@@ -51,7 +51,7 @@ export function decodedMemory(
 }
 
 /** A value that does not fit its type. It refuses the request, once the table is known to exist. */
-export interface ValueFault {
+export interface ValueError {
   readonly row: number;
   readonly message: string;
 }
@@ -115,7 +115,7 @@ export class DecodedWrite {
   readonly cells: Cells;
   cellCount = 0;
   readonly texts: string[] = [];
-  readonly faults: ValueFault[] = [];
+  readonly faults: ValueError[] = [];
 
   constructor({ columns, cells }: DecodedMemory = decodedMemory(ArrayBuffer)) {
     let end = 0;

@@ -8,7 +8,7 @@
  */
 import type { GenerationId } from '../base/brand.ts';
 import type { MeasureType } from '../base/types.ts';
-import { dimensionNameFault, utf8Length } from '../catalog/api.ts';
+import { dimensionNameError, utf8Length } from '../catalog/api.ts';
 import type { SpaceCoordinate } from '../memory/api.ts';
 import type { TableWrites } from './table-writes.ts';
 
@@ -126,7 +126,7 @@ function dimensionsFault(names: readonly string[]): string | undefined {
   if (names.length === 0) return 'At least one dimension is required for a record.';
   const seen = new Set<string>();
   for (const name of names) {
-    const fault = dimensionNameFault(name);
+    const fault = dimensionNameError(name);
     if (fault !== undefined) return fault;
     if (seen.has(name)) return `The dimension name '${name}' occurs more than once in a record.`;
     seen.add(name);

@@ -3,7 +3,7 @@
  * ids, columns and cells. The table's schema contains all of their names by now. Records are left
  * out if they are rejected, stored already, or belong to another process.
  */
-import { known } from '../base/assert.ts';
+import { assertDefined } from '../base/assert.ts';
 import type { GenerationId, ShardId } from '../base/brand.ts';
 import { multiplyInt64 } from '../base/int64.ts';
 import { LOAD_COLUMN_ID } from '../base/load-column.ts';
@@ -83,7 +83,7 @@ function addRow(decoded: DecodedWrite, rows: MergedRows, row: number, into: RowT
   const measures = rows.measures[row];
   if (measures === undefined) addScalar(rows, row, batch);
   else {
-    const columns = known(measures.resolve(into.target.table.schema), 'columns');
+    const columns = assertDefined(measures.resolve(into.target.table.schema), 'columns');
     addMeasures(decoded, rows, row, { columns, batch });
   }
   if (decoded.load !== '') addLoad(decoded.load, batch);
@@ -159,7 +159,7 @@ export function seriesDefinition(
   table: TableEntry,
 ): SeriesDefinition {
   const [group, measureName] = [rows.dimensions[row]!, rows.measureName[row]!];
-  const { space } = known(group.seriesOf(measureName), 'the place of a routed series');
+  const { space } = assertDefined(group.seriesOf(measureName), 'the place of a routed series');
   return { ...definitionOf(group, measureName, table), space };
 }
 
@@ -183,7 +183,7 @@ function definitionOf(
   const ids = group.writes.dimensionIds(schema, group.names);
   const dimensions = ids.map((id, i) => ({
     id,
-    name: known(schema.seriesKey(id), 'a dimension'),
+    name: assertDefined(schema.seriesKey(id), 'a dimension'),
     value: group.values[i]!,
   }));
   if (partitionKey.kind === 'measure') {

@@ -76,8 +76,14 @@ describe('WriteRecords, stored rows', () => {
     expect(await world.write([multi(values, seconds)])).toEqual(ingested(1));
     expect(world.rows()).toEqual([
       {
-        ...{ host: 'a', measure_name: 'cpu', time: 1_700_000_000_000_000_000n, version: 5n },
-        ...{ temp: 21.5, seen: 1_700_000_000_000_000_000n, state: 'on', ok: false },
+        host: 'a',
+        measure_name: 'cpu',
+        time: 1_700_000_000_000_000_000n,
+        version: 5n,
+        temp: 21.5,
+        seen: 1_700_000_000_000_000_000n,
+        state: 'on',
+        ok: false,
         n: 9007199254740993n,
       },
     ]);

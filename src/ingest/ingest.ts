@@ -14,7 +14,7 @@
  * store, which they reach together with that tile. As Timestream does, the answer does not mention
  * late records that lose by the version rule: they are dropped and listed in the table's reports of
  * rejected records (late-losses.ts). Callers that ask for it are told what becomes of each record
- * instead (`DecodedWrite.isTold`), which takes longer where rows meet sealed ones (judge-rows.ts).
+ * instead (`DecodedWrite.isTold`), which takes longer where rows meet sealed ones (conflict-checker.ts).
  *
  * Where several processes share the tiles, each stores the rows of its own tiles, and the request
  * is forwarded to the owners of the others (`OtherOwners`) until every record has been handled.
@@ -34,8 +34,8 @@ import type { Clock } from '../host/clock.ts';
 import type { Registry } from '../host/metrics.ts';
 import type { MemoryStore, RejectedRow } from '../memory/api.ts';
 import { admitRecords } from './admit.ts';
+import type { EarlierRows } from './conflict-checker.ts';
 import type { DecodedWrite } from './decoded-write.ts';
-import type { EarlierRows } from './judge-rows.ts';
 import { type LateLosses, lateLossesOf } from './late-losses.ts';
 import { mergeRecords } from './merge.ts';
 import { MergedRows } from './merged-rows.ts';
@@ -256,15 +256,15 @@ export class Ingest {
     const writes = this.#writesOf(table);
     mergeRecords(decoded, writes, rows);
 
-    const around = { window, dimensionsMax: decoded.dimensionsMax };
-    let additions = admitRecords(rows, table, around);
+    const deps = { window, dimensionsMax: decoded.dimensionsMax };
+    let additions = admitRecords(rows, table, deps);
     for (let attempt = 1; additions !== undefined; attempt++) {
       if (attempt > SCHEMA_ATTEMPTS_MAX) throw schemaBusy();
       // The records are judged again by the current schema whatever the result, because a refusal
       // means that another request has changed the schema first.
       await this.#catalog.extendSchema(table.id, additions);
       table = this.#stillThere(table);
-      additions = admitRecords(rows, table, around);
+      additions = admitRecords(rows, table, deps);
     }
 
     const refused = await storeRows(

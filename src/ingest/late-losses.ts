@@ -4,7 +4,7 @@
  * instead of the answer. Records that lose when their tile is sealed are reported by the task that
  * seals it.
  */
-import { known } from '../base/assert.ts';
+import { assertDefined } from '../base/assert.ts';
 import type { StoredType } from '../base/types.ts';
 import type { TableEntry } from '../catalog/api.ts';
 import { measureText, type RejectedOf, type RejectedRecord, rejectedOf } from '../magnetic/api.ts';
@@ -35,13 +35,16 @@ export function lateLossesOf({ decoded, rows, table, lost }: LostRows): Rejected
 
 function recordOf(decoded: DecodedWrite, rows: MergedRows, rejected: RejectedRow): RejectedRecord {
   const row = rejected.recordIndex;
-  const group = known(rows.dimensions[row], 'the dimensions of a record');
+  const group = assertDefined(rows.dimensions[row], 'the dimensions of a record');
   return {
     reason: versionRejection(rejected).reason,
-    dimensions: group.names.map((name, i) => ({ name, value: known(group.values[i], name) })),
-    measureName: known(rows.measureName[row], 'the measure name of a record'),
+    dimensions: group.names.map((name, i) => ({
+      name,
+      value: assertDefined(group.values[i], name),
+    })),
+    measureName: assertDefined(rows.measureName[row], 'the measure name of a record'),
     measure: measureOf(decoded, rows, row),
-    time: known(rows.time.i64[row], 'the time of a record'),
+    time: assertDefined(rows.time.i64[row], 'the time of a record'),
     version: rejected.version,
   };
 }
@@ -79,12 +82,12 @@ function cellText(value: {
   const lo = cells.i32[cell * 2]!;
   switch (type) {
     case VARCHAR:
-      return known(texts[lo], 'the text of a value');
+      return assertDefined(texts[lo], 'the text of a value');
     case BOOLEAN:
       return measureText(lo === 1);
     case DOUBLE:
-      return measureText(known(cells.f64[cell], 'a value'));
+      return measureText(assertDefined(cells.f64[cell], 'a value'));
     default:
-      return measureText(known(cells.i64[cell], 'a value'));
+      return measureText(assertDefined(cells.i64[cell], 'a value'));
   }
 }

@@ -4,7 +4,7 @@
  */
 import type { StoredType } from '../base/types.ts';
 import type { Attribute, TableSchema } from '../catalog/api.ts';
-import { ATTRIBUTE_COLUMN_FIRST, attributeNameFault } from '../catalog/api.ts';
+import { ATTRIBUTE_COLUMN_FIRST, attributeNameError } from '../catalog/api.ts';
 import type { TableWrites } from './table-writes.ts';
 import { TIMESTAMP, typeName, VARCHAR } from './value-type.ts';
 
@@ -106,7 +106,7 @@ export function measureGroup(
 function measuresFault(names: readonly string[]): string | undefined {
   const seen = new Set<string>();
   for (const name of names) {
-    const fault = attributeNameFault(name);
+    const fault = attributeNameError(name);
     if (fault !== undefined) return fault;
     if (seen.has(name)) {
       return `The multi-measure attribute name '${name}' occurs more than once in a record.`;

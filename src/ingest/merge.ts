@@ -8,10 +8,10 @@
  * No check here depends on the contents of the table.
  */
 
-import { known } from '../base/assert.ts';
+import { assertDefined } from '../base/assert.ts';
 import { validation } from '../base/errors.ts';
 import { multiplyInt64 } from '../base/int64.ts';
-import { measureNameFault } from '../catalog/api.ts';
+import { measureNameError } from '../catalog/api.ts';
 import { Cells } from '../memory/api.ts';
 import {
   COMMON_ROW,
@@ -70,7 +70,7 @@ function mergeDimensions({ decoded, writes, rows }: Merge, row: number): void {
   const name = decoded.measureName[row] ?? decoded.measureName[COMMON_ROW];
   if (name === undefined) throw validation('Measure name is required for a record.');
   if (group.seriesOf(name) === undefined) {
-    const nameFault = measureNameFault(name);
+    const nameFault = measureNameError(name);
     if (nameFault !== undefined) throw validation(nameFault);
   }
   rows.measureName[row] = name;
@@ -150,7 +150,7 @@ function mergeScalar(decoded: DecodedWrite, rows: MergedRows, row: number): void
     const cell = decoded.cellStart[row]!;
     copyCell(decoded.cells, cell, rows.scalar, row);
     if (rows.type[row] === VARCHAR) {
-      const text = known(decoded.texts[decoded.cells.i32[cell * 2]!], 'a text');
+      const text = assertDefined(decoded.texts[decoded.cells.i32[cell * 2]!], 'a text');
       rows.scalar.i32[row * 2] = rows.texts.push(text) - 1;
     }
     return;

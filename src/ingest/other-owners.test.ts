@@ -3,12 +3,12 @@ import { describe, expect, test } from 'vitest';
 import { START_MS, shareCatalog } from '../../test/support/new-catalog.ts';
 import { CONTEXT, requestOf } from '../../test/support/new-ingest.ts';
 import { newSharedLog } from '../../test/support/shared-log.ts';
+import { withLatestCatalog } from '../api/timestream/latest-catalog.ts';
+import { writeRecords } from '../api/timestream/operations/write-records.ts';
 import type { ShardId, TileId } from '../base/brand.ts';
 import { createMemoryStore, followCatalog, type MemoryStore } from '../memory/api.ts';
-import { InMemoryLogs } from '../substrate/log/api.ts';
+import { InMemoryLogs } from '../substrate/wal/api.ts';
 import { generationsOf } from '../tiles/api.ts';
-import { withLatestCatalog } from '../wire/latest-catalog.ts';
-import { writeRecords } from '../wire/operations/write-records.ts';
 import { Ingest, type OtherOwners } from './api.ts';
 
 const SHARDS = 2;
@@ -59,7 +59,9 @@ async function newPair({ aheadMs = 0 } = {}) {
   const shared = { clock, shards: SHARDS };
   const ingestA: Ingest = new Ingest({ ...shared, catalog, memory: a, others: to(() => ingestB) });
   const ingestB: Ingest = new Ingest({
-    ...{ ...shared, catalog: catalogB, memory: b },
+    ...shared,
+    catalog: catalogB,
+    memory: b,
     clock: {
       nowMs: () => clock.nowMs() + aheadMs,
       elapsedMs: () => clock.elapsedMs(),

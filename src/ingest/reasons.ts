@@ -4,7 +4,7 @@
  */
 import { assertNever } from '../base/assert.ts';
 import { MEASURE_VALUE_BYTES_MAX, SERIES_BYTES_MAX } from '../base/limits/write.ts';
-import type { SchemaFault } from '../catalog/api.ts';
+import type { SchemaError } from '../catalog/api.ts';
 import { versionReason } from '../magnetic/api.ts';
 import type { RejectedRow } from '../memory/api.ts';
 
@@ -60,7 +60,7 @@ export function versionRejection({ version, existingVersion }: RejectedRow): Rej
   return { kind: 'version', reason: versionReason(version, existingVersion), existingVersion };
 }
 
-export function schemaRejection(fault: SchemaFault): Rejection {
+export function schemaRejection(fault: SchemaError): Rejection {
   switch (fault.kind) {
     case 'measure-type-conflict':
       return typeConflict('Measure name', fault);

@@ -4,7 +4,7 @@
  *     route each row ──► a tile of another process?  left out (record-outcomes.ts)
  *          │        └──► a tile held or without a generation?  wait for its change, route again
  *          ▼
- *     one batch per generation ──► judged, if the caller wants to know (judge-rows.ts)
+ *     one batch per generation ──► judged, if the caller wants to know (conflict-checker.ts)
  *          │
  *          ▼
  *     store ──► refused because its tile or owner has changed?  route again
@@ -37,9 +37,9 @@ import {
   WouldReplace,
 } from '../memory/api.ts';
 import { shardOf, type Tile } from '../tiles/api.ts';
+import { ConflictChecker, type EarlierRows } from './conflict-checker.ts';
 import type { DecodedWrite } from './decoded-write.ts';
 import { fillBatches } from './fill-batch.ts';
-import { type EarlierRows, RowJudge } from './judge-rows.ts';
 import type { MergedRows } from './merged-rows.ts';
 import type { TableWrites } from './table-writes.ts';
 
@@ -75,7 +75,8 @@ export async function storeRows(
   const types = writes.columnTypes(table.schema);
   let rejected: readonly RejectedRow[] = [];
   const isJudged = decoded.isTold || decoded.isSentAgain;
-  const judge = isJudged && earlier !== undefined ? new RowJudge(earlier, decoded) : undefined;
+  const judge =
+    isJudged && earlier !== undefined ? new ConflictChecker(earlier, decoded) : undefined;
   for (let attempt = 1; attempt <= ROUTING_ATTEMPTS_MAX; attempt++) {
     // The table may be deleted while an attempt waits.
     if (presentTable(catalog, table.id) === undefined) throw missingTable(table.name);

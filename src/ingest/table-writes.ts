@@ -4,7 +4,7 @@
  * refer to it.
  */
 
-import { known } from '../base/assert.ts';
+import { assertDefined } from '../base/assert.ts';
 import type { TableId } from '../base/brand.ts';
 import { LOAD_COLUMN_ID } from '../base/load-column.ts';
 import type { StoredType } from '../base/types.ts';
@@ -75,7 +75,7 @@ export class TableWrites {
   /** Ids of the names, all of which the schema has to contain. */
   dimensionIds(schema: TableSchema, names: readonly string[]): readonly number[] {
     if (this.#ids?.names !== names || this.#ids.schema !== schema) {
-      const ids = names.map((name) => known(schema.dimensionId(name), `dimension ${name}`));
+      const ids = names.map((name) => assertDefined(schema.dimensionId(name), `dimension ${name}`));
       this.#ids = { schema, names, ids };
     }
     return this.#ids.ids;
@@ -92,6 +92,7 @@ export class TableWrites {
 
 function typeOfColumn(schema: TableSchema, columnId: number): StoredType {
   if (columnId === LOAD_COLUMN_ID) return 'varchar';
-  if (columnId < ATTRIBUTE_COLUMN_FIRST) return known(SCALAR_TYPES[columnId], 'scalar column');
-  return known(schema.attributes[columnId - ATTRIBUTE_COLUMN_FIRST], 'attribute').type;
+  if (columnId < ATTRIBUTE_COLUMN_FIRST)
+    return assertDefined(SCALAR_TYPES[columnId], 'scalar column');
+  return assertDefined(schema.attributes[columnId - ATTRIBUTE_COLUMN_FIRST], 'attribute').type;
 }

@@ -5,7 +5,7 @@
  * are remembered with their rectangles as 32-bit halves, and finding one of them creates no bigint.
  * The object is valid until any tile changes, and is then replaced.
  */
-import { known } from '../base/assert.ts';
+import { assertDefined } from '../base/assert.ts';
 import type { TableId } from '../base/brand.ts';
 import { compareInt64, fromBigInt } from '../base/int64.ts';
 import type { SpaceCoordinate } from '../memory/api.ts';
@@ -36,7 +36,7 @@ export class TileRoutes {
     }
     const time = (BigInt(hi) << 32n) | BigInt(lo >>> 0);
     const tile = this.#tiles.at(this.#table, coordinateOf(space), time);
-    const place = new Place(known(tile, `a tile of table ${this.#table}`));
+    const place = new Place(assertDefined(tile, `a tile of table ${this.#table}`));
     recent.unshift(place);
     if (recent.length > RECENT_TILES_MAX) recent.pop();
     return place.tile;

@@ -11,7 +11,7 @@
  * Groups keep their order, and so do the rows.
  */
 import type { ColumnChunk, FileMetaData } from 'hyparquet';
-import { known } from '../base/assert.ts';
+import { assertDefined } from '../base/assert.ts';
 import { type Engine, readRows } from '../engine/api.ts';
 import { createWhole, type Disk, type DiskFile, removeIfThere } from '../host/disk.ts';
 import type { NamedColumn, ObjectLayout } from './object-layout.ts';
@@ -64,7 +64,7 @@ export async function writeChangedGroups(
     for (const [at, group] of groups.entries()) {
       const rows = Number(group.num_rows);
       if (hits[at] === 0) pieces.push({ path, group });
-      else if (named.wanted === 'all' || known(hits[at], 'hits') < rows) {
+      else if (named.wanted === 'all' || assertDefined(hits[at], 'hits') < rows) {
         const part = `${draft}.${at}`;
         parts.push(part);
         const file = { path, footer, group, rows, from };
@@ -143,7 +143,7 @@ async function writeGroup(
        WHERE position >= ${from} AND position < ${from + rows})
        TO ${plainLiteral(ownNames)} (FORMAT parquet)`,
     );
-    const relation = known(
+    const relation = assertDefined(
       objectsRelation({
         objects: [{ path: own, rows }],
         columns: layout.map(({ holds }) => holds),
@@ -194,12 +194,12 @@ async function join(
       for (const [index, piece] of pieces.entries()) {
         const columns: ColumnChunk[] = [];
         for (const [place, column] of piece.group.columns.entries()) {
-          const moved = known(groups[index]?.columns[place], 'a column');
+          const moved = assertDefined(groups[index]?.columns[place], 'a column');
           const filter = filterOf(column);
           columns.push(withFilter(moved, filter && at));
           if (filter) await add(await bytesOf(piece, filter.from, filter.length));
         }
-        groups[index] = { ...known(groups[index], 'a group'), columns };
+        groups[index] = { ...assertDefined(groups[index], 'a group'), columns };
       }
       const rows = groups.reduce((sum, { num_rows: own }) => sum + own, 0n);
       await target.write(footerBytes({ ...footer, num_rows: rows, row_groups: groups }), at);
@@ -214,7 +214,7 @@ const MAGIC = Buffer.from('PAR1');
 /** Returns where the pages of a group begin and end in its file. */
 function extentOf({ columns }: Group): { readonly from: number; readonly until: number } {
   const extents = columns.map(({ meta_data: column }) => {
-    const about = known(column, 'a column of the group');
+    const about = assertDefined(column, 'a column of the group');
     const from = Number(about.dictionary_page_offset ?? about.data_page_offset);
     return { from, until: from + Number(about.total_compressed_size) };
   });

@@ -10,7 +10,7 @@
  * takes much more memory.
  */
 import { floorDiv } from '../base/arithmetic.ts';
-import { known } from '../base/assert.ts';
+import { assertDefined } from '../base/assert.ts';
 import { bytesOfTexts, type ObjectSummary, type SeriesTexts } from './read-summary.ts';
 import type { MeasureStatistics } from './summary-cells.ts';
 
@@ -129,7 +129,7 @@ export class CoarseSummary implements ObjectSummary {
 
   #measure(id: number): MeasureStatistics {
     const summary = this;
-    const of = (fine: ObjectSummary) => known(fine.measures.get(id), 'a measure');
+    const of = (fine: ObjectSummary) => assertDefined(fine.measures.get(id), 'a measure');
     return {
       get counts() {
         return summary.#sums(`${id} counts`, (fine) => of(fine).counts);
@@ -166,7 +166,7 @@ export class CoarseSummary implements ObjectSummary {
     of: (fine: ObjectSummary) => SeriesTexts | undefined,
   ): SeriesTexts {
     const codes = (): Int32Array =>
-      this.#column(name, (fine) => Int32Array.from(known(of(fine), name).codes));
+      this.#column(name, (fine) => Int32Array.from(assertDefined(of(fine), name).codes));
     return {
       texts,
       get codes() {

@@ -9,7 +9,7 @@ import {
   type Workbench,
   written,
 } from '../../test/support/objects.ts';
-import { known } from '../base/assert.ts';
+import { assertDefined } from '../base/assert.ts';
 import { nodeDisk } from '../host/node-disk.ts';
 import { summariseObject, writeObject } from './api.ts';
 import { addSummary } from './read-summary.ts';
@@ -33,8 +33,17 @@ async function foreignRows(path: string): Promise<Record<string, unknown>[]> {
 it('is read by another implementation: every type, NULLs, nanoseconds, any text', async () => {
   const rows: PlainRow[] = [
     {
-      ...{ d0: 'Zürich 🦆', d1: "it's", measure_name: '日本', time: T0, ts_version: 2n ** 62n },
-      ...{ c0: -0.1, c4: 5e-324, c5: -(2n ** 63n), c6: 'a\0b', c7: true, c8: 2n ** 63n - 1n },
+      d0: 'Zürich 🦆',
+      d1: "it's",
+      measure_name: '日本',
+      time: T0,
+      ts_version: 2n ** 62n,
+      c0: -0.1,
+      c4: 5e-324,
+      c5: -(2n ** 63n),
+      c6: 'a\0b',
+      c7: true,
+      c8: 2n ** 63n - 1n,
     },
     { d0: 'b', measure_name: 'load', time: T0 + 1n, ts_version: 1n, c0: 1e300 },
     { d0: 'c', d1: '', measure_name: 'cpu', time: T0 - 1n, ts_version: 1n, c7: false, c8: 1n },
@@ -44,8 +53,17 @@ it('is read by another implementation: every type, NULLs, nanoseconds, any text'
     Object.fromEntries(LAYOUT.map(({ nameInFile, name }) => [nameInFile, row[name] ?? null])),
   );
   expect(Object.keys(expected[0] ?? {})).toEqual([
-    ...['region', 'host', 'measure_name', 'time', 'ts_version', 'measure_value::double'],
-    ...['idle', 'count', 'state', 'up', 'seen'],
+    'region',
+    'host',
+    'measure_name',
+    'time',
+    'ts_version',
+    'measure_value::double',
+    'idle',
+    'count',
+    'state',
+    'up',
+    'seen',
   ]);
   const found = await foreignRows(path);
   const byRegion = (a: Record<string, unknown>, b: Record<string, unknown>): number =>
@@ -61,9 +79,9 @@ it('is read by another implementation: row groups, encodings of many values, a s
       i * i AS c5, 'text ' || i AS c6, i % 3 = 0 AS c7, i * 1000 AS c8
     FROM range(${rows}) AS t(i)`;
   const plan = { layout: LAYOUT, relation, path, sortFirst: undefined };
-  const contents = known(await writeObject(bench.engine, plan), 'rows');
+  const contents = assertDefined(await writeObject(bench.engine, plan), 'rows');
   const summary = await summariseObject(bench.engine, { path, contents, layout: LAYOUT });
-  await addSummary(nodeDisk, path, known(summary, 'a summary'));
+  await addSummary(nodeDisk, path, assertDefined(summary, 'a summary'));
   const found = await foreignRows(path);
   expect(found).toHaveLength(rows);
   for (const { time, host, idle, count, state, up, seen } of found) {

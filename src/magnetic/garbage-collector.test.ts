@@ -80,7 +80,7 @@ class World {
   }
 
   async put(store: MagneticStore): Promise<StoredFile> {
-    const draft = store.newDraft();
+    const draft = store.newStagingPath();
     await writeFile(draft, 'rows');
     const stored = await store.put(5 as TableId, draft);
     this.live.add(stored.key);
@@ -122,7 +122,7 @@ describe.each(Object.entries(kinds))('objects of %s that no tile has', (_, creat
     const { store } = await world.start();
     const { key } = await world.put(store);
     world.live.clear();
-    Object.assign(world.clock, { doubtedMs: () => SPARE_OBJECT_KEPT_MS });
+    Object.assign(world.clock, { skewMs: () => SPARE_OBJECT_KEPT_MS });
     store.retire([key], 'replaced');
     expect(await world.after(2 * SPARE_OBJECT_KEPT_MS - 1, store)).toEqual([key]);
     expect(await world.after(1, store)).toEqual([]);

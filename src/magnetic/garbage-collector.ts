@@ -17,7 +17,7 @@
  *                                        "orphan": ["tiles/5/….parquet", …], "expired": […], … }
  *
  *   add() ─► moved ─► recorded within minutes ─► deleted when its time is over
- *                 └─► bringBack(), when a tile has it again, as restored metadata says
+ *                 └─► reinstate(), when a tile has it again, as restored metadata says
  *
  * The next start sets aside what a dying process had not moved or recorded. Where several processes
  * share the objects each does all of this, and deleting an object twice does no harm. Without
@@ -32,9 +32,9 @@ import {
   UNIQUE_OBJECT_KEPT_MS,
   UNIQUE_OBJECT_KEPT_WHEN_FULL_MS,
 } from '../base/limits/store.ts';
-import { Places } from '../base/places.ts';
+import { Semaphore } from '../base/semaphore.ts';
 import type { Clock } from '../host/clock.ts';
-import { type Disk, isMissing, parentFolder } from '../host/disk.ts';
+import { type Disk, isMissing, parentDirectory } from '../host/disk.ts';
 import { freeSpace } from '../host/disk-space.ts';
 import { fileStamp } from '../host/file-stamp.ts';
 import type { Logger } from '../host/logger.ts';
@@ -73,6 +73,7 @@ const REASONS = {
 export type SetAsideReason = keyof typeof REASONS;
 const REASON_NAMES = Object.keys(REASONS) as SetAsideReason[];
 
+// @format set-aside-record
 type RecordJson = { readonly v: 1; readonly since: string } & {
   readonly [Reason in SetAsideReason]?: readonly string[];
 };
@@ -117,7 +118,7 @@ export class GarbageCollector {
    * were loaded later.
    */
   readonly #entries = new Map<string, Entry>();
-  readonly #places = new Places(OBJECT_DELETIONS_AT_ONCE_MAX);
+  readonly #places = new Semaphore(OBJECT_DELETIONS_AT_ONCE_MAX);
   #work: Promise<void> = Promise.resolve();
   #references: ObjectReferences = { live: async () => new Set() };
   #recordedMs = Number.NEGATIVE_INFINITY;
@@ -135,7 +136,7 @@ export class GarbageCollector {
     const { clock, timers } = this.#options;
     if (keys.length === 0) return;
     // The time that is believed may leap to that of the clock, which must not make them older.
-    const sinceMs = clock.nowMs() + Math.min(clock.doubtedMs?.() ?? 0, UNIQUE_OBJECT_KEPT_MS);
+    const sinceMs = clock.nowMs() + Math.min(clock.skewMs?.() ?? 0, UNIQUE_OBJECT_KEPT_MS);
     const state = { reason, sinceMs, record: undefined, isBackedUp: this.#watchBackup() };
     const added = keys.map((key) => {
       // What seemed an orphan may have been committed since. Its grace period then begins now.
@@ -173,7 +174,7 @@ export class GarbageCollector {
   /**
    * Brings back objects that tiles have again. Returns the keys of those that are not to be found.
    */
-  async bringBack(missing: Iterable<string>): Promise<readonly string[]> {
+  async reinstate(missing: Iterable<string>): Promise<readonly string[]> {
     const lost: string[] = [];
     for (const key of missing) if (!(await this.#move(asideOf(key), key))) lost.push(key);
     return lost;
@@ -243,7 +244,7 @@ export class GarbageCollector {
         return true;
       } catch (error) {
         if (!isMissing(error)) throw error;
-        if (!isFolderThere) await disk.makeFolder(parentFolder(target));
+        if (!isFolderThere) await disk.makeDirectory(parentDirectory(target));
       }
     }
     return false;
@@ -329,7 +330,7 @@ export class GarbageCollector {
     const { objects, logger } = this.#options;
     const folder = objects.localPath(PREFIX.slice(0, -1));
     if (folder === undefined || this.#entries.size === 0) return [];
-    const { freeBytes, totalBytes } = await freeSpace(parentFolder(folder));
+    const { freeBytes, totalBytes } = await freeSpace(parentDirectory(folder));
     const wanted = Math.min(SET_ASIDE_FREE_BYTES_MIN, totalBytes * SET_ASIDE_FREE_SHARE_MIN);
     const chosen: Entry[] = [];
     let bytes = freeBytes;

@@ -48,7 +48,7 @@ async function open(create: (folder: string) => Promise<Objects>) {
     memoryLimitBytes: 128 * 1024 * 1024,
     threads: 2,
     tempDirectory: `${folder}/spill`,
-    allowedDirectories: store.engineFolders,
+    allowedDirectories: store.engineDirs,
   });
   cleanups.push(() => engine.close());
   return { store, engine };
@@ -58,9 +58,11 @@ async function sealed(
   { store, engine }: { readonly store: MagneticStore; readonly engine: Engine },
   relation: string,
 ): Promise<TileObject> {
-  const path = store.newDraft();
+  const path = store.newStagingPath();
   const contents = await writeObject(engine, {
-    ...{ layout: LAYOUT, relation, path },
+    layout: LAYOUT,
+    relation,
+    path,
     sortFirst: { kind: 'dimension', dimensionId: 1 },
   });
   if (contents === undefined) throw new Error('no rows were written');
@@ -71,7 +73,11 @@ it.each(Object.entries(implementations))('with objects in %s', async (_name, cre
   const parts = await open(create);
   const { store, engine } = parts;
   const row = (d1: string, time: bigint, c4: number, ts_version = 1n): PlainRow => ({
-    ...{ d1, measure_name: 'cpu', time, ts_version, c4 },
+    d1,
+    measure_name: 'cpu',
+    time,
+    ts_version,
+    c4,
   });
   const relationOf = (objects: readonly TileObject[]): string =>
     objectsRelation({
@@ -114,7 +120,7 @@ it.each(Object.entries(implementations))('with objects in %s', async (_name, cre
 
 it('an engine reaches no other folder of the server', async () => {
   const { store, engine } = await open(implementations['a folder']!);
-  const [drafts = ''] = store.engineFolders;
+  const [drafts = ''] = store.engineDirs;
   const path = drafts.replace(/drafts$/, 'elsewhere.parquet');
   const plan = { layout: LAYOUT, relation: plainRelation(LAYOUT, [{}]), sortFirst: undefined };
   await expect(writeObject(engine, { ...plan, path })).rejects.toThrow('elsewhere.parquet');

@@ -55,7 +55,7 @@ async function openIn(folder: string, objects: Objects): Promise<Parts> {
 }
 
 async function put({ store }: Pick<Parts, 'store'>, text: string): Promise<StoredFile> {
-  const draft = store.newDraft();
+  const draft = store.newStagingPath();
   await writeFile(draft, text);
   return await store.put(TABLE, draft);
 }
@@ -71,7 +71,7 @@ describe.each(Object.entries(implementations))('a magnetic store in %s', (_name,
     const parts = await open(create);
     const { store, objects, folder, registry } = parts;
     const body = 'x'.repeat(3_000_000);
-    const draft = store.newDraft();
+    const draft = store.newStagingPath();
     await writeFile(draft, body);
     const stored = await store.put(TABLE, draft);
     expect(stored).toEqual({
@@ -83,11 +83,11 @@ describe.each(Object.entries(implementations))('a magnetic store in %s', (_name,
     expect(await readFile(store.path(stored.key), 'utf8')).toBe(body);
     expect(await keysOf(objects)).toEqual([stored.key]);
     expect(await readdir(`${folder}/magnetic/drafts`)).toEqual([]);
-    const [readable] = [...store.engineFolders].filter((one) =>
+    const [readable] = [...store.engineDirs].filter((one) =>
       store.path('tiles/1/a').startsWith(one),
     );
     expect(readable).toBeDefined();
-    expect(store.engineFolders.some((one) => draft.startsWith(one))).toBe(true);
+    expect(store.engineDirs.some((one) => draft.startsWith(one))).toBe(true);
     const metrics = await registry.metrics();
     expect(metrics).toContain('tessera_magnetic_objects_written_total 1');
     expect(metrics).toContain(`tessera_magnetic_written_bytes_total ${body.length}`);
@@ -96,7 +96,7 @@ describe.each(Object.entries(implementations))('a magnetic store in %s', (_name,
 
   it('discards drafts, written or not', async () => {
     const { store, folder } = await open(create);
-    const draft = store.newDraft();
+    const draft = store.newStagingPath();
     await store.discard(draft);
     await writeFile(draft, 'x');
     await store.discard(draft);
@@ -169,7 +169,7 @@ describe('the start of a magnetic store', () => {
     const { key: live } = await put(before, 'live');
     const { key: orphan } = await put(before, 'orphan');
     await before.objects.putIfAbsent('metadata/x', new Uint8Array(1));
-    await writeFile(before.store.newDraft(), 'unfinished');
+    await writeFile(before.store.newStagingPath(), 'unfinished');
 
     const after = await openIn(before.folder, before.objects);
     expect(await readdir(`${after.folder}/magnetic/drafts`)).toEqual([]);

@@ -2,7 +2,7 @@
  * Keeps the objects of the magnetic store as files: where the engine writes and reads them, and how
  * long they stay.
  *
- *   newDraft() ─► the engine writes it ─► put() ─► a record names it ─► retire() ─► set aside
+ *   newStagingPath() ─► the engine writes it ─► put() ─► a record names it ─► retire() ─► set aside
  *                        └► discard()         └► or retire(), when the record was not written
  *
  *   <folder>/drafts/<random>.parquet    what is being written; emptied at open()
@@ -20,7 +20,7 @@ import { type Clock, systemClock } from '../host/clock.ts';
 import { type Disk, removeIfThere } from '../host/disk.ts';
 import type { Logger } from '../host/logger.ts';
 import { type Random, randomHex } from '../host/random.ts';
-import { emptyFolder } from '../host/scratch-folder.ts';
+import { emptyDirectory } from '../host/scratch-directory.ts';
 import type { Timers } from '../host/timers.ts';
 import type { Objects } from '../substrate/objects/api.ts';
 import { type TileObject, withBase } from '../tiles/api.ts';
@@ -116,26 +116,28 @@ export class MagneticStore {
 
   static async open(options: MagneticStoreOptions): Promise<MagneticStore> {
     const { objects, folder, fileBytesMax: bytesMax, tableName } = options;
-    await emptyFolder(`${folder}/drafts`);
+    await emptyDirectory(`${folder}/drafts`);
     const tableOf = (key: string) => tableName?.(tableOfKey(key));
     const checks = await ObjectChecks.open({ clock: systemClock, ...options, tableOf });
     const isLocal = objects.localPath(`${PREFIX}any`) !== undefined;
     if (isLocal) return new MagneticStore(options, checks, undefined);
-    await options.disk.makeFolder(`${folder}/files`);
+    await options.disk.makeDirectory(`${folder}/files`);
     const files = await ObjectFiles.open({
       ...options,
-      ...{ checks, folder: `${folder}/files`, bytesMax },
+      checks,
+      folder: `${folder}/files`,
+      bytesMax,
     });
     return new MagneticStore(options, checks, files);
   }
 
   /** An engine must be allowed to read and write in these folders. */
-  get engineFolders(): readonly string[] {
+  get engineDirs(): readonly string[] {
     return [this.#drafts, this.#files?.folder ?? this.#localPath(PREFIX.slice(0, -1))];
   }
 
   /** Returns a path where no file exists yet, for the engine to write to. */
-  newDraft(): string {
+  newStagingPath(): string {
     return `${this.#drafts}/${this.#newName()}`;
   }
 
@@ -259,7 +261,7 @@ export class MagneticStore {
       missing.delete(key);
       if (!known.has(key) && !this.#put.has(key) && !this.#pins.has(key)) orphans.push(key);
     }
-    const lost = await this.#collector.bringBack(missing);
+    const lost = await this.#collector.reinstate(missing);
     for (const key of lost) this.#checks.note({ key }, 'missing');
     const found = orphans.filter((key) => !this.#collector.has(key)).length;
     this.#collector.add(orphans, 'orphan');

@@ -10,7 +10,7 @@ import {
   type Workbench,
   written,
 } from '../../test/support/objects.ts';
-import { known } from '../base/assert.ts';
+import { assertDefined } from '../base/assert.ts';
 import type { Nanos } from '../base/brand.ts';
 import { readRows } from '../engine/api.ts';
 import { nodeDisk } from '../host/node-disk.ts';
@@ -53,12 +53,16 @@ it('has each time in two columns, before 1970 and at the end of all times, too',
   const first = -9_223_286_399_999_999_999n;
   const nanos = [first, -1001n, -1000n, -1n, 0n, 999n, 1_700_000_000_123_456_789n];
   const rows = nanos.map((time, at) => ({
-    ...{ d1: `host ${at}`, measure_name: 'm', time, ts_version: 1n, c4: at },
+    d1: `host ${at}`,
+    measure_name: 'm',
+    time,
+    ts_version: 1n,
+    c4: at,
     ...(at > 0 && { c8: at === 1 ? 2n ** 63n - 1n : time }),
   }));
   const { found, joined } = await joinedRows(rows, 'all');
   const namesOf = (id: number) => {
-    const column = known(
+    const column = assertDefined(
       TIMES.find(({ fieldId }) => fieldId === id),
       'a column',
     );

@@ -11,7 +11,7 @@
  * microsecond, 0 to 999, is in a column of its own if that is not 0 in all rows.
  */
 import type { ColumnChunk, FileMetaData, SchemaElement } from 'hyparquet';
-import { known } from '../base/assert.ts';
+import { assertDefined } from '../base/assert.ts';
 import type { Nanos } from '../base/brand.ts';
 import { textLiteral } from '../base/sql-quotes.ts';
 import { createWhole, type Disk, readWhole, removeIfThere } from '../host/disk.ts';
@@ -56,7 +56,7 @@ function timesStatement(
     .flatMap((column) => [column, restOfTime(column)])
     .map(({ nameInFile, fieldId }) => `${identifier(nameInFile)}: ${fieldId}`);
   return (
-    `COPY (SELECT ${items.join(', ')} FROM (${known(relation, 'a relation')}) AS r ` +
+    `COPY (SELECT ${items.join(', ')} FROM (${assertDefined(relation, 'a relation')}) AS r ` +
     `WHERE r.position >= ${from} AND r.position < ${until}) TO ${plainLiteral(path)} ` +
     `(FORMAT parquet, CODEC zstd, PARQUET_VERSION v2, ROW_GROUP_SIZE ${2 * (until - from)}, ` +
     `FIELD_IDS {${ids.join(', ')}})`
@@ -125,7 +125,7 @@ export async function writeMicroTimes(
       try {
         await run(timesStatement(object, columns, { from, until, path: part }));
         const { footerAt, schema, row_groups: groups } = await footerOf(disk, part);
-        const { columns: chunks } = known(groups[0], 'a row group');
+        const { columns: chunks } = assertDefined(groups[0], 'a row group');
         await file.write([(await readWhole(disk, part)).subarray(0, footerAt)], at);
         const shift = BigInt(stored.bytes + at);
         added.push({ schema, columns: chunks.map((column) => movedBy(shift, column)) });
@@ -159,7 +159,7 @@ function joined(stored: Footer, added: readonly AddedGroup[]): FileMetaData {
     });
   });
   const groups = stored.row_groups.map((group, number) => {
-    const { columns: times } = known(added[number], 'the times of a row group');
+    const { columns: times } = assertDefined(added[number], 'the times of a row group');
     const columns = [
       ...group.columns.map((column, position) => times[at(own[position]!)] ?? column),
       ...rests.map((element) => times[at(element)]!),
@@ -183,7 +183,7 @@ function joined(stored: Footer, added: readonly AddedGroup[]): FileMetaData {
 
 function factsOf({ schema, row_groups: groups }: FileMetaData): JoinedFile['columns'] {
   const facts = schema.slice(1).flatMap((element, at): [number, ColumnFacts][] => {
-    const id = known(element.field_id, 'a field id');
+    const id = assertDefined(element.field_id, 'a field id');
     if (MEASURE_FIELD_FIRST <= id && id < REST_FIELD_FIRST) return [];
     const chunks = groups.flatMap(({ columns }) => columns[at]?.meta_data ?? []);
     const sum = (numbers: readonly (bigint | undefined)[]) =>

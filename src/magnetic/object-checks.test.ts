@@ -5,7 +5,7 @@ import { setTimeout } from 'node:timers/promises';
 import { crc32 } from 'node:zlib';
 import { Registry } from 'prom-client';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { OBJECT_CHECKED_ANEW_MS } from '../base/limits/store.ts';
+import { OBJECT_RECHECK_MS } from '../base/limits/store.ts';
 import { ManualClock } from '../host/clock.ts';
 import { nodeDisk } from '../host/node-disk.ts';
 import { magneticMetrics } from './metrics.ts';
@@ -82,7 +82,7 @@ it('the patrol finds what a disk has lost without a word', async () => {
   await step();
   await step();
   expect(warnings).toEqual([]);
-  clock.advance(OBJECT_CHECKED_ANEW_MS + 1);
+  clock.advance(OBJECT_RECHECK_MS + 1);
   await step();
   await step();
   expect(warnings).toEqual([{ key: OBJECT.key, table: undefined, state: 'damaged' }]);

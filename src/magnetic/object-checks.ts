@@ -16,7 +16,7 @@
 import { join, normalize, relative } from 'node:path';
 import { ServiceError } from '../base/errors.ts';
 import { OBJECT_CHECKS_AT_ONCE_MAX } from '../base/limits/store.ts';
-import { Places } from '../base/places.ts';
+import { Semaphore } from '../base/semaphore.ts';
 import type { Clock } from '../host/clock.ts';
 import { type Disk, isMissing, readWhole, replaceWhole } from '../host/disk.ts';
 import { type FileStamp, fileStamp } from '../host/file-stamp.ts';
@@ -64,7 +64,7 @@ export class ObjectChecks {
   /** Files that were whole when they were checked, by normalized path. */
   readonly #trusted = new Map<string, Trust>();
   readonly #checking = new Map<string, Promise<ObjectState>>();
-  readonly #places = new Places(OBJECT_CHECKS_AT_ONCE_MAX);
+  readonly #places = new Semaphore(OBJECT_CHECKS_AT_ONCE_MAX);
   /** Keys of objects that were not whole when they were last needed. */
   readonly #lost = new Set<string>();
 

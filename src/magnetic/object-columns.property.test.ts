@@ -3,7 +3,7 @@ import { readFile, writeFile } from 'node:fs/promises';
 import fc from 'fast-check';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { heldBy, LAYOUT, openWorkbench, type Workbench } from '../../test/support/objects.ts';
-import { known } from '../base/assert.ts';
+import { assertDefined } from '../base/assert.ts';
 import { readRows, type VectorValue, type VectorView } from '../engine/api.ts';
 import { nodeDisk } from '../host/node-disk.ts';
 import { ObjectColumns, objectsRelation, writeObject } from './api.ts';
@@ -24,7 +24,12 @@ const COLUMNS = {
   c8: ['9223372036854775807', '1700000000000000000 + i * 1e9::BIGINT', 'i % 9', 'NULL'],
 } as const;
 const TYPES = {
-  ...{ c0: 'DOUBLE', c4: 'DOUBLE', c5: 'BIGINT', c6: 'VARCHAR', c7: 'BOOLEAN', c8: 'BIGINT' },
+  c0: 'DOUBLE',
+  c4: 'DOUBLE',
+  c5: 'BIGINT',
+  c6: 'VARCHAR',
+  c7: 'BOOLEAN',
+  c8: 'BIGINT',
 };
 
 const columns = fc.record(
@@ -38,9 +43,9 @@ function cellOf(view: VectorView, row: number): VectorValue {
   if (view.isNull(row)) return null;
   switch (view.kind) {
     case 'double':
-      return known(view.doubles[row], 'a double');
+      return assertDefined(view.doubles[row], 'a double');
     case 'bigint':
-      return known(view.bigints[row], 'an integer');
+      return assertDefined(view.bigints[row], 'an integer');
     case 'boolean':
       return view.bytes[row] === 1;
     case 'varchar':
@@ -80,11 +85,11 @@ it('has the same values in every column', async () => {
       const plan = { layout: LAYOUT, relation, path, sortFirst: { kind: 'measure' as const } };
       await writeObject(bench.engine, plan);
       const read = objectsRelation({ objects: [{ path, rows }], columns: heldBy(LAYOUT) });
-      const expected = await readRows(bench.engine, known(read, 'a relation'));
+      const expected = await readRows(bench.engine, assertDefined(read, 'a relation'));
       const found = await columnsOf(path);
       expect(found.length).toBe(rows);
       const differing = found.findIndex((row, at) => {
-        const other = known(expected[at], 'a row');
+        const other = assertDefined(expected[at], 'a row');
         return row.some((value, column) => !Object.is(value, other[column]));
       });
       expect([differing, found[differing]]).toEqual([-1, undefined]);

@@ -4,7 +4,7 @@
  *     footer ─► where the pages of each column are ─► decompressed ─► decoded (column-chunk.ts)
  */
 import { type ColumnMetaData, parquetMetadata } from 'hyparquet';
-import { known } from '../base/assert.ts';
+import { assertDefined } from '../base/assert.ts';
 import type { VectorView } from '../engine/api.ts';
 import type { Disk, DiskFile } from '../host/disk.ts';
 import { type Decompress, decodeChunk, ROW_BYTES } from './column-chunk.ts';
@@ -55,7 +55,7 @@ export class ObjectColumns {
    * the next call, or until the object is closed.
    */
   async read({ from, until, columns }: RowGroup, held: Held): Promise<VectorView> {
-    const column = known(columns.get(objectColumn(held).fieldId), 'a column of the object');
+    const column = assertDefined(columns.get(objectColumn(held).fieldId), 'a column of the object');
     const bytes = new Uint8Array(Number(column.total_compressed_size));
     await this.#file.read(bytes, Number(column.dictionary_page_offset ?? column.data_page_offset));
     const rows = until - from;
@@ -80,7 +80,7 @@ async function readGroups(file: DiskFile): Promise<readonly RowGroup[]> {
     const from = rows;
     rows += Number(count);
     const byId = columns.flatMap(({ meta_data: column }, at) =>
-      column === undefined ? [] : [[known(ids[at], 'a field id'), column] as const],
+      column === undefined ? [] : [[assertDefined(ids[at], 'a field id'), column] as const],
     );
     return { from, until: rows, columns: new Map(byId) };
   });

@@ -13,7 +13,7 @@
  */
 import { ServiceError } from '../base/errors.ts';
 import { OBJECT_FETCHES_AT_ONCE_MAX } from '../base/limits/store.ts';
-import { Places } from '../base/places.ts';
+import { Semaphore } from '../base/semaphore.ts';
 import { type Disk, removeIfThere } from '../host/disk.ts';
 import type { Logger } from '../host/logger.ts';
 import type { Objects } from '../substrate/objects/api.ts';
@@ -57,7 +57,7 @@ export class ObjectFiles {
   readonly #files = new Map<string, LocalFile>();
   /** Removals under way, by file name. A new file of the same name waits for them. */
   readonly #removals = new Map<string, Promise<unknown>>();
-  readonly #fetches = new Places(OBJECT_FETCHES_AT_ONCE_MAX);
+  readonly #fetches = new Semaphore(OBJECT_FETCHES_AT_ONCE_MAX);
   #bytes = 0;
   #pinnedBytes = 0;
 
@@ -72,7 +72,7 @@ export class ObjectFiles {
       files.#add({ name, bytes: await file.size(), state: 'unchecked' });
       await file.close();
     }
-    files.#makeRoom();
+    files.#makeSpace();
     return files;
   }
 
@@ -96,7 +96,7 @@ export class ObjectFiles {
       if (isDoubted || !this.isHere(object.key)) doubt(file);
       return { object, file };
     });
-    this.#makeRoom();
+    this.#makeSpace();
     const missing = pinned.filter(({ file }) => file.state !== 'whole');
     return {
       fetch:
@@ -107,7 +107,7 @@ export class ObjectFiles {
             },
       release: () => {
         for (const { file } of pinned) this.#release(file);
-        this.#makeRoom();
+        this.#makeSpace();
       },
     };
   }
@@ -131,7 +131,7 @@ export class ObjectFiles {
   async add({ key, bytes }: StoredFile, path: string): Promise<void> {
     await this.#options.disk.link(path, this.path(key));
     this.#add({ name: nameOf(key), bytes, state: 'whole' });
-    this.#makeRoom();
+    this.#makeSpace();
   }
 
   /** Removes the file of an object that nobody will pin again. */
@@ -209,7 +209,7 @@ export class ObjectFiles {
     } finally {
       file.arrival = undefined;
       if (file.state === 'absent' && isIdle(file)) this.#remove(file);
-      this.#makeRoom();
+      this.#makeSpace();
     }
   }
 
@@ -246,7 +246,7 @@ export class ObjectFiles {
     return added;
   }
 
-  #makeRoom(): void {
+  #makeSpace(): void {
     for (const file of this.#files.values()) {
       if (this.#bytes <= this.#options.bytesMax) return;
       if (isIdle(file)) this.#remove(file);

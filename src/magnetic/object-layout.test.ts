@@ -48,8 +48,12 @@ describe('objectLayout()', () => {
 
   it('keeps the first of names that differ in ASCII case only', () => {
     expect(namesInFile(['host', 'Host', 'HOST'], ['hOST', 'Idle', 'idle'])).toEqual([
-      ...['host', 'ts_dimension_1', 'ts_dimension_2'],
-      ...['ts_measure_4', 'Idle', 'ts_measure_6'],
+      'host',
+      'ts_dimension_1',
+      'ts_dimension_2',
+      'ts_measure_4',
+      'Idle',
+      'ts_measure_6',
     ]);
     expect(namesInFile(['É', 'é', 'İ', 'i', 'ı'])).toEqual(['É', 'é', 'İ', 'i', 'ı']);
   });
@@ -65,8 +69,11 @@ describe('objectLayout()', () => {
       [0, 1, 2, 3].map((id) => `ts_dimension_${id}`),
     );
     expect(namesInFile([], ['a\u0000b', 'a\nb', '\ud800', 'a"b', "it's"])).toEqual([
-      ...['ts_measure_4', 'ts_measure_5', 'ts_measure_6'],
-      ...['a"b', "it's"],
+      'ts_measure_4',
+      'ts_measure_5',
+      'ts_measure_6',
+      'a"b',
+      "it's",
     ]);
   });
 });

@@ -6,7 +6,7 @@
  * The patrol takes a fiftieth of the time at most, and never reads an object that was read within a
  * week.
  */
-import { OBJECT_CHECKED_ANEW_MS } from '../base/limits/store.ts';
+import { OBJECT_RECHECK_MS } from '../base/limits/store.ts';
 import type { Clock } from '../host/clock.ts';
 import type { Timers } from '../host/timers.ts';
 import type { ObjectChecks, StoredFile } from './object-checks.ts';
@@ -65,7 +65,7 @@ export class ObjectPatrol {
 
   #overdue(): StoredFile[] {
     const { checks, pathOf, live, clock } = this.#options;
-    const sinceMs = clock.nowMs() - OBJECT_CHECKED_ANEW_MS;
+    const sinceMs = clock.nowMs() - OBJECT_RECHECK_MS;
     return live()
       .map((object) => ({ object, checkedMs: checks.checkedMs(pathOf(object.key)) }))
       .filter(({ checkedMs }) => checkedMs < sinceMs)

@@ -10,7 +10,7 @@
  * linear in the length of the input. Pure.
  */
 import type { Encoding } from 'hyparquet';
-import { assert, known } from '../base/assert.ts';
+import { assert, assertDefined } from '../base/assert.ts';
 import { PAGE_HEADER_DEPTH_MAX } from '../base/limits/store.ts';
 
 export interface PageHeader {
@@ -63,9 +63,9 @@ export function readPageHeader(bytes: Uint8Array, from: number): PageHeader {
   return {
     length: count(found.get(2), 'the uncompressed size'),
     compressedLength: count(found.get(3), 'the compressed size'),
-    kind: known(kind, 'the data or dictionary part of a page header'),
+    kind: assertDefined(kind, 'the data or dictionary part of a page header'),
     values: count(page.get(1), 'the number of values'),
-    encoding: known(ENCODINGS[page.get(2) ?? -1], 'the encoding in a page header'),
+    encoding: assertDefined(ENCODINGS[page.get(2) ?? -1], 'the encoding in a page header'),
     end: reader.at,
   };
 }
@@ -169,6 +169,6 @@ class ThriftReader {
 
   /** Throws behind the end, so that damaged headers end every loop. */
   #byte(): number {
-    return known(this.#bytes[this.at++], 'a byte of a page header');
+    return assertDefined(this.#bytes[this.at++], 'a byte of a page header');
   }
 }

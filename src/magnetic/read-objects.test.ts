@@ -71,7 +71,9 @@ describe('objectsRelation()', () => {
       layout: objectLayout(SCHEMA, { dimensions: [0], columns: [8] }),
     });
     const columns: Held[] = [
-      ...[TIME, HOST, { kind: 'dimension', dimensionId: 0 } as const],
+      TIME,
+      HOST,
+      { kind: 'dimension', dimensionId: 0 } as const,
       { kind: 'measure', columnId: 0, type: 'double' },
       { kind: 'measure', columnId: 8, type: 'timestamp' },
       { kind: 'measure', columnId: 6, type: 'varchar' },
@@ -119,8 +121,11 @@ describe('objectsRelation()', () => {
     const base = 1_700_000_000_000_000_000n;
     const quote = "a'b\0tile_scan(1)";
     const rows: PlainRow[] = [0n, 1n, 2n, 3n].map((i) => ({
-      ...{ d1: i === 3n ? quote : `h${i}`, measure_name: i < 2n ? 'cpu' : 'load' },
-      ...{ time: base + i, ts_version: 1n, c0: Number(i) },
+      d1: i === 3n ? quote : `h${i}`,
+      measure_name: i < 2n ? 'cpu' : 'load',
+      time: base + i,
+      ts_version: 1n,
+      c0: Number(i),
     }));
     const wherever: [string, Partial<Record<keyof ObjectPredicate, unknown>>, number[]][] = [
       ['all times', {}, [0, 1, 2, 3]],
@@ -150,7 +155,8 @@ describe('objectsRelation()', () => {
     it('is pushed down to the file, constants folded', async () => {
       const object = await written(bench, rows);
       const where = {
-        ...{ fromTime: (base + 1n) as Nanos, untilTime: (base + 2n) as Nanos },
+        fromTime: (base + 1n) as Nanos,
+        untilTime: (base + 2n) as Nanos,
         dimensions: new Map([[1, ['h1']]]),
       };
       const relation = objectsRelation({ objects: [object], columns: [TIME], where });

@@ -63,8 +63,12 @@ function cellsOf(found: ObjectSummary, columnId: number): readonly Cell[] {
     const hasAll = count === rows;
     return [
       ...[0, 1].map((id) => text(found.dimensions.get(id)!, series)),
-      ...[text(found.measureNames, series), BigInt(found.spans[cell]!)],
-      ...[rows, found.firstTimes[cell], found.lastTimes[cell], count],
+      text(found.measureNames, series),
+      BigInt(found.spans[cell]!),
+      rows,
+      found.firstTimes[cell],
+      found.lastTimes[cell],
+      count,
       ...(count > 0 ? [measure.sums, measure.minima, measure.maxima].map((a) => a[cell]) : []),
       ...(hasAll ? [measure.firsts[cell], measure.lasts[cell]] : []),
     ];

@@ -15,7 +15,7 @@
  * span. A reader adds them in the order of the tile index, so that sums are always the same.
  */
 import { floorDiv } from '../base/arithmetic.ts';
-import { known } from '../base/assert.ts';
+import { assertDefined } from '../base/assert.ts';
 import type { Nanos } from '../base/brand.ts';
 import type { Disk } from '../host/disk.ts';
 import { readTail } from './file-tail.ts';
@@ -142,7 +142,7 @@ class PackedSummary implements ObjectSummary {
     this.spanNanos = BigInt(directory.span);
     this.#wanted = cellsWithin(this.#unpacked('', 'spans'), this.spanNanos, request);
     const keys = new Map(directory.keys.map(([id, texts]) => [id, this.#texts(id, texts)]));
-    this.measureNames = known(keys.get(MEASURE_NAME), 'the measure names of a summary');
+    this.measureNames = assertDefined(keys.get(MEASURE_NAME), 'the measure names of a summary');
     keys.delete(MEASURE_NAME);
     this.dimensions = new Map([...keys].map(([id, texts]) => [id - DIMENSION_FIRST, texts]));
     const columns = request.columns.filter((id) => `${id} counts` in directory.arrays);
@@ -229,8 +229,8 @@ class PackedSummary implements ObjectSummary {
 
   #unpacked<A extends SummaryArray>(group: string, name: string): A {
     return this.#made(name, () => {
-      const { from, bytes } = known(this.#groups.get(group), 'the arrays of a measure');
-      const [type, length, offset, packed] = known(this.#directory.arrays[name], name);
+      const { from, bytes } = assertDefined(this.#groups.get(group), 'the arrays of a measure');
+      const [type, length, offset, packed] = assertDefined(this.#directory.arrays[name], name);
       return decodeArray(type, length, bytes.subarray(offset - from, offset - from + packed)) as A;
     });
   }

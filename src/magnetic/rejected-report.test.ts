@@ -149,7 +149,11 @@ describe('a report of rejected records', () => {
   });
 
   const record: RejectedRecord = {
-    ...{ reason: 'r', dimensions: [], measureName: 'm', time: 0n, version: 1n },
+    reason: 'r',
+    dimensions: [],
+    measureName: 'm',
+    time: 0n,
+    version: 1n,
     measure: { kind: 'single', type: 'bigint', value: '1' },
   };
 

@@ -14,13 +14,20 @@ import {
 } from './api.ts';
 
 const record: RejectedRecord = {
-  ...{ reason: 'r', dimensions: [], measureName: 'm', time: 0n, version: 1n },
+  reason: 'r',
+  dimensions: [],
+  measureName: 'm',
+  time: 0n,
+  version: 1n,
   measure: { kind: 'single', type: 'bigint', value: '1' },
 };
 const records = (count: number) => new Array<RejectedRecord>(count).fill(record);
 const location = { bucketName: 'bucket' };
 const of = (table: string, count: number) => ({
-  ...{ account: '', database: 'db', table, location },
+  account: '',
+  database: 'db',
+  table,
+  location,
   records: records(count),
 });
 

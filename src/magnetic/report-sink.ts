@@ -18,7 +18,7 @@ import type { Logger } from '../host/logger.ts';
 import { BucketError, type Buckets } from '../substrate/buckets/api.ts';
 import { checkObjectKey, type Objects } from '../substrate/objects/api.ts';
 
-export interface ReportPlace {
+export interface ReportLocation {
   /** The account that owns the bucket: its digits, or the `account` of a table. */
   readonly account: string;
   readonly bucket: string;
@@ -27,7 +27,7 @@ export interface ReportPlace {
 
 export interface ReportSink {
   /** Stores a report under a key that is new. Resolves when it is durable. */
-  put(place: ReportPlace, body: Uint8Array): Promise<void>;
+  put(place: ReportLocation, body: Uint8Array): Promise<void>;
 }
 
 /** The key of a report below the prefix that a user gives, which may end with a slash. */
@@ -35,13 +35,13 @@ export function keyUnder(prefix: string | undefined, names: readonly string[]): 
   return [prefix?.replace(/\/+$/, ''), ...names].filter(Boolean).join('/');
 }
 
-export interface ReportPlaces {
+export interface ReportLocations {
   readonly buckets: (account: string) => Pick<Buckets, 'put'>;
   readonly objects: Pick<Objects, 'putIfAbsent'>;
   readonly logger: Pick<Logger, 'warn'>;
 }
 
-export function objectReports(objects: ReportPlaces['objects']): ReportSink {
+export function objectReports(objects: ReportLocations['objects']): ReportSink {
   return {
     async put({ bucket, key }, body) {
       await objects.putIfAbsent(reportKey(bucket, key), body);
@@ -49,7 +49,7 @@ export function objectReports(objects: ReportPlaces['objects']): ReportSink {
   };
 }
 
-export function bucketReports({ buckets, objects, logger }: ReportPlaces): ReportSink {
+export function bucketReports({ buckets, objects, logger }: ReportLocations): ReportSink {
   const otherwise = objectReports(objects);
   return {
     async put(place, body) {

@@ -5,7 +5,7 @@
  * The span is the shortest one whose cells have enough rows on average, so that a summary takes a
  * few per cent of the object. An object whose series have few rows gets none.
  */
-import { known } from '../base/assert.ts';
+import { assertDefined } from '../base/assert.ts';
 import {
   type Engine,
   type RunOptions,
@@ -125,18 +125,18 @@ async function addUp(
   const all = [...columns, ...(sink?.columns ?? []).filter((one) => !summed.has(fieldOf(one)))];
   const places = new Map(all.map((holds, at) => [fieldOf(holds), at]));
   const relation = objectsRelation({ objects: [{ path, rows: contents.rows }], columns: all });
-  const stream = await engine.run(known(relation, 'a relation'), options);
+  const stream = await engine.run(assertDefined(relation, 'a relation'), options);
   try {
     let series = 0;
     let left = counts[0] ?? 0;
     for (let chunk = await stream.next(); chunk !== null; chunk = await stream.next()) {
-      const vectors = all.map((_, at) => known(chunk, 'a chunk').column(at));
+      const vectors = all.map((_, at) => assertDefined(chunk, 'a chunk').column(at));
       sink?.add(
         chunk.rows,
         sink.columns.map((holds) => vectors[places.get(fieldOf(holds))!]!),
       );
       for (let from = 0; from < chunk.rows; ) {
-        if (left === 0) left = known(counts[++series], 'rows belong to a series');
+        if (left === 0) left = assertDefined(counts[++series], 'rows belong to a series');
         const until = Math.min(chunk.rows, from + left);
         builder.add(series, { from, until }, vectors);
         left -= until - from;

@@ -9,7 +9,7 @@
  * that order, so an object has the same sums whenever it is read. Pure.
  */
 import { floorDiv } from '../base/arithmetic.ts';
-import { assert, known } from '../base/assert.ts';
+import { assert, assertDefined } from '../base/assert.ts';
 import type { VectorView } from '../engine/api.ts';
 
 export interface SummaryMeasure {
@@ -75,7 +75,7 @@ export class CellBuilder {
     assert(times?.kind === 'bigint', 'times are nanoseconds');
     const { bigints } = times;
     for (let from = rows.from; from < rows.until; ) {
-      const time = known(bigints[from], 'a time');
+      const time = assertDefined(bigints[from], 'a time');
       const isNew =
         this.#cells === 0 || this.#series[this.#cells - 1] !== series || time >= this.#untilTime;
       if (isNew) this.#begin(series, time);
@@ -85,7 +85,7 @@ export class CellBuilder {
       this.#rows[cell]! += until - from;
       this.#lastTimes[cell] = bigints[until - 1]!;
       this.#measures.forEach((measure, at) => {
-        measure.add(cell, { from, until }, known(values[at], 'a vector for each measure'));
+        measure.add(cell, { from, until }, assertDefined(values[at], 'a vector for each measure'));
       });
       from = until;
     }
@@ -198,8 +198,12 @@ class DoubleBuilder implements MeasureBuilder {
     // whether there was one.
     if (!sums.every(Number.isFinite)) return undefined;
     return {
-      ...{ counts: this.#counts.slice(0, cells), sums, minima: column(1), maxima: column(2) },
-      ...{ firsts: column(3), lasts: column(4) },
+      counts: this.#counts.slice(0, cells),
+      sums,
+      minima: column(1),
+      maxima: column(2),
+      firsts: column(3),
+      lasts: column(4),
     };
   }
 }
@@ -254,8 +258,12 @@ class IntegerBuilder implements MeasureBuilder {
     const column = (at: number) =>
       BigInt64Array.from({ length: cells }, (_, cell) => this.#cells[cell * WIDTH + at]!);
     return {
-      ...{ counts: this.#counts.slice(0, cells), sums: column(0), minima: column(1) },
-      ...{ maxima: column(2), firsts: column(3), lasts: column(4) },
+      counts: this.#counts.slice(0, cells),
+      sums: column(0),
+      minima: column(1),
+      maxima: column(2),
+      firsts: column(3),
+      lasts: column(4),
     };
   }
 }

@@ -15,7 +15,7 @@
  * without a summary. Damage is found by the checksum of the whole file.
  */
 import { deflateRawSync, inflateRawSync } from 'node:zlib';
-import { assert, known } from '../base/assert.ts';
+import { assert, assertDefined } from '../base/assert.ts';
 import { uniteBytes } from './packed-integers.ts';
 
 export type ArrayType = 'i32' | 'i64' | 'f64';
@@ -75,7 +75,7 @@ export function decodeTrailer(
 /** Returns the length of the spans of an encoded summary, in nanoseconds. */
 export function spanOfSummary(summary: Uint8Array): bigint {
   const end = summary.length - TRAILER_BYTES;
-  const trailer = known(decodeTrailer(summary.subarray(end)), 'the trailer of a summary');
+  const trailer = assertDefined(decodeTrailer(summary.subarray(end)), 'the trailer of a summary');
   return BigInt(decodeDirectory(summary.subarray(end - trailer.directoryBytes, end)).span);
 }
 

@@ -43,8 +43,12 @@ describe('writeObject()', () => {
   it('lists values only where they are few and short', async () => {
     const rowsOf = (count: number, text: (i: number) => string): PlainRow[] =>
       Array.from({ length: count * 3 }, (_, i) => ({
-        ...{ d0: text(i % count), d1: 'one', measure_name: text(i % count) },
-        ...{ time: T0 + BigInt(i), ts_version: 1n, c0: i },
+        d0: text(i % count),
+        d1: 'one',
+        measure_name: text(i % count),
+        time: T0 + BigInt(i),
+        ts_version: 1n,
+        c0: i,
       }));
     const few = await written(
       bench,
@@ -76,7 +80,9 @@ describe('writeObject()', () => {
     const sortFirst = { kind: 'measure' } as const;
     const contents = await writeObject(bench.engine, { layout, relation, path, sortFirst });
     expect(contents).toMatchObject({
-      ...{ rows: 250_000, minTime: T0, maxTime: T0 + 249_999n },
+      rows: 250_000,
+      minTime: T0,
+      maxTime: T0 + 249_999n,
       dimensions: [0, 1],
       dimensionValues: new Map([[0, ['r0', 'r1', 'r2']]]),
     });
@@ -102,7 +108,12 @@ describe('writeObject()', () => {
     ],
   ])('sorts by %j first', async (sortFirst, expected) => {
     const row = (d0: string, d1: string, measure_name: string, time: bigint): PlainRow => ({
-      ...{ d0, d1, measure_name, time, ts_version: 1n, c0: 1 },
+      d0,
+      d1,
+      measure_name,
+      time,
+      ts_version: 1n,
+      c0: 1,
     });
     const object = await written(
       bench,

@@ -13,7 +13,6 @@
 export { type LentMemory, type SlabFeed, type SlabHandle, Slabs } from './chunks/arena.ts';
 export { LentChunks } from './chunks/lent-chunks.ts';
 export type {
-  BroughtTile,
   DimensionValue,
   GenerationUsage,
   MemoryStore,
@@ -22,8 +21,9 @@ export type {
   RecoverySummary,
   RejectedRow,
   RejectionReason,
-  RowFate,
+  RemoteTile,
   RowOfBatch,
+  RowOutcome,
   SeriesDefinition,
   SeriesTimes,
   SnapshotDescriptor,

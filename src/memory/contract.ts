@@ -1,7 +1,7 @@
 /** The types by which the layers above use the memory store. They import them from api.ts. */
 
 import type { GenerationId, LogIndex, Nanos, ShardId, TableId } from '../base/brand.ts';
-import type { Log, LogFollower } from '../substrate/log/api.ts';
+import type { Log, LogFollower } from '../substrate/wal/api.ts';
 import type { Rectangle } from '../tiles/api.ts';
 import type { LentMemory, SlabFeed, Slabs } from './chunks/arena.ts';
 import type { ColumnTypes, WriteBatch } from './log/write-batch.ts';
@@ -71,7 +71,7 @@ export interface WriteOutcome {
  * What becomes of a row because of another one of its series and time: it repeats that one or loses
  * to it. Undefined if there is none, or if the row replaces it.
  */
-export type RowFate = 'repeat' | RejectedRow | undefined;
+export type RowOutcome = 'repeat' | RejectedRow | undefined;
 
 /** A row of a batch whose series is looked up by its definition. */
 export interface RowOfBatch {
@@ -155,12 +155,12 @@ export interface TileImage {
 /**
  * Rows brought from another process or decoded from an object, which are readable here for a while.
  */
-export interface BroughtTile {
+export interface RemoteTile {
   /** Shared memory of the rows. */
   readonly bytes: number;
   snapshot(request: SnapshotRequest): TileSnapshot;
   /** Judges a row by those that lie here. The row must not amend others. */
-  fateOf(row: RowOfBatch): RowFate;
+  outcomeOf(row: RowOfBatch): RowOutcome;
   /** Frees the memory of the rows as soon as no snapshot sees them any more. */
   drop(): void;
 }
@@ -172,7 +172,7 @@ export interface RecoveryOptions {
    * has more rows than fit; meanwhile the shard counts as owned and takes no writes. Without this
    * function all rows are read into memory, whatever the limit.
    */
-  readonly makeRoom?: () => Promise<void>;
+  readonly makeSpace?: () => Promise<void>;
 }
 
 export interface RecoverySummary {
@@ -210,7 +210,7 @@ export interface MemoryUsage {
   /** Used bytes of replaced or dropped blocks, which are kept only for snapshots. */
   readonly limboBytes: number;
   /** Bytes of the rows that `bring()` has made readable. */
-  readonly broughtBytes: number;
+  readonly remoteBytes: number;
   readonly reservedBytes: number;
   readonly limitBytes: number;
   readonly generations: number;
@@ -311,7 +311,7 @@ export interface MemoryStore {
    * Makes rows of another process, or of an object, readable here, beside the generations. Their
    * memory does not count against the store's limit; the caller has to limit it.
    */
-  bring(image: TileImage): Promise<BroughtTile>;
+  bring(image: TileImage): Promise<RemoteTile>;
   /**
    * Lends memory for about so many bytes of rows to a thread that makes an image in it. Give it
    * back before the image is brought, or when the thread has failed.
@@ -345,7 +345,7 @@ export interface MemoryStore {
    * Judges a row that does not amend others by the rows of the generation, but for those in flight.
    * Undefined as well when the generation is not open.
    */
-  fateIn(generation: GenerationId, row: RowOfBatch): RowFate;
+  fateIn(generation: GenerationId, row: RowOfBatch): RowOutcome;
   /**
    * Space coordinates that cut the generation's rows into parts of about the same size, ascending;
    * fewer than asked when single series are larger than a part.

@@ -4,7 +4,7 @@
  */
 import { bench, describe } from 'vitest';
 import type { GenerationId, Nanos, ShardId, TableId } from '../base/brand.ts';
-import { InMemoryLogs } from '../substrate/log/api.ts';
+import { InMemoryLogs } from '../substrate/wal/api.ts';
 import { createMemoryStore, type MemoryStore, TileCursor, TileReader, WriteBatch } from './api.ts';
 
 const SERIES = 1000;

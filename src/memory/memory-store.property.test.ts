@@ -183,7 +183,7 @@ describe('the memory store', () => {
           expect(textsOf(asker, snapshot)).toEqual(narrow.sort(byCodeUnits));
           snapshot.release();
           brought.drop();
-          expect(asker.usage()).toMatchObject({ usedBytes, broughtBytes: 0 });
+          expect(asker.usage()).toMatchObject({ usedBytes, remoteBytes: 0 });
         },
       ),
       { numRuns: 60 },

@@ -15,18 +15,18 @@ import { assert } from '../base/assert.ts';
 import type { GenerationId, LogIndex, Nanos, ShardId, TableId } from '../base/brand.ts';
 import { ServiceError } from '../base/errors.ts';
 import { ALL_TIMES } from '../base/types.ts';
-import type { Log, LogFollower } from '../substrate/log/api.ts';
+import type { Log, LogFollower } from '../substrate/wal/api.ts';
 import type { Rectangle } from '../tiles/api.ts';
 import { type LentMemory, SharedArena, SlabFeed, type Slabs } from './chunks/arena.ts';
 import type {
-  BroughtTile,
   GenerationUsage,
   MemoryStore,
   MemoryUsage,
   RecoveryOptions,
   RecoverySummary,
-  RowFate,
+  RemoteTile,
   RowOfBatch,
+  RowOutcome,
   SeriesDefinition,
   SeriesTimes,
   SnapshotRequest,
@@ -35,7 +35,7 @@ import type {
   TimeExtent,
   WriteOutcome,
 } from './contract.ts';
-import { fateIn } from './log/batch-check.ts';
+import { outcomeIn } from './log/batch-check.ts';
 import { EntryEncoder } from './log/entry-encoder.ts';
 import type { ColumnTypes, WriteBatch } from './log/write-batch.ts';
 import { createMemoryMetrics, type MemoryMetrics } from './metrics.ts';
@@ -210,14 +210,14 @@ class HotTiles implements MemoryStore {
     this.#broughtArena.takeBack(lent, image?.filledUnits);
   }
 
-  async bring(image: TileImage): Promise<BroughtTile> {
+  async bring(image: TileImage): Promise<RemoteTile> {
     const tile = await tileOf(image, this.#broughtArena);
     return {
       bytes: tile.chunks.bytes,
       snapshot: snapshotsOf(this.#broughtArena, tile, image.statistics.rows),
-      fateOf: (row) => {
+      outcomeOf: (row) => {
         const { series, chunks, dictionary } = tile;
-        return fateIn({ series, chunks, dictionary, isSealed: true }, row);
+        return outcomeIn({ series, chunks, dictionary, isSealed: true }, row);
       },
       drop: () => {
         if (!tile.isDropped) tile.drop();
@@ -286,7 +286,7 @@ class HotTiles implements MemoryStore {
     return {
       usedBytes: this.#arena.usedBytes,
       limboBytes: this.#arena.limboBytes,
-      broughtBytes: this.#broughtArena.usedBytes,
+      remoteBytes: this.#broughtArena.usedBytes,
       reservedBytes: this.#arena.reservedBytes,
       limitBytes: this.#limitBytes,
       generations: this.#generations.size,
@@ -317,9 +317,9 @@ class HotTiles implements MemoryStore {
     return meets(this.#get(generation).writer.tile, times);
   }
 
-  fateIn(generation: GenerationId, row: RowOfBatch): RowFate {
+  fateIn(generation: GenerationId, row: RowOfBatch): RowOutcome {
     const tile = this.#generations.get(generation)?.writer.tile;
-    return tile && fateIn(tile, row);
+    return tile && outcomeIn(tile, row);
   }
 
   spaceCuts(generation: GenerationId, parts: number): readonly bigint[] {

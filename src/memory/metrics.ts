@@ -20,7 +20,7 @@ export function createMemoryMetrics(
     ['generations', 'Generations of hot rows in the memory store.', 'generations'],
     ['used_bytes', 'Shared memory in blocks that hold rows or may still be read.', 'usedBytes'],
     ['limbo_bytes', 'Of those, replaced or sealed rows that queries may still read.', 'limboBytes'],
-    ['brought_bytes', 'Besides: sealed rows, and those of other members.', 'broughtBytes'],
+    ['brought_bytes', 'Besides: sealed rows, and those of other members.', 'remoteBytes'],
     ['reserved_bytes', 'Shared memory taken from the system.', 'reservedBytes'],
     ['limit_bytes', 'Used memory from which writes are refused.', 'limitBytes'],
   ];

@@ -16,7 +16,7 @@ import {
 } from '../../test/support/memory-model.ts';
 import { seededRandom } from '../../test/support/seeded-random.ts';
 import type { GenerationId, LogIndex, ShardId } from '../base/brand.ts';
-import { type FollowedLogs, InMemoryLogs, StaleWriter } from '../substrate/log/api.ts';
+import { type FollowedLogs, InMemoryLogs, StaleWriter } from '../substrate/wal/api.ts';
 import {
   createMemoryStore,
   type MemoryStore,
@@ -98,12 +98,12 @@ describe('a replica', () => {
 
   it('is waited for until the signal comes', async () => {
     const replica = newStore();
-    const patience = new AbortController();
-    const waited = replica.waitApplied(SHARD, 1 as LogIndex, patience.signal);
-    patience.abort();
+    const backoff = new AbortController();
+    const waited = replica.waitApplied(SHARD, 1 as LogIndex, backoff.signal);
+    backoff.abort();
     expect(await waited).toBe(false);
-    expect(await replica.waitApplied(SHARD, 1 as LogIndex, patience.signal)).toBe(false);
-    expect(await replica.waitApplied(SHARD, 0 as LogIndex, patience.signal)).toBe(true);
+    expect(await replica.waitApplied(SHARD, 1 as LogIndex, backoff.signal)).toBe(false);
+    expect(await replica.waitApplied(SHARD, 0 as LogIndex, backoff.signal)).toBe(true);
   });
 
   it('catches up with the catalog for a new generation, and once for one that is gone', async () => {

@@ -23,7 +23,7 @@ import {
   LogTrimmed,
   lossOf,
   StaleWriter,
-} from '../substrate/log/api.ts';
+} from '../substrate/wal/api.ts';
 import type { RecoveryOptions, RecoverySummary } from './contract.ts';
 import { decodeEntry, MalformedEntry, readEntryOwner } from './log/batch-format.ts';
 import { LogPortions } from './log/log-portions.ts';
@@ -306,17 +306,17 @@ export class Shard implements TileLog {
   async #applyLog(
     log: Log,
     turn: number,
-    { makeRoom, progress }: RecoveryOptions & { readonly progress: RecoveryProgress },
+    { makeSpace, progress }: RecoveryOptions & { readonly progress: RecoveryProgress },
   ): Promise<void> {
     const [first, loggedBytes] = [this.#applied, this.logged.bytes];
-    if (makeRoom === undefined) return await this.#applyAll(log.read(first), turn, progress);
+    if (makeSpace === undefined) return await this.#applyAll(log.read(first), turn, progress);
     const portions = new LogPortions();
     this.#portions = portions;
     try {
       await this.#applyAll(log.read(first), turn, progress);
       while (!portions.isComplete && turn === this.#turn) {
         this.#isMakingRoom = true;
-        await makeRoom();
+        await makeSpace();
         this.#isMakingRoom = false;
         portions.next();
         progress.readAgain();

@@ -8,9 +8,36 @@
  * because tiles store their columns series by series: conditions on a series are checked once, bins
  * are found by the order of time, and each column is summed in one tight loop.
  */
-export { BroughtRows, type WantedRows } from './brought-rows.ts';
-export { dividedPart, isDivisible } from './divide-part.ts';
+
 export { EarlierRows } from './earlier-rows.ts';
+export {
+  type DueRows,
+  FRAGMENT_FORMAT,
+  type Fragment,
+  type FragmentResult,
+  type FragmentsRequest,
+  type FragmentsResponse,
+  type GroupsFragment,
+  type NearestRows,
+  type ObjectSource,
+  type OverlapSource,
+  type RowsColumn,
+  type RowsFragment,
+  type Source,
+  type TileSource,
+} from './fragment/fragment.ts';
+export { FragmentRunner, type FragmentRunnerOptions } from './fragment/fragment-runner.ts';
+export type { GroupsSource } from './fragment/read-fragment.ts';
+export {
+  openRows,
+  openTile,
+  type Reading,
+  type ReadingThread,
+  readFragment,
+  readGroups,
+  TileDictionaries,
+} from './fragment/read-fragment.ts';
+export { isDivisible, splitFragment } from './fragment/split-fragment.ts';
 export { dividesBins, isSummable } from './kernel/groups/summed-groups.ts';
 export { BIN_NANOS_MAX, BIN_NANOS_MIN } from './kernel/groups/time-bins.ts';
 export { columnsRead, mapColumns } from './kernel/map-columns.ts';
@@ -43,24 +70,35 @@ export type {
 } from './kernel/scan-kernel.ts';
 export { valueKeyOf } from './kernel/scan-kernel.ts';
 export {
-  contestCells,
   extentsOf,
   fitsKernel,
   groupsMax,
   isBySeriesAndTime,
   isInMemory,
   kernelCells,
+  overlapCells,
   rowsOf,
   summedCells,
   timesOf,
 } from './kernel-extents.ts';
 export { coversObject, knownGroups } from './known-groups.ts';
 export {
-  partRunnerMetrics,
-  type SentPartsMetrics,
-  sentPartsMetrics,
+  fragmentRunnerMetrics,
+  type RemoteFragmentMetrics,
+  remoteFragmentMetrics,
 } from './metrics.ts';
 export { wantedTiles } from './nearest-rows.ts';
+export {
+  type CachedObject,
+  cachedBytes,
+  columnsIn,
+  type DecodableObject,
+  type DecodedObject,
+  type DecodeOrder,
+  decodableObject,
+  measuresOf,
+} from './object-cache/cached-object.ts';
+export { ObjectCache } from './object-cache/object-cache.ts';
 export {
   extractingShares,
   isQuickerAsFile,
@@ -70,53 +108,16 @@ export {
   type Sharing,
   shareObjects,
 } from './object-reading.ts';
-export {
-  type ContestSource,
-  type DueRows,
-  type GroupsPart,
-  type NearestRows,
-  type ObjectSource,
-  PARTS_FORMAT,
-  type Part,
-  type PartRows,
-  type PartsAnswer,
-  type PartsRequest,
-  type RowsColumn,
-  type RowsPart,
-  type Source,
-  type TileSource,
-} from './part.ts';
-export type { GroupsSource } from './read-part.ts';
-export {
-  openRows,
-  openTile,
-  type Reading,
-  type ReadingThread,
-  readGroups,
-  readPart,
-  TileDictionaries,
-} from './read-part.ts';
-export {
-  columnsIn,
-  type DecodableObject,
-  type DecodedObject,
-  type DecodeOrder,
-  decodableObject,
-  measuresOf,
-  type ResidentObject,
-  residentBytes,
-} from './resident-object.ts';
-export { ResidentObjects } from './resident-objects.ts';
-export { Rivals, type RivalsOptions } from './rivals.ts';
+export { Overlaps, type OverlapsOptions } from './overlap/overlaps.ts';
+export { RemoteRows, type WantedRows } from './remote/remote-rows.ts';
+export { type Others, type SendingOptions, sendFragments } from './remote/send-fragments.ts';
 export { RunFailure, type RunFailureKind } from './run-failure.ts';
-export { PartRunner, type PartRunnerOptions } from './run-part.ts';
 export { sampledValues } from './sampled-values.ts';
-export { type Others, type SendingOptions, sendParts } from './send-parts.ts';
 export { SIZE_THRESHOLDS, type SizeThresholds } from './size-thresholds.ts';
 export { hotRelation, TileScanSource } from './tile-scan-source.ts';
 export {
-  type Contest,
   type MemorySource,
+  type Overlap,
   prunedTiles,
   type TileSources,
   tileSources,

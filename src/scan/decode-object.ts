@@ -10,7 +10,7 @@
  */
 
 import { floorDiv, sumOf } from '../base/arithmetic.ts';
-import { known } from '../base/assert.ts';
+import { assertDefined } from '../base/assert.ts';
 import { EXTRACT_GAP_ROWS_MAX } from '../base/limits/query.ts';
 import { ALL_TIMES } from '../base/types.ts';
 import { type AbortSignalLike, type Engine, type RunOptions, readRows } from '../engine/api.ts';
@@ -36,9 +36,9 @@ import {
   type TileImage,
 } from '../memory/api.ts';
 import { type Stretch, withoutListed } from './deletion-list.ts';
+import type { ObjectSource } from './fragment/fragment.ts';
 import { passingCells, wantedSeries } from './kernel/groups/summed-groups.ts';
-import type { ObjectSource } from './part.ts';
-import { type ResidentObject, residentBytes } from './resident-object.ts';
+import { type CachedObject, cachedBytes } from './object-cache/cached-object.ts';
 import { RunFailure } from './run-failure.ts';
 
 const KEYS_ONLY = { ...ALL_TIMES, columns: [] };
@@ -50,7 +50,7 @@ interface DecodeOptions extends RunOptions {
 
 export async function decodeObject(
   engine: Engine,
-  object: ResidentObject,
+  object: CachedObject,
   { memory, ...options }: DecodeOptions = {},
 ): Promise<TileImage> {
   const { path, rows } = object.base ?? object;
@@ -59,7 +59,7 @@ export async function decodeObject(
   const whole = { series: all, stretches: [{ from: 0, until: rows }] };
   const { series, stretches } = await withoutListed(whole, { engine, object, options });
   const lent = memory && new LentChunks(memory.slabs, memory.lent);
-  const isRoomy = lent?.hasRoom(sealedBytes(object.columns, series));
+  const isRoomy = lent?.hasCapacity(sealedBytes(object.columns, series));
   const tile = new SealedTile(object.table, object.columns, lent && isRoomy ? { lent } : {});
   tile.begin(series);
   await fillTile(tile, object, { stretches, hasVersions: true, signal: options.signal });
@@ -69,7 +69,7 @@ export async function decodeObject(
 /** Returns the series of an object as its summary has them. */
 export function summedSeries(
   { dimensions, measureNames, series, rows }: ObjectSummary,
-  object: ResidentObject,
+  object: CachedObject,
 ): readonly SealedSeries[] {
   const measureNameOf = textOf(measureNames);
   const texts = object.dimensions.map(({ id, name }) => {
@@ -83,7 +83,7 @@ export function summedSeries(
         const value = textIn(at);
         return value === undefined ? [] : [{ id, name, value }];
       }),
-      measureName: known(measureNameOf(at), 'a measure name'),
+      measureName: assertDefined(measureNameOf(at), 'a measure name'),
     },
     rows: count,
   }));
@@ -99,7 +99,7 @@ function textOf(column: SeriesTexts | undefined): (series: number) => string | u
 /** Finds the series of an object by SQL. */
 export async function seriesOf(
   engine: Engine,
-  { dimensions, ...object }: ResidentObject,
+  { dimensions, ...object }: CachedObject,
   options: RunOptions,
 ): Promise<readonly SealedSeries[]> {
   const { path, rows } = object.base ?? object;
@@ -123,7 +123,7 @@ export async function seriesOf(
  */
 export async function fillTile(
   tile: SealedTile,
-  { path, base, columns }: ResidentObject,
+  { path, base, columns }: CachedObject,
   rows: {
     readonly stretches: readonly Stretch[];
     /** Whether the versions of the rows will be read. */
@@ -190,17 +190,20 @@ export async function extractRows(
     if (summary === undefined) return undefined;
     const { stretches, rows } = extractOf(summary, request);
     const series = summedSeries(summary, object);
-    const own = [...rows].map(([id, count]) => ({ ...known(series[id], 'it'), rows: count }));
+    const own = [...rows].map(([id, count]) => ({
+      ...assertDefined(series[id], 'it'),
+      rows: count,
+    }));
     return { stretches, series: own };
   });
   const { engine } = thread;
   const extract = found ?? {
-    series: await seriesOf(known(engine, 'an engine'), object, options),
+    series: await seriesOf(assertDefined(engine, 'an engine'), object, options),
     stretches: [{ from: 0, until: file.rows }],
   };
   const { series, stretches } = await withoutListed(extract, { engine, object, options });
   const rows = sumOf(stretches, ({ from, until }) => until - from);
-  const bytes = residentBytes({ rows, columns: object.columns });
+  const bytes = cachedBytes({ rows, columns: object.columns });
   const tile = new SealedTile(object.table, object.columns, { bytes });
   tile.begin(series);
   await fillTile(tile, object, { stretches, hasVersions, signal: options.signal });

@@ -5,7 +5,7 @@
  *     stretches   [0 ...................... 10)  ──►  [0, 2) [4, 9)
  *     list              2 3               9
  */
-import { known } from '../base/assert.ts';
+import { assertDefined } from '../base/assert.ts';
 import { type Engine, type RunOptions, readRows } from '../engine/api.ts';
 import { listedRows, type ReadableObject } from '../magnetic/api.ts';
 import type { SealedSeries } from '../memory/api.ts';
@@ -28,7 +28,7 @@ export async function withoutListed(
 ): Promise<Extract> {
   if (from.object.base === undefined) return extract;
   const runs = await readRows(
-    known(from.engine, 'an engine'),
+    assertDefined(from.engine, 'an engine'),
     'SELECT min(position), max(position) + 1 FROM (SELECT position, position - row_number() ' +
       `OVER (ORDER BY position) AS run FROM (${listedRows(from.object.path)})) GROUP BY run ORDER BY 1`,
     from.options,
@@ -46,7 +46,7 @@ function without({ series, stretches }: Extract, gaps: readonly Stretch[]): Extr
   let [gap, current, left] = [0, -1, 0];
   for (const stretch of stretches) {
     for (let from = stretch.from; from < stretch.until; ) {
-      while (left === 0) left = known(series[++current], 'a series').rows;
+      while (left === 0) left = assertDefined(series[++current], 'a series').rows;
       while ((gaps[gap]?.until ?? Infinity) <= from) gap++;
       const next = gaps[gap] ?? { from: Infinity, until: Infinity };
       const isKept = from < next.from;

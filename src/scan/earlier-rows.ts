@@ -2,7 +2,7 @@
  * Judges new rows by those that their tile has outside the generation which takes them: in objects,
  * and in generations that wait to be sealed.
  *
- *     rows ──► objects of their times ──► those that have rows of the same series then (rivals.ts)
+ *     rows ──► objects of their times ──► those that have rows of the same series then (overlaps.ts)
  *                                              └► decoded ──► fate of each row
  *
  * A history that fills a gap or comes host by host needs no object. One that is there already needs
@@ -17,22 +17,22 @@ import type { MagneticStore } from '../magnetic/api.ts';
 import {
   type MemoryStore,
   mayHaveRow,
-  type RowFate,
   type RowOfBatch,
+  type RowOutcome,
   type SeriesDefinition,
   spaceOf,
 } from '../memory/api.ts';
 import type { TileObject } from '../tiles/api.ts';
-import { decodableObject, measuresOf, residentBytes } from './resident-object.ts';
-import type { ResidentObjects } from './resident-objects.ts';
-import type { Rivals } from './rivals.ts';
+import { cachedBytes, decodableObject, measuresOf } from './object-cache/cached-object.ts';
+import type { ObjectCache } from './object-cache/object-cache.ts';
+import type { Overlaps } from './overlap/overlaps.ts';
 import { RunFailure } from './run-failure.ts';
 
 export interface EarlierRowsOptions {
   readonly memory: MemoryStore;
   readonly magnetic: MagneticStore;
-  readonly residents: ResidentObjects;
-  readonly rivals: Rivals;
+  readonly objectCache: ObjectCache;
+  readonly rivals: Overlaps;
   /** Called if an object cannot be decoded. */
   readonly onFailed: (error: unknown) => void;
 }
@@ -59,9 +59,9 @@ export class EarlierRows {
   }
 
   /** Resolves with the fates of the rows, in their order. */
-  async fatesOf(rows: readonly JudgedRow[], sources: Sources): Promise<readonly RowFate[]> {
+  async outcomesOf(rows: readonly JudgedRow[], sources: Sources): Promise<readonly RowOutcome[]> {
     const { memory, magnetic } = this.#options;
-    const fates: RowFate[] = rows.map(() => undefined);
+    const fates: RowOutcome[] = rows.map(() => undefined);
     const times = rows.map(({ batch, row }) => batch.time.i64[row]!);
     const objects = overlapping(times, sources.objects);
     // Objects are kept from now on, as their tile may be given others while this one waits.
@@ -110,17 +110,17 @@ export class EarlierRows {
     judged: {
       readonly rows: readonly JudgedRow[];
       readonly met: readonly number[];
-      readonly fates: RowFate[];
+      readonly fates: RowOutcome[];
       readonly table: TableEntry;
     },
   ): Promise<void> {
-    const { magnetic, residents, onFailed } = this.#options;
+    const { magnetic, objectCache, onFailed } = this.#options;
     const { rows, met, fates, table } = judged;
     const decodable = decodableObject(object, { table, magnetic, columns: measuresOf(table) });
-    if (residentBytes(decodable.resident) > residents.bytesMax) return;
+    if (cachedBytes(decodable.resident) > objectCache.bytesMax) return;
     try {
-      await residents.read(decodable, (tile) => {
-        for (const at of met) fates[at] = worse(fates[at], tile.fateOf(rows[at]!));
+      await objectCache.read(decodable, (tile) => {
+        for (const at of met) fates[at] = worse(fates[at], tile.outcomeOf(rows[at]!));
       });
     } catch (error) {
       if (!(error instanceof RunFailure)) throw error;
@@ -139,7 +139,7 @@ function overlapping(
 }
 
 /** A row that loses anywhere is lost. The highest version is the one to beat. */
-function worse(one: RowFate, other: RowFate): RowFate {
+function worse(one: RowOutcome, other: RowOutcome): RowOutcome {
   if (one === undefined || other === undefined) return one ?? other;
   if (one === 'repeat') return other;
   if (other === 'repeat') return one;

@@ -5,12 +5,12 @@
 import { larger, smaller, sumOf } from '../base/arithmetic.ts';
 import { KERNEL_STATES_MAX, SUMMED_CELLS } from '../base/limits/query.ts';
 import { SUMMARY_ROWS_PER_CELL_MIN } from '../magnetic/api.ts';
+import type { ObjectSource, Source } from './fragment/fragment.ts';
 import { columnsRead } from './kernel/map-columns.ts';
 import { type KernelAggregate, type ScanKernel, valueKeyOf } from './kernel/scan-kernel.ts';
 import { readsEdgesOnly } from './kernel/states/aggregate-states.ts';
 import { VALUES_EXACT_MAX } from './kernel/states/value-counts.ts';
-import type { ObjectSource, Source } from './part.ts';
-import { residentCells } from './resident-object.ts';
+import { cachedCells } from './object-cache/cached-object.ts';
 
 /** Rows of a series in an object, on average, at the least. */
 const ROWS_PER_SERIES = 1_000;
@@ -130,9 +130,9 @@ export function kernelCells(kernel: ScanKernel, sources: readonly Source[]): num
       }
       case 'object':
         if (source.isWhole) return summedCells(source) * perSummed;
-        return residentCells(source.resident) * DECODED_CELLS;
+        return cachedCells(source.resident) * DECODED_CELLS;
       case 'contest':
-        return contestCells([source]) + sumOf([...source.objects, ...source.tiles], cellsOf);
+        return overlapCells([source]) + sumOf([...source.objects, ...source.tiles], cellsOf);
       case 'generation':
         return 0;
     }
@@ -146,7 +146,7 @@ export function summedCells({ resident }: ObjectSource): number {
 }
 
 /** Returns how many cells are read at most to find the newest versions of rows that tiles share. */
-export function contestCells(sources: readonly Source[]): number {
+export function overlapCells(sources: readonly Source[]): number {
   const tiles = sources.flatMap((source) => (source.kind === 'contest' ? source.tiles : []));
   return sumOf(tiles, ({ tile }) => tile.statistics.rows + SLICE_CELLS * tile.statistics.slices);
 }

@@ -8,13 +8,13 @@
  */
 
 import { sumOf } from '../base/arithmetic.ts';
-import { known } from '../base/assert.ts';
+import { assertDefined } from '../base/assert.ts';
 import { noOtherFields } from '../base/fast-paths.ts';
 import type { SnapshotRequest } from '../memory/api.ts';
 import type { TileObject } from '../tiles/api.ts';
+import { encodeGroups } from './fragment/fragment.ts';
 import type { PartialColumn, PartialGroups } from './kernel/groups/partial-groups.ts';
 import type { KernelAggregate, ScanKernel, TimeRange } from './kernel/scan-kernel.ts';
-import { encodeGroups } from './part.ts';
 
 export interface KnownGroups {
   /** The group of `objects`, encoded like the groups that other processes make. */
@@ -97,7 +97,7 @@ function groupOf({ aggregates }: ScanKernel, objects: readonly TileObject[]): Pa
 
 function edgeOf(time: bigint) {
   const [low, high] = halvesOf(time);
-  const half = (value: number | undefined) => Int32Array.of(known(value, 'half of a time'));
+  const half = (value: number | undefined) => Int32Array.of(assertDefined(value, 'half of a time'));
   return { timeLow: half(low), timeHigh: half(high), place: Int32Array.of(0) };
 }
 

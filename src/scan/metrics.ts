@@ -3,12 +3,12 @@ import { Counter } from 'prom-client';
 import type { Registry } from '../host/metrics.ts';
 
 /** Counts the parts that other processes read for this one. */
-export interface SentPartsMetrics {
+export interface RemoteFragmentMetrics {
   readonly parts: Counter<'outcome'>;
   readonly bytes: Counter;
 }
 
-export function sentPartsMetrics(registry: Registry): SentPartsMetrics {
+export function remoteFragmentMetrics(registry: Registry): RemoteFragmentMetrics {
   const registers = [registry];
   return {
     parts: new Counter({
@@ -28,22 +28,22 @@ export function sentPartsMetrics(registry: Registry): SentPartsMetrics {
 }
 
 /** Counts the parts that this process reads for others. */
-export interface PartRunnerMetrics {
-  readonly objectParts: Counter<'outcome'>;
-  readonly hotParts: Counter<'kind'>;
+export interface FragmentRunnerMetrics {
+  readonly objectFragments: Counter<'outcome'>;
+  readonly hotFragments: Counter<'kind'>;
   readonly hotBytes: Counter;
 }
 
-export function partRunnerMetrics(registry: Registry): PartRunnerMetrics {
+export function fragmentRunnerMetrics(registry: Registry): FragmentRunnerMetrics {
   const registers = [registry];
   return {
-    objectParts: new Counter({
+    objectFragments: new Counter({
       name: 'tessera_fragments_run_total',
       help: 'Parts of queries over objects read in this process: finished, failed or cancelled.',
       labelNames: ['outcome'],
       registers,
     }),
-    hotParts: new Counter({
+    hotFragments: new Counter({
       name: 'tessera_query_hot_parts_sent_total',
       help: 'Generations read here for other members, sent as image (the rows) or as groups.',
       labelNames: ['kind'],

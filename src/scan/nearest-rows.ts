@@ -11,10 +11,10 @@
  */
 import { noOtherFields } from '../base/fast-paths.ts';
 import { TileReader, trimmedSnapshot } from '../memory/api.ts';
+import type { NearestRows, RowsFragment, Source } from './fragment/fragment.ts';
 import type { OpenTile } from './kernel/rows/open-tile.ts';
 import { RowSelection, type ScanFilters } from './kernel/rows/row-selection.ts';
 import { extentsOf, timesOf } from './kernel-extents.ts';
-import type { NearestRows, RowsPart, Source } from './part.ts';
 
 const FAR = Number.POSITIVE_INFINITY;
 
@@ -23,7 +23,7 @@ const FAR = Number.POSITIVE_INFINITY;
  * that are too far away are not opened, so that the versions of their rows are not compared.
  */
 export async function wantedTiles(
-  part: RowsPart,
+  part: RowsFragment,
   open: (sources: readonly Source[]) => Promise<readonly OpenTile[]>,
 ): Promise<readonly OpenTile[]> {
   const { sources, filters, nearest, kind: _kind, scanId: _id, columns: _columns, ...rest } = part;

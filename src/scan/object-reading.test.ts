@@ -1,15 +1,20 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { TableId } from '../base/brand.ts';
+import type { DecodableObject } from './object-cache/cached-object.ts';
 import { byPreference, shareObjects } from './object-reading.ts';
-import type { DecodableObject } from './resident-object.ts';
 
 const object = fc.record({ key: fc.string({ minLength: 4 }), rows: fc.nat(5000) }).map(
   ({ key, rows }): DecodableObject => ({
     file: { key, bytes: rows, crc32: 0 },
     resident: {
-      ...{ path: '', table: 1 as TableId, rows, minTime: 0n, maxTime: 0n },
-      ...{ dimensions: [], columns: [{ id: 1, type: 'double' }] },
+      path: '',
+      table: 1 as TableId,
+      rows,
+      minTime: 0n,
+      maxTime: 0n,
+      dimensions: [],
+      columns: [{ id: 1, type: 'double' }],
     },
   }),
 );

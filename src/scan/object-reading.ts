@@ -24,11 +24,11 @@ import { hash32 } from '../base/hash.ts';
 import { SQL_VALUES_MAX } from '../base/limits/query.ts';
 import type { SnapshotRequest } from '../memory/api.ts';
 import type { TileObject } from '../tiles/api.ts';
+import type { Fragment, ObjectSource } from './fragment/fragment.ts';
 import type { ScanFilters } from './kernel/rows/row-selection.ts';
 import type { ScanKernel } from './kernel/scan-kernel.ts';
-import type { ObjectSource, Part } from './part.ts';
-import { type DecodableObject, residentBytes, residentCells } from './resident-object.ts';
-import type { ResidentObjects } from './resident-objects.ts';
+import { cachedBytes, cachedCells, type DecodableObject } from './object-cache/cached-object.ts';
+import type { ObjectCache } from './object-cache/object-cache.ts';
 import type { SizeThresholds } from './size-thresholds.ts';
 
 /** The share of an object's rows that take as long from memory as all of them from its file. */
@@ -71,8 +71,8 @@ export function readingOfObjects(
   if (!keepsValues) return 'by-sql';
   const rows = sumOf(objects, (object) => object.rows);
   const columns = kernel.aggregates.map((_, id) => ({ id, type: 'double' as const }));
-  if (residentCells({ rows, columns }) <= SQL_VALUES_MAX) return 'by-sql';
-  return residentBytes({ rows, columns }) <= bytesMax ? 'decoded' : 'extracted';
+  if (cachedCells({ rows, columns }) <= SQL_VALUES_MAX) return 'by-sql';
+  return cachedBytes({ rows, columns }) <= bytesMax ? 'decoded' : 'extracted';
 }
 
 /** Divides the objects among a limited number of parts, however many there are. */
@@ -114,20 +114,20 @@ export interface Sharing {
 
 export function isWorthSharing(
   objects: readonly DecodableObject[],
-  around: {
+  deps: {
     readonly sharing: Sharing;
     /** Whether only few rows of each object are wanted. */
     readonly isSelective: boolean;
     /** The decoded objects of this process. Other processes probably have the same budget. */
-    readonly residents: ResidentObjects;
+    readonly objectCache: ObjectCache;
   },
 ): boolean {
-  const { sharing, isSelective, residents } = around;
-  const cells = sumOf(objects, ({ resident }) => residentCells(resident));
+  const { sharing, isSelective, objectCache } = deps;
+  const cells = sumOf(objects, ({ resident }) => cachedCells(resident));
   if (cells <= sharing.cellsMax || sharing.readers().length === 0) return false;
-  if (objects.some(({ resident }) => residentBytes(resident) > residents.bytesMax)) return false;
+  if (objects.some(({ resident }) => cachedBytes(resident) > objectCache.bytesMax)) return false;
   // SQL reads only the few rows that are wanted. Other processes would decode whole objects.
-  return !isSelective || residents.areWantedOften(objects);
+  return !isSelective || objectCache.areWantedOften(objects);
 }
 
 /**
@@ -144,7 +144,7 @@ export function shareObjects<O extends DecodableObject>(
   for (const object of objects) {
     const [name] = byPreference(object.file.key, names);
     if (name === undefined) return [];
-    const cells = residentCells(object.resident);
+    const cells = cachedCells(object.resident);
     let share = open.get(name);
     if (share === undefined || share.cells + cells > cellsMax) {
       share = { objects: [], cells: 0 };
@@ -159,7 +159,7 @@ export function shareObjects<O extends DecodableObject>(
 
 /** Returns the processes that parts with objects prefer. */
 export function readersOf(
-  parts: readonly Part[],
+  parts: readonly Fragment[],
   names: readonly string[],
 ): ReadonlySet<string | undefined> {
   const firsts = parts.map(({ sources: [first] }) =>

@@ -8,11 +8,11 @@
  * value was seen once (Good and Turing). At worst each of these rows has a value of its own.
  */
 import { type Slabs, sampledSnapshot } from '../memory/api.ts';
+import type { Source } from './fragment/fragment.ts';
+import { openTile, TileDictionaries } from './fragment/read-fragment.ts';
 import { KernelRun } from './kernel/kernel-run.ts';
 import { type ScanKernel, valueKeyOf } from './kernel/scan-kernel.ts';
 import { extentsOf, isInMemory, rowsOf, type SampledValues } from './kernel-extents.ts';
-import type { Source } from './part.ts';
-import { openTile, TileDictionaries } from './read-part.ts';
 import { RunFailure } from './run-failure.ts';
 
 const SAMPLE_ROWS = 1024;

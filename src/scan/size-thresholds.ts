@@ -2,7 +2,7 @@
  * Defines the sizes from which one way of reading rows is faster than another. They never change a
  * result. The differential test lowers them, so that small tables take the paths of large ones.
  */
-import { EXTRACTED_ROWS_MAX, PART_CELLS_MIN } from '../base/limits/query.ts';
+import { EXTRACTED_ROWS_MAX, FRAGMENT_CELLS_MIN } from '../base/limits/query.ts';
 
 export interface SizeThresholds {
   /** Rows of an object that a kernel reads in about the time that opening its summary takes. */
@@ -19,5 +19,5 @@ export const SIZE_THRESHOLDS: SizeThresholds = {
   summaryRowsMin: 100_000,
   fileRowsMin: 100_000,
   extractedRowsMax: EXTRACTED_ROWS_MAX,
-  parallelCellsMin: PART_CELLS_MIN,
+  parallelCellsMin: FRAGMENT_CELLS_MIN,
 };

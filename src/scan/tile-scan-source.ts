@@ -7,7 +7,7 @@
  * all runs of a vector, so a column that SQL does not read costs nothing. Texts are handed over as
  * codes of the tile's dictionary.
  */
-import { assertNever, known } from '../base/assert.ts';
+import { assertDefined, assertNever } from '../base/assert.ts';
 import type { StoredType } from '../base/types.ts';
 import {
   type ColumnType,
@@ -19,21 +19,21 @@ import {
 } from '../engine/api.ts';
 import { type Held, objectColumn } from '../magnetic/api.ts';
 import { TileCursor, type TileSnapshot } from '../memory/api.ts';
+import type { RowsColumn, RowsFragment } from './fragment/fragment.ts';
 import type { OpenTile } from './kernel/rows/open-tile.ts';
 import { RowSelection } from './kernel/rows/row-selection.ts';
 import { rowsOf } from './kernel-extents.ts';
-import type { RowsColumn, RowsPart } from './part.ts';
 
 export class TileScanSource implements ScanSource {
   readonly columns: ScanSource['columns'];
   readonly rowsEstimated: number;
   /** Rows that all cursors have read together. SQL may read a scan more than once. */
   rowsRead = 0;
-  readonly #part: RowsPart;
+  readonly #part: RowsFragment;
   readonly #tiles: readonly OpenTile[];
 
   /** `tiles` are those among the part's sources, opened by openRows(). */
-  constructor(part: RowsPart, tiles: readonly OpenTile[]) {
+  constructor(part: RowsFragment, tiles: readonly OpenTile[]) {
     this.#part = part;
     this.#tiles = tiles;
     this.rowsEstimated = rowsOf(tiles.map(({ reader }) => reader.descriptor.statistics));
@@ -45,7 +45,9 @@ export class TileScanSource implements ScanSource {
   }
 
   open(projected: readonly number[]): ScanCursor {
-    const sources = projected.map((at) => known(this.#part.columns[at], 'a scan column').source);
+    const sources = projected.map(
+      (at) => assertDefined(this.#part.columns[at], 'a scan column').source,
+    );
     const { filters } = this.#part;
     let at = 0;
     let cursor: TileCursor | undefined;
@@ -56,7 +58,7 @@ export class TileScanSource implements ScanSource {
         if (rows > 0) {
           if (filters === undefined) this.rowsRead += rows;
           for (const [k, source] of sources.entries()) {
-            fillColumn(tile, cursor, { source, column: known(out[k], 'a column to fill') });
+            fillColumn(tile, cursor, { source, column: assertDefined(out[k], 'a column to fill') });
           }
           return rows;
         }
@@ -77,7 +79,7 @@ export function hotRelation(
   held: readonly Held[],
   snapshots: readonly TileSnapshot[],
   scanId: number,
-): { readonly text: string; readonly scan: RowsPart } {
+): { readonly text: string; readonly scan: RowsFragment } {
   const columns = held.map((holds) => ({
     name: objectColumn(holds).name,
     source: sourceOf(holds),

@@ -21,8 +21,13 @@ type Span = readonly [from: number, to: number];
 function objectOf(key: string, [from, to]: Span): TileObject {
   return {
     key,
-    ...{ rows: 1, bytes: 1, crc32: 0, dimensions: [0], columns: [0] },
-    ...{ minTime: BigInt(from) as Nanos, maxTime: BigInt(to) as Nanos },
+    rows: 1,
+    bytes: 1,
+    crc32: 0,
+    dimensions: [0],
+    columns: [0],
+    minTime: BigInt(from) as Nanos,
+    maxTime: BigInt(to) as Nanos,
     measureNames: ['cpu'],
     dimensionValues: new Map(),
   };
@@ -54,8 +59,8 @@ function sourcesOf(
   };
   const { partitionKey = { kind: 'measure' } } = options;
   const table = { id: TABLE, schema, partitionKey } as unknown as TableEntry;
-  const around = { tiles, hotRows, table };
-  const sources = tileSources(around, request(options.request), (one) => snapshots.push(one));
+  const deps = { tiles, hotRows, table };
+  const sources = tileSources(deps, request(options.request), (one) => snapshots.push(one));
   return { ...named(sources), tiles: sources.tiles, snapshots: snapshots.map(generationOf) };
 }
 
@@ -192,7 +197,10 @@ describe('tiles', () => {
 
   test('do not compete with each other', () => {
     expect(sourcesOf(tiles, { 1: [50, 60], 2: [100, 200], 3: [100, 200] })).toMatchObject({
-      ...{ tiles: 5, hot: [1, 2, 3], objects: ['a'], contests: [] },
+      tiles: 5,
+      hot: [1, 2, 3],
+      objects: ['a'],
+      contests: [],
       snapshots: [1, 2, 3, 4, 5],
     });
   });

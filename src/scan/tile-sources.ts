@@ -9,17 +9,17 @@
  *
  * The rows of a tile are in no other tile, and no row is in two objects. So versions of a row can
  * only be in a generation and an object, or in two generations, of the same tile. A generation and
- * an object that share times but no row are read apart, if that is known (rivals.ts).
+ * an object that share times but no row are read apart, if that is known (overlaps.ts).
  *
  * Decoded objects are read as tiles in memory, like generations.
  */
 
 import { larger, smaller } from '../base/arithmetic.ts';
-import { known } from '../base/assert.ts';
+import { assertDefined } from '../base/assert.ts';
 import type { GenerationId, Nanos } from '../base/brand.ts';
 import { PARTITION_KEYS_PRUNED_MAX } from '../base/limits/write.ts';
 import type { TableEntry } from '../catalog/api.ts';
-import type { BroughtTile, SnapshotRequest, TileSnapshot } from '../memory/api.ts';
+import type { RemoteTile, SnapshotRequest, TileSnapshot } from '../memory/api.ts';
 import {
   canHold,
   generationsOf,
@@ -29,7 +29,7 @@ import {
   type TileIndex,
   type TileObject,
 } from '../tiles/api.ts';
-import type { TimeSpan } from './part.ts';
+import type { TimeSpan } from './fragment/fragment.ts';
 
 /** Rows in memory, which belong to a generation or to a decoded object. */
 export interface MemorySource extends TileSnapshot {
@@ -40,7 +40,7 @@ export interface MemorySource extends TileSnapshot {
  * Sources of one tile that may have versions of the same row, in the order in which their rows
  * came.
  */
-export interface Contest {
+export interface Overlap {
   readonly objects: readonly TileObject[];
   /** Decoded objects, then generations, the oldest first. */
   readonly hot: readonly MemorySource[];
@@ -54,28 +54,28 @@ export interface TileSources {
   readonly hot: readonly MemorySource[];
   /** Objects that are not decoded. */
   readonly objects: readonly TileObject[];
-  readonly contests: readonly Contest[];
+  readonly contests: readonly Overlap[];
 }
 
-export interface SourcesAround {
+export interface SourcesDeps {
   readonly tiles: TileIndex;
   readonly hotRows: (generation: GenerationId, request: SnapshotRequest) => TileSnapshot;
   readonly table: TableEntry;
   /** Returns an object's rows if it is decoded. Without this function no object counts as such. */
-  readonly residentOf?: (object: TileObject) => BroughtTile | undefined;
+  readonly cachedObjectOf?: (object: TileObject) => RemoteTile | undefined;
   /** Returns false if the generation and the object have no row in common for certain. */
   readonly mayMeet?: (generation: GenerationId, object: TileObject) => boolean;
 }
 
 /** Takes snapshots of what is in memory. The caller releases those that `onSnapshot` gets. */
 export function tileSources(
-  around: SourcesAround,
+  deps: SourcesDeps,
   request: SnapshotRequest,
   onSnapshot: (snapshot: TileSnapshot) => void,
 ): TileSources {
-  const { tiles, space } = prunedTiles(around.tiles, around.table, request);
+  const { tiles, space } = prunedTiles(deps.tiles, deps.table, request);
   const plain: { hot: MemorySource[]; objects: TileObject[] } = { hot: [], objects: [] };
-  const contests: Contest[] = [];
+  const contests: Overlap[] = [];
   const taken = <S extends TileSnapshot>(snapshot: S): S => {
     onSnapshot(snapshot);
     return snapshot;
@@ -84,13 +84,13 @@ export function tileSources(
     const sources: Source[] = [];
     for (const object of tile.objects) {
       if (!canHold(object, request)) continue;
-      const resident = around.residentOf?.(object)?.snapshot(request);
+      const resident = deps.cachedObjectOf?.(object)?.snapshot(request);
       if (resident === undefined)
         sources.push({ object, span: { from: object.minTime, to: object.maxTime } });
       else sources.push(...inMemory(taken({ ...resident, object })));
     }
     for (const generation of generationsOf(tile)) {
-      sources.push(...inMemory(taken(around.hotRows(generation, request))));
+      sources.push(...inMemory(taken(deps.hotRows(generation, request))));
     }
     const [only] = sources;
     if (sources.length === 1 && only?.snapshot !== undefined) {
@@ -99,9 +99,9 @@ export function tileSources(
     }
     const cut = (generation: GenerationId, span: TimeSpan): MemorySource => {
       const [fromTime, untilTime] = [span.from as Nanos, (span.to + 1n) as Nanos];
-      return taken(around.hotRows(generation, { ...request, fromTime, untilTime }));
+      return taken(deps.hotRows(generation, { ...request, fromTime, untilTime }));
     };
-    sort(sources, { plain, contests, mayMeet: around.mayMeet, cut });
+    sort(sources, { plain, contests, mayMeet: deps.mayMeet, cut });
   }
   return { tiles: tiles.length, space, ...plain, contests };
 }
@@ -150,8 +150,8 @@ function inMemory(snapshot: MemorySource): readonly Source[] {
 
 interface Sorting {
   readonly plain: { readonly hot: MemorySource[]; readonly objects: TileObject[] };
-  readonly contests: Contest[];
-  readonly mayMeet: SourcesAround['mayMeet'];
+  readonly contests: Overlap[];
+  readonly mayMeet: SourcesDeps['mayMeet'];
   /** Takes a snapshot of a part of the rows that the scan wants of a generation. */
   readonly cut: (generation: GenerationId, span: TimeSpan) => MemorySource;
 }
@@ -167,12 +167,15 @@ function sort(
   /** The times at which each contested source has rivals. */
   const contested = new Map<Source, TimeSpan>();
   const meet = (source: Source, { span }: Source): void => {
-    const known = contested.get(source) ?? span;
-    contested.set(source, { from: smaller(span.from, known.from), to: larger(span.to, known.to) });
+    const assertDefined = contested.get(source) ?? span;
+    contested.set(source, {
+      from: smaller(span.from, assertDefined.from),
+      to: larger(span.to, assertDefined.to),
+    });
   };
   const generations = sources.filter(({ object }) => object === undefined);
   for (const generation of generations) {
-    const { descriptor } = known(generation.snapshot, 'the rows of a generation');
+    const { descriptor } = assertDefined(generation.snapshot, 'the rows of a generation');
     for (const other of sources) {
       const { object } = other;
       if (!isAtOnce(generation.span, other.span) || generation === other) continue;

@@ -13,7 +13,7 @@ import {
   restore,
 } from '../backup/api.ts';
 import { BACKUP_START_CHECK_MS_MAX } from '../base/limits/backup.ts';
-import { ServiceUnfit } from '../base/service-unfit.ts';
+import { UnusableDependency } from '../base/unusable-dependency.ts';
 import type { BackupConfig } from '../host/config/backup-config.ts';
 import type { Config } from '../host/config/config.ts';
 import type { Logger } from '../host/logger.ts';
@@ -21,7 +21,7 @@ import { within } from '../host/timers.ts';
 import { isoTime, MACHINE, type OpenBackup, selectPoint, withBackup } from './open-backup.ts';
 import { contentsOf, newDataDirectory } from './restored-directory.ts';
 
-/** Must be called before a single server opens its data directory. Throws ServiceUnfit. */
+/** Must be called before a single server opens its data directory. Throws UnusableDependency. */
 export async function prepareDataDirectory(
   { backup }: Config,
   dataDir: string,
@@ -32,7 +32,7 @@ export async function prepareDataDirectory(
   }
   const contents = await contentsOf(dataDir);
   if (contents === 'interrupted') {
-    throw new ServiceUnfit(
+    throw new UnusableDependency(
       `a restore into ${dataDir} has not finished; wait for it, or run it again with the same ` +
         'directory',
     );

@@ -1,11 +1,11 @@
 /** Opens what a data directory records about its backup. */
 import { type Progress, readLocalProgress, TimestampIndex } from '../backup/api.ts';
 import { systemClock } from '../host/clock.ts';
-import { makeDurableFolder } from '../host/disk.ts';
+import { makeDurableDirectory } from '../host/disk.ts';
 import { nodeDisk } from '../host/node-disk.ts';
 import { systemProcesses } from '../host/process-table.ts';
 import { systemRandom } from '../host/random.ts';
-import { backupFolderOf, METADATA_LOG, SHARD_LOG } from './data-folder.ts';
+import { backupDirOf, METADATA_LOG, SHARD_LOG } from './data-directory.ts';
 
 export interface BackupState {
   readonly index: TimestampIndex;
@@ -14,8 +14,8 @@ export interface BackupState {
 
 /** Must be called before the logs are opened, so that they retain what is not archived yet. */
 export async function openBackupState(dataDir: string): Promise<BackupState> {
-  const directory = backupFolderOf(dataDir);
-  await makeDurableFolder(nodeDisk, directory, dataDir);
+  const directory = backupDirOf(dataDir);
+  await makeDurableDirectory(nodeDisk, directory, dataDir);
   const progress = await readLocalProgress(nodeDisk, directory);
   const index = await TimestampIndex.open({
     directory,

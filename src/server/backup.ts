@@ -12,19 +12,19 @@ import {
   localProgress,
   ObjectCopies,
 } from '../backup/api.ts';
-import { known } from '../base/assert.ts';
+import { assertDefined } from '../base/assert.ts';
 import type { LogIndex } from '../base/brand.ts';
 import { type Caller, isAdministrator } from '../base/caller.ts';
 import type { BackupConfig } from '../host/config/backup-config.ts';
 import { credentialsFileOf } from '../host/credentials.ts';
-import { type Disk, ifMissing, makeDurableFolder, readWhole } from '../host/disk.ts';
-import { emptyFolder } from '../host/scratch-folder.ts';
+import { type Disk, ifMissing, makeDurableDirectory, readWhole } from '../host/disk.ts';
+import { emptyDirectory } from '../host/scratch-directory.ts';
 import { asideKeyOf } from '../magnetic/api.ts';
 import type { BackupReport } from '../query/execute/api.ts';
 import type { Objects } from '../substrate/objects/api.ts';
 import { ClusterBackup, type CommonArchiverOptions } from './cluster-backup.ts';
-import { backupFolderOf, METADATA_LOG, SHARD_LOG } from './data-folder.ts';
-import type { Parts } from './parts.ts';
+import { backupDirOf, METADATA_LOG, SHARD_LOG } from './data-directory.ts';
+import type { ServerDeps } from './deps.ts';
 import type { DiskUsage } from './platform.ts';
 import type { Storage } from './storage.ts';
 import type { Stores } from './stores.ts';
@@ -35,26 +35,26 @@ type BackedUpStores = Pick<Stores, 'metadata' | 'rows'> & {
 };
 
 export class ServerBackup {
-  readonly #parts: Parts;
+  readonly #deps: ServerDeps;
   readonly #storage: Storage;
   readonly #createdMs: number;
   #running: Pick<Archiver, 'status' | 'stop'> | undefined;
 
-  constructor(parts: Parts, storage: Storage) {
-    this.#parts = parts;
+  constructor(deps: ServerDeps, storage: Storage) {
+    this.#deps = deps;
     this.#storage = storage;
-    this.#createdMs = parts.platform.clock.elapsedMs();
+    this.#createdMs = deps.platform.clock.elapsedMs();
   }
 
   get status(): BackupStatus {
-    const { config, platform } = this.#parts;
+    const { config, platform } = this.#deps;
     if (config.backup === undefined) return { lagMs: 0 };
     return this.#running?.status ?? { lagMs: platform.clock.elapsedMs() - this.#createdMs };
   }
 
   /** Returns the rows of SHOW BACKUPS. Only the operator may see where the backup is. */
   reportsFor(caller: Caller): readonly BackupReport[] {
-    const { backup, accountId } = this.#parts.config;
+    const { backup, accountId } = this.#deps.config;
     if (backup === undefined) return [];
     const { error, ...status } = this.status;
     if (caller.accountId === accountId && isAdministrator(caller)) {
@@ -65,7 +65,7 @@ export class ServerBackup {
 
   /** Does nothing if no backup is configured. */
   async start(stores: BackedUpStores): Promise<void> {
-    const { backup } = this.#parts.config;
+    const { backup } = this.#deps.config;
     if (backup === undefined) return;
     const { cluster } = this.#storage;
     const common = await this.#commonOptions(backup, stores);
@@ -78,7 +78,7 @@ export class ServerBackup {
 
   /** Resolves with false if acknowledged writes could not be archived in time. */
   async stop(): Promise<boolean> {
-    const { config, logger } = this.#parts;
+    const { config, logger } = this.#deps;
     if (config.backup === undefined || this.#running === undefined) return true;
     if (await this.#running.stop(config.backup.stopTimeoutMs)) return true;
     logger.error(
@@ -92,12 +92,12 @@ export class ServerBackup {
     { place, retentionMs }: BackupConfig,
     { metadata, rows, metrics }: BackedUpStores,
   ): Promise<CommonArchiverOptions> {
-    const { config, logger, platform } = this.#parts;
+    const { config, logger, platform } = this.#deps;
     const { disk, random, clock, timers } = platform;
     const { objects, cluster } = this.#storage;
-    await makeDurableFolder(disk, backupFolderOf(config.dataDir), config.dataDir);
-    const stagingDir = `${backupFolderOf(config.dataDir)}/drafts`;
-    await emptyFolder(stagingDir);
+    await makeDurableDirectory(disk, backupDirOf(config.dataDir), config.dataDir);
+    const stagingDir = `${backupDirOf(config.dataDir)}/drafts`;
+    await emptyDirectory(stagingDir);
     const identityStore = cluster
       ? clusterIdentity(objects)
       : directoryIdentity(disk, config.dataDir);
@@ -132,17 +132,17 @@ export class ServerBackup {
   }
 
   #startArchiver(common: CommonArchiverOptions, usage: DiskUsage): Archiver {
-    const { backup, localLogs, bucketFolder } = this.#storage;
-    const { index, progress } = known(backup, 'the state of the backup');
-    const logs = known(localLogs, 'logs');
+    const { backup, localLogs, bucketDir } = this.#storage;
+    const { index, progress } = assertDefined(backup, 'the state of the backup');
+    const logs = assertDefined(localLogs, 'logs');
     index.isDiskLow = () => usage.isLow;
     const onCopied = common.metrics.bytes.inc;
     const archiver = new Archiver({
       ...common,
       index,
       progress,
-      progressStore: localProgress(common.disk, backupFolderOf(this.#parts.config.dataDir)),
-      files: new FileCopies({ ...common, directory: bucketFolder, onCopied }),
+      progressStore: localProgress(common.disk, backupDirOf(this.#deps.config.dataDir)),
+      files: new FileCopies({ ...common, directory: bucketDir, onCopied }),
       logs: [METADATA_LOG, SHARD_LOG],
       firstOf: (log) => logs.firstOf(log),
       readLog: (log, from) => logs.read(log, from as LogIndex),

@@ -13,49 +13,49 @@
  * name this server. They only tell the keys for a store that was chosen.
  */
 import type { StoreRule } from '../access/api.ts';
-import { known } from '../base/assert.ts';
+import { assertDefined } from '../base/assert.ts';
 import type { Catalog } from '../catalog/api.ts';
 import { storedReports } from '../magnetic/api.ts';
 import {
   type BucketsOf,
-  FolderBuckets,
-  type FolderBucketsOf,
+  DirectoryBuckets,
+  type DirectoryBucketsOf,
   GivenBuckets,
 } from '../substrate/buckets/api.ts';
-import type { Parts } from './parts.ts';
+import type { ServerDeps } from './deps.ts';
 import type { DiskUsage } from './platform.ts';
 import type { Storage } from './storage.ts';
 
 export interface OpenBuckets {
   readonly buckets: BucketsOf;
   /** The same, if they are in the data folder. */
-  readonly ownBuckets: FolderBucketsOf | undefined;
+  readonly ownBuckets: DirectoryBucketsOf | undefined;
   close(): void;
 }
 
 export async function openBuckets(
-  { config: { store }, platform }: Parts,
-  { bucketFolder: folder, objects }: Storage,
-  around: {
+  { config: { store }, platform }: ServerDeps,
+  { bucketDir: folder, objects }: Storage,
+  deps: {
     readonly catalog: Catalog;
     readonly disk: DiskUsage;
     /** Undefined if there is no store. */
     readonly storeRule: StoreRule | undefined;
   },
 ): Promise<OpenBuckets> {
-  const { catalog, disk } = around;
+  const { catalog, disk } = deps;
   const machine = { disk: platform.disk, random: platform.random };
   if (store !== undefined) {
     const all = await platform.openBuckets(store);
-    const rule = known(around.storeRule, 'the rule of the store');
+    const rule = assertDefined(deps.storeRule, 'the rule of the store');
     const buckets = (account: string) => {
       const { accountId } = catalog.forAccount(account);
       return new GivenBuckets(all, (bucket) => rule.allows(accountId, bucket));
     };
     return { buckets, ownBuckets: undefined, close: () => all.close() };
   }
-  const hasRoom = () => !disk.isShort;
-  const buckets = await FolderBuckets.open({ ...machine, folder, hasRoom });
+  const hasCapacity = () => !disk.isShort;
+  const buckets = await DirectoryBuckets.open({ ...machine, folder, hasCapacity });
   // Earlier versions stored reports as objects, where they stay, too.
   await buckets.adoptOnce('reports', storedReports(objects));
   const ownBuckets = (account: string) =>

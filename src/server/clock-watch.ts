@@ -1,15 +1,15 @@
 /**
  * Tells operators when the clock of this member's machine is wrong, by the clocks of the others: in
- * the log and on /ready. Gateways find out by themselves (nodes/member-choice.ts).
+ * the log and on /ready. Gateways find out by themselves (cluster/member-choice.ts).
  */
 import { CLOCK_LOOK_MS } from '../base/limits/cluster.ts';
-import { isOff } from '../nodes/api.ts';
-import type { Parts } from './parts.ts';
+import { isOff } from '../cluster/api.ts';
+import type { ServerDeps } from './deps.ts';
 import type { Rows } from './rows.ts';
 
 /** Looks until the returned function is called. */
 export function watchClock(
-  { logger, readiness, platform }: Pick<Parts, 'logger' | 'readiness' | 'platform'>,
+  { logger, readiness, platform }: Pick<ServerDeps, 'logger' | 'readiness' | 'platform'>,
   { clockAheadMs }: Pick<Rows, 'clockAheadMs'>,
 ): () => void {
   if (clockAheadMs === undefined) return () => {};

@@ -14,16 +14,16 @@ import {
   ClusterIndex,
   ClusterProgress,
 } from '../backup/api.ts';
-import { known } from '../base/assert.ts';
+import { assertDefined } from '../base/assert.ts';
 import type { LogIndex } from '../base/brand.ts';
 import {
   BACKUP_HANDOVER_MS_MAX,
   BACKUP_RESTORE_POINT_ATTEMPTS_MAX,
   BACKUP_RESTORE_POINT_MS,
 } from '../base/limits/backup.ts';
-import type { FollowedLogs, LogBounds, LogEntry } from '../substrate/log/api.ts';
-import { LogTrimmed } from '../substrate/log/api.ts';
-import { METADATA_LOG, shardLogName } from './data-folder.ts';
+import type { FollowedLogs, LogBounds, LogEntry } from '../substrate/wal/api.ts';
+import { LogTrimmed } from '../substrate/wal/api.ts';
+import { METADATA_LOG, shardLogName } from './data-directory.ts';
 import { LogReaders } from './log-readers.ts';
 import { isFirst, type Rows } from './rows.ts';
 import type { ClusterSubstrate } from './storage.ts';
@@ -54,7 +54,7 @@ export class ClusterBackup {
 
   constructor(options: ClusterBackupOptions) {
     this.#options = options;
-    this.#watermark = known(options.cluster.backupWatermark, 'the watermark of the backup');
+    this.#watermark = assertDefined(options.cluster.backupWatermark, 'the watermark of the backup');
     const { timers } = options.common;
     this.#stopPolling = timers.every(BACKUP_RESTORE_POINT_MS, () => this.#reconcile());
     this.#reconcile();
@@ -112,7 +112,7 @@ export class ClusterBackup {
       ...common,
       ...source,
       retain: (first) => watermark.retain(first),
-      changeToken: () => `${metadata.position} ${rows.written?.glance()}`,
+      changeToken: () => `${metadata.position} ${rows.written?.changeToken()}`,
     });
     const { timeline } = common.identity;
     const entryAt = (log: string, at: number) => firstEntry(source.readLog(log, at));
@@ -141,7 +141,7 @@ export class ClusterBackup {
   }
 
   async #endsAtOwners(): Promise<LogEnds> {
-    const ends = await known(this.#options.rows.written, 'the ends of the logs').ends();
+    const ends = await assertDefined(this.#options.rows.written, 'the ends of the logs').ends();
     return new Map([...ends].map(([shard, end]) => [shardLogName(shard), end]));
   }
 

@@ -4,18 +4,17 @@
  */
 
 import { BackupWatermark } from '../backup/api.ts';
-import { ServiceUnfit } from '../base/service-unfit.ts';
+import { UnusableDependency } from '../base/unusable-dependency.ts';
 import { systemClock } from '../host/clock.ts';
 import type { ClusterConfig, StoreConfig } from '../host/config/config.ts';
-import { makeDurableFolder } from '../host/disk.ts';
-import { lockFolder } from '../host/folder-lock.ts';
+import { lockDirectory } from '../host/directory-lock.ts';
+import { makeDurableDirectory } from '../host/disk.ts';
 import { nodeDisk } from '../host/node-disk.ts';
 import { systemProcesses } from '../host/process-table.ts';
 import { systemRandom } from '../host/random.ts';
-import { emptyFolder } from '../host/scratch-folder.ts';
+import { emptyDirectory } from '../host/scratch-directory.ts';
 import { systemTimers } from '../host/timers.ts';
 import { NatsBus } from '../substrate/bus/api.ts';
-import { JetStreamLogs, type LogObserver } from '../substrate/log/api.ts';
 import { guardedStreamServers, openGuardedStream } from '../substrate/metadata/api.ts';
 import {
   connectNats,
@@ -27,7 +26,8 @@ import {
   type StreamServers,
 } from '../substrate/nats/api.ts';
 import { openS3Objects } from '../substrate/objects/api.ts';
-import { bucketFolderOf, METADATA_LOG, magneticFolderOf, spillFolderOf } from './data-folder.ts';
+import { JetStreamLogs, type LogObserver } from '../substrate/wal/api.ts';
+import { bucketDirOf, METADATA_LOG, magneticDirOf, spillDirOf } from './data-directory.ts';
 import type { ClusterSubstrate, Storage } from './storage.ts';
 
 /**
@@ -45,7 +45,7 @@ export interface ClusterStorageOptions {
   readonly observer: LogObserver;
   readonly onLockLost: (cause: Error) => void;
   /** Called with a sentence when the NATS servers may lose acknowledged rows, or the store is away. */
-  readonly onDoubt: (sentence: string) => void;
+  readonly onWarning: (sentence: string) => void;
   readonly security: NatsSecurity;
   /** Whether a backup copies what is stored. */
   readonly hasBackup: boolean;
@@ -56,28 +56,37 @@ export interface ClusterStorageOptions {
 export async function clusterStorage(options: ClusterStorageOptions): Promise<Storage> {
   const { cluster, store, region, dataDir, observer, acceptLoss = false } = options;
   const { space, zone, bucket } = cluster;
-  await makeDurableFolder(nodeDisk, dataDir, dataDir);
+  await makeDurableDirectory(nodeDisk, dataDir, dataDir);
   const machine = {
-    ...{ disk: nodeDisk, clock: systemClock, random: systemRandom, timers: systemTimers },
+    disk: nodeDisk,
+    clock: systemClock,
+    random: systemRandom,
+    timers: systemTimers,
   };
-  const lock = await lockFolder({
-    ...{ ...machine, folder: dataDir, processes: systemProcesses, onLost: options.onLockLost },
+  const lock = await lockDirectory({
+    ...machine,
+    folder: dataDir,
+    processes: systemProcesses,
+    onLost: options.onLockLost,
   });
-  const magneticFolder = magneticFolderOf(dataDir);
-  const spillFolder = spillFolderOf(dataDir);
-  await makeDurableFolder(nodeDisk, magneticFolder, dataDir);
-  await emptyFolder(spillFolder);
-  const { onDoubt, security } = options;
+  const magneticDir = magneticDirOf(dataDir);
+  const spillDir = spillDirOf(dataDir);
+  await makeDurableDirectory(nodeDisk, magneticDir, dataDir);
+  await emptyDirectory(spillDir);
+  const { onWarning, security } = options;
   let state = STATE_UNKNOWN;
   const onState = (now: ServersState): void => {
     state = now;
   };
   const streamPrefix = `tessera-${space}-`;
-  const around = { name: `tessera ${zone}`, near: zone, onDoubt, onState, streamPrefix, security };
-  const connection = await connectNats({ ...cluster.nats, ...around });
+  const deps = { name: `tessera ${zone}`, near: zone, onWarning, onState, streamPrefix, security };
+  const connection = await connectNats({ ...cluster.nats, ...deps });
   const objects = await openS3Objects({
-    ...{ ...machine, access: { ...store, region }, bucket, prefix: space },
-    onSilence: (sentence) => onDoubt(`${sentence}; waiting for it`),
+    ...machine,
+    access: { ...store, region },
+    bucket,
+    prefix: space,
+    onSilence: (sentence) => onWarning(`${sentence}; waiting for it`),
   });
   const bus = new NatsBus(connection, space);
   const forBackup = { ...machine, bus, member: cluster.member ?? zone, natsState: () => state };
@@ -97,11 +106,13 @@ export async function clusterStorage(options: ClusterStorageOptions): Promise<St
     lostMetadataLog: lostLog(openMetadataLog),
     logs,
     objects,
-    magneticFolder,
-    bucketFolder: bucketFolderOf(dataDir),
-    spillFolder,
+    magneticDir,
+    bucketDir: bucketDirOf(dataDir),
+    spillDir,
     cluster: {
-      ...{ bus, logs, natsState: () => state },
+      bus,
+      logs,
+      natsState: () => state,
       ...(watermark && { backupWatermark: watermark }),
       ...watchServers(askServers, () => state),
     },
@@ -153,7 +164,7 @@ function explain(error: unknown, { servers }: ServersState): never {
       ? `start these of its servers again, one after the other, also if they run: ` +
         named.map(([name, { fault }]) => `${name} ${fault}`).join(', ')
       : 'see whether two of its three servers are there';
-  throw new ServiceUnfit(`${error.silence}; ${advice}`);
+  throw new UnusableDependency(`${error.silence}; ${advice}`);
 }
 
 /**

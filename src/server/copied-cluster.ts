@@ -4,22 +4,22 @@
  * metadata have not changed while they were read.
  */
 import { captureMetadata, type SourceState } from '../backup/api.ts';
-import { known } from '../base/assert.ts';
+import { assertDefined } from '../base/assert.ts';
 import type { ShardId } from '../base/brand.ts';
-import { ServiceUnfit } from '../base/service-unfit.ts';
+import { UnusableDependency } from '../base/unusable-dependency.ts';
 import { catalogModel } from '../catalog/api.ts';
 import { systemClock } from '../host/clock.ts';
 import type { Config } from '../host/config/config.ts';
 import type { Logger } from '../host/logger.ts';
+import { readMetadata } from '../substrate/metadata/api.ts';
+import type { Objects } from '../substrate/objects/api.ts';
 import {
   type LogBounds,
   type LogEntry,
   type LogFollower,
   LogTrimmed,
-} from '../substrate/log/api.ts';
-import { readMetadata } from '../substrate/metadata/api.ts';
-import type { Objects } from '../substrate/objects/api.ts';
-import { METADATA_LOG, shardLogName } from './data-folder.ts';
+} from '../substrate/wal/api.ts';
+import { METADATA_LOG, shardLogName } from './data-directory.ts';
 import { storageOfCluster } from './restored-cluster.ts';
 
 export interface CopiedCluster {
@@ -29,7 +29,7 @@ export interface CopiedCluster {
   close(): Promise<void>;
 }
 
-/** Throws ServiceUnfit when there is no such cluster. */
+/** Throws UnusableDependency when there is no such cluster. */
 export async function openCopiedCluster(options: {
   /** The settings of any member. */
   readonly config: Config;
@@ -38,12 +38,12 @@ export async function openCopiedCluster(options: {
 }): Promise<CopiedCluster> {
   const storage = await storageOfCluster(options);
   const { objects } = storage;
-  const { logs, metadataZone } = known(storage.cluster, 'a cluster');
+  const { logs, metadataZone } = assertDefined(storage.cluster, 'a cluster');
   // Opening the log of a cluster that is not there would create it.
   if ((await metadataZone()) === undefined) {
     await storage.release();
     const what = 'these NATS servers have no such cluster, or none of them leads its metadata';
-    throw new ServiceUnfit(`${what}; see --cell and --nats`);
+    throw new UnusableDependency(`${what}; see --cell and --nats`);
   }
   const metadata = await storage.openMetadataLog();
   const followers: LogFollower[] = [];

@@ -4,17 +4,17 @@
  * several of them may share one name. Every cell gives the same answers, too.
  */
 import { resolve } from 'node:path';
+import { operateRoutes, Readiness } from '../api/admin/api.ts';
+import { describeEndpoints } from '../api/api.ts';
 import { systemClock } from '../host/clock.ts';
 import type { Config } from '../host/config/config.ts';
 import { credentialsFileOf, readCredentials } from '../host/credentials.ts';
 import type { Logger } from '../host/logger.ts';
 import { createRegistry } from '../host/metrics.ts';
 import { VERSION } from '../host/version.ts';
-import { operateRoutes, Readiness } from '../operate/api.ts';
-import { describeEndpoints } from '../wire/api.ts';
 import { openCells } from './cells.ts';
 import { openCertificates } from './certificate.ts';
-import { callersOf, listenAt, newDoor, newGuard } from './door.ts';
+import { callersOf, listenAt, newGuard, newHttpServer } from './endpoints.ts';
 import { explainStart } from './start-failure.ts';
 
 export interface DiscoveryServer {
@@ -37,7 +37,7 @@ export async function startDiscovery(config: Config, logger: Logger): Promise<Di
     const routes = operateRoutes(operate);
     const callers = callersOf(config, credentials, logger);
     const guard = newGuard({ registry, logger }, callers);
-    const door = newDoor({
+    const door = newHttpServer({
       config,
       certificates: openCertificates(config, logger),
       callers,

@@ -6,21 +6,23 @@
  *
  * A gateway keeps nothing, on disk or in memory, and knows no keys, so there may be any number.
  */
+
+import { operateRoutes, Readiness } from '../api/admin/api.ts';
+import { Gateway } from '../api/api.ts';
 import { assert } from '../base/assert.ts';
 import { SHARD_WATCH_MS } from '../base/limits/cluster.ts';
+import { MemberChoice } from '../cluster/api.ts';
 import { systemClock } from '../host/clock.ts';
 import type { Config } from '../host/config/config.ts';
 import type { Logger } from '../host/logger.ts';
 import { createRegistry } from '../host/metrics.ts';
 import { systemTimers } from '../host/timers.ts';
 import { VERSION } from '../host/version.ts';
-import { MemberChoice } from '../nodes/api.ts';
-import { operateRoutes, Readiness } from '../operate/api.ts';
+import { gatewayMetrics } from '../http/metrics.ts';
 import { NatsBus } from '../substrate/bus/api.ts';
 import { connectNats } from '../substrate/nats/api.ts';
-import { Gateway, gatewayMetrics } from '../wire/api.ts';
 import { openCertificates } from './certificate.ts';
-import { callersOf, listenAt, newDoor } from './door.ts';
+import { callersOf, listenAt, newHttpServer } from './endpoints.ts';
 import { natsSecurity, newOutgoing } from './outgoing.ts';
 import { explainStart } from './start-failure.ts';
 import { stopInOrder } from './stop-in-order.ts';
@@ -50,23 +52,25 @@ async function start(config: Config, logger: Logger): Promise<GatewayServer> {
   assert(cluster !== undefined, 'a gateway is one of a cluster');
   const { space, zone } = cluster;
   const certificates = openCertificates(config, logger);
-  const around = { config, certificates, logger };
+  const deps = { config, certificates, logger };
   const [clock, timers] = [systemClock, systemTimers];
   const name = `tessera gateway ${zone}`;
   const connection = await connectNats({
-    ...{ servers: cluster.nats.servers, name, security: natsSecurity(around) },
+    servers: cluster.nats.servers,
+    name,
+    security: natsSecurity(deps),
     ...(zone && { near: zone }),
   });
   const bus = new NatsBus(connection, space);
   const members = new MemberChoice({ bus, clock, timers, zone });
   const registry = createRegistry();
-  const outgoing = newOutgoing(around);
+  const outgoing = newOutgoing(deps);
   const metrics = gatewayMetrics(registry);
   const gateway = new Gateway({ members, clock, timers, outgoing, metrics });
   const readiness = new Readiness();
   const routes = operateRoutes({ readiness, registry, clock, version: VERSION });
-  const door = newDoor({
-    ...around,
+  const door = newHttpServer({
+    ...deps,
     callers: callersOf(config, NO_KEYS, logger),
     registry,
     routes,

@@ -3,7 +3,7 @@
  * it notices only by the next entries when a server had given it wrong ones.
  */
 import type { LogIndex } from '../base/brand.ts';
-import type { FollowedLogs, LogEntry, LogFollower } from '../substrate/log/api.ts';
+import type { FollowedLogs, LogEntry, LogFollower } from '../substrate/wal/api.ts';
 
 interface LogReader {
   readonly follower: LogFollower;

@@ -14,10 +14,10 @@ import {
   type ObjectReferences,
   type SetAsideReason,
 } from '../magnetic/api.ts';
-import { believedClock } from '../tasks/api.ts';
-import { METADATA_LOG } from './data-folder.ts';
+import { trustedClock } from '../maintenance/api.ts';
+import { METADATA_LOG } from './data-directory.ts';
+import type { ServerDeps } from './deps.ts';
 import type { CatalogMetadata } from './open-metadata.ts';
-import type { Parts } from './parts.ts';
 import type { Storage } from './storage.ts';
 
 export function newMagneticMetrics(registry: Registry, catalog: Catalog): MagneticMetrics {
@@ -33,7 +33,7 @@ interface Dependencies {
 }
 
 export async function openMagneticStore(
-  { config, logger, clock, platform }: Parts,
+  { config, logger, clock, platform }: ServerDeps,
   storage: Storage,
   dependencies: Dependencies,
 ): Promise<MagneticStore> {
@@ -42,11 +42,11 @@ export async function openMagneticStore(
   const keptIn = config.inMemory ? {} : { keptIn: { disk, folder: config.dataDir } };
   const magnetic = await MagneticStore.open({
     objects: storage.objects,
-    folder: storage.magneticFolder,
+    folder: storage.magneticDir,
     fileBytesMax: config.objectFilesBytesMax,
     timers,
     // Objects that are set aside are deleted after a time, which a clock that is ahead would cut.
-    clock: await believedClock({ clock, logger, ...keptIn }),
+    clock: await trustedClock({ clock, logger, ...keptIn }),
     disk,
     random,
     metrics,

@@ -10,24 +10,24 @@
  * simulation has every feature that is wired here. To keep it so, this file and those that it calls
  * reach the machine only through Storage and Platform.
  */
-import type { Callers, Trail } from '../access/api.ts';
-import { known } from '../base/assert.ts';
+import type { AuditLog, Callers } from '../access/api.ts';
+import type { TableSnapshots } from '../api/api.ts';
+import { type MemberHandlers, makeOperations, memberRoutes } from '../api/api.ts';
+import { assertDefined } from '../base/assert.ts';
 import type { CellDirectory } from '../cells/api.ts';
+import { memberToken } from '../cluster/api.ts';
 import type { AccessKey, Credentials } from '../host/credentials.ts';
 import type { HttpRoute } from '../host/http-route.ts';
 import type { RecoverySummary } from '../memory/api.ts';
-import { memberToken } from '../nodes/api.ts';
-import type { TableSnapshots } from '../protocols/api.ts';
 import type { QueryService } from '../query/execute/api.ts';
-import { type MemberDoors, makeOperations, memberRoutes } from '../wire/api.ts';
 import { ServerBackup } from './backup.ts';
 import { watchClock } from './clock-watch.ts';
-import { callersOf } from './door.ts';
+import type { ServerDeps } from './deps.ts';
+import { callersOf } from './endpoints.ts';
 import { diskMetrics } from './metrics.ts';
 import { openNotifications } from './notifications.ts';
-import type { Parts } from './parts.ts';
+import { watchDisk } from './query-workers.ts';
 import { newQueries, openReading, type Reading } from './reading.ts';
-import { watchDisk } from './room.ts';
 import type { SharedRowsOptions } from './rows.ts';
 import { stopInOrder } from './stop-in-order.ts';
 import type { Storage } from './storage.ts';
@@ -47,7 +47,7 @@ export interface ListenerDeps {
 /** Accepts the requests of clients and other members. */
 export interface Listener {
   readonly url: string;
-  readonly trail: Trail;
+  readonly auditLog: AuditLog;
   /** Starts passing the requests of clients to the member. */
   serve(services: MemberServices): void;
   /** Resolves when the requests in progress have been answered. */
@@ -55,7 +55,7 @@ export interface Listener {
 }
 
 export interface MemberOptions<L extends Listener> {
-  readonly parts: Parts;
+  readonly parts: ServerDeps;
   readonly storage: Storage;
   readonly credentials: Credentials;
   readonly cells: CellDirectory;
@@ -88,50 +88,50 @@ export interface StopOutcome {
 export async function startMember<L extends Listener>(
   options: MemberOptions<L>,
 ): Promise<Member<L>> {
-  const { parts, storage, credentials, cells } = options;
-  const { config, logger, readiness, clock, platform } = parts;
+  const { parts: context, storage, credentials, cells } = options;
+  const { config, logger, readiness, clock, platform } = context;
   const callers = callersOf(config, credentials, logger);
   const serves = (accessKeyId?: string): boolean => cells.isHere(callers.accountOf(accessKeyId));
-  const forMembers: MemberDoors = { callerOf: callers.callerOf };
+  const forMembers: MemberHandlers = { callerOf: callers.callerOf };
   const token = memberToken(credentials.keys);
   const routes = storage.cluster ? memberRoutes(forMembers, token) : [];
   const listener = await options.listen({ callers, serves, memberRoutes: routes });
-  const { url, trail } = listener;
+  const { url, auditLog } = listener;
 
-  const backup = new ServerBackup(parts, storage);
-  const metrics = diskMetrics(parts.registry, () => backup.status);
+  const backup = new ServerBackup(context, storage);
+  const metrics = diskMetrics(context.registry, () => backup.status);
   if (!config.inMemory && !config.cluster && !config.backup) metrics.withoutBackup.set(1);
-  const disk = await watchDisk(parts, storage.spillFolder, metrics);
+  const disk = await watchDisk(context, storage.spillDir, metrics);
   const self = { url, token, disk, storeRule: callers.storeRule, ...localHandlers(forMembers) };
-  const stores = await openStores(parts, storage, self);
+  const stores = await openStores(context, storage, self);
   const { catalog, magnetic, rows } = stores;
   const keys = credentials.keys.filter((key) => serves(key.accessKeyId));
   await catalog.settleAccounts(keys.map((key) => callers.accountOf(key.accessKeyId)));
   await callers.open(catalog, rows.catalogBarrier);
 
-  const reading = openReading(parts, stores, storage, disk);
-  const { room, residents, rivals } = reading;
+  const reading = openReading(context, stores, storage, disk);
+  const { room, objectCache, rivals } = reading;
   const warm = platform.warmUp({ room, magnetic });
-  const queries = newQueries(parts, stores, { ...reading, later: () => ({ backup, writing }) });
-  const deps = { queries, residents, rivals, disk, notifying: await openNotifications(parts) };
-  const writing = startWriting(parts, storage, { ...stores, callers, ...deps });
-  Object.assign(forMembers, { readParts: reading.readParts, ingest: writing.ingest });
-  const recovered = await recover(parts, stores, writing);
+  const queries = newQueries(context, stores, { ...reading, later: () => ({ backup, writing }) });
+  const deps = { queries, objectCache, rivals, disk, notifying: await openNotifications(context) };
+  const writing = startWriting(context, storage, { ...stores, callers, ...deps });
+  Object.assign(forMembers, { readFragments: reading.readFragments, ingest: writing.ingest });
+  const recovered = await recover(context, stores, writing);
   await room.started();
   await warm;
   await writing.begin();
   await backup.start({ ...stores, metrics: metrics.backup, disk });
 
-  const forOperations = { trail, queries, cells, clock };
+  const forOperations = { auditLog, queries, cells, clock };
   const operations = makeOperations({ ...stores, ...writing, ...rows, ...forOperations });
   forMembers.operations = operations;
-  const snapshots = newTableSnapshots(parts, { ...stores, ...writing, ...reading, disk });
+  const snapshots = newTableSnapshots(context, { ...stores, ...writing, ...reading, disk });
   const services = { stores, queries, writing, snapshots, operations };
   listener.serve(services);
   readiness.ready();
-  const unwatchClock = watchClock(parts, rows);
+  const unwatchClock = watchClock(context, rows);
   const running = { ...services, listener, backup, reading, unwatchClock };
-  return { ...services, listener, keys, recovered, stop: () => stop(parts, storage, running) };
+  return { ...services, listener, keys, recovered, stop: () => stop(context, storage, running) };
 }
 
 interface Running extends MemberServices {
@@ -141,20 +141,20 @@ interface Running extends MemberServices {
   readonly unwatchClock: () => void;
 }
 
-async function stop(parts: Parts, storage: Storage, running: Running): Promise<StopOutcome> {
+async function stop(context: ServerDeps, storage: Storage, running: Running): Promise<StopOutcome> {
   const { stores, queries, writing, snapshots, listener, backup, reading } = running;
-  parts.readiness.draining();
+  context.readiness.draining();
   running.unwatchClock();
   await stores.rows.leave();
   await listener.drain();
   queries.stop();
   snapshots.close();
-  const { logger, platform } = parts;
+  const { logger, platform } = context;
   const isQuiet = await stopInOrder({ writing: () => writing.stop() }, logger, platform.timers);
   // The backup has a timeout of its own, and gets its turn even if background work has not ended.
   const isBackedUp = await backup.stop();
   const components = {
-    queries: () => Promise.all([reading.residents.stop(), reading.room.stop()]),
+    queries: () => Promise.all([reading.objectCache.stop(), reading.room.stop()]),
     stores: () => stores.close(),
     storage: () => storage.release(),
   };
@@ -163,20 +163,20 @@ async function stop(parts: Parts, storage: Storage, running: Running): Promise<S
 }
 
 /** Handles requests between members for the cases in which this member is itself the target. */
-function localHandlers(doors: MemberDoors): Pick<SharedRowsOptions, 'takeHere' | 'readHere'> {
+function localHandlers(doors: MemberHandlers): Pick<SharedRowsOptions, 'takeHere' | 'readHere'> {
   return {
-    takeHere: (decoded, rows) => known(doors.ingest, 'ingest').writeShards(decoded, rows),
-    readHere: (request, signal) => known(doors.readParts, 'a reader')(request, signal),
+    takeHere: (decoded, rows) => assertDefined(doors.ingest, 'ingest').writeShards(decoded, rows),
+    readHere: (request, signal) => assertDefined(doors.readFragments, 'a reader')(request, signal),
   };
 }
 
 function recover(
-  { readiness }: Parts,
+  { readiness }: ServerDeps,
   { rows }: Stores,
-  { makeRoom }: Writing,
+  { makeSpace }: Writing,
 ): Promise<RecoverySummary> {
   return rows.recover({
-    makeRoom,
+    makeSpace,
     onProgress: ({ bytes, rows: count }) =>
       readiness.starting({ step: `replaying the log: ${bytes} bytes, ${count} rows` }),
   });

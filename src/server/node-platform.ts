@@ -1,4 +1,6 @@
 /** The production implementation of the ports in platform.ts: real time, disks, threads and sockets. */
+
+import { Readiness } from '../api/admin/api.ts';
 import { openTarget } from '../backup/api.ts';
 import { ManualClock, systemClock } from '../host/clock.ts';
 import type { Config } from '../host/config/config.ts';
@@ -10,19 +12,18 @@ import { createRegistry } from '../host/metrics.ts';
 import { nodeDisk } from '../host/node-disk.ts';
 import { systemRandom } from '../host/random.ts';
 import { systemTimers } from '../host/timers.ts';
-import { Readiness } from '../operate/api.ts';
-import { EngineRoom } from '../query/execute/api.ts';
+import { ThreadSealer } from '../maintenance/api.ts';
+import { WorkerPool } from '../query/execute/api.ts';
 import { openS3Buckets } from '../substrate/buckets/api.ts';
 import { openSns, type Receiver, WebhookReceiver } from '../substrate/notifications/api.ts';
-import { ThreadSealer } from '../tasks/api.ts';
 import { type Certificates, openCertificates } from './certificate.ts';
+import type { ServerDeps } from './deps.ts';
 import { newOutgoing } from './outgoing.ts';
-import type { Parts } from './parts.ts';
 import type { Platform } from './platform.ts';
 import { warmUp } from './warm-up.ts';
 
 /** Returns what all components of a member on this machine share. */
-export function nodeParts(config: Config, logger: Logger): Parts {
+export function nodeDeps(config: Config, logger: Logger): ServerDeps {
   const certificates = openCertificates(config, logger);
   return {
     config,
@@ -41,7 +42,7 @@ export function nodePlatform(config: Config, certificates: Certificates, logger:
     ...machine,
     clock: systemClock,
     watchDisk: (options) => DiskSpace.watch(options),
-    startQueryWorkers: (options) => new EngineRoom(options),
+    startQueryWorkers: (options) => new WorkerPool(options),
     startSealer: (options) => new ThreadSealer(options),
     warmUp: ({ room, magnetic }) => warmUp({ room, magnetic, logger }),
     memberClient: (headers) => httpPost(newOutgoing({ config, certificates, logger }), headers),

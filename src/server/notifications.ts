@@ -2,8 +2,8 @@
  * Makes what tells others about scheduled queries: a queue for each receiver that the operator has
  * named. Without one nothing is sent, so that a server contacts nobody by itself.
  */
-import { NotificationQueue, notificationCounter, QueryNotifications } from '../tasks/api.ts';
-import type { Parts } from './parts.ts';
+import { NotificationQueue, notificationCounter, QueryNotifications } from '../jobs/api.ts';
+import type { ServerDeps } from './deps.ts';
 
 export interface Notifying {
   readonly notifications: QueryNotifications;
@@ -11,8 +11,8 @@ export interface Notifying {
   stop(): Promise<void>;
 }
 
-export async function openNotifications(parts: Parts): Promise<Notifying> {
-  const { config, logger, registry, platform } = parts;
+export async function openNotifications(deps: ServerDeps): Promise<Notifying> {
+  const { config, logger, registry, platform } = deps;
   const receivers = await platform.openReceivers();
   const counter = notificationCounter(registry);
   const machine = { clock: platform.clock, timers: platform.timers };

@@ -13,13 +13,13 @@ import {
   restorePointOf,
   type Timeline,
 } from '../backup/api.ts';
-import { ServiceUnfit } from '../base/service-unfit.ts';
-import type { BackupPlace } from '../host/config/backup-config.ts';
+import { UnusableDependency } from '../base/unusable-dependency.ts';
+import type { BackupLocation } from '../host/config/backup-config.ts';
 import { nodeDisk } from '../host/node-disk.ts';
 import { OWN_COMMAND } from '../host/own-command.ts';
 import { systemRandom } from '../host/random.ts';
 import { systemTimers } from '../host/timers.ts';
-import { METADATA_LOG } from './data-folder.ts';
+import { METADATA_LOG } from './data-directory.ts';
 
 export interface OpenBackup {
   readonly repository: RepositoryReader;
@@ -41,7 +41,7 @@ export interface RestoreRequest {
 export const MACHINE = { disk: nodeDisk, random: systemRandom, timers: systemTimers };
 
 export async function withBackup<T>(
-  place: BackupPlace,
+  place: BackupLocation,
   use: (backup: OpenBackup) => Promise<T>,
 ): Promise<T> {
   const target = await readTarget(place, MACHINE);
@@ -53,7 +53,7 @@ export async function withBackup<T>(
   }
 }
 
-/** Returns the timelines that could be meant. Throws ServiceUnfit if there is none. */
+/** Returns the timelines that could be meant. Throws UnusableDependency if there is none. */
 export function candidatesFor(
   { timelines }: OpenBackup,
   request: RestoreRequest,
@@ -62,16 +62,18 @@ export function candidatesFor(
   const hint = `see ${OWN_COMMAND} backup list`;
   const named = timelines.find((timeline) => timeline.id === id);
   if (id !== undefined && named === undefined) {
-    throw new ServiceUnfit(`the backup has no timeline ${id}; ${hint}`);
+    throw new UnusableDependency(`the backup has no timeline ${id}; ${hint}`);
   }
   const candidates = named
     ? [candidateIn(timelines, named, atMs) ?? []].flat()
     : candidatesAt(timelines, atMs);
   if (candidates.length > 0) return candidates;
-  throw new ServiceUnfit(`the backup has no restore point as early as ${isoTime(atMs)}; ${hint}`);
+  throw new UnusableDependency(
+    `the backup has no restore point as early as ${isoTime(atMs)}; ${hint}`,
+  );
 }
 
-/** Throws ServiceUnfit unless exactly one timeline can be meant. */
+/** Throws UnusableDependency unless exactly one timeline can be meant. */
 export async function selectPoint(
   backup: OpenBackup,
   request: RestoreRequest,
@@ -82,7 +84,7 @@ export async function selectPoint(
     ({ timeline, untilMs }) =>
       `  ${timeline.id}   up to ${isoTime(untilMs)}   ${describeTimeline(timeline)}`,
   );
-  throw new ServiceUnfit(
+  throw new UnusableDependency(
     `the backup has ${lines.length} timelines, and none has all changes of the others; choose ` +
       `one with ${OWN_COMMAND} backup restore --timeline ID\n${lines.join('\n')}`,
   );

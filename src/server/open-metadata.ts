@@ -6,16 +6,16 @@
  * and objects, never appear in a table that they do not belong to.
  */
 import { type CatalogRecord, type CatalogState, catalogModel } from '../catalog/api.ts';
-import { LogCorruption, LogIncomplete } from '../substrate/log/api.ts';
 import {
-  beginAnew,
   type Metadata,
   MetadataDamaged,
   openMetadata,
+  restartFromSnapshot,
   restOfMetadata,
 } from '../substrate/metadata/api.ts';
-import { METADATA_LOG } from './data-folder.ts';
-import { fatal, type Parts } from './parts.ts';
+import { LogCorruption, LogIncomplete } from '../substrate/wal/api.ts';
+import { METADATA_LOG } from './data-directory.ts';
+import { fatal, type ServerDeps } from './deps.ts';
 import type { Storage } from './storage.ts';
 
 /** Ids to skip: more than the records between two snapshots can have given. */
@@ -26,29 +26,29 @@ const shape = { model: catalogModel, prefix: METADATA_LOG };
 export type CatalogMetadata = Metadata<CatalogState, CatalogRecord>;
 
 export async function openCatalogMetadata(
-  parts: Parts,
+  deps: ServerDeps,
   storage: Storage,
 ): Promise<CatalogMetadata> {
-  const { config, logger } = parts;
+  const { config, logger } = deps;
   const { snapshotRecords } = storage;
   const open = async (): Promise<CatalogMetadata> =>
     openMetadata({
       ...shape,
       log: await storage.openMetadataLog(),
       objects: storage.objects,
-      timers: parts.platform.timers,
+      timers: deps.platform.timers,
       ...(snapshotRecords !== undefined && { snapshotRecords }),
       snapshotAtEnd: storage.cluster === undefined,
       onSnapshotFailed: (err) => logger.error({ err }, 'metadata snapshot failed'),
       onSkipped: ({ reason: err, ...record }) =>
         logger.error({ err, ...record }, 'a metadata record does not apply and was skipped'),
-      onLost: (cause) => fatal(parts, cause, 'the metadata cannot be followed any more; stopping'),
+      onLost: (cause) => fatal(deps, cause, 'the metadata cannot be followed any more; stopping'),
     });
   try {
     return await open();
   } catch (error) {
     if (!config.acceptLoss || !isLoss(error)) throw error;
-    await renew(parts, storage, error);
+    await renew(deps, storage, error);
     return await open();
   }
 }
@@ -57,13 +57,17 @@ function isLoss(error: unknown): error is Error {
   return [LogCorruption, LogIncomplete, MetadataDamaged].some((kind) => error instanceof kind);
 }
 
-async function renew({ logger }: Parts, storage: Storage, cause: Error): Promise<void> {
+async function renew({ logger }: ServerDeps, storage: Storage, cause: Error): Promise<void> {
   const { lostMetadataLog, objects } = storage;
   if (lostMetadataLog === undefined) throw cause;
   const records = await lostMetadataLog.records();
   const rest = await restOfMetadata({ ...shape, records, objects });
   await lostMetadataLog.replace(rest.end);
-  await beginAnew(await storage.openMetadataLog(), { ...shape, objects }, skipIds(rest.state));
+  await restartFromSnapshot(
+    await storage.openMetadataLog(),
+    { ...shape, objects },
+    skipIds(rest.state),
+  );
   const { accounts, tables } = rest.state;
   const databases = [...accounts.values()].reduce((sum, part) => sum + part.databases.size, 0);
   logger.warn(

@@ -1,5 +1,5 @@
 /** What this process uses to talk to others of its cluster: members, and the NATS servers. */
-import { known } from '../base/assert.ts';
+import { assertDefined } from '../base/assert.ts';
 import { systemClock } from '../host/clock.ts';
 import type { Config } from '../host/config/config.ts';
 import type { Logger } from '../host/logger.ts';
@@ -26,7 +26,7 @@ export function newOutgoing({ config, certificates, logger }: Parts): Outgoing {
 }
 
 export function natsSecurity({ config, certificates, logger }: Parts): NatsSecurity {
-  const { needsTls, login } = known(config.cluster, 'a cluster').nats;
+  const { needsTls, login } = assertDefined(config.cluster, 'a cluster').nats;
   return {
     needsTls,
     login,

@@ -6,7 +6,7 @@
  */
 import type { Target } from '../backup/api.ts';
 import type { Clock } from '../host/clock.ts';
-import type { BackupPlace } from '../host/config/backup-config.ts';
+import type { BackupLocation } from '../host/config/backup-config.ts';
 import type { StoreConfig } from '../host/config/config.ts';
 import type { Disk } from '../host/disk.ts';
 import type { DiskSpace, DiskSpaceOptions } from '../host/disk-space.ts';
@@ -14,16 +14,16 @@ import type { HttpPost } from '../host/http-post.ts';
 import type { Random } from '../host/random.ts';
 import type { Timers } from '../host/timers.ts';
 import type { MagneticStore } from '../magnetic/api.ts';
-import type { EngineRoom } from '../query/execute/api.ts';
+import type { ThreadSealer } from '../maintenance/api.ts';
+import type { WorkerPool } from '../query/execute/api.ts';
 import type { Buckets } from '../substrate/buckets/api.ts';
 import type { Receiver } from '../substrate/notifications/api.ts';
-import type { ThreadSealer } from '../tasks/api.ts';
 
 /** The free space of the disk that holds the data directory, as last measured. */
 export type DiskUsage = Pick<DiskSpace, 'isShort' | 'isLow' | 'spillLimit' | 'sealingLimit'>;
 
 /** The pool that executes queries and decodes objects. */
-export type QueryWorkers = Pick<EngineRoom, keyof EngineRoom>;
+export type QueryWorkers = Pick<WorkerPool, keyof WorkerPool>;
 
 /** Writes Parquet files, one at a time. */
 export type ObjectWriter = Pick<ThreadSealer, keyof ThreadSealer>;
@@ -35,7 +35,7 @@ export interface Platform {
   readonly random: Random;
   readonly disk: Disk;
   watchDisk(options: DiskSpaceOptions): Promise<DiskUsage>;
-  startQueryWorkers(options: ConstructorParameters<typeof EngineRoom>[0]): QueryWorkers;
+  startQueryWorkers(options: ConstructorParameters<typeof WorkerPool>[0]): QueryWorkers;
   startSealer(options: ConstructorParameters<typeof ThreadSealer>[0]): ObjectWriter;
   /** Gets the query code compiled before the first request arrives. Never rejects. */
   warmUp(deps: { readonly room: QueryWorkers; readonly magnetic: MagneticStore }): Promise<void>;
@@ -43,7 +43,7 @@ export interface Platform {
   memberClient(headers: Readonly<Record<string, string>>): HttpPost;
   /** Connects to the S3-compatible store that holds the users' buckets. */
   openBuckets(store: StoreConfig): Promise<Buckets & { close(): void }>;
-  openBackupTarget(place: BackupPlace): Promise<Target>;
+  openBackupTarget(place: BackupLocation): Promise<Target>;
   /** Returns the configured receivers of notifications about scheduled queries. */
   openReceivers(): Promise<readonly Receiver[]>;
   /** Terminates the process after a fatal error, without any cleanup. */

@@ -2,10 +2,12 @@
  * Makes the parts of a server that read rows: query workers, decoded objects, the reader
  * of parts and the query service.
  */
+
+import { queriesAtMembers } from '../api/api.ts';
 import type { ShardId } from '../base/brand.ts';
 import type { Caller } from '../base/caller.ts';
-import { queryPlacesOf } from '../catalog/api.ts';
-import type { ReadParts } from '../nodes/api.ts';
+import { queryConcurrencyOf } from '../catalog/api.ts';
+import type { ReadFragments } from '../cluster/api.ts';
 import {
   type BackupReport,
   type ChangeRows,
@@ -15,49 +17,48 @@ import {
   queryMetrics,
 } from '../query/execute/api.ts';
 import {
-  type ResidentObjects,
-  Rivals,
-  type SentPartsMetrics,
-  sentPartsMetrics,
+  type ObjectCache,
+  Overlaps,
+  type RemoteFragmentMetrics,
+  remoteFragmentMetrics,
 } from '../scan/api.ts';
-import { queriesAtMembers } from '../wire/api.ts';
-import type { Parts } from './parts.ts';
+import type { ServerDeps } from './deps.ts';
 import type { DiskUsage, QueryWorkers } from './platform.ts';
-import { openResidents, openRoom, partReader } from './room.ts';
+import { fragmentReader, openObjectCache, openWorkerPool } from './query-workers.ts';
 import type { Storage } from './storage.ts';
 import type { Stores } from './stores.ts';
 
 /** The query workers and decoded objects that all queries of a process use. */
 export interface Reading {
   readonly room: QueryWorkers;
-  readonly residents: ResidentObjects;
-  readonly rivals: Rivals;
+  readonly objectCache: ObjectCache;
+  readonly rivals: Overlaps;
   /** Reads parts of queries, those of other members included. */
-  readonly readParts: ReadParts;
+  readonly readFragments: ReadFragments;
   /** Counts what other processes read for this one; absent for a server alone. */
-  readonly sent: SentPartsMetrics | undefined;
+  readonly sent: RemoteFragmentMetrics | undefined;
 }
 
 export function openReading(
-  parts: Parts,
+  parts: ServerDeps,
   { catalog, magnetic, rows: { memory, others } }: Stores,
-  { spillFolder }: Storage,
+  { spillDir }: Storage,
   disk: DiskUsage,
 ): Reading {
-  const around = { ...parts, magnetic, memory, spillFolder, disk };
-  const room = openRoom(around);
-  const residents = openResidents(around, room);
+  const deps = { ...parts, magnetic, memory, spillDir, disk };
+  const room = openWorkerPool(deps);
+  const objectCache = openObjectCache(deps, room);
   catalog.onChange((change) => {
     if (!('tiles' in change)) return;
-    residents.forget([...change.tiles.retired].map((key) => magnetic.path(key)));
+    objectCache.forget([...change.tiles.retired].map((key) => magnetic.path(key)));
   });
   const hot = others && { catalog, isHeld: (shard: ShardId) => others.isHeld(shard) };
   const threadsOf = (accountId: string): number =>
-    queryPlacesOf(catalog.forAccount(accountId).state.settings);
-  const readers = { room, residents, memory, magnetic, threadsOf, ...(hot && { hot }) };
-  const rivals = new Rivals({ catalog, memory, magnetic, disk: parts.platform.disk });
-  const sent = others && sentPartsMetrics(parts.registry);
-  return { room, residents, rivals, sent, readParts: partReader(parts, readers) };
+    queryConcurrencyOf(catalog.forAccount(accountId).state.settings);
+  const readers = { room, objectCache, memory, magnetic, threadsOf, ...(hot && { hot }) };
+  const rivals = new Overlaps({ catalog, memory, magnetic, disk: parts.platform.disk });
+  const sent = others && remoteFragmentMetrics(parts.registry);
+  return { room, objectCache, rivals, sent, readFragments: fragmentReader(parts, readers) };
 }
 
 /** Parts of the server that are made after the query service. */
@@ -67,13 +68,13 @@ interface LaterParts {
 }
 
 export function newQueries(
-  { config, logger, clock, registry, platform }: Parts,
+  { config, logger, clock, registry, platform }: ServerDeps,
   { catalog, rows, magnetic, buckets }: Stores,
   {
     room,
-    residents,
+    objectCache,
     rivals,
-    readParts,
+    readFragments,
     sent,
     later,
   }: Reading & {
@@ -87,8 +88,8 @@ export function newQueries(
     memory,
     magnetic,
     buckets,
-    residents,
-    readParts,
+    objectCache,
+    readFragments,
     groupsBytesMax: config.fragmentGroupsBytesMax,
     room,
     clock,

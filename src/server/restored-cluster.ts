@@ -4,19 +4,19 @@
  */
 import { clusterIdentity, type Identity } from '../backup/api.ts';
 import { MEMBER_BEAT_MS } from '../base/limits/cluster.ts';
-import { ServiceUnfit } from '../base/service-unfit.ts';
+import { UnusableDependency } from '../base/unusable-dependency.ts';
 import { type CatalogState, catalogModel } from '../catalog/api.ts';
+import { MEMBER_ROLE } from '../cluster/api.ts';
 import type { Config } from '../host/config/config.ts';
 import type { Logger } from '../host/logger.ts';
 import { nodeDisk } from '../host/node-disk.ts';
 import { systemTimers } from '../host/timers.ts';
-import { MEMBER_ROLE } from '../nodes/api.ts';
-import type { Log } from '../substrate/log/api.ts';
-import { beginAnew, type GuardedLog, readMetadata } from '../substrate/metadata/api.ts';
+import { type GuardedLog, readMetadata, restartFromSnapshot } from '../substrate/metadata/api.ts';
 import type { Objects } from '../substrate/objects/api.ts';
+import type { Log } from '../substrate/wal/api.ts';
 import { openCertificates } from './certificate.ts';
 import { clusterStorage } from './cluster-storage.ts';
-import { METADATA_LOG } from './data-folder.ts';
+import { METADATA_LOG } from './data-directory.ts';
 import { natsSecurity } from './outgoing.ts';
 import type { OpenDestination } from './restored-directory.ts';
 import type { ClusterSubstrate, Storage } from './storage.ts';
@@ -30,24 +30,30 @@ export interface NewClusterOptions {
   readonly logger: Logger;
 }
 
-/** Opens what the members share, for a process that is none of them. Throws ServiceUnfit. */
+/** Opens what the members share, for a process that is none of them. Throws UnusableDependency. */
 export async function storageOfCluster({
   config,
   scratch,
   logger,
 }: Omit<NewClusterOptions, 'identity'>): Promise<Storage> {
   const { cluster, store, region } = config;
-  if (cluster === undefined || store === undefined) throw new ServiceUnfit('there is no cluster');
+  if (cluster === undefined || store === undefined)
+    throw new UnusableDependency('there is no cluster');
   const certificates = openCertificates(config, logger);
   return await clusterStorage({
-    ...{ cluster, store, region, dataDir: scratch, observer: {}, hasBackup: false },
+    cluster,
+    store,
+    region,
+    dataDir: scratch,
+    observer: {},
+    hasBackup: false,
     onLockLost: (err) => logger.error({ err }, 'the folder for copies of objects is lost'),
-    onDoubt: (sentence) => logger.warn(sentence),
+    onWarning: (sentence) => logger.warn(sentence),
     security: natsSecurity({ config, certificates, logger }),
   });
 }
 
-/** Throws ServiceUnfit when the cluster is in use. */
+/** Throws UnusableDependency when the cluster is in use. */
 export async function newCluster(options: NewClusterOptions): Promise<OpenDestination> {
   const { identity } = options;
   const storage = await storageOfCluster(options);
@@ -62,7 +68,7 @@ export async function newCluster(options: NewClusterOptions): Promise<OpenDestin
   }
   const opened = new Map<string, Log>();
   return {
-    stagingDir: storage.magneticFolder,
+    stagingDir: storage.magneticDir,
     takeObject: (key, staged) => objects.putFileIfAbsent(key, staged),
     async openLog(name) {
       const log = await logs.open(name, { writer: `restore-${process.pid}` });
@@ -98,7 +104,7 @@ export async function commitToCluster(
   for (const [name, { next }] of logs) restoredEnds[name] = next;
   await clusterIdentity(objects).write({ ...identity, restoredEnds });
   const shape = { model: catalogModel, prefix: METADATA_LOG, objects };
-  await beginAnew(metadata, shape, { ...state, owners: new Map() });
+  await restartFromSnapshot(metadata, shape, { ...state, owners: new Map() });
 }
 
 async function refuseUsed(
@@ -112,13 +118,13 @@ async function refuseUsed(
   stop?.();
   if (members.size > 0) {
     const names = [...members].sort().join(', ');
-    throw new ServiceUnfit(`members of the cluster are running (${names}); stop them first`);
+    throw new UnusableDependency(`members of the cluster are running (${names}); stop them first`);
   }
   for await (const _ of log.read(log.first)) {
     const stored = { log, objects, model: catalogModel, prefix: METADATA_LOG };
     const { state } = await readMetadata(stored);
     const databases = [...state.accounts.values()].flatMap((part) => [...part.databases.values()]);
     if (databases.length === 0) return;
-    throw new ServiceUnfit('the cluster has databases; a backup is restored into a new one');
+    throw new UnusableDependency('the cluster has databases; a backup is restored into a new one');
   }
 }

@@ -8,22 +8,22 @@
 import { utimes } from 'node:fs/promises';
 import { directoryIdentity, type Identity, type RestoreDestination } from '../backup/api.ts';
 import type { LogIndex } from '../base/brand.ts';
-import { ServiceUnfit } from '../base/service-unfit.ts';
+import { UnusableDependency } from '../base/unusable-dependency.ts';
 import { type CatalogState, catalogModel } from '../catalog/api.ts';
 import { systemClock } from '../host/clock.ts';
 import { credentialsFileOf } from '../host/credentials.ts';
-import { ifMissing, makeDurableFolder, parentFolder, replaceWhole } from '../host/disk.ts';
-import { lockFolder } from '../host/folder-lock.ts';
+import { lockDirectory } from '../host/directory-lock.ts';
+import { ifMissing, makeDurableDirectory, parentDirectory, replaceWhole } from '../host/disk.ts';
 import type { Logger } from '../host/logger.ts';
 import { nodeDisk } from '../host/node-disk.ts';
 import { systemProcesses } from '../host/process-table.ts';
 import { systemRandom } from '../host/random.ts';
-import { removeFolder } from '../host/scratch-folder.ts';
+import { removeDirectory } from '../host/scratch-directory.ts';
 import { systemTimers } from '../host/timers.ts';
-import type { Log } from '../substrate/log/api.ts';
-import { beginAnew } from '../substrate/metadata/api.ts';
-import { bucketFolderOf, METADATA_LOG, SHARD_LOG } from './data-folder.ts';
-import { folderStorage, type Storage } from './storage.ts';
+import { restartFromSnapshot } from '../substrate/metadata/api.ts';
+import type { Log } from '../substrate/wal/api.ts';
+import { bucketDirOf, METADATA_LOG, SHARD_LOG } from './data-directory.ts';
+import { directoryStorage, type Storage } from './storage.ts';
 
 export interface OpenDestination extends RestoreDestination {
   close(): Promise<void>;
@@ -51,14 +51,14 @@ export async function contentsOf(dataDir: string): Promise<DirectoryContents> {
   return names.every((name) => IGNORED_ENTRY.test(name)) ? 'empty' : 'other files';
 }
 
-/** The directory must not contain a database. Throws FolderLocked. */
+/** The directory must not contain a database. Throws DirectoryLocked. */
 export async function newDataDirectory(
   dataDir: string,
   { identity, logger }: { readonly identity: Identity; readonly logger: Logger },
 ): Promise<OpenDestination> {
   await markAsIncomplete(dataDir);
   let lockError: Error | undefined;
-  const storage = await folderStorage({
+  const storage = await directoryStorage({
     dataDir,
     logger,
     observer: {},
@@ -74,7 +74,7 @@ export async function newDataDirectory(
     return await storage.logs.open(SHARD_LOG, { writer: `restore-${process.pid}` });
   };
   return {
-    stagingDir: storage.magneticFolder,
+    stagingDir: storage.magneticDir,
     takeObject: (key, staged) => storage.objects.putFileIfAbsent(key, staged),
     async openLog(_, first) {
       rows ??= openRows(first);
@@ -91,7 +91,7 @@ export async function newDataDirectory(
       await writeMetadata(storage, { ...state, shards: 1, owners: new Map() }, position);
       if (lockError !== undefined) throw lockError;
       await nodeDisk.remove(`${dataDir}/${MARKER}`);
-      await nodeDisk.syncFolder(dataDir);
+      await nodeDisk.syncDirectory(dataDir);
     },
     close: () => storage.release(),
   };
@@ -103,8 +103,8 @@ async function entriesOf(dataDir: string): Promise<readonly string[]> {
 
 /** Creates the marker, or removes what an interrupted restore has left. */
 async function markAsIncomplete(dataDir: string): Promise<void> {
-  await makeDurableFolder(nodeDisk, dataDir, dataDir);
-  const lock = await lockFolder({
+  await makeDurableDirectory(nodeDisk, dataDir, dataDir);
+  const lock = await lockDirectory({
     folder: dataDir,
     disk: nodeDisk,
     clock: systemClock,
@@ -115,11 +115,11 @@ async function markAsIncomplete(dataDir: string): Promise<void> {
   });
   try {
     const contents = await contentsOf(dataDir);
-    if (contents === 'database') throw new ServiceUnfit(`${dataDir} contains a database`);
+    if (contents === 'database') throw new UnusableDependency(`${dataDir} contains a database`);
     if (contents !== 'interrupted') {
       return await replaceWhole(nodeDisk, `${dataDir}/${MARKER}`, new Uint8Array(0));
     }
-    for (const name of RESTORED_ENTRIES) await removeFolder(`${dataDir}/${name}`);
+    for (const name of RESTORED_ENTRIES) await removeDirectory(`${dataDir}/${name}`);
   } finally {
     await lock.release();
   }
@@ -130,18 +130,18 @@ async function moveIntoBucket(
   { path, modifiedMs }: Parameters<RestoreDestination['takeFile']>[0],
   staged: string,
 ): Promise<void> {
-  const destination = `${bucketFolderOf(dataDir)}/${path}`;
-  await makeDurableFolder(nodeDisk, parentFolder(destination), dataDir);
+  const destination = `${bucketDirOf(dataDir)}/${path}`;
+  await makeDurableDirectory(nodeDisk, parentDirectory(destination), dataDir);
   // A bucket's metadata about a file are valid only as long as the file has this time.
   await utimes(staged, modifiedMs / 1000, modifiedMs / 1000);
   await nodeDisk.rename(staged, destination);
-  await nodeDisk.syncFolder(parentFolder(destination));
+  await nodeDisk.syncDirectory(parentDirectory(destination));
 }
 
 async function writeMetadata(storage: Storage, state: CatalogState, position: number) {
   const { objects, localLogs } = storage;
   await localLogs?.begin(METADATA_LOG, position as LogIndex);
   const log = await storage.openMetadataLog();
-  await beginAnew(log, { model: catalogModel, prefix: METADATA_LOG, objects }, state);
+  await restartFromSnapshot(log, { model: catalogModel, prefix: METADATA_LOG, objects }, state);
   await log.close();
 }

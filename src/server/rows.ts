@@ -7,6 +7,20 @@ import type { LogIndex, ShardId } from '../base/brand.ts';
 import { SHARD_WATCH_MS } from '../base/limits/cluster.ts';
 import type { Catalog } from '../catalog/api.ts';
 import { MUTATIONS_FORMAT } from '../catalog/api.ts';
+import {
+  CatalogBarrier,
+  type KnownMember,
+  Members,
+  memberTag,
+  OtherReaders,
+  Peers,
+  type PeersOptions,
+  ReadBarrier,
+  type ReadFragments,
+  ShardController,
+  ShardCopies,
+  ShardLoads,
+} from '../cluster/api.ts';
 import type { Clock } from '../host/clock.ts';
 import type { HttpPost } from '../host/http-post.ts';
 import type { Logger } from '../host/logger.ts';
@@ -21,24 +35,10 @@ import {
   type RecoveryOptions,
   type RecoverySummary,
 } from '../memory/api.ts';
-import {
-  CatalogBarrier,
-  type KnownMember,
-  Members,
-  memberTag,
-  OtherReaders,
-  Peers,
-  type PeersOptions,
-  ReadBarrier,
-  type ReadParts,
-  ShardCopies,
-  ShardKeeper,
-  ShardLoads,
-} from '../nodes/api.ts';
 import type { MemberReport } from '../query/execute/api.ts';
 import type { Others } from '../scan/api.ts';
-import type { Logs } from '../substrate/log/api.ts';
-import { SHARD_LOG, shardLogName } from './data-folder.ts';
+import type { Logs } from '../substrate/wal/api.ts';
+import { SHARD_LOG, shardLogName } from './data-directory.ts';
 import { type ClusterUsage, clusterMetrics } from './metrics.ts';
 import type { ClusterSubstrate } from './storage.ts';
 
@@ -74,7 +74,7 @@ export interface Rows {
 
 export interface WrittenRows {
   /** Returns a text that is another one soon after rows were stored. */
-  glance(): string;
+  changeToken(): string;
   /**
    * Returns for each shard the index after its last entry: all that was acknowledged before the
    * call, by any member. Throws when a shard has no owner for long.
@@ -141,7 +141,7 @@ export interface SharedRowsOptions extends RowsOptions {
   /** Sends requests to the other members, with the token by which they recognise this one. */
   readonly post: HttpPost;
   readonly takeHere: PeersOptions['takeHere'];
-  readonly readHere: ReadParts;
+  readonly readHere: ReadFragments;
 }
 
 export async function shareRows(
@@ -158,16 +158,16 @@ export async function shareRows(
     memoryLimitBytes,
     registry,
     catchUp: () => catalog.catchUp(),
-    onLost: (shard) => sharing.keeper.lost(shard),
+    onLost: (shard) => sharing.scheduler.lost(shard),
   });
   const sharing = shareShards(substrate, { ...options, shards, memory });
-  const { members, copies, keeper, barrier, catalogBarrier, isHeld } = sharing;
+  const { members, copies, scheduler, barrier, catalogBarrier, isHeld } = sharing;
   clusterMetrics(registry, () =>
     usageOf({ shards, memory, members, copies, natsServers, natsState }),
   );
   const pass = () => barrier.pass();
-  const around = { bus, clock, timers, members, post };
-  const others = new OtherReaders({ ...around, shards, pass, isHeld, readHere });
+  const deps = { bus, clock, timers, members, post };
+  const others = new OtherReaders({ ...deps, shards, pass, isHeld, readHere });
   return {
     name: self.name,
     memory,
@@ -177,14 +177,14 @@ export async function shareRows(
     olderMembers: (format = MUTATIONS_FORMAT) => members.olderThan(format),
     members: () => members.all.map(reportOf),
     clockAheadMs: () => members.clockAheadMs,
-    written: { glance: () => glanceAt(members, clock), ends: pass },
+    written: { changeToken: () => glanceAt(members, clock), ends: pass },
     peers: new Peers({ members, catalog, timers, post, takeHere }),
     idPrefix: memberTag(self.name),
     async recover({ onProgress }) {
       openGenerations(memory, catalog, shards);
       followCatalog(memory, catalog, shards);
       copies.start();
-      keeper.start();
+      scheduler.start();
       // A new copy first has to read all rows that are not sealed yet.
       while (!copies.isComplete || !(await isPassed(pass()))) {
         onProgress?.({ ...NO_ROWS, rows: memory.usage().rows });
@@ -192,13 +192,13 @@ export async function shareRows(
       }
       return { ...NO_ROWS, rows: memory.usage().rows };
     },
-    leave: () => keeper.handOver(clock.elapsedMs() + LEAVE_MS_MAX),
+    leave: () => scheduler.handOver(clock.elapsedMs() + LEAVE_MS_MAX),
     async close() {
       barrier.stop();
       catalogBarrier.stop();
       members.stop();
       others.stop();
-      await keeper.stop();
+      await scheduler.stop();
       await copies.stop();
     },
   };
@@ -220,22 +220,33 @@ function shareShards(
   const owned = () =>
     new Map(all.filter((shard) => memory.isOwned(shard)).map((shard) => [shard, loads.of(shard)]));
   const members = new Members({
-    ...{ bus, clock, timers, owned, held: () => all.filter(isHeld) },
+    bus,
+    clock,
+    timers,
+    owned,
+    held: () => all.filter(isHeld),
     applied: (shard) => memory.applied(shard),
     self: { ...self, version: VERSION },
   });
-  const around = { logs, logName: shardLogName, memory, members, clock, timers, logger };
-  const ownCopies = new ShardCopies({ shards, ...around });
+  const deps = { logs, logName: shardLogName, memory, members, clock, timers, logger };
+  const ownCopies = new ShardCopies({ shards, ...deps });
   copies = ownCopies;
   const onDiverged = (shard: ShardId): void => ownCopies.reread(shard);
-  const keeper = new ShardKeeper({ shards, catalog, metadataZone, onDiverged, ...around });
+  const scheduler = new ShardController({ shards, catalog, metadataZone, onDiverged, ...deps });
   const catalogBarrier = new CatalogBarrier({ bus, members, catalog, clock, timers });
   const barrier = new ReadBarrier({
-    ...{ shards, self: self.name, bus, memory, catalog, clock, timers, isHeld },
-    isOurs: (shard, agoMs) => keeper.isOurs(shard, agoMs),
+    shards,
+    self: self.name,
+    bus,
+    memory,
+    catalog,
+    clock,
+    timers,
+    isHeld,
+    isOurs: (shard, agoMs) => scheduler.isOurs(shard, agoMs),
     untilCurrent: () => catalogBarrier.untilCurrent(),
   });
-  return { members, copies: ownCopies, keeper, barrier, catalogBarrier, isHeld };
+  return { members, copies: ownCopies, scheduler, barrier, catalogBarrier, isHeld };
 }
 
 function glanceAt({ present }: Members, clock: Clock): string {
@@ -289,7 +300,11 @@ function entriesBehind(members: Members, memory: MemoryStore, copies: ShardCopie
 function reportOf({ member, isPresent, silentMs }: KnownMember): MemberReport {
   const { name, zone, url, isLeaving, owns, version } = member;
   return {
-    ...{ name, zone, url, silentMs, version },
+    name,
+    zone,
+    url,
+    silentMs,
+    version,
     state: isPresent ? (isLeaving ? 'leaving' : 'running') : isLeaving ? 'left' : 'silent',
     // Others take over the shards of one that is gone.
     shards: isPresent ? owns.size : 0,

@@ -1,5 +1,6 @@
 /** Makes what runs scheduled queries. They query and write in the same way as clients. */
 
+import { writeRecords } from '../api/api.ts';
 import type { CreatorOf } from '../base/caller.ts';
 import type { Catalog } from '../catalog/api.ts';
 import type { Clock } from '../host/clock.ts';
@@ -7,13 +8,12 @@ import type { Config } from '../host/config/config.ts';
 import type { Logger } from '../host/logger.ts';
 import type { Registry } from '../host/metrics.ts';
 import type { Ingest } from '../ingest/api.ts';
+import { type QueryNotifications, QueryScheduler } from '../jobs/api.ts';
 import type { ReportSink } from '../magnetic/api.ts';
 import type { QueryService } from '../query/execute/api.ts';
-import { type QueryNotifications, ScheduleKeeper } from '../tasks/api.ts';
-import { writeRecords } from '../wire/api.ts';
 import type { Platform } from './platform.ts';
 
-export interface ScheduleParts {
+export interface ScheduleDeps {
   readonly config: Config;
   readonly platform: Platform;
   readonly catalog: Catalog;
@@ -29,14 +29,19 @@ export interface ScheduleParts {
   readonly registry: Registry;
 }
 
-export function newSchedules({ config, ingest, platform, ...around }: ScheduleParts) {
+export function newSchedules({ config, ingest, platform, ...deps }: ScheduleDeps) {
   const write = writeRecords({ ingest });
   const context = {
-    ...{ requestId: '', region: config.region, address: '', scheme: 'http' as const },
-    ...{ host: '', userAgent: '', signal: () => NEVER },
+    requestId: '',
+    region: config.region,
+    address: '',
+    scheme: 'http' as const,
+    host: '',
+    userAgent: '',
+    signal: () => NEVER,
   };
-  return new ScheduleKeeper({
-    ...around,
+  return new QueryScheduler({
+    ...deps,
     random: platform.random,
     timers: platform.timers,
     write: async (request, caller) => {

@@ -4,7 +4,7 @@
  * would. It fetches only those objects of the backup that it has to merge them with.
  */
 
-import { Trail } from '../access/api.ts';
+import { AuditLog } from '../access/api.ts';
 import {
   type BackupFiles,
   fetchCopy,
@@ -23,9 +23,9 @@ import { machineMemory } from '../host/memory-limit.ts';
 import { nodeDisk } from '../host/node-disk.ts';
 import type { Objects } from '../substrate/objects/api.ts';
 import { generationsOf, type TileIndex, type TileObject } from '../tiles/api.ts';
-import { objectFolderOf } from './data-folder.ts';
+import { objectDirOf } from './data-directory.ts';
 import { type Member, startMember } from './member.ts';
-import { nodeParts } from './node-platform.ts';
+import { nodeDeps } from './node-platform.ts';
 import type { SelectedPoint } from './open-backup.ts';
 import { newDataDirectory } from './restored-directory.ts';
 import { openStorage } from './stores.ts';
@@ -75,7 +75,7 @@ export async function sealTables(
   const fetch = (object: StoredFile, path: string): Promise<void> =>
     archived.has(object.key)
       ? fetchCopy(source.files, object, { disk: nodeDisk, path })
-      : copyWhole(nodeDisk, `${objectFolderOf(dataDir)}/${object.key}`, path);
+      : copyWhole(nodeDisk, `${objectDirOf(dataDir)}/${object.key}`, path);
   return { state, tables, tiles, fetch };
 }
 
@@ -97,7 +97,7 @@ async function sealInMember(
     terminal: false,
   });
   const logger = createLogger({ level: 'fatal', format: 'pretty' });
-  const parts = nodeParts(config, logger);
+  const parts = nodeDeps(config, logger);
   const storage = await openStorage(parts, dataDir);
   const member = await startMember({
     parts: { ...parts, platform: { ...parts.platform, warmUp: async () => {} } },
@@ -105,8 +105,8 @@ async function sealInMember(
     credentials: temporaryCredentials(),
     cells: singleCell(),
     listen: async () => {
-      const trail = new Trail(parts);
-      return { url: 'http://localhost', trail, serve() {}, drain: async () => {} };
+      const auditLog = new AuditLog(parts);
+      return { url: 'http://localhost', auditLog, serve() {}, drain: async () => {} };
     },
   });
   try {

@@ -8,26 +8,27 @@
  * runs it too.
  */
 import { resolve } from 'node:path';
+import type { ResettableServer } from '../api/admin/api.ts';
 import { clusterIdentity } from '../backup/api.ts';
 import type { Config } from '../host/config/config.ts';
 import type { AccessKey } from '../host/credentials.ts';
 import type { Logger } from '../host/logger.ts';
 import type { OwnCertificate } from '../host/tls/certificate.ts';
 import type { RecoverySummary } from '../memory/api.ts';
-import type { ResettableServer } from '../operate/api.ts';
 import { checkBackup, prepareDataDirectory } from './backup-at-start.ts';
 import { openCells } from './cells.ts';
-import { METADATA_LOG } from './data-folder.ts';
+import { METADATA_LOG } from './data-directory.ts';
+import type { ServerDeps } from './deps.ts';
 import {
   credentialsOf,
   listenAt,
   memberOf,
-  newBucketDoors,
   newGuard,
-  newTableDoors,
-  newWriteDoors,
-  openDoor,
-} from './door.ts';
+  newIcebergEndpoints,
+  newProtocolEndpoints,
+  newServiceEndpoints,
+  openHttpServer,
+} from './endpoints.ts';
 import {
   type Listener,
   type ListenerDeps,
@@ -35,8 +36,7 @@ import {
   type StopOutcome,
   startMember,
 } from './member.ts';
-import { nodeParts } from './node-platform.ts';
-import type { Parts } from './parts.ts';
+import { nodeDeps } from './node-platform.ts';
 import { explainStart } from './start-failure.ts';
 import type { Storage } from './storage.ts';
 import { openStorage } from './stores.ts';
@@ -60,12 +60,12 @@ const DRAIN_MS_MAX = 10_000;
 export async function startServer(config: Config, logger: Logger): Promise<RunningServer> {
   const dataDir = resolve(config.dataDir);
   try {
-    const parts = nodeParts(config, logger);
+    const context = nodeDeps(config, logger);
     const cells = await openCells(config, logger);
-    const storage = await openCheckedStorage(parts, dataDir);
+    const storage = await openCheckedStorage(context, dataDir);
     const credentials = credentialsOf(config, dataDir);
-    const listen = (deps: ListenerDeps) => listenOnHttp(parts, deps);
-    const member = await startMember({ parts, storage, credentials, cells, listen });
+    const listen = (deps: ListenerDeps) => listenOnHttp(context, deps);
+    const member = await startMember({ parts: context, storage, credentials, cells, listen });
     const { listener, keys, recovered, stop } = member;
     const { url, port, certificate } = listener;
     logger.info({ port, rows: recovered.rows }, 'ready');
@@ -77,13 +77,13 @@ export async function startServer(config: Config, logger: Logger): Promise<Runni
 }
 
 /** Refuses a backup that belongs to another database, or that needs another passphrase. */
-async function openCheckedStorage(parts: Parts, dataDir: string): Promise<Storage> {
-  const { config, logger } = parts;
+async function openCheckedStorage(context: ServerDeps, dataDir: string): Promise<Storage> {
+  const { config, logger } = context;
   if (!config.inMemory && !config.cluster) await prepareDataDirectory(config, dataDir, logger);
-  const storage = await openStorage(parts, dataDir);
+  const storage = await openStorage(context, dataDir);
   if (config.cluster && config.backup) {
     const { objects } = storage;
-    const identity = await clusterIdentity(objects).readOrCreate(parts.platform.random);
+    const identity = await clusterIdentity(objects).readOrCreate(context.platform.random);
     const hasData = !(await objects.list(`${METADATA_LOG}/`)[Symbol.asyncIterator]().next()).done;
     await checkBackup(config.backup, { identity, hasData }, logger).catch(
       async (error: unknown) => {
@@ -102,25 +102,31 @@ interface HttpListener extends Listener {
 
 /** Opens the port. Until the member serves, only the routes for operators and members answer. */
 async function listenOnHttp(
-  parts: Parts,
+  context: ServerDeps,
   { callers, serves, memberRoutes }: ListenerDeps,
 ): Promise<HttpListener> {
-  const { config, clock } = parts;
+  const { config, clock } = context;
   const { region, cluster } = config;
   let resettable: ResettableServer | undefined;
-  const guard = newGuard(parts, callers);
-  const { trail } = guard;
-  const writes = newWriteDoors(parts, callers, serves, guard);
-  const tables = newTableDoors(parts, callers, serves, guard);
+  const guard = newGuard(context, callers);
+  const { auditLog } = guard;
+  const writes = newProtocolEndpoints(context, callers, serves, guard);
+  const tables = newIcebergEndpoints(context, callers, serves, guard);
   const routes = [...writes.routes, ...tables.catalog.routes, ...memberRoutes];
-  const buckets = newBucketDoors(parts, callers, serves, { guard, given: tables.files });
-  const otherDoors = buckets.all;
-  const api = openDoor(parts, { callers, guard, routes, otherDoors, server: () => resettable });
+  const buckets = newServiceEndpoints(context, callers, serves, { guard, given: tables.files });
+  const serviceEndpoints = buckets.all;
+  const api = openHttpServer(context, {
+    callers,
+    guard,
+    routes,
+    serviceEndpoints,
+    server: () => resettable,
+  });
   const { port, url } = await listenAt(api, config);
   return {
     url,
     port,
-    trail,
+    auditLog,
     certificate: api.certificate,
     serve(services) {
       const { stores, queries, writing, snapshots, operations } = services;
@@ -130,7 +136,7 @@ async function listenOnHttp(
       buckets.s3.open(stores.ownBuckets);
       tables.files.open(snapshots);
       tables.catalog.open({ catalog, snapshots, memberUrl: cluster && memberOf(cluster, url).url });
-      writes.open({ catalog, ingest: writing.ingest, queries, clock, region, trail });
+      writes.open({ catalog, ingest: writing.ingest, queries, clock, region, auditLog });
     },
     drain: () => api.drain(AbortSignal.timeout(DRAIN_MS_MAX)),
   };

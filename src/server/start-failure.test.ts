@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { InvalidCredentials } from '../host/credentials.ts';
-import { LogCorruption, LogIncomplete, LogTooNew } from '../substrate/log/api.ts';
 import { MetadataDamaged } from '../substrate/metadata/api.ts';
+import { LogCorruption, LogIncomplete, LogTooNew } from '../substrate/wal/api.ts';
 import { explainStart, StartFailure } from './start-failure.ts';
 
 const settings = { host: '127.0.0.1', port: 8453, dataDir: '/data', inMemory: false };

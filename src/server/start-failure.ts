@@ -6,15 +6,15 @@
  * is a bug of Tessera's and keeps its stack.
  */
 import { BackupDamaged } from '../backup/api.ts';
-import { ServiceUnfit } from '../base/service-unfit.ts';
+import { UnusableDependency } from '../base/unusable-dependency.ts';
 import { InvalidCells } from '../cells/api.ts';
 import type { Config } from '../host/config/config.ts';
 import { InvalidCredentials } from '../host/credentials.ts';
-import { FolderLocked } from '../host/folder-lock.ts';
+import { DirectoryLocked } from '../host/directory-lock.ts';
 import { InvalidCertificate } from '../host/tls/certificate.ts';
 import { MalformedEntry } from '../memory/api.ts';
-import { LogCorruption, LogIncomplete, LogTooNew } from '../substrate/log/api.ts';
 import { MetadataDamaged, UnknownRecord } from '../substrate/metadata/api.ts';
+import { LogCorruption, LogIncomplete, LogTooNew } from '../substrate/wal/api.ts';
 
 /** The server cannot start; the message says what the operator can do about it. */
 export class StartFailure extends Error {
@@ -29,12 +29,12 @@ const DENIED = new Set(['EACCES', 'EPERM']);
 const MISPLACED = new Set(['EEXIST', 'ENOTDIR', 'EISDIR']);
 const EXPLAINED = [
   BackupDamaged,
-  FolderLocked,
+  DirectoryLocked,
   InvalidCells,
   InvalidCertificate,
   InvalidCredentials,
   LogTooNew,
-  ServiceUnfit,
+  UnusableDependency,
   UnknownRecord,
 ];
 /** Errors that mean that stored data are lost or damaged. */

@@ -11,11 +11,11 @@ import { systemTimers, type Timers } from '../host/timers.ts';
 const STOP_MS_MAX = 1500;
 
 /** Functions that stop each part, under the part's name for the log. */
-export type PartsToStop = Readonly<Record<string, () => Promise<unknown>>>;
+export type ComponentsToStop = Readonly<Record<string, () => Promise<unknown>>>;
 
 /** Resolves with whether all parts have stopped in time. */
 export async function stopInOrder(
-  parts: PartsToStop,
+  parts: ComponentsToStop,
   logger: Logger,
   timers: Timers = systemTimers,
 ): Promise<boolean> {

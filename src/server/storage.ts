@@ -1,19 +1,26 @@
 /**
  * Where a server alone keeps its state: in a locked data folder with logs and objects
- * (data-folder.ts), or in memory.
+ * (data-directory.ts), or in memory.
  */
 
 import { type BackupWatermark, directoryIdentity } from '../backup/api.ts';
 import { systemClock } from '../host/clock.ts';
-import { makeDurableFolder } from '../host/disk.ts';
-import { lockFolder } from '../host/folder-lock.ts';
+import { lockDirectory } from '../host/directory-lock.ts';
+import { makeDurableDirectory } from '../host/disk.ts';
 import type { Logger } from '../host/logger.ts';
 import { nodeDisk } from '../host/node-disk.ts';
 import { systemProcesses } from '../host/process-table.ts';
 import { systemRandom } from '../host/random.ts';
-import { emptyFolder, newTemporaryFolder, removeFolder } from '../host/scratch-folder.ts';
+import {
+  emptyDirectory,
+  newTemporaryDirectory,
+  removeDirectory,
+} from '../host/scratch-directory.ts';
 import { systemTimers } from '../host/timers.ts';
 import type { Bus } from '../substrate/bus/api.ts';
+import { type GuardedLog, guardOwnLog } from '../substrate/metadata/api.ts';
+import type { ServersState } from '../substrate/nats/api.ts';
+import { DirectoryObjects, InMemoryObjects, type Objects } from '../substrate/objects/api.ts';
 import {
   examineLog,
   type FollowedLogs,
@@ -23,22 +30,19 @@ import {
   type LogObserver,
   type Logs,
   readStoredLog,
-} from '../substrate/log/api.ts';
-import { type GuardedLog, guardOwnLog } from '../substrate/metadata/api.ts';
-import type { ServersState } from '../substrate/nats/api.ts';
-import { DirectoryObjects, InMemoryObjects, type Objects } from '../substrate/objects/api.ts';
+} from '../substrate/wal/api.ts';
 import { type BackupState, openBackupState } from './backup-state.ts';
 import {
-  asideFolderOf,
-  bucketFolderOf,
-  extentFolderOf,
-  logFolderOf,
+  asideDirOf,
+  bucketDirOf,
+  extentDirOf,
+  logDirOf,
   METADATA_LOG,
-  magneticFolderOf,
-  objectFolderOf,
-  spillFolderOf,
-} from './data-folder.ts';
-import { traceInFolder } from './traces.ts';
+  magneticDirOf,
+  objectDirOf,
+  spillDirOf,
+} from './data-directory.ts';
+import { traceInDirectory } from './traces.ts';
 
 /** What the members of a cluster share beside logs and objects. */
 export interface ClusterSubstrate {
@@ -72,11 +76,11 @@ export interface Storage {
   readonly cluster?: ClusterSubstrate;
   readonly objects: Objects;
   /** The folder for objects that are being written, on the file system of the objects. */
-  readonly magneticFolder: string;
+  readonly magneticDir: string;
   /** The folder of the buckets through which users exchange files with the server. */
-  readonly bucketFolder: string;
+  readonly bucketDir: string;
   /** The folder to which queries spill. It is empty at the start. */
-  readonly spillFolder: string;
+  readonly spillDir: string;
   /** The logs, where they are in the data folder. */
   readonly localLogs?: LocalLogs;
   /** What was copied to the backup; absent when there is none. */
@@ -86,23 +90,23 @@ export interface Storage {
 }
 
 export async function memoryStorage(observer: LogObserver): Promise<Storage> {
-  const folder = await newTemporaryFolder();
-  const [magneticFolder, spillFolder] = [`${folder}/magnetic`, `${folder}/spill`];
-  await emptyFolder(magneticFolder);
-  await emptyFolder(spillFolder);
+  const folder = await newTemporaryDirectory();
+  const [magneticDir, spillDir] = [`${folder}/magnetic`, `${folder}/spill`];
+  await emptyDirectory(magneticDir);
+  await emptyDirectory(spillDir);
   const logs = new InMemoryLogs(observer);
   return {
     openMetadataLog: async () => guardOwnLog(await openMetadataLog(logs)),
     logs,
     objects: new InMemoryObjects(nodeDisk),
-    magneticFolder,
-    bucketFolder: bucketFolderOf(folder),
-    spillFolder,
-    release: () => removeFolder(folder),
+    magneticDir,
+    bucketDir: bucketDirOf(folder),
+    spillDir,
+    release: () => removeDirectory(folder),
   };
 }
 
-export interface FolderStorageOptions {
+export interface DirectoryStorageOptions {
   /** The absolute path of the data folder. */
   readonly dataDir: string;
   readonly observer: LogObserver;
@@ -115,12 +119,12 @@ export interface FolderStorageOptions {
   readonly onLockLost: (cause: Error) => void;
 }
 
-/** Throws FolderLocked when another process uses the folder. */
-export async function folderStorage(options: FolderStorageOptions): Promise<Storage> {
+/** Throws DirectoryLocked when another process uses the folder. */
+export async function directoryStorage(options: DirectoryStorageOptions): Promise<Storage> {
   const { dataDir, acceptLoss } = options;
   const machine = { disk: nodeDisk, clock: systemClock, random: systemRandom };
-  await makeDurableFolder(nodeDisk, dataDir, dataDir);
-  const lock = await lockFolder({
+  await makeDurableDirectory(nodeDisk, dataDir, dataDir);
+  const lock = await lockDirectory({
     ...machine,
     folder: dataDir,
     processes: systemProcesses,
@@ -128,19 +132,19 @@ export async function folderStorage(options: FolderStorageOptions): Promise<Stor
     logger: options.logger,
     onLost: options.onLockLost,
   });
-  const logFolder = logFolderOf(dataDir);
-  const extents = extentFolderOf(dataDir);
-  const objectFolder = objectFolderOf(dataDir);
-  const magneticFolder = magneticFolderOf(dataDir);
-  const spillFolder = spillFolderOf(dataDir);
-  const trace = await traceInFolder(nodeDisk, dataDir);
-  await makeDurableFolder(nodeDisk, logFolder, dataDir);
-  await makeDurableFolder(nodeDisk, extents, dataDir);
-  await makeDurableFolder(nodeDisk, objectFolder, dataDir);
-  await makeDurableFolder(nodeDisk, magneticFolder, dataDir);
-  await emptyFolder(spillFolder);
+  const logFolder = logDirOf(dataDir);
+  const extents = extentDirOf(dataDir);
+  const objectFolder = objectDirOf(dataDir);
+  const magneticDir = magneticDirOf(dataDir);
+  const spillDir = spillDirOf(dataDir);
+  const trace = await traceInDirectory(nodeDisk, dataDir);
+  await makeDurableDirectory(nodeDisk, logFolder, dataDir);
+  await makeDurableDirectory(nodeDisk, extents, dataDir);
+  await makeDurableDirectory(nodeDisk, objectFolder, dataDir);
+  await makeDurableDirectory(nodeDisk, magneticDir, dataDir);
+  await emptyDirectory(spillDir);
   const objects = await DirectoryObjects.open({ ...machine, folder: objectFolder });
-  const aside = asideFolderOf(dataDir, new Date(systemClock.nowMs()));
+  const aside = asideDirOf(dataDir, new Date(systemClock.nowMs()));
   // Every directory has an identity, so that `tessera backup create` need not write to it.
   await directoryIdentity(nodeDisk, dataDir).readOrCreate(systemRandom);
   const backup = options.hasBackup ? await openBackupState(dataDir) : undefined;
@@ -172,9 +176,9 @@ export async function folderStorage(options: FolderStorageOptions): Promise<Stor
     localLogs: logs,
     ...(backup && { backup }),
     objects,
-    magneticFolder,
-    bucketFolder: bucketFolderOf(dataDir),
-    spillFolder,
+    magneticDir,
+    bucketDir: bucketDirOf(dataDir),
+    spillDir,
     release: () => lock.release(),
   };
 }

@@ -3,20 +3,20 @@
 import type { StoreRule } from '../access/api.ts';
 import { METADATA_SAVE_MS } from '../base/limits/substrate.ts';
 import { type Catalog, COMMIT_PROTOCOL_FORMAT, createCatalog } from '../catalog/api.ts';
+import { MEMBER_TOKEN_HEADER } from '../cluster/api.ts';
 import type { MagneticMetrics, MagneticStore } from '../magnetic/api.ts';
-import { MEMBER_TOKEN_HEADER } from '../nodes/api.ts';
-import type { BucketsOf, FolderBucketsOf } from '../substrate/buckets/api.ts';
-import { type LogObserver, logMetrics } from '../substrate/log/api.ts';
+import type { BucketsOf, DirectoryBucketsOf } from '../substrate/buckets/api.ts';
+import { type LogObserver, logMetrics } from '../substrate/wal/api.ts';
 import { openBuckets } from './buckets.ts';
 import { clusterStorage } from './cluster-storage.ts';
-import { memberOf } from './door.ts';
+import { fatal, type ServerDeps } from './deps.ts';
+import { memberOf } from './endpoints.ts';
 import { newMagneticMetrics, openMagneticStore } from './magnetic.ts';
 import { type CatalogMetadata, openCatalogMetadata } from './open-metadata.ts';
 import { natsSecurity } from './outgoing.ts';
-import { fatal, type Parts } from './parts.ts';
 import type { DiskUsage } from './platform.ts';
 import { isFirst, ownRows, type Rows, type SharedRowsOptions, shareRows } from './rows.ts';
-import { folderStorage, memoryStorage, type Storage } from './storage.ts';
+import { directoryStorage, memoryStorage, type Storage } from './storage.ts';
 
 export interface Stores {
   readonly metadata: Pick<CatalogMetadata, 'state' | 'position' | 'records' | 'catchUp' | 'renew'>;
@@ -27,7 +27,7 @@ export interface Stores {
   /** The buckets through which users exchange files with the server. */
   readonly buckets: BucketsOf;
   /** The same, if they are in the data folder. */
-  readonly ownBuckets: FolderBucketsOf | undefined;
+  readonly ownBuckets: DirectoryBucketsOf | undefined;
   close(): Promise<void>;
 }
 
@@ -40,31 +40,33 @@ interface MemberOptions extends Pick<SharedRowsOptions, 'takeHere' | 'readHere'>
 
 /** Opens the catalog with all its state, and the memory store, which is still empty. */
 export async function openStores(
-  parts: Parts,
+  deps: ServerDeps,
   storage: Storage,
   member: MemberOptions,
 ): Promise<Stores> {
-  const { config, clock, registry, platform } = parts;
-  const metadata = await openCatalogMetadata(parts, storage);
+  const { config, clock, registry, platform } = deps;
+  const metadata = await openCatalogMetadata(deps, storage);
   // Which versions the other members run is not known until the rows have been opened.
   let olderMembers: Rows['olderMembers'] | undefined;
   const catalog = createCatalog({
-    ...{ metadata, clock, accountId: config.accountId },
+    metadata,
+    clock,
+    accountId: config.accountId,
     // What is in memory alone is for tests, which make many tables.
     keepsTables: () => config.keepDeletedMs > 0 && !config.inMemory && !olderMembers?.().length,
   });
   const metrics = newMagneticMetrics(registry, catalog);
-  const magnetic = await openMagneticStore(parts, storage, {
+  const magnetic = await openMagneticStore(deps, storage, {
     catalog,
     metadata,
     metrics,
     areFencesHonored: () => olderMembers?.(COMMIT_PROTOCOL_FORMAT).length === 0,
   });
-  const { buckets, ownBuckets, close } = await openBuckets(parts, storage, {
+  const { buckets, ownBuckets, close } = await openBuckets(deps, storage, {
     catalog,
     ...member,
   });
-  const rows = await openRows(parts, storage, { ...member, catalog });
+  const rows = await openRows(deps, storage, { ...member, catalog });
   olderMembers = rows.olderMembers;
   const stopSaving = platform.timers.every(METADATA_SAVE_MS, () => {
     if (isFirst(rows.memory)) void metadata.save();
@@ -88,7 +90,7 @@ export async function openStores(
 }
 
 function openRows(
-  { config, logger, registry, platform }: Parts,
+  { config, logger, registry, platform }: ServerDeps,
   storage: Storage,
   member: MemberOptions & { readonly catalog: Catalog },
 ): Promise<Rows> {
@@ -106,11 +108,11 @@ function openRows(
   });
 }
 
-export async function openStorage(parts: Parts, dataDir: string): Promise<Storage> {
-  const { logger, registry, config } = parts;
+export async function openStorage(deps: ServerDeps, dataDir: string): Promise<Storage> {
+  const { logger, registry, config } = deps;
   const observer: LogObserver = {
     ...logMetrics(registry),
-    failed: (log, cause) => fatal(parts, cause, `the log ${log} failed; stopping`),
+    failed: (log, cause) => fatal(deps, cause, `the log ${log} failed; stopping`),
     recovered: (recovery) => {
       if (recovery.tornTail) {
         logger.warn(recovery, 'an interrupted write at the end of the log was cut off');
@@ -120,19 +122,19 @@ export async function openStorage(parts: Parts, dataDir: string): Promise<Storag
       logger.warn(loss, `the log ${loss.log} has lost entries (${loss.entries}); going on without`),
   };
   const onLockLost = (cause: Error): void =>
-    fatal(parts, cause, 'the lock of the data folder is lost; stopping');
+    fatal(deps, cause, 'the lock of the data folder is lost; stopping');
   const { cluster, region, store, acceptLoss } = config;
   if (cluster !== undefined && store !== undefined) {
     // Another member takes over a log that cannot be written, or this one opens it again.
     const failed = (log: string, err: Error): void => logger.error({ err, log }, 'a log failed');
-    const onDoubt = (sentence: string): void => logger.warn(sentence);
-    const security = natsSecurity(parts);
+    const onWarning = (sentence: string): void => logger.warn(sentence);
+    const security = natsSecurity(deps);
     const hasBackup = config.backup !== undefined;
-    const shared = { cluster, store, region, dataDir, onLockLost, onDoubt, security, hasBackup };
+    const shared = { cluster, store, region, dataDir, onLockLost, onWarning, security, hasBackup };
     return await clusterStorage({ ...shared, acceptLoss, observer: { ...observer, failed } });
   }
   if (config.inMemory) return await memoryStorage(observer);
-  return await folderStorage({
+  return await directoryStorage({
     dataDir,
     observer,
     acceptLoss: config.acceptLoss,

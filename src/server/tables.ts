@@ -1,21 +1,21 @@
 /** Builds the snapshots through which other engines read tables. */
-import { TableSnapshots } from '../protocols/api.ts';
-import type { SentPartsMetrics } from '../scan/api.ts';
-import type { Parts } from './parts.ts';
+import { TableSnapshots } from '../api/api.ts';
+import type { RemoteFragmentMetrics } from '../scan/api.ts';
+import type { ServerDeps } from './deps.ts';
 import type { DiskUsage, ObjectWriter } from './platform.ts';
 import type { Stores } from './stores.ts';
 import { tileSettingsOf } from './writing.ts';
 
 export function newTableSnapshots(
-  parts: Parts,
+  context: ServerDeps,
   deps: Stores & {
     readonly sealer: ObjectWriter;
     readonly disk: DiskUsage;
-    readonly sent: SentPartsMetrics | undefined;
+    readonly sent: RemoteFragmentMetrics | undefined;
   },
 ): TableSnapshots {
   const { catalog, magnetic, rows, sealer, disk, sent: metrics } = deps;
-  const { config, clock, logger, platform } = parts;
+  const { config, clock, logger, platform } = context;
   const { memory, others } = rows;
   const stored = { catalog, memory, clock, timers: platform.timers };
   return new TableSnapshots({
@@ -26,7 +26,7 @@ export function newTableSnapshots(
     ...(others && metrics && { shared: { ...stored, others, logger, metrics } }),
     machineClock: platform.clock,
     ageMsMax: config.snapshotAgeMs,
-    objectRowsMax: tileSettingsOf(parts, deps).objectRowsMax,
-    hasRoom: () => !disk.isShort,
+    objectRowsMax: tileSettingsOf(context, deps).objectRowsMax,
+    hasCapacity: () => !disk.isShort,
   });
 }

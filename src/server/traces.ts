@@ -6,14 +6,14 @@
  * rows before the metadata get their first record.
  */
 import { type Disk, ifMissing } from '../host/disk.ts';
-import { logFolderOf, magneticFolderOf, shardLogName } from './data-folder.ts';
+import { logDirOf, magneticDirOf, shardLogName } from './data-directory.ts';
 
 /** The first sign of metadata among the files of a data folder, apart from objects, if any. */
-export async function traceInFolder(disk: Disk, dataDir: string): Promise<string | undefined> {
-  const logs = await namesIn(disk, logFolderOf(dataDir));
+export async function traceInDirectory(disk: Disk, dataDir: string): Promise<string | undefined> {
+  const logs = await namesIn(disk, logDirOf(dataDir));
   const rows = logs.find((name) => name.startsWith(shardLogName(0).slice(0, -1)));
   if (rows !== undefined) return `there is a log of rows (${rows})`;
-  const magnetic = await namesIn(disk, magneticFolderOf(dataDir));
+  const magnetic = await namesIn(disk, magneticDirOf(dataDir));
   // A member of a cluster also has `files` there, and keeps its logs elsewhere.
   if (!magnetic.includes('drafts') || magnetic.includes('files')) return undefined;
   return `a server has worked in ${dataDir} before`;

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { Logger } from '../host/logger.ts';
 import type { MagneticStore } from '../magnetic/api.ts';
-import type { EngineRoom } from '../query/execute/api.ts';
+import type { WorkerPool } from '../query/execute/api.ts';
 import { warmUp } from './warm-up.ts';
 
 /** A room that throws when it is asked for anything but its settings. */
@@ -18,7 +18,7 @@ const UNASKED = new Proxy(
 test('the statements of the warm-up succeed, in place, without the engine and the objects', async () => {
   const warnings: unknown[] = [];
   await warmUp({
-    room: UNASKED as unknown as EngineRoom,
+    room: UNASKED as unknown as WorkerPool,
     magnetic: UNASKED as unknown as MagneticStore,
     logger: { warn: (fields: unknown) => warnings.push(fields) } as unknown as Logger,
   });

@@ -8,6 +8,7 @@
 
 import { Registry } from 'prom-client';
 import { accountOwner } from '../access/api.ts';
+import { type Handler, query, writeRecords } from '../api/api.ts';
 import type { ShardId } from '../base/brand.ts';
 import { catalogModel, createCatalog } from '../catalog/api.ts';
 import { systemClock } from '../host/clock.ts';
@@ -18,14 +19,13 @@ import { Ingest } from '../ingest/api.ts';
 import type { MagneticStore } from '../magnetic/api.ts';
 import { createMemoryStore, followCatalog } from '../memory/api.ts';
 import { createQueryService, queryMetrics } from '../query/execute/api.ts';
-import { InMemoryLogs } from '../substrate/log/api.ts';
 import { guardOwnLog, openMetadata } from '../substrate/metadata/api.ts';
 import { InMemoryObjects } from '../substrate/objects/api.ts';
-import { type Handler, query, writeRecords } from '../wire/api.ts';
-import { METADATA_LOG, SHARD_LOG } from './data-folder.ts';
+import { InMemoryLogs } from '../substrate/wal/api.ts';
+import { METADATA_LOG, SHARD_LOG } from './data-directory.ts';
 import type { QueryWorkers } from './platform.ts';
 
-export interface WarmUpParts {
+export interface WarmUpDeps {
   /** Neither the room nor the magnetic store has anything to do, as all rows are few and hot. */
   readonly room: QueryWorkers;
   readonly magnetic: MagneticStore;
@@ -37,16 +37,16 @@ const ROUNDS = 8;
 const ROWS = 100;
 
 /** Never rejects, as a server that is slow at first can serve, too. */
-export async function warmUp(parts: WarmUpParts): Promise<void> {
+export async function warmUp(deps: WarmUpDeps): Promise<void> {
   try {
-    await run(parts);
+    await run(deps);
   } catch (err) {
-    parts.logger.warn({ err }, 'the warm-up failed');
+    deps.logger.warn({ err }, 'the warm-up failed');
   }
 }
 
-async function run(parts: WarmUpParts): Promise<void> {
-  const { write, ask } = await newWorld(parts);
+async function run(deps: WarmUpDeps): Promise<void> {
+  const { write, ask } = await newWorld(deps);
   const nowMs = systemClock.nowMs();
   const Records = recordsUntil(nowMs);
   await call(write, { DatabaseName: 'warm', TableName: 'panels', Records });
@@ -79,8 +79,15 @@ function recordsUntil(nowMs: number): readonly object[] {
 
 async function call(handler: Handler, input: object): Promise<void> {
   await handler(Buffer.from(JSON.stringify(input)), {
-    ...{ requestId: '', caller: accountOwner(ACCOUNT), accountId: ACCOUNT, region: REGION },
-    ...{ host: '', address: '', scheme: 'http', userAgent: '', signal: () => NEVER },
+    requestId: '',
+    caller: accountOwner(ACCOUNT),
+    accountId: ACCOUNT,
+    region: REGION,
+    host: '',
+    address: '',
+    scheme: 'http',
+    userAgent: '',
+    signal: () => NEVER,
   });
 }
 
@@ -89,7 +96,7 @@ const ACCOUNT = '000000000000';
 const REGION = 'us-east-1';
 
 /** A catalog, a memory store and queries in memory, of which nothing stays. */
-async function newWorld({ room, magnetic, logger }: WarmUpParts) {
+async function newWorld({ room, magnetic, logger }: WarmUpDeps) {
   const logs = new InMemoryLogs();
   const writer = { writer: 'warm-up' };
   const metadata = await openMetadata({
@@ -107,8 +114,14 @@ async function newWorld({ room, magnetic, logger }: WarmUpParts) {
   await catalog.own.createDatabase({ name: 'warm', region: REGION });
   await catalog.own.createTable({ database: 'warm', table: 'panels' });
   const queries = createQueryService({
-    ...{ catalog, memory, magnetic, room, logger },
-    ...{ clock: systemClock, timers: systemTimers, metrics: queryMetrics(new Registry()) },
+    catalog,
+    memory,
+    magnetic,
+    room,
+    logger,
+    clock: systemClock,
+    timers: systemTimers,
+    metrics: queryMetrics(new Registry()),
   });
   const ingest = new Ingest({ catalog, memory, clock: systemClock });
   return { write: writeRecords({ ingest }), ask: query({ queries }) };

@@ -7,8 +7,11 @@
  * know. So workers can come and go at any time. Clients do not talk to them.
  */
 import { resolve } from 'node:path';
-import { assert, known } from '../base/assert.ts';
+import { operateRoutes, Readiness } from '../api/admin/api.ts';
+import { fragmentsRoute, type MemberHandlers } from '../api/api.ts';
+import { assert, assertDefined } from '../base/assert.ts';
 import { STRAY_COPIES_MS_MAX } from '../base/limits/cluster.ts';
+import { announceWorker, memberToken } from '../cluster/api.ts';
 import { systemClock } from '../host/clock.ts';
 import type { ClusterConfig, Config } from '../host/config/config.ts';
 import type { Logger } from '../host/logger.ts';
@@ -19,17 +22,14 @@ import { systemTimers } from '../host/timers.ts';
 import { VERSION } from '../host/version.ts';
 import { MagneticStore, magneticMetrics } from '../magnetic/api.ts';
 import { createMemoryStore } from '../memory/api.ts';
-import { announceWorker, memberToken } from '../nodes/api.ts';
-import { operateRoutes, Readiness } from '../operate/api.ts';
-import { type MemberDoors, partsRoute } from '../wire/api.ts';
 import { type Certificates, openCertificates } from './certificate.ts';
 import { clusterStorage } from './cluster-storage.ts';
-import { callersOf, credentialsOf, listenAt, memberOf, newDoor } from './door.ts';
+import { fatal } from './deps.ts';
+import { callersOf, credentialsOf, listenAt, memberOf, newHttpServer } from './endpoints.ts';
 import { nodePlatform } from './node-platform.ts';
 import { natsSecurity } from './outgoing.ts';
-import { fatal } from './parts.ts';
 import type { Platform } from './platform.ts';
-import { openResidents, openRoom, partReader, watchDisk } from './room.ts';
+import { fragmentReader, openObjectCache, openWorkerPool, watchDisk } from './query-workers.ts';
 import { explainStart } from './start-failure.ts';
 import { stopInOrder } from './stop-in-order.ts';
 import type { Storage } from './storage.ts';
@@ -54,11 +54,16 @@ export async function startWorker(config: Config, logger: Logger): Promise<Worke
     const certificates = openCertificates(config, logger);
     const platform = nodePlatform(config, certificates, logger);
     const storage = await clusterStorage({
-      ...{ cluster, store, region, dataDir, observer: {}, hasBackup: false },
+      cluster,
+      store,
+      region,
+      dataDir,
+      observer: {},
+      hasBackup: false,
       onLockLost: (err) =>
         fatal({ logger, platform }, err, 'the lock of the data folder is lost; stopping'),
       // Members warn of NATS servers that may lose rows. A worker stores none there.
-      onDoubt: () => {},
+      onWarning: () => {},
       security: natsSecurity({ config, certificates, logger }),
     });
     const parts = { config, certificates, cluster, dataDir, logger, registry, platform };
@@ -82,10 +87,10 @@ async function startOn(storage: Storage, parts: Parts): Promise<WorkerServer> {
   const { config, certificates, cluster, dataDir, logger, registry } = parts;
   const readiness = new Readiness();
   const credentials = credentialsOf(config, dataDir);
-  const doors: Pick<MemberDoors, 'readParts'> = {};
+  const doors: Pick<MemberHandlers, 'readFragments'> = {};
   const operate = operateRoutes({ readiness, registry, clock: systemClock, version: VERSION });
-  const routes = [...operate, partsRoute(doors, memberToken(credentials.keys))];
-  const door = newDoor({
+  const routes = [...operate, fragmentsRoute(doors, memberToken(credentials.keys))];
+  const door = newHttpServer({
     config,
     certificates,
     callers: callersOf(config, credentials, logger),
@@ -97,14 +102,14 @@ async function startOn(storage: Storage, parts: Parts): Promise<WorkerServer> {
   const magnetic = await openObjects(storage, parts);
   // This memory only has decoded objects, as a worker holds no hot rows.
   const memory = createMemoryStore({ memoryLimitBytes: 0, registry });
-  const { spillFolder } = storage;
-  const disk = await watchDisk(parts, spillFolder);
-  const around = { ...parts, memory, magnetic, spillFolder, disk };
-  const room = openRoom(around);
-  const residents = openResidents(around, room);
+  const { spillDir } = storage;
+  const disk = await watchDisk(parts, spillDir);
+  const deps = { ...parts, memory, magnetic, spillDir, disk };
+  const room = openWorkerPool(deps);
+  const objectCache = openObjectCache(deps, room);
   await room.started();
-  doors.readParts = partReader(parts, { room, residents, magnetic, memory });
-  const { bus } = known(storage.cluster, 'a cluster');
+  doors.readFragments = fragmentReader(parts, { room, objectCache, magnetic, memory });
+  const { bus } = assertDefined(storage.cluster, 'a cluster');
   const announcing = { bus, clock: systemClock, timers: systemTimers };
   const leave = announceWorker(announcing, memberOf(cluster, url));
   const stopSweeping = sweepCopies(magnetic, logger);
@@ -118,7 +123,7 @@ async function startOn(storage: Storage, parts: Parts): Promise<WorkerServer> {
       stopSweeping();
       await door.drain(AbortSignal.timeout(DRAIN_MS_MAX));
       const parts = {
-        queries: () => Promise.all([residents.stop(), room.stop()]),
+        queries: () => Promise.all([objectCache.stop(), room.stop()]),
         objects: () => magnetic.settled(),
         storage: () => storage.release(),
       };
@@ -139,7 +144,7 @@ function sweepCopies(magnetic: MagneticStore, logger: Logger): () => void {
 }
 
 async function openObjects(
-  { objects, magneticFolder: folder }: Storage,
+  { objects, magneticDir: folder }: Storage,
   { config, logger, registry }: Parts,
 ): Promise<MagneticStore> {
   return await MagneticStore.open({

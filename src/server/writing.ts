@@ -1,10 +1,23 @@
 /** Makes what stores rows, and the background work that moves them on. */
-import { type Callers, Trail } from '../access/api.ts';
+import { AuditLog, type Callers } from '../access/api.ts';
+import type { WriteThreads } from '../api/api.ts';
 import { tableResource } from '../base/caller.ts';
 import { BATCH_LOAD_MEMORY_SHARE } from '../base/limits/batch-load.ts';
-import { NATS_ROOM_SHARE_MAX } from '../base/limits/substrate.ts';
+import { NATS_USED_SHARE_MAX } from '../base/limits/substrate.ts';
 import { Ingest } from '../ingest/api.ts';
+import { BatchLoadScheduler, type QueryNotifications, type QueryScheduler } from '../jobs/api.ts';
 import { bucketReports, RejectedReports, ReportQueue, type ReportSink } from '../magnetic/api.ts';
+import {
+  Erasures,
+  type ReachCrashPoint,
+  rowChanges,
+  TableRestores,
+  TileScheduler,
+  type TileSettings,
+  tableChanges,
+  tileSettings,
+  waitForRepair,
+} from '../maintenance/api.ts';
 import type { MemoryStore } from '../memory/api.ts';
 import {
   CHANGE_ACTIONS,
@@ -12,26 +25,11 @@ import {
   type ChangeTable,
   type QueryService,
 } from '../query/execute/api.ts';
-import { EarlierRows, type ResidentObjects, type Rivals } from '../scan/api.ts';
-import {
-  LoadKeeper,
-  Purges,
-  type QueryNotifications,
-  type ReachCrashPoint,
-  rowChanges,
-  type ScheduleKeeper,
-  TableRestores,
-  TileKeeper,
-  type TileSettings,
-  tableChanges,
-  tileSettings,
-  waitForRepair,
-} from '../tasks/api.ts';
+import { EarlierRows, type ObjectCache, type Overlaps } from '../scan/api.ts';
 import { shardOf } from '../tiles/api.ts';
-import type { WriteThreads } from '../wire/api.ts';
-import { newWriteThreads } from './door.ts';
+import type { ServerDeps } from './deps.ts';
+import { newWriteThreads } from './endpoints.ts';
 import type { Notifying } from './notifications.ts';
-import type { Parts } from './parts.ts';
 import type { DiskUsage, ObjectWriter } from './platform.ts';
 import { isFirst } from './rows.ts';
 import { newSchedules } from './schedules.ts';
@@ -42,14 +40,14 @@ export interface Writing {
   readonly ingest: Ingest;
   readonly writeThreads: WriteThreads;
   readonly sealer: ObjectWriter;
-  readonly tileScheduler: TileKeeper;
-  readonly schedules: ScheduleKeeper;
+  readonly tileScheduler: TileScheduler;
+  readonly schedules: QueryScheduler;
   readonly notifications: QueryNotifications;
   readonly changeRows: ChangeRows;
   readonly changeTable: ChangeTable;
   readonly tableRestores: TableRestores;
   /** Seals rows until there is room in memory, also before background work begins. */
-  makeRoom(): Promise<void>;
+  makeSpace(): Promise<void>;
   /**
    * Begins the background work, which needs all rows to be recovered. Resolves when queries would
    * find every row in its tile.
@@ -61,13 +59,13 @@ export interface Writing {
 }
 
 export function startWriting(
-  parts: Parts,
+  parts: ServerDeps,
   storage: Storage,
   stores: Stores & {
     readonly callers: Callers;
     readonly queries: QueryService;
-    readonly residents: ResidentObjects;
-    readonly rivals: Rivals;
+    readonly objectCache: ObjectCache;
+    readonly rivals: Overlaps;
     readonly disk: DiskUsage;
     readonly notifying: Notifying;
   },
@@ -80,27 +78,32 @@ export function startWriting(
   const losses = new ReportQueue(reports, parts.platform.timers);
   const ingest = newIngest(parts, storage, { ...stores, losses });
   const sealer = newSealer(parts, storage, stores);
-  const keeper = newKeeper(parts, { ...stores, memory, ingest, reports, sealer });
+  const scheduler = newKeeper(parts, { ...stores, memory, ingest, reports, sealer });
   const writeThreads = newWriteThreads(parts, callers);
   const isOurs = (): boolean => isFirst(memory);
-  const around = { ...parts, creatorOf: callers.creatorOf, catalog, ingest, isOurs };
-  const schedules = newSchedules({ ...around, queries, notifications, reports: sink });
-  const hasRoom = (): boolean => !memory.isFull(BATCH_LOAD_MEMORY_SHARE);
-  const purges = newPurges(parts, stores, keeper);
-  const loads = new LoadKeeper({ ...around, buckets, timers: parts.platform.timers, hasRoom });
+  const deps = { ...parts, creatorOf: callers.creatorOf, catalog, ingest, isOurs };
+  const schedules = newSchedules({ ...deps, queries, notifications, reports: sink });
+  const hasCapacity = (): boolean => !memory.isFull(BATCH_LOAD_MEMORY_SHARE);
+  const purges = newPurges(parts, stores, scheduler);
+  const loads = new BatchLoadScheduler({
+    ...deps,
+    buckets,
+    timers: parts.platform.timers,
+    hasCapacity,
+  });
   return {
     ingest,
     writeThreads,
     sealer,
-    tileScheduler: keeper,
+    tileScheduler: scheduler,
     schedules,
     notifications,
-    changeRows: newRowChanges(parts, stores, keeper),
+    changeRows: newRowChanges(parts, stores, scheduler),
     changeTable: newTableChanges(parts, stores),
     tableRestores: newTableRestores(parts, storage, stores),
-    makeRoom: () => keeper.makeRoom(),
+    makeSpace: () => scheduler.makeSpace(),
     async begin() {
-      keeper.start();
+      scheduler.start();
       schedules.start();
       loads.start();
       purges.start();
@@ -110,21 +113,22 @@ export function startWriting(
       await loads.settle();
       await schedules.settle();
       await purges.settle();
-      await keeper.settle();
+      await scheduler.settle();
       await losses.flush();
     },
-    stop: () => stopWriting({ loads, schedules, notifying, writeThreads, losses, purges, keeper }),
+    stop: () =>
+      stopWriting({ loads, schedules, notifying, writeThreads, losses, purges, scheduler }),
   };
 }
 
 interface WritingParts {
-  readonly loads: LoadKeeper;
-  readonly schedules: ScheduleKeeper;
+  readonly loads: BatchLoadScheduler;
+  readonly schedules: QueryScheduler;
   readonly notifying: Notifying;
   readonly writeThreads: WriteThreads;
   readonly losses: ReportQueue;
-  readonly purges: Purges;
-  readonly keeper: TileKeeper;
+  readonly purges: Erasures;
+  readonly scheduler: TileScheduler;
 }
 
 async function stopWriting(all: WritingParts): Promise<void> {
@@ -136,29 +140,38 @@ async function stopWriting(all: WritingParts): Promise<void> {
   await all.losses.flush();
   await notified;
   await all.purges.stop();
-  await all.keeper.stop();
+  await all.scheduler.stop();
   await all.losses.flush();
 }
 
 function newIngest(
-  { clock, registry, config, logger }: Parts,
+  { clock, registry, config, logger }: ServerDeps,
   { cluster }: Storage,
   stores: Stores & {
     readonly disk: DiskUsage;
     readonly losses: ReportQueue;
-    readonly residents: ResidentObjects;
-    readonly rivals: Rivals;
+    readonly objectCache: ObjectCache;
+    readonly rivals: Overlaps;
   },
 ): Ingest {
-  const { catalog, rows, disk, losses, magnetic, residents, rivals } = stores;
+  const { catalog, rows, disk, losses, magnetic, objectCache, rivals } = stores;
   const { memory, shards, peers: others, olderMembers } = rows;
   const logDisk = cluster ? natsDisk(cluster) : config.inMemory ? undefined : disk;
   const earlier = new EarlierRows({
-    ...{ memory, magnetic, residents, rivals },
+    memory,
+    magnetic,
+    objectCache,
+    rivals,
     onFailed: (err) => logger.warn({ err }, 'rows could not be compared with those of an object'),
   });
   return new Ingest({
-    ...{ catalog, memory, clock, registry, losses, shards, earlier },
+    catalog,
+    memory,
+    clock,
+    registry,
+    losses,
+    shards,
+    earlier,
     hasOlderMembers: () => olderMembers().length > 0,
     ...(others && { others }),
     ...(logDisk && { disk: logDisk }),
@@ -175,16 +188,16 @@ function natsDisk({ natsState }: ClusterSubstrate) {
     get isShort() {
       const { servers, streams } = natsState();
       let full = 0;
-      for (const { used = 0 } of servers.values()) if (used > NATS_ROOM_SHARE_MAX) full++;
+      for (const { used = 0 } of servers.values()) if (used > NATS_USED_SHARE_MAX) full++;
       if (full > 1) return true;
-      for (const used of streams.values()) if (used > NATS_ROOM_SHARE_MAX) return true;
+      for (const used of streams.values()) if (used > NATS_USED_SHARE_MAX) return true;
       return false;
     },
   } as const;
 }
 
 function newReports(
-  { clock, logger, platform }: Parts,
+  { clock, logger, platform }: ServerDeps,
   sink: ReportSink,
   { magneticMetrics: metrics }: Stores,
 ): RejectedReports {
@@ -192,15 +205,15 @@ function newReports(
 }
 
 function newSealer(
-  { config, platform }: Parts,
-  { spillFolder }: Storage,
+  { config, platform }: ServerDeps,
+  { spillDir }: Storage,
   { magnetic, rows, disk }: Stores & { readonly disk: DiskUsage },
 ): ObjectWriter {
   return platform.startSealer({
     settings: {
       memoryBytesMax: config.sealMemoryBytesMax,
-      allowedDirectories: magnetic.engineFolders,
-      tempDir: `${spillFolder}/seal`,
+      allowedDirectories: magnetic.engineDirs,
+      tempDir: `${spillDir}/seal`,
       spillLimit: disk.sealingLimit,
     },
     memory: rows.memory,
@@ -208,7 +221,7 @@ function newSealer(
 }
 
 /** When tiles are cut and sealed. */
-export function tileSettingsOf({ config }: Parts, { rows }: Stores): TileSettings {
+export function tileSettingsOf({ config }: ServerDeps, { rows }: Stores): TileSettings {
   return tileSettings({
     hotRowsMax: config.tileRows,
     shards: rows.shards,
@@ -218,18 +231,18 @@ export function tileSettingsOf({ config }: Parts, { rows }: Stores): TileSetting
 }
 
 function newKeeper(
-  parts: Parts,
+  parts: ServerDeps,
   stores: Stores & {
     readonly memory: MemoryStore;
     readonly ingest: Ingest;
     readonly reports: RejectedReports;
-    readonly residents: ResidentObjects;
+    readonly objectCache: ObjectCache;
     readonly sealer: ObjectWriter;
   },
-): TileKeeper {
+): TileScheduler {
   const { config, clock, logger, registry } = parts;
   const { memory, rows } = stores;
-  return new TileKeeper({
+  return new TileScheduler({
     ...stores,
     ...(!config.inMemory && { keptIn: { disk: parts.platform.disk, folder: config.dataDir } }),
     isOwned: (tile) => memory.isOwned(shardOf(tile, rows.shards)),
@@ -242,14 +255,14 @@ function newKeeper(
   });
 }
 
-function newPurges(parts: Parts, stores: Stores, keeper: TileKeeper): Purges {
+function newPurges(parts: ServerDeps, stores: Stores, scheduler: TileScheduler): Erasures {
   const { name, memory, members, catalogBarrier } = stores.rows;
   const running = () => members().filter(({ state }) => state === 'running' || state === 'leaving');
-  return new Purges({
+  return new Erasures({
     ...parts,
     ...stores,
     memory,
-    keeper,
+    scheduler,
     member: name,
     runningMembers: () => running().map((member) => member.name),
     timers: parts.platform.timers,
@@ -259,11 +272,15 @@ function newPurges(parts: Parts, stores: Stores, keeper: TileKeeper): Purges {
   });
 }
 
-function newRowChanges(parts: Parts, stores: Stores, keeper: TileKeeper): ChangeRows {
+function newRowChanges(parts: ServerDeps, stores: Stores, scheduler: TileScheduler): ChangeRows {
   const { memory, shards, catalogBarrier, olderMembers } = stores.rows;
-  const trail = new Trail({ ...parts, clock: parts.platform.clock });
+  const auditLog = new AuditLog({ ...parts, clock: parts.platform.clock });
   const changeRows = rowChanges({
-    ...{ ...stores, clock: parts.clock, memory, keeper, timers: parts.platform.timers },
+    ...stores,
+    clock: parts.clock,
+    memory,
+    scheduler,
+    timers: parts.platform.timers,
     reached: crashingAt(parts),
     keepsDeleted: parts.config.keepDeletedMs > 0,
     keepDeletedMs: parts.config.keepDeletedMs,
@@ -278,14 +295,14 @@ function newRowChanges(parts: Parts, stores: Stores, keeper: TileKeeper): Change
     const operation = CHANGE_ACTIONS[change.kind];
     const resource = tableResource(change.name);
     const by = { accountId, accessKeyId, address, requestId };
-    trail.changed({ operation, resource, ...by, ...result });
+    auditLog.changed({ operation, resource, ...by, ...result });
     return result;
   };
 }
 
-function newTableChanges(parts: Parts, { catalog, rows }: Stores): ChangeTable {
+function newTableChanges(parts: ServerDeps, { catalog, rows }: Stores): ChangeTable {
   const { catalogBarrier, olderMembers } = rows;
-  const trail = new Trail({ ...parts, clock: parts.platform.clock });
+  const auditLog = new AuditLog({ ...parts, clock: parts.platform.clock });
   const told = async () => await catalogBarrier?.pass();
   const changeTable = tableChanges({ catalog, olderMembers, told });
   return async (request, { caller, sentBy }) => {
@@ -295,12 +312,12 @@ function newTableChanges(parts: Parts, { catalog, rows }: Stores): ChangeTable {
     const by = { accountId, accessKeyId, address, requestId };
     const isLoss = request.change.kind === 'drop-column';
     const operation = isLoss ? CHANGE_ACTIONS.delete : 'UpdateTable';
-    trail.changed({ operation, resource: tableResource(request), ...by });
+    auditLog.changed({ operation, resource: tableResource(request), ...by });
   };
 }
 
 function newTableRestores(
-  { clock, platform: { disk } }: Parts,
+  { clock, platform: { disk } }: ServerDeps,
   { objects }: Storage,
   { catalog, magnetic, rows: { olderMembers } }: Stores,
 ): TableRestores {
@@ -308,7 +325,7 @@ function newTableRestores(
 }
 
 /** Ends the process where a test wants it. */
-function crashingAt({ config }: Parts): ReachCrashPoint {
+function crashingAt({ config }: ServerDeps): ReachCrashPoint {
   return (point) => {
     if (point === config.crashAt) process.kill(process.pid, 'SIGKILL');
   };

@@ -4,7 +4,7 @@
  * without comparing their values. Other lists that equal one of the table are not remembered, as
  * there may be millions.
  */
-import { known } from '../base/assert.ts';
+import { assertDefined } from '../base/assert.ts';
 import type { ListReader } from './tile-object-json.ts';
 
 export class SharedLists<T extends string | number> {
@@ -35,5 +35,5 @@ export class SharedLists<T extends string | number> {
 }
 
 function listOf<T>(json: readonly T[] | number, all: readonly (readonly T[])[]): readonly T[] {
-  return typeof json === 'number' ? known(all[json], `list ${json}`) : json;
+  return typeof json === 'number' ? assertDefined(all[json], `list ${json}`) : json;
 }

@@ -140,8 +140,18 @@ describe('an object as JSON', () => {
     }
     const [json] = objects.map(tileObjectToJson);
     expect(json).toEqual([
-      ...[1, 'x1', 1000, 12_345, 0xfedcba98, '-5', 10, [0, 3], [4, 5, 6], null],
-      ...[3, ['a', 'ü']],
+      1,
+      'x1',
+      1000,
+      12_345,
+      0xfedcba98,
+      '-5',
+      10,
+      [0, 3],
+      [4, 5, 6],
+      null,
+      3,
+      ['a', 'ü'],
     ]);
   });
 

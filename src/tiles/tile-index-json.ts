@@ -18,7 +18,7 @@
  * is [[table id, tree], …], where a tree is ["space" | "time", "coordinate", below, above] or a tile
  * [id, state]. In that version a tile had no objects, and one generation with the tile's number.
  */
-import { assert, known } from '../base/assert.ts';
+import { assert, assertDefined } from '../base/assert.ts';
 import type { GenerationId, TableId, TileId } from '../base/brand.ts';
 import { SharedLists } from './shared-lists.ts';
 import {
@@ -81,7 +81,7 @@ export function tileIndexToJson(index: TileIndex): TileIndexJson {
 export type TileCuts = readonly (string | null)[];
 
 export function cutsOf(index: TileIndex, table: TableId): TileCuts {
-  return nodesOf(known(index.trees.get(table), `the tiles of table ${table}`), () => null);
+  return nodesOf(assertDefined(index.trees.get(table), `the tiles of table ${table}`), () => null);
 }
 
 /** Returns a tree of this shape, whose tiles have consecutive ids, and neither rows nor generations. */

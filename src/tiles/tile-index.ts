@@ -3,7 +3,7 @@
  * changes only by folding metadata records, and answers from memory which tiles can hold rows for a
  * predicate. A look-up or a change of one tile costs O(log tiles).
  */
-import { assert, known } from '../base/assert.ts';
+import { assert, assertDefined } from '../base/assert.ts';
 import type { GenerationId, TableId, TileId } from '../base/brand.ts';
 import { PersistentMap } from '../base/persistent-map.ts';
 import {
@@ -234,11 +234,11 @@ export class TileIndex {
   }
 
   #known(id: TileId): Tile {
-    return known(this.#tiles.get(id), `tile ${id}`);
+    return assertDefined(this.#tiles.get(id), `tile ${id}`);
   }
 
   #treeOf({ table }: Tile): TileTree {
-    return known(this.#trees.get(table), `the tiles of table ${table}`);
+    return assertDefined(this.#trees.get(table), `the tiles of table ${table}`);
   }
 }
 

@@ -5,8 +5,15 @@ import type { TileObject } from './tile-object.ts';
 import { type TileObjectJson, tileObjectFromJson, tileObjectToJson } from './tile-object-json.ts';
 
 const OBJECT: TileObject = {
-  ...{ key: 'tiles/1/a.parquet', rows: 5, bytes: 900, crc32: 7, dimensions: [2], columns: [4] },
-  ...{ minTime: 3n as Nanos, maxTime: 8n as Nanos, measureNames: ['cpu'] },
+  key: 'tiles/1/a.parquet',
+  rows: 5,
+  bytes: 900,
+  crc32: 7,
+  dimensions: [2],
+  columns: [4],
+  minTime: 3n as Nanos,
+  maxTime: 8n as Nanos,
+  measureNames: ['cpu'],
   dimensionValues: new Map([[2, ['a', 'b']]]),
 };
 

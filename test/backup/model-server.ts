@@ -7,12 +7,12 @@ import { writeFile } from 'node:fs/promises';
 import { crc32 } from 'node:zlib';
 import { vi } from 'vitest';
 import { type BackupStatus, directoryIdentity, openTarget } from '../../src/backup/api.ts';
-import { known } from '../../src/base/assert.ts';
+import { assertDefined } from '../../src/base/assert.ts';
 import type { LogIndex, Nanos } from '../../src/base/brand.ts';
 import { BACKUP_INTERVAL_MS } from '../../src/base/limits/backup.ts';
 import { storedObjects } from '../../src/catalog/api.ts';
 import { type Clock, systemClock } from '../../src/host/clock.ts';
-import type { BackupPlace } from '../../src/host/config/backup-config.ts';
+import type { BackupLocation } from '../../src/host/config/backup-config.ts';
 import { readConfig } from '../../src/host/config/config.ts';
 import { createLogger } from '../../src/host/logger.ts';
 import { nodeDisk } from '../../src/host/node-disk.ts';
@@ -21,7 +21,7 @@ import type { Timers } from '../../src/host/timers.ts';
 import { ServerBackup } from '../../src/server/backup.ts';
 import { prepareDataDirectory } from '../../src/server/backup-at-start.ts';
 import { MACHINE } from '../../src/server/open-backup.ts';
-import { folderStorage } from '../../src/server/storage.ts';
+import { directoryStorage } from '../../src/server/storage.ts';
 import { tileObjectToJson } from '../../src/tiles/api.ts';
 import { shareCatalog } from '../support/new-catalog.ts';
 
@@ -62,7 +62,7 @@ export class World {
     return `${this.root}/target`;
   }
 
-  get place(): BackupPlace {
+  get place(): BackupLocation {
     return { kind: 'folder', folder: this.target, passphrase: this.passphrase };
   }
 
@@ -136,7 +136,7 @@ export class ModelServer {
   }
 
   get index() {
-    return known(this.#running.storage.backup, 'a backup').index;
+    return assertDefined(this.#running.storage.backup, 'a backup').index;
   }
 
   get state(): State {
@@ -167,7 +167,7 @@ export class ModelServer {
     await prepareDataDirectory(config, dataDir, logger);
     const hasBackup = config.backup !== undefined;
     const options = { dataDir, logger, hasBackup, acceptLoss: false, onLockLost() {} };
-    const storage = await folderStorage({ ...options, observer: {} });
+    const storage = await directoryStorage({ ...options, observer: {} });
     const { catalog, metadata } = await shareCatalog(
       await storage.openMetadataLog(),
       storage.objects,
@@ -272,12 +272,12 @@ export class ModelServer {
   }
 
   get #running() {
-    return known(this.#open, 'a running server');
+    return assertDefined(this.#open, 'a running server');
   }
 
   get #tile() {
     const { tables, tiles } = this.#running.catalog.state;
-    return known(tiles.within([...tables.keys()][0]!)[0], 'a tile');
+    return assertDefined(tiles.within([...tables.keys()][0]!)[0], 'a tile');
   }
 
   async #idle(): Promise<void> {

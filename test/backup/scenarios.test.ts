@@ -3,7 +3,7 @@ import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { cp, truncate } from 'node:fs/promises';
 import { describe, expect, test } from 'vitest';
 import { readLocalProgress, rekey } from '../../src/backup/api.ts';
-import { known } from '../../src/base/assert.ts';
+import { assertDefined } from '../../src/base/assert.ts';
 import type { LogIndex } from '../../src/base/brand.ts';
 import { BACKUP_BACKLOG_BYTES_MAX } from '../../src/base/limits/backup.ts';
 import { nodeDisk } from '../../src/host/node-disk.ts';
@@ -96,7 +96,7 @@ describe('expiry', () => {
     await server.stop();
     await server.start();
     for (let hour = 0; hour < 20; hour++) await change(world, server, HOUR);
-    const { fromMs } = known(server.status.contents, 'contents');
+    const { fromMs } = assertDefined(server.status.contents, 'contents');
     expect(world.nowMs - fromMs).toBeLessThan(RETENTION_MS + HOUR + MINUTE);
     const kept = server.history.filter(({ atMs }) => atMs >= fromMs);
     const needed = new Set(kept.flatMap(({ objects }) => objects.map((key) => `objects/${key}`)));
@@ -228,7 +228,7 @@ describe('recovery', () => {
     await server.write();
     await server.kill();
     const directory = `${server.dataDir}/backup`;
-    const { after } = known(await readLocalProgress(nodeDisk, directory), 'progress');
+    const { after } = assertDefined(await readLocalProgress(nodeDisk, directory), 'progress');
     await truncate(`${directory}/${after.file}.moments`, after.offset);
     writeFileSync(`${directory}/machine`, 'an earlier boot');
     const acknowledged = server.state;

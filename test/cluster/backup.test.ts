@@ -56,8 +56,10 @@ async function expectCopiedOnce(
   const names = { DatabaseName: 'plant', TableName: 'changed' };
   await write.send(new CreateTableCommand(names));
   const Records = [1, 2, 3].map((value) => ({
-    ...{ Dimensions: [{ Name: 'host', Value: `h${value}` }], MeasureName: 'value' },
-    ...{ MeasureValue: String(value), MeasureValueType: 'BIGINT' as const },
+    Dimensions: [{ Name: 'host', Value: `h${value}` }],
+    MeasureName: 'value',
+    MeasureValue: String(value),
+    MeasureValueType: 'BIGINT' as const,
     Time: String(Date.now()),
   }));
   await write.send(new WriteRecordsCommand({ ...names, Records }));
@@ -117,9 +119,16 @@ test('what a cluster had acknowledged is back when all of its disks are lost', {
     TESSERA_BACKUP_SECRET_KEY: credentials.secretAccessKey,
   };
   const backup = [
-    ...['--backup', TARGET, '--backup-endpoint', endpoint, '--shards', '3'],
-    ...['--backup-access-key', credentials.accessKeyId],
-    ...['--backup-secret-key', credentials.secretAccessKey],
+    '--backup',
+    TARGET,
+    '--backup-endpoint',
+    endpoint,
+    '--shards',
+    '3',
+    '--backup-access-key',
+    credentials.accessKeyId,
+    '--backup-secret-key',
+    credentials.secretAccessKey,
   ];
   const lost = await startParts();
   const members = await startMembers(lost, backup);
@@ -128,7 +137,10 @@ test('what a cluster had acknowledged is back when all of its disks are lost', {
   await members.get('a')!.write.send(new CreateTableCommand(names));
   const there = () => [...members.values()];
   const traffic = new Traffic({
-    ...{ members: there, database: names.DatabaseName, table: names.TableName, writers: 3 },
+    members: there,
+    database: names.DatabaseName,
+    table: names.TableName,
+    writers: 3,
   });
   const first = await copying(members);
   await expect.poll(chains, { timeout: 60_000 }).toBeGreaterThan(0);

@@ -10,7 +10,7 @@ import {
 } from '@aws-sdk/client-timestream-write';
 import { DiscardPolicy, jetstreamManager } from '@nats-io/jetstream';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { NATS_ROOM_SHARE_MAX } from '../../src/base/limits/substrate.ts';
+import { NATS_USED_SHARE_MAX } from '../../src/base/limits/substrate.ts';
 import { CLUSTER_ZONES, type Cluster, startCluster } from '../support/cluster.ts';
 import { metric } from '../support/metric.ts';
 import { rowsOf } from '../support/rows.ts';
@@ -94,7 +94,7 @@ it('writes are refused before the servers have no room, and go on when they have
   }
   expect(outcome).toContain(REFUSED.name);
   // A quorum needs two servers, so writes are refused when the second one is nearly full.
-  await expect.poll(async () => (await fillLevels())[1]).toBeGreaterThan(NATS_ROOM_SHARE_MAX);
+  await expect.poll(async () => (await fillLevels())[1]).toBeGreaterThan(NATS_USED_SHARE_MAX);
   await expectAllRows();
   // What is needed to make room is still taken.
   const { write: client } = cluster.member('b');
@@ -119,7 +119,7 @@ it('a stream with a limit of its own is watched, too', async () => {
   await manager.streams.update(name, { max_bytes, discard: DiscardPolicy.New });
   const ratio = `tessera_cluster_nats_stream_used_ratio{stream="${name}"}`;
   const fillLevel = () => metric(cluster.member('a').url, ratio);
-  await expect.poll(fillLevel, UNTIL_SETTLED).toBeGreaterThan(NATS_ROOM_SHARE_MAX);
+  await expect.poll(fillLevel, UNTIL_SETTLED).toBeGreaterThan(NATS_USED_SHARE_MAX);
   await expect(write()).rejects.toMatchObject(REFUSED);
   // A limit by which nothing is lost keeps no member from starting.
   await cluster.member('c').stop();

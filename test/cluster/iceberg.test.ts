@@ -5,7 +5,7 @@ import {
   WriteRecordsCommand,
 } from '@aws-sdk/client-timestream-write';
 import { expect, it } from 'vitest';
-import { known } from '../../src/base/assert.ts';
+import { assertDefined } from '../../src/base/assert.ts';
 import { ICEBERG_PACKAGES, startReader } from '../support/iceberg-reader.ts';
 import { point } from '../support/life.ts';
 import { hasPip, pythonPackages } from '../support/python-packages.ts';
@@ -27,7 +27,11 @@ it.skipIf(!hasPip)(`any member gives PyIceberg the rows of all${python}`, { time
   await first.write.send(new WriteRecordsCommand({ ...table, Records }));
 
   const packages = pythonPackages('iceberg', ICEBERG_PACKAGES);
-  for (const member of [first, known(cluster.another, 'a second member'), cluster.member('b')]) {
+  for (const member of [
+    first,
+    assertDefined(cluster.another, 'a second member'),
+    cluster.member('b'),
+  ]) {
     const reader = startReader(member, 'engines.sensors', packages);
     const { rows } = await reader.read().finally(() => reader.stop());
     expect(rows.map(({ host }) => host).sort()).toEqual(hosts.toSorted());

@@ -9,7 +9,7 @@ import {
   WriteRecordsCommand,
 } from '@aws-sdk/client-timestream-write';
 import { beforeAll, describe, expect, it } from 'vitest';
-import { METADATA_LOG } from '../../src/server/data-folder.ts';
+import { METADATA_LOG } from '../../src/server/data-directory.ts';
 import { guardedStreamServers } from '../../src/substrate/metadata/api.ts';
 import { CLUSTER_ZONES } from '../support/cluster.ts';
 import type { Zone } from '../support/nats-servers.ts';

@@ -240,9 +240,16 @@ describe('a cluster whose NATS servers have TLS and users', () => {
       return join(folder, name);
     };
     settings = [
-      ...['--nats', `tls://${await open(`http://${addresses[0]}`)}`, '--nats-user', LOGIN.user],
-      ...['--tls-cert', file('crt', certificate.cert), '--tls-key', file('key', certificate.key)],
-      ...['--tls-ca', file('ca', authority.cert)],
+      '--nats',
+      `tls://${await open(`http://${addresses[0]}`)}`,
+      '--nats-user',
+      LOGIN.user,
+      '--tls-cert',
+      file('crt', certificate.cert),
+      '--tls-key',
+      file('key', certificate.key),
+      '--tls-ca',
+      file('ca', authority.cert),
     ];
     all = [...settings, '--nats-password', LOGIN.pass];
   });
@@ -262,8 +269,11 @@ describe('a cluster whose NATS servers have TLS and users', () => {
     const { endpoint, credentials } = parts.s3;
     const objects = await openS3Objects({
       access: { endpoint, region: 'us-east-1', credentials },
-      ...{ bucket: 'tessera', prefix: 'cell' },
-      ...{ disk: nodeDisk, random: systemRandom, timers: systemTimers },
+      bucket: 'tessera',
+      prefix: 'cell',
+      disk: nodeDisk,
+      random: systemRandom,
+      timers: systemTimers,
     });
     const key = 'tiles/1/000000000000000000000000.parquet';
     await objects.putIfAbsent(key, new TextEncoder().encode('rows'));

@@ -252,7 +252,9 @@ describe('the console', () => {
     const page = await open({ timezoneId: 'Europe/Berlin' });
     await page.getByRole('link', { name: 'Tables' }).click();
     const file = (name: string, rows: readonly string[]) => ({
-      ...{ name, mimeType: 'text/csv', buffer: Buffer.from(rows.join('\n')) },
+      name,
+      mimeType: 'text/csv',
+      buffer: Buffer.from(rows.join('\n')),
     });
     const today = new Date().toISOString().slice(0, 10);
     await page
@@ -280,7 +282,8 @@ describe('the console', () => {
     const page = await open();
     await page.getByRole('link', { name: 'Tables' }).click();
     const files = ['north', 'south'].map((name, at) => ({
-      ...{ name: `${name}.csv`, mimeType: 'text/csv' },
+      name: `${name}.csv`,
+      mimeType: 'text/csv',
       buffer: Buffer.from(`time,celsius\n${new Date().toISOString().slice(0, 10)}T00:00Z,2${at}\n`),
     }));
     await page.getByLabel('Import a file').setInputFiles(files);

@@ -10,7 +10,7 @@ import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { afterAll, expect, test } from 'vitest';
-import { CRASH_POINTS, type CrashPoint } from '../../src/tasks/api.ts';
+import { CRASH_POINTS, type CrashPoint } from '../../src/maintenance/api.ts';
 import { createDatabase, type Life, lifeOn, retention } from '../support/life.ts';
 import { seededRandom } from '../support/seeded-random.ts';
 import { makeDataDir, startTessera } from '../support/tessera.ts';

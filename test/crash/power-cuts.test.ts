@@ -10,7 +10,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { CreateDatabaseCommand, CreateTableCommand } from '@aws-sdk/client-timestream-write';
 import { afterEach, describe, expect, test } from 'vitest';
 import type { LogIndex } from '../../src/base/brand.ts';
-import { JetStreamLogs } from '../../src/substrate/log/api.ts';
+import { JetStreamLogs } from '../../src/substrate/wal/api.ts';
 import { Traffic } from '../cluster/traffic.ts';
 import { LogTraffic } from '../support/log-traffic.ts';
 import { type NatsServers, startNatsServers, ZONES } from '../support/nats-servers.ts';

@@ -2,8 +2,8 @@
  * Steps that lead a server to each kind of background work: writes, and moves of the clock. Tiles
  * take 100 rows, late rows are sealed when there are five, and objects have about 50 rows.
  */
-import { known } from '../../src/base/assert.ts';
-import type { CrashPoint } from '../../src/tasks/api.ts';
+import { assertDefined } from '../../src/base/assert.ts';
+import type { CrashPoint } from '../../src/maintenance/api.ts';
 import type { Life } from '../support/life.ts';
 import type { Ledger } from './ledger.ts';
 
@@ -78,5 +78,5 @@ async function writeNeighbours(life: Life, ledger: Ledger): Promise<void> {
 
 export function scenarioOf(point: CrashPoint): Scenario {
   const [prefix] = point.split(':') as [string];
-  return known(SCENARIOS[prefix], `a scenario that leads to ${prefix}`);
+  return assertDefined(SCENARIOS[prefix], `a scenario that leads to ${prefix}`);
 }

@@ -16,22 +16,27 @@ import { systemRandom } from '../../src/host/random.ts';
 import { systemTimers } from '../../src/host/timers.ts';
 import { type MagneticStore, magneticMetrics, RejectedReports } from '../../src/magnetic/api.ts';
 import {
+  rowChanges,
+  TileScheduler,
+  tableChanges,
+  tileSettings,
+} from '../../src/maintenance/api.ts';
+import {
   createQueryService,
   type QueryService,
   queryMetrics,
 } from '../../src/query/execute/api.ts';
 import { registerFunctions } from '../../src/query/functions/register-functions.ts';
 import {
+  FragmentRunner,
+  fragmentRunnerMetrics,
+  ObjectCache,
   type Others,
-  PartRunner,
-  partRunnerMetrics,
-  ResidentObjects,
-  Rivals,
+  Overlaps,
+  remoteFragmentMetrics,
   SIZE_THRESHOLDS,
   type SizeThresholds,
-  sentPartsMetrics,
 } from '../../src/scan/api.ts';
-import { rowChanges, TileKeeper, tableChanges, tileSettings } from '../../src/tasks/api.ts';
 import { InPlaceSealer } from '../sim/in-place-sealer.ts';
 import { InProcessWorkers, withManyRows } from '../support/in-process-workers.ts';
 import { OWNER } from '../support/new-catalog.ts';
@@ -86,11 +91,11 @@ export class Database {
   readonly world: IngestWorld;
   readonly #engine: Engine;
   readonly #magnetic: MagneticStore;
-  readonly #maintenance: TileKeeper;
-  readonly #overlaps: Rivals;
+  readonly #maintenance: TileScheduler;
+  readonly #overlaps: Overlaps;
   readonly #metrics = queryMetrics(createRegistry());
   readonly #executors = new Map<Executor, QueryService>();
-  readonly #caches: ResidentObjects[] = [];
+  readonly #caches: ObjectCache[] = [];
 
   static async open(): Promise<Database> {
     const magnetic = await newMagnetic();
@@ -98,7 +103,7 @@ export class Database {
       memoryLimitBytes: 1024 * MB,
       threads: 1,
       tempDirectory: SPILL_FOLDER,
-      allowedDirectories: magnetic.engineFolders,
+      allowedDirectories: magnetic.engineDirs,
     });
     registerFunctions(engine);
     return new Database(await newIngest(), engine, magnetic);
@@ -109,8 +114,8 @@ export class Database {
     this.world = world;
     this.#engine = engine;
     this.#magnetic = magnetic;
-    this.#overlaps = new Rivals({ catalog, memory, magnetic, disk: nodeDisk });
-    this.#maintenance = new TileKeeper({
+    this.#overlaps = new Overlaps({ catalog, memory, magnetic, disk: nodeDisk });
+    this.#maintenance = new TileScheduler({
       catalog,
       ingest,
       memory,
@@ -202,29 +207,29 @@ export class Database {
     const engine = thresholds === LOWERED ? withManyRows(this.#engine) : this.#engine;
     const workers = new InProcessWorkers(engine, memory, { workers: 3 });
     const stores = { catalog, memory, magnetic, clock, timers: systemTimers };
-    const residents = new ResidentObjects({
+    const objectCache = new ObjectCache({
       ...stores,
       bytesMax: cacheBytes,
       decode: (object, lent) => workers.decode(object, lent),
       onFailed: unexpected,
     });
-    this.#caches.push(residents);
-    const runner = new PartRunner({
+    this.#caches.push(objectCache);
+    const runner = new FragmentRunner({
       ...stores,
-      residents,
+      objectCache,
       threads: workers.workers,
       groupedCellsMin: 1,
       read: (part, signal) => workers.read(part, signal),
-      metrics: partRunnerMetrics(createRegistry()),
+      metrics: fragmentRunnerMetrics(createRegistry()),
       hot: { catalog, isHeld: () => true },
     });
-    const readParts: Others['readHere'] = (request, signal) => runner.run(request, signal);
+    const readFragments: Others['readHere'] = (request, signal) => runner.run(request, signal);
     const alone = { ...stores, olderMembers: () => [], told: async () => {} };
     return createQueryService({
       ...stores,
-      residents,
+      objectCache,
       thresholds,
-      readParts,
+      readFragments,
       logger,
       rivals: this.#overlaps,
       room: workers,
@@ -233,12 +238,12 @@ export class Database {
       changeTable: tableChanges(alone),
       changeRows: rowChanges({
         ...alone,
-        keeper: this.#maintenance,
+        scheduler: this.#maintenance,
         keepsDeleted: true,
         isOwned: () => true,
         reached: () => {},
       }),
-      ...(isRemote && { shared: clusterOf(readParts) }),
+      ...(isRemote && { shared: clusterOf(readFragments) }),
     });
   }
 }
@@ -256,5 +261,5 @@ function clusterOf(read: Others['readHere']) {
     readHere: read,
   };
   const sharing = { readers: () => readers, cellsMax: 1, groupsBytesMax: 64 * MB };
-  return { others, sharing, metrics: sentPartsMetrics(createRegistry()) };
+  return { others, sharing, metrics: remoteFragmentMetrics(createRegistry()) };
 }

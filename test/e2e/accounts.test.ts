@@ -52,7 +52,9 @@ beforeAll(async () => {
     const Records = [
       {
         Dimensions: [{ Name: 'owner', Value: name }],
-        ...{ MeasureName: 'm', MeasureValue: '1', Time: String(Date.now()) },
+        MeasureName: 'm',
+        MeasureValue: '1',
+        Time: String(Date.now()),
       },
     ];
     await write.send(new WriteRecordsCommand({ ...NAME, Records }));
@@ -142,7 +144,8 @@ test('one can hand a database over', async () => {
   expect(await other.rows('SELECT v FROM "handed-over".lines')).toEqual([['1.0']]);
   expect([await own.line(DatabaseName), await other.line(DatabaseName)]).toEqual([404, 204]);
   expect(await give('iot', '111111111111')).toMatchObject({
-    ...{ code: 1, stderr: expect.stringContaining('already exists') },
+    code: 1,
+    stderr: expect.stringContaining('already exists'),
   });
 });
 
@@ -174,7 +177,8 @@ test('buckets and their tasks are separate', async () => {
       },
     },
     ReportConfiguration: { ReportS3Configuration: { BucketName: 'files' } },
-    ...{ TargetDatabaseName: 'iot', TargetTableName: 'sensors' },
+    TargetDatabaseName: 'iot',
+    TargetTableName: 'sensors',
   } satisfies CreateBatchLoadTaskCommandInput;
   const { TaskId } = await other.write.send(new CreateBatchLoadTaskCommand(task));
   // There is no such file in the other account's bucket.

@@ -161,7 +161,9 @@ test('what a scheduled query needs stays until that is switched off', async () =
       ErrorReportConfiguration: { S3Configuration: { BucketName: 'reports' } },
       TargetConfiguration: {
         TimestreamConfiguration: {
-          ...{ DatabaseName: 'life', TableName: 'empty', TimeColumn: 'at' },
+          DatabaseName: 'life',
+          TableName: 'empty',
+          TimeColumn: 'at',
           DimensionMappings: [{ Name: 'machine', DimensionValueType: 'VARCHAR' }],
           MixedMeasureMappings: [{ SourceColumn: 'most', MeasureValueType: 'DOUBLE' }],
         },

@@ -48,7 +48,8 @@ async function create(
   await server.write.send(new CreateTableCommand({ DatabaseName: 'iot', TableName: table }));
   const { TaskId = '' } = await server.write.send(
     new CreateBatchLoadTaskCommand({
-      ...{ TargetDatabaseName: 'iot', TargetTableName: table },
+      TargetDatabaseName: 'iot',
+      TargetTableName: table,
       DataModelConfiguration: { DataModel: MODEL },
       DataSourceConfiguration: {
         DataSourceS3Configuration: { BucketName: 'files', ObjectKeyPrefix: `${table}.csv` },
@@ -83,7 +84,9 @@ test('a task loads good rows, reports the others, and is listed', async () => {
   });
   const task = await whenIn(id, 'FAILED');
   expect(task).toMatchObject({
-    ...{ TaskId: id, TargetTableName: 'mixed', RecordVersion },
+    TaskId: id,
+    TargetTableName: 'mixed',
+    RecordVersion,
     ProgressReport: { RecordsProcessed: 3, RecordsIngested: 2, ParseFailures: 1 },
     DataModelConfiguration: { DataModel: MODEL },
     CreationTime: expect.any(Date),
@@ -115,7 +118,9 @@ test('what UNLOAD has written is loaded as it is', async () => {
   const name = { DatabaseName: 'iot', TableName: 'rooms' };
   await server.write.send(new CreateTableCommand(name));
   const Records = odd.map((_, at) => ({
-    ...{ Dimensions: dimensions(at), MeasureName: 'climate', Time: String(now + at) },
+    Dimensions: dimensions(at),
+    MeasureName: 'climate',
+    Time: String(now + at),
     MeasureValueType: 'MULTI' as const,
     MeasureValues: [
       { Name: 'cpu', Value: `${at}.5`, Type: 'DOUBLE' as const },
@@ -130,7 +135,8 @@ test('what UNLOAD has written is loaded as it is', async () => {
   const id = await create('copied', '', {
     DataModelConfiguration: {
       DataModel: {
-        ...{ TimeColumn: 'time', MeasureNameColumn: 'measure_name' },
+        TimeColumn: 'time',
+        MeasureNameColumn: 'measure_name',
         DimensionMappings: [{ SourceColumn: 'room' }, { SourceColumn: 'device' }],
         MultiMeasureMappings: {
           MultiMeasureAttributeMappings: [

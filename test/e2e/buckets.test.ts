@@ -335,7 +335,12 @@ test('GetCallerIdentity names the account of the key', async () => {
     const { hostname, port, host } = new URL(server.url);
     const body = `Action=${action}&Version=2011-06-15`;
     const signed = await awsSigner({ ...server, secretAccessKey }, 'sts').sign({
-      ...{ method: 'POST', protocol: 'http:', hostname, port: Number(port), path: '/', body },
+      method: 'POST',
+      protocol: 'http:',
+      hostname,
+      port: Number(port),
+      path: '/',
+      body,
       headers: { host, 'content-type': 'application/x-www-form-urlencoded' },
     });
     return await fetch(server.url, { method: 'POST', headers: signed.headers, body });

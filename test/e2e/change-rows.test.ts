@@ -112,10 +112,14 @@ test('a write that a client repeats by itself does not bring deleted rows back',
   const condition = `host = '${host}' AND time = from_milliseconds(${timeMs})`;
   const { url: endpoint, accessKeyId, secretAccessKey } = life.server;
   const command = new WriteRecordsCommand({
-    ...{ DatabaseName: 'life', TableName: 'loads', Records: [point(host, timeMs, value)] },
+    DatabaseName: 'life',
+    TableName: 'loads',
+    Records: [point(host, timeMs, value)],
   });
   const client = new TimestreamWriteClient({
-    ...{ endpoint, region: 'us-east-1', credentials: { accessKeyId, secretAccessKey } },
+    endpoint,
+    region: 'us-east-1',
+    credentials: { accessKeyId, secretAccessKey },
     maxAttempts: 2,
   });
   let attempts = 0;

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { afterEach, describe, expect, test } from 'vitest';
 import { systemClock } from '../../src/host/clock.ts';
-import { lockFolder } from '../../src/host/folder-lock.ts';
+import { lockDirectory } from '../../src/host/directory-lock.ts';
 import { nodeDisk } from '../../src/host/node-disk.ts';
 import { systemRandom } from '../../src/host/random.ts';
 import { systemTimers } from '../../src/host/timers.ts';
@@ -116,8 +116,11 @@ describe('a server that stood still', () => {
     const written = life.write('kept', [point('b', Date.now(), 1)]);
     const refused = expect(written).rejects.toThrow();
     // The lock looks like one of another machine, of which only the signs of life can be seen.
-    const lock = await lockFolder({
-      ...{ disk: nodeDisk, clock: systemClock, timers: systemTimers, random: systemRandom },
+    const lock = await lockDirectory({
+      disk: nodeDisk,
+      clock: systemClock,
+      timers: systemTimers,
+      random: systemRandom,
       folder: dataDir,
       processes: {
         self: () => ({ pid: 1, startedAt: undefined, space: 'elsewhere' }),

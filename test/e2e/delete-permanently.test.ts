@@ -20,7 +20,9 @@ afterAll(() => life?.server.dispose());
 const secret = (timeMs: number) => ({
   // The metadata know the values of a dimension that has few.
   ...point(SECRET, timeMs, 0),
-  ...{ MeasureName: 'note', MeasureValue: SECRET, MeasureValueType: 'VARCHAR' as const },
+  MeasureName: 'note',
+  MeasureValue: SECRET,
+  MeasureValueType: 'VARCHAR' as const,
 });
 
 const traces = () => tracesInFolder(life.server.dataDir, SECRET);

@@ -59,7 +59,11 @@ test('a restored backup has them, too, and brings the others back', async () => 
   await life.server.stop();
   const into = join(folder, 'restored');
   const { code, stderr } = await runCommand([
-    ...['backup', 'restore', join(folder, 'backup'), '--into', into],
+    'backup',
+    'restore',
+    join(folder, 'backup'),
+    '--into',
+    into,
   ]);
   expect(stderr).not.toContain('error');
   expect(code).toBe(0);

@@ -65,7 +65,8 @@ describe.skipIf(!hasPip)(python, () => {
         const host = `host ${random.integer(3)}`;
         return {
           ...point(host, timeMs, random.integer(1000), version),
-          ...{ Time: `${nanos}`, TimeUnit: 'NANOSECONDS' as const },
+          Time: `${nanos}`,
+          TimeUnit: 'NANOSECONDS' as const,
         };
       });
       // If records of a request have the same key, only the first of them is stored.

@@ -333,14 +333,23 @@ describe('tessera inspect tile', () => {
     expect(of('generation')).toMatchObject([
       { tile: empty, state: 'active', rows: 0, entries: 0, log: null, from: null },
       {
-        ...{ tile: above, generation: above, state: 'active', log: 'shard-0' },
-        ...{ rows: 1, entries: 1, firstEntry: 1, lastEntry: 1 },
+        tile: above,
+        generation: above,
+        state: 'active',
+        log: 'shard-0',
+        rows: 1,
+        entries: 1,
+        firstEntry: 1,
+        lastEntry: 1,
         from: iso(nowMs + 3 * 3_600_000),
       },
     ]);
     expect(of('object')).toMatchObject([
       {
-        ...{ tile: 1, rows: 6, from: iso(nowMs + 1), to: iso(nowMs + 3) },
+        tile: 1,
+        rows: 6,
+        from: iso(nowMs + 1),
+        to: iso(nowMs + 3),
         key: expect.stringMatching(/^tiles\/1\/[0-9a-f]{24}\.parquet$/),
         crc32: expect.stringMatching(/^[0-9a-f]{8}$/),
         dimensions: ['host'],
@@ -419,7 +428,11 @@ describe('tessera inspect objects', () => {
     expect(verified.code).toBe(0);
     expect(inTiles(verified)).toMatchObject([
       {
-        ...{ key: live?.['key'], state: 'live', rows: 6, rowGroups: 1, why: null },
+        key: live?.['key'],
+        state: 'live',
+        rows: 6,
+        rowGroups: 1,
+        why: null,
         crc32: expect.stringMatching(/^[0-9a-f]{8}$/),
         columns: ['host', 'measure_name', 'time', 'ts_version', 'measure_value::bigint'],
       },

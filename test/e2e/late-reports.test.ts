@@ -146,7 +146,8 @@ async function load({ server, advance }: Life, lines: readonly string[]) {
   await writeFile(join(folder, 'late.csv'), `host,time,load\n${lines.join('\n')}\n`);
   const { TaskId } = await server.write.send(
     new CreateBatchLoadTaskCommand({
-      ...{ TargetDatabaseName: 'life', TargetTableName: 'late' },
+      TargetDatabaseName: 'life',
+      TargetTableName: 'late',
       DataModelConfiguration: {
         DataModel: {
           TimeColumn: 'time',

@@ -4,11 +4,11 @@
  */
 import { pino } from 'pino';
 import { expect, onTestFinished, test } from 'vitest';
-import { known } from '../../src/base/assert.ts';
+import { assertDefined } from '../../src/base/assert.ts';
 import type { Nanos } from '../../src/base/brand.ts';
 import { type CatalogState, catalogModel, type TileRecord } from '../../src/catalog/api.ts';
-import { METADATA_LOG } from '../../src/server/data-folder.ts';
-import { folderStorage } from '../../src/server/storage.ts';
+import { METADATA_LOG } from '../../src/server/data-directory.ts';
+import { directoryStorage } from '../../src/server/storage.ts';
 import { openMetadata } from '../../src/substrate/metadata/api.ts';
 import { tileObjectToJson } from '../../src/tiles/api.ts';
 import { point, startLife } from '../support/life.ts';
@@ -18,7 +18,10 @@ const nanos = (ms: number) => (BigInt(ms) * 1_000_000n) as Nanos;
 /** Returns a cut through the middle of the only tile's rows, and a seal of all of them below it. */
 function damageOf({ tables, tiles, next }: CatalogState, cutMs: number): readonly TileRecord[] {
   const [table] = tables.keys();
-  const { id: tile, active } = known(tiles.within(known(table, 'a table'))[0], 'a tile');
+  const { id: tile, active } = assertDefined(
+    tiles.within(assertDefined(table, 'a table'))[0],
+    'a tile',
+  );
   const object = tileObjectToJson({
     key: `tiles/${table}/never-committed.parquet`,
     rows: 60,
@@ -31,7 +34,7 @@ function damageOf({ tables, tiles, next }: CatalogState, cutMs: number): readonl
     measureNames: undefined,
     dimensionValues: new Map(),
   });
-  const generations = [known(active, 'hot rows')];
+  const generations = [assertDefined(active, 'hot rows')];
   const above = [next.tile, next.tile + 1] as (typeof tile)[];
   return [
     { v: 1, kind: 'tile-cut', tile, at: `${nanos(cutMs)}`, spaceCuts: [`${2n ** 63n}`], above },
@@ -42,7 +45,7 @@ function damageOf({ tables, tiles, next }: CatalogState, cutMs: number): readonl
 
 async function damage(dataDir: string, cutMs: number): Promise<void> {
   const fail = (error: unknown) => expect.unreachable(String(error));
-  const storage = await folderStorage({
+  const storage = await directoryStorage({
     dataDir,
     observer: {},
     acceptLoss: false,

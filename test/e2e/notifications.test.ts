@@ -34,10 +34,18 @@ beforeAll(async () => {
   receiver = await startNotificationReceiver();
   server = await startTessera({
     args: [
-      ...['--clock', 'manual', '--sns-endpoint', receiver.url],
-      ...['--sns-access-key', 'MADEUP', '--sns-secret-key', 'made-up'],
-      ...['--notify-webhook', `${receiver.url.replace('//', '//me:word@')}/hook`],
-      ...['--notify-webhook-key', `whsec_${KEY.toString('base64')}`],
+      '--clock',
+      'manual',
+      '--sns-endpoint',
+      receiver.url,
+      '--sns-access-key',
+      'MADEUP',
+      '--sns-secret-key',
+      'made-up',
+      '--notify-webhook',
+      `${receiver.url.replace('//', '//me:word@')}/hook`,
+      '--notify-webhook-key',
+      `whsec_${KEY.toString('base64')}`,
     ],
   });
   await server.write.send(new CreateDatabaseCommand({ DatabaseName: 'iot' }));
@@ -58,14 +66,17 @@ async function newTable(TableName: string): Promise<void> {
 
 async function create(Name: string, TopicArn = TOPIC, TableName = 'target'): Promise<string> {
   const command = new CreateScheduledQueryCommand({
-    ...{ Name, ScheduledQueryExecutionRoleArn: 'none' },
+    Name,
+    ScheduledQueryExecutionRoleArn: 'none',
     QueryString: "SELECT 'a' AS host, @scheduled_runtime AS time, 1e0 AS load",
     ScheduleConfiguration: { ScheduleExpression: 'rate(1 hour)' },
     NotificationConfiguration: { SnsConfiguration: { TopicArn } },
     ErrorReportConfiguration: { S3Configuration: { BucketName: 'reports' } },
     TargetConfiguration: {
       TimestreamConfiguration: {
-        ...{ DatabaseName: 'iot', TableName, TimeColumn: 'time' },
+        DatabaseName: 'iot',
+        TableName,
+        TimeColumn: 'time',
         DimensionMappings: [{ Name: 'host', DimensionValueType: 'VARCHAR' }],
         MixedMeasureMappings: [{ SourceColumn: 'load', MeasureValueType: 'DOUBLE' }],
       },
@@ -121,7 +132,8 @@ test('a topic and a webhook hear of all that happens to a query, in order', asyn
     { type: 'SCHEDULED_QUERY_UPDATED', arn, state: 'DISABLED' },
     { type: 'SCHEDULED_QUERY_UPDATED', arn, state: 'ENABLED' },
     {
-      ...{ type: 'MANUAL_TRIGGER_FAILURE', arn },
+      type: 'MANUAL_TRIGGER_FAILURE',
+      arn,
       scheduledQueryRunSummary: expect.objectContaining({
         invocationEpochSecond: 1_767_225_600,
         runStatus: 'MANUAL_TRIGGER_FAILURE',
@@ -131,13 +143,16 @@ test('a topic and a webhook hear of all that happens to a query, in order', asyn
       }),
     },
     {
-      ...{ type: 'AUTO_TRIGGER_SUCCESS', arn, nextInvocationEpochSecond: expect.any(Number) },
+      type: 'AUTO_TRIGGER_SUCCESS',
+      arn,
+      nextInvocationEpochSecond: expect.any(Number),
       scheduledQueryRunSummary: expect.objectContaining({
         executionStats: expect.objectContaining({ recordsIngested: 1, queryResultRows: 1 }),
       }),
     },
     {
-      ...{ type: 'AUTO_TRIGGER_FAILURE', arn },
+      type: 'AUTO_TRIGGER_FAILURE',
+      arn,
       scheduledQueryRunSummary: expect.objectContaining({
         failureReason: expect.stringMatching(/does not exist/),
       }),
@@ -152,7 +167,8 @@ test('a topic and a webhook hear of all that happens to a query, in order', asyn
   expect(published?.headers.authorization).toMatch(/Credential=MADEUP.*us-east-1\/sns/);
   const form = Object.fromEntries(new URLSearchParams(published?.body));
   expect(form).toMatchObject({
-    ...{ Action: 'Publish', TopicArn: TOPIC },
+    Action: 'Publish',
+    TopicArn: TOPIC,
     'MessageAttributes.entry.1.Name': 'queryArn',
     'MessageAttributes.entry.1.Value.DataType': 'String',
     'MessageAttributes.entry.1.Value.StringValue': arn,

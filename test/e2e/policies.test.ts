@@ -115,7 +115,9 @@ function writing(TableName: string) {
   const Records = [
     {
       Dimensions: [{ Name: 'host', Value: 'a' }],
-      ...{ MeasureName: 'load', MeasureValue: '1.5', Time: String(Date.now()) },
+      MeasureName: 'load',
+      MeasureValue: '1.5',
+      Time: String(Date.now()),
     },
   ];
   return new write.WriteRecordsCommand({ DatabaseName: 'plant', TableName, Records });
@@ -139,7 +141,9 @@ function scheduling(Name: string) {
     },
     TargetConfiguration: {
       TimestreamConfiguration: {
-        ...{ DatabaseName: 'plant', TableName: 'hourly', TimeColumn: 'time' },
+        DatabaseName: 'plant',
+        TableName: 'hourly',
+        TimeColumn: 'time',
         DimensionMappings: [{ Name: 'host', DimensionValueType: 'VARCHAR' }],
         MixedMeasureMappings: [{ SourceColumn: 'load', MeasureValueType: 'DOUBLE' }],
       },
@@ -162,7 +166,8 @@ const LOAD = new write.CreateBatchLoadTaskCommand({
   ReportConfiguration: {
     ReportS3Configuration: { BucketName: 'files', ObjectKeyPrefix: 'reports' },
   },
-  ...{ TargetDatabaseName: 'plant', TargetTableName: 'motors' },
+  TargetDatabaseName: 'plant',
+  TargetTableName: 'motors',
 });
 
 const DATABASE = `${ARN}:database/plant`;
@@ -376,7 +381,8 @@ const cases: Readonly<Record<string, () => Case>> = {
     ),
   CancelQuery: () =>
     onQuery(new query.CancelQueryCommand({ QueryId: 'ABC' }), [['timestream:CancelQuery', '*']], {
-      ...{ allowed: INVALID, elsewhere: INVALID },
+      allowed: INVALID,
+      elsewhere: INVALID,
     }),
   CreateScheduledQuery: () =>
     onQuery(
@@ -404,7 +410,8 @@ const cases: Readonly<Record<string, () => Case>> = {
   ExecuteScheduledQuery: () =>
     onQuery(
       new query.ExecuteScheduledQueryCommand({
-        ...{ ScheduledQueryArn: hourly, InvocationTime: new Date(0) },
+        ScheduledQueryArn: hourly,
+        InvocationTime: new Date(0),
       }),
       [['timestream:ExecuteScheduledQuery', hourly]],
       { elsewhere: MISSING },

@@ -1,7 +1,7 @@
 /** Prometheus writes to a server by remote write, and reads by remote read. */
 import { CreateDatabaseCommand } from '@aws-sdk/client-timestream-write';
 import { beforeAll, describe, expect, test } from 'vitest';
-import { decompressSnappy } from '../../src/protocols/prometheus/snappy.ts';
+import { decompressSnappy } from '../../src/api/prometheus/snappy.ts';
 import {
   compressed,
   readRequestOf,

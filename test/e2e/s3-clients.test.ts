@@ -9,8 +9,11 @@ import { sharedTessera } from '../support/shared-tessera.ts';
 
 /** These versions fit together. */
 const PACKAGES = [
-  ...['boto3==1.43.117', 'aiobotocore==3.10.0', 's3fs==2026.9.0'],
-  ...['duckdb==1.5.5', 'duckdb-extension-httpfs==1.5.5'],
+  'boto3==1.43.117',
+  'aiobotocore==3.10.0',
+  's3fs==2026.9.0',
+  'duckdb==1.5.5',
+  'duckdb-extension-httpfs==1.5.5',
 ];
 const DEBIAN = '/usr/sbin:/usr/bin:/sbin:/bin';
 
@@ -22,9 +25,13 @@ function run(command: string, args: readonly string[], more: NodeJS.ProcessEnv =
     encoding: 'utf8',
     env: {
       ...process.env,
-      ...{ AWS_ENDPOINT_URL: server.url, AWS_REGION: 'us-east-1', AWS_DEFAULT_REGION: 'us-east-1' },
-      ...{ AWS_ACCESS_KEY_ID: server.accessKeyId, AWS_SECRET_ACCESS_KEY: server.secretAccessKey },
-      ...{ AWS_EC2_METADATA_DISABLED: 'true', AWS_CONFIG_FILE: '/dev/null' },
+      AWS_ENDPOINT_URL: server.url,
+      AWS_REGION: 'us-east-1',
+      AWS_DEFAULT_REGION: 'us-east-1',
+      AWS_ACCESS_KEY_ID: server.accessKeyId,
+      AWS_SECRET_ACCESS_KEY: server.secretAccessKey,
+      AWS_EC2_METADATA_DISABLED: 'true',
+      AWS_CONFIG_FILE: '/dev/null',
       ...more,
     },
   });

@@ -63,11 +63,13 @@ async function advance(by: string): Promise<void> {
 async function write(host: string, value: number, agoMs = 0): Promise<void> {
   await server.write.send(
     new WriteRecordsCommand({
-      ...{ DatabaseName: 'iot', TableName: 'raw' },
+      DatabaseName: 'iot',
+      TableName: 'raw',
       Records: [
         {
           Dimensions: [{ Name: 'host', Value: host }],
-          ...{ MeasureName: 'load', MeasureValue: String(value) },
+          MeasureName: 'load',
+          MeasureValue: String(value),
           Time: String((await nowMs()) - agoMs),
         },
       ],
@@ -100,14 +102,17 @@ function definition(
     },
     TargetConfiguration: {
       TimestreamConfiguration: {
-        ...{ DatabaseName: 'iot', TableName: 'hourly', TimeColumn: 'hour' },
+        DatabaseName: 'iot',
+        TableName: 'hourly',
+        TimeColumn: 'hour',
         DimensionMappings: [{ Name: 'host', DimensionValueType: 'VARCHAR' }],
         MultiMeasureMappings: {
           TargetMultiMeasureName: 'hourly',
           MultiMeasureAttributeMappings: [
             { SourceColumn: 'load', MeasureValueType: 'DOUBLE' },
             {
-              ...{ SourceColumn: 'n', MeasureValueType: 'BIGINT' },
+              SourceColumn: 'n',
+              MeasureValueType: 'BIGINT',
               TargetMultiMeasureAttributeName: 'samples',
             },
           ],

@@ -47,7 +47,7 @@ function clientOf(credentials: (typeof KEYS)['busy']): TimestreamQueryClient {
 }
 
 /** The lines of the log about changes or refusals. */
-function trail(kind: 'change' | 'refusal'): readonly unknown[] {
+function auditLog(kind: 'change' | 'refusal'): readonly unknown[] {
   const lines = tessera
     .log()
     .split('\n')
@@ -65,7 +65,7 @@ test('the log tells who has changed which resource, and whose change was refused
   const who = { accountId, accessKeyId, address: '127.0.0.1', requestId: expect.any(String) };
   const resource = 'database/garden/table/beds';
   await expect
-    .poll(() => trail('refusal'))
+    .poll(() => auditLog('refusal'))
     .toEqual([
       expect.objectContaining({
         ...who,
@@ -74,7 +74,7 @@ test('the log tells who has changed which resource, and whose change was refused
         outcome: 'ConflictException',
       }),
     ]);
-  expect(trail('change')).toEqual([
+  expect(auditLog('change')).toEqual([
     expect.objectContaining({ ...who, operation: 'CreateDatabase', resource: 'database/garden' }),
     expect.objectContaining({ ...who, operation: 'CreateTable', resource, outcome: 'done' }),
   ]);
@@ -88,14 +88,16 @@ test('many wrong signatures are refused unchecked, and do not lock out the owner
     `Signature=${'0'.repeat(64)}`;
   const ask = async (): Promise<number> => {
     const headers = {
-      ...{ authorization, 'x-forwarded-for': '203.0.113.7', 'x-amz-date': '20261220T000000Z' },
+      authorization,
+      'x-forwarded-for': '203.0.113.7',
+      'x-amz-date': '20261220T000000Z',
       'x-amz-target': 'Timestream_20181101.ListDatabases',
     };
     return (await fetch(tessera.url, { method: 'POST', headers, body: '{}' })).status;
   };
   const statuses = await Promise.all(Array.from({ length: 400 }, ask));
   expect(new Set(statuses)).toEqual(new Set([403, 429]));
-  expect(trail('refusal').slice(1)).toEqual([
+  expect(auditLog('refusal').slice(1)).toEqual([
     expect.objectContaining({ accessKeyId, address: '203.0.113.7', operation: 'ListDatabases' }),
   ]);
   const owner = clientOf(KEYS.quiet);

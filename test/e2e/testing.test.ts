@@ -94,7 +94,9 @@ describe('reset', () => {
         ErrorReportConfiguration: { S3Configuration: { BucketName: 'errors' } },
         TargetConfiguration: {
           TimestreamConfiguration: {
-            ...{ ...table, TimeColumn: 'newest', DimensionMappings: [] },
+            ...table,
+            TimeColumn: 'newest',
+            DimensionMappings: [],
             MultiMeasureMappings: {
               TargetMultiMeasureName: 'newest',
               MultiMeasureAttributeMappings: [{ SourceColumn: 'load', MeasureValueType: 'DOUBLE' }],

@@ -9,22 +9,26 @@ import { pathToFileURL } from 'node:url';
 import { Worker } from 'node:worker_threads';
 import { Registry } from 'prom-client';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import type { DecodeResult } from '../../src/api/timestream/write-threads/protocol.ts';
+import { WriteThreads } from '../../src/api/timestream/write-threads/write-threads.ts';
 import type { Nanos, TileId } from '../../src/base/brand.ts';
 import { QUERY_PAGE_BYTES_MAX } from '../../src/base/limits/query.ts';
 import { createLogger } from '../../src/host/logger.ts';
 import type { Timers } from '../../src/host/timers.ts';
+import { writeThreadCounter } from '../../src/http/metrics.ts';
+import { planSeal } from '../../src/maintenance/seal-order.ts';
+import type {
+  FromSealThread,
+  SealOrder,
+  ToSealThread,
+} from '../../src/maintenance/seal-protocol.ts';
+import { ThreadSealer } from '../../src/maintenance/sealer.ts';
 import type { TileSnapshot } from '../../src/memory/api.ts';
 import { QueryWorker } from '../../src/query/execute/run/query-worker.ts';
 import type { FromWorker, ToWorker } from '../../src/query/execute/run/room-protocol.ts';
 import type { SqlStatement, Work } from '../../src/query/execute/run/statement.ts';
-import type { GroupsPart, Part } from '../../src/scan/api.ts';
-import { planSeal } from '../../src/tasks/seal-order.ts';
-import type { FromSealThread, SealOrder, ToSealThread } from '../../src/tasks/seal-protocol.ts';
-import { ThreadSealer } from '../../src/tasks/sealer.ts';
+import type { Fragment, GroupsFragment } from '../../src/scan/api.ts';
 import { generationsOf, WHOLE_PLANE } from '../../src/tiles/api.ts';
-import { writeThreadCounter } from '../../src/wire/metrics.ts';
-import type { DecodeResult } from '../../src/wire/write-threads/protocol.ts';
-import { WriteThreads } from '../../src/wire/write-threads/write-threads.ts';
 import { newIngest } from '../support/new-ingest.ts';
 import { newMagnetic } from '../support/new-magnetic.ts';
 import { signedHeaders } from '../support/sign.ts';
@@ -70,7 +74,9 @@ const module = (name: string): URL =>
 
 const record = (at: number, nowMs = 0) => ({
   Dimensions: [{ Name: 'host', Value: `host-${at % 10}` }],
-  ...{ MeasureName: 'load', MeasureValue: `${at}.5`, MeasureValueType: 'DOUBLE' },
+  MeasureName: 'load',
+  MeasureValue: `${at}.5`,
+  MeasureValueType: 'DOUBLE',
   Time: `${nowMs - at}`,
 });
 
@@ -84,33 +90,43 @@ async function newWorld() {
   const snapshots = generations.map((each) => ingest.memory.snapshot(each, ALL_TIME));
   const settings = {
     memoryBytesMax: 2 ** 28,
-    allowedDirectories: magnetic.engineFolders,
-    tempDir: `${magnetic.engineFolders[0]}/spill`,
+    allowedDirectories: magnetic.engineDirs,
+    tempDir: `${magnetic.engineDirs[0]}/spill`,
     spillLimit: new Float64Array(new SharedArrayBuffer(8)).fill(2 ** 30).buffer,
   };
   return { ...ingest, magnetic, snapshots, generations, settings };
 }
 
 const sql = (text: string, more: Partial<SqlStatement> = {}): SqlStatement => ({
-  ...{ kind: 'sql', sql: text, types: [{ kind: 'varchar' }], scans: [] },
+  kind: 'sql',
+  sql: text,
+  types: [{ kind: 'varchar' }],
+  scans: [],
   ...more,
 });
 const unloaded = (format: 'CSV' | 'PARQUET'): SqlStatement => {
   const unload = {
-    ...{ bucket: 'b', prefix: '', format, isCompressed: true, partitionColumns: 0 },
-    ...{ delimiter: ',', escapedBy: '\\', hasHeader: true, fileBytesMax: 2 ** 20 },
+    bucket: 'b',
+    prefix: '',
+    format,
+    isCompressed: true,
+    partitionColumns: 0,
+    delimiter: ',',
+    escapedBy: '\\',
+    hasHeader: true,
+    fileBytesMax: 2 ** 20,
   };
   return sql(`SELECT 'x' FROM range(3000)`, { files: { unload, names: ['x'] } });
 };
 
-const partOf = (snapshots: readonly TileSnapshot[], grouped?: typeof GROUPED): Part => {
+const partOf = (snapshots: readonly TileSnapshot[], grouped?: typeof GROUPED): Fragment => {
   const sources = snapshots.map(({ descriptor: tile }, place) => {
     return { kind: 'tile', tile, place, ...(!grouped && { sent: [0] }) } as const;
   });
   const part = { kind: 'part', scanId: 1, sources } as const;
   return grouped ? { ...part, ...grouped } : { ...part, columns: [] };
 };
-const GROUPED: Pick<GroupsPart, 'kernel' | 'names' | 'groupsBytesMax'> = {
+const GROUPED: Pick<GroupsFragment, 'kernel' | 'names' | 'groupsBytesMax'> = {
   names: [],
   kernel: {
     time: {},
@@ -132,12 +148,15 @@ test('a query worker understands all, and is understood', async () => {
   } as Timers;
   const worker = new QueryWorker({
     settings: {
-      ...{ ...settings, summaryBytesMax: 2 ** 20, threads: 1, threadsMax: 1 },
+      ...settings,
+      summaryBytesMax: 2 ** 20,
+      threads: 1,
+      threadsMax: 1,
       memoryCeiling: new Float64Array(new SharedArrayBuffer(8)).fill(2 ** 40).buffer,
     },
     slabFeed: memory.createSlabFeed(),
     timers,
-    module: module('room-thread'),
+    module: module('query-thread'),
     onLate: () => {},
     onExit: (error) => expect(error).toBeUndefined(),
   });
@@ -178,8 +197,16 @@ test('a query worker understands all, and is understood', async () => {
   }
   await worker.stop();
   expectAll({
-    ...{ run: 'often', page: 'often', cancel: 'often', memory: 'often', ping: 'often' },
-    ...{ stop: 'once', ready: 'once', pong: 'often', failed: 'often', ended: 'often' },
+    run: 'often',
+    page: 'often',
+    cancel: 'often',
+    memory: 'often',
+    ping: 'often',
+    stop: 'once',
+    ready: 'once',
+    pong: 'often',
+    failed: 'often',
+    ended: 'often',
   } satisfies Record<(ToWorker | FromWorker)['kind'], 'once' | 'often'>);
 });
 
@@ -187,8 +214,12 @@ test('the sealing thread understands all, and is understood', async () => {
   const { memory, magnetic, settings, snapshots, generations, table } = await newWorld();
   const sealer = new ThreadSealer({ settings, memory, module: module('seal-thread') });
   const tile = {
-    ...{ id: 1 as TileId, table: table().id, rectangle: WHOLE_PLANE, active: undefined },
-    ...{ frozen: generations, objects: [] },
+    id: 1 as TileId,
+    table: table().id,
+    rectangle: WHOLE_PLANE,
+    active: undefined,
+    frozen: generations,
+    objects: [],
   };
   const plan = planSeal({ table: table(), tile, snapshots });
   for (let round = 0; round < ROUNDS; round++) {
@@ -201,15 +232,13 @@ test('the sealing thread understands all, and is understood', async () => {
   }
   await sealer.stop();
   expectAll({
-    ...{
-      run: 'often',
-      seal: 'often',
-      stop: 'once',
-      ready: 'once',
-      sealed: 'often',
-      done: 'often',
-      failed: 'often',
-    },
+    run: 'often',
+    seal: 'often',
+    stop: 'once',
+    ready: 'once',
+    sealed: 'often',
+    done: 'often',
+    failed: 'often',
   } satisfies Record<(ToSealThread | FromSealThread)['kind'], 'once' | 'often'>);
 });
 
@@ -252,6 +281,9 @@ test('a thread that decodes writes understands all, and is understood', async ()
   }
   await threads.stop();
   expectAll({
-    ...{ order: 'often', decoded: 'often', unread: 'often', refused: 'often' },
+    order: 'often',
+    decoded: 'often',
+    unread: 'often',
+    refused: 'often',
   } satisfies Record<DecodeResult['kind'] | 'order', 'once' | 'often'>);
 });

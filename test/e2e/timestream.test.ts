@@ -73,7 +73,9 @@ async function schedule(Name: string, table: string): Promise<void> {
       ScheduleConfiguration: { ScheduleExpression: 'rate(1 hour)' },
       TargetConfiguration: {
         TimestreamConfiguration: {
-          ...{ DatabaseName: 'plant', TableName: 'hourly', TimeColumn: 'hour' },
+          DatabaseName: 'plant',
+          TableName: 'hourly',
+          TimeColumn: 'hour',
           DimensionMappings: [{ Name: 'site', DimensionValueType: 'VARCHAR' }],
           MultiMeasureMappings: {
             TargetMultiMeasureName: 'means',
@@ -98,11 +100,9 @@ async function write(from: number, count: number): Promise<void> {
     { length: count },
     (_, at): Record => ({
       Dimensions: [{ Name: 'site', Value: `site ${at % 3}` }],
-      ...{
-        MeasureName: 'metrics',
-        MeasureValueType: 'MULTI',
-        Time: String(nowMs - HOUR_MS + from + at),
-      },
+      MeasureName: 'metrics',
+      MeasureValueType: 'MULTI',
+      Time: String(nowMs - HOUR_MS + from + at),
       MeasureValues: [{ Name: 'load', Value: String((from + at) / 7), Type: 'DOUBLE' }],
     }),
   );
@@ -122,7 +122,9 @@ function follow(script: string): string {
     AWS_EC2_METADATA_DISABLED: 'true',
   };
   const { status, stderr } = spawnSync('bash', ['-e', '-c', command], {
-    ...{ cwd: folder, env, encoding: 'utf8' },
+    cwd: folder,
+    env,
+    encoding: 'utf8',
   });
   expect(status, stderr).toBe(0);
   return stderr;

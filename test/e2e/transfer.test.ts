@@ -270,24 +270,34 @@ describe('tessera import', () => {
 
 /** Texts, numbers and names that files spoil easily. */
 const ODD_TEXTS = [
-  ...[' ', ' before', 'after ', 'NULL', '\\N', 'n/a', '007', '1,5', 'a "b"', '""', "it's"],
-  ...[
-    'two\nlines',
-    'two\r\nlines',
-    'a\ttab',
-    'M\u00fcnchen \u6771\u4eac',
-    'Mu\u0308nchen',
-    '\\',
-    '#1',
-    '=1',
-  ],
+  ' ',
+  ' before',
+  'after ',
+  'NULL',
+  '\\N',
+  'n/a',
+  '007',
+  '1,5',
+  'a "b"',
+  '""',
+  "it's",
+  'two\nlines',
+  'two\r\nlines',
+  'a\ttab',
+  'M\u00fcnchen \u6771\u4eac',
+  'Mu\u0308nchen',
+  '\\',
+  '#1',
+  '=1',
 ];
 const ODD_NUMBERS = ['0.1', '1e300', '-5e-324', '123456789.12345679', '0', '100'];
 
 function oddRecords(): readonly Record[] {
   const at = (step: number) => ({ Time: `${startMs}${String(step).padStart(6, '0')}` });
   const multi = ODD_TEXTS.map((Value, step) => ({
-    ...{ ...at(step), MeasureName: 'texts, and times', MeasureValueType: 'MULTI' as const },
+    ...at(step),
+    MeasureName: 'texts, and times',
+    MeasureValueType: 'MULTI' as const,
     Dimensions: [{ Name: 'host name', Value: 'a=1, b' }],
     MeasureValues: [
       { Name: 'text', Value, Type: 'VARCHAR' as const },
@@ -296,12 +306,10 @@ function oddRecords(): readonly Record[] {
     ],
   }));
   const single = ODD_NUMBERS.map((MeasureValue, step) => ({
-    ...{
-      ...at(100 + step),
-      MeasureName: 'load',
-      MeasureValue,
-      MeasureValueType: 'DOUBLE' as const,
-    },
+    ...at(100 + step),
+    MeasureName: 'load',
+    MeasureValue,
+    MeasureValueType: 'DOUBLE' as const,
     Dimensions: [{ Name: 'region', Value: 'NULL' }],
   }));
   return [...multi, ...single];

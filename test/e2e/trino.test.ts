@@ -50,7 +50,9 @@ describe('signing in', () => {
   test('is needed for every page, and another key gets none', async () => {
     const headers = trinoHeaders(server);
     const begun = await fetch(`${server.url}/v1/statement`, {
-      ...{ method: 'POST', headers, body: 'SELECT 1' },
+      method: 'POST',
+      headers,
+      body: 'SELECT 1',
     });
     const { nextUri } = (await begun.json()) as { nextUri: string };
     expect((await fetch(nextUri)).status).toBe(401);
@@ -94,15 +96,38 @@ test('values have the types of Trino', async () => {
     interval '90' minute, interval '14' month, ARRAY[1, NULL], ROW(1, 'a'), create_time_series(t, v)
     FROM (VALUES (timestamp '2026-01-02', 1.5)) AS x(t, v)`);
   expect(types).toEqual([
-    ...['integer', 'bigint', 'double', 'double', 'boolean', 'varchar', 'unknown'],
-    ...['date', 'time(9)', 'timestamp(9)', 'interval day to second', 'interval year to month'],
-    ...['array(integer)', 'row("field0" integer, "field1" varchar)'],
+    'integer',
+    'bigint',
+    'double',
+    'double',
+    'boolean',
+    'varchar',
+    'unknown',
+    'date',
+    'time(9)',
+    'timestamp(9)',
+    'interval day to second',
+    'interval year to month',
+    'array(integer)',
+    'row("field0" integer, "field1" varchar)',
     'array(row("time" timestamp(9), "value" double))',
   ]);
   expect(rows).toEqual([
     [
-      ...[1, 9_000_000_000, 0.5, 'NaN', true, "it's", null, '2026-01-02', '01:02:03.000000000'],
-      ...['2026-01-02 03:04:05.123456789', '0 01:30:00.000', '1-2', [1, null], [1, 'a']],
+      1,
+      9_000_000_000,
+      0.5,
+      'NaN',
+      true,
+      "it's",
+      null,
+      '2026-01-02',
+      '01:02:03.000000000',
+      '2026-01-02 03:04:05.123456789',
+      '0 01:30:00.000',
+      '1-2',
+      [1, null],
+      [1, 'a'],
       [['2026-01-02 00:00:00.000000000', 1.5]],
     ],
   ]);
@@ -161,7 +186,8 @@ describe('a session', () => {
   test('is changed by headers of answers', async () => {
     const changes = async (sql: string) => (await call(sql)).changes;
     expect(await changes('USE tessera.plant')).toEqual({
-      ...{ 'x-trino-set-catalog': 'tessera', 'x-trino-set-schema': 'plant' },
+      'x-trino-set-catalog': 'tessera',
+      'x-trino-set-schema': 'plant',
     });
     expect(await changes('SET SESSION a.b = 5')).toEqual({ 'x-trino-set-session': 'a.b=5' });
     expect(await changes(`SET TIME ZONE 'Europe/Berlin'`)).toEqual({

@@ -66,7 +66,10 @@ test('an import is taken back, but for rows that others have written', async () 
   expect(columns.map(([name]) => name)).toEqual(['host', 'measure_name', 'time', 'load']);
   await life.write('loads', [
     {
-      ...{ MeasureName: 'loads', MeasureValueType: 'MULTI', Time: `${now - 4}`, Version: 2 },
+      MeasureName: 'loads',
+      MeasureValueType: 'MULTI',
+      Time: `${now - 4}`,
+      Version: 2,
       Dimensions: [{ Name: 'host', Value: 'c' }],
       MeasureValues: [{ Name: 'load', Value: '6', Type: 'BIGINT' }],
     },
@@ -97,10 +100,12 @@ test('a batch load task is taken back by its id alone', async () => {
   const { write } = life.server;
   const { TaskId } = await write.send(
     new CreateBatchLoadTaskCommand({
-      ...{ TargetDatabaseName: 'life', TargetTableName: 'loads' },
+      TargetDatabaseName: 'life',
+      TargetTableName: 'loads',
       DataModelConfiguration: {
         DataModel: {
-          ...{ TimeColumn: 'time', DimensionMappings: [{ SourceColumn: 'host' }] },
+          TimeColumn: 'time',
+          DimensionMappings: [{ SourceColumn: 'host' }],
           MultiMeasureMappings: {
             TargetMultiMeasureName: 'loads',
             MultiMeasureAttributeMappings: [{ SourceColumn: 'load', MeasureValueType: 'BIGINT' }],

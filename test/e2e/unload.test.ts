@@ -45,7 +45,9 @@ beforeAll(async () => {
   await s3.send(new CreateBucketCommand({ Bucket: 'exports' }));
   folder = await mkdtemp(join(tmpdir(), 'tessera-unload-'));
   engine = await openEngine({
-    ...{ memoryLimitBytes: 256 * 1024 * 1024, threads: 1, tempDirectory: SPILL_FOLDER },
+    memoryLimitBytes: 256 * 1024 * 1024,
+    threads: 1,
+    tempDirectory: SPILL_FOLDER,
     allowedDirectories: [folder],
   });
   await server.write.send(new CreateDatabaseCommand({ DatabaseName: 'lab' }));
@@ -54,7 +56,8 @@ beforeAll(async () => {
   const rooms = ['north', 'south/east', 'west'];
   await server.write.send(
     new WriteRecordsCommand({
-      ...{ DatabaseName: 'lab', TableName: 'climate' },
+      DatabaseName: 'lab',
+      TableName: 'climate',
       CommonAttributes: { MeasureName: 'climate', MeasureValueType: 'MULTI', Time },
       Records: Array.from({ length: 60 }, (_, i) => ({
         Dimensions: [
@@ -229,8 +232,22 @@ async function csvRows(
 }
 
 const TEXTS = [
-  ...['plain', 'Time,stream', 'Time"stream', 'Time\\stream', 'a|b\tc$d', ' blanks ', 'NULL'],
-  ...['line\nbreak', 'carriage\r\nreturn', 'ümlaut, 漢字 🎉', '', '\\', '"', '""', ',', "'"],
+  'plain',
+  'Time,stream',
+  'Time"stream',
+  'Time\\stream',
+  'a|b\tc$d',
+  ' blanks ',
+  'NULL',
+  'line\nbreak',
+  'carriage\r\nreturn',
+  'ümlaut, 漢字 🎉',
+  '',
+  '\\',
+  '"',
+  '""',
+  ',',
+  "'",
 ];
 
 const ALL_TYPES = `
@@ -307,13 +324,17 @@ test('the statement can be prepared and explained, but not scheduled', async () 
   expect(Rows?.[0]?.Data?.[0]?.ScalarValue).toBe('unload to s3://exports/none/ as CSV, GZIP');
   const scheduled = server.query.send(
     new CreateScheduledQueryCommand({
-      ...{ Name: 'unload', QueryString, ScheduledQueryExecutionRoleArn: 'arn:aws:iam::1:role/r' },
+      Name: 'unload',
+      QueryString,
+      ScheduledQueryExecutionRoleArn: 'arn:aws:iam::1:role/r',
       ScheduleConfiguration: { ScheduleExpression: 'rate(1 hour)' },
       NotificationConfiguration: { SnsConfiguration: { TopicArn: 'arn:aws:sns:us-east-1:1:t' } },
       ErrorReportConfiguration: { S3Configuration: { BucketName: 'exports' } },
       TargetConfiguration: {
         TimestreamConfiguration: {
-          ...{ DatabaseName: 'lab', TableName: 'climate', TimeColumn: 'time' },
+          DatabaseName: 'lab',
+          TableName: 'climate',
+          TimeColumn: 'time',
           DimensionMappings: [{ Name: 'room', DimensionValueType: 'VARCHAR' }],
         },
       },

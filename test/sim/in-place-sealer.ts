@@ -1,9 +1,9 @@
 /** Seals in this process and thread, with an engine that the caller provides. */
 import type { Engine } from '../../src/engine/api.ts';
+import type { SealOrder, SealResult } from '../../src/maintenance/seal-protocol.ts';
+import type { Sealer } from '../../src/maintenance/sealer.ts';
+import { writeOrder } from '../../src/maintenance/write-order.ts';
 import type { Slabs } from '../../src/memory/api.ts';
-import type { SealOrder, SealResult } from '../../src/tasks/seal-protocol.ts';
-import type { Sealer } from '../../src/tasks/sealer.ts';
-import { writeOrder } from '../../src/tasks/write-order.ts';
 
 export class InPlaceSealer implements Sealer {
   readonly #engine: Engine;

@@ -1,6 +1,6 @@
 /** Invariants of tiles, objects, memory and the log that queries do not show. */
 import type { MemoryStore } from '../../src/memory/api.ts';
-import type { Log } from '../../src/substrate/log/api.ts';
+import type { Log } from '../../src/substrate/wal/api.ts';
 import { generationsOf, overlap, type Tile, WHOLE_PLANE } from '../../src/tiles/tile.ts';
 import { objectKeys, type World } from './world.ts';
 

@@ -6,7 +6,7 @@
 import { assert } from '../../src/base/assert.ts';
 import type { LogIndex } from '../../src/base/brand.ts';
 import type { Random } from '../../src/host/random.ts';
-import type { Log, LogEntry, Logs } from '../../src/substrate/log/api.ts';
+import type { Log, LogEntry, Logs } from '../../src/substrate/wal/api.ts';
 
 interface Store {
   readonly entries: Uint8Array[];

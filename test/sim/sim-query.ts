@@ -3,7 +3,7 @@
 import type { Random } from '../../src/host/random.ts';
 import { prepareStatement } from '../../src/query/execute/prepare/prepare-statement.ts';
 import { ThreadRun } from '../../src/query/execute/run/thread-run.ts';
-import { TileDictionaries } from '../../src/scan/read-part.ts';
+import { TileDictionaries } from '../../src/scan/fragment/read-fragment.ts';
 import { OWNER } from '../support/new-catalog.ts';
 import { type ReadonlyRow, rowOf, rowText, type SimRecord, timeText } from './sim-record.ts';
 import type { Ground, World } from './world.ts';
@@ -17,7 +17,7 @@ export interface OpenQuery {
 /** Opens a query, which sees the rows as they are at this moment. */
 export function openQuery(
   { queryEngine, clock }: Ground,
-  { catalog, memory, magnetic, residents }: World,
+  { catalog, memory, magnetic, objectCache }: World,
   query: { readonly sql: string; readonly kernels: boolean },
 ): OpenQuery {
   const { sql, kernels } = query;
@@ -27,7 +27,7 @@ export function openQuery(
     memory,
     magnetic,
     clock,
-    residents,
+    objectCache,
   });
   if (prepared.kind !== 'query') throw new Error(`${sql} is no query`);
   const names = prepared.columns.map(({ name }) => name);

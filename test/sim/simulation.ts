@@ -9,12 +9,13 @@
  * Queries are opened in one step and read some steps later. The seed decides everything but the
  * order in which the engine's threads finish.
  */
+
+import { writeRecords } from '../../src/api/timestream/operations/write-records.ts';
 import { assert } from '../../src/base/assert.ts';
 import type { Random } from '../../src/host/random.ts';
+import { CRASH_POINTS, tileSettings } from '../../src/maintenance/api.ts';
 import { spaceOf } from '../../src/memory/api.ts';
-import { CRASH_POINTS, tileSettings } from '../../src/tasks/api.ts';
 import { generationsOf, type Tile } from '../../src/tiles/api.ts';
-import { writeRecords } from '../../src/wire/operations/write-records.ts';
 import { CONTEXT } from '../support/new-ingest.ts';
 import { seededRandom } from '../support/seeded-random.ts';
 import { checkFreed, checkTrimmed, treeFaults, untidiness } from './invariants.ts';
@@ -259,8 +260,8 @@ class Simulation {
   // --- upkeep ---
 
   async #settle(): Promise<void> {
-    const { keeper, faults } = this.#world;
-    await keeper.settle();
+    const { scheduler, faults } = this.#world;
+    await scheduler.settle();
     if (faults.length > 0) this.#fail(`tile work failed: ${JSON.stringify(faults, errorText)}`);
     for (const model of this.#models.values()) model.passTime(this.#now);
     if (this.#later.length === 0) {
@@ -271,13 +272,13 @@ class Simulation {
 
   /** Does one piece of work at a time, as the keeper does. */
   async #anyWork(): Promise<void> {
-    const { keeper } = this.#world;
+    const { scheduler } = this.#world;
     const kind = this.#random.integer(6);
     if (kind === 0) {
       this.#world.beat();
       for (let turns = this.#random.integer(20); turns > 0; turns--) await turn();
     }
-    if (kind < 3) return await keeper.settle();
+    if (kind < 3) return await scheduler.settle();
     await this.#tileWork();
   }
 
@@ -409,7 +410,7 @@ class Simulation {
     const table = this.#anyTable();
     if (!this.#isWritten(table)) return;
     const { sql, apply } = this.#anyChange(table);
-    const work = this.#random.integer(2) === 0 ? this.#world.keeper.settle() : undefined;
+    const work = this.#random.integer(2) === 0 ? this.#world.scheduler.settle() : undefined;
     const rows = await changeBy(this.#ground, this.#world, sql);
     await work;
     const { sql: all, expected } = everything(table);
@@ -502,12 +503,12 @@ class Simulation {
     for (const model of this.#models.values()) model.passTime(this.#now);
     await this.#settle();
     await this.#compareAll();
-    const { memory, catalog, log, keeper } = this.#world;
+    const { memory, catalog, log, scheduler } = this.#world;
     const faults = [...checkFreed(memory), ...checkTrimmed(log)];
     // These hot rows have to go with their table, from the log as well.
     for (let writes = 0; writes < 4; writes++) await this.#write();
     for (const table of TABLES) await catalog.own.deleteTable({ database: 'sim', table });
-    await keeper.settle();
+    await scheduler.settle();
     faults.push(...(await untidiness(this.#world)), ...checkTrimmed(log));
     if (memory.usage().usedBytes > 0) faults.push(`${memory.usage().usedBytes} bytes are left`);
     if (faults.length > 0) this.#fail(faults.join('\n'));

@@ -14,7 +14,7 @@ import type { Disk } from '../../src/host/disk.ts';
 import { createRegistry } from '../../src/host/metrics.ts';
 import { nodeDisk } from '../../src/host/node-disk.ts';
 import { type Random, systemRandom } from '../../src/host/random.ts';
-import { newTemporaryFolder, removeFolder } from '../../src/host/scratch-folder.ts';
+import { newTemporaryDirectory, removeDirectory } from '../../src/host/scratch-directory.ts';
 import { Ingest } from '../../src/ingest/api.ts';
 import {
   MagneticStore,
@@ -22,6 +22,13 @@ import {
   objectReports,
   RejectedReports,
 } from '../../src/magnetic/api.ts';
+import {
+  type CrashPoint,
+  rowChanges,
+  TileScheduler,
+  type TileSettings,
+} from '../../src/maintenance/api.ts';
+import { TileWork } from '../../src/maintenance/tile-work.ts';
 import {
   createMemoryStore,
   followCatalog,
@@ -31,12 +38,10 @@ import {
 import type { ChangeRows } from '../../src/query/execute/api.ts';
 import { registerFunctions } from '../../src/query/functions/register-functions.ts';
 import { decodeObject } from '../../src/scan/decode-object.ts';
-import { ResidentObjects } from '../../src/scan/resident-objects.ts';
-import type { Log } from '../../src/substrate/log/api.ts';
+import { ObjectCache } from '../../src/scan/object-cache/object-cache.ts';
 import { guardOwnLog, openMetadata } from '../../src/substrate/metadata/api.ts';
 import { DirectoryObjects } from '../../src/substrate/objects/api.ts';
-import { type CrashPoint, rowChanges, TileKeeper, type TileSettings } from '../../src/tasks/api.ts';
-import { TileWork } from '../../src/tasks/tile-work.ts';
+import type { Log } from '../../src/substrate/wal/api.ts';
 import { START_MS } from '../support/new-catalog.ts';
 import { seededRandom } from '../support/seeded-random.ts';
 import { InPlaceSealer } from './in-place-sealer.ts';
@@ -50,7 +55,7 @@ const RESIDENT_BYTES_MAX = 200_000;
 /** Objects of a simulation need not survive the machine. */
 const unsyncedDisk: Disk = {
   ...nodeDisk,
-  syncFolder: async () => {},
+  syncDirectory: async () => {},
   async open(path, mode) {
     const file = await nodeDisk.open(path, mode);
     return {
@@ -78,8 +83,8 @@ export interface Ground {
 }
 
 export async function newGround(random: Random, settings: TileSettings): Promise<Ground> {
-  const folder = await newTemporaryFolder();
-  for (const name of ['objects', 'magnetic']) await nodeDisk.makeFolder(`${folder}/${name}`);
+  const folder = await newTemporaryDirectory();
+  for (const name of ['objects', 'magnetic']) await nodeDisk.makeDirectory(`${folder}/${name}`);
   const engineOptions = {
     memoryLimitBytes: 256 * MB,
     threads: 1,
@@ -101,7 +106,7 @@ export async function newGround(random: Random, settings: TileSettings): Promise
     async leave() {
       await queryEngine.close();
       await sealEngine.close();
-      await removeFolder(folder);
+      await removeDirectory(folder);
     },
   };
 }
@@ -110,10 +115,10 @@ export interface World {
   readonly catalog: Catalog;
   readonly memory: MemoryStore;
   readonly magnetic: MagneticStore;
-  readonly residents: ResidentObjects;
+  readonly objectCache: ObjectCache;
   readonly objects: MortalObjects;
   readonly ingest: Ingest;
-  readonly keeper: TileKeeper;
+  readonly scheduler: TileScheduler;
   readonly work: TileWork;
   readonly changeRows: ChangeRows;
   /** Does what is due when the keeper's timer rings. */
@@ -166,11 +171,13 @@ export async function openWorld(ground: Ground): Promise<World> {
   catalog.onChange((change) => {
     if (!('tiles' in change)) return;
     magnetic.retire(change.tiles.retired);
-    residents.forget([...change.tiles.retired].map((key) => magnetic.path(key)));
+    objectCache.forget([...change.tiles.retired].map((key) => magnetic.path(key)));
   });
   const memory = createMemoryStore({ memoryLimitBytes: 256 * MB });
-  const residents = new ResidentObjects({
-    ...{ memory, magnetic, bytesMax: RESIDENT_BYTES_MAX },
+  const objectCache = new ObjectCache({
+    memory,
+    magnetic,
+    bytesMax: RESIDENT_BYTES_MAX,
     decode: ({ resident }) => decodeObject(ground.queryEngine, resident),
     onFailed: (error) => faults.push(error),
   });
@@ -214,23 +221,29 @@ export async function openWorld(ground: Ground): Promise<World> {
     },
     sleep: async () => {},
   };
-  const keeper = new TileKeeper({ ...parts, clock, timers, logger });
-  keeper.start();
+  const scheduler = new TileScheduler({ ...parts, clock, timers, logger });
+  scheduler.start();
   return {
     catalog,
     memory,
     magnetic,
-    residents,
+    objectCache,
     objects,
     ingest,
-    keeper,
+    scheduler,
     beat: () => {
       for (const callback of beats) callback();
     },
     work: new TileWork({ clock, ...parts, metrics: undefined }),
     changeRows: rowChanges({
-      ...{ ...parts, clock, keeper, timers, keepsDeleted: true, isOwned: () => true },
-      ...{ olderMembers: () => [], told: async () => {} },
+      ...parts,
+      clock,
+      scheduler,
+      timers,
+      keepsDeleted: true,
+      isOwned: () => true,
+      olderMembers: () => [],
+      told: async () => {},
     }),
     log,
     faults,
@@ -241,7 +254,7 @@ export async function openWorld(ground: Ground): Promise<World> {
       return isDead;
     },
     async stop() {
-      await Promise.all([keeper.stop(), residents.stop()]);
+      await Promise.all([scheduler.stop(), objectCache.stop()]);
       await magnetic.settled();
       await log.close();
       await metadata.close();
@@ -249,7 +262,7 @@ export async function openWorld(ground: Ground): Promise<World> {
     },
     async kill() {
       if (!isDead) die();
-      await Promise.all([dying, residents.stop()]);
+      await Promise.all([dying, objectCache.stop()]);
     },
   };
 }

@@ -7,15 +7,15 @@ import { setTimeout } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import type { LogIndex } from '../../src/base/brand.ts';
 import { type BusError, NatsBus } from '../../src/substrate/bus/api.ts';
+import { openGuardedStream } from '../../src/substrate/metadata/api.ts';
+import { connectNats, NatsSilent } from '../../src/substrate/nats/api.ts';
 import {
   JetStreamLogs,
   type Log,
   type LogEntry,
   StaleWriter,
-} from '../../src/substrate/log/api.ts';
-import { StreamLane } from '../../src/substrate/log/jetstream-stream.ts';
-import { openGuardedStream } from '../../src/substrate/metadata/api.ts';
-import { connectNats, NatsSilent } from '../../src/substrate/nats/api.ts';
+} from '../../src/substrate/wal/api.ts';
+import { StreamLane } from '../../src/substrate/wal/jetstream-stream.ts';
 import { LogTraffic } from '../support/log-traffic.ts';
 import { type NatsServers, startNatsServers, ZONES, type Zone } from '../support/nats-servers.ts';
 

@@ -5,11 +5,11 @@
 import { DiscardPolicy, jetstreamManager, type StreamConfig } from '@nats-io/jetstream';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type Heartbeat, NatsBus } from '../../src/substrate/bus/api.ts';
-import { JetStreamLogs } from '../../src/substrate/log/api.ts';
 import { openGuardedStream } from '../../src/substrate/metadata/api.ts';
 import { connectNats, type NatsConnection } from '../../src/substrate/nats/api.ts';
 import { doubtsAbout } from '../../src/substrate/nats/doubts.ts';
 import { type ServersState, watchNatsServers } from '../../src/substrate/nats/watch-servers.ts';
+import { JetStreamLogs } from '../../src/substrate/wal/api.ts';
 import { describeBus } from '../support/bus-contract.ts';
 import { describeLog } from '../support/log-contract.ts';
 import { describeFollower } from '../support/log-follower-contract.ts';

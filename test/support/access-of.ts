@@ -1,7 +1,7 @@
 /** Who may use the protocols beside AWS's in a test: the owners of these keys, or everybody. */
 import { Callers } from '../../src/access/api.ts';
+import { Access } from '../../src/api/common/access.ts';
 import type { AccessKey } from '../../src/host/credentials.ts';
-import { Access } from '../../src/protocols/access.ts';
 import { ACCOUNT } from './new-catalog.ts';
 
 export function accessOf(

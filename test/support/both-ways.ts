@@ -5,7 +5,7 @@
 
 import { expect } from 'vitest';
 import { larger, smaller } from '../../src/base/arithmetic.ts';
-import { known } from '../../src/base/assert.ts';
+import { assertDefined } from '../../src/base/assert.ts';
 import type { GenerationId, LogIndex, Nanos, ShardId } from '../../src/base/brand.ts';
 import { SUMMARIES_KEPT_BYTES_MAX } from '../../src/base/limits/query.ts';
 import { type Engine, openEngine, readRows } from '../../src/engine/api.ts';
@@ -21,6 +21,7 @@ import {
   summariseObject,
   writeObject,
 } from '../../src/magnetic/api.ts';
+import { decodingSink } from '../../src/maintenance/sealed-image.ts';
 import type { SnapshotDescriptor, SnapshotRequest } from '../../src/memory/api.ts';
 import {
   prepareShared,
@@ -30,32 +31,31 @@ import { RowsElsewhere } from '../../src/query/execute/prepare/rows-elsewhere.ts
 import { ScannedTable } from '../../src/query/execute/prepare/scanned-table.ts';
 import { type Statement, withRead } from '../../src/query/execute/run/statement.ts';
 import { ThreadRun } from '../../src/query/execute/run/thread-run.ts';
-import { searchParts } from '../../src/query/execute/run/who-reads.ts';
+import { searchFragments } from '../../src/query/execute/run/who-reads.ts';
 import { registerFunctions } from '../../src/query/functions/register-functions.ts';
 import {
   decodableObject,
-  dividedPart,
-  type GroupsPart,
+  type Fragment,
+  type FragmentResult,
+  FragmentRunner,
+  fragmentRunnerMetrics,
+  type GroupsFragment,
   hotRelation,
   measuresOf,
+  ObjectCache,
   type Others,
+  Overlaps,
   openRows,
-  type Part,
-  type PartRows,
-  PartRunner,
-  partRunnerMetrics,
   type ReadingThread,
-  ResidentObjects,
-  Rivals,
-  type RowsPart,
-  readPart,
+  type RowsFragment,
+  readFragment,
+  remoteFragmentMetrics,
   type Source,
-  sentPartsMetrics,
+  splitFragment,
   TileDictionaries,
   TileScanSource,
 } from '../../src/scan/api.ts';
 import { decodeObject } from '../../src/scan/decode-object.ts';
-import { decodingSink } from '../../src/tasks/sealed-image.ts';
 import { thinned, tileObjectToJson } from '../../src/tiles/api.ts';
 import { withManyRows } from './in-process-workers.ts';
 import { OWNER, START_MS } from './new-catalog.ts';
@@ -85,7 +85,7 @@ export class BothWays {
   readonly #engine: Engine;
   readonly #summaries = new KeptSummaries(nodeDisk, SUMMARIES_KEPT_BYTES_MAX);
   readonly #magnetic: MagneticStore;
-  readonly #residents = new WeakMap<IngestWorld, ResidentObjects>();
+  readonly #objectCache = new WeakMap<IngestWorld, ObjectCache>();
 
   private constructor(engine: Engine, magnetic: MagneticStore) {
     this.#engine = engine;
@@ -98,7 +98,7 @@ export class BothWays {
       memoryLimitBytes: 256 * 1024 * 1024,
       threads: 2,
       tempDirectory: SPILL_FOLDER,
-      allowedDirectories: magnetic.engineFolders,
+      allowedDirectories: magnetic.engineDirs,
     });
     registerFunctions(engine);
     return new BothWays(engine, magnetic);
@@ -110,12 +110,14 @@ export class BothWays {
 
   /** From now on another generation of the only tile takes the writes. Returns the one before. */
   async roll({ catalog, table }: IngestWorld): Promise<GenerationId> {
-    const tile = known(catalog.state.tiles.within(table().id)[0], 'the tile');
+    const tile = assertDefined(catalog.state.tiles.within(table().id)[0], 'the tile');
     await catalog.changeTiles(({ next }) => ({
-      ...{ v: 1, kind: 'generation-opened', tile: tile.id },
+      v: 1,
+      kind: 'generation-opened',
+      tile: tile.id,
       generation: next.tile as number as GenerationId,
     }));
-    return known(tile.active, 'a generation');
+    return assertDefined(tile.active, 'a generation');
   }
 
   /** The rows that the only tile takes writes for become an object of it. */
@@ -131,12 +133,12 @@ export class BothWays {
     const tiles = await openRows(scan.sources, this.#thread(world), { turn: async () => {} });
     const source = new TileScanSource(scan, tiles);
     const relation = text.replace('tile_scan(1)', `tile_scan(${this.#engine.addScan(source)})`);
-    const path = this.#magnetic.newDraft();
+    const path = this.#magnetic.newStagingPath();
     const plan = { layout, relation, path, sortFirst: { kind: 'measure' } as const };
-    const contents = known(await writeObject(this.#engine, plan), 'rows');
+    const contents = assertDefined(await writeObject(this.#engine, plan), 'rows');
     snapshot.release();
     const decoded = { table: id, bytesMax: Number.POSITIVE_INFINITY };
-    const sink = known(decodingSink({ layout, decoded }, contents), 'a sink');
+    const sink = assertDefined(decodingSink({ layout, decoded }, contents), 'a sink');
     const summary = await summariseObject(this.#engine, { path, contents, layout, sink });
     const file = await this.#magnetic.put(id, path, summary);
     // Objects without a summary are decoded when they are asked for.
@@ -144,19 +146,22 @@ export class BothWays {
       await this.#residentsOf(world).take(this.#magnetic.path(file.key), sink.decoded());
     }
     const added = [tileObjectToJson({ ...contents, ...file })];
-    const { id: tile } = known(catalog.state.tiles.within(id)[0], 'the tile');
+    const { id: tile } = assertDefined(catalog.state.tiles.within(id)[0], 'the tile');
     const change = { v: 1, kind: 'tile-sealed', tile, removed: [], added } as const;
     await catalog.changeTiles(() => ({ ...change, generations: [generation] }));
   }
 
   /** Gives each object of the only tile a deletion list. The condition is about `d0` and `time`. */
   async thin({ catalog, table }: IngestWorld, condition: string): Promise<void> {
-    const { id: tile, objects } = known(catalog.state.tiles.within(table().id)[0], 'the tile');
+    const { id: tile, objects } = assertDefined(
+      catalog.state.tiles.within(table().id)[0],
+      'the tile',
+    );
     const columns = [{ kind: 'dimension', dimensionId: 0 }, { kind: 'time' }] as const;
     for (const object of objects) {
       const read = { objects: [this.#magnetic.readable(object)], columns };
       const relation = objectsRelation({ ...read, hasPositions: true });
-      const path = this.#magnetic.newDraft();
+      const path = this.#magnetic.newStagingPath();
       const select = `SELECT position FROM (${relation}) WHERE ${condition}`;
       const [[rows] = []] = await readRows(this.#engine, positionsStatement(select, { path }));
       const list = await this.#magnetic.put(table().id, path);
@@ -170,8 +175,8 @@ export class BothWays {
     const { memory } = world;
     const { kernels, isCold = false } = way;
     if (kernels && !isCold) await this.#decodeAll(world);
-    const { residents, ...around } = this.#parts(world);
-    const options = { ...around, ...(!isCold && { residents }) };
+    const { objectCache, ...around } = this.#parts(world);
+    const options = { ...around, ...(!isCold && { objectCache }) };
     const prepared = prepareStatement(kernels ? sql : `/*+ NO_FAST_PATHS */ ${sql}`, options);
     if (prepared.kind !== 'query') throw new Error(`${sql} is no query`);
     const { statement } = prepared;
@@ -211,20 +216,20 @@ export class BothWays {
 
   /** The answer while no object is decoded, with summaries where they may answer. */
   async summedAnswer(world: IngestWorld, sql: string): Promise<Answer> {
-    const residents = this.#newResidents(world);
+    const objectCache = this.#newResidents(world);
     const rivals = await this.#rivalsOf(world);
     const around = {
       ...this.#parts(world),
-      residents,
+      objectCache,
       rivals,
-      readsParts: true,
+      readsFragments: true,
     };
     const prepared = prepareStatement(sql, around);
     if (prepared.kind !== 'query') throw new Error(`${sql} is no query`);
     const thread = this.#thread(world);
     const signal = new AbortController().signal;
-    const runner = this.#runner(world, residents);
-    const all = new Map<number, readonly PartRows[]>();
+    const runner = this.#runner(world, objectCache);
+    const all = new Map<number, readonly FragmentResult[]>();
     for (const part of prepared.parts) {
       const read = await runner.run({ due: new Map(), parts: [part] }, signal);
       if (read.kind !== 'read') throw new Error(read.kind);
@@ -232,7 +237,7 @@ export class BothWays {
     }
     const answer = await answerOf(thread, withRead(prepared.statement, all));
     prepared.release();
-    await residents.stop();
+    await objectCache.stop();
     return answer;
   }
 
@@ -242,7 +247,7 @@ export class BothWays {
    */
   async broughtAnswer(world: IngestWorld, sql: string, meanwhile: () => Promise<unknown>) {
     const parts = this.#parts(world);
-    const runner = this.#runner(world, parts.residents);
+    const runner = this.#runner(world, parts.objectCache);
     const happenings = [meanwhile];
     const send: Others['readHere'] = async (request, signal) => {
       const answer = await runner.run(request, signal);
@@ -251,14 +256,22 @@ export class BothWays {
     };
     const due = new Map([[0 as ShardId, 0 as LogIndex]]);
     const others: Others = {
-      ...{ shards: 1, readers: [], pass: async () => due, readHere: send },
-      ...{ isHeld: () => false, holdersOf: () => ['holder'] },
+      shards: 1,
+      readers: [],
+      pass: async () => due,
+      readHere: send,
+      isHeld: () => false,
+      holdersOf: () => ['holder'],
       send: (_, request, signal) => send(request, signal),
     };
     const elsewhere = new RowsElsewhere({
-      ...{ ...world, others, due, timers: systemTimers, signal: new AbortController().signal },
+      ...world,
+      others,
+      due,
+      timers: systemTimers,
+      signal: new AbortController().signal,
       logger: { warn: (what: unknown) => expect.fail(JSON.stringify(what)) },
-      metrics: sentPartsMetrics(createRegistry()),
+      metrics: remoteFragmentMetrics(createRegistry()),
     });
     const prepared = await prepareShared(sql, parts, elsewhere);
     if (prepared.kind !== 'query') throw new Error(`${sql} is no query`);
@@ -267,13 +280,17 @@ export class BothWays {
     return answer;
   }
 
-  #runner(world: IngestWorld, residents: ResidentObjects): PartRunner {
+  #runner(world: IngestWorld, objectCache: ObjectCache): FragmentRunner {
     const { memory, catalog } = world;
     const thread = this.#thread(world);
-    return new PartRunner({
-      ...{ memory, magnetic: this.#magnetic, residents, threads: 2, timers: systemTimers },
-      read: (part, signal) => readPart(part, thread, { turn: async () => {}, signal }),
-      metrics: partRunnerMetrics(createRegistry()),
+    return new FragmentRunner({
+      memory,
+      magnetic: this.#magnetic,
+      objectCache,
+      threads: 2,
+      timers: systemTimers,
+      read: (part, signal) => readFragment(part, thread, { turn: async () => {}, signal }),
+      metrics: fragmentRunnerMetrics(createRegistry()),
       hot: { catalog, isHeld: () => true },
     });
   }
@@ -292,7 +309,7 @@ export class BothWays {
     await this.#decodeAll(world);
     const asked = {
       ...this.#parts(world),
-      ...(isSummed && { readsParts: true }),
+      ...(isSummed && { readsFragments: true }),
     };
     const prepared = prepareStatement(`EXPLAIN ${sql}`, asked);
     if (prepared.kind !== 'fixed') throw new Error('EXPLAIN runs nothing');
@@ -301,16 +318,16 @@ export class BothWays {
 
   /** What EXPLAIN says while no object is decoded. */
   async explainCold(world: IngestWorld, sql: string, isSummed = false): Promise<readonly string[]> {
-    const { residents: _, ...parts } = this.#parts(world);
-    const residents = this.#newResidents(world);
+    const { objectCache: _, ...parts } = this.#parts(world);
+    const objectCache = this.#newResidents(world);
     const rivals = await this.#rivalsOf(world);
     const asked = {
       ...parts,
       rivals,
-      ...(isSummed && { residents, readsParts: true }),
+      ...(isSummed && { objectCache, readsFragments: true }),
     };
     const prepared = prepareStatement(`EXPLAIN ${sql}`, asked);
-    await residents.stop();
+    await objectCache.stop();
     if (prepared.kind !== 'fixed') throw new Error('EXPLAIN runs nothing');
     return prepared.result.rows.map(([line]) => String(line));
   }
@@ -323,31 +340,33 @@ export class BothWays {
       memory,
       clock,
       magnetic: this.#magnetic,
-      residents: this.#residentsOf(world),
+      objectCache: this.#residentsOf(world),
     };
   }
 
-  async #rivalsOf({ catalog, memory }: IngestWorld): Promise<Rivals> {
-    const rivals = new Rivals({ catalog, memory, magnetic: this.#magnetic, disk: nodeDisk });
+  async #rivalsOf({ catalog, memory }: IngestWorld): Promise<Overlaps> {
+    const rivals = new Overlaps({ catalog, memory, magnetic: this.#magnetic, disk: nodeDisk });
     await rivals.settled();
     return rivals;
   }
 
-  #newResidents({ memory }: IngestWorld): ResidentObjects {
-    return new ResidentObjects({
-      ...{ memory, magnetic: this.#magnetic, bytesMax: 2 ** 26 },
+  #newResidents({ memory }: IngestWorld): ObjectCache {
+    return new ObjectCache({
+      memory,
+      magnetic: this.#magnetic,
+      bytesMax: 2 ** 26,
       decode: ({ resident }) => decodeObject(this.#engine, resident),
       onFailed: (error) => expect.fail(String(error)),
     });
   }
 
-  #residentsOf(world: IngestWorld): ResidentObjects {
-    let residents = this.#residents.get(world);
-    if (residents === undefined) {
-      residents = this.#newResidents(world);
-      this.#residents.set(world, residents);
+  #residentsOf(world: IngestWorld): ObjectCache {
+    let objectCache = this.#objectCache.get(world);
+    if (objectCache === undefined) {
+      objectCache = this.#newResidents(world);
+      this.#objectCache.set(world, objectCache);
     }
-    return residents;
+    return objectCache;
   }
 
   /** Kernels read what is in memory alone. */
@@ -427,7 +446,7 @@ function cutTiles(
   cuts: readonly number[],
   wanted: SnapshotRequest,
 ) {
-  const tile = known(catalog.state.tiles.within(table().id)[0], 'the tile');
+  const tile = assertDefined(catalog.state.tiles.within(table().id)[0], 'the tile');
   const times = cuts
     .toSorted((a, b) => a - b)
     .map((second) => (BigInt(START_MS - 4_000_000 + second * 1000) * 1_000_000n) as Nanos);
@@ -436,8 +455,12 @@ function cutTiles(
   );
   const edges = [wanted.fromTime, ...inside, wanted.untilTime];
   return edges.slice(1).map((untilTime, at) => {
-    const fromTime = known(edges[at], 'an edge');
-    return memory.snapshot(known(tile.active, 'a generation'), { ...wanted, fromTime, untilTime });
+    const fromTime = assertDefined(edges[at], 'an edge');
+    return memory.snapshot(assertDefined(tile.active, 'a generation'), {
+      ...wanted,
+      fromTime,
+      untilTime,
+    });
   });
 }
 
@@ -448,7 +471,7 @@ function tilesOf(snapshots: readonly { readonly descriptor: SnapshotDescriptor }
 /** The statement with its scans changed, but for one of rows as they are. */
 async function mapScans(
   statement: Statement,
-  map: <P extends Part>(part: P) => Promise<P>,
+  map: <P extends Fragment>(part: P) => Promise<P>,
 ): Promise<Statement> {
   switch (statement.kind) {
     case 'sql':
@@ -474,49 +497,53 @@ async function answerOf(thread: ReadingThread, statement: Statement): Promise<An
 }
 
 /** The scan with what is left of its tiles when threads have searched them for its rows. */
-async function searched(thread: ReadingThread, scan: RowsPart, threads: number): Promise<RowsPart> {
-  const parts = searchParts(scan, threads, 1);
+async function searched(
+  thread: ReadingThread,
+  scan: RowsFragment,
+  threads: number,
+): Promise<RowsFragment> {
+  const parts = searchFragments(scan, threads, 1);
   if (parts.length === 0) return scan;
   const around = { turn: async () => {}, signal: new AbortController().signal };
-  const read = await Promise.all(parts.map((part) => readPart(part, thread, around)));
+  const read = await Promise.all(parts.map((part) => readFragment(part, thread, around)));
   const tiles = read.flatMap((part) =>
-    known(part, 'rows').tiles.flatMap(({ found }) => (found ? { descriptor: found } : [])),
+    assertDefined(part, 'rows').tiles.flatMap(({ found }) => (found ? { descriptor: found } : [])),
   );
   return { ...scan, sources: tilesOf(tiles) };
 }
 
 /** The scan with the groups of its parts instead of its tiles. */
-async function dividedScan<P extends Part>(
+async function dividedScan<P extends Fragment>(
   thread: ReadingThread,
   scan: P,
   threads: number,
 ): Promise<P> {
   if (!('kernel' in scan)) return (await searched(thread, scan, threads)) as P;
-  const parts = dividedPart<Part>(scan, threads, 1);
+  const parts = splitFragment<Fragment>(scan, threads, 1);
   const signal = new AbortController().signal;
   const around = { turn: async () => {}, signal };
-  const read = await Promise.all(parts.map((part) => readPart(part, thread, around)));
-  const groups = read.flatMap((rows) => known(rows, 'groups').groups);
+  const read = await Promise.all(parts.map((part) => readFragment(part, thread, around)));
+  const groups = read.flatMap((rows) => assertDefined(rows, 'groups').groups);
   return { ...scan, sources: [], groups: [...(scan.groups ?? []), ...groups] };
 }
 
 /** The groups of each tile, as another thread or process makes them. */
 async function groupsOf(
   thread: ReadingThread,
-  part: GroupsPart,
+  part: GroupsFragment,
   tiles: readonly Source[],
 ): Promise<readonly Uint8Array[]> {
   const signal = new AbortController().signal;
   const around = { turn: async () => {}, signal };
   const read = await Promise.all(
-    tiles.map((tile) => readPart({ ...part, sources: [tile] }, thread, around)),
+    tiles.map((tile) => readFragment({ ...part, sources: [tile] }, thread, around)),
   );
-  return read.flatMap((rows) => known(rows, 'groups').groups);
+  return read.flatMap((rows) => assertDefined(rows, 'groups').groups);
 }
 
 function secondTile({ catalog }: IngestWorld) {
   const { id } = catalog.own.table({ database: 'iot', table: 'others' });
-  return known(catalog.state.tiles.within(id)[0]?.active, 'a generation');
+  return assertDefined(catalog.state.tiles.within(id)[0]?.active, 'a generation');
 }
 
 /** Groups differ in their keys, so those put rows in order. */

@@ -36,7 +36,9 @@ export async function newAuthority(name = 'authority of a test'): Promise<Author
         IP_ADDRESS.test(host) ? { type: 7 as const, ip: host } : { type: 2 as const, value: host },
       );
       const issued = await generate([{ name: 'commonName', value: hosts[0] ?? '' }], {
-        ...{ ...KIND, ...validity, ca },
+        ...KIND,
+        ...validity,
+        ca,
         extensions: [{ name: 'subjectAltName', altNames }],
       });
       return { cert: issued.cert, key: issued.private };

@@ -136,11 +136,26 @@ export async function startCommonParts(options: CommonPartsOptions = {}): Promis
   await writeFile(credentials, JSON.stringify({ keys: [key] }), { mode: 0o600 });
   await s3.newBucket(BUCKET);
   const argsOf = (name: string, zone: Zone) => [
-    ...['--nats', nats.addresses.join(','), '--zone', zone, '--bucket', BUCKET],
-    ...['--nats-monitors', nats.monitors.map((url) => new URL(url).host).join(',')],
-    ...['--s3-endpoint', s3.endpoint, '--s3-access-key', s3.credentials.accessKeyId],
-    ...['--s3-secret-key', s3.credentials.secretAccessKey, '--member', name],
-    ...['--credentials-file', credentials, '--query-workers', '1'],
+    '--nats',
+    nats.addresses.join(','),
+    '--zone',
+    zone,
+    '--bucket',
+    BUCKET,
+    '--nats-monitors',
+    nats.monitors.map((url) => new URL(url).host).join(','),
+    '--s3-endpoint',
+    s3.endpoint,
+    '--s3-access-key',
+    s3.credentials.accessKeyId,
+    '--s3-secret-key',
+    s3.credentials.secretAccessKey,
+    '--member',
+    name,
+    '--credentials-file',
+    credentials,
+    '--query-workers',
+    '1',
   ];
   return {
     nats,

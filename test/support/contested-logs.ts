@@ -14,7 +14,7 @@ import {
   type LogFollower,
   type SharedLog,
   StaleWriter,
-} from '../../src/substrate/log/api.ts';
+} from '../../src/substrate/wal/api.ts';
 import { nextTurn } from './memory-model.ts';
 
 export class ContestedLogs implements FollowedLogs {

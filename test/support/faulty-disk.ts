@@ -3,7 +3,7 @@
  *
  *                  write              datasync
  *   file:   bytes ───────► pending ────────────► durable bytes
- *                 create, rename,      syncFolder
+ *                 create, rename,      syncDirectory
  *   names:        link, remove ──► journal ──────► durable names
  *
  * powerCut() discards changes that are not durable in one of four ways: all of them, none, all
@@ -20,7 +20,7 @@ import {
   type DiskEntry,
   type DiskFile,
   type OpenMode,
-  parentFolder,
+  parentDirectory,
 } from '../../src/host/disk.ts';
 import type { Random } from '../../src/host/random.ts';
 
@@ -101,7 +101,7 @@ export class FaultyDisk implements Disk {
     return this.#perform('open', () => {
       if (mode === 'create' || mode === 'journal') {
         if (this.#names.has(path)) throw errno('EEXIST', path);
-        this.#requireFolder(parentFolder(path));
+        this.#requireFolder(parentDirectory(path));
         this.#rename([[path, new Content()]]);
       }
       const file = new FaultyFile(path, this.#content(path), this.#gate());
@@ -112,7 +112,7 @@ export class FaultyDisk implements Disk {
   rename(from: string, to: string): Promise<void> {
     return this.#perform('rename', () => {
       const content = this.#content(from);
-      this.#requireFolder(parentFolder(to));
+      this.#requireFolder(parentDirectory(to));
       this.#rename([
         [from, undefined],
         [to, content],
@@ -124,7 +124,7 @@ export class FaultyDisk implements Disk {
     return this.#perform('link', () => {
       const taken = this.#names.has(to);
       if (taken) throw errno('EEXIST', to);
-      this.#requireFolder(parentFolder(to));
+      this.#requireFolder(parentDirectory(to));
       this.#rename([[to, this.#content(from)]]);
     });
   }
@@ -136,12 +136,12 @@ export class FaultyDisk implements Disk {
     });
   }
 
-  async folderId(folder: string): Promise<string> {
+  async directoryId(folder: string): Promise<string> {
     return folder;
   }
 
-  async makeFolder(path: string): Promise<void> {
-    for (let at = path; at !== '/' && at !== '.'; at = parentFolder(at)) this.#folders.add(at);
+  async makeDirectory(path: string): Promise<void> {
+    for (let at = path; at !== '/' && at !== '.'; at = parentDirectory(at)) this.#folders.add(at);
   }
 
   list(folder: string): Promise<readonly DiskEntry[]> {
@@ -154,7 +154,7 @@ export class FaultyDisk implements Disk {
     });
   }
 
-  syncFolder(folder: string): Promise<void> {
+  syncDirectory(folder: string): Promise<void> {
     return this.#perform('syncFolder', () => {
       const last = this.#journal.findLastIndex((change) => change.folders.includes(folder));
       this.#makeDurable(last + 1);
@@ -166,7 +166,7 @@ export class FaultyDisk implements Disk {
       if (content === undefined) this.#names.delete(path);
       else this.#names.set(path, content);
     }
-    this.#journal.push({ folders: set.map(([path]) => parentFolder(path)), set });
+    this.#journal.push({ folders: set.map(([path]) => parentDirectory(path)), set });
   }
 
   #makeDurable(changes: number): void {
@@ -370,7 +370,7 @@ function* entriesOf(
   kind: DiskEntry['kind'],
 ): Generator<DiskEntry> {
   for (const path of paths) {
-    if (path === folder || parentFolder(path) !== folder) continue;
+    if (path === folder || parentDirectory(path) !== folder) continue;
     yield { name: path.slice(path.lastIndexOf('/') + 1), kind };
   }
 }

@@ -4,14 +4,14 @@ import type { Engine } from '../../src/engine/api.ts';
 import { nodeDisk } from '../../src/host/node-disk.ts';
 import { KeptSummaries } from '../../src/magnetic/api.ts';
 import type { LentMemory, MemoryStore, TileImage } from '../../src/memory/api.ts';
-import type { QueryRoom } from '../../src/query/execute/run/engine-room.ts';
 import type { EncodedPage, PageSource } from '../../src/query/execute/run/room-protocol.ts';
 import type { Statement, Work } from '../../src/query/execute/run/statement.ts';
 import { ThreadRun } from '../../src/query/execute/run/thread-run.ts';
+import type { QueryPool } from '../../src/query/execute/run/worker-pool.ts';
 import {
   type DecodableObject,
-  type Part,
-  type PartRows,
+  type Fragment,
+  type FragmentResult,
   type ReadingThread,
   RunFailure,
   TileDictionaries,
@@ -28,7 +28,7 @@ export interface InProcessOptions {
   readonly onKilled?: (close: () => void) => () => void;
 }
 
-export class InProcessWorkers implements QueryRoom {
+export class InProcessWorkers implements QueryPool {
   readonly workers: number;
   readonly summaryBytesMax = 0;
   readonly #thread: ReadingThread;
@@ -45,7 +45,7 @@ export class InProcessWorkers implements QueryRoom {
     return this.#start(statement, release);
   }
 
-  async read(part: Part, signal: AbortSignal): Promise<PartRows | undefined> {
+  async read(part: Fragment, signal: AbortSignal): Promise<FragmentResult | undefined> {
     signal.throwIfAborted();
     return (await this.#start(part, () => {}).page(WHOLE)).read;
   }

@@ -1,6 +1,7 @@
 /** What a batch holds, as plain values, for tests. */
+
+import type { Batch } from '../../src/api/common/batch.ts';
 import { typeName } from '../../src/ingest/value-type.ts';
-import type { Batch } from '../../src/protocols/batch.ts';
 
 export interface ReadRecord {
   readonly line: number;

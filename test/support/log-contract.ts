@@ -8,7 +8,7 @@ import {
   type Logs,
   LogTrimmed,
   StaleWriter,
-} from '../../src/substrate/log/api.ts';
+} from '../../src/substrate/wal/api.ts';
 
 /** `create` returns new logs. */
 export function describeLog(name: string, create: () => Promise<Logs>): void {

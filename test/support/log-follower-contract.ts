@@ -1,7 +1,7 @@
 /** Tests that every follower of a log has to pass. */
 import { describe, expect, it } from 'vitest';
 import type { LogIndex } from '../../src/base/brand.ts';
-import { type FollowedLogs, type LogFollower, LogTrimmed } from '../../src/substrate/log/api.ts';
+import { type FollowedLogs, type LogFollower, LogTrimmed } from '../../src/substrate/wal/api.ts';
 
 /** `create` returns new logs. */
 export function describeFollower(name: string, create: () => Promise<FollowedLogs>): void {

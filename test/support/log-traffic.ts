@@ -4,7 +4,7 @@
  */
 import { setTimeout } from 'node:timers/promises';
 import type { LogIndex } from '../../src/base/brand.ts';
-import type { Log, LogEntry } from '../../src/substrate/log/api.ts';
+import type { Log, LogEntry } from '../../src/substrate/wal/api.ts';
 
 const PERIOD_MS = 10;
 const ENTRY_BYTES = 8192;

@@ -15,7 +15,7 @@ import {
   TileReader,
   WriteBatch,
 } from '../../src/memory/api.ts';
-import type { Log, LogEntry } from '../../src/substrate/log/api.ts';
+import type { Log, LogEntry } from '../../src/substrate/wal/api.ts';
 
 export const TILE = 7 as GenerationId;
 export const TABLE = 3 as TableId;

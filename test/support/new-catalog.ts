@@ -8,7 +8,6 @@ import {
   createCatalog,
 } from '../../src/catalog/api.ts';
 import { ManualClock } from '../../src/host/clock.ts';
-import { InMemoryLogs } from '../../src/substrate/log/api.ts';
 import {
   type GuardedLog,
   guardOwnLog,
@@ -16,6 +15,7 @@ import {
   openMetadata,
 } from '../../src/substrate/metadata/api.ts';
 import { InMemoryObjects, type Objects } from '../../src/substrate/objects/api.ts';
+import { InMemoryLogs } from '../../src/substrate/wal/api.ts';
 import { FaultyDisk } from './faulty-disk.ts';
 
 export interface CatalogWorld {

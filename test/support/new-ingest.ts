@@ -1,5 +1,7 @@
 /** The write path for tests: catalog, memory store and ingest over logs in memory. */
 
+import type { RequestContext } from '../../src/api/timestream/operation.ts';
+import { writeRecords } from '../../src/api/timestream/operations/write-records.ts';
 import type { Nanos, ShardId } from '../../src/base/brand.ts';
 import { ServiceError } from '../../src/base/errors.ts';
 import type { TableEntry, UpdateTable } from '../../src/catalog/api.ts';
@@ -12,10 +14,8 @@ import {
   TileCursor,
   TileReader,
 } from '../../src/memory/api.ts';
-import { InMemoryLogs, type Log } from '../../src/substrate/log/api.ts';
+import { InMemoryLogs, type Log } from '../../src/substrate/wal/api.ts';
 import { generationsOf } from '../../src/tiles/api.ts';
-import type { RequestContext } from '../../src/wire/operation.ts';
-import { writeRecords } from '../../src/wire/operations/write-records.ts';
 import { ACCOUNT, type CatalogWorld, newCatalog, OWNER } from './new-catalog.ts';
 
 export type CellText = number | bigint | string | boolean;
@@ -60,7 +60,9 @@ export async function newIngest(
     ...(partitionKey !== undefined && { partitionKey }),
   });
   const ingest = new Ingest({
-    ...{ catalog, memory, clock },
+    catalog,
+    memory,
+    clock,
     ...(losses !== undefined && { losses }),
     ...(options.disk !== undefined && { disk: options.disk }),
   });

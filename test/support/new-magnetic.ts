@@ -3,12 +3,12 @@ import { rmSync } from 'node:fs';
 import { createRegistry } from '../../src/host/metrics.ts';
 import { nodeDisk } from '../../src/host/node-disk.ts';
 import { systemRandom } from '../../src/host/random.ts';
-import { newTemporaryFolder } from '../../src/host/scratch-folder.ts';
+import { newTemporaryDirectory } from '../../src/host/scratch-directory.ts';
 import { MagneticStore, magneticMetrics } from '../../src/magnetic/api.ts';
 import { InMemoryObjects } from '../../src/substrate/objects/api.ts';
 
 export async function newMagnetic(): Promise<MagneticStore> {
-  const folder = await newTemporaryFolder();
+  const folder = await newTemporaryDirectory();
   process.once('exit', () => rmSync(folder, { recursive: true, force: true }));
   return MagneticStore.open({
     objects: new InMemoryObjects(nodeDisk),

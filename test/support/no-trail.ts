@@ -1,4 +1,4 @@
 /** For tests that do not look at what the log says of changes. */
-import { Trail } from '../../src/access/api.ts';
+import { AuditLog } from '../../src/access/api.ts';
 
-export const NO_TRAIL = new Trail({ clock: { elapsedMs: () => 0 }, logger: { info() {} } });
+export const NO_TRAIL = new AuditLog({ clock: { elapsedMs: () => 0 }, logger: { info() {} } });

@@ -44,9 +44,12 @@ export function readTable(
   const profile = new TableProfile(hints.time?.zone === undefined ? [] : [hints.time.zone]);
   for (const row of rows) profile.add(reader.columns, row);
   const guess = guessMapping({
-    ...{ columns: profile.columns, rows: profile.kept, table: [] },
+    columns: profile.columns,
+    rows: profile.kept,
+    table: [],
     separator: layout?.separator ?? ',',
-    ...{ measureName: 'readings', hints: { ...NO_HINTS, ...hints } },
+    measureName: 'readings',
+    hints: { ...NO_HINTS, ...hints },
   });
   const builder = 'mapping' in guess && new RecordBuilder(guess.mapping, reader.columns);
   const built = builder ? rows.map(({ cells, fault }) => fault ?? builder.build(cells)) : [];

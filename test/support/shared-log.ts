@@ -1,7 +1,7 @@
 /** A guarded log in memory to which several writers append, like the processes of a cluster. */
 import type { LogIndex } from '../../src/base/brand.ts';
-import { type LogEntry, LogTrimmed } from '../../src/substrate/log/api.ts';
 import type { GuardedLog } from '../../src/substrate/metadata/api.ts';
+import { type LogEntry, LogTrimmed } from '../../src/substrate/wal/api.ts';
 
 const turn = () => new Promise<void>((resolve) => setImmediate(resolve));
 

@@ -4,7 +4,6 @@
  */
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import type { LogIndex } from '../../src/base/brand.ts';
-import { LogTrimmed } from '../../src/substrate/log/api.ts';
 import {
   type GuardedLog,
   type Metadata,
@@ -12,6 +11,7 @@ import {
   UnknownRecord,
 } from '../../src/substrate/metadata/api.ts';
 import { InMemoryObjects } from '../../src/substrate/objects/api.ts';
+import { LogTrimmed } from '../../src/substrate/wal/api.ts';
 import { add, model, type Rec, type State } from './counters.ts';
 import { FaultyDisk } from './faulty-disk.ts';
 

@@ -17,7 +17,8 @@ declare module 'vitest' {
 export async function setup(project: TestProject): Promise<() => Promise<void>> {
   const { testFiles } = await project.globTestFiles();
   const keys = testFiles.map((path, at) => ({
-    ...{ accessKeyId: basename(path), secretAccessKey: basename(path) },
+    accessKeyId: basename(path),
+    secretAccessKey: basename(path),
     accountId: String(at + 1).padStart(12, '0'),
   }));
   const dataDir = await makeDataDir();

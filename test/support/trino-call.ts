@@ -27,8 +27,10 @@ export function trinoHeaders(
 ): Record<string, string> {
   const basic = Buffer.from(`${accessKeyId}:${secretAccessKey}`).toString('base64');
   return {
-    ...{ authorization: `Basic ${basic}`, 'x-trino-user': accessKeyId },
-    ...{ 'x-trino-client-capabilities': 'PARAMETRIC_DATETIME', ...more },
+    authorization: `Basic ${basic}`,
+    'x-trino-user': accessKeyId,
+    'x-trino-client-capabilities': 'PARAMETRIC_DATETIME',
+    ...more,
   };
 }
 

@@ -18,7 +18,11 @@ const TYPES: readonly (readonly [file: string, after: string, noticedBy: readonl
     'interface ScanKernel<C = KernelColumn> {',
     ['known-groups', 'summed-groups', 'divide-part', 'statement-forms'],
   ],
-  ['scan/part.ts', 'interface RowsPart extends PartOfScan {', ['nearest-rows', 'who-reads']],
+  [
+    'scan/fragment/fragment.ts',
+    'interface RowsPart extends PartOfScan {',
+    ['nearest-rows', 'who-reads'],
+  ],
   ['memory/contract.ts', 'interface SnapshotRequest {', ['known-groups', 'summed-groups']],
   ['query/plan/scan-plan.ts', 'interface ScanPlan {', ['scanned-table', 'statement-forms']],
   ['query/plan/plan-query.ts', 'interface QueryPlan {', ['statement-forms']],

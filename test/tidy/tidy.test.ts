@@ -5,7 +5,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { OPERATIONS } from '../../src/wire/operations/table.ts';
+import { OPERATIONS } from '../../src/api/timestream/operations/table.ts';
 
 const ROOT = join(import.meta.dirname, '..', '..');
 const LINE_LENGTH_MAX = 100;

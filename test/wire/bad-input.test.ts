@@ -6,7 +6,7 @@ import { connect } from 'node:net';
 import { gzipSync } from 'node:zlib';
 import { CreateDatabaseCommand, CreateTableCommand } from '@aws-sdk/client-timestream-write';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { REQUEST_BODY_BYTES_MAX } from '../../src/base/limits/doors.ts';
+import { REQUEST_BODY_BYTES_MAX } from '../../src/base/limits/requests.ts';
 import { rowsOf } from '../support/rows.ts';
 import { signedHeaders } from '../support/sign.ts';
 import { startTessera, type Tessera } from '../support/tessera.ts';

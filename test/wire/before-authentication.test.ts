@@ -8,7 +8,7 @@ import {
   INFLUXQL_BODY_BYTES_MAX,
   REQUEST_BODY_BYTES_MAX,
   UNAUTHENTICATED_BODY_BYTES_MAX,
-} from '../../src/base/limits/doors.ts';
+} from '../../src/base/limits/requests.ts';
 import { awsSigner } from '../support/aws-signer.ts';
 import { type RawRequest, rawRequest } from '../support/raw-request.ts';
 import { signedHeaders } from '../support/sign.ts';

@@ -9,7 +9,7 @@ import {
   type TimestreamWriteClient,
 } from '@aws-sdk/client-timestream-write';
 import { afterAll, afterEach, beforeAll, describe, expect, test, vi } from 'vitest';
-import { known } from '../../src/base/assert.ts';
+import { assertDefined } from '../../src/base/assert.ts';
 import { QUERIES_WAITING_MAX } from '../../src/base/limits/query.ts';
 import { type Account, accountsOf, changeCells, pidsOf } from '../support/cells.ts';
 import { discoveringClient, expireAddresses } from '../support/discovering-client.ts';
@@ -29,8 +29,8 @@ let second: Account;
 beforeAll(async () => {
   cells = await startTessera({ args: ['--cells', '2'] });
   const [one, two] = accountsOf(cells);
-  first = known(one, 'the first account');
-  second = known(two, 'the second account');
+  first = assertDefined(one, 'the first account');
+  second = assertDefined(two, 'the second account');
 });
 
 afterAll(async () => {
@@ -209,7 +209,7 @@ describe('a cell', () => {
   });
 
   test('serves on while another one stands still', async () => {
-    const pid = known(pidsOf(cells, first.cell).at(-1), 'the process of the first cell');
+    const pid = assertDefined(pidsOf(cells, first.cell).at(-1), 'the process of the first cell');
     process.kill(pid, 'SIGSTOP');
     try {
       expect(await answers(second)).toEqual(allServed);
@@ -222,7 +222,7 @@ describe('a cell', () => {
   test('serves on while another one is killed, which is started again with all it had', async () => {
     const [pid] = pidsOf(cells, first.cell);
     const neighbours = pidsOf(cells, second.cell);
-    process.kill(known(pid, 'the process of the first cell'), 'SIGKILL');
+    process.kill(assertDefined(pid, 'the process of the first cell'), 'SIGKILL');
     await expect(call(first, first.url, 'ListDatabases')).rejects.toThrow();
     expect(await answers(second)).toEqual(allServed);
     await vi.waitFor(() => expect(pidsOf(cells, first.cell)).toHaveLength(2), WAIT);
@@ -236,6 +236,6 @@ test('several cells stop in order, and leave nothing running', async () => {
   const pids = [first, second].map(({ cell }) => pidsOf(cells, cell).at(-1));
   expect(await cells.stop()).toBe(0);
   for (const pid of pids) {
-    expect(() => process.kill(known(pid, 'a process'), 0)).toThrow('ESRCH');
+    expect(() => process.kill(assertDefined(pid, 'a process'), 0)).toThrow('ESRCH');
   }
 });

@@ -4,7 +4,7 @@
  */
 import { connect } from 'node:net';
 import { expect, test } from 'vitest';
-import { known } from '../../src/base/assert.ts';
+import { assertDefined } from '../../src/base/assert.ts';
 import { sharedTessera } from '../support/shared-tessera.ts';
 import { signedHeaders } from '../support/sign.ts';
 
@@ -84,7 +84,7 @@ function slowReader(token: string, times: number) {
 
 test('a client that reads slowly gets its page whole, while others fetch all that follow', async () => {
   const first = await pageOf();
-  const secondToken = known(first.NextToken, 'a token');
+  const secondToken = assertDefined(first.NextToken, 'a token');
   const second = await pageOf(secondToken);
   // The answers are larger than the buffers that the system has for one connection.
   const slow = slowReader(secondToken, 16);

@@ -17,14 +17,18 @@ beforeAll(async () => {
   await server.write.send(new CreateDatabaseCommand({ DatabaseName }));
   await server.write.send(
     new CreateTableCommand({
-      ...{ DatabaseName, TableName: 'rows', MagneticStoreWriteProperties: late },
+      DatabaseName,
+      TableName: 'rows',
+      MagneticStoreWriteProperties: late,
     }),
   );
 });
 
 const record = (at: number, value: string, ms = NOW_MS) => ({
-  ...{ Dimensions: [{ Name: 'host', Value: 'a' }], MeasureName: 'cpu' },
-  ...{ MeasureValue: value, Time: String(ms - at) },
+  Dimensions: [{ Name: 'host', Value: 'a' }],
+  MeasureName: 'cpu',
+  MeasureValue: value,
+  Time: String(ms - at),
 });
 
 const request = (Records: readonly object[]) =>
@@ -34,10 +38,12 @@ const request = (Records: readonly object[]) =>
 function part(rows: readonly string[], changed: object = {}): string {
   const text = rows.map((row) => `${row}\n`).join('');
   const head = {
-    ...{ TargetDatabaseName: DatabaseName, TargetTableName: 'rows' },
+    TargetDatabaseName: DatabaseName,
+    TargetTableName: 'rows',
     Columns: ['time', 'host', 'load'],
     DataModel: {
-      ...{ TimeColumn: 'time', DimensionMappings: [{ SourceColumn: 'host' }] },
+      TimeColumn: 'time',
+      DimensionMappings: [{ SourceColumn: 'host' }],
       MixedMeasureMappings: [
         { SourceColumn: 'load', TargetMeasureName: 'cpu', MeasureValueType: 'DOUBLE' },
       ],
@@ -53,7 +59,9 @@ async function post(operation: string, body: string, headers: Record<string, str
   const bytes = Buffer.from(body);
   const signed = signedHeaders(server, target, bytes);
   const response = await fetch(server.url, {
-    ...{ method: 'POST', headers: { ...signed, ...headers }, body: bytes },
+    method: 'POST',
+    headers: { ...signed, ...headers },
+    body: bytes,
   });
   return { headers: response.headers, answer: (await response.json()) as object };
 }

@@ -13,7 +13,12 @@ function unsigned(headers: Record<string, string> = {}) {
   const { hostname, host } = new URL(server.url);
   const target = 'Timestream_20181101.Query';
   return {
-    ...{ method: 'POST', protocol: 'http:', hostname, path: '/', query: {}, body: BODY },
+    method: 'POST',
+    protocol: 'http:',
+    hostname,
+    path: '/',
+    query: {},
+    body: BODY,
     headers: { host, 'x-amz-target': target, ...headers },
   };
 }

@@ -24,7 +24,11 @@ export interface Asked {
 const OF_USER = ['aws:username', 'aws:userid', 'aws:principalarn', 'aws:principalaccount'];
 /** Keys whose values a request brings along. */
 const OF_REQUEST = [
-  ...['aws:currenttime', 'aws:epochtime', 'aws:securetransport', 'aws:sourceip', 'aws:tagkeys'],
+  'aws:currenttime',
+  'aws:epochtime',
+  'aws:securetransport',
+  'aws:sourceip',
+  'aws:tagkeys',
   's3:prefix',
 ];
 const KEYS: ReadonlySet<string> = new Set([...OF_USER, ...OF_REQUEST]);

@@ -4,10 +4,21 @@
  * of AWS remembers, and topics are not there.
  */
 const READING = [
-  ...['CancelQuery', 'DescribeAccountSettings', 'DescribeBatchLoadTask', 'DescribeDatabase'],
-  ...['DescribeEndpoints', 'DescribeScheduledQuery', 'DescribeTable', 'ListBatchLoadTasks'],
-  ...['ListDatabases', 'ListMeasures', 'ListScheduledQueries', 'ListTables'],
-  ...['ListTagsForResource', 'Select', 'SelectValues'],
+  'CancelQuery',
+  'DescribeAccountSettings',
+  'DescribeBatchLoadTask',
+  'DescribeDatabase',
+  'DescribeEndpoints',
+  'DescribeScheduledQuery',
+  'DescribeTable',
+  'ListBatchLoadTasks',
+  'ListDatabases',
+  'ListMeasures',
+  'ListScheduledQueries',
+  'ListTables',
+  'ListTagsForResource',
+  'Select',
+  'SelectValues',
 ].map((name) => `timestream:${name}`);
 
 const ACTIONS: Readonly<Record<string, readonly string[]>> = {

@@ -82,7 +82,9 @@ test('what is remembered of one request is right for the next', () => {
   });
   const states = { red: {}, blue: {} };
   const request = fc.record({
-    ...{ action, resource, team: fc.constantFrom('red', 'blue') },
+    action,
+    resource,
+    team: fc.constantFrom('red', 'blue'),
     isSecure: fc.boolean(),
   });
   fc.assert(

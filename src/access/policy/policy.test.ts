@@ -163,8 +163,11 @@ test('what only a request tells is asked for each request', () => {
   const permissions = new Permissions([readPolicy(text)]);
   const ask = (given: Readonly<Record<string, readonly string[]>>, name = 'Select'): Verdict =>
     permissions.judge({
-      ...{ accountId: '123456789012', action: `timestream:${name}`, state: {} },
-      ...{ resource: 'database/plant/table/motors', facts: (key) => given[key] },
+      accountId: '123456789012',
+      action: `timestream:${name}`,
+      state: {},
+      resource: 'database/plant/table/motors',
+      facts: (key) => given[key],
     });
   const secure = { 'aws:securetransport': ['true'] };
   for (let round = 0; round < 2; round++) {

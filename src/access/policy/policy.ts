@@ -32,7 +32,13 @@ export interface Policy {
 const VERSIONS = ['2012-10-17', '2008-10-17'];
 const OF_POLICY = ['Version', 'Id', 'Statement'];
 const OF_STATEMENT = [
-  ...['Sid', 'Effect', 'Action', 'NotAction', 'Resource', 'NotResource', 'Condition'],
+  'Sid',
+  'Effect',
+  'Action',
+  'NotAction',
+  'Resource',
+  'NotResource',
+  'Condition',
 ];
 const ACTION = /^(?:\*|\*:\*|[a-z0-9-]+:[a-z0-9*?]+)$/i;
 const SID = /^[a-zA-Z0-9 ]*$/;

@@ -71,13 +71,13 @@ export const CLOCK_LOOK_MS = 1000;
  * Requests of one query that another process has at once: enough to keep two threads at work while
  * answers are on their way, and other queries get their turn.
  */
-export const PARTS_PER_PROCESS_MAX = 4;
+export const FRAGMENTS_PER_PROCESS_MAX = 4;
 /**
  * Bytes of hot rows, with all their columns, that one process sends to a statement in another. Both
  * processes hold them in memory until the statement ends. Groupings do not need them
  * (query/execute/division.ts).
  */
-export const ROWS_BROUGHT_BYTES_MAX = 512 * 1024 * 1024;
+export const REMOTE_ROWS_BYTES_MAX = 512 * 1024 * 1024;
 /**
  * If another process wants to group fewer cells than this, it gets the rows themselves, which are
  * about 200 KB. It then has all that a small statement needs in its own main thread.

@@ -71,7 +71,7 @@ export const QUERY_CANCEL_MS_MAX = 10_000;
 /** Time that a worker has for any answer at all, once it seems to hang. */
 export const WORKER_SILENCE_MS_MAX = 10_000;
 /** Time for which a stopping server waits for its workers, after it has cancelled their queries. */
-export const ROOM_STOP_MS_MAX = 15_000;
+export const WORKER_POOL_STOP_MS_MAX = 15_000;
 /** Replaced workers that are still computing. Each holds memory and perhaps a core. */
 export const WORKERS_RETIRED_MAX = 4;
 /** Levels of nested expressions and sub-queries. @public */
@@ -208,7 +208,7 @@ export const DECODED_CELLS_MAX = 20_000_000;
  */
 export const SQL_VALUES_MAX = 20_000_000;
 /** Number of statements that must have read an object before it is decoded and kept in memory. */
-export const RESIDENT_USES_MIN = 2;
+export const OBJECT_CACHE_USES_MIN = 2;
 /**
  * Bytes of rows that are copied into the memory store before the thread handles its messages: one
  * or two milliseconds, as the copy is the first use of its memory.
@@ -223,7 +223,7 @@ export const SERIES_TIMES_BYTES_MAX = 32 * 1024 * 1024;
  * Series of a generation that are looked up in the objects of its tile, in the main thread for each
  * statement: this takes 0.1 ms for each object.
  */
-export const RIVAL_SERIES_MAX = 2000;
+export const OVERLAP_SERIES_MAX = 2000;
 /** Objects whose uses are counted. The least recently used ones are forgotten. */
 export const OBJECTS_COUNTED_MAX = 10_000;
 
@@ -270,13 +270,13 @@ export const LARGE_SQL_ROWS_MIN = 300_000;
  * Cells from which a second thread reads a share: about three milliseconds. Asking a thread and
  * merging its groups takes half a millisecond.
  */
-export const PART_CELLS_MIN = 1_500_000;
+export const FRAGMENT_CELLS_MIN = 1_500_000;
 /**
  * Cells of one share at most. Threads change between statements after each share, so this is how
  * long the statements wait for each other: about 40 ms. Smaller shares take longer together, as
  * each has groups of its own.
  */
-export const PART_CELLS_MAX = 16_000_000;
+export const FRAGMENT_CELLS_MAX = 16_000_000;
 /**
  * Rows that a thread finds for a statement before it leaves the rest of its share to the thread
  * that returns them: ten pages.
@@ -297,7 +297,7 @@ export const KERNEL_STATES_MAX = 4 * 1024 * 1024;
  * Parts of the expressions that a kernel computes, each of which takes up to 20 KB. Longer ones are
  * left to DuckDB.
  */
-export const KERNEL_PARTS_MAX = 200;
+export const KERNEL_FRAGMENTS_MAX = 200;
 
 /**
  * Series, counted in each tile, of which the main thread looks at the times to see that no two of a

@@ -57,7 +57,7 @@ export const OBJECT_CHECKS_AT_ONCE_MAX = 4;
 /**
  * Interval at which an object is checked for damage: disks decay in months, not in days.
  */
-export const OBJECT_CHECKED_ANEW_MS = 7 * 24 * 3_600_000;
+export const OBJECT_RECHECK_MS = 7 * 24 * 3_600_000;
 /** Objects that are deleted at once. A dropped table can have thousands. */
 export const OBJECT_DELETIONS_AT_ONCE_MAX = 16;
 /**

@@ -145,15 +145,15 @@ export const NATS_PAYLOAD_BYTES_MIN = 8 * 1024 * 1024;
 // --- room of NATS servers ---
 
 /** Interval at which members look how full the NATS servers and their streams are. */
-export const NATS_ROOM_LOOK_MS = 10_000;
-/** The interval of these looks when a server or stream has used NATS_ROOM_NEAR_SHARE of its limit. */
-export const NATS_ROOM_NEAR_LOOK_MS = 1000;
-export const NATS_ROOM_NEAR_SHARE = 0.5;
+export const NATS_CAPACITY_POLL_MS = 10_000;
+/** The interval of these looks when a server or stream has used NATS_NEARLY_FULL_SHARE of its limit. */
+export const NATS_NEARLY_FULL_POLL_MS = 1000;
+export const NATS_NEARLY_FULL_SHARE = 0.5;
 /**
  * Part of their limit from which on writes are refused when two NATS servers, or a stream with a
  * limit of its own, have reached it. The rest is for metadata, with which rows leave the store.
  * @public
  */
-export const NATS_ROOM_SHARE_MAX = 0.95;
+export const NATS_USED_SHARE_MAX = 0.95;
 /** Pause before a metadata record whose outcome is unknown is sent again after a further failure. */
 export const METADATA_RESEND_MS = 1000;

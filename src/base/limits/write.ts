@@ -102,7 +102,7 @@ export const WRITE_THREAD_BODY_BYTES_MAX = 1024 * 1024;
  */
 export const WRITE_THREAD_WAITING_MAX = 12;
 /** Requests of one thread that are being decoded or written, at about 200 KB each. */
-export const WRITE_THREAD_PLACES_MAX = 64;
+export const WRITE_THREAD_SLOTS_MAX = 64;
 
 // --- writes under way ---
 

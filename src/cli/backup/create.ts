@@ -12,7 +12,7 @@ import {
   storeSnapshot,
 } from '../../backup/api.ts';
 import type { LogIndex } from '../../base/brand.ts';
-import { type BackupPlace, checkPlace } from '../../host/config/backup-config.ts';
+import { type BackupLocation, checkLocation } from '../../host/config/backup-config.ts';
 import { environmentName } from '../../host/config/options.ts';
 import { createLogger, type Logger } from '../../host/logger.ts';
 import { nodeDisk } from '../../host/node-disk.ts';
@@ -20,24 +20,24 @@ import { asideKeyOf } from '../../magnetic/api.ts';
 import { readCredentialsFile } from '../../server/backup.ts';
 import { openCopiedCluster } from '../../server/copied-cluster.ts';
 import {
-  bucketFolderOf,
-  logFolderOf,
+  bucketDirOf,
+  logDirOf,
   METADATA_LOG,
-  objectFolderOf,
+  objectDirOf,
   SHARD_LOG,
-} from '../../server/data-folder.ts';
+} from '../../server/data-directory.ts';
 import { isoTime, MACHINE } from '../../server/open-backup.ts';
-import { glanceAtLog, LogTrimmed, readStoredLog } from '../../substrate/log/api.ts';
-import { FolderObjects } from '../../substrate/objects/api.ts';
+import { ReadOnlyDirectoryObjects } from '../../substrate/objects/api.ts';
+import { LogTrimmed, readLogBounds, readStoredLog } from '../../substrate/wal/api.ts';
 import { checkedConfig } from '../checked-config.ts';
-import { defaultFolder } from '../endpoint-flags.ts';
+import { defaultDirectory } from '../endpoint-flags.ts';
 import { CommandError, EXIT } from '../exit.ts';
 import type { CreateBackupFlags } from '../flags.ts';
-import { StoredFolder } from '../inspect/stored-folder.ts';
+import { StoredDirectory } from '../inspect/stored-directory.ts';
 import { countText, sizeText } from '../inspect/text.ts';
 import { flagsByName } from '../setting-flags.ts';
 import { writeOut } from '../write-out.ts';
-import { placeOf, withExplanation, withTemporaryDirectory, writeTarget } from './open.ts';
+import { locationOf, withExplanation, withTemporaryDirectory, writeTarget } from './open.ts';
 
 /** A running server may change its metadata, or truncate its logs, while they are read. */
 const ATTEMPTS_MAX = 20;
@@ -65,7 +65,7 @@ export async function createBackup(target: string, flags: CreateBackupFlags): Pr
     bytes += copied;
   };
   const create = async (scratch: string): Promise<void> => {
-    const place = placeOf(target, flags);
+    const place = locationOf(target, flags);
     const source = isOfCluster(flags)
       ? await clusterSource(flags, { scratch, onCopied })
       : await directorySource(flags, { place, onCopied });
@@ -82,7 +82,7 @@ export async function createBackup(target: string, flags: CreateBackupFlags): Pr
 
 function copy(
   { capture, copies, identity, bucketDirectory: directory }: Source,
-  { place, onCopied }: Copied & { readonly place: BackupPlace },
+  { place, onCopied }: Copied & { readonly place: BackupLocation },
 ): Promise<SourceState & { readonly timeline: string }> {
   return writeTarget(place, async (target, stagingDir) => {
     const writer = { identity, hasData: true };
@@ -135,16 +135,16 @@ async function clusterSource(
 }
 
 async function directorySource(
-  { data = defaultFolder() }: CreateBackupFlags,
-  { place, onCopied }: Copied & { readonly place: BackupPlace },
+  { data = defaultDirectory() }: CreateBackupFlags,
+  { place, onCopied }: Copied & { readonly place: BackupLocation },
 ): Promise<Source> {
-  const folder = await StoredFolder.open(data);
-  checkPlace(place, folder.dataDir);
+  const folder = await StoredDirectory.open(data);
+  checkLocation(place, folder.dataDir);
   return {
     name: folder.dataDir,
     copies: copiesOf(folder, onCopied),
     identity: await directoryIdentity(nodeDisk, folder.dataDir).read(),
-    bucketDirectory: bucketFolderOf(folder.dataDir),
+    bucketDirectory: bucketDirOf(folder.dataDir),
     capture: () => captureDirectory(folder),
     close: async () => {},
   };
@@ -154,8 +154,8 @@ function quietLogger(): Logger {
   return createLogger({ level: 'warn', format: 'pretty' });
 }
 
-function copiesOf({ dataDir }: StoredFolder, onCopied: (bytes: number) => void): ObjectCopies {
-  const objects = new FolderObjects(nodeDisk, objectFolderOf(dataDir));
+function copiesOf({ dataDir }: StoredDirectory, onCopied: (bytes: number) => void): ObjectCopies {
+  const objects = new ReadOnlyDirectoryObjects(nodeDisk, objectDirOf(dataDir));
   return new ObjectCopies({
     ...MACHINE,
     onCopied,
@@ -185,13 +185,13 @@ async function withRetries<T>(attempt: () => Promise<T>): Promise<T> {
  * Finds the ends of both logs at one point in time. A metadata record can move rows into an object,
  * so the end of the rows' log counts only if the metadata have not changed meanwhile.
  */
-async function captureDirectory(folder: StoredFolder): Promise<SourceState> {
-  const logs = logFolderOf(folder.dataDir);
+async function captureDirectory(folder: StoredDirectory): Promise<SourceState> {
+  const logs = logDirOf(folder.dataDir);
   const { state, position, damage } = await folder.catalog();
   if (damage !== undefined) throw new CommandError(EXIT.failed, `${damage.file}: ${damage.why}`);
-  const rows = await glanceAtLog(nodeDisk, `${logs}/${SHARD_LOG}`);
+  const rows = await readLogBounds(nodeDisk, `${logs}/${SHARD_LOG}`);
   const atMs = Date.now();
-  const { next } = await glanceAtLog(nodeDisk, `${logs}/${METADATA_LOG}`);
+  const { next } = await readLogBounds(nodeDisk, `${logs}/${METADATA_LOG}`);
   if (next !== position) throw new LogTrimmed('the metadata have changed in the meantime');
   const entries = readStoredLog(nodeDisk, rows, rows.first as LogIndex);
   return {

@@ -1,10 +1,10 @@
 /** `tessera backup forget`: deletes a timeline, which expiry never does entirely. */
 import { forgetTimeline, openRepository } from '../../backup/api.ts';
-import { METADATA_LOG } from '../../server/data-folder.ts';
+import { METADATA_LOG } from '../../server/data-directory.ts';
 import { candidatesFor, isoTime, MACHINE } from '../../server/open-backup.ts';
 import type { BackupFlags } from '../flags.ts';
 import { writeOut } from '../write-out.ts';
-import { placeOf, readBackup, usageError, writeTarget } from './open.ts';
+import { locationOf, readBackup, usageError, writeTarget } from './open.ts';
 
 export async function forgetBackup(
   target: string,
@@ -20,7 +20,7 @@ export async function forgetBackup(
           'if you are sure that it is not needed, add --force',
       );
     }
-    const place = placeOf(target, flags);
+    const place = locationOf(target, flags);
     await writeTarget(place, async (opened, stagingDir) => {
       const options = { ...MACHINE, ...place, stagingDir, writer: undefined };
       await forgetTimeline((await openRepository(opened, options)).objects, timeline, METADATA_LOG);

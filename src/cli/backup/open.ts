@@ -1,22 +1,28 @@
 /** Opens the target of a backup for commands, and explains what is wrong with it. */
 import { BackupDamaged, openTarget, RepositoryChanged } from '../../backup/api.ts';
-import { ServiceUnfit } from '../../base/service-unfit.ts';
-import { type BackupPlace, backupPlace } from '../../host/config/backup-config.ts';
+import { UnusableDependency } from '../../base/unusable-dependency.ts';
+import { type BackupLocation, backupLocation } from '../../host/config/backup-config.ts';
 import { settingsOf } from '../../host/config/config.ts';
 import { ConfigError } from '../../host/config/config-error.ts';
-import { FolderLocked } from '../../host/folder-lock.ts';
-import { newTemporaryFolder, removeFolder } from '../../host/scratch-folder.ts';
+import { DirectoryLocked } from '../../host/directory-lock.ts';
+import { newTemporaryDirectory, removeDirectory } from '../../host/scratch-directory.ts';
 import { MACHINE, type OpenBackup, withBackup } from '../../server/open-backup.ts';
 import { UnknownRecord } from '../../substrate/metadata/api.ts';
 import { CommandError, EXIT, exitWith } from '../exit.ts';
 import type { BackupFlags } from '../flags.ts';
 
-const EXPECTED = [BackupDamaged, FolderLocked, RepositoryChanged, ServiceUnfit, UnknownRecord];
+const EXPECTED = [
+  BackupDamaged,
+  DirectoryLocked,
+  RepositoryChanged,
+  UnusableDependency,
+  UnknownRecord,
+];
 
 /** Throws ConfigError. */
-export function placeOf(target: string, { backupEndpoint }: BackupFlags): BackupPlace {
+export function locationOf(target: string, { backupEndpoint }: BackupFlags): BackupLocation {
   const flags = backupEndpoint === undefined ? {} : { 'backup-endpoint': backupEndpoint };
-  return backupPlace(target, settingsOf({ flags, environment: process.env }));
+  return backupLocation(target, settingsOf({ flags, environment: process.env }));
 }
 
 /** Exits with a message, and without a stack trace, if the backup cannot be used. */
@@ -35,7 +41,7 @@ export async function readBackup(
   use: (backup: OpenBackup) => Promise<void>,
 ): Promise<void> {
   await withExplanation(() =>
-    withBackup(placeOf(target, flags), async (backup) => {
+    withBackup(locationOf(target, flags), async (backup) => {
       if (backup.timelines.length === 0) throw noBackup(target);
       await use(backup);
       if (backup.repository.plainFiles === 0) return;
@@ -49,7 +55,7 @@ export async function readBackup(
 
 /** Opens a target for writing, with a local directory for staging files. */
 export async function writeTarget<T>(
-  place: BackupPlace,
+  place: BackupLocation,
   use: (target: Awaited<ReturnType<typeof openTarget>>, stagingDir: string) => Promise<T>,
 ): Promise<T> {
   const target = await openTarget(place, MACHINE);
@@ -57,11 +63,11 @@ export async function writeTarget<T>(
 }
 
 export async function withTemporaryDirectory<T>(use: (path: string) => Promise<T>): Promise<T> {
-  const directory = await newTemporaryFolder();
+  const directory = await newTemporaryDirectory();
   try {
     return await use(directory);
   } finally {
-    await removeFolder(directory);
+    await removeDirectory(directory);
   }
 }
 

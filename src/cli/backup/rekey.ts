@@ -8,7 +8,7 @@ import { CommandError, EXIT } from '../exit.ts';
 import type { BackupFlags } from '../flags.ts';
 import { Progress } from '../transfer/progress.ts';
 import { writeOut } from '../write-out.ts';
-import { noBackup, placeOf, usageError, withExplanation, writeTarget } from './open.ts';
+import { locationOf, noBackup, usageError, withExplanation, writeTarget } from './open.ts';
 
 export interface RekeyFlags extends BackupFlags {
   readonly remove?: boolean;
@@ -17,7 +17,7 @@ export interface RekeyFlags extends BackupFlags {
 
 export async function rekeyBackup(target: string, flags: RekeyFlags): Promise<void> {
   await withExplanation(async () => {
-    const place = placeOf(target, flags);
+    const place = locationOf(target, flags);
     const newPassphrase = passphraseOf(NEW_BACKUP_KEY, secretVariable(NEW_BACKUP_KEY, process.env));
     if ((newPassphrase === undefined) !== (flags.remove === true)) {
       throw usageError(`either set ${NEW_BACKUP_KEY} to the new passphrase, or give --remove`);

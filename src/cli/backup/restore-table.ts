@@ -7,14 +7,14 @@ import {
   CreateDatabaseCommand,
   type TimestreamWriteClient,
 } from '@aws-sdk/client-timestream-write';
+import { createTableRequest } from '../../api/api.ts';
 import { type UploadedTable, uploadTable } from '../../backup/api.ts';
 import type { CatalogState, TableEntry, TableName } from '../../catalog/api.ts';
 import { isoTime, MACHINE, type OpenBackup, selectPoint } from '../../server/open-backup.ts';
 import { type SealedTables, sealTables } from '../../server/sealed-tables.ts';
 import { storedIn } from '../../tiles/api.ts';
-import { createTableRequest } from '../../wire/api.ts';
 import { callOperation } from '../call-operation.ts';
-import { findServer, type ServerPlace, tellTarget, writeClient } from '../client.ts';
+import { findServer, type ServerAddress, tellTarget, writeClient } from '../client.ts';
 import { CommandError, EXIT } from '../exit.ts';
 import { explainFailure } from '../explain-failure.ts';
 import type { RestoreFlags } from '../flags.ts';
@@ -28,7 +28,7 @@ import { newNameOf, selectTables } from './table-names.ts';
 interface Upload {
   readonly sealed: SealedTables;
   readonly flags: RestoreFlags;
-  readonly server: ServerPlace;
+  readonly server: ServerAddress;
   readonly client: TimestreamWriteClient;
   readonly stagingDir: string;
 }
@@ -118,7 +118,7 @@ async function refuseExisting(
   );
 }
 
-function explain(error: Error, server: ServerPlace): CommandError {
+function explain(error: Error, server: ServerAddress): CommandError {
   if (error.name !== 'UnknownOperationException') return explainFailure(error, server);
   const message = `${server.url} cannot restore tables: it runs an older release, or only discovery`;
   return new CommandError(EXIT.failed, message);

@@ -9,25 +9,25 @@
 import { resolve } from 'node:path';
 import type { Config } from '../../host/config/config.ts';
 import type { Logger } from '../../host/logger.ts';
-import { newTemporaryFolder, removeFolder } from '../../host/scratch-folder.ts';
+import { newTemporaryDirectory, removeDirectory } from '../../host/scratch-directory.ts';
 import { VERSION } from '../../host/version.ts';
 import { startDiscovery } from '../../server/discovery-server.ts';
-import { urlOf } from '../../server/door.ts';
+import { urlOf } from '../../server/endpoints.ts';
 import { explainStart } from '../../server/start-failure.ts';
 import { endpointLines, keyText, regionText } from '../export-lines.ts';
 import { NEXT_STEPS } from '../next-steps.ts';
-import { type HeldFolder, holdFolder } from '../processes/held-folder.ts';
+import { type HeldDirectory, holdDirectory } from '../processes/held-directory.ts';
 import { KeptProcess } from '../processes/kept-process.ts';
 import { serverProcess } from '../processes/server-process.ts';
-import type { ServeFlags, Started, StartParts } from '../started.ts';
+import type { ServeFlags, StartDeps, Started } from '../started.ts';
 import { type CellPlace, DISCOVERY_HOST, findPlaces } from './cell-places.ts';
-import { type CellsFolder, firstAccountOf, openCellsFolder } from './cells-folder.ts';
+import { type CellsDirectory, firstAccountOf, openCellsDirectory } from './cells-directory.ts';
 
 /** Without a pause, a cell that cannot start would take the processor from its neighbours. */
 const RESTART_PAUSE_MS = 1000;
 
 /** Throws StartFailure. */
-export async function serveCells(parts: StartParts): Promise<Started> {
+export async function serveCells(parts: StartDeps): Promise<Started> {
   const { config, logger } = parts;
   const startedMs = performance.now();
   const folder = await holdCells(config, logger);
@@ -38,7 +38,7 @@ export async function serveCells(parts: StartParts): Promise<Started> {
   };
   try {
     const { port, places } = await findPlaces(config.cells, config.port);
-    const files = openCellsFolder(folder.path, places, schemeOf(config));
+    const files = openCellsDirectory(folder.path, places, schemeOf(config));
     const { cellsFile, credentialsFile } = files;
     const own = { ...config, port, host: DISCOVERY_HOST, cellsFile, credentialsFile };
     const discovery = await startDiscovery(own, logger);
@@ -73,14 +73,14 @@ function schemeOf({ tls }: Config): 'http' | 'https' {
 }
 
 /** Locks the folder, so that nobody else starts cells or a server in it. */
-async function holdCells(config: Config, logger: Logger): Promise<HeldFolder> {
+async function holdCells(config: Config, logger: Logger): Promise<HeldDirectory> {
   if (config.inMemory) {
-    const path = await newTemporaryFolder();
-    return { path, release: () => removeFolder(path) };
+    const path = await newTemporaryDirectory();
+    return { path, release: () => removeDirectory(path) };
   }
   const path = resolve(config.dataDir);
   try {
-    return await holdFolder(path, logger);
+    return await holdDirectory(path, logger);
   } catch (error) {
     throw explainStart(error, { ...config, dataDir: path });
   }
@@ -90,7 +90,7 @@ function cellFlags(
   config: Config,
   cell: {
     readonly folder: string;
-    readonly files: CellsFolder;
+    readonly files: CellsDirectory;
     readonly place: CellPlace;
     readonly at: number;
   },
@@ -117,7 +117,7 @@ function cellsBanner(started: {
   readonly config: Config;
   readonly url: string;
   readonly places: readonly CellPlace[];
-  readonly files: CellsFolder;
+  readonly files: CellsDirectory;
   readonly readyMs: number;
 }): readonly string[] {
   const { config, url, places, files, readyMs } = started;

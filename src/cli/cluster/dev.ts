@@ -11,7 +11,7 @@
  */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join, relative, resolve } from 'node:path';
-import { known } from '../../base/assert.ts';
+import { assertDefined } from '../../base/assert.ts';
 import type { ClusterConfig } from '../../host/config/config.ts';
 import { type AccessKey, credentialsFileOf, openCredentials } from '../../host/credentials.ts';
 import { createLogger, type Logger } from '../../host/logger.ts';
@@ -22,7 +22,7 @@ import { endpointLines, keyText, regionText } from '../export-lines.ts';
 import type { ClusterDevFlags } from '../flags.ts';
 import { NEXT_STEPS } from '../next-steps.ts';
 import { freePorts } from '../processes/free-ports.ts';
-import { holdFolder } from '../processes/held-folder.ts';
+import { holdDirectory } from '../processes/held-directory.ts';
 import { KeptProcess, type ProcessKind } from '../processes/kept-process.ts';
 import { serverProcess } from '../processes/server-process.ts';
 import { runUntilTold } from '../run-until-told.ts';
@@ -88,11 +88,14 @@ async function startZones(folder: string, port: number, logger: Logger): Promise
   const giveUp = (): never => process.exit(EXIT.interrupted);
   process.on('SIGINT', giveUp).on('SIGTERM', giveUp);
   try {
-    const held = await holdFolder(folder, logger);
+    const held = await holdDirectory(folder, logger);
     const { keys } = openCredentials(folder);
     const plan = { folder, logger, ...(await choosePorts(port)) };
     const store = await openObjectStore({
-      ...{ folder: join(folder, 'store'), region: REGION, bucket: BUCKET, logger },
+      folder: join(folder, 'store'),
+      region: REGION,
+      bucket: BUCKET,
+      logger,
     });
     const servers = await Promise.all(ZONES.map((zone) => startNats(plan, zone, program)));
     const { endpoint } = store;
@@ -127,7 +130,7 @@ async function choosePorts(port: number): Promise<Pick<Plan, 'nats' | 'gateways'
   const doors = GATEWAY_ZONES.length + ZONES.length;
   const free = [...(await freePorts(doors + 3 * ZONES.length))];
   const ofDoors = free.splice(0, doors).map((chosen, at) => (port === 0 ? chosen : port + at));
-  const take = (ports: number[]): number => known(ports.shift(), 'a port');
+  const take = (ports: number[]): number => assertDefined(ports.shift(), 'a port');
   return {
     gateways: new Map(GATEWAY_ZONES.map((zone) => [zone, take(ofDoors)])),
     members: new Map(ZONES.map((zone) => [zone, take(ofDoors)])),

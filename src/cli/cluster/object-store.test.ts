@@ -27,7 +27,9 @@ async function newFolder(): Promise<string> {
 
 async function openObjects(folder: string): Promise<S3Objects> {
   const store = await openObjectStore({
-    ...{ folder: join(folder, 'store'), region: 'us-east-1', bucket: 'tessera' },
+    folder: join(folder, 'store'),
+    region: 'us-east-1',
+    bucket: 'tessera',
     logger: pino({ level: 'silent' }),
   });
   cleanups.push(() => store.stop());

@@ -12,13 +12,13 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { Callers } from '../../access/api.ts';
+import { S3Endpoint } from '../../api/api.ts';
 import type { Logger } from '../../host/logger.ts';
 import { nodeDisk } from '../../host/node-disk.ts';
 import { systemRandom } from '../../host/random.ts';
-import { removeFolder } from '../../host/scratch-folder.ts';
-import { type AdoptedFile, FolderBuckets } from '../../substrate/buckets/api.ts';
-import { FolderObjects } from '../../substrate/objects/api.ts';
-import { S3Door } from '../../wire/api.ts';
+import { removeDirectory } from '../../host/scratch-directory.ts';
+import { type AdoptedFile, DirectoryBuckets } from '../../substrate/buckets/api.ts';
+import { ReadOnlyDirectoryObjects } from '../../substrate/objects/api.ts';
 
 export interface ObjectStore {
   readonly endpoint: string;
@@ -37,19 +37,22 @@ export interface ObjectStoreOptions {
 /** Opens the store on a free port. */
 export async function openObjectStore(options: ObjectStoreOptions): Promise<ObjectStore> {
   const { folder, region, bucket, logger } = options;
-  const buckets = await FolderBuckets.open({
+  const buckets = await DirectoryBuckets.open({
     folder: join(folder, 'buckets'),
     disk: nodeDisk,
     random: systemRandom,
-    hasRoom: () => true,
+    hasCapacity: () => true,
   });
   await buckets.create(bucket);
   // Version 0.2 kept objects in another folder, in a slightly different form.
   const earlier = join(folder, 'objects');
   await buckets.adoptOnce('objects', earlierFiles(earlier));
-  await removeFolder(earlier);
-  const door = new S3Door({
-    ...{ region, logger, hosts: ['localhost'], secretOf: undefined },
+  await removeDirectory(earlier);
+  const door = new S3Endpoint({
+    region,
+    logger,
+    hosts: ['localhost'],
+    secretOf: undefined,
     callerOf: new Callers({ keys: [], accountId: '000000000000', areVerified: false }).callerOf,
     serves: () => true,
   });
@@ -75,7 +78,7 @@ export async function openObjectStore(options: ObjectStoreOptions): Promise<Obje
 
 /** Names that began with a dot had a `=` in front. */
 async function* earlierFiles(folder: string): AsyncGenerator<AdoptedFile> {
-  const objects = new FolderObjects(nodeDisk, folder);
+  const objects = new ReadOnlyDirectoryObjects(nodeDisk, folder);
   for await (const name of objects.list('')) {
     const [bucket = '', ...segments] = name.split('/');
     const key = segments.map((segment) => segment.replace(/^=/, '')).join('/');

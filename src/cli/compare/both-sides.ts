@@ -7,7 +7,7 @@
  */
 import * as queries from '@aws-sdk/client-timestream-query';
 import * as writes from '@aws-sdk/client-timestream-write';
-import { queryClient, type ServerPlace, writeClient } from '../client.ts';
+import { queryClient, type ServerAddress, writeClient } from '../client.ts';
 import { type AnyCommand, replaceBody } from '../replace-body.ts';
 import { differencesOf, type WholeResult } from './differences.ts';
 
@@ -35,7 +35,7 @@ export class BothSides {
   /** Resolves when the second server has the records that the first one has. */
   #written = Promise.resolve();
 
-  constructor(first: ServerPlace, second: ServerPlace, told: (comparison: Comparison) => void) {
+  constructor(first: ServerAddress, second: ServerAddress, told: (comparison: Comparison) => void) {
     this.#first = sender(first);
     this.#second = sender(second);
     this.#told = told;
@@ -118,7 +118,7 @@ interface AnyClient {
 }
 
 /** Sends an operation by its name with the SDK, which signs it for the server. */
-function sender(place: ServerPlace): Send {
+function sender(place: ServerAddress): Send {
   const sides: readonly (readonly [AnyClient, object])[] = [
     [queryClient(place) as unknown as AnyClient, queries],
     [writeClient(place) as unknown as AnyClient, writes],

@@ -9,7 +9,7 @@ import { setTimeout } from 'node:timers/promises';
 import { paginateQuery } from '@aws-sdk/client-timestream-query';
 import { MANAGED_POLICIES } from '../../access/api.ts';
 import { quotedName } from '../../base/sql-quotes.ts';
-import { findServer, queryClient, type ServerPlace } from '../client.ts';
+import { findServer, queryClient, type ServerAddress } from '../client.ts';
 import { findRunningServer } from '../running-server.ts';
 import type { Candidates, Values } from './candidates.ts';
 
@@ -28,7 +28,7 @@ export async function namesFrom(
 }
 
 /** Commands without `--endpoint` look into a folder, and only its own server has the same names. */
-function serverFor(given: Candidates['given']): ServerPlace | undefined {
+function serverFor(given: Candidates['given']): ServerAddress | undefined {
   const folder = given('folder');
   const named = folder ?? given('data');
   const data = named === undefined ? undefined : folderMeant(named);

@@ -10,12 +10,12 @@ import type {
   TableEntry,
   Tags,
 } from '../../catalog/api.ts';
-import { LogCorruption } from '../../substrate/log/api.ts';
+import { LogCorruption } from '../../substrate/wal/api.ts';
 import { type Tile, WHOLE_PLANE } from '../../tiles/api.ts';
 import { CommandError, EXIT } from '../exit.ts';
 import type { InspectCatalogFlags } from '../flags.ts';
 import { type Item, remark, report } from './report.ts';
-import { StoredFolder } from './stored-folder.ts';
+import { StoredDirectory } from './stored-directory.ts';
 import { aligned, countText, nanosText, printable } from './text.ts';
 
 export async function inspectCatalog(path: string, flags: InspectCatalogFlags): Promise<void> {
@@ -23,7 +23,7 @@ export async function inspectCatalog(path: string, flags: InspectCatalogFlags): 
 }
 
 async function* catalogItems(path: string, flags: InspectCatalogFlags): AsyncGenerator<Item> {
-  const folder = await StoredFolder.open(path);
+  const folder = await StoredDirectory.open(path);
   const { state, position, damage } = await folder.catalog();
   const databases = databasesOf(state).filter(
     ({ database: { name } }) => (flags.database ?? name) === name,

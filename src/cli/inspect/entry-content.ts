@@ -6,8 +6,8 @@ import type { LogIndex, TableId } from '../../base/brand.ts';
 import { LOAD_COLUMN_ID, LOAD_COLUMN_NAME } from '../../base/load-column.ts';
 import type { CatalogState } from '../../catalog/api.ts';
 import { type EntrySummary, MalformedEntry, summarizeEntry } from '../../memory/api.ts';
-import { lossOf } from '../../substrate/log/api.ts';
 import { MetadataDamaged, parseRecord } from '../../substrate/metadata/api.ts';
+import { lossOf } from '../../substrate/wal/api.ts';
 import { countText, nanosText, printable } from './text.ts';
 
 export interface EntryContent {

@@ -8,14 +8,14 @@
  */
 import { basename } from 'node:path';
 import type { LogIndex } from '../../base/brand.ts';
-import { METADATA_LOG } from '../../server/data-folder.ts';
-import { LogCorruption, type StoredFault, type StoredLog } from '../../substrate/log/api.ts';
+import { METADATA_LOG } from '../../server/data-directory.ts';
+import { LogCorruption, type StoredError, type StoredLog } from '../../substrate/wal/api.ts';
 import { CommandError, EXIT } from '../exit.ts';
 import type { InspectLogFlags } from '../flags.ts';
 import { describeBatch, describeRecord, type EntryContent, NameBook } from './entry-content.ts';
 import { lostObjects } from './objects.ts';
 import { explain, type Item, remark, report } from './report.ts';
-import { StoredFolder } from './stored-folder.ts';
+import { StoredDirectory } from './stored-directory.ts';
 import { aligned, countText, sizeText } from './text.ts';
 
 export async function inspectLog(path: string, flags: InspectLogFlags): Promise<void> {
@@ -25,7 +25,7 @@ export async function inspectLog(path: string, flags: InspectLogFlags): Promise<
 async function* logItems(path: string, flags: InspectLogFlags): AsyncGenerator<Item> {
   const entriesMax = count('--entries', flags.entries);
   const from = flags.from === undefined ? undefined : count('--from', flags.from);
-  const folder = await StoredFolder.open(path);
+  const folder = await StoredDirectory.open(path);
   const failures: string[] = [];
   for (const name of flags.log === undefined ? folder.logNames : [flags.log]) {
     const log = await folder.log(name);
@@ -77,7 +77,7 @@ function* segmentItems(log: string, stored: StoredLog, inUse: boolean): Generato
   }
 }
 
-function faultItem(log: string, fault: StoredFault, inUse: boolean): Item {
+function faultItem(log: string, fault: StoredError, inUse: boolean): Item {
   const { kind, file, offset, index, bytes, why } = fault;
   const onStart = whatStartDoes(fault, inUse);
   return {
@@ -86,14 +86,14 @@ function faultItem(log: string, fault: StoredFault, inUse: boolean): Item {
   };
 }
 
-function whatStartDoes({ kind, bytes }: StoredFault, inUse: boolean): string {
+function whatStartDoes({ kind, bytes }: StoredError, inUse: boolean): string {
   if (kind === 'damaged') return 'a start refuses, naming this place';
   if (inUse) return 'the server is writing here, or will cut it off when it starts again';
   return `a start cuts off these ${countText(bytes, 'byte')}, which were never acknowledged`;
 }
 
 interface EntriesOptions {
-  readonly folder: StoredFolder;
+  readonly folder: StoredDirectory;
   readonly name: string;
   readonly log: StoredLog;
   readonly from: LogIndex;
@@ -128,7 +128,7 @@ function entryItem(
 }
 
 /** The names of tables, if the catalog can be read. The log can be shown without them. */
-async function names(folder: StoredFolder): Promise<NameBook> {
+async function names(folder: StoredDirectory): Promise<NameBook> {
   try {
     return new NameBook((await folder.catalog()).state);
   } catch (error) {

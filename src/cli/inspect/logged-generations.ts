@@ -4,9 +4,9 @@
  */
 import type { GenerationId, Nanos } from '../../base/brand.ts';
 import { MalformedEntry, summarizeEntry } from '../../memory/api.ts';
-import { METADATA_LOG } from '../../server/data-folder.ts';
-import { LogCorruption, lossOf } from '../../substrate/log/api.ts';
-import type { StoredFolder } from './stored-folder.ts';
+import { METADATA_LOG } from '../../server/data-directory.ts';
+import { LogCorruption, lossOf } from '../../substrate/wal/api.ts';
+import type { StoredDirectory } from './stored-directory.ts';
 
 /** What the logs hold of a generation. */
 interface LoggedGeneration {
@@ -24,7 +24,7 @@ export type LoggedGenerations = ReadonlyMap<GenerationId, Readonly<LoggedGenerat
 
 /** Reads all logs of shards. Errors are added to `failures`. */
 export async function loggedGenerations(
-  folder: StoredFolder,
+  folder: StoredDirectory,
   failures: string[],
 ): Promise<LoggedGenerations> {
   const found = new Map<GenerationId, LoggedGeneration>();

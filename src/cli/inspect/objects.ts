@@ -17,14 +17,14 @@ import { stat } from 'node:fs/promises';
 import type { CatalogState } from '../../catalog/api.ts';
 import { isMissing } from '../../host/disk.ts';
 import { nodeDisk } from '../../host/node-disk.ts';
-import { objectFolderOf } from '../../server/data-folder.ts';
-import { FolderObjects } from '../../substrate/objects/api.ts';
+import { objectDirOf } from '../../server/data-directory.ts';
+import { ReadOnlyDirectoryObjects } from '../../substrate/objects/api.ts';
 import { storedIn, type TileObject } from '../../tiles/api.ts';
 import { CommandError, EXIT } from '../exit.ts';
 import type { InspectObjectsFlags } from '../flags.ts';
 import { type CheckedObject, ObjectChecker } from './object-check.ts';
 import { explain, type Item, remark, report } from './report.ts';
-import { StoredFolder } from './stored-folder.ts';
+import { StoredDirectory } from './stored-directory.ts';
 import { ageText, countText, printable, sizeText } from './text.ts';
 
 const TILE_OBJECTS = 'tiles/';
@@ -38,9 +38,9 @@ export async function inspectObjects(path: string, flags: InspectObjectsFlags): 
  * Says how many objects of tiles are missing or have another size, if any. Throws when the catalog
  * cannot be read.
  */
-export async function lostObjects(stored: StoredFolder): Promise<string | undefined> {
+export async function lostObjects(stored: StoredDirectory): Promise<string | undefined> {
   const known = objectsOf((await stored.catalog()).state);
-  const folder = objectFolderOf(stored.dataDir);
+  const folder = objectDirOf(stored.dataDir);
   const counts = { missing: 0, damaged: 0 };
   for await (const { state } of foundObjects({ stored, folder, known, checker: undefined })) {
     if (state === 'missing' || state === 'damaged') counts[state] += 1;
@@ -68,8 +68,8 @@ interface FoundObject {
 }
 
 async function* objectItems(path: string, flags: InspectObjectsFlags): AsyncGenerator<Item> {
-  const stored = await StoredFolder.open(path);
-  const folder = objectFolderOf(stored.dataDir);
+  const stored = await StoredDirectory.open(path);
+  const folder = objectDirOf(stored.dataDir);
   const known = await knownObjects(stored);
   const checker = flags.verify ? await ObjectChecker.open(folder) : undefined;
   const counts = new Map<ObjectState, number>();
@@ -101,7 +101,7 @@ type KnownObjects = ReadonlyMap<string, TileObject>;
  * The objects that the catalog names; undefined when it cannot be read, since sizes and ages are
  * useful without it.
  */
-async function knownObjects(folder: StoredFolder): Promise<KnownObjects | undefined> {
+async function knownObjects(folder: StoredDirectory): Promise<KnownObjects | undefined> {
   try {
     const { state, damage } = await folder.catalog();
     if (damage === undefined) return objectsOf(state);
@@ -120,14 +120,14 @@ function objectsOf({ tables, tiles }: CatalogState): KnownObjects {
 
 /** All objects that exist, in the order of their keys, followed by those that are missing. */
 async function* foundObjects(look: {
-  readonly stored: StoredFolder;
+  readonly stored: StoredDirectory;
   readonly folder: string;
   readonly known: KnownObjects | undefined;
   readonly checker: ObjectChecker | undefined;
 }): AsyncGenerator<FoundObject> {
   const { stored, folder, known, checker } = look;
   const seen = new Set<string>();
-  for await (const key of new FolderObjects(nodeDisk, folder).list('')) {
+  for await (const key of new ReadOnlyDirectoryObjects(nodeDisk, folder).list('')) {
     const path = `${folder}/${key}`;
     const file = await ifThere(() => stat(path));
     if (file === undefined) continue;

@@ -2,8 +2,9 @@
  * How `tessera inspect` says things: each found thing is one item, printed as text for people or,
  * with --json, as one line of JSON. Items are data and go to stdout; remarks go to stderr.
  */
-import { LogCorruption, LogTooNew, LogTrimmed } from '../../substrate/log/api.ts';
+
 import { MetadataDamaged, UnknownRecord } from '../../substrate/metadata/api.ts';
+import { LogCorruption, LogTooNew, LogTrimmed } from '../../substrate/wal/api.ts';
 import { CommandError, EXIT, exitWith } from '../exit.ts';
 import type { InspectFlags } from '../flags.ts';
 import { writeOut } from '../write-out.ts';

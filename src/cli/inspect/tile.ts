@@ -6,14 +6,14 @@
  * Rows of the log are counted as they were written: one that was replaced since counts twice.
  */
 import type { GenerationId, Nanos } from '../../base/brand.ts';
-import { LogCorruption } from '../../substrate/log/api.ts';
+import { LogCorruption } from '../../substrate/wal/api.ts';
 import { type Tile, type TileObject, WHOLE_PLANE } from '../../tiles/api.ts';
 import { CommandError, EXIT } from '../exit.ts';
 import type { InspectTileFlags } from '../flags.ts';
 import { NameBook } from './entry-content.ts';
 import { type LoggedGenerations, loggedGenerations } from './logged-generations.ts';
 import { type Item, remark, report } from './report.ts';
-import { type StoredCatalog, StoredFolder } from './stored-folder.ts';
+import { type StoredCatalog, StoredDirectory } from './stored-directory.ts';
 import { aligned, countText, nanosText, printable, sizeText } from './text.ts';
 
 export async function inspectTile(path: string, flags: InspectTileFlags): Promise<void> {
@@ -21,7 +21,7 @@ export async function inspectTile(path: string, flags: InspectTileFlags): Promis
 }
 
 async function* tileItems(path: string, flags: InspectTileFlags): AsyncGenerator<Item> {
-  const folder = await StoredFolder.open(path);
+  const folder = await StoredDirectory.open(path);
   const catalog = await folder.catalog();
   const tiles = tilesOf(catalog, flags);
   const failures: string[] = [];
@@ -116,13 +116,13 @@ function generationItem(
 function objectItem(
   tile: Tile,
   object: TileObject,
-  around: { readonly catalog: StoredCatalog; readonly names: NameBook },
+  deps: { readonly catalog: StoredCatalog; readonly names: NameBook },
 ): Item {
   const { key, rows, bytes, crc32, measureNames, dimensionValues } = object;
-  const dimensionNames = around.catalog.state.tables.get(tile.table)?.schema.dimensions ?? [];
+  const dimensionNames = deps.catalog.state.tables.get(tile.table)?.schema.dimensions ?? [];
   const dimensionName = (id: number): string => dimensionNames[id] ?? `dimension ${id}`;
   const dimensions = object.dimensions.map(dimensionName);
-  const columns = object.columns.map((id) => around.names.column(tile.table, id) ?? `column ${id}`);
+  const columns = object.columns.map((id) => deps.names.column(tile.table, id) ?? `column ${id}`);
   const values = [...dimensionValues].map(([id, some]) => [dimensionName(id), some] as const);
   const span = spanOf(object.minTime, object.maxTime);
   const lists: readonly (readonly [string, readonly string[] | undefined])[] = [

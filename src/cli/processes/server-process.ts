@@ -6,11 +6,11 @@ import { fork } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
 import { OPTIONS } from '../../host/config/options.ts';
-import { PROGRAM_FOLDER } from '../../host/program-folder.ts';
+import { PROGRAM_DIRECTORY } from '../../host/program-directory.ts';
 import type { ServeFlags } from '../started.ts';
 import type { ProcessKind } from './kept-process.ts';
 
-const PROGRAM = join(PROGRAM_FOLDER, 'bin', 'tessera.cjs');
+const PROGRAM = join(PROGRAM_DIRECTORY, 'bin', 'tessera.cjs');
 
 export function serverProcess(flags: ServeFlags, env = process.env): ProcessKind {
   const args = OPTIONS.flatMap(({ name, type }) => {

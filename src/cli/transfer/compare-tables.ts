@@ -35,7 +35,8 @@ export async function compareTables(
   if (first === undefined || last === undefined) return { source: 0, target: 0, differences: [] };
   const measures = Object.entries(mapping?.measures ?? {});
   const questions = [
-    ...[['rows', 'count(*)'] as const, ['first time', 'min(time)'] as const],
+    ['rows', 'count(*)'] as const,
+    ['first time', 'min(time)'] as const,
     ['last time', 'max(time)'] as const,
     ...Object.keys(mapping?.dimensions ?? {}).map(
       (name) => [`values of ${name}`, `count(${quotedName(name)})`] as const,

@@ -70,8 +70,12 @@ export async function copyScheduledQueries(
       try {
         const created = await target.send(
           new CreateScheduledQueryCommand({
-            ...{ Name, QueryString, ScheduleConfiguration, TargetConfiguration },
-            ...{ NotificationConfiguration, ErrorReportConfiguration },
+            Name,
+            QueryString,
+            ScheduleConfiguration,
+            TargetConfiguration,
+            NotificationConfiguration,
+            ErrorReportConfiguration,
             ScheduledQueryExecutionRoleArn,
           }),
         );

@@ -17,7 +17,10 @@ import type { SourceFile } from '../../formats/import/api.ts';
 import { aligned, printable } from '../inspect/text.ts';
 
 const SEPARATOR_NAMES: Readonly<Record<string, string>> = {
-  ...{ ',': 'commas', ';': 'semicolons', '\t': 'tabs', '|': 'vertical bars' },
+  ',': 'commas',
+  ';': 'semicolons',
+  '\t': 'tabs',
+  '|': 'vertical bars',
 };
 
 const FORMAT_NAMES: Readonly<Record<TimeFormat, string>> = {
@@ -100,8 +103,14 @@ function renamed(name: string, column: string): string {
 }
 
 const FLAGS: Readonly<Record<Question['about'], string>> = {
-  ...{ decimal: '--decimal', dates: '--time-format', time: '--time', clock: '--clock-format' },
-  ...{ repeated: '--repeated-hour', zone: '--zone', place: '', columns: '' },
+  decimal: '--decimal',
+  dates: '--time-format',
+  time: '--time',
+  clock: '--clock-format',
+  repeated: '--repeated-hour',
+  zone: '--zone',
+  place: '',
+  columns: '',
 };
 /** What makes a column the choice. */
 const PLACE_FLAGS: Readonly<Record<string, (column: string) => string>> = {

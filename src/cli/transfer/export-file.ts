@@ -86,8 +86,12 @@ function writerOf({ kind, mapping }: ExportedRows, columns: readonly ColumnHead[
 }
 
 const PARQUET_TYPES: Readonly<Record<string, string>> = {
-  ...{ double: 'DOUBLE', bigint: 'BIGINT', integer: 'INTEGER', boolean: 'BOOLEAN' },
-  ...{ timestamp: 'TIMESTAMP_NS', date: 'DATE' },
+  double: 'DOUBLE',
+  bigint: 'BIGINT',
+  integer: 'INTEGER',
+  boolean: 'BOOLEAN',
+  timestamp: 'TIMESTAMP_NS',
+  date: 'DATE',
 };
 
 /** Has DuckDB turn the CSV file into Parquet, and removes it. */

@@ -72,7 +72,7 @@ export interface ExportedFiles {
   readonly manifest: ExportManifest | undefined;
 }
 
-export function isFolder(path: string): boolean {
+export function isDirectory(path: string): boolean {
   return statSync(path, { throwIfNoEntry: false })?.isDirectory() === true;
 }
 
@@ -88,7 +88,7 @@ export function findExported(paths: readonly string[]): ExportedFiles {
     return known.get(folder);
   };
   const files = paths.flatMap((path) => {
-    if (!isFolder(path)) {
+    if (!isDirectory(path)) {
       const manifest = manifestOf(dirname(path));
       const isPart = manifest?.files.some(({ name }) => name === basename(path)) === true;
       manifests.add(isPart ? manifest : undefined);

@@ -22,7 +22,7 @@ import {
   readTime,
   UTC,
 } from '../../formats/api.ts';
-import { findServer, queryClient, type ServerPlace, writeClient } from '../client.ts';
+import { findServer, queryClient, type ServerAddress, writeClient } from '../client.ts';
 import { exitWith } from '../exit.ts';
 import { explainFailure, isSilence } from '../explain-failure.ts';
 import type { ExportFlags } from '../flags.ts';
@@ -41,7 +41,10 @@ import { durationText, numberText, Progress, rowsText } from './progress.ts';
 import { findTable, tableShape } from './target-table.ts';
 
 const EXTENSIONS: Readonly<Record<FileKind, string>> = {
-  ...{ csv: 'csv', json: 'jsonl', lines: 'lp', parquet: 'parquet' },
+  csv: 'csv',
+  json: 'jsonl',
+  lines: 'lp',
+  parquet: 'parquet',
 };
 const ATTEMPTS_MAX = 5;
 const WAIT_MS = 2000;
@@ -68,7 +71,7 @@ export async function exportRows(sql: string | undefined, flags: ExportFlags): P
 export async function writeFiles(
   sql: string | undefined,
   flags: ExportFlags,
-  server: ServerPlace,
+  server: ServerAddress,
 ): Promise<void> {
   const connections = wholeNumber('--connections', flags.connections, CONNECTIONS_MAX);
   const kind = flags.format;
@@ -136,7 +139,10 @@ async function tableManifest(
   const settings = await settingsOf(flags);
   const slices = await findSlices(job.client, tableSource(flags));
   const files = slices.map(({ from, until, rows }, at) => ({
-    ...{ name: fileName(job, at), from: String(from), until: String(until), expected: rows },
+    name: fileName(job, at),
+    from: String(from),
+    until: String(until),
+    expected: rows,
   }));
   const dimensions = columns.filter(({ isDimension }) => isDimension);
   const measures = columns.filter(({ isDimension }) => !isDimension);

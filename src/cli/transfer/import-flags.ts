@@ -5,7 +5,7 @@ import {
   encodingNamed,
   type Mapping,
   type MappingHints,
-  mappingFault,
+  mappingError,
   type NamedOrFixed,
   zoneNamed,
 } from '../../formats/api.ts';
@@ -16,7 +16,12 @@ import type { ImportFlags } from '../flags.ts';
 export const CONNECTIONS_MAX = 64;
 
 const SEPARATORS: Readonly<Record<string, string>> = {
-  ...{ tab: '\t', '\\t': '\t', comma: ',', semicolon: ';', pipe: '|', space: ' ' },
+  tab: '\t',
+  '\\t': '\t',
+  comma: ',',
+  semicolon: ';',
+  pipe: '|',
+  space: ' ',
 };
 
 export function sourceHints(flags: ImportFlags): SourceHints {
@@ -53,7 +58,7 @@ export function mappingFrom(path: string): Mapping {
   } catch (error) {
     throw usage(`--mapping: ${path} cannot be read: ${(error as Error).message}`);
   }
-  const fault = mappingFault(value);
+  const fault = mappingError(value);
   if (fault !== undefined) throw usage(`--mapping: ${path}: ${fault}`);
   return value as Mapping;
 }

@@ -8,7 +8,7 @@
  */
 import { readFileSync, rmSync } from 'node:fs';
 import type { Mapping } from '../../formats/api.ts';
-import type { ImportPlace, SourceFile } from '../../formats/import/api.ts';
+import type { ImportPosition, SourceFile } from '../../formats/import/api.ts';
 import { replaceFile } from '../../host/replace-file.ts';
 import type { TableName } from '../demo/write.ts';
 
@@ -36,7 +36,7 @@ export interface ImportState extends ImportPlan {
   readonly job: ImportJob;
   /** Whether the import has made the table. */
   readonly isNewTable: boolean;
-  readonly place: ImportPlace;
+  readonly place: ImportPosition;
   readonly stored: number;
   /** Rows that are equal to stored ones; absent where an earlier version has begun. */
   readonly repeated?: number;

@@ -10,12 +10,12 @@ import { resolve } from 'node:path';
 import type { TimestreamWriteClient } from '@aws-sdk/client-timestream-write';
 import { type SourceFile, type SourceHints, withFileNames } from '../../formats/import/api.ts';
 import { randomId } from '../../host/random-id.ts';
-import { findServer, queryClient, type ServerPlace, tellTarget, writeClient } from '../client.ts';
+import { findServer, queryClient, type ServerAddress, tellTarget, writeClient } from '../client.ts';
 import type { TableName } from '../demo/write.ts';
 import { CommandError, EXIT, exitWith } from '../exit.ts';
 import { explainFailure } from '../explain-failure.ts';
 import type { ImportFlags } from '../flags.ts';
-import { type ExportManifest, findExported, isFolder } from './export-manifest.ts';
+import { type ExportManifest, findExported, isDirectory } from './export-manifest.ts';
 import { CONNECTIONS_MAX, sourceHints, usage, wholeNumber } from './import-flags.ts';
 import {
   type ImportJob,
@@ -47,7 +47,7 @@ export async function importFiles(paths: readonly string[], flags: ImportFlags):
 export async function storeFiles(
   paths: readonly string[],
   flags: ImportFlags,
-  server: ServerPlace,
+  server: ServerAddress,
 ): Promise<number> {
   const connections = wholeNumber('--connections', flags.connections, CONNECTIONS_MAX);
   const { paths: found, manifest } = findExported(paths);
@@ -80,7 +80,11 @@ export async function storeFiles(
   const kept = existing && readImportState(progressFile, jobOf(existing.CreationTime));
   const state = kept ?? (await begin());
   return await runImport(state, {
-    ...{ client, target, connections, progressFile, rejectedFile },
+    client,
+    target,
+    connections,
+    progressFile,
+    rejectedFile,
     version: versionOf(flags),
     settings: manifest?.table,
   });
@@ -93,8 +97,14 @@ export async function storeFiles(
     const settings = manifest?.table;
     const created = existing ?? (await create(client, target, { settings, mapping }));
     return {
-      ...{ version: 1, job: jobOf(created?.CreationTime), ...plan, place: { file: 0, rows: 0 } },
-      ...{ isNewTable: existing === undefined, stored: 0, rejected: 0, rejectedBytes: 0 },
+      version: 1,
+      job: jobOf(created?.CreationTime),
+      ...plan,
+      place: { file: 0, rows: 0 },
+      isNewTable: existing === undefined,
+      stored: 0,
+      rejected: 0,
+      rejectedBytes: 0,
       ...(server.url !== 'aws' && { load: randomId(LOAD_ID_LENGTH) }),
     };
   }
@@ -109,7 +119,7 @@ async function openAll(
   const opened: SourceFile[] = [];
   for (const path of paths) {
     if (manifest !== undefined) opened.push(await exportedFile(path, manifest));
-    else if (isFolder(path)) opened.push(...(await filesOfFolder(path, hints)));
+    else if (isDirectory(path)) opened.push(...(await filesOfFolder(path, hints)));
     else opened.push(...(await openFile(path, hints)));
   }
   const { fileDimension } = flags;

@@ -5,7 +5,7 @@
 import { type TimestreamWriteClient, WriteRecordsCommand } from '@aws-sdk/client-timestream-write';
 import { type PartOutcome, RowSender } from '../../formats/import/api.ts';
 import { replaceBody } from '../replace-body.ts';
-import { Patience } from './patience.ts';
+import { Backoff } from './backoff.ts';
 import { RequestSender, type VersionedTable } from './request-sender.ts';
 
 const TARGET = 'Timestream_20181101.LoadRows';
@@ -19,17 +19,17 @@ export function openSender(
     readonly load: string | undefined;
   },
 ): Pick<RowSender, 'send'> {
-  const patience = new Patience();
-  const requests = new RequestSender(client, to, patience);
+  const backoff = new Backoff();
+  const requests = new RequestSender(client, to, backoff);
   let isKnown = true;
   const rows = new RowSender({
     ...to,
     async post(body) {
       const outcomes = await postRows(client, body);
-      patience.renew();
+      backoff.renew();
       return outcomes;
     },
-    pause: (error) => patience.wait(error),
+    pause: (error) => backoff.wait(error),
   });
   return {
     async send(records) {

@@ -4,7 +4,7 @@ import { type Mapping, type MappingHints, mappedColumns } from '../../formats/ap
 import {
   fileNames,
   findClash,
-  placeOf,
+  locationOf,
   type SourceFile,
   surveyFiles,
   surveyMapping,
@@ -101,10 +101,10 @@ function clashQuestion(
   files: readonly SourceFile[],
   [one, other]: readonly [SourceFile, SourceFile],
 ): string {
-  const names = fileNames(files.map(placeOf));
+  const names = fileNames(files.map(locationOf));
   const shown = names.slice(0, NAMES_SHOWN).join(', ') + (names.length > NAMES_SHOWN ? ', …' : '');
   return (
-    `${placeOf(one)} and ${placeOf(other)} have rows of the same times with other values, and no column ` +
+    `${locationOf(one)} and ${locationOf(other)} have rows of the same times with other values, and no column ` +
     `that tells their series apart. Say --file-dimension file to tell them apart by the names of ` +
     `the files (${shown}), or name the columns that do it with --dimensions.`
   );

@@ -15,7 +15,7 @@ import type { BuiltRecord } from '../../formats/api.ts';
 import type { Sent } from '../../formats/import/api.ts';
 import type { TableName } from '../demo/write.ts';
 import { replaceBody } from '../replace-body.ts';
-import type { Patience } from './patience.ts';
+import type { Backoff } from './backoff.ts';
 
 export interface VersionedTable extends TableName {
   /** The version of all records; by default the service's own. */
@@ -25,12 +25,12 @@ export interface VersionedTable extends TableName {
 export class RequestSender {
   readonly #client: TimestreamWriteClient;
   readonly #to: VersionedTable;
-  readonly #patience: Patience;
+  readonly #backoff: Backoff;
 
-  constructor(client: TimestreamWriteClient, to: VersionedTable, patience: Patience) {
+  constructor(client: TimestreamWriteClient, to: VersionedTable, backoff: Backoff) {
     this.#client = client;
     this.#to = to;
-    this.#patience = patience;
+    this.#backoff = backoff;
   }
 
   /** Resolves when all records are stored, but for the refused ones. */
@@ -46,7 +46,8 @@ export class RequestSender {
   async #request(records: readonly BuiltRecord[], first: number): Promise<Sent['refused']> {
     const { database, table, version: Version } = this.#to;
     const input = {
-      ...{ DatabaseName: database, TableName: table },
+      DatabaseName: database,
+      TableName: table,
       CommonAttributes: {
         TimeUnit: 'NANOSECONDS' as const,
         ...(Version !== undefined && { Version }),
@@ -59,7 +60,7 @@ export class RequestSender {
     for (;;) {
       try {
         await this.#client.send(command);
-        this.#patience.renew();
+        this.#backoff.renew();
         return [];
       } catch (error) {
         if (error instanceof RejectedRecordsException) {
@@ -70,7 +71,7 @@ export class RequestSender {
         }
         const { name, message } = error as Error;
         if (name !== 'ValidationException') {
-          await this.#patience.wait(error as Error);
+          await this.#backoff.wait(error as Error);
           continue;
         }
         if (records.length === 1) return [{ index: first, reason: message }];

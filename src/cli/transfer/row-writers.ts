@@ -42,7 +42,9 @@ export function pointWriter(columns: readonly ColumnHead[], mapping: Mapping): R
     .sort()
     .map((name) => ({ start: `,${escaped(name)}=`, at: at(name) }));
   const fields = Object.entries(mapping.measures).map(([name, { type }]) => ({
-    ...{ start: `${escaped(name)}=`, at: at(name), type },
+    start: `${escaped(name)}=`,
+    at: at(name),
+    type,
   }));
   return {
     header: '',

@@ -24,7 +24,7 @@ import { localFiles } from './local-files.ts';
 import { openSender } from './open-sender.ts';
 import { durationText, numberText, Progress, rowsText } from './progress.ts';
 import { RejectedRows } from './rejected-rows.ts';
-import { tellFaults } from './show-records.ts';
+import { tellErrors } from './show-records.ts';
 import { finishTable } from './target-table.ts';
 
 const SAVE_EVERY_MS = 1000;
@@ -61,10 +61,13 @@ export async function runImport(begun: ImportState, options: RunOptions): Promis
   const onBytes = (bytes: number) => progress.add({ bytes });
   try {
     await writeBatches(importBatches(localFiles, { files, mapping, from, onBytes }), {
-      ...{ connections, signal, onDone: (rows) => done.add(rows) },
+      connections,
+      signal,
+      onDone: (rows) => done.add(rows),
       sender: openSender(client, {
         ...target,
-        ...{ version: options.version, load: begun.load },
+        version: options.version,
+        load: begun.load,
         isLines: mapping === undefined,
       }),
     });
@@ -89,7 +92,7 @@ export async function runImport(begun: ImportState, options: RunOptions): Promis
   removeImportState(progressFile);
   tellUndo(done.state, { target });
   summarise(done.state, { seconds: progress.seconds, begun, target });
-  tellFaults(done.faults, rejected, rejectedFile);
+  tellErrors(done.faults, rejected, rejectedFile);
   if (done.faults.some(({ reason }) => LATE.test(reason))) tellOfLateRows(target);
   explainTypeConflict(done.faults, target);
   if (done.faults.some(({ reason }) => LOST.test(reason))) {

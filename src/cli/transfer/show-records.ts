@@ -29,12 +29,12 @@ export async function showRecords({ files, mapping }: ImportPlan): Promise<numbe
   }
   process.stderr.write(`${rowsText(records)} could be sent; nothing was.\n`);
   if (empty > 0) process.stderr.write(`${rowsText(empty)} without values left out.\n`);
-  tellFaults(faults, rejected);
+  tellErrors(faults, rejected);
   return rejected === 0 ? EXIT.ok : EXIT.failed;
 }
 
 /** Prints the first rows that were not stored, with their reasons. */
-export function tellFaults(faults: readonly Fault[], count: number, path?: string): void {
+export function tellErrors(faults: readonly Fault[], count: number, path?: string): void {
   if (count === 0) return;
   const where = path === undefined ? '' : `; see ${path}`;
   process.stderr.write(`${rowsText(count)} rejected${where}:\n`);

@@ -102,7 +102,9 @@ async function copyTable(name: TableName, flags: TimestreamFlags): Promise<Compa
     await writeFiles(undefined, output, findServer(source, 'QUERY'));
   }
   const input = {
-    ...{ ...flags, ...name, connections: String(2 * Number(connections)) },
+    ...flags,
+    ...name,
+    connections: String(2 * Number(connections)),
     progress: join(folder, 'import.json'),
     rejected: join(folder, 'rejected.csv'),
   };

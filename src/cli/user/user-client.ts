@@ -1,6 +1,6 @@
 /** Talks to a server about its users, by the API of AWS's IAM. */
 import type { IAMClient } from '@aws-sdk/client-iam';
-import { findServer, iamClient, type ServerPlace, tellTarget } from '../client.ts';
+import { findServer, iamClient, type ServerAddress, tellTarget } from '../client.ts';
 import { CommandError, EXIT, exitWith } from '../exit.ts';
 import { explainFailure } from '../explain-failure.ts';
 import type { EndpointFlags } from '../flags.ts';
@@ -8,7 +8,7 @@ import type { EndpointFlags } from '../flags.ts';
 /** Does something with users, and ends the process with one sentence if that fails. */
 export async function withUsers(
   flags: EndpointFlags,
-  act: (client: IAMClient, server: ServerPlace) => Promise<void>,
+  act: (client: IAMClient, server: ServerAddress) => Promise<void>,
 ): Promise<void> {
   const server = findServer(flags, 'WRITE');
   try {

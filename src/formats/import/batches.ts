@@ -11,7 +11,7 @@ export interface Fault {
 }
 
 /** A place between two rows: the file that is read, and how many of its rows are done. */
-export interface ImportPlace {
+export interface ImportPosition {
   readonly file: number;
   readonly rows: number;
 }
@@ -25,20 +25,20 @@ export interface Batch {
   /** How many rows have no measured value, so that there is nothing to store. */
   empty: number;
   /** Rows up to here are done when the batch is. */
-  place: ImportPlace;
+  place: ImportPosition;
 }
 
 export interface BatchSource {
   readonly files: readonly SourceFile[];
   /** Absent if all files are line protocol. */
   readonly mapping: Mapping | undefined;
-  readonly from?: ImportPlace;
+  readonly from?: ImportPosition;
   readonly onBytes?: (bytes: number) => void;
 }
 
 /** About a megabyte of text: enough that a request costs less than its records. */
 const ROWS_MAX = 2500;
-const BEGIN: ImportPlace = { file: 0, rows: 0 };
+const BEGIN: ImportPosition = { file: 0, rows: 0 };
 
 export async function* importBatches(
   store: FileStore,
@@ -69,6 +69,6 @@ export async function* importBatches(
   }
 }
 
-function emptyBatch(place: ImportPlace): Batch {
+function emptyBatch(place: ImportPosition): Batch {
   return { records: [], sources: [], faults: [], empty: 0, place };
 }

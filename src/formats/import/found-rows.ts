@@ -6,7 +6,7 @@ import { csvLine } from '../row-text.ts';
 import { TextDecoding } from '../text-encoding.ts';
 import { FileFault, type FileStore } from './file-store.ts';
 import { allOf, readRows, textOf } from './read-file.ts';
-import { placeOf, type SourceFile } from './source-file.ts';
+import { locationOf, type SourceFile } from './source-file.ts';
 
 /** A row as it is in its file, for the list of rejected ones. */
 export class RowSource {
@@ -44,7 +44,7 @@ export async function* foundRows(
   file: SourceFile,
   options: RowOptions,
 ): AsyncGenerator<readonly (FoundRow | undefined)[]> {
-  const path = placeOf(file);
+  const path = locationOf(file);
   const { mapping, onBytes, done = 0 } = options;
   const decoding = new TextDecoding(file.encoding);
   let seen = 0;

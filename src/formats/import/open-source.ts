@@ -14,7 +14,7 @@ import { isPacked } from '../packed-file.ts';
 import { TextDecoding } from '../text-encoding.ts';
 import { FileFault, type FileStore } from './file-store.ts';
 import { bytesOf, joined, tablesIn } from './read-file.ts';
-import { placeOf, type SourceFile } from './source-file.ts';
+import { locationOf, type SourceFile } from './source-file.ts';
 
 export interface SourceHints extends CsvHints {
   readonly kind?: FileKind | undefined;
@@ -53,7 +53,7 @@ export async function openTable(
   place: Place,
   hints: SourceHints,
 ): Promise<SourceFile> {
-  const name = placeOf(place);
+  const name = locationOf(place);
   const { size: bytes, modifiedMs } = await store.open(place.path);
   const head = await firstBytes(store, { ...place, isCompressed: false }, 1);
   const isCompressed = head[0] === 0x1f && head[1] === 0x8b;

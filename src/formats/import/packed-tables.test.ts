@@ -20,7 +20,9 @@ function storeOf(bytes: Uint8Array): FileStore {
   const file = new File([Buffer.from(bytes)], 'any');
   return {
     open: async (name) => ({
-      ...{ name, size: file.size, modifiedMs: 0 },
+      name,
+      size: file.size,
+      modifiedMs: 0,
       slice: (from, until) => file.slice(from, until),
     }),
     async *gunzip(packed) {

@@ -71,10 +71,13 @@ export class RowColumns {
     // Records without any dimension are refused one by one.
     const names = this.#dimensions.length === 0 ? [NO_DIMENSION] : this.#dimensions;
     const dimensions = names.map((name, at) => ({
-      ...{ SourceColumn: `d${at}`, DestinationColumn: name },
+      SourceColumn: `d${at}`,
+      DestinationColumn: name,
     }));
     const attributes = this.#values.map(({ Name, Type }, at) => ({
-      ...{ SourceColumn: `v${at}`, TargetMultiMeasureAttributeName: Name, MeasureValueType: Type },
+      SourceColumn: `v${at}`,
+      TargetMultiMeasureAttributeName: Name,
+      MeasureValueType: Type,
     }));
     const isMulti = this.#type === 'MULTI';
     const values = isMulti ? attributes.map(({ SourceColumn }) => SourceColumn) : ['v'];
@@ -82,7 +85,9 @@ export class RowColumns {
       Columns: ['time', 'name', ...dimensions.map(({ SourceColumn }) => SourceColumn), ...values],
       HasEmptyTexts: true,
       DataModel: {
-        ...{ TimeColumn: 'time', TimeUnit: 'NANOSECONDS', MeasureNameColumn: 'name' },
+        TimeColumn: 'time',
+        TimeUnit: 'NANOSECONDS',
+        MeasureNameColumn: 'name',
         DimensionMappings: dimensions,
         ...(isMulti
           ? { MultiMeasureMappings: { MultiMeasureAttributeMappings: attributes } }

@@ -130,7 +130,8 @@ function* posted(parts: readonly RowPart[]): Generator<readonly RowPart[]> {
 }
 
 const NO_OUTCOME: PartOutcome = {
-  ...{ __type: 'InternalServerException', message: 'The answer has no outcome for some rows.' },
+  __type: 'InternalServerException',
+  message: 'The answer has no outcome for some rows.',
 };
 
 function errorOf({ __type: type, message }: PartOutcome): Error | undefined {

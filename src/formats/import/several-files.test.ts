@@ -3,8 +3,11 @@ import type { BuiltRecord } from '../record-builder.ts';
 import { FileClashes, fileNames } from './several-files.ts';
 
 const record = (site: string, Time: string, MeasureValue: string): BuiltRecord => ({
-  ...{ Dimensions: [{ Name: 'site', Value: site }], MeasureName: 'n', Time },
-  ...{ MeasureValue, MeasureValueType: 'DOUBLE' },
+  Dimensions: [{ Name: 'site', Value: site }],
+  MeasureName: 'n',
+  Time,
+  MeasureValue,
+  MeasureValueType: 'DOUBLE',
 });
 
 test('only other values of one series and time are a clash between files', () => {

@@ -1,7 +1,7 @@
 /** Tells the series of several files apart that have no column for it, as those of many loggers. */
 import { hash32 } from '../../base/hash.ts';
 import type { BuiltRecord } from '../record-builder.ts';
-import { placeOf, type SourceFile } from './source-file.ts';
+import { locationOf, type SourceFile } from './source-file.ts';
 
 /**
  * Finds records of different files that are for one series and time, and have other values. Only
@@ -34,7 +34,7 @@ export function fileNames(paths: readonly string[]): readonly string[] {
 
 /** Gives the rows of each file a column with its name. */
 export function withFileNames(files: readonly SourceFile[], column: string): readonly SourceFile[] {
-  const names = fileNames(files.map(placeOf));
+  const names = fileNames(files.map(locationOf));
   return files.map((file, at) => ({
     ...file,
     fixed: { ...file.fixed, [column]: names[at] ?? null },

@@ -26,6 +26,6 @@ export interface SourceFile {
 }
 
 /** The path of a file, with its name in an archive. */
-export function placeOf({ path, inner }: Pick<SourceFile, 'path' | 'inner'>): string {
+export function locationOf({ path, inner }: Pick<SourceFile, 'path' | 'inner'>): string {
   return inner === undefined ? path : `${path}/${inner}`;
 }

@@ -20,7 +20,10 @@ export function surveyMapping(
   const isParquet = files.every(({ kind }) => kind === 'parquet');
   const layouts = files.flatMap(({ layout }) => layout ?? []);
   return guessMapping({
-    ...{ columns: profile.columns, rows: profile.kept, table, measureName },
+    columns: profile.columns,
+    rows: profile.kept,
+    table,
+    measureName,
     zone: layouts.find(({ zone }) => zone !== undefined)?.zone,
     separator: layouts[0]?.separator ?? ',',
     isExact:

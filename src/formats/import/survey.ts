@@ -9,7 +9,7 @@ import { TextDecoding } from '../text-encoding.ts';
 import { FileFault, type FileStore } from './file-store.ts';
 import { encodingOf } from './open-source.ts';
 import { allOf, readRows, textOf } from './read-file.ts';
-import { placeOf, type SourceFile } from './source-file.ts';
+import { locationOf, type SourceFile } from './source-file.ts';
 
 export interface Survey {
   readonly files: readonly SourceFile[];
@@ -107,5 +107,5 @@ async function profileRows(
   // Most rows of a file are sound, unless it is read in a wrong way.
   if (faults <= count / 2) return;
   const most = `${faults.toLocaleString('en-US')} of ${count.toLocaleString('en-US')} rows`;
-  throw new FileFault(`${placeOf(file)}: ${most} cannot be read. The first is ${firstFault}`);
+  throw new FileFault(`${locationOf(file)}: ${most} cannot be read. The first is ${firstFault}`);
 }

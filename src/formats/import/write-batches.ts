@@ -4,11 +4,11 @@
  *   batches    1 ✓   2 ✓   3 …   4 ✓   5 …
  *                      ↑ the place that is noted: everything before it is stored or rejected
  */
-import type { Batch, Fault, ImportPlace } from './batches.ts';
+import type { Batch, Fault, ImportPosition } from './batches.ts';
 import type { RowSender } from './row-sender.ts';
 
 export interface DoneRows {
-  readonly place: ImportPlace;
+  readonly place: ImportPosition;
   /** Rows that are new in the table. */
   readonly stored: number;
   /** Rows that are equal to stored ones. */

@@ -3,7 +3,7 @@ import { resolve } from 'node:path';
 import { ConfigError } from './config-error.ts';
 import type { OptionName } from './options.ts';
 
-export type BackupPlace = {
+export type BackupLocation = {
   /** Undefined for a backup that is not encrypted. */
   readonly passphrase: string | undefined;
 } & (
@@ -27,7 +27,7 @@ export type BackupPlace = {
 export interface BackupConfig {
   /** The place as the user has written it. */
   readonly target: string;
-  readonly place: BackupPlace;
+  readonly place: BackupLocation;
   /** How long restore points are kept. */
   readonly retentionMs: number;
   /** How long a stopping server waits for its last writes to be archived. */
@@ -49,7 +49,7 @@ export function backupConfig(
     if (parsed.restoresIfEmpty) throw new ConfigError('restore-if-empty is given without backup');
     return undefined;
   }
-  const place = backupPlace(target, value);
+  const place = backupLocation(target, value);
   return { ...parsed, target, place, retentionMs: retentionMs(value('backup-keep')) };
 }
 
@@ -68,7 +68,10 @@ function retentionMs(text: string): number {
 }
 
 /** Reads a target as users write it: a folder, or `s3://bucket/prefix`. Throws ConfigError. */
-export function backupPlace(target: string, value: (name: OptionName) => string): BackupPlace {
+export function backupLocation(
+  target: string,
+  value: (name: OptionName) => string,
+): BackupLocation {
   const passphrase = passphraseOf('backup-key', value('backup-key'));
   if (!/^[a-z][a-z0-9]+:\/\//i.test(target)) {
     return { kind: 'folder', folder: resolve(target), passphrase };
@@ -94,7 +97,7 @@ export function backupPlace(target: string, value: (name: OptionName) => string)
 }
 
 /** Refuses a folder that is lost together with the data folder. Throws ConfigError. */
-export function checkPlace(place: BackupPlace, dataDir: string): void {
+export function checkLocation(place: BackupLocation, dataDir: string): void {
   if (place.kind !== 'folder') return;
   const [backup, data] = [`${place.folder}/`, `${resolve(dataDir)}/`];
   if (!backup.startsWith(data) && !data.startsWith(backup)) return;

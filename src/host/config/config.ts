@@ -6,7 +6,7 @@
 import { readFileSync } from 'node:fs';
 import type { AccessKey } from '../credentials.ts';
 import type { CertificateFiles } from '../tls/certificate.ts';
-import { type BackupConfig, backupConfig, checkPlace } from './backup-config.ts';
+import { type BackupConfig, backupConfig, checkLocation } from './backup-config.ts';
 import { ConfigError } from './config-error.ts';
 import { type Environment, settingIn } from './environment.ts';
 import { dividedBytes, type MemoryPlan, memoryRefusal, sealMemoryBytes } from './memory-plan.ts';
@@ -223,7 +223,7 @@ function checkBackup({ backup, cluster, inMemory, cells, dataDir }: Config): voi
   if (cells > 1) {
     throw new ConfigError(`backup is given and cells is '${cells}'; start each cell by itself`);
   }
-  checkPlace(backup.place, dataDir);
+  checkLocation(backup.place, dataDir);
 }
 
 /** Refuses combinations in which a setting has no effect, or is ambiguous. */

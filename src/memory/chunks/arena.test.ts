@@ -152,7 +152,7 @@ interface Loan {
 function lentChunks(arena: SharedArena, bytes: number): Loan {
   const lent = arena.lend(bytes * 9 + MEMORY_SLAB_BYTES);
   const memory = new LentChunks(arena.slabs, lent);
-  expect(memory.hasRoom(Array.from({ length: 7 }, () => bytes))).toBe(true);
+  expect(memory.hasCapacity(Array.from({ length: 7 }, () => bytes))).toBe(true);
   const chunks = Array.from({ length: 7 }, () => ({ address: memory.allocateChunk(bytes), bytes }));
   return {
     chunks,

@@ -17,7 +17,7 @@
  * row belongs to the last chunk that starts at or before it, or to the first chunk if none does.
  */
 
-import { known } from '../../base/assert.ts';
+import { assertDefined } from '../../base/assert.ts';
 import { LATE_CHUNK_ROWS, LATE_ROWS_MOVED_MAX } from '../../base/limits/store.ts';
 import { clearNulls, hasNulls, makeGap } from './block.ts';
 import { type Chunks, FIRST_HI, FIRST_LO, NEXT, ROWS, type RowSource, STRIDE } from './chunk.ts';
@@ -223,7 +223,7 @@ function writeLate(
   for (const { at, row } of runs) {
     if (row >= 0) continue;
     const late = rows[~row]!;
-    const mapping = known(late.shape.mapping(layout) ?? undefined, 'mapping of a late row');
+    const mapping = assertDefined(late.shape.mapping(layout) ?? undefined, 'mapping of a late row');
     source.row = late.row;
     source.cell = late.cell;
     chunks.writeRow(target, at, mapping, source);

@@ -29,7 +29,7 @@ export class LentChunks implements ChunkMemory {
   }
 
   /** Whether there is room for blocks of these sizes in this order. */
-  hasRoom(sizes: Iterable<number>): boolean {
+  hasCapacity(sizes: Iterable<number>): boolean {
     let [piece, filled] = [0, 0];
     for (const bytes of sizes) {
       const units = unitsFor(bytes);

@@ -16,7 +16,7 @@
 
 import type { Chunks } from '../chunks/chunk.ts';
 import { bigintOf, isLess } from '../chunks/halves.ts';
-import type { RejectedRow, RowFate, RowOfBatch } from '../contract.ts';
+import type { RejectedRow, RowOfBatch, RowOutcome } from '../contract.ts';
 import type { Dictionary } from '../series/dictionary.ts';
 import { PointIndex } from '../series/point-index.ts';
 import type { SeriesTable } from '../series/series-table.ts';
@@ -123,7 +123,7 @@ export function checkBatch(tile: TileRows, batch: WriteBatch, types: ColumnTypes
 }
 
 /** Judges a row of a batch by the rows of a tile that the batch does not go to. */
-export function fateIn(tile: TileRows, { batch, row, series }: RowOfBatch): RowFate {
+export function outcomeIn(tile: TileRows, { batch, row, series }: RowOfBatch): RowOutcome {
   const id = tile.series.find(series);
   const stored = id < 0 ? undefined : storedRow(tile, id, { batch, row });
   if (stored === undefined) return undefined;

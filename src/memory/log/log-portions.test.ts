@@ -10,7 +10,7 @@ import {
   TABLE,
 } from '../../../test/support/memory-model.ts';
 import type { GenerationId } from '../../base/brand.ts';
-import { InMemoryLogs } from '../../substrate/log/api.ts';
+import { InMemoryLogs } from '../../substrate/wal/api.ts';
 import { createMemoryStore, type MemoryStore } from '../api.ts';
 
 const GENERATIONS = Array.from({ length: 6 }, (_, at) => (10 + at) as GenerationId);
@@ -59,7 +59,7 @@ test('generations that do not fit are read once others have been sealed, each as
   const sealed = new Map<GenerationId, bigint[]>();
   let most = 0;
   const summary = await after.own(SHARD, await logs.open('shard-0', { writer: 'after' }), {
-    async makeRoom() {
+    async makeSpace() {
       expect(after.isOwned(SHARD)).toBe(true);
       most = Math.max(most, after.usage().usedBytes);
       for (const generation of GENERATIONS.filter((one) => after.hasGeneration(one))) {

@@ -9,7 +9,7 @@
  * until `release()`.
  */
 
-import { known } from '../../base/assert.ts';
+import { assertDefined } from '../../base/assert.ts';
 import type { Nanos } from '../../base/brand.ts';
 import { byteOf, type SharedArena, slabOf } from '../chunks/arena.ts';
 import {
@@ -267,8 +267,8 @@ class SliceCollector {
   }
 
   #layoutNumber(id: number): number {
-    const known = this.layoutIds.indexOf(id);
-    return known >= 0 ? known : this.layoutIds.push(id) - 1;
+    const assertDefined = this.layoutIds.indexOf(id);
+    return assertDefined >= 0 ? assertDefined : this.layoutIds.push(id) - 1;
   }
 
   #widen(chunk: number, firstRow: number, lastRow: number): void {
@@ -342,7 +342,8 @@ function unpacked(packed: Int32Array): readonly ChunkLayout[] {
   for (let at = 0; at < packed.length; ) {
     const count = packed[at]!;
     const columns: ColumnDefinition[] = [];
-    for (let i = 1; i <= count; i++) columns.push(known(unpackColumn(packed[at + i]!), 'column'));
+    for (let i = 1; i <= count; i++)
+      columns.push(assertDefined(unpackColumn(packed[at + i]!), 'column'));
     layouts.push(new ChunkLayout(layouts.length, columns));
     at += 1 + count;
   }

@@ -86,7 +86,11 @@ export class UnitedTile {
   #apply(): void {
     const { series, dictionary, id: generation, table } = this.#tile;
     const encoded = this.#encoder.encode({
-      ...{ generation, table, series, dictionary, batch: this.#batch },
+      generation,
+      table,
+      series,
+      dictionary,
+      batch: this.#batch,
       accepted: Int32Array.from({ length: this.#batch.rows }, (_, row) => row),
       columnTypes: (id) => this.#types.get(id) ?? 'double',
     });

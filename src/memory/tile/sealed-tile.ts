@@ -9,7 +9,7 @@
  * (`MemoryStore.bring`).
  */
 
-import { assert, known } from '../../base/assert.ts';
+import { assert, assertDefined } from '../../base/assert.ts';
 import type { GenerationId, TableId } from '../../base/brand.ts';
 import { ALL_TIMES } from '../../base/types.ts';
 import type { VectorView } from '../../engine/api.ts';
@@ -118,7 +118,7 @@ export class SealedTile {
     const progress = this.#progress.get(column) ?? { place: 0, row: 0 };
     this.#progress.set(column, progress);
     for (let row = from; row < until; ) {
-      const place = known(this.#places[progress.place], 'room for the row');
+      const place = assertDefined(this.#places[progress.place], 'room for the row');
       const taken = Math.min(until - row, place.rows - progress.row);
       this.#copy(column, vector, { block: place.block, at: progress.row, row, taken });
       row += taken;

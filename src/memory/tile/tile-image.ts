@@ -49,7 +49,11 @@ export function imageOf(reader: TileReader, columns: ReadonlySet<number>): TileI
     renumber(memory, { block: to, rows }, texts);
   }
   return {
-    ...{ generation, table, statistics, series, chunks },
+    generation,
+    table,
+    statistics,
+    series,
+    chunks,
     texts: texts.all,
     layouts: packLayouts(layouts),
     slabs: memory.i32,
@@ -77,7 +81,10 @@ export function wholeImageOf(reader: TileReader): TileImage {
     chunks.set([id, layout.id, rows, address], slice * CHUNK_INTS);
   }
   return {
-    ...{ generation, table, statistics, chunks },
+    generation,
+    table,
+    statistics,
+    chunks,
     series: Int32Array.from(series),
     texts: texts.all,
     layouts: packLayouts(reader.layouts),

@@ -20,7 +20,7 @@ import type { LogIndex } from '../../base/brand.ts';
 import { ServiceError } from '../../base/errors.ts';
 import { TILE_WAITING_WRITES_MAX } from '../../base/limits/store.ts';
 import { LOG_DEFINITIONS_BYTES, LOG_SERIES_BYTES } from '../../base/limits/substrate.ts';
-import type { Log } from '../../substrate/log/api.ts';
+import type { Log } from '../../substrate/wal/api.ts';
 import type { WriteOutcome } from '../contract.ts';
 import { type CheckedBatch, checkBatch, needsLookup } from '../log/batch-check.ts';
 import type { EncodedEntry, EntryEncoder } from '../log/entry-encoder.ts';

@@ -4,7 +4,7 @@
  */
 import { assertNever } from '../../base/assert.ts';
 import type * as ast from '../parse/ast.ts';
-import { syntaxFault } from './fault.ts';
+import { syntaxError } from './fault.ts';
 import { placeNamed } from './from.ts';
 import type { SchemaLookup, TableRef, TableSchema } from './schema-lookup.ts';
 
@@ -53,7 +53,7 @@ function changeOf(
       const names = parts.map(({ name }) => name);
       // A single name is one in the table's own database.
       const to = placeNamed(names.length === 1 ? [database, ...names] : names, lookup);
-      if (to === undefined) throw syntaxFault(at);
+      if (to === undefined) throw syntaxError(at);
       return { kind: 'rename', to };
     }
     default:

@@ -16,7 +16,7 @@ import {
   type NamedChange,
   rowsQuery,
 } from './change.ts';
-import { fault, notYet, syntaxFault } from './fault.ts';
+import { fault, notYet, syntaxError } from './fault.ts';
 import { lookUpTable, placeNamed, unknownDatabase } from './from.ts';
 import { analyseQuery } from './query.ts';
 import type { SchemaLookup, TableSchema } from './schema-lookup.ts';
@@ -241,7 +241,7 @@ function tableNamed(name: ast.QualifiedName, lookup: SchemaLookup): TableSchema 
 function placeOf({ parts, at }: ast.QualifiedName, lookup: SchemaLookup) {
   const names = parts.map((part) => part.name);
   const place = placeNamed(names, lookup);
-  if (place === undefined) throw syntaxFault(at);
+  if (place === undefined) throw syntaxError(at);
   return place;
 }
 

@@ -10,7 +10,7 @@ import type * as ast from '../parse/ast.ts';
 import type { Position } from '../parse/ast.ts';
 import { coerce } from './build.ts';
 import { columnExpression, type Environment } from './environment.ts';
-import { fault, misplacedCall, notYet, syntaxFault } from './fault.ts';
+import { fault, misplacedCall, notYet, syntaxError } from './fault.ts';
 import type { FunctionOverload } from './functions/overload.ts';
 import { mismatchText, overloadsOf, resolveFunction } from './functions/registry.ts';
 import type { ResolvedCall } from './functions/resolve.ts';
@@ -45,7 +45,7 @@ function refuseAggregateClauses(node: ast.Call, name: string): void {
     (node.filter && 'FILTER') ||
     (node.orderBy.length > 0 && 'ORDER BY') ||
     (node.star && '*');
-  if (clause) throw syntaxFault(node.at, `${clause} is not allowed for function ${name}`);
+  if (clause) throw syntaxError(node.at, `${clause} is not allowed for function ${name}`);
   refuseNullTreatment(node, name);
 }
 
@@ -228,7 +228,7 @@ function windowCall(
   }
   if (kind === 'scalar') {
     if (overloadsOf(name).length === 0)
-      throw syntaxFault(node.at, `Function ${name} not registered`);
+      throw syntaxError(node.at, `Function ${name} not registered`);
     throw fault(node.at, `Not a window function: ${name}`);
   }
   if (!NULL_TREATING.has(name)) refuseNullTreatment(node, name);
@@ -287,10 +287,10 @@ export function resolveCall({ name, args, at }: Call): ResolvedArguments {
   );
   switch (resolution.kind) {
     case 'unknown-function':
-      throw syntaxFault(at, `Function ${name} not registered`);
+      throw syntaxError(at, `Function ${name} not registered`);
     case 'mismatch': {
       const shown = args.map((arg) => ('type' in arg ? displayType(arg.type) : '<lambda>'));
-      throw syntaxFault(at, mismatchText(name, shown, resolution.candidates));
+      throw syntaxError(at, mismatchText(name, shown, resolution.candidates));
     }
     case 'resolved':
       if (resolution.overload.lower.kind === 'not-yet') throw notYet(name);

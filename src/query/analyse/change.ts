@@ -159,7 +159,11 @@ function queryOf(
     items: items.map((item) => ({ kind: 'select-expression', ...item, at })),
     from: { kind: 'table', name: table, at: table.at },
     where,
-    ...{ groupBy: undefined, having: undefined, windows: [], qualify: undefined, at },
+    groupBy: undefined,
+    having: undefined,
+    windows: [],
+    qualify: undefined,
+    at,
   };
   const whole = { with: undefined, orderBy: [], offset: undefined, limit: undefined };
   return { kind: 'query', body, ...whole, at };

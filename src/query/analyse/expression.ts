@@ -4,7 +4,7 @@
  * Each kind of node has one function. Calls of functions are in calls.ts, operators in
  * operators.ts, literals in literals.ts.
  */
-import { assertNever, known } from '../../base/assert.ts';
+import { assertDefined, assertNever } from '../../base/assert.ts';
 import { textOf } from '../parse/api.ts';
 import type * as ast from '../parse/ast.ts';
 import { literal } from './build.ts';
@@ -12,7 +12,7 @@ import { callExpression, functionCall } from './calls.ts';
 import { canCast } from './coercion.ts';
 import { checkType } from './complexity.ts';
 import { columnExpression, type Environment } from './environment.ts';
-import { fault, misplacedCall, syntaxFault } from './fault.ts';
+import { fault, misplacedCall, syntaxError } from './fault.ts';
 import {
   doubleLiteral,
   integerLiteral,
@@ -86,7 +86,7 @@ function typedExpression(node: ast.Expression, env: Environment): Expression {
     case 'array':
       return array(node, node.items.map(of));
     case 'lambda':
-      throw syntaxFault(node.at);
+      throw syntaxError(node.at);
     case 'grouping':
       return grouping(node, env);
     default:
@@ -176,7 +176,7 @@ function lazyForm(
   of: (operand: ast.Expression) => Expression,
   { analysis }: Environment,
 ): Expression {
-  const node = known(operands[0], 'an operand');
+  const node = assertDefined(operands[0], 'an operand');
   const first = of(node);
   const others = (): readonly Expression[] => operands.slice(1).map(of);
   switch (form) {

@@ -15,7 +15,7 @@ export function fault(at: Location, text: string): ServiceError {
  * The error for a call that fits no overload: AWS answers that it is invalid syntax. The reason is
  * added after that.
  */
-export function syntaxFault(at: Location, reason?: string): ServiceError {
+export function syntaxError(at: Location, reason?: string): ServiceError {
   const text = `The query syntax is invalid at line ${at.line}:${at.column}`;
   return new ServiceError(
     'ValidationException',

@@ -1,5 +1,5 @@
 /** ORDER BY, LIMIT and OFFSET. NULLs come last unless the text says otherwise. */
-import { known } from '../../base/assert.ts';
+import { assertDefined } from '../../base/assert.ts';
 import type * as ast from '../parse/ast.ts';
 import type { Analysis } from './analysis.ts';
 import { literal } from './build.ts';
@@ -89,7 +89,7 @@ function firstWithTies(
   const { at, rows = 0n } = limit;
   if (orderBy.length === 0) throw fault(at, 'FETCH FIRST WITH TIES clause requires ORDER BY');
   const column = analysis.column(BIGINT);
-  const overload = known(overloadsOf('rank')[0], 'rank()');
+  const overload = assertDefined(overloadsOf('rank')[0], 'rank()');
   const call = { column, overload, arguments: [], distinct: false, ignoreNulls: false };
   const last = literal(rows + (offset?.rows ?? 0n), BIGINT);
   return {

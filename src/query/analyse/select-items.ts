@@ -1,11 +1,11 @@
 /** The select list: expands stars and finds the names of items. */
-import { known } from '../../base/assert.ts';
+import { assertDefined } from '../../base/assert.ts';
 import { textOf } from '../parse/api.ts';
 import type * as ast from '../parse/ast.ts';
 import { checkColumns } from './complexity.ts';
 import { columnExpression, type Environment } from './environment.ts';
 import { analyseExpression } from './expression.ts';
-import { fault, type Location, syntaxFault } from './fault.ts';
+import { fault, type Location, syntaxError } from './fault.ts';
 import { type Field, qualifierFits, resolveField, type Scope } from './scope.ts';
 import { structuralKey } from './structural-key.ts';
 import type { Expression } from './typed.ts';
@@ -40,7 +40,7 @@ function itemsOf(
     return renamedItems(rowItems(analyseExpression(row, env), row, at), columns, at);
   }
   const { value, alias } = item;
-  if (value.kind === 'lambda') throw syntaxFault(value.at);
+  if (value.kind === 'lambda') throw syntaxError(value.at);
   const name = alias?.name ?? ownName(value);
   const single = {
     expression: analyseExpression(value, env),
@@ -111,7 +111,7 @@ function renamedItems(
 
 function dotted({ parts }: ast.QualifiedName): ast.Expression {
   const [first, ...others] = parts;
-  const start: ast.Expression = known(first, 'first part of a name');
+  const start: ast.Expression = assertDefined(first, 'first part of a name');
   return others.reduce<ast.Expression>(
     (base, field) => ({ kind: 'dereference', base, field, at: base.at }),
     start,

@@ -1,5 +1,5 @@
 /** Queries inside expressions: scalar sub-queries, EXISTS, IN, and comparisons with ALL or ANY. */
-import { known } from '../../base/assert.ts';
+import { assertDefined } from '../../base/assert.ts';
 import type * as ast from '../parse/ast.ts';
 import { coerce } from './build.ts';
 import { commonSuperType } from './coercion.ts';
@@ -33,7 +33,7 @@ function refuseInLambda(at: ast.Position, { lambda }: Environment): void {
 export function existsQuery(node: ast.Subquery, env: Environment): Expression {
   refuseInLambda(node.at, env);
   const { relation, fields } = env.analyseQuery(node.query, subqueryScope(env));
-  const { column } = known(fields[0], 'a column of EXISTS');
+  const { column } = assertDefined(fields[0], 'a column of EXISTS');
   return { kind: 'exists', type: BOOLEAN, query: { relation, column } };
 }
 

@@ -5,9 +5,9 @@ export { type MutationStep, measureInUse, type Precondition } from './prepare/pl
 export { type ValidatedStatement, validateStatement } from './prepare/plan-statement.ts';
 export type { BackupReport, MemberReport } from './prepare/present-rows.ts';
 export type { FileOfRows, SelectedRows } from './prepare/selected-rows.ts';
-export { EngineRoom, type EngineRoomOptions } from './run/engine-room.ts';
+export { WorkerPool, type WorkerPoolOptions } from './run/worker-pool.ts';
 export type { ChangeRows, ChangeTable, MutationResult, RowsChange } from './service/change-rows.ts';
-export { type QueryMetrics, queryMetrics, roomMetrics } from './service/metrics.ts';
+export { type QueryMetrics, queryMetrics, workerPoolMetrics } from './service/metrics.ts';
 export type { QueryInsights } from './service/query-insights.ts';
 export {
   createQueryService,

@@ -1,5 +1,5 @@
 /** The specifiers of date_format and date_parse, which are MySQL's, read into date elements. */
-import { known } from '../../base/assert.ts';
+import { assertDefined } from '../../base/assert.ts';
 import {
   calendarName,
   clockHour12,
@@ -60,7 +60,7 @@ const UNSUPPORTED = 'DUuVwX';
 export function mysqlPattern(format: string): DatePattern {
   const elements: DateElement[] = [];
   for (let at = 0; at < format.length; at++) {
-    const character = known(format[at], 'character');
+    const character = assertDefined(format[at], 'character');
     const specifier = format[at + 1];
     if (character !== '%' || specifier === undefined) {
       elements.push(literal(character));

@@ -12,7 +12,7 @@
  *
  * Names begin with `fn_`, which no function of DuckDB does.
  */
-import { known } from '../../base/assert.ts';
+import { assertDefined } from '../../base/assert.ts';
 import type { RowFunction, ScalarFunction, VectorType, VectorValue } from '../../engine/api.ts';
 
 export type SqlFunction = ScalarFunction | RowFunction<readonly VectorValue[]>;
@@ -73,14 +73,14 @@ export function defineFunctions<Signature extends string>(
   },
 ): readonly SqlFunction[] {
   return Object.entries(bodies).map(([signature, apply]) => {
-    const [, name, parameters, result] = known(
+    const [, name, parameters, result] = assertDefined(
       /^(\w+)\((.+)\) -> (\S+)$/.exec(signature),
       'a signature',
     );
     return {
-      name: known(name, 'a name'),
-      parameters: known(parameters, 'parameters').split(', ').map(typeNamed),
-      result: typeNamed(known(result, 'a result')),
+      name: assertDefined(name, 'a name'),
+      parameters: assertDefined(parameters, 'parameters').split(', ').map(typeNamed),
+      result: typeNamed(assertDefined(result, 'a result')),
       nulls: parameters?.includes('?') ? 'called' : 'propagate',
       // The engine passes what the signature says, which is what the body's type says.
       apply: apply as RowFunction<readonly VectorValue[]>['apply'],
@@ -91,5 +91,5 @@ export function defineFunctions<Signature extends string>(
 function typeNamed(text: string): VectorType {
   const name = text.replace('?', '');
   if (name.endsWith('[]')) return { list: typeNamed(name.slice(0, -2)) };
-  return known(TYPES[name as keyof Values], `the type ${name}`);
+  return assertDefined(TYPES[name as keyof Values], `the type ${name}`);
 }

@@ -149,8 +149,13 @@ function isoWeekDays(year: number, week: number, day: number): number | undefine
 /** The short names of units, which short interval literals use as well. */
 const SHORT_UNITS: ReadonlyMap<string, string> = new Map(
   Object.entries({
-    ...{ ns: 'nanosecond', us: 'microsecond', ms: 'millisecond' },
-    ...{ s: 'second', m: 'minute', h: 'hour', d: 'day' },
+    ns: 'nanosecond',
+    us: 'microsecond',
+    ms: 'millisecond',
+    s: 'second',
+    m: 'minute',
+    h: 'hour',
+    d: 'day',
   }),
 );
 

@@ -3,7 +3,7 @@
  * value whose weight, together with the weights before it, exceeds p times the total. The result is
  * exact, so an accuracy that a call asks for is only checked for being valid.
  */
-import { known } from '../../base/assert.ts';
+import { assertDefined } from '../../base/assert.ts';
 import {
   type ResultVector,
   type ScalarFunction,
@@ -42,7 +42,7 @@ function cumulated(weights: { readonly [row: number]: number }, from: number, co
 /** The index of the value that is the percentile p. */
 function rankOf(p: number, totals: Float64Array): number {
   if (!(p >= 0 && p <= 1)) throw new Error('Percentile must be between 0 and 1');
-  const wanted = p * known(totals.at(-1), 'the total');
+  const wanted = p * assertDefined(totals.at(-1), 'the total');
   let [low, high] = [0, totals.length - 1];
   while (low < high) {
     const middle = (low + high) >>> 1;
@@ -66,8 +66,8 @@ export const percentileFunctions = (['double', 'bigint'] as const).map(
     run(args, rows, out) {
       const [list, wanted] = [viewOf(args[0], 'list'), viewOf(args[1], 'list')];
       const { fields } = viewOf(list.child, 'struct');
-      const values = known(fields[0], 'values');
-      const weights = numbersOf(known(fields[1], 'weights'));
+      const values = assertDefined(fields[0], 'values');
+      const weights = numbersOf(assertDefined(fields[1], 'weights'));
       const { doubles: percentiles } = viewOf(wanted.child, 'double');
       const { doubles: accuracies } = viewOf(args[2], 'double');
       for (let row = 0; row < rows; row++) {

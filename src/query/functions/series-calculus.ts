@@ -2,7 +2,7 @@
  * Derivatives, integrals and correlations of time series, computed over columns. The time is linear
  * in the number of points, except for sorting the ranks of Spearman's correlation.
  */
-import { known } from '../../base/assert.ts';
+import { assertDefined } from '../../base/assert.ts';
 import {
   type ResultVector,
   type ScalarFunction,
@@ -43,8 +43,8 @@ function derivative(args: readonly VectorView[], rows: number, out: ResultVector
       kept[count++] = at;
     }
     const offset = out.startList(row, count);
-    const { cells32 } = known(out.child.fields[0], 'times');
-    const { doubles } = known(out.child.fields[1], 'values');
+    const { cells32 } = assertDefined(out.child.fields[0], 'times');
+    const { doubles } = assertDefined(out.child.fields[1], 'values');
     for (let index = 0; index < count; index++) {
       cells32[2 * (offset + index)] = points.low[kept[index]!]!;
       cells32[2 * (offset + index) + 1] = points.high[kept[index]!]!;

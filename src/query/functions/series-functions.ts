@@ -8,7 +8,7 @@
  * The last value before a time, and the value exactly at it, are picked by SQL from the positions
  * that fn_locf_positions and fn_match_positions find.
  */
-import { known } from '../../base/assert.ts';
+import { assertDefined } from '../../base/assert.ts';
 import {
   type ResultVector,
   type ScalarFunction,
@@ -66,8 +66,8 @@ function interpolating(name: string, interpolation: Interpolation): readonly Sca
         const wanted = wantedTimes(times, row);
         const write = writerFor(points, wanted);
         const offset = out.startList(row, wanted.count);
-        const timeColumn = known(out.child.fields[0], 'times');
-        const valueColumn = known(out.child.fields[1], 'values');
+        const timeColumn = assertDefined(out.child.fields[0], 'times');
+        const valueColumn = assertDefined(out.child.fields[1], 'values');
         const { cells32 } = timeColumn;
         forEachWanted(points, wanted, (index, point) => {
           cells32[2 * (offset + index)] = wanted.low[index]!;

@@ -11,7 +11,7 @@
  * The times that a call asks for come in any order and may contain NULLs. They are sorted first,
  * because a series is in ascending order; NULLs are left out.
  */
-import { known } from '../../base/assert.ts';
+import { assertDefined } from '../../base/assert.ts';
 import { type VectorView, type ViewOf, viewOf } from '../../engine/api.ts';
 
 /** Columns of the same length, of which only the first `count` entries are filled. */
@@ -39,7 +39,7 @@ export class PointsReader {
     this.#view = viewOf(view, 'list');
     this.#points = viewOf(this.#view.child, 'struct');
     this.#times = viewOf(this.#points.fields[0], 'bigint');
-    this.values = known(this.#points.fields[1], 'the values of the points');
+    this.values = assertDefined(this.#points.fields[1], 'the values of the points');
   }
 
   /** The points of a row, which stay valid until the next call. */

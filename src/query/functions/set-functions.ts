@@ -4,7 +4,7 @@
  * all parts for lists and structs. NaN equals NaN, 0.0 equals -0.0, and NULL equals NULL.
  */
 
-import { known } from '../../base/assert.ts';
+import { assertDefined } from '../../base/assert.ts';
 import { COMBINATIONS_MAX } from '../../base/limits/query.ts';
 import {
   type ResultVector,
@@ -139,9 +139,9 @@ function combinations(n: number, size: number): readonly (readonly bigint[])[] {
   for (;;) {
     all.push(chosen.map(BigInt));
     let at = 0;
-    while (at < size - 1 && known(chosen[at], 'choice') + 1 === chosen[at + 1]) at++;
+    while (at < size - 1 && assertDefined(chosen[at], 'choice') + 1 === chosen[at + 1]) at++;
     if (size === 0 || (at === size - 1 && chosen[at] === n)) return all;
-    chosen[at] = known(chosen[at], 'choice') + 1;
+    chosen[at] = assertDefined(chosen[at], 'choice') + 1;
     for (let below = 0; below < at; below++) chosen[below] = below + 1;
   }
 }

@@ -5,7 +5,7 @@
  * clauses of the call itself (DISTINCT, ORDER BY, FILTER, OVER) are added here. In DuckDB, IGNORE
  * NULLS stands inside the parentheses.
  */
-import { assert, known } from '../../base/assert.ts';
+import { assert, assertDefined } from '../../base/assert.ts';
 import { type AggregatePart, constantsFor } from '../analyse/functions/overload.ts';
 import { bound, raise } from '../analyse/functions/sql-text.ts';
 import type {
@@ -67,7 +67,7 @@ function partText(part: AggregatePart, call: Call, context: ExpressionContext): 
   // An aggregate of several values at once, such as a list of rows, is ordered by the whole value
   // when it is DISTINCT. The value begins with the key of the order.
   if (part.orderBy !== undefined)
-    orders.push(call.distinct ? known(part.args[0], 'what is gathered') : part.orderBy);
+    orders.push(call.distinct ? assertDefined(part.args[0], 'what is gathered') : part.orderBy);
   const filters = part.filter === undefined ? [] : [part.filter];
   if (call.filter !== undefined) filters.push(expressionText(call.filter, context));
   const distinct = call.distinct || part.distinct ? 'DISTINCT ' : '';

@@ -168,9 +168,28 @@ test('casts that fail in many rows are tried one by one', async () => {
 });
 
 const TEXTS = [
-  ...['', '1', '-7', '+3', ' 4 ', '0', '1.5', '1e400', 'NaN', '99999999999999999999', '0x10'],
-  ...['true', 'yes', 'a-2', 'a-b', '2024-02-29', '2023-02-29 10:00:00', '10:15', '5m', '{"a": 1}'],
-  ...["CAST(''tessera:", 'fn_parse_date('],
+  '',
+  '1',
+  '-7',
+  '+3',
+  ' 4 ',
+  '0',
+  '1.5',
+  '1e400',
+  'NaN',
+  '99999999999999999999',
+  '0x10',
+  'true',
+  'yes',
+  'a-2',
+  'a-b',
+  '2024-02-29',
+  '2023-02-29 10:00:00',
+  '10:15',
+  '5m',
+  '{"a": 1}',
+  "CAST(''tessera:",
+  'fn_parse_date(',
 ];
 const OF_TEXTS = `(VALUES (NULL), ${TEXTS.map((text) => `('${text}')`).join(', ')}) AS t (x)`;
 

@@ -7,7 +7,7 @@
  * The cursor never goes back: the grammar decides by looking ahead. The cursor counts how deep the
  * grammar's recursion is, which SQL_DEPTH_MAX limits. After an error it cannot be used again.
  */
-import { known } from '../../base/assert.ts';
+import { assertDefined } from '../../base/assert.ts';
 import { SQL_DEPTH_MAX } from '../../base/limits/query.ts';
 import type { Expression, Position, Query } from './ast.ts';
 import { describeToken, ParseError, RESERVED, type Token, tokenize, tooDeep } from './lexer.ts';
@@ -86,7 +86,7 @@ export class Cursor {
   /** The token `ahead` places from here, or the end token if there are fewer. */
   peek(ahead = 0): Token {
     const last = this.#tokens.length - 1;
-    return known(this.#tokens[Math.min(this.#index + ahead, last)], 'token');
+    return assertDefined(this.#tokens[Math.min(this.#index + ahead, last)], 'token');
   }
 
   next(): Token {

@@ -326,7 +326,9 @@ const plainStatement = fc.oneof(
   node<Statement>('drop-column', { table: qualifiedName, column: identifier }),
   node<Statement>('undelete-table', { table: qualifiedName }),
   node<Statement>('comment-on', {
-    ...{ table: qualifiedName, column: maybe(identifier), comment: maybe(string) },
+    table: qualifiedName,
+    column: maybe(identifier),
+    comment: maybe(string),
   }),
 );
 

@@ -4,7 +4,7 @@
  * INTERSECT binds tighter than UNION and EXCEPT, and all three associate to the left. A branch in
  * parentheses keeps a node of its own only if it has an ORDER BY, LIMIT, OFFSET or WITH.
  */
-import { known } from '../../base/assert.ts';
+import { assertDefined } from '../../base/assert.ts';
 import type { Limit, NamedQuery, Offset, Query, QueryBody, SetOperation, With } from './ast.ts';
 import type { Cursor } from './cursor.ts';
 import { parseRowCount } from './literals.ts';
@@ -91,11 +91,14 @@ function joined(parts: readonly QueryBody[], links: readonly Link[]): QueryBody 
   const isLong = parts.length > CHAIN_PLAIN_MAX;
   if (isLong && links[0]?.operator === 'except') {
     const others = links.slice(1).map((link) => ({ ...link, operator: 'union' as const }));
-    return joined([known(parts[0], 'a part'), joined(parts.slice(1), others)], links.slice(0, 1));
+    return joined(
+      [assertDefined(parts[0], 'a part'), joined(parts.slice(1), others)],
+      links.slice(0, 1),
+    );
   }
   const middle = isLong ? parts.length >>> 1 : parts.length - 1;
   const link = links[middle - 1];
-  if (link === undefined) return known(parts[0], 'a part');
+  if (link === undefined) return assertDefined(parts[0], 'a part');
   return {
     kind: 'set-operation',
     ...link,

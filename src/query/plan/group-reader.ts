@@ -17,7 +17,7 @@
  *     CASE WHEN cpu > 90 THEN 'high' ELSE 'low' END   the number of the branch
  */
 
-import { KERNEL_PARTS_MAX } from '../../base/limits/query.ts';
+import { KERNEL_FRAGMENTS_MAX } from '../../base/limits/query.ts';
 import { BIN_NANOS_MAX } from '../../scan/api.ts';
 import { literal } from '../analyse/build.ts';
 import { mapOperands, operandsOf, subqueryOf } from '../analyse/tree.ts';
@@ -37,8 +37,21 @@ const MINUTE = 60_000_000_000n;
 
 /** Functions of one time that keep their value for a day, and for how long others do. */
 const OF_DAYS: ReadonlySet<string> = new Set([
-  ...['year', 'quarter', 'month', 'week', 'week_of_year', 'year_of_week', 'yow', 'date', 'day'],
-  ...['day_of_month', 'day_of_week', 'dow', 'day_of_year', 'doy', 'last_day_of_month'],
+  'year',
+  'quarter',
+  'month',
+  'week',
+  'week_of_year',
+  'year_of_week',
+  'yow',
+  'date',
+  'day',
+  'day_of_month',
+  'day_of_week',
+  'dow',
+  'day_of_year',
+  'doy',
+  'last_day_of_month',
 ]);
 const OF_CLOCKS: Readonly<Record<string, bigint>> = { hour: HOUR, minute: MINUTE };
 
@@ -92,7 +105,7 @@ export class GroupReader {
   #rewrite(expression: Expression, notes: Notes): Expression | undefined {
     const value = this.#input.resolve(expression);
     notes.parts += 1;
-    if (notes.parts > KERNEL_PARTS_MAX || !isRepeatable(value)) return undefined;
+    if (notes.parts > KERNEL_FRAGMENTS_MAX || !isRepeatable(value)) return undefined;
     // Both zeros are in one group, and a function could tell them apart.
     const mayBeKey =
       notes.computed !== undefined && (value.type.kind !== 'double' || notes.parts === 1);

@@ -84,7 +84,7 @@ export class RowReader extends ValueReader<ColumnRef> {
   /** Returns a filter that is true, false or NULL for the same rows as the condition. */
   filter(expression: Expression): Filter | undefined {
     const condition = this.#input.resolve(expression);
-    if (!this.hasRoom()) return undefined;
+    if (!this.hasCapacity()) return undefined;
     const range = this.conditions.timeRange(condition);
     if (range !== undefined) return { kind: 'time', range };
     const series = this.conditions.seriesFilter(condition);

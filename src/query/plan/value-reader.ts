@@ -2,7 +2,7 @@
  * Converts expressions to how a number is computed of columns. There is nothing for functions that
  * kernels do not know.
  */
-import { KERNEL_PARTS_MAX } from '../../base/limits/query.ts';
+import { KERNEL_FRAGMENTS_MAX } from '../../base/limits/query.ts';
 import type {
   Arithmetic,
   Computed,
@@ -66,14 +66,14 @@ export abstract class ValueReader<C> {
 
   protected abstract choice(value: Choice, type: ComputedType): RowValue<C> | undefined;
 
-  protected hasRoom(): boolean {
+  protected hasCapacity(): boolean {
     this.#parts += 1;
-    return this.#parts <= KERNEL_PARTS_MAX;
+    return this.#parts <= KERNEL_FRAGMENTS_MAX;
   }
 
   protected value(expression: Expression, type: ComputedType): RowValue<C> | undefined {
     const value = this.#resolve(expression);
-    if (!this.hasRoom()) return undefined;
+    if (!this.hasCapacity()) return undefined;
     switch (value.kind) {
       case 'literal':
         return constantOf(value, type);

@@ -11,7 +11,7 @@
  * answer messages in between.
  */
 
-import { known } from '../../base/assert.ts';
+import { assertDefined } from '../../base/assert.ts';
 import { GroupTable } from '../../base/group-table.ts';
 import { groupsMax } from '../kernel-extents.ts';
 import {
@@ -165,7 +165,10 @@ export class KernelRun implements GroupBlocks {
 
   /** Returns the cost, counted in cells. */
   #addSlice(segment: number, slice: number): number {
-    const rows = known(this.#rows, 'rows of a tile').begin(this.#groups.tileOf(segment), slice);
+    const rows = assertDefined(this.#rows, 'rows of a tile').begin(
+      this.#groups.tileOf(segment),
+      slice,
+    );
     const count = rows.until - rows.from;
     this.rowsRead += count;
     if (this.#filters.apply(rows) && this.#preceding?.enter(rows) !== false) this.#addRows(rows);
@@ -194,7 +197,7 @@ export class KernelRun implements GroupBlocks {
     return keys.map((key): ResultColumn => {
       if (key.kind === 'bin') return halvesColumn(() => ({ low: cells[1]!, high: cells[2]! }));
       if (key.kind === 'value') {
-        return known(this.#values, 'values').key.values.column(
+        return assertDefined(this.#values, 'values').key.values.column(
           (slot) => cells[BINNED_INTS]![slot]!,
         );
       }

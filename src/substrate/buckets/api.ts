@@ -8,14 +8,14 @@ export {
   type BucketsOf,
   type ByteRange,
 } from './buckets.ts';
-export type { Draft, Drafts } from './drafts.ts';
-export { bytesOf } from './file-bytes.ts';
-export type { FileHeaders, FileNote } from './file-notes.ts';
 export {
   type AdoptedFile,
-  FolderBuckets,
-  type FolderBucketsOf,
+  DirectoryBuckets,
+  type DirectoryBucketsOf,
   type OpenFile,
-} from './folder-buckets.ts';
+} from './directory-buckets.ts';
+export { bytesOf } from './file-bytes.ts';
+export type { FileHeaders, FileNote } from './file-notes.ts';
 export { GivenBuckets } from './given-buckets.ts';
 export { openS3Buckets } from './open-s3-buckets.ts';
+export type { StagedFile, StagingArea } from './staging-area.ts';

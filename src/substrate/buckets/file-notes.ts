@@ -11,7 +11,13 @@
  * that of an upload in parts then, which no client takes for the MD5 of the content.
  */
 import { createHash } from 'node:crypto';
-import { type Disk, type DiskFile, ifMissing, parentFolder, readWhole } from '../../host/disk.ts';
+import {
+  type Disk,
+  type DiskFile,
+  ifMissing,
+  parentDirectory,
+  readWhole,
+} from '../../host/disk.ts';
 
 /** Headers that S3 stores with a file, by their names in lower case. */
 export type FileHeaders = Readonly<Record<string, string>>;
@@ -28,7 +34,7 @@ const VERSION = 1;
 const NO_HEADERS: FileHeaders = {};
 
 export function notePath(path: string): string {
-  return `${parentFolder(path)}/.about${path.slice(path.lastIndexOf('/'))}`;
+  return `${parentDirectory(path)}/.about${path.slice(path.lastIndexOf('/'))}`;
 }
 
 export function noteText(note: FileNote): Uint8Array {

@@ -23,8 +23,8 @@ export type { StoredMetadata } from './read-metadata.ts';
 export { type ReadMetadata, readMetadata, replayMetadata } from './read-metadata.ts';
 export { encodeSnapshot, parseRecord } from './record-codec.ts';
 export {
-  beginAnew,
   type LostMetadata,
   type RestOfMetadata,
+  restartFromSnapshot,
   restOfMetadata,
 } from './renew.ts';

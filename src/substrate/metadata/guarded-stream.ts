@@ -22,18 +22,17 @@ import {
   type StreamState,
 } from '@nats-io/jetstream';
 import { headers, type MsgHdrs } from '@nats-io/transport-node';
-import { known } from '../../base/assert.ts';
+import { assertDefined } from '../../base/assert.ts';
 import type { LogIndex } from '../../base/brand.ts';
 import {
   METADATA_FOLLOW_CHECK_MS,
   METADATA_KEPT_RECORDS,
   NATS_ATTEMPT_MS_MAX,
 } from '../../base/limits/substrate.ts';
-import { ServiceUnfit } from '../../base/service-unfit.ts';
+import { UnusableDependency } from '../../base/unusable-dependency.ts';
 import { systemClock } from '../../host/clock.ts';
 import { systemRandom } from '../../host/random.ts';
 import { systemTimers } from '../../host/timers.ts';
-import { type LogEntry, LogTrimmed } from '../log/api.ts';
 import {
   isStreamThere,
   listen,
@@ -48,6 +47,7 @@ import {
   untilAnswered,
   withSecondOpinion,
 } from '../nats/api.ts';
+import { type LogEntry, LogTrimmed } from '../wal/api.ts';
 import type { GuardedLog } from './metadata.ts';
 import { ReplicaDiffers, StreamEntries, type StreamMessage } from './stream-entries.ts';
 
@@ -233,7 +233,7 @@ class GuardedStream implements GuardedLog {
     const needless = areAllCurrent ? upTo : upTo - keptRecords;
     const target = Math.min(needless, this.#entries.next - 1, keptFrom());
     const sequenceOf = (entry: number) =>
-      known(this.#entries.at(entry as LogIndex), `entry ${entry}`).sequence;
+      assertDefined(this.#entries.at(entry as LogIndex), `entry ${entry}`).sequence;
     for (let entry: number = this.first; entry < target && this.#open; ) {
       const first = sequenceOf(entry);
       entry = Math.min(entry + TRIM_STEP, target);
@@ -324,7 +324,7 @@ class GuardedStream implements GuardedLog {
 
   async #state(): Promise<StreamState> {
     const info = await streamInfo(this.#parts.connection, this.#stream);
-    if (info === undefined) throw new ServiceUnfit(`the NATS stream ${this.#stream} is gone`);
+    if (info === undefined) throw new UnusableDependency(`the NATS stream ${this.#stream} is gone`);
     return info.state;
   }
 }

@@ -6,8 +6,8 @@ import { newSharedLog } from '../../../test/support/shared-log.ts';
 import { describeSharedMetadata } from '../../../test/support/shared-metadata.ts';
 import type { LogIndex } from '../../base/brand.ts';
 import { systemClock } from '../../host/clock.ts';
-import { InMemoryLogs, LocalLogs } from '../log/api.ts';
 import { DirectoryObjects, InMemoryObjects, type Objects } from '../objects/api.ts';
+import { InMemoryLogs, LocalLogs } from '../wal/api.ts';
 import {
   type GuardedLog,
   guardOwnLog,
@@ -134,8 +134,11 @@ it('refuses a change only if the records of others leave a reason to', async () 
   const openLog = newSharedLog();
   const metadata = await openMetadata({
     log: Object.create(await openLog(), { follow: { value: undefined } }),
-    ...{ objects: new InMemoryObjects(new FaultyDisk()), model, prefix: 'meta' },
-    ...{ onSnapshotFailed: () => {}, onLost: () => {} },
+    objects: new InMemoryObjects(new FaultyDisk()),
+    model,
+    prefix: 'meta',
+    onSnapshotFailed: () => {},
+    onLost: () => {},
   });
   await (await openLog()).appendAt(0 as LogIndex, encodeRecord(add('a')));
   expect(metadata.state).toEqual({});
@@ -351,8 +354,8 @@ describe('metadata refuses to start', () => {
 async function crashSomewhere(seed: number): Promise<void> {
   const random = seededRandom(seed);
   const disk = new FaultyDisk();
-  await disk.makeFolder('/logs');
-  await disk.makeFolder('/extents');
+  await disk.makeDirectory('/logs');
+  await disk.makeDirectory('/extents');
   let lives = 0;
   const open = async () => {
     const life = ++lives;

@@ -20,8 +20,8 @@ import {
   METADATA_SNAPSHOT_RECORDS,
 } from '../../base/limits/substrate.ts';
 import { systemTimers, type Timers } from '../../host/timers.ts';
-import type { Log, LogEntry } from '../log/api.ts';
 import type { Objects } from '../objects/api.ts';
+import type { Log, LogEntry } from '../wal/api.ts';
 import {
   foldOrSkip,
   type GuardedLog,

@@ -16,7 +16,7 @@
  * the start fails with UnknownRecord, because a newer program would not skip that record.
  */
 import type { LogIndex } from '../../base/brand.ts';
-import type { LogEntry } from '../log/api.ts';
+import type { LogEntry } from '../wal/api.ts';
 
 export interface MetadataRecord {
   /** Version of the record's kind. */

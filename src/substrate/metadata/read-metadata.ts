@@ -4,8 +4,8 @@
  */
 
 import type { LogIndex } from '../../base/brand.ts';
-import type { LogEntry } from '../log/api.ts';
 import type { StoredObjects } from '../objects/api.ts';
+import type { LogEntry } from '../wal/api.ts';
 import {
   foldOrSkip,
   type GuardedLog,

@@ -2,7 +2,7 @@
  * Restores metadata from what is left after the log or snapshots were lost, once the operator has
  * accepted the loss:
  *
- *   records that can be read, snapshots ─► restOfMetadata() ─► state ─► beginAnew(): a snapshot of
+ *   records that can be read, snapshots ─► restOfMetadata() ─► state ─► restartFromSnapshot(): a snapshot of
  *                                                                     it, and its mark in the log
  *
  * Records are always folded without gaps. What was in records after a gap is known only from a
@@ -57,7 +57,7 @@ export async function restOfMetadata<State, Rec extends MetadataRecord>(
 }
 
 /** Makes the log, which may be empty, continue with this state. */
-export async function beginAnew<State, Rec extends MetadataRecord>(
+export async function restartFromSnapshot<State, Rec extends MetadataRecord>(
   log: GuardedLog,
   {
     model,

@@ -12,7 +12,7 @@
  */
 import type { NatsConnection } from '@nats-io/transport-node';
 import { NATS_PAYLOAD_BYTES_MIN, NATS_START_MS_MAX } from '../../base/limits/substrate.ts';
-import { ServiceUnfit } from '../../base/service-unfit.ts';
+import { UnusableDependency } from '../../base/unusable-dependency.ts';
 import { systemClock } from '../../host/clock.ts';
 import type { NatsLogin } from '../../host/config/nats-config.ts';
 import { systemTimers } from '../../host/timers.ts';
@@ -59,10 +59,10 @@ export interface NatsOptions {
    * process.
    */
   readonly near?: string;
-  /** Addresses of the servers' monitoring in the form `host:port`, for onDoubt and onState. */
+  /** Addresses of the servers' monitoring in the form `host:port`, for onWarning and onState. */
   readonly monitors?: readonly string[];
   /** Called soon after the start with each way in which the servers may lose acknowledged rows. */
-  readonly onDoubt?: (sentence: string) => void;
+  readonly onWarning?: (sentence: string) => void;
   /** Called at intervals with how full the servers and the streams are, as far as they tell. */
   readonly onState?: (room: ServersState) => void;
   /** How the names of these streams begin. */
@@ -111,7 +111,7 @@ export async function connectNats(options: NatsOptions): Promise<NatsConnection>
     return connection;
   }
   await connection.close();
-  throw new ServiceUnfit(`the NATS server at ${connection.getServer()} ${fault}`);
+  throw new UnusableDependency(`the NATS server at ${connection.getServer()} ${fault}`);
 }
 
 /** Returns the host name or IP address in `host:port`. */
@@ -121,14 +121,14 @@ function hostOf(server: string): string {
 
 async function tellDoubts(
   connection: NatsConnection,
-  { monitors: addresses = [], streamPrefix: prefix = '', onDoubt, onState }: NatsOptions,
+  { monitors: addresses = [], streamPrefix: prefix = '', onWarning, onState }: NatsOptions,
   trust: ServerTrust,
 ): Promise<void> {
   const { info } = connection;
-  if (onDoubt === undefined || info === undefined) return;
+  if (onWarning === undefined || info === undefined) return;
   const monitors = addresses.map((address) => `http://${address}`);
   const shown = info.tls_required || info.tls_available ? trust : undefined;
-  for (const doubt of await doubtsAbout(monitors, info, shown)) onDoubt(doubt);
+  for (const doubt of await doubtsAbout(monitors, info, shown)) onWarning(doubt);
   if (onState === undefined) return;
   await watchNatsServers({ connection, prefix, monitors, trust: shown, onState });
 }
@@ -161,7 +161,7 @@ async function connectAny(options: NatsOptions, trust: ServerTrust): Promise<Nat
         const silent = refusals.length === 0 ? options.servers : failed.silent;
         const silence = `no NATS server answers at ${silent.join(', ')}`;
         const sentences = [...refusals, ...(silent.length > 0 ? [silence] : [])];
-        throw new ServiceUnfit(sentences.join('; '), { cause });
+        throw new UnusableDependency(sentences.join('; '), { cause });
       }
       await systemTimers.sleep(RETRY_MS);
     }
@@ -178,13 +178,19 @@ async function connectOnce(
   let isConnected = false;
   const settings = { servers: [...servers], name, noRandomize: near !== undefined };
   const secure = {
-    ...{ ...settings, ...login, trust, needsTls, login },
+    ...settings,
+    ...login,
+    trust,
+    needsTls,
+    login,
     onFailure(failure: Failure) {
       const refusal = failed.add(failure);
       if (isConnected && refusal !== undefined) onRefusal(refusal);
     },
     timeout: GREETING_MS_MAX,
-    ...{ ...PING, ...RECONNECT, ...NO_TRACES },
+    ...PING,
+    ...RECONNECT,
+    ...NO_TRACES,
   };
   const connection = await connectSecurely(secure, answerMs);
   isConnected = true;

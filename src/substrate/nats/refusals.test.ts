@@ -19,8 +19,14 @@ import type { Certificate } from '../../host/tls/certificate.ts';
 import { connectNats, type NatsSecurity } from './api.ts';
 
 const GREETING = {
-  ...{ server_id: 'x', proto: 1, headers: true, version: '2.10.0', jetstream: true },
-  ...{ max_payload: NATS_PAYLOAD_BYTES_MIN, tls_required: true, tls_verify: true },
+  server_id: 'x',
+  proto: 1,
+  headers: true,
+  version: '2.10.0',
+  jetstream: true,
+  max_payload: NATS_PAYLOAD_BYTES_MIN,
+  tls_required: true,
+  tls_verify: true,
 };
 /** Longer than the client waits for a judgement about its certificate. */
 const LATE_MS = 150;
@@ -105,7 +111,9 @@ async function refusalOf(
     servers: addresses,
     name: 'test',
     security: {
-      ...{ needsTls: true, name: undefined, login: { user: 'a', pass: 'b' } },
+      needsTls: true,
+      name: undefined,
+      login: { user: 'a', pass: 'b' },
       authorities: () => authority.cert,
       certificate: () => own as Certificate,
       onRefusal: () => {},

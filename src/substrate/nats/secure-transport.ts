@@ -102,7 +102,8 @@ class SecureTransport extends NodeTransport {
     this.#step = 'handshake';
     const { trust } = this.#settings;
     const socket = connect({
-      ...{ socket: this.socket, servername: this.tlsName },
+      socket: this.socket,
+      servername: this.tlsName,
       ...trust.settings(),
     });
     try {
@@ -157,7 +158,10 @@ class SecureTransport extends NodeTransport {
       this.#hasFailed = true;
       const { onFailure, login } = this.#settings;
       const refusal = refusalOf({
-        ...{ step: this.#step, greeting: this.#greeting, answer: this.#answer, login },
+        step: this.#step,
+        greeting: this.#greeting,
+        answer: this.#answer,
+        login,
         error: this.#causeOf(error),
       });
       onFailure({ server: this.#server, address: this.#address, refusal });

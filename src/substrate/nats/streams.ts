@@ -15,7 +15,7 @@ import {
 } from '@nats-io/jetstream';
 import { NATS_LEADER_HEARD_MS_MAX, NATS_MISSING_MS } from '../../base/limits/cluster.ts';
 import { NATS_PAYLOAD_BYTES_MIN } from '../../base/limits/substrate.ts';
-import { ServiceUnfit } from '../../base/service-unfit.ts';
+import { UnusableDependency } from '../../base/unusable-dependency.ts';
 import { systemClock } from '../../host/clock.ts';
 import type { NatsConnection } from './connect.ts';
 import { untilAnswered } from './until-answered.ts';
@@ -112,7 +112,7 @@ export interface KeptStream {
 
 /**
  * Whether the stream exists. Settings that operators have changed are accepted, unless the stream
- * would lose messages or delay readers; then ServiceUnfit is thrown.
+ * would lose messages or delay readers; then UnusableDependency is thrown.
  */
 export async function isStreamThere(
   connection: NatsConnection,
@@ -144,7 +144,7 @@ export async function makeStream(manager: JetStreamManager, stream: KeptStream):
   });
 }
 
-/** Throws ServiceUnfit, which names the first unsuitable setting. */
+/** Throws UnusableDependency, which names the first unsuitable setting. */
 function requireFit(config: StreamConfig, stream: KeptStream): void {
   const { name, subject, announced, isReadDirectly } = stream;
   const { max_msg_size: largest = -1, republish } = config;
@@ -173,5 +173,5 @@ function requireFit(config: StreamConfig, stream: KeptStream): void {
   ];
   const fault = faults.find(([isThere]) => isThere);
   if (fault !== undefined)
-    throw new ServiceUnfit(`the NATS stream ${name} was changed: ${fault[1]}`);
+    throw new UnusableDependency(`the NATS stream ${name} was changed: ${fault[1]}`);
 }

@@ -9,9 +9,9 @@ import { jetstreamManager } from '@nats-io/jetstream';
 import type { NatsConnection } from '@nats-io/transport-node';
 import {
   NATS_ATTEMPT_MS_MAX,
-  NATS_ROOM_LOOK_MS,
-  NATS_ROOM_NEAR_LOOK_MS,
-  NATS_ROOM_NEAR_SHARE,
+  NATS_CAPACITY_POLL_MS,
+  NATS_NEARLY_FULL_POLL_MS,
+  NATS_NEARLY_FULL_SHARE,
   NATS_VERSION_SAFE,
 } from '../../base/limits/substrate.ts';
 import { systemTimers } from '../../host/timers.ts';
@@ -67,8 +67,8 @@ export async function watchNatsServers(options: WatchOptions): Promise<void> {
       streams,
     });
     const used = watched.map(({ state }) => state.used ?? 0);
-    const isNear = Math.max(...used, ...streams.values()) > NATS_ROOM_NEAR_SHARE;
-    const pauseMs = isNear ? NATS_ROOM_NEAR_LOOK_MS : NATS_ROOM_LOOK_MS;
+    const isNear = Math.max(...used, ...streams.values()) > NATS_NEARLY_FULL_SHARE;
+    const pauseMs = isNear ? NATS_NEARLY_FULL_POLL_MS : NATS_CAPACITY_POLL_MS;
     await new Promise<void>((resolve) => systemTimers.after(pauseMs, resolve));
   }
 }

@@ -2,7 +2,7 @@
  * Objects as files: key `a/b.parquet` is `<folder>/a/b.parquet`, so that operators can look at
  * them, and DuckDB can read them in place:
  *
- *   put   draft in <folder>/.drafts ─ datasync ─ link to its key ─ syncFolder ─ draft removed
+ *   put   draft in <folder>/.drafts ─ datasync ─ link to its key ─ syncDirectory ─ draft removed
  *
  * link() fails if the key exists, which makes the put atomic and conditional at once: an object
  * exists completely or not at all. The next open() removes drafts of a killed process. Folders are
@@ -14,15 +14,15 @@ import {
   isMissing,
   isOtherFileSystem,
   isPresent,
-  makeDurableFolder,
-  parentFolder,
+  makeDurableDirectory,
+  parentDirectory,
   removeIfThere,
   writeWhole,
 } from '../../host/disk.ts';
-import { DurableFolders } from '../../host/durable-folders.ts';
+import { DurableDirectories } from '../../host/durable-directories.ts';
 import { type Random, randomHex } from '../../host/random.ts';
-import { FolderObjects } from './folder-objects.ts';
 import { checkObjectKey, type PutOutcome, type ReplaceableObjects } from './objects.ts';
+import { ReadOnlyDirectoryObjects } from './read-only-directory-objects.ts';
 
 const DRAFTS = '.drafts';
 
@@ -36,22 +36,22 @@ export class DirectoryObjects implements ReplaceableObjects {
   readonly #folder: string;
   readonly #disk: Disk;
   readonly #random: Random;
-  readonly #stored: FolderObjects;
-  readonly #folders: DurableFolders;
+  readonly #stored: ReadOnlyDirectoryObjects;
+  readonly #folders: DurableDirectories;
 
   private constructor({ folder, disk, random }: DirectoryObjectsOptions) {
     this.#folder = folder;
     this.#disk = disk;
     this.#random = random;
-    this.#folders = new DurableFolders(disk, folder);
-    this.#stored = new FolderObjects(disk, folder);
+    this.#folders = new DurableDirectories(disk, folder);
+    this.#stored = new ReadOnlyDirectoryObjects(disk, folder);
   }
 
   /** Only one process may have the folder open, because this removes all drafts. */
   static async open(options: DirectoryObjectsOptions): Promise<DirectoryObjects> {
     const { folder, disk } = options;
     const drafts = `${folder}/${DRAFTS}`;
-    await makeDurableFolder(disk, drafts, folder);
+    await makeDurableDirectory(disk, drafts, folder);
     for (const { name } of await disk.list(drafts)) await disk.remove(`${drafts}/${name}`);
     return new DirectoryObjects(options);
   }
@@ -91,9 +91,9 @@ export class DirectoryObjects implements ReplaceableObjects {
   async replaceFile(key: string, path: string): Promise<void> {
     const [staged, final] = [this.#draftPath(), this.localPath(key)];
     await copyWhole(this.#disk, path, staged);
-    await this.#folders.ensure(parentFolder(final));
+    await this.#folders.ensure(parentDirectory(final));
     await this.#disk.rename(staged, final);
-    await this.#disk.syncFolder(parentFolder(final));
+    await this.#disk.syncDirectory(parentDirectory(final));
     await this.#disk.remove(path);
   }
 
@@ -123,7 +123,8 @@ export class DirectoryObjects implements ReplaceableObjects {
 
   async delete(key: string): Promise<void> {
     const path = this.localPath(key);
-    if (await removeIfThere(this.#disk, path)) await this.#disk.syncFolder(parentFolder(path));
+    if (await removeIfThere(this.#disk, path))
+      await this.#disk.syncDirectory(parentDirectory(path));
   }
 
   localPath(key: string): string {
@@ -133,7 +134,7 @@ export class DirectoryObjects implements ReplaceableObjects {
   /** Gives a synced file the name of its key, and removes its old name. */
   async #place(from: string, key: string): Promise<PutOutcome> {
     const path = this.localPath(key);
-    const folder = parentFolder(path);
+    const folder = parentDirectory(path);
     await this.#folders.ensure(folder);
     let outcome: PutOutcome = 'stored';
     try {
@@ -143,7 +144,7 @@ export class DirectoryObjects implements ReplaceableObjects {
       outcome = 'present';
     }
     // The folder is also synced if the object existed, because its writer may not have done so yet.
-    await this.#disk.syncFolder(folder);
+    await this.#disk.syncDirectory(folder);
     await this.#disk.remove(from);
     return outcome;
   }

@@ -2,7 +2,7 @@
  * Loads the code for S3-compatible stores only when a server uses one, because its SDK takes a
  * fifth of a second to load in each thread that imports this folder.
  */
-import { ServiceUnfit } from '../../base/service-unfit.ts';
+import { UnusableDependency } from '../../base/unusable-dependency.ts';
 import type { S3Objects, S3ObjectsOptions } from './s3-objects.ts';
 
 export interface OpenS3Options extends S3ObjectsOptions {
@@ -13,7 +13,7 @@ export interface OpenS3Options extends S3ObjectsOptions {
   readonly onSilence?: (sentence: string) => void;
 }
 
-/** Throws ServiceUnfit when the bucket does not allow everything that is needed. */
+/** Throws UnusableDependency when the bucket does not allow everything that is needed. */
 export async function openS3Objects(options: OpenS3Options): Promise<S3Objects> {
   const [{ S3Objects }, { mayPass }] = await Promise.all([
     import('./s3-objects.ts'),
@@ -24,7 +24,7 @@ export async function openS3Objects(options: OpenS3Options): Promise<S3Objects> 
     try {
       return await S3Objects.open(options);
     } catch (error) {
-      const isAway = error instanceof ServiceUnfit && mayPass(error.cause);
+      const isAway = error instanceof UnusableDependency && mayPass(error.cause);
       if (onSilence === undefined || !isAway) throw error;
       onSilence(error.message);
     }

@@ -35,7 +35,7 @@ import {
 } from './objects.ts';
 import { continuationOf, refusal, type S3Access, S3Requests } from './s3-requests.ts';
 import { allowed, tryBucket } from './try-bucket.ts';
-import { type PutPlace, uploadInParts } from './upload-in-parts.ts';
+import { type PutTarget, uploadInParts } from './upload-in-parts.ts';
 
 export interface S3ObjectsOptions {
   readonly access: S3Access;
@@ -69,7 +69,7 @@ export class S3Objects implements ReplaceableObjects {
     this.#requests = new S3Requests(options.access, options.timers);
   }
 
-  /** Throws ServiceUnfit when the bucket does not allow everything that is needed. */
+  /** Throws UnusableDependency when the bucket does not allow everything that is needed. */
   static async open(options: S3ObjectsOptions): Promise<S3Objects> {
     checkObjectKey(options.prefix);
     const objects = new S3Objects(options);
@@ -234,12 +234,12 @@ export class S3Objects implements ReplaceableObjects {
     return 'stored';
   }
 
-  async #putInParts(place: PutPlace, file: DiskFile, bytes: number): Promise<void> {
+  async #putInParts(place: PutTarget, file: DiskFile, bytes: number): Promise<void> {
     const isOurs = async () => (await this.#markOf(place)) === place.mark;
     await uploadInParts({ requests: this.#requests, place, file, bytes, isOurs });
   }
 
-  async #putOrBeRefused(place: PutPlace, body: Uint8Array): Promise<PutOutcome> {
+  async #putOrBeRefused(place: PutTarget, body: Uint8Array): Promise<PutOutcome> {
     try {
       await this.#put(place, body, { IfNoneMatch: '*' });
       return 'stored';
@@ -250,7 +250,7 @@ export class S3Objects implements ReplaceableObjects {
   }
 
   async #put(
-    { bucket, name, mark }: PutPlace,
+    { bucket, name, mark }: PutTarget,
     body: Uint8Array,
     condition: { readonly IfNoneMatch?: '*' } = {},
   ): Promise<void> {
@@ -266,7 +266,7 @@ export class S3Objects implements ReplaceableObjects {
   }
 
   /** The mark of the object, '' if it has none, or undefined when there is no object. */
-  async #markOf({ bucket, name }: Omit<PutPlace, 'mark'>): Promise<string | undefined> {
+  async #markOf({ bucket, name }: Omit<PutTarget, 'mark'>): Promise<string | undefined> {
     const command = new HeadObjectCommand({ Bucket: bucket, Key: name });
     try {
       const { Metadata } = await this.#requests.try(() => this.#requests.client.send(command));
@@ -311,7 +311,7 @@ export class S3Objects implements ReplaceableObjects {
     }
   }
 
-  #newPlace(key: string): PutPlace {
+  #newPlace(key: string): PutTarget {
     const { bucket, random } = this.#options;
     return { bucket, name: this.#name(key), mark: randomHex(random, MARK_BYTES) };
   }

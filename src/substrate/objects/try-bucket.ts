@@ -11,7 +11,7 @@ import {
   ListObjectsV2Command,
   S3ServiceException,
 } from '@aws-sdk/client-s3';
-import { ServiceUnfit } from '../../base/service-unfit.ts';
+import { UnusableDependency } from '../../base/unusable-dependency.ts';
 import { refusal, type S3Requests } from './s3-requests.ts';
 
 type Action =
@@ -34,7 +34,7 @@ export interface TriedBucket {
   readonly name: string;
 }
 
-/** Tries all actions except putting an object, which has already succeeded. Throws ServiceUnfit. */
+/** Tries all actions except putting an object, which has already succeeded. Throws UnusableDependency. */
 export async function tryBucket(tried: TriedBucket): Promise<void> {
   const { requests, bucket: Bucket, prefix, name } = tried;
   const { client } = requests;
@@ -59,7 +59,7 @@ export async function tryBucket(tried: TriedBucket): Promise<void> {
   ]);
 }
 
-/** Throws ServiceUnfit when the request is refused for lack of this permission. */
+/** Throws UnusableDependency when the request is refused for lack of this permission. */
 export async function allowed<T>(
   { bucket }: Pick<TriedBucket, 'bucket'>,
   action: Action,
@@ -74,7 +74,7 @@ export async function allowed<T>(
       ? `its store refuses ${action} to these credentials (${name}); ` +
         'what members need to be allowed is listed in docs/guides/cluster.md'
       : `${name}: ${message}${hint(cause)}`;
-    throw new ServiceUnfit(`the bucket ${bucket} cannot be used: ${what}`, { cause });
+    throw new UnusableDependency(`the bucket ${bucket} cannot be used: ${what}`, { cause });
   }
 }
 

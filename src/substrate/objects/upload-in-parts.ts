@@ -18,7 +18,7 @@ import { OBJECT_PART_BYTES } from '../../base/limits/substrate.ts';
 import type { DiskFile } from '../../host/disk.ts';
 import type { S3Requests } from './s3-requests.ts';
 
-export interface PutPlace {
+export interface PutTarget {
   readonly bucket: string;
   readonly name: string;
   /** A mark that is stored with the object, and distinguishes this put from others. */
@@ -27,7 +27,7 @@ export interface PutPlace {
 
 interface Upload {
   readonly requests: S3Requests;
-  readonly place: PutPlace;
+  readonly place: PutTarget;
   readonly file: DiskFile;
   readonly bytes: number;
   /** Whether the object at the place has the mark of this put. */

@@ -38,7 +38,8 @@ it('a member whose clock is wrong says so, and gateways spare it until it is rig
     return { code: answer.status, ...((await answer.json()) as object) };
   };
   await expect.poll(ready, { timeout: 5000 }).toMatchObject({
-    ...{ code: 503, status: 'unfit' },
+    code: 503,
+    status: 'unfit',
     reason: expect.stringMatching(/^the clock of this machine is 1200 s ahead of those of most/),
   });
   expect(member.log()).toContain('the clock of this machine is 1200 s ahead');

@@ -10,7 +10,7 @@ import {
   WriteRecordsCommand,
 } from '@aws-sdk/client-timestream-write';
 import { beforeAll, describe, expect, it } from 'vitest';
-import { MEMBER_TOKEN_HEADER, memberToken } from '../../../src/nodes/api.ts';
+import { MEMBER_TOKEN_HEADER, memberToken } from '../../../src/cluster/api.ts';
 import { ALL_TIME } from '../../support/memory-model.ts';
 import { metric } from '../../support/metric.ts';
 import type { Zone } from '../../support/nats-servers.ts';

@@ -70,7 +70,8 @@ it('a scheduled query runs at whichever member it is asked for, which tells othe
       ErrorReportConfiguration: { S3Configuration: { BucketName: 'reports' } },
       TargetConfiguration: {
         TimestreamConfiguration: {
-          ...{ ...names, TimeColumn: 'at' },
+          ...names,
+          TimeColumn: 'at',
           DimensionMappings: [{ Name: 'host', DimensionValueType: 'VARCHAR' }],
           MixedMeasureMappings: [{ SourceColumn: 'load', MeasureValueType: 'DOUBLE' }],
         },

@@ -13,14 +13,19 @@ const PAUSE_MS = 100;
 
 const recordsOf = (ms: number, MeasureValue: string) =>
   Array.from({ length: HOSTS }, (_, at) => ({
-    ...{ Dimensions: [{ Name: 'host', Value: `h${at}` }], MeasureName: 'load', MeasureValue },
-    ...{ MeasureValueType: 'DOUBLE' as const, Time: `${ms}000000` },
+    Dimensions: [{ Name: 'host', Value: `h${at}` }],
+    MeasureName: 'load',
+    MeasureValue,
+    MeasureValueType: 'DOUBLE' as const,
+    Time: `${ms}000000`,
   }));
 
 function senderTo(zone: (typeof CLUSTER_ZONES)[number]): RowSender {
   const member = cluster.member(zone);
   return new RowSender({
-    ...{ database: 'outcomes', table: 'rows', isLines: false },
+    database: 'outcomes',
+    table: 'rows',
+    isLines: false,
     async post(text) {
       const body = Buffer.from(text);
       const headers = signedHeaders(member, 'Timestream_20181101.LoadRows', body);

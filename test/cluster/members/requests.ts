@@ -7,8 +7,8 @@ import {
   WriteRecordsCommand,
 } from '@aws-sdk/client-timestream-write';
 import { describe, expect, it, vi } from 'vitest';
-import { shardLogName } from '../../../src/server/data-folder.ts';
-import { JetStreamLogs } from '../../../src/substrate/log/api.ts';
+import { shardLogName } from '../../../src/server/data-directory.ts';
+import { JetStreamLogs } from '../../../src/substrate/wal/api.ts';
 import { CLUSTER_ZONES } from '../../support/cluster.ts';
 import { metric } from '../../support/metric.ts';
 import { rowsOf } from '../../support/rows.ts';
@@ -170,7 +170,8 @@ describe('members of a cluster', () => {
       headers: signedHeaders(b, 'Timestream_20181101.Query', body),
       // The time limit is short. A client that had hung up before would be answered after a second,
       // with another token.
-      ...{ body, signal: AbortSignal.timeout(500) },
+      body,
+      signal: AbortSignal.timeout(500),
     });
     await expect(call).rejects.toThrow();
     await expect.poll(() => metric(a.url, 'tessera_query_active')).toBe(0);

@@ -78,7 +78,9 @@ async function attempts(
   const Records = [
     {
       Dimensions: [{ Name: 'host', Value: 'a' }],
-      ...{ MeasureName: 'load', MeasureValue: '1.5', Time: String(Date.now()) },
+      MeasureName: 'load',
+      MeasureValue: '1.5',
+      Time: String(Date.now()),
     },
   ];
   const QueryString = `SELECT count(*) FROM plant.${TableName}`;

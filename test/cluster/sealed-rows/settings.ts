@@ -12,7 +12,8 @@ export const ARGS = ['--clock', 'manual', '--tile-rows', String(TILE_ROWS)];
 
 export function argsOf(zone: Zone): readonly string[] {
   return [
-    ...['--fragment-cells', zone === ALONE ? '1000000000' : '1000'],
+    '--fragment-cells',
+    zone === ALONE ? '1000000000' : '1000',
     ...(zone === NARROW ? ['--fragment-groups-limit', '2K'] : []),
   ];
 }

@@ -121,7 +121,8 @@ describe('a query over sealed rows', () => {
     const divided = await insightsAt('a');
     expect(divided).toMatchObject({
       QuerySpatialCoverage: { Max: { Value: 2 ** -32 } },
-      ...{ QueryTableCount: 1, OutputRows: 7 },
+      QueryTableCount: 1,
+      OutputRows: 7,
     });
     expect(divided).toEqual(await insightsAt(ALONE));
     const plan = (await cellsOf(cluster.member('a').query, `EXPLAIN ${input.QueryString}`)).join();

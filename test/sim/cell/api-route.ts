@@ -1,18 +1,25 @@
 /** The door of a member for clients: what ApiServer does with a request, but for its signature. */
+
+import type { MemberHandlers } from '../../../src/api/api.ts';
+import type { Answer, RequestContext } from '../../../src/api/timestream/operation.ts';
 import { ServiceError } from '../../../src/base/errors.ts';
 import type { HttpRoute } from '../../../src/host/http-route.ts';
-import type { MemberDoors } from '../../../src/wire/api.ts';
-import type { Answer, RequestContext } from '../../../src/wire/operation.ts';
-import { errorResponse } from '../../../src/wire/respond.ts';
+import { errorResponse } from '../../../src/http/respond.ts';
 import { ACCOUNT, OWNER } from '../../support/new-catalog.ts';
 
 const TARGET = 'x-amz-target';
 export const CONTEXT = {
-  ...{ requestId: '', caller: OWNER, accountId: ACCOUNT, region: 'us-east-1' },
-  ...{ address: '', scheme: 'http' as const, host: '', userAgent: '' },
+  requestId: '',
+  caller: OWNER,
+  accountId: ACCOUNT,
+  region: 'us-east-1',
+  address: '',
+  scheme: 'http' as const,
+  host: '',
+  userAgent: '',
 };
 
-export function apiRoute(doors: MemberDoors): HttpRoute {
+export function apiRoute(doors: MemberHandlers): HttpRoute {
   return {
     method: 'POST',
     path: '/',

@@ -29,7 +29,7 @@ const disk: Disk = {
   rename: async (from, to) => fs.renameSync(from, to),
   link: async (from, to) => fs.linkSync(from, to),
   remove: async (path) => fs.unlinkSync(path),
-  makeFolder: async (path) => void fs.mkdirSync(path, { recursive: true }),
+  makeDirectory: async (path) => void fs.mkdirSync(path, { recursive: true }),
   list: async (folder) =>
     fs
       .readdirSync(folder, { withFileTypes: true })
@@ -37,8 +37,8 @@ const disk: Disk = {
         (entry) => ({ name: entry.name, kind: entry.isDirectory() ? 'folder' : 'file' }) as const,
       )
       .sort((a, b) => (a.name < b.name ? -1 : 1)),
-  syncFolder: async () => {},
-  folderId: async (folder) => folder,
+  syncDirectory: async () => {},
+  directoryId: async (folder) => folder,
 };
 
 Object.assign(nodeDisk, disk);

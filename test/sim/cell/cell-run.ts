@@ -10,7 +10,7 @@
  */
 import './at-once.ts';
 import type { Random } from '../../../src/host/random.ts';
-import { LogTrimmed } from '../../../src/substrate/log/api.ts';
+import { LogTrimmed } from '../../../src/substrate/wal/api.ts';
 import { seededRandom } from '../../support/seeded-random.ts';
 import { CellFaults } from './cell-faults.ts';
 import { DroppedTable } from './dropped-table.ts';

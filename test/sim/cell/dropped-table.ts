@@ -86,7 +86,9 @@ export class DroppedTable {
     const { isClean } = await this.#sdk.call('WriteRecords', {
       ...this.#table,
       CommonAttributes: {
-        ...{ MeasureName: 'v', MeasureValue: `${life}`, MeasureValueType: 'BIGINT' },
+        MeasureName: 'v',
+        MeasureValue: `${life}`,
+        MeasureValueType: 'BIGINT',
         Time: `${Math.floor(nowMs)}`,
       },
       Records: Array.from({ length: count }, (_, at) => ({

@@ -9,20 +9,20 @@ import type { LogIndex } from '../../../src/base/brand.ts';
 import type { Catalog, EndedRun } from '../../../src/catalog/api.ts';
 import { nodeDisk } from '../../../src/host/node-disk.ts';
 import { objectReports } from '../../../src/magnetic/api.ts';
+import type { ServerDeps } from '../../../src/server/deps.ts';
 import type { Member } from '../../../src/server/member.ts';
-import type { Parts } from '../../../src/server/parts.ts';
 import type { ObjectWriter } from '../../../src/server/platform.ts';
 import { newSchedules } from '../../../src/server/schedules.ts';
 import type { Storage } from '../../../src/server/storage.ts';
-import type { FollowedLogs, SharedLog } from '../../../src/substrate/log/api.ts';
 import type { GuardedLog } from '../../../src/substrate/metadata/api.ts';
 import { InMemoryObjects } from '../../../src/substrate/objects/api.ts';
+import type { FollowedLogs, SharedLog } from '../../../src/substrate/wal/api.ts';
 import { OWNER } from '../../support/new-catalog.ts';
 import { COMMIT_BUGS } from './commit-bugs.ts';
 
 export interface StartedMember {
   readonly member: Member;
-  readonly parts: Parts;
+  readonly parts: ServerDeps;
   readonly storage: Storage;
 }
 

@@ -3,11 +3,12 @@
  * once more after they have ended. Both copies must have the same rows, and neither may be visible
  * before it is complete.
  */
+
+import { createTableRequest } from '../../../src/api/api.ts';
 import { fetchCopy, restoreLogs, uploadTable } from '../../../src/backup/api.ts';
 import type { LogIndex } from '../../../src/base/brand.ts';
 import { type CatalogState, storedObjects, type TableEntry } from '../../../src/catalog/api.ts';
 import { nodeDisk } from '../../../src/host/node-disk.ts';
-import { createTableRequest } from '../../../src/wire/api.ts';
 import type { CellGround } from './sim-ground.ts';
 import { newestPoint } from './sim-restore.ts';
 import type { SimSdk } from './sim-sdk.ts';

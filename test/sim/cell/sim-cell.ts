@@ -1,6 +1,7 @@
 /** The processes of a simulated cell: a member and a gateway in each zone, which can be killed. */
+
+import { isOff } from '../../../src/cluster/api.ts';
 import type { Random } from '../../../src/host/random.ts';
-import { isOff } from '../../../src/nodes/api.ts';
 import { type ApiDoor, doorOf, SimGateway } from './sim-gateway.ts';
 import type { CellGround } from './sim-ground.ts';
 import { openMember, type SimMember } from './sim-member.ts';

@@ -5,12 +5,13 @@
 import { EventEmitter } from 'node:events';
 import type { IncomingMessage, RequestOptions } from 'node:http';
 import { Registry } from 'prom-client';
+import { Gateway } from '../../../src/api/api.ts';
 import { ServiceError } from '../../../src/base/errors.ts';
+import { MemberChoice } from '../../../src/cluster/api.ts';
 import type { Outgoing } from '../../../src/host/outgoing.ts';
 import type { Timers } from '../../../src/host/timers.ts';
-import { MemberChoice } from '../../../src/nodes/api.ts';
-import { Gateway, gatewayMetrics } from '../../../src/wire/api.ts';
-import { errorResponse } from '../../../src/wire/respond.ts';
+import { gatewayMetrics } from '../../../src/http/metrics.ts';
+import { errorResponse } from '../../../src/http/respond.ts';
 import type { SimNetwork, SimPlace } from './sim-network.ts';
 import type { SimProcess } from './sim-process.ts';
 
@@ -59,7 +60,10 @@ export class SimGateway implements ApiDoor {
   ask(operation: string, body: Uint8Array, signal: AbortSignal): Promise<ApiAnswer> {
     const headers = { [TARGET]: `${TARGET_PREFIX}${operation}` };
     const request = {
-      ...{ method: 'POST', url: ROOT, headers, socket: { remoteAddress: '' } },
+      method: 'POST',
+      url: ROOT,
+      headers,
+      socket: { remoteAddress: '' },
       rawHeaders: Object.entries(headers).flat(),
     } as unknown as IncomingMessage;
     const answer = async (): Promise<ApiAnswer> => {
@@ -132,7 +136,8 @@ class SentRequest extends EventEmitter {
     const cancel = timers.after(timeout, () => this.emit('timeout'));
     const sent = place.send({
       url: `${url}${ROOT}`,
-      ...{ body: body.slice(), signal: this.#end.signal },
+      body: body.slice(),
+      signal: this.#end.signal,
       headers: pairs(headers as unknown as readonly string[]),
       onConnected: () => socket.emit('connect'),
     });

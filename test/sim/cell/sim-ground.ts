@@ -6,9 +6,9 @@ import './at-once.ts';
 import { type Engine, openEngine } from '../../../src/engine/api.ts';
 import { nodeDisk } from '../../../src/host/node-disk.ts';
 import type { Random } from '../../../src/host/random.ts';
-import { newTemporaryFolder, removeFolder } from '../../../src/host/scratch-folder.ts';
+import { newTemporaryDirectory, removeDirectory } from '../../../src/host/scratch-directory.ts';
 import { registerFunctions } from '../../../src/query/functions/register-functions.ts';
-import { type Buckets, FolderBuckets } from '../../../src/substrate/buckets/api.ts';
+import { type Buckets, DirectoryBuckets } from '../../../src/substrate/buckets/api.ts';
 import type { Notification } from '../../../src/substrate/notifications/api.ts';
 import { InMemoryObjects, type Objects } from '../../../src/substrate/objects/api.ts';
 import { seededRandom } from '../../support/seeded-random.ts';
@@ -55,19 +55,21 @@ export interface GroundOptions extends CellEars {
 }
 
 export async function newGround({ seed, bug, log, notify }: GroundOptions): Promise<CellGround> {
-  const folder = await newTemporaryFolder();
+  const folder = await newTemporaryDirectory();
   const engine = await openEngine({
-    ...{ memoryLimitBytes: 2048 * MB, threads: 1, tempDirectory: `${folder}/spill` },
+    memoryLimitBytes: 2048 * MB,
+    threads: 1,
+    tempDirectory: `${folder}/spill`,
     allowedDirectories: [folder],
   });
   registerFunctions(engine);
   const time = new SimTime();
   const random = seededRandom(seed + 2);
-  await nodeDisk.makeFolder(`${folder}/buckets`);
-  const buckets = await FolderBuckets.open({
+  await nodeDisk.makeDirectory(`${folder}/buckets`);
+  const buckets = await DirectoryBuckets.open({
     disk: nodeDisk,
     random,
-    hasRoom: () => true,
+    hasCapacity: () => true,
     folder: `${folder}/buckets`,
   });
   const injected = bug && INJECTED_BUGS[bug];
@@ -100,5 +102,5 @@ function newCell(
 
 export async function leaveGround({ engine, folder }: CellGround): Promise<void> {
   await engine.close();
-  await removeFolder(folder);
+  await removeDirectory(folder);
 }

@@ -5,28 +5,24 @@
  */
 
 import { Registry } from 'prom-client';
-import { Trail } from '../../../src/access/api.ts';
+import { AuditLog } from '../../../src/access/api.ts';
+import { Readiness } from '../../../src/api/admin/api.ts';
+import type { MemberHandlers } from '../../../src/api/api.ts';
 import { BackupWatermark } from '../../../src/backup/api.ts';
 import { singleCell } from '../../../src/cells/api.ts';
 import { type Config, readConfig } from '../../../src/host/config/config.ts';
 import type { Logger } from '../../../src/host/logger.ts';
 import { nodeDisk } from '../../../src/host/node-disk.ts';
-import { Readiness } from '../../../src/operate/api.ts';
-import {
-  bucketFolderOf,
-  magneticFolderOf,
-  spillFolderOf,
-} from '../../../src/server/data-folder.ts';
+import { bucketDirOf, magneticDirOf, spillDirOf } from '../../../src/server/data-directory.ts';
+import type { ServerDeps } from '../../../src/server/deps.ts';
 import {
   type Listener,
   type ListenerDeps,
   type Member,
   startMember,
 } from '../../../src/server/member.ts';
-import type { Parts } from '../../../src/server/parts.ts';
 import type { Storage } from '../../../src/server/storage.ts';
 import { STATE_UNKNOWN } from '../../../src/substrate/nats/api.ts';
-import type { MemberDoors } from '../../../src/wire/api.ts';
 import { ACCOUNT } from '../../support/new-catalog.ts';
 import { apiRoute } from './api-route.ts';
 import type { CellGround } from './sim-ground.ts';
@@ -51,7 +47,7 @@ export interface SimMember extends Member {
 export async function openMember(context: MemberContext): Promise<SimMember> {
   const { ground, name, process } = context;
   const place = ground.network.join(name, process);
-  const parts: Parts = {
+  const parts: ServerDeps = {
     config: configOf(context),
     logger: loggerOf(ground, name),
     registry: new Registry(),
@@ -111,8 +107,8 @@ async function openStorage(
   const watermark = bug?.trimsWithoutBackup ? undefined : backupWatermark;
   const client = new NatsClient({ ground, process, name, watermark });
   const logs = bug?.wrapLogs?.(client) ?? client;
-  const magneticFolder = magneticFolderOf(dataDir);
-  await nodeDisk.makeFolder(magneticFolder);
+  const magneticDir = magneticDirOf(dataDir);
+  await nodeDisk.makeDirectory(magneticDir);
   return {
     async openMetadataLog() {
       const log = await client.openMetadata();
@@ -121,9 +117,9 @@ async function openStorage(
     snapshotRecords: SNAPSHOT_RECORDS,
     logs,
     objects: new StoreClient({ ground, name, process, objects: ground.objects, place: 'store' }),
-    magneticFolder,
-    bucketFolder: bucketFolderOf(dataDir),
-    spillFolder: spillFolderOf(dataDir),
+    magneticDir,
+    bucketDir: bucketDirOf(dataDir),
+    spillDir: spillDirOf(dataDir),
     cluster: {
       bus,
       logs,
@@ -138,14 +134,14 @@ async function openStorage(
 
 function listenAt(
   place: SimPlace,
-  member: { readonly name: string; readonly parts: Parts; readonly deps: ListenerDeps },
+  member: { readonly name: string; readonly parts: ServerDeps; readonly deps: ListenerDeps },
 ): Listener {
   const { name, parts, deps } = member;
-  const api: MemberDoors = { callerOf: deps.callers.callerOf };
+  const api: MemberHandlers = { callerOf: deps.callers.callerOf };
   place.open([...deps.memberRoutes, apiRoute(api)]);
   return {
     url: `http://${name}`,
-    trail: new Trail({ clock: parts.platform.clock, logger: parts.logger }),
+    auditLog: new AuditLog({ clock: parts.platform.clock, logger: parts.logger }),
     serve({ operations }) {
       api.operations = operations;
     },

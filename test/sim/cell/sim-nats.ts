@@ -13,6 +13,8 @@ import type { BackupWatermark } from '../../../src/backup/api.ts';
 import type { LogIndex } from '../../../src/base/brand.ts';
 import { ServiceError } from '../../../src/base/errors.ts';
 import { NATS_SILENCE_MS_MAX } from '../../../src/base/limits/substrate.ts';
+import type { GuardedLog } from '../../../src/substrate/metadata/api.ts';
+import { NatsSilent } from '../../../src/substrate/nats/api.ts';
 import {
   type FollowedLogs,
   LogClosed,
@@ -24,9 +26,7 @@ import {
   type OpenLogOptions,
   type SharedLog,
   StaleWriter,
-} from '../../../src/substrate/log/api.ts';
-import type { GuardedLog } from '../../../src/substrate/metadata/api.ts';
-import { NatsSilent } from '../../../src/substrate/nats/api.ts';
+} from '../../../src/substrate/wal/api.ts';
 import type { CellGround } from './sim-ground.ts';
 import type { SimProcess } from './sim-process.ts';
 

@@ -8,9 +8,9 @@ import {
   restorePointOf,
 } from '../../../src/backup/api.ts';
 import { nodeDisk } from '../../../src/host/node-disk.ts';
-import { METADATA_LOG } from '../../../src/server/data-folder.ts';
+import { METADATA_LOG } from '../../../src/server/data-directory.ts';
 import { commitToCluster } from '../../../src/server/restored-cluster.ts';
-import type { Log } from '../../../src/substrate/log/api.ts';
+import type { Log } from '../../../src/substrate/wal/api.ts';
 import type { CellGround } from './sim-ground.ts';
 import { NatsClient } from './sim-nats.ts';
 import { SimProcess } from './sim-process.ts';
@@ -34,7 +34,7 @@ export async function restoreInto(ground: CellGround): Promise<RestoreSummary> {
   const process = new SimProcess(time);
   const client = new NatsClient({ ground, process, name: 'restore', watermark: undefined });
   const stagingDir = `${folder}/restore`;
-  await nodeDisk.makeFolder(stagingDir);
+  await nodeDisk.makeDirectory(stagingDir);
   const metadata = await client.openMetadata();
   const logs = new Map<string, Log>();
   return await restore({

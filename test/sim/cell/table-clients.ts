@@ -79,8 +79,11 @@ export class TableClients {
       return { Dimensions: [{ Name: 'host', Value: host }], Time: time };
     });
     const common = {
-      ...{ MeasureName: 'v', MeasureValue: String(version), MeasureValueType: 'BIGINT' },
-      ...{ TimeUnit: 'MILLISECONDS', Version: version },
+      MeasureName: 'v',
+      MeasureValue: String(version),
+      MeasureValueType: 'BIGINT',
+      TimeUnit: 'MILLISECONDS',
+      Version: version,
     };
     const request = { ...TABLE, CommonAttributes: common, Records: records };
     const rejected = await this.#sdk

@@ -77,7 +77,8 @@ async function keysIn(Bucket: string, Prefix = ''): Promise<readonly string[]> {
 function load(source: string, report: string, model?: string): CreateBatchLoadTaskCommand {
   const attribute = { SourceColumn: 'v', MeasureValueType: 'DOUBLE' as const };
   return new CreateBatchLoadTaskCommand({
-    ...{ TargetDatabaseName: TABLE.DatabaseName, TargetTableName: TABLE.TableName },
+    TargetDatabaseName: TABLE.DatabaseName,
+    TargetTableName: TABLE.TableName,
     DataSourceConfiguration: {
       DataSourceS3Configuration: { BucketName: source, ObjectKeyPrefix: 'in/' },
       DataFormat: 'CSV',
@@ -123,7 +124,8 @@ function schedule(BucketName: string): CreateScheduledQueryCommand {
     ErrorReportConfiguration: { S3Configuration: { BucketName, ObjectKeyPrefix: 'runs' } },
     TargetConfiguration: {
       TimestreamConfiguration: {
-        ...{ ...TABLE, TimeColumn: 'at' },
+        ...TABLE,
+        TimeColumn: 'at',
         DimensionMappings: [{ Name: 'owner', DimensionValueType: 'VARCHAR' }],
         MultiMeasureMappings: {
           TargetMultiMeasureName: 'scheduled',

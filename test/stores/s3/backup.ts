@@ -20,9 +20,16 @@ test('a backup in a store goes on when the store is back, and can be restored', 
   };
   const life = await startLife({
     args: [
-      ...['--backup', target, '--backup-endpoint', endpoint, '--backup-key', key],
-      ...['--backup-access-key', credentials.accessKeyId],
-      ...['--backup-secret-key', credentials.secretAccessKey],
+      '--backup',
+      target,
+      '--backup-endpoint',
+      endpoint,
+      '--backup-key',
+      key,
+      '--backup-access-key',
+      credentials.accessKeyId,
+      '--backup-secret-key',
+      credentials.secretAccessKey,
     ],
   });
   const folder = await mkdtemp(join(tmpdir(), 'tessera-'));

@@ -226,7 +226,7 @@ describe('magnetic stores of one bucket', () => {
   it('read what the others have put, also when they have just retired it', async () => {
     const [one, other] = [await openStore('shared'), await openStore('shared')];
     const body = seededRandom(5).bytes(500_000);
-    const draft = one.newDraft();
+    const draft = one.newStagingPath();
     await writeFile(draft, body);
     const stored = await one.put(1 as TableId, draft);
     one.retire([stored.key]);

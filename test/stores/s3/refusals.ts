@@ -85,7 +85,10 @@ it('a store that is away is waited for by those who want to, and they say so', a
   const { region, credentials } = store;
   const options = {
     access: { endpoint: gateway.endpoint, region, credentials },
-    ...{ bucket: BUCKET, prefix: 'cell', disk: nodeDisk, random: systemRandom },
+    bucket: BUCKET,
+    prefix: 'cell',
+    disk: nodeDisk,
+    random: systemRandom,
     // Requests are repeated for a minute otherwise.
     timers: {
       ...systemTimers,

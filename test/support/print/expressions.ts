@@ -34,8 +34,12 @@ const NUMBER = 10;
 const PRIMARY = 11;
 
 const POWERS: Readonly<Record<string, number>> = {
-  ...{ '||': CONCAT, '+': ADDITIVE, '-': ADDITIVE },
-  ...{ '*': MULTIPLICATIVE, '/': MULTIPLICATIVE, '%': MULTIPLICATIVE },
+  '||': CONCAT,
+  '+': ADDITIVE,
+  '-': ADDITIVE,
+  '*': MULTIPLICATIVE,
+  '/': MULTIPLICATIVE,
+  '%': MULTIPLICATIVE,
 };
 
 function power(expression: Expression): number {

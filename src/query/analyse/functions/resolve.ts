@@ -11,7 +11,7 @@
  * `transform(a, x -> …)` binds U. A body may also widen a variable that its own parameters use:
  * `reduce(a, 0, (s, x) -> s + x, …)` over doubles has a state of type double.
  */
-import { assert, known } from '../../../base/assert.ts';
+import { assert, assertDefined } from '../../../base/assert.ts';
 import { coercionCost, commonSuperType } from '../coercion.ts';
 import { hasTrait, innerTypes, type SqlType, sameType, UNKNOWN, withInnerTypes } from '../types.ts';
 import type { FunctionOverload, TypePattern } from './overload.ts';
@@ -178,7 +178,7 @@ function settleLambda(
 ): boolean {
   const parameters = pattern.slice(0, -1).map((inner) => instantiate(inner, bindings));
   const body = lambda.resultOf(parameters);
-  const wanted = known(pattern.at(-1), 'the result of a function');
+  const wanted = assertDefined(pattern.at(-1), 'the result of a function');
   if (wanted.kind === 'variable') {
     const bound = bindings.get(wanted.name);
     const common = bound === undefined ? body : commonSuperType(bound, body);

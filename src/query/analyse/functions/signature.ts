@@ -10,7 +10,7 @@
  *
  * Only the tables of this folder contain signatures, so a wrong one fails an assertion.
  */
-import { known } from '../../../base/assert.ts';
+import { assertDefined } from '../../../base/assert.ts';
 import { arrayOf, NAMED, rowOf, type SqlType, timeseriesOf, UNKNOWN } from '../types.ts';
 import type { TypePattern, TypeVariable } from './overload.ts';
 
@@ -29,7 +29,7 @@ const MADE: Readonly<Record<string, SqlType>> = {
 };
 
 export function parseSignature(text: string): Signature {
-  const [, declared, parameters = '', result = ''] = known(
+  const [, declared, parameters = '', result = ''] = assertDefined(
     /^(?:<([^>]*)>)?\((.*)\) -> (.*)$/.exec(text),
     `a signature: ${text}`,
   );
@@ -81,7 +81,7 @@ function patternOf(text: string, variables: ReadonlySet<string>): TypePattern {
   if (variables.has(text)) return { kind: 'variable', name: text };
   return {
     kind: 'type',
-    type: known(MADE[name] ?? NAMED[name], `type ${text}`),
+    type: assertDefined(MADE[name] ?? NAMED[name], `type ${text}`),
     inner: inner(list),
   };
 }

@@ -6,7 +6,7 @@
  */
 
 import { sumOf } from '../../../base/arithmetic.ts';
-import { assertNever, known } from '../../../base/assert.ts';
+import { assertDefined, assertNever } from '../../../base/assert.ts';
 import { type LikePattern, likeMatcher } from '../../../base/like-matcher.ts';
 import { quotedName, quotedText } from '../../../base/sql-quotes.ts';
 import type { AccountState, SchemaColumn, TableEntry } from '../../../catalog/api.ts';
@@ -32,7 +32,7 @@ export function catalogRows(
   hot: HotTiles | undefined,
 ): FixedResult {
   const { state } = lookup;
-  const entryOf = ({ ref }: TableSchema): TableEntry => known(lookup.entry(ref), 'a table');
+  const entryOf = ({ ref }: TableSchema): TableEntry => assertDefined(lookup.entry(ref), 'a table');
   switch (statement.kind) {
     case 'show-databases':
       return namesResult('Database', state.databases.sortedKeys, statement.like);
@@ -116,8 +116,8 @@ const DESCRIPTION = ['Column', 'Type', 'Timestream attribute type'];
 function showColumns({ databases, tables }: AccountState, database: string): FixedResult {
   const names = databases.get(database)?.tables;
   const rows = (names?.sortedKeys ?? []).flatMap((name) => {
-    const table = tables.get(known(names?.get(name), 'a table'));
-    return descriptionOf(known(table, 'a table')).map((row) => [name, ...row]);
+    const table = tables.get(assertDefined(names?.get(name), 'a table'));
+    return descriptionOf(assertDefined(table, 'a table')).map((row) => [name, ...row]);
   });
   return described(['Table'], rows);
 }
@@ -196,10 +196,18 @@ function showMutations({ tiles }: AccountState, table: TableEntry): FixedResult 
 export type HotTiles = Pick<MemoryStore, 'usageOf' | 'extentOf'>;
 
 const COLUMNS = columnsOf({
-  ...{ tile: 'bigint', space_from: 'double', space_until: 'double' },
-  ...{ time_from: 'timestamp', time_until: 'timestamp', oldest: 'timestamp', newest: 'timestamp' },
-  ...{ hot_rows: 'bigint', hot_bytes: 'bigint' },
-  ...{ objects: 'bigint', object_rows: 'bigint', object_bytes: 'bigint' },
+  tile: 'bigint',
+  space_from: 'double',
+  space_until: 'double',
+  time_from: 'timestamp',
+  time_until: 'timestamp',
+  oldest: 'timestamp',
+  newest: 'timestamp',
+  hot_rows: 'bigint',
+  hot_bytes: 'bigint',
+  objects: 'bigint',
+  object_rows: 'bigint',
+  object_bytes: 'bigint',
 });
 
 /**

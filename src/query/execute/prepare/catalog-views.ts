@@ -57,16 +57,24 @@ const VIEWS: Readonly<Record<string, readonly [Source, Readonly<Record<string, s
     'tables',
     {
       table_catalog: `'${CATALOG}'`,
-      ...{ table_schema: '"schema"', table_name: '"table"', table_type: `'BASE TABLE'` },
+      table_schema: '"schema"',
+      table_name: '"table"',
+      table_type: `'BASE TABLE'`,
     },
   ],
   'information_schema.columns': [
     'columns',
     {
       table_catalog: `'${CATALOG}'`,
-      ...{ table_schema: '"schema"', table_name: '"table"', column_name: '"column"' },
-      ...{ ordinal_position: POSITION, column_default: NAME, is_nullable: `'YES'` },
-      ...{ data_type: '"type"', comment: COMMENT, extra_info: NAME },
+      table_schema: '"schema"',
+      table_name: '"table"',
+      column_name: '"column"',
+      ordinal_position: POSITION,
+      column_default: NAME,
+      is_nullable: `'YES'`,
+      data_type: '"type"',
+      comment: COMMENT,
+      extra_info: NAME,
     },
   ],
   'information_schema.views': [
@@ -81,7 +89,9 @@ const VIEWS: Readonly<Record<string, readonly [Source, Readonly<Record<string, s
     'tables',
     {
       catalog_name: `'${CATALOG}'`,
-      ...{ schema_name: '"schema"', table_name: '"table"', comment: COMMENT },
+      schema_name: '"schema"',
+      table_name: '"table"',
+      comment: COMMENT,
     },
   ],
   'system.metadata.materialized_views': [
@@ -94,54 +104,91 @@ const VIEWS: Readonly<Record<string, readonly [Source, Readonly<Record<string, s
   'system.jdbc.types': [
     'types',
     {
-      ...{ TYPE_NAME: '"type"', DATA_TYPE: `CAST(${JDBC_TYPE} AS bigint)`, PRECISION: NUMBER },
-      ...{ LITERAL_PREFIX: NAME, LITERAL_SUFFIX: NAME, CREATE_PARAMS: NAME },
-      ...{ NULLABLE: 'CAST(1 AS bigint)', CASE_SENSITIVE: 'false', SEARCHABLE: '3' },
-      ...{ UNSIGNED_ATTRIBUTE: 'false', FIXED_PREC_SCALE: 'false', AUTO_INCREMENT: 'false' },
-      ...{ LOCAL_TYPE_NAME: NAME, MINIMUM_SCALE: '0', MAXIMUM_SCALE: '0' },
-      ...{ SQL_DATA_TYPE: NUMBER, SQL_DATETIME_SUB: NUMBER, NUM_PREC_RADIX: '10' },
+      TYPE_NAME: '"type"',
+      DATA_TYPE: `CAST(${JDBC_TYPE} AS bigint)`,
+      PRECISION: NUMBER,
+      LITERAL_PREFIX: NAME,
+      LITERAL_SUFFIX: NAME,
+      CREATE_PARAMS: NAME,
+      NULLABLE: 'CAST(1 AS bigint)',
+      CASE_SENSITIVE: 'false',
+      SEARCHABLE: '3',
+      UNSIGNED_ATTRIBUTE: 'false',
+      FIXED_PREC_SCALE: 'false',
+      AUTO_INCREMENT: 'false',
+      LOCAL_TYPE_NAME: NAME,
+      MINIMUM_SCALE: '0',
+      MAXIMUM_SCALE: '0',
+      SQL_DATA_TYPE: NUMBER,
+      SQL_DATETIME_SUB: NUMBER,
+      NUM_PREC_RADIX: '10',
     },
   ],
   'system.jdbc.procedures': [
     'nothing',
     {
-      ...{ PROCEDURE_CAT: NAME, PROCEDURE_SCHEM: NAME, PROCEDURE_NAME: NAME, REMARKS: NAME },
-      ...{ PROCEDURE_TYPE: NUMBER, SPECIFIC_NAME: NAME },
+      PROCEDURE_CAT: NAME,
+      PROCEDURE_SCHEM: NAME,
+      PROCEDURE_NAME: NAME,
+      REMARKS: NAME,
+      PROCEDURE_TYPE: NUMBER,
+      SPECIFIC_NAME: NAME,
     },
   ],
   'system.jdbc.udts': [
     'nothing',
     {
-      ...{ TYPE_CAT: NAME, TYPE_SCHEM: NAME, TYPE_NAME: NAME, CLASS_NAME: NAME },
-      ...{ DATA_TYPE: NUMBER, REMARKS: NAME, BASE_TYPE: NUMBER },
+      TYPE_CAT: NAME,
+      TYPE_SCHEM: NAME,
+      TYPE_NAME: NAME,
+      CLASS_NAME: NAME,
+      DATA_TYPE: NUMBER,
+      REMARKS: NAME,
+      BASE_TYPE: NUMBER,
     },
   ],
   'system.jdbc.tables': [
     'tables',
     {
       TABLE_CAT: `'${CATALOG}'`,
-      ...{
-        TABLE_SCHEM: '"schema"',
-        TABLE_NAME: '"table"',
-        TABLE_TYPE: `'TABLE'`,
-        REMARKS: COMMENT,
-      },
-      ...{ TYPE_CAT: NAME, TYPE_SCHEM: NAME, TYPE_NAME: NAME },
-      ...{ SELF_REFERENCING_COL_NAME: NAME, REF_GENERATION: NAME },
+      TABLE_SCHEM: '"schema"',
+      TABLE_NAME: '"table"',
+      TABLE_TYPE: `'TABLE'`,
+      REMARKS: COMMENT,
+      TYPE_CAT: NAME,
+      TYPE_SCHEM: NAME,
+      TYPE_NAME: NAME,
+      SELF_REFERENCING_COL_NAME: NAME,
+      REF_GENERATION: NAME,
     },
   ],
   'system.jdbc.columns': [
     'columns',
     {
       TABLE_CAT: `'${CATALOG}'`,
-      ...{ TABLE_SCHEM: '"schema"', TABLE_NAME: '"table"', COLUMN_NAME: '"column"' },
-      ...{ DATA_TYPE: `CAST(${JDBC_TYPE} AS bigint)`, TYPE_NAME: '"type"', COLUMN_SIZE: NUMBER },
-      ...{ BUFFER_LENGTH: NUMBER, DECIMAL_DIGITS: NUMBER, NUM_PREC_RADIX: 'CAST(10 AS bigint)' },
-      ...{ NULLABLE: 'CAST(1 AS bigint)', REMARKS: COMMENT, COLUMN_DEF: NAME },
-      ...{ SQL_DATA_TYPE: NUMBER, SQL_DATETIME_SUB: NUMBER, CHAR_OCTET_LENGTH: NUMBER },
-      ...{ ORDINAL_POSITION: POSITION, IS_NULLABLE: `'YES'`, SCOPE_CATALOG: NAME },
-      ...{ SCOPE_SCHEMA: NAME, SCOPE_TABLE: NAME, SOURCE_DATA_TYPE: NUMBER },
-      ...{ IS_AUTOINCREMENT: `'NO'`, IS_GENERATEDCOLUMN: `'NO'` },
+      TABLE_SCHEM: '"schema"',
+      TABLE_NAME: '"table"',
+      COLUMN_NAME: '"column"',
+      DATA_TYPE: `CAST(${JDBC_TYPE} AS bigint)`,
+      TYPE_NAME: '"type"',
+      COLUMN_SIZE: NUMBER,
+      BUFFER_LENGTH: NUMBER,
+      DECIMAL_DIGITS: NUMBER,
+      NUM_PREC_RADIX: 'CAST(10 AS bigint)',
+      NULLABLE: 'CAST(1 AS bigint)',
+      REMARKS: COMMENT,
+      COLUMN_DEF: NAME,
+      SQL_DATA_TYPE: NUMBER,
+      SQL_DATETIME_SUB: NUMBER,
+      CHAR_OCTET_LENGTH: NUMBER,
+      ORDINAL_POSITION: POSITION,
+      IS_NULLABLE: `'YES'`,
+      SCOPE_CATALOG: NAME,
+      SCOPE_SCHEMA: NAME,
+      SCOPE_TABLE: NAME,
+      SOURCE_DATA_TYPE: NUMBER,
+      IS_AUTOINCREMENT: `'NO'`,
+      IS_GENERATEDCOLUMN: `'NO'`,
     },
   ],
 };
@@ -157,18 +204,18 @@ interface Around {
 type IsWanted = (list: 'schema' | 'table', name: string) => boolean;
 
 /** Returns the query for a table that tells about the catalog; undefined if there is none. */
-export function catalogView(name: string, around: Around): Query | undefined {
+export function catalogView(name: string, deps: Around): Query | undefined {
   const view = VIEWS[name.toLowerCase()];
   if (view === undefined) return undefined;
   const [source, columns] = view;
   const items = Object.entries(columns).map(([column, text]) => `${text} AS ${column}`);
-  const tests = textTests(around.where).map(({ column, test }) => ({
+  const tests = textTests(deps.where).map(({ column, test }) => ({
     list: columnNamed(columns, column),
     test,
   }));
   const isWanted: IsWanted = (list, text) =>
     tests.every((each) => each.list !== `"${list}"` || each.test(text));
-  const rows = rowsOf(source, around, isWanted);
+  const rows = rowsOf(source, deps, isWanted);
   const statement = parseStatement(`SELECT ${items.join(', ')} ${from(source, rows)}`);
   return statement.kind === 'query-statement' ? statement.query : undefined;
 }
@@ -217,19 +264,15 @@ function from(source: Source, rows: readonly (readonly string[])[]): string {
   return `FROM UNNEST(${lists.join(', ')}) AS t(${names.join(', ')})`;
 }
 
-function rowsOf(
-  source: Source,
-  around: Around,
-  isWanted: IsWanted,
-): readonly (readonly string[])[] {
+function rowsOf(source: Source, deps: Around, isWanted: IsWanted): readonly (readonly string[])[] {
   if (source === 'nothing') return [];
   if (source === 'catalog') return [[CATALOG]];
   if (source === 'types') return TYPES.map((type) => [type]);
-  const { state, reader } = around;
+  const { state, reader } = deps;
   const databases = state.databases.sortedKeys.filter((name) => isWanted('schema', name));
   const seen = databases.map((database) => ({
     database,
-    tables: tablesOf(database, around).filter((name) => isWanted('table', name)),
+    tables: tablesOf(database, deps).filter((name) => isWanted('table', name)),
   }));
   if (source === 'schemas') {
     return seen

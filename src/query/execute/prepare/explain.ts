@@ -51,7 +51,8 @@ function fastPathLines({ used, disabled }: FastPaths): readonly string[] {
 }
 
 function scanLine(report: ScanReport): string {
-  const { plan, tiles, objects, asFiles, unread, merged, parts, processes, ownParts } = report;
+  const { plan, tiles, objects, asFiles, unread, merged, parts, processes, localFragments } =
+    report;
   const { hotSeries, rows, bytes } = report;
   const way = plan.kernel ? 'Tile kernel' : 'Scan';
   const facts = [
@@ -63,7 +64,7 @@ function scanLine(report: ScanReport): string {
     ...(unread === 0 ? [] : [`${unread} objects answered without reading their rows`]),
     ...(merged === 0 ? [] : [`${merged} tiles merged by version`]),
     ...(parts === 0 ? [] : [`divided into ${parts} parts for ${processes} processes`]),
-    ...(ownParts === 0 ? [] : [`divided into ${ownParts} parts for the query workers`]),
+    ...(localFragments === 0 ? [] : [`divided into ${localFragments} parts for the query workers`]),
     `${hotSeries} hot series, ${rows} rows, ${bytes} bytes`,
   ];
   return `${way} ${plan.scan}: ${facts.join('; ')}${prunedBy(plan)}`;
@@ -119,7 +120,7 @@ export interface ScanReport {
   readonly parts: number;
   readonly processes: number;
   /** Number of parts that query workers of this process read; 0 if one reads all. */
-  readonly ownParts: number;
+  readonly localFragments: number;
   readonly hotSeries: number;
   readonly rows: number;
   readonly bytes: number;
@@ -129,7 +130,7 @@ export interface ScanReport {
 export function reportOf(
   { scanned, sources }: { readonly scanned: ScannedTable; readonly sources: TileSources },
   index: TileIndex,
-  facts: Pick<ScanReport, 'asFiles' | 'unread' | 'parts' | 'processes' | 'ownParts'>,
+  facts: Pick<ScanReport, 'asFiles' | 'unread' | 'parts' | 'processes' | 'localFragments'>,
 ): ScanReport {
   const { plan, table, request } = scanned;
   const { hot, objects } = kindsOf(sources);
@@ -138,7 +139,9 @@ export function reportOf(
     sumOf(hot, ({ statistics }) => statistics[of]);
   const ids = prunedTiles(index, table, request).tiles.map(({ id }) => id);
   return {
-    ...{ plan, table, ...facts },
+    plan,
+    table,
+    ...facts,
     times: request,
     space: sources.space,
     tiles: { read: sources.tiles, all: all.length, ids: ids.sort((a, b) => a - b) },

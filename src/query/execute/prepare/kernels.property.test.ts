@@ -19,7 +19,7 @@ import {
   rows,
   write,
 } from '../../../../test/support/random-statements.ts';
-import { known } from '../../../base/assert.ts';
+import { assertDefined } from '../../../base/assert.ts';
 
 let ways: BothWays;
 beforeAll(async () => {
@@ -165,7 +165,7 @@ test('a kernel goes through many chunks, and hands over many blocks of results',
     // Most rows are out of order, and there is a gap in time.
     const at_ = (i * 7) % count;
     return {
-      host: known(['a', 'b', 'c'][at_ % 3], 'a host'),
+      host: assertDefined(['a', 'b', 'c'][at_ % 3], 'a host'),
       region: undefined,
       measure: 'm',
       second: at_ / 10 + (at_ > 20_000 ? 300 : 0),
@@ -191,7 +191,7 @@ test('a kernel goes through many chunks, and hands over many blocks of results',
     await ways.expectSameRows(world, sql, { cuts: [900, 2200] });
   }
   const [whole] = statements;
-  const result = await ways.answer(world, known(whole, 'a statement'), { kernels: true });
+  const result = await ways.answer(world, assertDefined(whole, 'a statement'), { kernels: true });
   expect(result).toHaveProperty('rows.length', count + 1);
 });
 

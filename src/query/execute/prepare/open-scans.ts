@@ -9,34 +9,34 @@
  */
 
 import { sumOf } from '../../../base/arithmetic.ts';
-import { known } from '../../../base/assert.ts';
+import { assertDefined } from '../../../base/assert.ts';
 import type { GenerationId } from '../../../base/brand.ts';
 import type { FastPaths } from '../../../base/fast-paths.ts';
 import { ORDERED_SERIES_MAX } from '../../../base/limits/query.ts';
 import type { MagneticStore, ObjectPin } from '../../../magnetic/api.ts';
 import type { MemoryStore } from '../../../memory/api.ts';
 import {
-  type BroughtRows,
+  cachedBytes,
   columnsIn,
   extentsOf,
   extractingShares,
+  type Fragment,
   fitsKernel,
-  type GroupsPart,
+  type GroupsFragment,
   isInMemory,
   isInOrder,
   isQuickerAsFile,
   isWorthSharing,
   knownGroups,
   measuresOf,
+  type ObjectCache,
   type ObjectSource,
+  type Overlaps,
   openTile,
-  type Part,
-  type ResidentObjects,
-  type Rivals,
-  type RowsPart,
+  type RemoteRows,
+  type RowsFragment,
   readersOf,
   readingOfObjects,
-  residentBytes,
   rowsOf,
   type ScanKernel,
   type Sharing,
@@ -64,21 +64,21 @@ import {
 } from './scanned-table.ts';
 import { tableRelation } from './table-relation.ts';
 
-export interface ScanParts {
+export interface ScanDeps {
   readonly memory: MemoryStore;
   readonly magnetic: MagneticStore;
   /** The default is SIZE_THRESHOLDS. */
   readonly thresholds?: SizeThresholds;
   /** Decoded objects. Without them SQL reads all objects. */
-  readonly residents?: ResidentObjects;
+  readonly objectCache?: ObjectCache;
   /** How several processes share the reading of objects; absent if there is only one. */
   readonly sharing?: Sharing;
   /** Hot rows of other members; absent if all rows are in `memory`. */
-  readonly brought?: BroughtRows;
+  readonly brought?: RemoteRows;
   /** Whether parts of a statement can be read before it runs, and summaries of objects. */
-  readonly readsParts?: boolean;
+  readonly readsFragments?: boolean;
   /** Tells hot rows apart from those of objects. Without it all that share times may meet. */
-  readonly rivals?: Pick<Rivals, 'mayMeet'>;
+  readonly rivals?: Pick<Overlaps, 'mayMeet'>;
 }
 
 /**
@@ -92,11 +92,11 @@ const LATE_ROWS_MIN = 500;
 const PLANNED_SCANS_MAX = 2 ** 20;
 
 /** Takes away what only the disabled fast paths use. */
-function withoutDisabled(deps: ScanParts, fastPaths: FastPaths): ScanParts {
-  const { residents, rivals, sharing, ...others } = deps;
+function withoutDisabled(deps: ScanDeps, fastPaths: FastPaths): ScanDeps {
+  const { objectCache, rivals, sharing, ...others } = deps;
   return {
     ...others,
-    ...(residents && fastPaths.allows('object_cache') && { residents }),
+    ...(objectCache && fastPaths.allows('object_cache') && { objectCache }),
     ...(rivals && fastPaths.allows('overlap_check') && { rivals }),
     ...(sharing && fastPaths.allows('remote_aggregation') && { sharing }),
   };
@@ -113,10 +113,10 @@ export class OpenScans {
   /** Bytes that the statement reads at most. */
   bytes = 0;
   /** What SQL reads of tiles. */
-  readonly tasks: RowsPart[] = [];
+  readonly tasks: RowsFragment[] = [];
   /** What is read before the statement runs: objects, by this process or by others. */
-  readonly parts: Part[] = [];
-  readonly #deps: ScanParts;
+  readonly parts: Fragment[] = [];
+  readonly #deps: ScanDeps;
   readonly #tiles: TileIndex;
   readonly #fastPaths: FastPaths;
   readonly #thresholds: SizeThresholds;
@@ -134,7 +134,7 @@ export class OpenScans {
   readonly #wanting = new Set<number>();
   #lastScanId = PLANNED_SCANS_MAX;
 
-  constructor(deps: ScanParts, tiles: TileIndex, fastPaths: FastPaths) {
+  constructor(deps: ScanDeps, tiles: TileIndex, fastPaths: FastPaths) {
     this.#deps = fastPaths.disabled.length === 0 ? deps : withoutDisabled(deps, fastPaths);
     this.#fastPaths = fastPaths;
     this.#thresholds = deps.thresholds ?? SIZE_THRESHOLDS;
@@ -175,10 +175,10 @@ export class OpenScans {
   }
 
   /** Returns what a thread reads for the scan's kernel, or undefined if the kernel cannot run. */
-  kernel(scanned: ScannedTable): GroupsPart | undefined {
-    const { readsParts = false, brought, memory, sharing } = this.#deps;
+  kernel(scanned: ScannedTable): GroupsFragment | undefined {
+    const { readsFragments = false, brought, memory, sharing } = this.#deps;
     const { scan: scanId, kernel: planned } = scanned.plan;
-    const kernel = known(scanned.kernel, 'a kernel');
+    const kernel = assertDefined(scanned.kernel, 'a kernel');
     const scan = this.#open(scanned);
     const { sources } = scan;
     if (!this.#mayRead(sources)) return undefined;
@@ -190,11 +190,11 @@ export class OpenScans {
     const before =
       objectsOf(rest).length === 0
         ? []
-        : this.#objectParts({ scanned, sources: rest }, kernel, {
+        : this.#objectFragments({ scanned, sources: rest }, kernel, {
             objects: described.objects(rest.objects),
             isRest: answered !== undefined,
           });
-    if (before === undefined || !(readsParts || here.every(isInMemory))) return undefined;
+    if (before === undefined || !(readsFragments || here.every(isInMemory))) return undefined;
     const all = [...here, ...before.flat()];
     const values = sampledValues(kernel, all, memory.slabs);
     if (!fitsKernel(kernel, extentsOf(all), values)) return undefined;
@@ -209,7 +209,7 @@ export class OpenScans {
     if (rest.contests.length > 0) this.#fastPaths.recordUse('memory_deduplication');
     const summed = answered ? described.summed(answered.summed, sources.hot) : [];
     this.#objects.push(...rest.contests.flatMap((contest) => contest.objects));
-    const names = known(planned, 'a kernel').columns.map(({ id }) => columnName(id));
+    const names = assertDefined(planned, 'a kernel').columns.map(({ id }) => columnName(id));
     const part = { kind: 'part', scanId, kernel, names } as const;
     const limited = { ...part, ...(sharing && { groupsBytesMax: sharing.groupsBytesMax }) };
     this.parts.push(...before.map((objects) => ({ ...limited, sources: objects })));
@@ -228,14 +228,14 @@ export class OpenScans {
    * for them. Returns undefined if there are none.
    */
   #answered(scanned: ScannedTable, kernel: ScanKernel, { hot, objects: stored }: TileSources) {
-    const { readsParts, magnetic } = this.#deps;
+    const { readsFragments, magnetic } = this.#deps;
     const all = [...stored, ...largeObjects(hot, this.#thresholds)];
     if (all.length === 0) return undefined;
     const facts = this.#fastPaths.allows('tile_index')
       ? knownGroups(kernel, all, scanned.request)
       : undefined;
     const found =
-      readsParts && this.#fastPaths.allows('summaries')
+      readsFragments && this.#fastPaths.allows('summaries')
         ? summable(scanned, kernel, facts?.rest ?? all, this.#thresholds)
         : [];
     // These files are pinned together, whereas parts take turns to read theirs.
@@ -250,7 +250,7 @@ export class OpenScans {
    * Returns what is read for a statement whose result is rows as they are, or undefined if not all
    * of them are in memory.
    */
-  rows(scanned: ScannedTable, { columns, filters }: DirectRows): RowsPart | undefined {
+  rows(scanned: ScannedTable, { columns, filters }: DirectRows): RowsFragment | undefined {
     const scan = this.#open(scanned);
     if (!this.#mayRead(scan.sources) || !this.#isInMemory(scan)) return undefined;
     return this.#rowsPart(scanned, scan.sources, {
@@ -286,18 +286,18 @@ export class OpenScans {
   #open(scanned: ScannedTable): OpenScan {
     const earlier = this.#scans.get(scanned.plan.scan);
     if (earlier !== undefined) return { ...earlier, scanned };
-    const { memory, brought, residents, magnetic, rivals } = this.#deps;
+    const { memory, brought, objectCache, magnetic, rivals } = this.#deps;
     const { plan, table, request } = scanned;
-    const residentOf = (object: TileObject) => {
+    const cachedObjectOf = (object: TileObject) => {
       const columns = columnsIn(object, scanned.measures);
-      return residents?.find({ path: magnetic.path(object.key), columns });
+      return objectCache?.find({ path: magnetic.path(object.key), columns });
     };
-    const around = {
+    const context = {
       tiles: this.#tiles,
       table,
       hotRows: (generation: GenerationId, wanted: typeof request) =>
         brought?.snapshot(plan.scan, generation, wanted) ?? memory.snapshot(generation, wanted),
-      residentOf,
+      cachedObjectOf,
       ...(rivals && {
         mayMeet: (generation: GenerationId, object: TileObject) => {
           if (brought?.has(plan.scan, generation) || rivals.mayMeet(generation, object))
@@ -307,7 +307,7 @@ export class OpenScans {
         },
       }),
     };
-    const sources = tileSources(around, request, (snapshot) => {
+    const sources = tileSources(context, request, (snapshot) => {
       this.#held.push(() => snapshot.release());
     });
     const scan = { scanned, sources };
@@ -322,31 +322,31 @@ export class OpenScans {
    * Divides the objects that are not in memory among the parts that are read before the statement
    * runs. Returns undefined if SQL is to read them. `isRest`: most objects need not be read.
    */
-  #objectParts(
+  #objectFragments(
     scan: OpenScan,
     kernel: ScanKernel,
     { objects, isRest }: { readonly objects: readonly ObjectSource[]; readonly isRest: boolean },
   ): readonly (readonly ObjectSource[])[] | undefined {
-    const { readsParts = false, residents, sharing } = this.#deps;
+    const { readsFragments = false, objectCache, sharing } = this.#deps;
     const { plan, request } = scan.scanned;
     const isSelective = plan.dimensionEquals.length > 0;
     const shared =
-      sharing && residents && isWorthSharing(objects, { sharing, isSelective, residents })
+      sharing && objectCache && isWorthSharing(objects, { sharing, isSelective, objectCache })
         ? shareObjects(objects, sharing)
         : undefined;
     const sources = { ...scan.sources, ...(shared && { objects: [] }) };
     this.#isInMemory({ scanned: scan.scanned, sources });
     if (shared !== undefined) this.#fastPaths.recordUse('remote_aggregation');
     if (shared !== undefined || objects.length === 0) return shared ?? [];
-    if (!readsParts || residents === undefined) return undefined;
+    if (!readsFragments || objectCache === undefined) return undefined;
     const reading = readingOfObjects(kernel, scan.sources.objects, request, {
-      bytesMax: residents.bytesMax,
+      bytesMax: objectCache.bytesMax,
       extractedRowsMax: this.#thresholds.extractedRowsMax,
     });
     if (reading === 'extracted') return extractingShares(objects);
     if (reading === 'by-sql' && !isRest && !this.#isWorthWaiting(scan)) return undefined;
-    const bytes = sumOf(objects, ({ resident }) => residentBytes(resident));
-    return bytes > residents.bytesMax ? undefined : objects.map((object) => [object]);
+    const bytes = sumOf(objects, ({ resident }) => cachedBytes(resident));
+    return bytes > objectCache.bytesMax ? undefined : objects.map((object) => [object]);
   }
 
   /** Whether a thread may read the sources itself, which includes deduplicating their rows. */
@@ -361,7 +361,7 @@ export class OpenScans {
   /** Whether the statement itself has the missing objects decoded, and others then find them. */
   #isWorthWaiting({ scanned, sources }: OpenScan): boolean {
     const objects = this.#described(scanned).objects(kindsOf(sources).objects);
-    return this.#deps.residents?.isWorthWaiting(objects) === true;
+    return this.#deps.objectCache?.isWorthWaiting(objects) === true;
   }
 
   /** Whether all sources are in memory. If not, the missing objects are registered as wanted. */
@@ -389,14 +389,17 @@ export class OpenScans {
 
   /** Registers the objects as wanted in memory, once for each scan. */
   #want(scanned: ScannedTable, objects: readonly TileObject[]): void {
-    const { residents, sharing } = this.#deps;
+    const { objectCache, sharing } = this.#deps;
     if (this.#wanting.has(scanned.plan.scan)) return;
     this.#wanting.add(scanned.plan.scan);
     // With more cells, other processes would share the reading.
     const cellsMax = sharing?.readers().length ? sharing.cellsMax : undefined;
     const wanted = this.#described(scanned).objects(objects);
-    residents?.want(wanted, cellsMax, (object) => {
-      const stored = known(objects[wanted.indexOf(object as ObjectSource)], 'a wanted object');
+    objectCache?.want(wanted, cellsMax, (object) => {
+      const stored = assertDefined(
+        objects[wanted.indexOf(object as ObjectSource)],
+        'a wanted object',
+      );
       return { ...object.resident, columns: columnsIn(stored, measuresOf(scanned.table)) };
     });
   }
@@ -427,14 +430,14 @@ export class OpenScans {
    * Returns a scan of the rows that exist in several versions, if all of their sources are in
    * memory. The thread that opens the tiles then finds the newest versions, far faster than SQL.
    */
-  #decided(scanned: ScannedTable, all: TileSources): RowsPart | undefined {
+  #decided(scanned: ScannedTable, all: TileSources): RowsFragment | undefined {
     if (all.contests.length === 0 || !this.#mayRead(all)) return undefined;
     const sources = { ...all, hot: [], objects: [] };
     return this.#isInMemory({ scanned, sources }) ? this.#sqlPart(scanned, sources) : undefined;
   }
 
   /** Returns what SQL reads of sources that are in memory. */
-  #sqlPart(scanned: ScannedTable, sources: TileSources): RowsPart {
+  #sqlPart(scanned: ScannedTable, sources: TileSources): RowsFragment {
     return this.#rowsPart(scanned, sources, {
       columns: scanned.columns,
       ...this.#narrowing(scanned),
@@ -444,15 +447,18 @@ export class OpenScans {
   #rowsPart(
     scanned: ScannedTable,
     { hot, contests }: TileSources,
-    wanted: Pick<RowsPart, 'columns' | 'filters' | 'nearest'>,
-  ): RowsPart {
+    wanted: Pick<RowsFragment, 'columns' | 'filters' | 'nearest'>,
+  ): RowsFragment {
     if (contests.length > 0) this.#fastPaths.recordUse('memory_deduplication');
     const described = this.#described(scanned);
     const sources = [...described.tiles(hot), ...described.contests(contests)];
     return { kind: 'part', scanId: scanned.plan.scan, sources, ...wanted };
   }
 
-  #narrowing({ earlyFilters: filters, plan }: ScannedTable): Pick<RowsPart, 'filters' | 'nearest'> {
+  #narrowing({
+    earlyFilters: filters,
+    plan,
+  }: ScannedTable): Pick<RowsFragment, 'filters' | 'nearest'> {
     return filters ? { filters, nearest: plan.nearest } : {};
   }
 
@@ -460,7 +466,7 @@ export class OpenScans {
    * Reports are made only on request, because they look at all tiles of the tables. `own` are the
    * parts that query workers of this process read.
    */
-  reports(own: readonly Part[]): readonly ScanReport[] {
+  reports(own: readonly Fragment[]): readonly ScanReport[] {
     const { sharing } = this.#deps;
     return [...this.#scans.values()].map((scan) => {
       const { scan: id } = scan.scanned.plan;
@@ -470,7 +476,7 @@ export class OpenScans {
         unread: this.#unread.get(id)?.size ?? 0,
         parts: parts.length,
         processes: readersOf(parts, sharing?.readers() ?? []).size,
-        ownParts: own.filter(({ scanId }) => scanId === id).length,
+        localFragments: own.filter(({ scanId }) => scanId === id).length,
       });
     });
   }

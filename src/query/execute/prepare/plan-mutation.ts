@@ -1,6 +1,6 @@
 /**
  * Plans a statement that changes rows as a sequence of steps. Each step sees the table as the
- * previous one left it, and one record commits the difference (tasks/mutation-steps.ts).
+ * previous one left it, and one record commits the difference (maintenance/mutation-steps.ts).
  *
  *     DELETE, UNDELETE, UPDATE   the statement itself
  *     UNDELETE … MUTATION        undelete all rows that the mutation deleted
@@ -9,7 +9,7 @@
  *     DROP MEASURE               check that the measure has no rows ─► discard its deleted and
  *                                expired rows, which must not return with the old type
  */
-import { assert, known } from '../../../base/assert.ts';
+import { assert, assertDefined } from '../../../base/assert.ts';
 import { type ServiceError, validation } from '../../../base/errors.ts';
 import {
   LOAD_COLUMN_ID,
@@ -85,7 +85,7 @@ export function planMutation(
   context: PlanContext,
 ): Mutation {
   const { kind, table: name } = change;
-  const table = known(lookup.entry(name), 'the table of a mutation');
+  const table = assertDefined(lookup.entry(name), 'the table of a mutation');
   if (!('target' in change)) {
     const { isPermanent } = change;
     const step = selectedRows(change, lookup, context, isPermanent);

@@ -31,7 +31,7 @@ import { explainResult } from './explain.ts';
 import { ALTER_COLUMNS, type Mutation, mutationColumns, planMutation } from './plan-mutation.ts';
 import type { FoundQuery, StatementForms } from './statement-forms.ts';
 
-export interface PlanningParts {
+export interface PlanningDeps {
   /** The catalog of the account that asks. */
   readonly catalog: Pick<AccountCatalog, 'state'>;
   /** Who asks. */
@@ -98,20 +98,20 @@ const NO_TIMES: PlanningTimes = { parse: 0, analyse: 0, plan: 0 };
 /** `now` is the value of now(). Throws ValidationException if the statement is wrong. */
 export function planStatement(
   sql: string,
-  { catalog, caller, schema, clock, forms, memory, plans }: PlanningParts,
+  { catalog, caller, schema, clock, forms, memory, plans }: PlanningDeps,
   now: bigint,
 ): PlannedStatement {
   plans?.inc();
   const fastPaths = new FastPaths(disabledFastPaths(sql));
   const context = { nowNanos: now, fastPaths };
   const startMs = clock.elapsedMs();
-  const around = { state: catalog.state, caller, schema };
-  const again = new CatalogLookup(around.state, caller);
+  const deps = { state: catalog.state, caller, schema };
+  const again = new CatalogLookup(deps.state, caller);
   const cached = fastPaths.allows('plan_cache') ? forms?.find(sql, again, context) : undefined;
   if (cached?.known) return reused(cached.known, again, context);
   const tree = parseStatement(sql);
   const parsedMs = clock.elapsedMs();
-  const { statement, lookup } = analysed(tree, around);
+  const { statement, lookup } = analysed(tree, deps);
   const analysedMs = clock.elapsedMs();
   if (statement.kind === 'alter-table') {
     const request = alteration(statement, lookup);
@@ -237,13 +237,13 @@ export interface PrepareOptions {
 /** Returns what PrepareQuery answers for a statement. */
 export function validateStatement(
   sql: string,
-  { catalog, caller }: Pick<PlanningParts, 'catalog' | 'caller'>,
+  { catalog, caller }: Pick<PlanningDeps, 'catalog' | 'caller'>,
   options: PrepareOptions = {},
 ): ValidatedStatement {
-  const around = { state: catalog.state, caller, ...options };
+  const deps = { state: catalog.state, caller, ...options };
   // An invalid hint is an error of the statement.
   disabledFastPaths(sql);
-  const { statement, lookup } = analysed(parseStatement(sql), around);
+  const { statement, lookup } = analysed(parseStatement(sql), deps);
   if (statement.kind === 'unload') {
     const parameters = parametersOf(statement.query);
     return { columns: described(UNLOAD_COLUMNS), parameters, isUnload: true };

@@ -9,37 +9,37 @@
  * Snapshots hold memory, so they are taken last, and released when the statement has ended.
  */
 
-import { known } from '../../../base/assert.ts';
+import { assertDefined } from '../../../base/assert.ts';
 import { ServiceError } from '../../../base/errors.ts';
 import type { FastPaths } from '../../../base/fast-paths.ts';
 import { GATHER_TRIES_MAX } from '../../../base/limits/cluster.ts';
 import { LARGE_SQL_ROWS_MIN } from '../../../base/limits/query.ts';
 import { nowNanos } from '../../../host/clock.ts';
-import { BroughtRows, type Part } from '../../../scan/api.ts';
+import { type Fragment, RemoteRows } from '../../../scan/api.ts';
 import type { ResultColumn, Unload } from '../../analyse/api.ts';
 import { lowerQuery } from '../../lower/api.ts';
 import { type QueryPlan, sqlPlan } from '../../plan/api.ts';
 import type { Statement } from '../run/statement.ts';
-import { nearBins, type OwnReaders, takeOwnParts } from '../run/who-reads.ts';
+import { nearBins, type OwnReaders, takeLocalFragments } from '../run/who-reads.ts';
 import { type FilesTask, UNLOAD_COLUMNS } from '../unload/files-task.ts';
 import type { Use } from './catalog-lookup.ts';
 import type { ScanReport } from './explain.ts';
 import { explainLines, explainResult, unloadLines } from './explain.ts';
-import { OpenScans, type ScanParts } from './open-scans.ts';
+import { OpenScans, type ScanDeps } from './open-scans.ts';
 import {
   type AlterStatement,
   type ChangeStatement,
   type FixedStatement,
   type PlannedQuery,
   type PlannedStatement,
-  type PlanningParts,
+  type PlanningDeps,
   type PlanningTimes,
   planStatement,
 } from './plan-statement.ts';
 import { type RowsElsewhere, wantedOf } from './rows-elsewhere.ts';
 import { ScannedTable } from './scanned-table.ts';
 
-export interface StatementParts extends Omit<PlanningParts, 'memory'>, ScanParts {
+export interface StatementDeps extends Omit<PlanningDeps, 'memory'>, ScanDeps {
   /** Query workers that read parts of a statement. Without them one thread reads all. */
   readonly readers?: OwnReaders;
 }
@@ -59,9 +59,9 @@ export interface PreparedQuery {
   /** To be called before the statement runs, if its objects have to be copied or checked first. */
   readonly fetch: (() => Promise<void>) | undefined;
   /** Parts that other processes read before the statement runs. It continues with their groups. */
-  readonly parts: readonly Part[];
+  readonly parts: readonly Fragment[];
   /** Parts that query workers of this process read before the statement runs. */
-  readonly ownParts: readonly Part[];
+  readonly localFragments: readonly Fragment[];
   /** To be called once, when nothing reads the statement's rows any more. */
   readonly release: () => void;
   /** Present for UNLOAD, with the columns of the query in it. */
@@ -79,11 +79,13 @@ export interface PreparedQuery {
  */
 export function prepareStatement(
   sql: string,
-  parts: StatementParts,
+  parts: StatementDeps,
   planned?: PlannedStatement,
 ): PreparedStatement {
   const next = planned ?? planStatement(sql, parts, nowNanos(parts.clock));
-  return next.kind === 'query' ? known(opened(next, parts), 'a statement with its rows') : next;
+  return next.kind === 'query'
+    ? assertDefined(opened(next, parts), 'a statement with its rows')
+    : next;
 }
 
 /**
@@ -93,7 +95,7 @@ export function prepareStatement(
  */
 export async function prepareShared(
   sql: string,
-  parts: StatementParts,
+  parts: StatementDeps,
   elsewhere: RowsElsewhere,
   planned?: PlannedStatement,
 ): Promise<PreparedStatement> {
@@ -117,10 +119,10 @@ export async function prepareShared(
  */
 async function openShared(
   planned: PlannedQuery,
-  parts: StatementParts,
+  parts: StatementDeps,
   { elsewhere, asRows }: { readonly elsewhere: RowsElsewhere; readonly asRows: boolean },
 ): Promise<PreparedStatement | undefined> {
-  const brought = new BroughtRows(parts.memory, asRows);
+  const brought = new RemoteRows(parts.memory, asRows);
   let prepared: PreparedStatement | undefined;
   try {
     const tables = tablesOf(planned, planned.plan);
@@ -141,7 +143,7 @@ async function openShared(
 }
 
 /** Returns undefined if SQL needs rows of which only groups were brought. */
-function opened(planned: PlannedQuery, parts: StatementParts): PreparedStatement | undefined {
+function opened(planned: PlannedQuery, parts: StatementDeps): PreparedStatement | undefined {
   const startMs = parts.clock.elapsedMs();
   const { unload, query, explained, times, fastPaths } = planned;
   const { uses } = planned.lookup;
@@ -152,7 +154,7 @@ function opened(planned: PlannedQuery, parts: StatementParts): PreparedStatement
     if (whole === undefined) return undefined;
     const { statement, own } =
       parts.readers && fastPaths.allows('parallel_scan')
-        ? takeOwnParts(whole.statement, parts.readers)
+        ? takeLocalFragments(whole.statement, parts.readers)
         : { ...whole, own: [] };
     if (own.length > 0) fastPaths.recordUse('parallel_scan');
     recordFastPaths(statement, whole.plan, fastPaths);
@@ -173,7 +175,7 @@ function opened(planned: PlannedQuery, parts: StatementParts): PreparedStatement
       reports: () => scans.reports(own),
       fetch: scans.pinObjects(),
       parts: scans.parts,
-      ownParts: own,
+      localFragments: own,
       release: () => scans.release(),
       ...(lines && { analyzed: { lines, times: { ...times, snapshot } } }),
     };

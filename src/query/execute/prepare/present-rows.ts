@@ -61,8 +61,13 @@ export interface RunningQuery {
 
 export const MEMBERS: FixedResult = {
   columns: columnsOf({
-    ...{ member: 'varchar', zone: 'varchar', address: 'varchar', state: 'varchar' },
-    ...{ shards: 'bigint', last_seen: 'timestamp', version: 'varchar' },
+    member: 'varchar',
+    zone: 'varchar',
+    address: 'varchar',
+    state: 'varchar',
+    shards: 'bigint',
+    last_seen: 'timestamp',
+    version: 'varchar',
   }),
   rows: [],
 };
@@ -84,8 +89,14 @@ export const BACKUPS: FixedResult = {
 
 export const RUNNING_QUERIES: FixedResult = {
   columns: columnsOf({
-    ...{ query_id: 'varchar', state: 'varchar', started: 'timestamp', running_ms: 'bigint' },
-    ...{ rows: 'bigint', bytes_scanned: 'bigint', statement: 'varchar', client: 'varchar' },
+    query_id: 'varchar',
+    state: 'varchar',
+    started: 'timestamp',
+    running_ms: 'bigint',
+    rows: 'bigint',
+    bytes_scanned: 'bigint',
+    statement: 'varchar',
+    client: 'varchar',
   }),
   rows: [],
 };
@@ -108,7 +119,11 @@ export function withPresentRows(
 
 function memberRow(now: bigint) {
   return ({ name, zone, url, state, shards, silentMs, version }: MemberReport) => [
-    ...[name, zone || null, url, state, String(shards)],
+    name,
+    zone || null,
+    url,
+    state,
+    String(shards),
     formatTimestamp(now - BigInt(Math.round(silentMs)) * 1_000_000n),
     version ?? null,
   ];
@@ -132,9 +147,14 @@ function backupRow({ target, member, lagMs, contents, timeline, error }: BackupR
 
 function queryRow(query: RunningQuery) {
   return [
-    ...[query.queryId, query.isWaited ? 'running' : 'has more pages'],
-    ...[formatTimestamp(query.startedNanos), String(Math.round(query.runningMs))],
-    ...[String(query.rows), String(query.bytesScanned), query.sql, query.principal || null],
+    query.queryId,
+    query.isWaited ? 'running' : 'has more pages',
+    formatTimestamp(query.startedNanos),
+    String(Math.round(query.runningMs)),
+    String(query.rows),
+    String(query.bytesScanned),
+    query.sql,
+    query.principal || null,
   ];
 }
 

@@ -6,11 +6,11 @@ import { ServiceError } from '../../../base/errors.ts';
 import type { Catalog } from '../../../catalog/api.ts';
 import type { MemoryStore } from '../../../memory/api.ts';
 import {
-  type BroughtRows,
+  type Fragment,
   isDivisible,
-  type Part,
+  type RemoteRows,
   type SendingOptions,
-  sendParts,
+  sendFragments,
   type WantedRows,
 } from '../../../scan/api.ts';
 import type { ScannedTable } from './scanned-table.ts';
@@ -29,24 +29,24 @@ export class RowsElsewhere {
   }
 
   /** Returns what still has to be brought, as tiles and shards are at this moment. */
-  missing(tables: readonly ScannedTable[], brought: BroughtRows): readonly Part[] {
+  missing(tables: readonly ScannedTable[], brought: RemoteRows): readonly Fragment[] {
     const { catalog, memory, others, due } = this.#options;
-    const around = {
+    const deps = {
       tiles: catalog.state.tiles,
       shards: others.shards,
       isHere: (shard: Parameters<MemoryStore['applied']>[0]) =>
         others.isHeld(shard) && memory.applied(shard) >= (due.get(shard) ?? 0),
     };
-    return tables.flatMap((table) => brought.missing(wantedOf(table), around));
+    return tables.flatMap((table) => brought.missing(wantedOf(table), deps));
   }
 
   /**
    * Resolves with false if a generation does not exist any more. The catalog then knows where its
    * rows are. Throws ServiceUnavailableException if no member has the rows.
    */
-  async bring(missing: readonly Part[], brought: BroughtRows): Promise<boolean> {
+  async bring(missing: readonly Fragment[], brought: RemoteRows): Promise<boolean> {
     const { catalog, signal } = this.#options;
-    const sent = await sendParts(missing, this.#options, signal);
+    const sent = await sendFragments(missing, this.#options, signal);
     if (sent.kind === 'too-many') throw tooMany();
     if (sent.kind === 'read') {
       for (const [at, rows] of sent.rows.entries()) await brought.add(missing[at]!, rows);

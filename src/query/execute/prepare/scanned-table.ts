@@ -4,7 +4,7 @@
  */
 
 import { larger } from '../../../base/arithmetic.ts';
-import { assertNever, known } from '../../../base/assert.ts';
+import { assertDefined, assertNever } from '../../../base/assert.ts';
 import type { Nanos } from '../../../base/brand.ts';
 import { noOtherFields } from '../../../base/fast-paths.ts';
 import { ALL_TIMES } from '../../../base/types.ts';
@@ -12,8 +12,7 @@ import type { SchemaColumn, TableEntry } from '../../../catalog/api.ts';
 import type { MagneticStore } from '../../../magnetic/api.ts';
 import type { SnapshotRequest } from '../../../memory/api.ts';
 import {
-  type Contest,
-  type ContestSource,
+  type CachedObject,
   coversObject,
   decodableObject,
   dividesBins,
@@ -22,7 +21,8 @@ import {
   type MemorySource,
   mapColumns,
   type ObjectSource,
-  type ResidentObject,
+  type Overlap,
+  type OverlapSource,
   type RowsColumn,
   type ScanFilters,
   type ScanKernel,
@@ -42,11 +42,11 @@ export class ScannedTable {
   readonly table: TableEntry;
   /** The rows that are wanted. Rows beyond the retention never are, even if they still exist. */
   readonly request: SnapshotRequest;
-  #measures: ResidentObject['columns'] | undefined;
+  #measures: CachedObject['columns'] | undefined;
 
   constructor(plan: ScanPlan, lookup: CatalogLookup, nowNanos: bigint) {
     this.plan = plan;
-    this.table = known(lookup.entry(plan.table), 'the table of a scan');
+    this.table = assertDefined(lookup.entry(plan.table), 'the table of a scan');
     this.request = requestOf(plan, this.table, nowNanos);
   }
 
@@ -56,9 +56,9 @@ export class ScannedTable {
   }
 
   /** The measures that the statement reads, whether a kernel or SQL does. */
-  get measures(): ResidentObject['columns'] {
+  get measures(): CachedObject['columns'] {
     if (this.#measures !== undefined) return this.#measures;
-    const measures = new Map<number, ResidentObject['columns'][number]>();
+    const measures = new Map<number, CachedObject['columns'][number]>();
     for (const { source } of this.columns) {
       if (source.kind !== 'measure') continue;
       measures.set(source.columnId, { id: source.columnId, type: source.type });
@@ -85,7 +85,7 @@ export class ScannedTable {
   sourceOf({ name }: ColumnRef): KernelColumn {
     const column =
       this.table.schema.column(name) ?? HIDDEN_COLUMNS.find((one) => one.name === name);
-    return sourceOf(known(column, `column ${name}`));
+    return sourceOf(assertDefined(column, `column ${name}`));
   }
 }
 
@@ -111,7 +111,7 @@ function requestOf(plan: ScanPlan, table: TableEntry, nowNanos: bigint): Snapsho
     ...(measureNames && { measureNames }),
     dimensions: new Map(
       dimensionEquals.map(({ dimension, values }) => [
-        known(table.schema.dimensionId(dimension), `dimension ${dimension}`),
+        assertDefined(table.schema.dimensionId(dimension), `dimension ${dimension}`),
         values,
       ]),
     ),
@@ -205,7 +205,7 @@ export class DescribedSources {
     return hot.map(({ descriptor: tile }) => ({ kind: 'tile', tile, place: this.#place++ }));
   }
 
-  contests(contests: readonly Contest[]): readonly ContestSource[] {
+  contests(contests: readonly Overlap[]): readonly OverlapSource[] {
     return contests.map(({ objects, hot }) => {
       return { kind: 'contest', objects: this.objects(objects, 'kept'), tiles: this.tiles(hot) };
     });

@@ -8,7 +8,7 @@
  * with the same condition shows. For UPDATE the file has their new values, too.
  */
 
-import { assert, known } from '../../../base/assert.ts';
+import { assert, assertDefined } from '../../../base/assert.ts';
 import { FastPaths } from '../../../base/fast-paths.ts';
 import { LOAD_COLUMN_ID, REPLACED_COLUMN_ID } from '../../../base/load-column.ts';
 import { ALL_TIMES } from '../../../base/types.ts';
@@ -79,7 +79,7 @@ export function selectedRows(
   const sql = lowerQuery({ ...plan, outputs: [position, ...plan.outputs] }, context);
   // At the earliest possible time, no row has expired yet.
   const retentionNow = includesExpired ? ALL_TIMES.fromTime : nowNanos;
-  const scanned = new ScannedTable(known(plan.scans[0], 'a scan'), lookup, retentionNow);
+  const scanned = new ScannedTable(assertDefined(plan.scans[0], 'a scan'), lookup, retentionNow);
   const { request } = scanned;
   const held = scanned.columns.map(({ source }) => heldBy(source));
   const items = scanned.columns.map((column, at) => {
@@ -105,7 +105,7 @@ export function selectedRows(
         where: request,
         hasPositions: true,
       } as const;
-      const stored = known(objectsRelation(read), 'a relation');
+      const stored = assertDefined(objectsRelation(read), 'a relation');
       const relation = `(SELECT ${items.join(', ')} FROM (${stored}))`;
       const select = sql.replace(/tile_scan\(\d+\)/, () => relation);
       if (kind === 'update') return updateStatement(select, file, changed);
@@ -138,11 +138,11 @@ export function rowKeyOf(objects: readonly FileOfRows[]) {
 /** Leaves out positions of rows whose key one of the other objects has. */
 function withoutRowsOf(others: readonly FileOfRows[], object: FileOfRows, select: string): string {
   const { key, isSame } = rowKeyOf([object, ...others]);
-  const own = known(
+  const own = assertDefined(
     objectsRelation({ objects: [object], columns: key, hasPositions: true }),
     'a relation',
   );
-  const theirs = known(objectsRelation({ objects: others, columns: key }), 'a relation');
+  const theirs = assertDefined(objectsRelation({ objects: others, columns: key }), 'a relation');
   return (
     `SELECT o.position FROM (${own}) AS o SEMI JOIN (${select}) AS s(position) ` +
     `ON o.position = s.position ANTI JOIN (${theirs}) AS t ON ${isSame}`

@@ -11,7 +11,7 @@ import { FastPaths } from '../../../base/fast-paths.ts';
 import { FORM_CONSTANTS_MAX } from '../../../base/limits/query.ts';
 import type { MagneticStore } from '../../../magnetic/api.ts';
 import { CatalogLookup } from './catalog-lookup.ts';
-import { prepareStatement, type StatementParts } from './prepare-statement.ts';
+import { prepareStatement, type StatementDeps } from './prepare-statement.ts';
 import { positionsOf, StatementForms, statementForm } from './statement-forms.ts';
 
 let world: IngestWorld;
@@ -50,12 +50,16 @@ async function writeMeasures(
 /** Returns the prepared statement or the error, without what differs between any two snapshots. */
 function prepared(sql: string, forms?: StatementForms): unknown {
   const { catalog, memory, clock } = world;
-  const parts: StatementParts = {
-    ...{ catalog: catalog.own, memory, magnetic, clock, caller: OWNER },
+  const deps: StatementDeps = {
+    catalog: catalog.own,
+    memory,
+    magnetic,
+    clock,
+    caller: OWNER,
     ...(forms === undefined ? {} : { forms }),
   };
   try {
-    const statement = prepareStatement(sql, parts);
+    const statement = prepareStatement(sql, deps);
     if (statement.kind !== 'query') return statement.kind;
     statement.release();
     const { columns, bytesScanned } = statement;

@@ -9,7 +9,7 @@
  */
 
 import { LRUCache } from 'lru-cache';
-import { known } from '../../../base/assert.ts';
+import { assertDefined } from '../../../base/assert.ts';
 import { noOtherFields } from '../../../base/fast-paths.ts';
 import { FORM_CHARS_MAX, FORM_CONSTANTS_MAX, FORMS_KEPT_MAX } from '../../../base/limits/query.ts';
 import type { TableEntry } from '../../../catalog/api.ts';
@@ -28,12 +28,12 @@ import type { CatalogLookup, Use } from './catalog-lookup.ts';
 /** The constants of one statement, in the order of its text. */
 type FormConstants = readonly Pick<FormConstant, 'kind' | 'text'>[];
 
-export interface KnownQuery {
+export interface CachedPlan {
   readonly query: AnalysedQuery;
   readonly plan: QueryPlan;
 }
 
-export interface FoundQuery extends KnownQuery {
+export interface FoundQuery extends CachedPlan {
   /** What has to be allowed again. */
   readonly uses: readonly Use[];
 }
@@ -86,7 +86,7 @@ export class StatementForms {
   }
 
   /** Keeps the plan if it can serve other statements, too. */
-  keep(sql: string, form: StatementForm, { query, plan }: KnownQuery, lookup: CatalogLookup): void {
+  keep(sql: string, form: StatementForm, { query, plan }: CachedPlan, lookup: CatalogLookup): void {
     const input = rebindableInput(plan);
     const schema = input && lookup.entry(input.scan.table)?.schema;
     if (input === undefined || schema === undefined) return;
@@ -171,7 +171,7 @@ function boundPlan(
     kernel,
     nearest,
     ...ofConditions
-  } = known(plan.scans[0], 'a scan');
+  } = assertDefined(plan.scans[0], 'a scan');
   // These fields follow from the conditions, and are computed again.
   const { input: _input, filters: _filters, time: _time, ...ofSeries } = ofConditions;
   const { measureNames: _names, dimensionEquals: _dimensions, ...rest } = ofSeries;
@@ -181,7 +181,7 @@ function boundPlan(
   if (plan.directRows !== undefined) {
     return { ...plan, scans: [scan], directRows: { ...plan.directRows, filters }, rewrite };
   }
-  const planKernel = known(kernel, 'a kernel');
+  const planKernel = assertDefined(kernel, 'a kernel');
   const bound = { ...planKernel, kernel: withFilters(planKernel.kernel, filters) };
   return { ...plan, scans: [{ kernel: bound, ...scan }], rewrite };
 }

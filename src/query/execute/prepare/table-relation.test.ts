@@ -3,14 +3,14 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { START_MS } from '../../../../test/support/new-catalog.ts';
 import { type IngestWorld, newIngest } from '../../../../test/support/new-ingest.ts';
 import { newMagnetic } from '../../../../test/support/new-magnetic.ts';
-import { known } from '../../../base/assert.ts';
+import { assertDefined } from '../../../base/assert.ts';
 import type { GenerationId, Nanos, TileId } from '../../../base/brand.ts';
 import { type Engine, openEngine, readRows, type VectorValue } from '../../../engine/api.ts';
 import { type MagneticStore, objectLayout, writeObject } from '../../../magnetic/api.ts';
 import type { SnapshotRequest } from '../../../memory/api.ts';
 import type { RowsColumn } from '../../../scan/api.ts';
 import { hotRelation, openRows } from '../../../scan/api.ts';
-import { TileDictionaries } from '../../../scan/read-part.ts';
+import { TileDictionaries } from '../../../scan/fragment/read-fragment.ts';
 import { TileScanSource } from '../../../scan/tile-scan-source.ts';
 import { tileSources } from '../../../scan/tile-sources.ts';
 import { tileObjectToJson } from '../../../tiles/api.ts';
@@ -24,8 +24,8 @@ beforeAll(async () => {
   engine = await openEngine({
     memoryLimitBytes: 256 * 1024 * 1024,
     threads: 2,
-    tempDirectory: `${magnetic.engineFolders[0]}/spill`,
-    allowedDirectories: magnetic.engineFolders,
+    tempDirectory: `${magnetic.engineDirs[0]}/spill`,
+    allowedDirectories: magnetic.engineDirs,
   });
 });
 afterAll(() => engine.close());
@@ -96,19 +96,25 @@ async function store(world: IngestWorld, ...rows: readonly Row[]): Promise<void>
   const relation =
     `SELECT * FROM (VALUES ${values.join(', ')}) ` +
     'AS v(d0, d1, measure_name, time, ts_version, c4, c5)';
-  const draft = magnetic.newDraft();
+  const draft = magnetic.newStagingPath();
   const plan = { layout, relation, path: draft, sortFirst: { kind: 'measure' as const } };
-  const contents = known(await writeObject(engine, plan), 'rows');
+  const contents = assertDefined(await writeObject(engine, plan), 'rows');
   const object = { ...contents, ...(await magnetic.put(id, draft)) };
   await world.catalog.changeTiles(() => ({
-    ...{ v: 1, kind: 'tile-sealed', tile: TILE, generations: [], removed: [] },
+    v: 1,
+    kind: 'tile-sealed',
+    tile: TILE,
+    generations: [],
+    removed: [],
     added: [tileObjectToJson(object)],
   }));
 }
 
 async function roll({ catalog }: IngestWorld): Promise<void> {
   await catalog.changeTiles(({ next }) => ({
-    ...{ v: 1, kind: 'generation-opened', tile: TILE },
+    v: 1,
+    kind: 'generation-opened',
+    tile: TILE,
     generation: next.tile as number as GenerationId,
   }));
 }
@@ -139,15 +145,18 @@ async function read(
   };
   const table = world.table();
   const releases: (() => void)[] = [];
-  const around = {
+  const deps = {
     tiles: world.catalog.state.tiles,
     table,
     hotRows: (generation: GenerationId) => world.memory.snapshot(generation, rows),
   };
-  const sources = tileSources(around, rows, (one) => releases.push(() => one.release()));
+  const sources = tileSources(deps, rows, (one) => releases.push(() => one.release()));
   let scanId = 100;
   const { text, scans } = tableRelation({
-    ...{ table, columns, sources, rows },
+    table,
+    columns,
+    sources,
+    rows,
     magnetic,
     newScanId: () => scanId++,
   });
@@ -270,8 +279,8 @@ test('hot rows as a relation have the magnetic store’s names, and all their ti
   await roll(world);
   await write(world, { host: 'b', ms: 0, x: 2 });
   const everything = { fromTime: at(-1) as Nanos, untilTime: at(1) as Nanos };
-  const snapshots = known(world.catalog.state.tiles.tile(TILE), 'tile 1').frozen.map((one) =>
-    world.memory.snapshot(one, everything),
+  const snapshots = assertDefined(world.catalog.state.tiles.tile(TILE), 'tile 1').frozen.map(
+    (one) => world.memory.snapshot(one, everything),
   );
   const held = [{ kind: 'time' }, { kind: 'measure-name' }] as const;
   const { text, scan } = hotRelation(held, snapshots, 7);

@@ -24,15 +24,15 @@ import {
   objectsRelation,
 } from '../../../magnetic/api.ts';
 import type { SnapshotRequest, TileSnapshot } from '../../../memory/api.ts';
-import type { Contest, RowsColumn, RowsPart, TileSources } from '../../../scan/api.ts';
+import type { Overlap, RowsColumn, RowsFragment, TileSources } from '../../../scan/api.ts';
 import { hotRelation } from '../../../scan/api.ts';
 import type { TileObject } from '../../../tiles/api.ts';
 
-export interface RelationParts {
+export interface RelationDeps {
   /** The SQL text, with parentheses around it. */
   readonly text: string;
   /** The scans that its `tile_scan(…)` refer to. */
-  readonly scans: readonly RowsPart[];
+  readonly scans: readonly RowsFragment[];
 }
 
 export interface RelationRequest {
@@ -41,21 +41,21 @@ export interface RelationRequest {
   readonly columns: readonly RowsColumn[];
   readonly sources: TileSources;
   /** A scan of further rows, which has the relation's columns. */
-  readonly decided?: RowsPart;
+  readonly decided?: RowsFragment;
   readonly rows: SnapshotRequest;
   /** Leaves out hot rows that cannot replace any others. */
-  readonly narrowing?: Pick<RowsPart, 'filters' | 'nearest'>;
+  readonly narrowing?: Pick<RowsFragment, 'filters' | 'nearest'>;
   readonly magnetic: Pick<MagneticStore, 'readable'>;
   readonly newScanId: () => number;
 }
 
-export function tableRelation(request: RelationRequest): RelationParts {
+export function tableRelation(request: RelationRequest): RelationDeps {
   const builder = new RelationBuilder(request);
   return { text: `(${builder.branches().join(' UNION ALL ')})`, scans: builder.scans };
 }
 
 class RelationBuilder {
-  readonly scans: RowsPart[] = [];
+  readonly scans: RowsFragment[] = [];
   readonly #request: RelationRequest;
   readonly #held: readonly Held[];
 
@@ -90,7 +90,7 @@ class RelationBuilder {
     return `SELECT ${items.join(', ')} FROM (${relation})`;
   }
 
-  #merged(contest: Contest): string {
+  #merged(contest: Overlap): string {
     const dimensions = this.#request.table.schema.dimensions.map(
       (_, dimensionId): Held => ({ kind: 'dimension', dimensionId }),
     );
@@ -144,7 +144,8 @@ class RelationBuilder {
         );
         const relation = objectsRelation({
           objects: some.map((object) => magnetic.readable(object)),
-          ...{ columns, expectsAll },
+          columns,
+          expectsAll,
           where: isNamed ? others : where,
         });
         return relation ?? [];

@@ -5,10 +5,10 @@ import { validateStatement } from './plan-statement.ts';
 
 test('EXPLAIN has the column of its plan, and the parameters of its query', async () => {
   const { catalog, clock } = await newCatalog();
-  const around = { catalog: catalog.own, clock, caller: OWNER };
-  const prepared = validateStatement('EXPLAIN SELECT 1 WHERE 2 > @least', around);
+  const deps = { catalog: catalog.own, clock, caller: OWNER };
+  const prepared = validateStatement('EXPLAIN SELECT 1 WHERE 2 > @least', deps);
   expect(prepared.columns.map(({ name }) => name)).toEqual(['Query Plan']);
   expect(prepared.parameters.map(({ name }) => name)).toEqual(['least']);
-  const { columns } = validateStatement('EXPLAIN ANALYZE SELECT 1', around);
+  const { columns } = validateStatement('EXPLAIN ANALYZE SELECT 1', deps);
   expect(columns).toEqual(prepared.columns);
 });

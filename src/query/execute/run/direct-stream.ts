@@ -2,7 +2,7 @@
  * Returns results of statements that need no SQL, in the form that those of the engine have: groups
  * of a kernel, or rows of tiles.
  */
-import { assert, known } from '../../../base/assert.ts';
+import { assert, assertDefined } from '../../../base/assert.ts';
 import {
   type ResultChunk,
   type ResultStream,
@@ -69,10 +69,13 @@ export class DirectStream implements ResultStream {
     this.#batch.left = left.subarray(order.length);
     const from = rangeStart(order);
     const views = this.#direct.outputs.map((ordinal): VectorView => {
-      const column = known(columns[ordinal], 'a column');
+      const column = assertDefined(columns[ordinal], 'a column');
       return from < 0 ? inOrder(column.view(), order) : column.view(from, from + order.length);
     });
-    return { rows: order.length, column: (at) => known(views[at], 'a column of the result') };
+    return {
+      rows: order.length,
+      column: (at) => assertDefined(views[at], 'a column of the result'),
+    };
   }
 
   interrupt(): void {

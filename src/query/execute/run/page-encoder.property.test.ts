@@ -4,7 +4,7 @@
  */
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { known } from '../../../base/assert.ts';
+import { assertDefined } from '../../../base/assert.ts';
 import type { ResultChunk, VectorView } from '../../../engine/api.ts';
 import type { SqlType } from '../../analyse/types.ts';
 import { formatDouble } from '../../functions/format-double.ts';
@@ -69,7 +69,7 @@ function valuesOf(type: SqlType): fc.Arbitrary<Value> {
     case 'row':
       return fc.tuple(...type.fields.map((field) => nullable(field.type)));
     default:
-      return known(SCALARS[type.kind], 'a scalar type');
+      return assertDefined(SCALARS[type.kind], 'a scalar type');
   }
 }
 
@@ -183,7 +183,7 @@ function listOf(
     ...base,
     kind: 'list',
     offset: (row) => lists.slice(0, row).reduce((sum, list) => sum + list.length, 0),
-    length: (row) => known(lists[row], 'a list').length,
+    length: (row) => assertDefined(lists[row], 'a list').length,
     child: childOf(lists.flat()),
   };
 }
@@ -211,7 +211,7 @@ function chunkOf(columns: readonly SqlType[], rows: readonly (readonly Value[])[
       rows.map((row) => row[at] ?? null),
     ),
   );
-  return { rows: rows.length, column: (at) => known(views[at], 'a column') };
+  return { rows: rows.length, column: (at) => assertDefined(views[at], 'a column') };
 }
 
 test('a page has the bytes that JSON.stringify makes of its rows', () => {

@@ -7,7 +7,7 @@
  * A writer is made once for each column of a chunk and called for each row. Every writer ends with
  * a comma, which the end of the list then replaces.
  */
-import { known } from '../../../base/assert.ts';
+import { assertDefined } from '../../../base/assert.ts';
 import { validation } from '../../../base/errors.ts';
 import {
   type ResultChunk,
@@ -76,7 +76,7 @@ export function rowWriter(chunk: ResultChunk, types: readonly SqlType[]): DatumW
 function columnWriters(chunk: ResultChunk, types: readonly SqlType[]): readonly DatumWriter[] {
   const writers: DatumWriter[] = [];
   for (let at = 0; at < types.length; ) {
-    const type = known(types[at], 'a type');
+    const type = assertDefined(types[at], 'a type');
     const from = at;
     do at += 1;
     while (types[at]?.kind === type.kind && (type.kind === 'varchar' || type.kind === 'double'));
@@ -85,7 +85,7 @@ function columnWriters(chunk: ResultChunk, types: readonly SqlType[]): readonly 
       writers.push(textsWriter(views.map((view) => viewOf(view, 'varchar'))));
     else if (type.kind === 'double')
       writers.push(doublesWriter(views.map((view) => viewOf(view, 'double'))));
-    else writers.push(datumWriter(known(views[0], 'a column'), type));
+    else writers.push(datumWriter(assertDefined(views[0], 'a column'), type));
   }
   return writers;
 }
@@ -122,7 +122,7 @@ function valueWriter(view: VectorView, type: SqlType): DatumWriter {
       return (out, row) => putTextDatum(out, texts.text(row));
     }
     default: {
-      const put = known(scalarWriter(view, type), `the wire form of ${type.kind}`);
+      const put = assertDefined(scalarWriter(view, type), `the wire form of ${type.kind}`);
       return (out, row) => {
         out.reserve(DATUM_BYTES_MAX);
         out.put(SCALAR_TEXT);
@@ -249,7 +249,7 @@ function arrayWriter(list: ViewOf<'list'>, element: SqlType): DatumWriter {
 function seriesWriter(list: ViewOf<'list'>, value: SqlType): DatumWriter {
   const [time, values] = viewOf(list.child, 'struct').fields;
   const { cells32 } = viewOf(time, 'bigint');
-  const writeValue = datumWriter(known(values, 'the values of a series'), value);
+  const writeValue = datumWriter(assertDefined(values, 'the values of a series'), value);
   const write: DatumWriter = (out, at) => {
     out.reserve(POINT_BYTES_MAX);
     out.put(POINT);
@@ -370,8 +370,8 @@ const texts = new WeakMap<readonly ResultColumn[], string>();
 
 /** Returns the JSON text of the `ColumnInfo` array, which is made once for all pages of a query. */
 export function columnInfoJson(columns: readonly ResultColumn[]): string {
-  const known = texts.get(columns);
-  if (known !== undefined) return known;
+  const assertDefined = texts.get(columns);
+  if (assertDefined !== undefined) return assertDefined;
   const text = JSON.stringify(
     columns.map(({ name, type }) => ({ Name: name, Type: wireType(type) })),
   );

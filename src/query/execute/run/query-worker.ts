@@ -14,7 +14,7 @@
  * Memory that a run reads is kept until the worker says that the run has ended, or has died.
  */
 import { Worker } from 'node:worker_threads';
-import { known } from '../../../base/assert.ts';
+import { assertDefined } from '../../../base/assert.ts';
 import { QUERY_CANCEL_MS_MAX, WORKER_SILENCE_MS_MAX } from '../../../base/limits/query.ts';
 import { movable, post } from '../../../host/thread-messages.ts';
 import type { Timers } from '../../../host/timers.ts';
@@ -75,7 +75,7 @@ export class QueryWorker {
     this.#slabFeed = options.slabFeed;
     this.#timers = options.timers;
     this.#onLate = options.onLate;
-    this.#thread = new Worker(options.module ?? new URL('./room-thread.js', import.meta.url), {
+    this.#thread = new Worker(options.module ?? new URL('./query-thread.js', import.meta.url), {
       workerData: options.settings,
       name: 'query',
     });
@@ -199,7 +199,7 @@ export class QueryWorker {
   }
 
   #receive(message: Exclude<FromWorker, { kind: 'ready' | 'pong' }>): void {
-    const run = known(this.#runs.get(message.run), `run ${message.run} of a query worker`);
+    const run = assertDefined(this.#runs.get(message.run), `run ${message.run} of a query worker`);
     if (message.kind === 'ended') {
       this.#runs.delete(message.run);
       run.stopTimer?.();

@@ -12,7 +12,7 @@
  * cancel.
  */
 import type { SlabHandle } from '../../../memory/api.ts';
-import type { PartRows, RunFailureKind } from '../../../scan/api.ts';
+import type { FragmentResult, RunFailureKind } from '../../../scan/api.ts';
 import type { ResultFile, UnloadedSize } from '../unload/files-task.ts';
 import type { Work } from './statement.ts';
 
@@ -43,7 +43,7 @@ export interface EncodedPage {
   /** The share of the rows that has been read, 0 … 1. It is 0 if no table is read. */
   readonly progress: number;
   /** The result of a part, which has only one page; absent if there were too many groups. */
-  readonly read?: PartRows;
+  readonly read?: FragmentResult;
   /** Files of an UNLOAD that have been finished since the page before (result-files.ts). */
   readonly files?: { readonly finished: readonly ResultFile[]; readonly isComplete: boolean };
   /** What an UNLOAD has written, on the page that answers it. */

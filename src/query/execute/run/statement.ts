@@ -1,16 +1,22 @@
 /**
- * The work that a thread can get: a statement of one of three kinds, a part of one (scan/part.ts),
+ * The work that a thread can get: a statement of one of three kinds, a part of one (scan/fragment/fragment.ts),
  * or an object to be decoded.
  */
 
-import type { DecodeOrder, GroupsPart, Part, PartRows, RowsPart } from '../../../scan/api.ts';
+import type {
+  DecodeOrder,
+  Fragment,
+  FragmentResult,
+  GroupsFragment,
+  RowsFragment,
+} from '../../../scan/api.ts';
 import type { SqlType } from '../../analyse/types.ts';
 import type { DirectResult } from '../../plan/api.ts';
 import type { FilesTask } from '../unload/files-task.ts';
 
 export type Statement = SqlStatement | GroupsStatement | RowsStatement;
 
-export type Work = Statement | Part | DecodeOrder;
+export type Work = Statement | Fragment | DecodeOrder;
 
 interface Typed {
   /** Logical types of the result's columns. DuckDB knows only their physical types. */
@@ -23,7 +29,7 @@ export interface SqlStatement extends Typed {
   readonly kind: 'sql';
   /** SQL that refers to the scans as `tile_scan(<scanId>)`. */
   readonly sql: string;
-  readonly scans: readonly Part[];
+  readonly scans: readonly Fragment[];
   /** Whether SQL reads so many rows that it should use all processors. */
   readonly isLarge?: boolean;
 }
@@ -31,14 +37,14 @@ export interface SqlStatement extends Typed {
 /** A statement without SQL. Its result is the groups of a kernel, selected, ordered and limited. */
 export interface GroupsStatement extends Typed {
   readonly kind: 'groups';
-  readonly scan: GroupsPart;
+  readonly scan: GroupsFragment;
   readonly result: DirectResult;
 }
 
 /** A statement without SQL. Its result is rows of tiles as they are. */
 export interface RowsStatement extends Typed {
   readonly kind: 'rows';
-  readonly scan: RowsPart;
+  readonly scan: RowsFragment;
   readonly result: DirectResult;
 }
 
@@ -48,9 +54,9 @@ export interface RowsStatement extends Typed {
  */
 export function withRead<S extends Statement>(
   statement: S,
-  read: ReadonlyMap<number, readonly PartRows[]>,
+  read: ReadonlyMap<number, readonly FragmentResult[]>,
 ): S {
-  const joined = <P extends Part>(part: P): P => {
+  const joined = <P extends Fragment>(part: P): P => {
     const more = read.get(part.scanId);
     if (more === undefined) return part;
     if ('kernel' in part) {

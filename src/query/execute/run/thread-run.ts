@@ -8,27 +8,27 @@
  *   part     groups or rows for another process, in one page
  */
 
-import { known } from '../../../base/assert.ts';
+import { assertDefined } from '../../../base/assert.ts';
 import { EngineError, type ResultStream, type ScanSource } from '../../../engine/api.ts';
 import { nextTurn } from '../../../host/timers.ts';
 import {
   type DecodeOrder,
-  type GroupsPart,
+  type Fragment,
+  type GroupsFragment,
   type GroupsSource,
   type OpenTile,
   openRows,
-  type Part,
   type Reading,
   type ReadingThread,
   RunFailure,
   type RunFailureKind,
+  readFragment,
   readGroups,
-  readPart,
   TileScanSource,
   wantedTiles,
 } from '../../../scan/api.ts';
 import { queryErrorText } from '../../analyse/api.ts';
-import type { FilesPlace } from '../unload/files-task.ts';
+import type { FilesLocation } from '../unload/files-task.ts';
 import { ResultFiles } from '../unload/result-files.ts';
 import { DirectStream } from './direct-stream.ts';
 import type { SparePages } from './page-buffer.ts';
@@ -46,7 +46,7 @@ export interface RunningThread extends ReadingThread {
   /** Memory of large pages for reuse; absent if all pages are small. */
   readonly pages?: SparePages;
   /** Where UNLOAD writes its files; absent in threads that do not run it. */
-  readonly files?: FilesPlace;
+  readonly files?: FilesLocation;
 }
 
 const CLOSED = 'closed';
@@ -102,8 +102,8 @@ export class ThreadRun {
     }
   }
 
-  async #read(part: Part | DecodeOrder): Promise<EncodedPage> {
-    const read = await readPart(part, this.#thread, this.#reading);
+  async #read(part: Fragment | DecodeOrder): Promise<EncodedPage> {
+    const read = await readFragment(part, this.#thread, this.#reading);
     return { rows: NO_ROWS, rowCount: 0, last: true, progress: 1, ...(read && { read }) };
   }
 
@@ -112,7 +112,7 @@ export class ThreadRun {
     this.#stream = stream;
     const { types, files } = statement;
     if (files === undefined) return new PageWriter(stream, types, this.#thread.pages);
-    const place = known(this.#thread.files, 'a folder for files');
+    const place = assertDefined(this.#thread.files, 'a folder for files');
     return new ResultFiles(stream, files, { types, place, turn: () => this.#reading.turn() });
   }
 
@@ -128,7 +128,7 @@ export class ThreadRun {
   }
 
   async #sql({ sql, scans, isLarge = false }: SqlStatement): Promise<ResultStream> {
-    const engine = known(this.#thread.engine, 'an engine');
+    const engine = assertDefined(this.#thread.engine, 'an engine');
     const ids = new Map<number, number>();
     for (const part of scans) {
       const id = engine.addScan(await this.#source(part));
@@ -136,12 +136,12 @@ export class ThreadRun {
       this.#scanIds.push(id);
     }
     const bound = sql.replace(/tile_scan\((\d+)\)/g, (_, scanId: string) =>
-      engine.tableOf(known(ids.get(Number(scanId)), 'a scan of the text')),
+      engine.tableOf(assertDefined(ids.get(Number(scanId)), 'a scan of the text')),
     );
     return await engine.run(bound, { signal: this.#reading.signal, isLarge });
   }
 
-  async #source(part: Part): Promise<ScanSource> {
+  async #source(part: Fragment): Promise<ScanSource> {
     if ('kernel' in part) return await this.#groupsOf(part);
     const tiles = await wantedTiles(part, (sources) => this.#tiles(sources));
     return this.#counted(new TileScanSource(part, tiles));
@@ -156,12 +156,12 @@ export class ThreadRun {
     return await this.#groupsOf(scan);
   }
 
-  async #groupsOf(part: GroupsPart): Promise<GroupsSource> {
+  async #groupsOf(part: GroupsFragment): Promise<GroupsSource> {
     const tiles = await this.#tiles(part.sources);
     return this.#counted(await readGroups({ part, tiles }, this.#thread, this.#reading));
   }
 
-  async #tiles(sources: Part['sources']): Promise<readonly OpenTile[]> {
+  async #tiles(sources: Fragment['sources']): Promise<readonly OpenTile[]> {
     const tiles = await openRows(sources, this.#thread, this.#reading);
     for (const { reader } of tiles) this.#rows += reader.descriptor.statistics.rows;
     return tiles;
@@ -245,7 +245,7 @@ export class InPlaceRun implements PageSource {
       await this.#run.close();
       if (this.#isOver) throw new RunFailure('cancelled', 'cancelled');
       // From here on the other run releases the rows.
-      this.#other = known(this.#inWorker, 'query workers')();
+      this.#other = assertDefined(this.#inWorker, 'query workers')();
       return await this.#other.page(request);
     }
     if (answer.kind === 'failed') {

@@ -4,8 +4,8 @@ import { type IngestWorld, newIngest } from '../../../../test/support/new-ingest
 import { newMagnetic } from '../../../../test/support/new-magnetic.ts';
 import type { GenerationId, TileId } from '../../../base/brand.ts';
 import type { MagneticStore } from '../../../magnetic/api.ts';
+import { openRows, TileDictionaries } from '../../../scan/fragment/read-fragment.ts';
 import { wantedTiles } from '../../../scan/nearest-rows.ts';
-import { openRows, TileDictionaries } from '../../../scan/read-part.ts';
 import { type PreparedQuery, prepareStatement } from '../prepare/prepare-statement.ts';
 import type { GroupsStatement, RowsStatement, Statement } from './statement.ts';
 import { InPlaceRun } from './thread-run.ts';
@@ -80,7 +80,9 @@ describe('a statement runs in place', () => {
     const { catalog, table } = world;
     const [tile] = catalog.state.tiles.within(table().id);
     await catalog.changeTiles(({ next }) => ({
-      ...{ v: 1, kind: 'generation-opened', tile: tile?.id ?? (0 as TileId) },
+      v: 1,
+      kind: 'generation-opened',
+      tile: tile?.id ?? (0 as TileId),
       generation: next.tile as number as GenerationId,
     }));
     const late = { MeasureName: 'cpu', MeasureValue: '-1', Time: String(START_MS - 3_600_000) };
@@ -109,7 +111,9 @@ describe('versions of the oldest rows are not compared', () => {
     const { catalog, table } = world;
     const [tile] = catalog.state.tiles.within(table().id);
     await catalog.changeTiles(({ next }) => ({
-      ...{ v: 1, kind: 'generation-opened', tile: tile?.id ?? (0 as TileId) },
+      v: 1,
+      kind: 'generation-opened',
+      tile: tile?.id ?? (0 as TileId),
       generation: next.tile as number as GenerationId,
     }));
     const late = { MeasureName: 'cpu', MeasureValue: '-2', Time: String(START_MS - 3_600_000) };

@@ -20,10 +20,9 @@ import {
 } from '../../../base/limits/query.ts';
 import {
   columnsRead,
-  contestCells,
-  dividedPart,
   extentsOf,
-  type GroupsPart,
+  type Fragment,
+  type GroupsFragment,
   groupsMax,
   isBySeriesAndTime,
   isDivisible,
@@ -31,10 +30,11 @@ import {
   kernelCells,
   narrowed,
   type ObjectSource,
-  type Part,
-  type RowsPart,
+  overlapCells,
+  type RowsFragment,
   rowsOf,
   type Source,
+  splitFragment,
   summedCells,
   timesOf,
 } from '../../../scan/api.ts';
@@ -62,7 +62,7 @@ export function fitsInPlace(statement: Statement): statement is GroupsStatement 
       const most = limit === undefined ? read : Math.min(read, Number(limit));
       const rowFilters = filters?.rowFilters ?? [];
       const { filtered } = columnsRead({ keys: [], rowFilters, aggregates: [] });
-      const cells = contestCells(sources) + read * (1 + filtered);
+      const cells = overlapCells(sources) + read * (1 + filtered);
       return cells <= IN_PLACE_CELLS_MAX && most * columns.length <= IN_PLACE_RESULT_CELLS_MAX;
     }
     case 'groups': {
@@ -80,7 +80,7 @@ export function fitsInPlace(statement: Statement): statement is GroupsStatement 
 }
 
 /** Returns about how many cells a kernel will read. */
-function readCells(scan: GroupsPart, result: DirectResult): number {
+function readCells(scan: GroupsFragment, result: DirectResult): number {
   const { kernel, sources } = scan;
   const cells = kernelCells(kernel, sources);
   const isGuessed = kernel.rowFilters.length > 0;
@@ -88,16 +88,16 @@ function readCells(scan: GroupsPart, result: DirectResult): number {
   if (isGuessed || cells > IN_PLACE_CELLS_GUESSED_MAX) return cells;
   const [near] = nearBins(scan, result);
   if (near === undefined) return cells;
-  return contestCells(near.part.sources) + (cells - contestCells(sources)) * near.share;
+  return overlapCells(near.part.sources) + (cells - overlapCells(sources)) * near.share;
 }
 
 /** Returns about how many columns there are in all groups that were made elsewhere. */
-function mergedColumns({ groups = [] }: GroupsPart): number {
+function mergedColumns({ groups = [] }: GroupsFragment): number {
   return sumOf(groups, ({ length }) => length) / MERGED_BYTES;
 }
 
 /** Returns about how many groups a kernel makes in this thread. */
-function groupsIn({ kernel, sources }: GroupsPart): number {
+function groupsIn({ kernel, sources }: GroupsFragment): number {
   const made = groupsMax(kernel, extentsOf(sources.filter(isInMemory)));
   const summed = sumOf(sources.filter(isSummed), summedCells);
   if (summed === 0 || kernel.keys.length === 0) return made;
@@ -121,16 +121,16 @@ export interface OwnReaders {
  * Takes out of a statement what its kernels have to read in this process, if several query workers
  * read it sooner than one.
  */
-export function takeOwnParts(
+export function takeLocalFragments(
   statement: Statement,
   readers: OwnReaders,
-): { readonly statement: Statement; readonly own: readonly Part[] } {
-  const own: Part[] = [];
-  const rest = <P extends Part>(part: P): P => {
+): { readonly statement: Statement; readonly own: readonly Fragment[] } {
+  const own: Fragment[] = [];
+  const rest = <P extends Fragment>(part: P): P => {
     const parts =
       'kernel' in part
         ? groupParts(part, readers)
-        : searchParts(part, readers.threads, readers.cellsMin);
+        : searchFragments(part, readers.threads, readers.cellsMin);
     if (parts.length < 2) return part;
     own.push(...parts);
     return { ...part, sources: [], ...('kernel' in part && { groups: part.groups ?? [] }) };
@@ -154,16 +154,16 @@ export function takeOwnParts(
 /**
  * Returns the parts in which query workers search for rows that a condition on measures chooses.
  */
-export function searchParts(
-  part: RowsPart,
+export function searchFragments(
+  part: RowsFragment,
   threads: number,
   cellsMin: number,
-): readonly RowsPart[] {
+): readonly RowsFragment[] {
   const { filters, nearest, sources, kind: _kind, scanId: _id, columns: _columns, ...rest } = part;
   noOtherFields(rest);
   const isSearched = filters && filters.rowFilters.length > 0 && nearest === undefined;
   if (!isSearched || sources.some(({ kind }) => kind === 'contest')) return [];
-  return dividedPart(part, threads, cellsMin);
+  return splitFragment(part, threads, cellsMin);
 }
 
 /**
@@ -172,9 +172,9 @@ export function searchParts(
  * them.
  */
 function groupParts(
-  part: GroupsPart,
+  part: GroupsFragment,
   { threads, groupsBytesMax, cellsMin }: OwnReaders,
-): readonly GroupsPart[] {
+): readonly GroupsFragment[] {
   const { kernel, sources } = part;
   const { keys, aggregates } = kernel;
   // One thread reads this so soon that nothing more has to be known.
@@ -182,7 +182,7 @@ function groupParts(
   if (aggregates.some(({ kind }) => kind === 'time-series')) return [];
   if (!isDivisible(kernel)) return [];
   const { groups: _, ...read } = part;
-  const parts = dividedPart({ ...read, groupsBytesMax }, threads, cellsMin);
+  const parts = splitFragment({ ...read, groupsBytesMax }, threads, cellsMin);
   const tiles = sources.filter(isInMemory);
   const cells = kernelCells(kernel, tiles);
   // Tiles are cut between series, so parts share few groups if these have a series and a bin.
@@ -204,7 +204,7 @@ function groupParts(
  * groups are complete, and all groups outside of it come later in the order.
  */
 export interface NearBins {
-  readonly part: GroupsPart;
+  readonly part: GroupsFragment;
   /** If the window has fewer groups than this, it is too short. */
   readonly groupsWanted: number;
   /** The window's share of the whole time, 0 … 1. */
@@ -215,7 +215,7 @@ export interface NearBins {
 const WIDENING = 8n;
 
 /** Yields windows of growing length. The caller reads everything if none of them is enough. */
-export function* nearBins(part: GroupsPart, direct: DirectResult): Generator<NearBins> {
+export function* nearBins(part: GroupsFragment, direct: DirectResult): Generator<NearBins> {
   const { order, limit, offset = 0n, mayReadTopBins, ...columns } = direct;
   // Output columns are computed from one group each.
   const { outputs: _outputs, computed: _computed, ...rest } = columns;

@@ -14,12 +14,12 @@ export interface QueryMetrics {
 }
 
 /** Metrics of the engine room as a whole. */
-export interface RoomMetrics {
+export interface WorkerPoolMetrics {
   readonly memory: Gauge;
   readonly memoryStops: Counter;
 }
 
-export function roomMetrics(registry: Registry): RoomMetrics {
+export function workerPoolMetrics(registry: Registry): WorkerPoolMetrics {
   const registers = [registry];
   return {
     memory: new Gauge({

@@ -32,8 +32,14 @@ class Bench {
 }
 
 const NO_ROWS = {
-  ...{ usedBytes: 0, limboBytes: 0, limitBytes: 100, broughtBytes: 0, reservedBytes: 0 },
-  ...{ generations: 0, series: 0, rows: 0 },
+  usedBytes: 0,
+  limboBytes: 0,
+  limitBytes: 100,
+  remoteBytes: 0,
+  reservedBytes: 0,
+  generations: 0,
+  series: 0,
+  rows: 0,
 };
 
 const FOREVER = new Promise<void>(() => {});
@@ -59,7 +65,7 @@ it('open queries that a call waits for outlive any number of newer ones', () => 
   runs.add(slow);
   runs.enter(slow);
   for (let i = 0; i < 3 * QUERIES_OPEN_MAX; i++) {
-    runs.makeRoom('1');
+    runs.makeSpace('1');
     runs.add(newRun(`Q${i}`));
   }
   expect(slow.state).toBe('running');
@@ -70,7 +76,7 @@ it('the open query that was left alone longest makes room, and its token expires
   const { runs, all } = filled();
   runs.enter(all[0]!);
   runs.leave(all[0]!);
-  runs.makeRoom('1');
+  runs.makeSpace('1');
   expect(all[0]?.state).toBe('running');
   expect(all[1]?.state).toBe('cancelled');
   expect(runs.get('Q1')).toBeUndefined();
@@ -79,22 +85,22 @@ it('the open query that was left alone longest makes room, and its token expires
 it('a query is refused while calls wait for all open ones', () => {
   const { runs, all } = filled();
   for (const run of all) runs.enter(run);
-  expect(() => runs.makeRoom('1')).toThrow(/queries are open already/);
+  expect(() => runs.makeSpace('1')).toThrow(/queries are open already/);
   expect(all.every((run) => run.state === 'running')).toBe(true);
 });
 
 it('an account with many open queries closes its own ones, and leaves room for others', () => {
   const { runs, all } = filled();
   const other = newRun('OTHER', true, '2');
-  runs.makeRoom('2');
+  runs.makeSpace('2');
   runs.add(other);
   expect(all[0]?.state).toBe('cancelled');
-  runs.makeRoom('1');
+  runs.makeSpace('1');
   expect(all[1]?.state).toBe('cancelled');
   runs.add(newRun('NEXT'));
   for (const run of [...all, runs.get('NEXT')!]) runs.enter(run);
-  expect(() => runs.makeRoom('1')).toThrow(/queries are open already/);
-  expect(() => runs.makeRoom('2')).not.toThrow();
+  expect(() => runs.makeSpace('1')).toThrow(/queries are open already/);
+  expect(() => runs.makeSpace('2')).not.toThrow();
   expect(other.state).toBe('running');
 });
 
@@ -106,7 +112,7 @@ it('queries that ended take no room of open ones and can still be asked', async 
     runs.leave(run);
   }
   expect(all.every((run) => run.state === 'finished')).toBe(true);
-  runs.makeRoom('1');
+  runs.makeSpace('1');
   expect(runs.get('Q0')).toBe(all[0]);
 });
 

@@ -75,7 +75,7 @@ export class OpenRuns {
    * To be called before a query of the account is started. Throws ThrottlingException if too many
    * are open.
    */
-  makeRoom(accountId: string): void {
+  makeSpace(accountId: string): void {
     if (this.#open.size < QUERIES_OPEN_MAX) return;
     const own = this.#shares.of(accountId);
     const hasLess = this.#shares.isOpenFor(accountId);

@@ -12,7 +12,7 @@
  * If a page takes longer than a call may wait, the client gets a page without rows and a token for
  * the same page. The next call then gets the page that is being made.
  */
-import { known } from '../../../base/assert.ts';
+import { assertDefined } from '../../../base/assert.ts';
 import { ServiceError, validation } from '../../../base/errors.ts';
 import { QUERY_CALL_WAIT_MS_MAX, QUERY_DURATION_MS_MAX } from '../../../base/limits/query.ts';
 import type { Clock } from '../../../host/clock.ts';
@@ -236,7 +236,7 @@ export class QueryRun {
     const { metrics, clock } = this.#measures ?? {};
     const startMs = clock?.elapsedMs() ?? 0;
     try {
-      const page = await known(this.#source, 'a source of pages').page(request);
+      const page = await assertDefined(this.#source, 'a source of pages').page(request);
       const overtaken = this.#made;
       this.#made = { number, page, readers: 0, isOvertaken: false };
       this.output.rows += page.rowCount;

@@ -240,7 +240,7 @@ class Queries implements QueryService {
     const { accessKeyId: principal, accountId } = caller;
     const startMs = clock.elapsedMs();
     try {
-      this.#runs.makeRoom(accountId);
+      this.#runs.makeSpace(accountId);
       const found = shared ?? this.#preparer.prepare(request, this.#runs.isBusy);
       const prepared = found.kind === 'fixed' ? this.#present(found, caller) : found;
       const isFixed = prepared.kind === 'fixed';
@@ -284,7 +284,9 @@ class Queries implements QueryService {
     const { facts, output, unloaded } = run;
     const { queryId, columnInfo, bytesScanned, insights } = facts;
     return {
-      ...{ queryId, columnInfo, bytesScanned },
+      queryId,
+      columnInfo,
+      bytesScanned,
       rows: page.rows,
       ...(page.release && { release: page.release }),
       nextToken:

@@ -13,7 +13,9 @@ it('a statement fails as soon as an object cannot be fetched, and stops its part
   const room = { workers: 1, summaryBytesMax: 0 };
   const pages = new StatementPages({ room, preparer: { send } } as never);
   const prepared = {
-    ...{ kind: 'query', parts: [{ scanId: 1 }], ownParts: [] },
+    kind: 'query',
+    parts: [{ scanId: 1 }],
+    localFragments: [],
     fetch: () => Promise.reject(new Error('503 SlowDown')),
     release: () => void happened.push('released'),
   };

@@ -11,10 +11,10 @@
  *
  * A page that is being made holds a thread of the process's pool. More pages than cores would only
  * slow each other down, and leave no threads for access to files. So their number is limited, and
- * accounts take turns (places.ts).
+ * accounts take turns (semaphore.ts).
  */
 import { crc32 } from 'node:zlib';
-import { assert, known } from '../../../base/assert.ts';
+import { assert, assertDefined } from '../../../base/assert.ts';
 import { ServiceError } from '../../../base/errors.ts';
 import {
   QUERIES_RUNNING_PER_WORKER,
@@ -22,15 +22,15 @@ import {
   QUERY_LINE_MS_MAX,
   QUERY_PAGE_BYTES_MAX,
 } from '../../../base/limits/query.ts';
-import { type LeaveLine, Places } from '../../../base/places.ts';
-import { type Catalog, queryPlacesOf } from '../../../catalog/api.ts';
+import { type LeaveLine, Semaphore } from '../../../base/semaphore.ts';
+import { type Catalog, queryConcurrencyOf } from '../../../catalog/api.ts';
 import type { Clock } from '../../../host/clock.ts';
 import { nodeDisk } from '../../../host/node-disk.ts';
 import type { Timers } from '../../../host/timers.ts';
 import { KeptSummaries } from '../../../magnetic/api.ts';
 import type { Slabs } from '../../../memory/api.ts';
 import {
-  type PartRows,
+  type FragmentResult,
   type ReadingThread,
   RunFailure,
   TileDictionaries,
@@ -39,12 +39,12 @@ import type { BucketsOf } from '../../../substrate/buckets/api.ts';
 import { ALTER_COLUMNS } from '../prepare/plan-mutation.ts';
 import type { AlterStatement, ChangeStatement } from '../prepare/plan-statement.ts';
 import type { PreparedQuery, PreparedStatement } from '../prepare/prepare-statement.ts';
-import type { QueryRoom } from '../run/engine-room.ts';
 import { FixedPages } from '../run/fixed-pages.ts';
 import type { PageSource } from '../run/room-protocol.ts';
 import { type Statement, withRead } from '../run/statement.ts';
 import { InPlaceRun } from '../run/thread-run.ts';
 import { fitsInPlace } from '../run/who-reads.ts';
+import type { QueryPool } from '../run/worker-pool.ts';
 import { UnloadPages } from '../unload/unload-pages.ts';
 import type { ChangeRows, ChangeTable, RowsChange } from './change-rows.ts';
 import { AnalyzePages, FetchedPages } from './fetched-pages.ts';
@@ -53,7 +53,7 @@ import type { StatementPreparer, StatementRequest } from './statement-preparer.t
 
 export interface StatementPagesOptions {
   readonly catalog: Catalog;
-  readonly room: QueryRoom;
+  readonly room: QueryPool;
   readonly slabs: Slabs;
   readonly clock: Clock;
   readonly timers: Pick<Timers, 'after'>;
@@ -65,7 +65,7 @@ export interface StatementPagesOptions {
 }
 
 /** What has been read of parts, and by whom, by the numbers of their scans. */
-type ReadScans = ReadonlyMap<number, readonly PartRows[]>;
+type ReadScans = ReadonlyMap<number, readonly FragmentResult[]>;
 
 /** What all attempts to run a statement have in common. */
 interface Attempts {
@@ -89,7 +89,7 @@ interface Asked {
 
 export class StatementPages {
   readonly #options: StatementPagesOptions;
-  readonly #places: Places;
+  readonly #places: Semaphore;
   readonly #here: ReadingThread;
 
   constructor(options: StatementPagesOptions) {
@@ -100,9 +100,10 @@ export class StatementPages {
       dictionaries: new TileDictionaries(),
       summaries: new KeptSummaries(nodeDisk, options.room.summaryBytesMax),
     };
-    this.#places = new Places(options.room.workers * QUERIES_RUNNING_PER_WORKER, {
+    this.#places = new Semaphore(options.room.workers * QUERIES_RUNNING_PER_WORKER, {
       lineMax: QUERIES_WAITING_MAX,
-      maxOf: (accountId) => queryPlacesOf(options.catalog.forAccount(accountId).state.settings),
+      maxOf: (accountId) =>
+        queryConcurrencyOf(options.catalog.forAccount(accountId).state.settings),
     });
   }
 
@@ -136,7 +137,7 @@ export class StatementPages {
 
   #changing({ mutation, columns }: ChangeStatement, { queryId, request }: Asked): PageSource {
     const { sql, caller, clientToken, sentBy } = request;
-    const changeRows = known(this.#options.changeRows, 'what changes rows');
+    const changeRows = assertDefined(this.#options.changeRows, 'what changes rows');
     const id = clientToken && `${caller.accessKeyId} ${clientToken} ${crc32(sql)}`;
     return new FetchedPages(async (signal) => {
       const execute: RowsChange['execute'] = (text, kinds) => {
@@ -155,13 +156,13 @@ export class StatementPages {
         ['mutation_id', mutationId],
         ['result', 'true'],
       ]);
-      const row = columns.map(({ name }) => known(values.get(name), `column ${name}`));
+      const row = columns.map(({ name }) => assertDefined(values.get(name), `column ${name}`));
       return new FixedPages({ columns, rows: [row] });
     });
   }
 
   #altering({ request }: AlterStatement, { caller, sentBy }: Asked['request']): PageSource {
-    const changeTable = known(this.#options.changeTable, 'what changes tables');
+    const changeTable = assertDefined(this.#options.changeTable, 'what changes tables');
     return new FetchedPages(async () => {
       await changeTable(request, { caller, ...(sentBy && { sentBy }) });
       return new FixedPages({ columns: ALTER_COLUMNS, rows: [['true']] });
@@ -201,15 +202,15 @@ export class StatementPages {
     const source = this.#rowsOf(prepared, attempts);
     const unloaded = prepared.kind === 'query' ? prepared.unloaded : undefined;
     if (unloaded === undefined) return source;
-    const buckets = known(this.#options.buckets, 'buckets')(request.caller.accountId);
+    const buckets = assertDefined(this.#options.buckets, 'buckets')(request.caller.accountId);
     return new UnloadPages(source, { ...unloaded, queryId, buckets });
   }
 
   #rowsOf(prepared: PreparedStatement, attempts: Attempts): PageSource {
     if (prepared.kind === 'fixed') return new FixedPages(prepared.result);
     assert(prepared.kind === 'query', 'a statement that changes rows reads none');
-    const { parts, ownParts, fetch } = prepared;
-    return fetch === undefined && parts.length + ownParts.length === 0
+    const { parts, localFragments, fetch } = prepared;
+    return fetch === undefined && parts.length + localFragments.length === 0
       ? this.#run(prepared, attempts)
       : this.#brought(prepared, attempts);
   }
@@ -252,24 +253,24 @@ export class StatementPages {
     signal: AbortSignal,
   ): Promise<ReadScans | undefined> {
     const { preparer } = this.#options;
-    const { parts, ownParts, fetch } = prepared;
+    const { parts, localFragments, fetch } = prepared;
     const ending = new AbortController();
     const both = AbortSignal.any([signal, ending.signal]);
     const fetched = fetch?.();
-    const all = [...parts, ...ownParts];
+    const all = [...parts, ...localFragments];
     const readOwn = async () => {
       // They may have objects that are being fetched.
       await fetched;
-      return await preparer.read({ parts: ownParts, account }, both);
+      return await preparer.read({ parts: localFragments, account }, both);
     };
     const work = [
       parts.length === 0 ? [] : preparer.send({ parts, account }, both),
-      ownParts.length === 0 ? [] : readOwn(),
+      localFragments.length === 0 ? [] : readOwn(),
     ] as const;
     try {
       const [sent, own] = await Promise.all([...work, fetched]);
       if (sent === undefined || own === undefined) return undefined;
-      const scans = new Map<number, PartRows[]>(all.map(({ scanId }) => [scanId, []]));
+      const scans = new Map<number, FragmentResult[]>(all.map(({ scanId }) => [scanId, []]));
       for (const [at, rows] of [...sent, ...own].entries()) scans.get(all[at]!.scanId)?.push(rows);
       return scans;
     } catch (error) {
@@ -322,7 +323,7 @@ function crowded(): ServiceError {
 }
 
 /** Says for EXPLAIN ANALYZE who has read the parts of a scan. */
-function readersLine([scan, parts]: readonly [number, readonly PartRows[]]): string {
+function readersLine([scan, parts]: readonly [number, readonly FragmentResult[]]): string {
   const counts = new Map<string, number>();
   for (const reader of parts.flatMap(({ readers = [] }) => readers)) {
     counts.set(reader, (counts.get(reader) ?? 0) + 1);

@@ -4,7 +4,7 @@
  *     one process       prepareStatement()                           parts: query workers
  *     in a cluster      prepareShared(), which brings hot rows       parts: all processes
  */
-import { known } from '../../../base/assert.ts';
+import { assertDefined } from '../../../base/assert.ts';
 import type { Caller } from '../../../base/caller.ts';
 import type { Catalog } from '../../../catalog/api.ts';
 import type { Clock } from '../../../host/clock.ts';
@@ -13,28 +13,28 @@ import type { Timers } from '../../../host/timers.ts';
 import type { MagneticStore } from '../../../magnetic/api.ts';
 import type { MemoryStore } from '../../../memory/api.ts';
 import {
+  type FragmentResult,
+  type FragmentsRequest,
+  type ObjectCache,
   type Others,
-  type PartRows,
-  type PartsRequest,
-  type ResidentObjects,
-  type Rivals,
+  type Overlaps,
+  type RemoteFragmentMetrics,
   RunFailure,
-  type SentPartsMetrics,
   type Sharing,
   SIZE_THRESHOLDS,
   type SizeThresholds,
-  sendParts,
+  sendFragments,
 } from '../../../scan/api.ts';
 import type { PlannedQuery } from '../prepare/plan-statement.ts';
 import {
   type PreparedStatement,
   prepareShared,
   prepareStatement,
-  type StatementParts,
+  type StatementDeps,
 } from '../prepare/prepare-statement.ts';
 import { RowsElsewhere } from '../prepare/rows-elsewhere.ts';
 import { StatementForms } from '../prepare/statement-forms.ts';
-import type { QueryRoom } from '../run/engine-room.ts';
+import type { QueryPool } from '../run/worker-pool.ts';
 import { errorOfFailure } from './client-errors.ts';
 import type { QueryMetrics } from './metrics.ts';
 
@@ -43,16 +43,16 @@ export interface PreparerOptions {
   readonly memory: MemoryStore;
   readonly magnetic: MagneticStore;
   /** Decoded objects. Without them SQL reads all objects. */
-  readonly residents?: ResidentObjects;
+  readonly objectCache?: ObjectCache;
   /** Tells hot rows apart from those of objects that share times with them. */
-  readonly rivals?: Rivals;
-  readonly room: QueryRoom;
+  readonly rivals?: Overlaps;
+  readonly room: QueryPool;
   readonly clock: Clock;
   readonly timers: Timers;
   readonly logger: Logger;
   readonly metrics: QueryMetrics;
   /** Reads parts in this process. Without it SQL reads the objects that a range of times cuts. */
-  readonly readParts?: Others['readHere'];
+  readonly readFragments?: Others['readHere'];
   /**
    * The most bytes of groups that query workers make of parts of a statement. Without it one worker
    * reads all that a kernel has to read here.
@@ -64,7 +64,7 @@ export interface PreparerOptions {
   readonly shared?: {
     readonly others: Others;
     readonly sharing: Sharing;
-    readonly metrics: SentPartsMetrics;
+    readonly metrics: RemoteFragmentMetrics;
   };
 }
 
@@ -75,17 +75,17 @@ export interface StatementRequest {
   readonly schema?: string | undefined;
 }
 
-export type OwnPartsRequest = Pick<PartsRequest, 'parts' | 'account'>;
+export type LocalFragmentsRequest = Pick<FragmentsRequest, 'parts' | 'account'>;
 
 /**
  * What was read of each part; undefined if there are too many groups. A promise of it settles when
  * nothing in this process reads the parts any more.
  */
-type ReadParts = readonly PartRows[] | undefined;
+type ReadParts = readonly FragmentResult[] | undefined;
 
 export class StatementPreparer {
   readonly #options: PreparerOptions;
-  readonly #parts: Omit<StatementParts, 'catalog' | 'caller'>;
+  readonly #parts: Omit<StatementDeps, 'catalog' | 'caller'>;
 
   constructor(options: PreparerOptions) {
     this.#options = options;
@@ -95,7 +95,7 @@ export class StatementPreparer {
       ...options,
       forms: new StatementForms(),
       plans: options.metrics.plans,
-      readsParts: shared !== undefined || options.readParts !== undefined,
+      readsFragments: shared !== undefined || options.readFragments !== undefined,
       ...(shared && { sharing: shared.sharing }),
       ...(groupsBytesMax && { readers: { threads: room.workers, groupsBytesMax, cellsMin } }),
     };
@@ -129,7 +129,7 @@ export class StatementPreparer {
     return await this.#shared(request, signal, alone, planned);
   }
 
-  #partsFor({ caller, schema }: StatementRequest, isBusy: boolean): StatementParts {
+  #partsFor({ caller, schema }: StatementRequest, isBusy: boolean): StatementDeps {
     const catalog = this.#options.catalog.forAccount(caller.accountId);
     if (!isBusy) return { ...this.#parts, catalog, caller, schema };
     const { readers: _, ...undivided } = this.#parts;
@@ -139,10 +139,10 @@ export class StatementPreparer {
   async #shared(
     { sql, caller }: StatementRequest,
     signal: AbortSignal,
-    parts: StatementParts,
+    parts: StatementDeps,
     planned?: PlannedQuery,
   ): Promise<PreparedStatement> {
-    const { others, metrics } = known(this.#options.shared, 'a cluster');
+    const { others, metrics } = assertDefined(this.#options.shared, 'a cluster');
     const due = await others.pass();
     const sending = { ...this.#options, others, due, metrics, signal, account: caller.accountId };
     let prepared: PreparedStatement | undefined;
@@ -158,17 +158,17 @@ export class StatementPreparer {
   }
 
   /** Has other processes read parts, or query workers if there are none. */
-  async send(request: OwnPartsRequest, signal: AbortSignal): Promise<ReadParts> {
+  async send(request: LocalFragmentsRequest, signal: AbortSignal): Promise<ReadParts> {
     const { shared } = this.#options;
     if (shared === undefined) return await this.read(request, signal);
-    const around = { ...this.#options, ...shared, due: new Map(), account: request.account };
-    const sent = await sendParts(request.parts, around, signal);
+    const deps = { ...this.#options, ...shared, due: new Map(), account: request.account };
+    const sent = await sendFragments(request.parts, deps, signal);
     return sent.kind === 'read' ? sent.rows : undefined;
   }
 
   /** Has query workers of this process read parts whose sources are open. */
-  async read(request: OwnPartsRequest, signal: AbortSignal): Promise<ReadParts> {
-    const read = known(this.#options.readParts, 'a reader of parts');
+  async read(request: LocalFragmentsRequest, signal: AbortSignal): Promise<ReadParts> {
+    const read = assertDefined(this.#options.readFragments, 'a reader of parts');
     const answer = await read({ ...request, due: new Map() }, signal);
     if (answer.kind === 'refused') throw new RunFailure('user', answer.text);
     return answer.kind === 'read' ? answer.parts : undefined;

@@ -37,7 +37,7 @@ export interface ResultFile {
 }
 
 /** Where a thread may keep files for a while. */
-export interface FilesPlace {
+export interface FilesLocation {
   readonly disk: Disk;
   /** A folder that is created when it is needed. */
   readonly folder: string;

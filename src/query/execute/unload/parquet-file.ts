@@ -9,7 +9,7 @@
  */
 import { ByteWriter } from 'hyparquet-writer';
 import { writeMetadata } from 'hyparquet-writer/src/metadata.js';
-import { known } from '../../../base/assert.ts';
+import { assertDefined } from '../../../base/assert.ts';
 import type { ResultChunk, VectorView } from '../../../engine/api.ts';
 import type { ResultColumn } from '../../analyse/api.ts';
 import type { FileEncoder, FileFormat } from './files-task.ts';
@@ -74,7 +74,7 @@ class ParquetFile implements FileEncoder<Bound> {
 
   add(views: Bound, from: number, until: number): void {
     for (const [at, view] of views.entries()) {
-      const node = known(this.#schema.columns[at], 'a column of the schema');
+      const node = assertDefined(this.#schema.columns[at], 'a column of the schema');
       if (node.kind === 'leaf') this.#leafOf(node).addRows(view, from, until);
       else {
         for (let row = from; row < until; row++) {
@@ -94,13 +94,13 @@ class ParquetFile implements FileEncoder<Bound> {
       const offset = this.#offset;
       this.#ready.push(...chunk.bytes);
       this.#offset += chunk.compressedBytes;
-      return this.#stored(known(this.#schema.leaves[at], 'a leaf'), chunk, offset);
+      return this.#stored(assertDefined(this.#schema.leaves[at], 'a leaf'), chunk, offset);
     });
     this.#groups.push({
       columns,
       total_byte_size: sumOf(columns, 'total_uncompressed_size'),
       num_rows: BigInt(this.#rowsInGroup),
-      file_offset: known(columns[0], 'a column').file_offset,
+      file_offset: assertDefined(columns[0], 'a column').file_offset,
       total_compressed_size: sumOf(columns, 'total_compressed_size'),
     });
     this.#rowsInGroup = 0;
@@ -128,7 +128,7 @@ class ParquetFile implements FileEncoder<Bound> {
   }
 
   #leafOf({ leaves: [first] }: SchemaNode): ParquetColumn {
-    return known(this.#leaves[first ?? -1], 'a leaf');
+    return assertDefined(this.#leaves[first ?? -1], 'a leaf');
   }
 
   /** `definition` is the level of what is around the value. Each part that exists adds one. */
@@ -145,7 +145,7 @@ class ParquetFile implements FileEncoder<Bound> {
     const isEmpty = view.kind === 'list' && !view.isNull(row) && view.length(row) === 0;
     if (view.isNull(row) || isEmpty) {
       const levels = { repetition, definition: definition + (isEmpty ? 1 : 0) };
-      for (const leaf of node.leaves) known(this.#leaves[leaf], 'a leaf').addValue(levels);
+      for (const leaf of node.leaves) assertDefined(this.#leaves[leaf], 'a leaf').addValue(levels);
     } else if (node.kind === 'leaf') {
       const leaf = this.#leafOf(node);
       leaf.addValue({ repetition, definition: definition + 1 });
@@ -153,7 +153,7 @@ class ParquetFile implements FileEncoder<Bound> {
     } else if (node.kind === 'group') {
       const fields = view.kind === 'struct' ? view.fields : [];
       for (const [i, field] of node.fields.entries()) {
-        const own = known(fields[i], 'a field');
+        const own = assertDefined(fields[i], 'a field');
         this.#addNested(field, { view: own, row, repetition, definition: definition + 1 });
       }
     } else if (view.kind === 'list') {

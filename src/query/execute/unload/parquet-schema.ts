@@ -73,11 +73,11 @@ class SchemaBuilder {
   readonly elements: SchemaElement[] = [];
   readonly leaves: Leaf[] = [];
 
-  add(name: string, type: SqlType, around: Place): SchemaNode {
+  add(name: string, type: SqlType, deps: Place): SchemaNode {
     const place = {
-      path: [...around.path, name],
-      definition: around.definition + 1,
-      repetition: around.repetition,
+      path: [...deps.path, name],
+      definition: deps.definition + 1,
+      repetition: deps.repetition,
     };
     switch (type.kind) {
       case 'array':

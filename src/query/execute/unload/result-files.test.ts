@@ -9,7 +9,7 @@ import { SPILL_FOLDER } from '../../../../test/support/spill-folder.ts';
 import { UNLOAD_DISK_BYTES_MAX } from '../../../base/limits/unload.ts';
 import { type Engine, openEngine } from '../../../engine/api.ts';
 import { nodeDisk } from '../../../host/node-disk.ts';
-import { newTemporaryFolder, removeFolder } from '../../../host/scratch-folder.ts';
+import { newTemporaryDirectory, removeDirectory } from '../../../host/scratch-directory.ts';
 import { Slabs } from '../../../memory/api.ts';
 import { TileDictionaries } from '../../../scan/api.ts';
 import type { SqlType, Unload } from '../../analyse/api.ts';
@@ -46,7 +46,7 @@ let folder: string;
 let bytesMax: number;
 
 beforeAll(async () => {
-  folder = await newTemporaryFolder();
+  folder = await newTemporaryDirectory();
   engine = await openEngine({
     memoryLimitBytes: 256 * 1024 * 1024,
     threads: 1,
@@ -59,7 +59,7 @@ beforeEach(() => {
 });
 afterAll(async () => {
   await engine.close();
-  await removeFolder(folder);
+  await removeDirectory(folder);
 });
 
 function textColumn(name: string, ...texts: readonly (string | null)[]): Column {

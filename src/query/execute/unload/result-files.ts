@@ -23,7 +23,13 @@ import { RunFailure } from '../../../scan/api.ts';
 import type { ResultColumn, SqlType } from '../../analyse/api.ts';
 import type { EncodedPage } from '../run/room-protocol.ts';
 import { CsvFormat } from './csv-file.ts';
-import type { FileEncoder, FileFormat, FilesPlace, FilesTask, ResultFile } from './files-task.ts';
+import type {
+  FileEncoder,
+  FileFormat,
+  FilesLocation,
+  FilesTask,
+  ResultFile,
+} from './files-task.ts';
 import { ParquetFormat } from './parquet-file.ts';
 import { valueText } from './value-text.ts';
 
@@ -49,7 +55,7 @@ export class ResultFiles {
   readonly #format: FileFormat<unknown>;
   readonly #partitionColumns: Parameters<typeof partitionRuns>[1];
   readonly #fileBytesMax: number;
-  readonly #place: FilesPlace;
+  readonly #place: FilesLocation;
   readonly #turn: () => Promise<void>;
   readonly #open = new Map<string, OpenFile>();
   readonly #folders = new Set<string>();
@@ -61,14 +67,14 @@ export class ResultFiles {
   constructor(
     stream: ResultStream,
     { unload, names }: FilesTask,
-    around: {
+    deps: {
       readonly types: readonly SqlType[];
-      readonly place: FilesPlace;
+      readonly place: FilesLocation;
       /** Lets the thread handle its messages. Rejects if the statement was cancelled. */
       readonly turn: () => Promise<void>;
     },
   ) {
-    const columns = around.types.map((type, at) => ({ name: names[at] ?? '', type }));
+    const columns = deps.types.map((type, at) => ({ name: names[at] ?? '', type }));
     const stored = columns.slice(0, columns.length - unload.partitionColumns);
     this.#stream = stream;
     this.#format =
@@ -77,8 +83,8 @@ export class ResultFiles {
         : new ParquetFormat(stored, unload.isCompressed);
     this.#partitionColumns = columns.map((column, at) => ({ at, column })).slice(stored.length);
     this.#fileBytesMax = unload.fileBytesMax;
-    this.#place = around.place;
-    this.#turn = around.turn;
+    this.#place = deps.place;
+    this.#turn = deps.turn;
   }
 
   async next(): Promise<Omit<EncodedPage, 'progress'>> {
@@ -182,7 +188,7 @@ export class ResultFiles {
       throw new RunFailure('user', text);
     }
     const { disk, folder: place } = this.#place;
-    await disk.makeFolder(place);
+    await disk.makeDirectory(place);
     const file = await disk.open(`${place}/unload-${++lastFile}`, 'create');
     const open = { file, folder, encoder: this.#format.open(), rows: 0, bytes: 0 };
     this.#open.set(folder, open);

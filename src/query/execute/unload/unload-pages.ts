@@ -10,7 +10,7 @@
  */
 
 import { sumOf } from '../../../base/arithmetic.ts';
-import { known } from '../../../base/assert.ts';
+import { assertDefined } from '../../../base/assert.ts';
 import { BUCKET_KEY_BYTES_MAX } from '../../../base/limits/buckets.ts';
 import { UNLOAD_UPLOADS_MAX } from '../../../base/limits/unload.ts';
 import { randomUuid } from '../../../host/random-id.ts';
@@ -76,7 +76,7 @@ export class UnloadPages implements PageSource {
       // The thread removes the files of a page when the next page but one is requested.
       await uploads;
       const { files } = page;
-      const { finished, isComplete: isLast } = known(files, 'files of UNLOAD');
+      const { finished, isComplete: isLast } = assertDefined(files, 'files of UNLOAD');
       uploads = this.#upload(finished);
       // A failure is noticed after the next page.
       uploads.catch(() => {});

@@ -4,7 +4,7 @@
  *
  *     [1,2]    {"x":23.0,"y":"hello"}    [{"time":"1970-01-01 00:00:00.000000010Z","value":100.0}]
  */
-import { known } from '../../../base/assert.ts';
+import { assertDefined } from '../../../base/assert.ts';
 import { type VectorView, viewOf } from '../../../engine/api.ts';
 import type { SqlType } from '../../analyse/api.ts';
 import { PageBuffer, SCALAR_BYTES_MAX } from '../run/page-buffer.ts';
@@ -51,7 +51,7 @@ function nestedJson(view: VectorView, type: SqlType): TextOf | undefined {
       const struct = viewOf(view, 'struct');
       const fields = type.fields.map((field, at) => ({
         name: JSON.stringify(field.name ?? `field${at}`),
-        text: jsonText(known(struct.fields[at], 'a field'), field.type),
+        text: jsonText(assertDefined(struct.fields[at], 'a field'), field.type),
       }));
       return (row) => `{${fields.map(({ name, text }) => `${name}:${text(row)}`).join(',')}}`;
     }

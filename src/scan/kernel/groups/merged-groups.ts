@@ -6,7 +6,7 @@
  *   PartialGroups (host a, bin 1: count 2) ──┴─► slot 0: count 5 ──► a table of SQL
  */
 
-import { assert, known } from '../../../base/assert.ts';
+import { assert, assertDefined } from '../../../base/assert.ts';
 import { GroupTable, grownInts } from '../../../base/group-table.ts';
 import { type ScanDictionary, scanDictionary } from '../../../engine/api.ts';
 import type { ResultColumn } from '../results/results.ts';
@@ -54,7 +54,7 @@ export class MergedGroups implements GroupBlocks {
     const slotOf = this.#slotsOf(groups, keys);
     this.#reserve();
     for (const [at, accumulator] of this.#states.accumulators.entries()) {
-      accumulator.merge(known(states[at], 'a state'), slotOf);
+      accumulator.merge(assertDefined(states[at], 'a state'), slotOf);
     }
     for (const [edge, rows] of edges) this.#edge(edge).merge(rows, values, slotOf);
   }
@@ -209,10 +209,10 @@ export class MergedEdges {
         for (let slot = from; slot < until; slot++) {
           const part = this.#parts[this.#part[slot]! - 1];
           const group = this.#group[slot]!;
-          const column = part && known(part.values[aggregate], 'values of an edge');
+          const column = part && assertDefined(part.values[aggregate], 'values of an edge');
           const row = slot - from;
           if (column?.kind === 'texts') {
-            const dictionary = known(part?.dictionaries[aggregate], 'a dictionary');
+            const dictionary = assertDefined(part?.dictionaries[aggregate], 'a dictionary');
             out.putCodes(dictionary, column.codes, { from: group, until: group + 1, row });
           } else if (column === undefined || column.isNull?.[group] === 1) out.setNull(row);
           else if (out.type === 'boolean') {

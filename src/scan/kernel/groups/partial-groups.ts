@@ -6,7 +6,7 @@
  *   states   what the aggregates are computed from, such as sums and counts instead of means
  *   values   the value of each aggregate that is a column in the first or last row
  */
-import { assert, known } from '../../../base/assert.ts';
+import { assert, assertDefined } from '../../../base/assert.ts';
 import type { ColumnType, ListType } from '../../../engine/api.ts';
 import { FilledColumn } from '../results/filled-column.ts';
 import type { ResultColumn } from '../results/results.ts';
@@ -30,6 +30,7 @@ export type EdgeState = {
   readonly place: Int32Array;
 };
 
+// @format fragment-groups
 export interface PartialGroups extends GroupStates {
   readonly groups: number;
   readonly keys: readonly PartialColumn[];
@@ -79,7 +80,7 @@ export function partialGroups(
   { groups, ...states }: GroupStates & { readonly groups: number },
 ): PartialGroups {
   const column = (at: number, type: ColumnType | ListType) =>
-    partialColumn(known(columns[at], 'a column'), type, groups);
+    partialColumn(assertDefined(columns[at], 'a column'), type, groups);
   return {
     groups,
     keys: keys.map((key, at) => column(at, keyType(key))),

@@ -6,7 +6,7 @@
  * Tables with one measure in each record are mostly asked like this. The summaries of objects can
  * answer, because the rows that they sum up belong to one series.
  */
-import { known } from '../../../base/assert.ts';
+import { assertDefined } from '../../../base/assert.ts';
 import type { SeriesSource } from '../rows/open-tile.ts';
 import { type SeriesTest, seriesTest } from '../rows/series-filter.ts';
 import type { Computed, KernelColumn, RowValue } from '../scan-kernel.ts';
@@ -56,7 +56,7 @@ export function chosenStates(
   states: readonly (SharedState | undefined)[],
   choices: Int32Array,
 ): SharedState {
-  const form = known(
+  const form = assertDefined(
     states.find((state) => state !== undefined),
     'the state of a column',
   );

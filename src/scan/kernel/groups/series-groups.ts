@@ -9,7 +9,7 @@
  */
 
 import { sumOf } from '../../../base/arithmetic.ts';
-import { known } from '../../../base/assert.ts';
+import { assertDefined } from '../../../base/assert.ts';
 import { GroupTable } from '../../../base/group-table.ts';
 import { TextNumbers } from '../../../memory/api.ts';
 import type { OpenTile } from '../rows/open-tile.ts';
@@ -56,7 +56,7 @@ export class SeriesGroups {
   }
 
   tileOf(segment: number): OpenTile {
-    return known(this.#tiles[this.#ofSegment[segment * SEGMENT_INTS + TILE]!], 'a tile');
+    return assertDefined(this.#tiles[this.#ofSegment[segment * SEGMENT_INTS + TILE]!], 'a tile');
   }
 
   seriesOf(segment: number): number {

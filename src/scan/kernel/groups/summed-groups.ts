@@ -7,7 +7,7 @@
  */
 
 import { floorTo } from '../../../base/arithmetic.ts';
-import { assert, known } from '../../../base/assert.ts';
+import { assert, assertDefined } from '../../../base/assert.ts';
 import { noOtherFields } from '../../../base/fast-paths.ts';
 import {
   ALL_TIMES_NANOS,
@@ -251,7 +251,7 @@ class SummedCells {
     aggregate: Exclude<KernelAggregate, { readonly kind: 'count-rows' }>,
     computed: Computed,
   ): SharedState | undefined {
-    const choice = known(seriesChoice(computed), 'a choice by series');
+    const choice = assertDefined(seriesChoice(computed), 'a choice by series');
     const states: (SharedState | undefined)[] = [];
     for (const column of choice.columns) {
       const state = column && this.state({ ...aggregate, column } as KernelAggregate);
@@ -403,7 +403,7 @@ function sourceOf({ dimensions, measureNames }: ObjectSummary): SeriesSource {
     reader: {
       measureCode,
       dimensionCode: (series, id) => byDimension.get(id)?.(series) ?? -1,
-      dictionary: { text: (code) => known(texts[code], 'a text') },
+      dictionary: { text: (code) => assertDefined(texts[code], 'a text') },
     },
   };
 }

@@ -6,7 +6,7 @@
  *                                 numbers     0     0     1      0
  *                                 runs      ├─ slot 0 ─┤├ 1 ──┤├ 0 ─┤
  */
-import { known } from '../../../base/assert.ts';
+import { assertDefined } from '../../../base/assert.ts';
 import { GroupTable, grownInts } from '../../../base/group-table.ts';
 import { CHUNK_ROWS_MAX } from '../../../base/limits/store.ts';
 import { type ColumnType, scanDictionary } from '../../../engine/api.ts';
@@ -153,11 +153,11 @@ class ValueKey {
     const { doubles, ints, bytes, base } = this.#view;
     if (this.#type === 'varchar') {
       const code = ints[base + order[at]!]!;
-      let known = this.#ofCodes[tile.index] ?? NO_INTS;
-      if (code >= known.length) known = grownInts(known, (code + 32) * 2);
-      this.#ofCodes[tile.index] = known;
-      known[code] ||= this.values.ofText(tile.dictionary.text(code));
-      return known[code];
+      let assertDefined = this.#ofCodes[tile.index] ?? NO_INTS;
+      if (code >= assertDefined.length) assertDefined = grownInts(assertDefined, (code + 32) * 2);
+      this.#ofCodes[tile.index] = assertDefined;
+      assertDefined[code] ||= this.values.ofText(tile.dictionary.text(code));
+      return assertDefined[code];
     }
     const isBoolean = this.#type === 'boolean';
     const low = isBoolean ? bytes[base + order[at]!]! : ints[(base + at) * 2]!;
@@ -172,12 +172,12 @@ class ValueKey {
   #knownTexts({ tile, order, until }: SliceRows, from: number): number {
     const { ints, base, valid } = this.#view;
     const { numbers } = this;
-    const [known, isInPlace] = [this.#ofCodes[tile.index] ?? NO_INTS, order === IN_PLACE];
+    const [assertDefined, isInPlace] = [this.#ofCodes[tile.index] ?? NO_INTS, order === IN_PLACE];
     for (let at = from; at < until; at++) {
       // A row without a value may hold any code.
       const has = valid === undefined ? 1 : valid[at]!;
       const code = ints[(base + (isInPlace ? at : order[at]!)) | 0]! & -has;
-      const number = code < known.length ? known[code]! & -has : 0;
+      const number = code < assertDefined.length ? assertDefined[code]! & -has : 0;
       if (number < has) return at;
       numbers[at] = number;
     }
@@ -187,7 +187,7 @@ class ValueKey {
   #knownSmall({ order, until }: SliceRows, from: number): number {
     const { doubles, ints, bytes, base, valid } = this.#view;
     const { numbers } = this;
-    const known = this.#small;
+    const assertDefined = this.#small;
     const [isDouble, isBoolean] = [this.#type === 'double', this.#type === 'boolean'];
     for (let at = from; at < until; at++) {
       const has = valid === undefined ? 1 : valid[at]!;
@@ -197,7 +197,7 @@ class ValueKey {
       else if (!isDouble) small = ints[(cell << 1) | 1] === 0 ? ints[cell << 1]! : -1;
       else if ((doubles[cell]! | 0) === doubles[cell]) small = doubles[cell]! | 0;
       small &= -has;
-      const number = small >>> 0 < SMALL_MAX ? known[small]! & -has : 0;
+      const number = small >>> 0 < SMALL_MAX ? assertDefined[small]! & -has : 0;
       if (number < has) return at;
       numbers[at] = number;
     }
@@ -226,7 +226,7 @@ export class ValueGroups {
 
   constructor(kernel: ScanKernel, slots: GroupTable, combination: Int32Array) {
     this.#areRowsRead = kernel.aggregates.some(({ kind }) => kind !== 'count-rows');
-    this.key = new ValueKey(known(valueKeyOf(kernel), 'a key with values').column);
+    this.key = new ValueKey(assertDefined(valueKeyOf(kernel), 'a key with values').column);
     this.#slots = slots;
     this.#combination = combination;
   }

@@ -1,5 +1,5 @@
 /** Computes further columns of a result from those that it has, such as `round(avg(cpu), 2)`. */
-import { assert, known } from '../../../base/assert.ts';
+import { assert, assertDefined } from '../../../base/assert.ts';
 import { CHUNK_ROWS_MAX } from '../../../base/limits/store.ts';
 import type { VectorView } from '../../../engine/api.ts';
 import { calculated } from '../rows/calculations.ts';
@@ -24,7 +24,9 @@ export function computedColumn(
   const sources: ResultCells[] = [];
   const values = calculated<ResultRef, RowRange>(value, 'double', (source) => {
     assert(source.kind === 'column', 'results are computed without conditions');
-    const cells = new ResultCells(known(columns[source.column.column], 'a column of the result'));
+    const cells = new ResultCells(
+      assertDefined(columns[source.column.column], 'a column of the result'),
+    );
     sources.push(cells);
     return cells;
   });

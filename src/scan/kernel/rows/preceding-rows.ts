@@ -10,7 +10,7 @@
  * tiles lie between. If two series of one tile alternate, hardly any row would stay beside another.
  * Sorting such rows is left to SQL.
  */
-import { known } from '../../../base/assert.ts';
+import { assertDefined } from '../../../base/assert.ts';
 import { dividedSlices, TileReader } from '../../../memory/api.ts';
 import { NO_SEGMENT, SeriesGroups } from '../groups/series-groups.ts';
 import type { ScanKernel } from '../scan-kernel.ts';
@@ -76,7 +76,7 @@ function* partitionsOf(
   tiles: readonly OpenTile[],
   by: 'series' | 'slices',
 ): Generator<Span[]> {
-  const { partition } = known(kernel.window, 'a window');
+  const { partition } = assertDefined(kernel.window, 'a window');
   const keys = partition.map((column) => ({ kind: 'series', column }) as const);
   const groups = new SeriesGroups({ ...kernel, keys }, tiles);
   for (let group = 0; group < groups.count; group++) {
@@ -169,7 +169,7 @@ export class PrecedingRows {
   }
 
   #rowsOf(number: number): SliceRows {
-    const tile = known(this.#tiles[this.#tileOf[number]!], 'a tile');
+    const tile = assertDefined(this.#tiles[this.#tileOf[number]!], 'a tile');
     this.#found ??= new SliceRows(tile);
     return this.#found.begin(tile, number - this.#first[tile.index]!);
   }

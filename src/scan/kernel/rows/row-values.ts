@@ -4,7 +4,7 @@
  * A CASE copies the rows of each branch from its value. If all rows of the slice are of one branch,
  * as with a condition on a dimension, nothing is copied.
  */
-import { known } from '../../../base/assert.ts';
+import { assertDefined } from '../../../base/assert.ts';
 import { CHUNK_ROWS_MAX } from '../../../base/limits/store.ts';
 import type { ComputedType, Operand, RowValue } from '../scan-kernel.ts';
 import { Constant, calculated } from './calculations.ts';
@@ -93,7 +93,7 @@ class Previous extends ValuesOfRows implements ComputedValues {
 
   bind(rows: SliceRows): void {
     // A row that fails a filter of the window is still a previous one.
-    const counted = known(rows.counted, 'the rows of a window');
+    const counted = assertDefined(rows.counted, 'the rows of a window');
     const { order, from, until } = counted;
     this.hasValue[order[from]!] = 0;
     if (rows.before !== undefined) {

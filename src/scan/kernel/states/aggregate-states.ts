@@ -8,7 +8,7 @@
  * (merged-groups.ts).
  */
 
-import { assert, assertNever, known } from '../../../base/assert.ts';
+import { assert, assertDefined, assertNever } from '../../../base/assert.ts';
 import type { ColumnType, ListType, ScanSource } from '../../../engine/api.ts';
 import {
   columnTypeOf,
@@ -275,5 +275,5 @@ export function resultColumns(
   names: readonly string[],
 ): ScanSource['columns'] {
   const types = [...keys.map(keyType), ...aggregates.map(aggregateType)];
-  return types.map((type, at) => ({ name: known(names[at], 'a name'), type }));
+  return types.map((type, at) => ({ name: assertDefined(names[at], 'a name'), type }));
 }

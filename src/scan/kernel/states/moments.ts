@@ -26,8 +26,12 @@ const SUMMED_ROWS_MIN = 32;
 function stateOf(cells: Float64Array): MomentState {
   const part = (at: number) => cells.subarray(at, at + 1);
   return {
-    ...{ counts: part(0), meansY: part(1), meansX: part(2) },
-    ...{ squaresY: part(3), squaresX: part(4), products: part(5) },
+    counts: part(0),
+    meansY: part(1),
+    meansX: part(2),
+    squaresY: part(3),
+    squaresX: part(4),
+    products: part(5),
   };
 }
 

@@ -2,7 +2,7 @@
  * Finds percentiles: the value of rank floor(p·n) among n values, counted from zero, as SQL does.
  * It is exact while a slot has few different values, and otherwise near to it (value-counts.ts).
  */
-import { known } from '../../../base/assert.ts';
+import { assertDefined } from '../../../base/assert.ts';
 import type { ResultColumn } from '../results/results.ts';
 import type { ColumnView } from '../rows/column-view.ts';
 import type { MergingAccumulator, Runs } from './accumulator.ts';
@@ -98,7 +98,7 @@ export class Percentiles implements MergingAccumulator {
     let [low, high] = [cells[place * 2]!, cells[place * 2 + 1]!];
     if (this.#type === 'integer' && !isStored(dropped[row]!)) {
       const double = new Float64Array(Int32Array.of(low, high).buffer);
-      const rounded = BigInt(Math.round(known(double[0], 'a value')));
+      const rounded = BigInt(Math.round(assertDefined(double[0], 'a value')));
       const integer = rounded > INTEGER_MAX ? INTEGER_MAX : rounded;
       low = Number(BigInt.asIntN(32, integer));
       high = Number(integer >> 32n);

@@ -9,7 +9,7 @@
  * Points stay in the memory of their tile until the result is written.
  */
 
-import { known } from '../../../base/assert.ts';
+import { assertDefined } from '../../../base/assert.ts';
 import { grownInts } from '../../../base/group-table.ts';
 import type { ResultColumn } from '../results/results.ts';
 import type { ColumnView } from '../rows/column-view.ts';
@@ -61,7 +61,7 @@ export class TimeSeries implements MergingAccumulator {
   bind({ tile, slice, order }: SliceRows): void {
     this.#order = order;
     const { reader } = tile;
-    const slab = known(reader.slabs.i32[reader.slabOf(slice)], 'a slab');
+    const slab = assertDefined(reader.slabs.i32[reader.slabOf(slice)], 'a slab');
     this.#times = reader.timeByte(slice) >>> 2;
     if (this.#memories[this.#memory] === slab) return;
     const at = this.#memories.indexOf(slab);
@@ -137,7 +137,7 @@ export class TimeSeries implements MergingAccumulator {
 
   readonly column: ResultColumn = {
     write: (out, from, until) => {
-      const lists = known(out.lists, 'lists to be filled');
+      const lists = assertDefined(out.lists, 'lists to be filled');
       this.#bySlot ??= this.#runsBySlot();
       const own = this.#bySlot.slice(from, until);
       lists.expectEntries(own.reduce((sum, runs = []) => sum + this.#pointsOf(runs), 0));
@@ -150,7 +150,10 @@ export class TimeSeries implements MergingAccumulator {
         }
         const start = lists.startList(slot - from, points) * 2;
         const [times, values] = lists.child.fields.map(({ cells32 }) => cells32);
-        const to = { times: known(times, 'times'), values: known(values, 'values') };
+        const to = {
+          times: assertDefined(times, 'times'),
+          values: assertDefined(values, 'values'),
+        };
         let at = start;
         for (const run of runs) {
           this.#copy(run, { ...to, time: at, value: at });

@@ -120,7 +120,7 @@ export class ValueCounts {
     if (end === from) return end;
     for (let small = 0; small < SMALL_MAX; small++) {
       if (SMALL_COUNTS[small] === 0) continue;
-      if (this.#freeOf(slot) === 0) this.#makeRoom(slot);
+      if (this.#freeOf(slot) === 0) this.#makeSpace(slot);
       const cells = this.#hasIntegers(slot) ? SMALL_INTEGERS : SMALL_DOUBLES;
       this.#add(slot, cells[small * 2]!, cells[small * 2 + 1]!, SMALL_COUNTS[small]!);
     }
@@ -151,7 +151,7 @@ export class ValueCounts {
       }
       if (counts[place] === 0) {
         if (free-- === 0) {
-          this.#makeRoom(slot);
+          this.#makeSpace(slot);
           return row;
         }
         cells[place * 2] = low;
@@ -171,7 +171,7 @@ export class ValueCounts {
       const areStored = isStored(dropped[other]!);
       if (dropped[other]! > this.#dropped[slot]!) this.#drop(slot, dropped[other]!);
       for (const end = at + sizes[other]!; at < end; at++) {
-        if (this.#freeOf(slot) === 0) this.#makeRoom(slot);
+        if (this.#freeOf(slot) === 0) this.#makeSpace(slot);
         const [low, high] = this.#comparable(slot, cells[at * 2]!, cells[at * 2 + 1]!, areStored);
         this.#add(slot, low, high, counts[at]!);
       }
@@ -246,7 +246,7 @@ export class ValueCounts {
   }
 
   /** Makes the slot coarser if it has many values, or else its table larger. */
-  #makeRoom(slot: number): void {
+  #makeSpace(slot: number): void {
     if (this.#taken[slot]! >= VALUES_HELD_MAX) this.#settle(slot);
     if (this.#freeOf(slot) > 0) return;
     const size = this.#taken[slot]!;

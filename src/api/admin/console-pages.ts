@@ -1,0 +1,110 @@
+/**
+ * Serves the console, an application that was built into dist/console/. `/` leads to it.
+ *
+ *   /console          the page, with another number for each request
+ *   /console/FILE     program and style, whose names change with their content
+ *
+ * All addresses in the page are relative, so a proxy can serve the console below a prefix. The page
+ * may run and load nothing but what comes from this server.
+ */
+import { gzipSync } from 'node:zlib';
+import type { HttpPage, HttpRoute, RequestHead } from '../../host/http-route.ts';
+import { OWN_COMMAND } from '../../host/own-command.ts';
+import { builtFiles, readBuiltFile } from '../../host/program-directory.ts';
+import { randomId } from '../../host/random-id.ts';
+
+const TYPES: Readonly<Record<string, string>> = {
+  js: 'text/javascript; charset=utf-8',
+  css: 'text/css; charset=utf-8',
+};
+const NONCE_LENGTH = 26;
+const YEAR_SECONDS = 31_536_000;
+
+const SAFE = {
+  'X-Content-Type-Options': 'nosniff',
+  'Referrer-Policy': 'no-referrer',
+};
+
+/**
+ * What the page suggests to type on the server's machine. Nobody has signed in yet, so it tells no
+ * folder of this machine.
+ */
+const SHOWN_COMMAND = /[/\\]/.test(OWN_COMMAND) ? '' : OWN_COMMAND;
+
+interface Asset {
+  readonly plain: Buffer;
+  readonly gzip: Buffer;
+}
+
+export function consoleRoutes(): readonly HttpRoute[] {
+  const files = builtFiles('console').filter((name) => typeOf(name) !== undefined);
+  return [
+    { method: 'GET', path: '/', handle: () => redirect },
+    { method: 'GET', path: '/console', handle: page },
+    ...files.map(
+      (name): HttpRoute => ({
+        method: 'GET',
+        path: `/console/${name}`,
+        handle: (_, head) => asset(name, head),
+      }),
+    ),
+  ];
+}
+
+function typeOf(name: string): string | undefined {
+  return TYPES[name.split('.').at(-1) ?? ''];
+}
+
+const redirect: HttpPage = {
+  status: 302,
+  contentType: 'text/plain',
+  body: 'See /console\n',
+  headers: { Location: 'console' },
+};
+
+const assets = new Map<string, Asset>();
+
+function assetOf(name: string): Asset {
+  let found = assets.get(name);
+  if (found === undefined) {
+    const plain = readBuiltFile('console', name);
+    found = { plain, gzip: gzipSync(plain, { level: 9 }) };
+    assets.set(name, found);
+  }
+  return found;
+}
+
+function page(): HttpPage {
+  const nonce = randomId(NONCE_LENGTH);
+  const html = readBuiltFile('console', 'console.html').toString('utf8');
+  const body = html.replaceAll('NONCE', nonce).replace('COMMAND', SHOWN_COMMAND);
+  const policy = [
+    "default-src 'none'",
+    "script-src 'self'",
+    // The editor adds its style by a program, with this number.
+    `style-src 'self' 'nonce-${nonce}'`,
+    "connect-src 'self'",
+    'img-src data:',
+    "base-uri 'none'",
+    "form-action 'none'",
+    "frame-ancestors 'none'",
+  ].join('; ');
+  const headers = { ...SAFE, 'Content-Security-Policy': policy, 'Cache-Control': 'no-store' };
+  return { status: 200, contentType: 'text/html; charset=utf-8', body, headers };
+}
+
+function asset(name: string, { headers }: RequestHead): HttpPage {
+  const { plain, gzip } = assetOf(name);
+  const isPacked = /\bgzip\b/.test(headers['accept-encoding'] ?? '');
+  return {
+    status: 200,
+    contentType: typeOf(name) ?? '',
+    body: isPacked ? gzip : plain,
+    headers: {
+      ...SAFE,
+      Vary: 'Accept-Encoding',
+      'Cache-Control': `public, max-age=${YEAR_SECONDS}, immutable`,
+      ...(isPacked && { 'Content-Encoding': 'gzip' }),
+    },
+  };
+}

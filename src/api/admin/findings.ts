@@ -1,0 +1,98 @@
+/**
+ * Says what is wrong with a process, and what to do, in sentences for people. They are on /ready,
+ * from where `tessera doctor` and the console take them, and their names in `tessera_findings`.
+ *
+ *   metrics ──► look(), every half minute ──► rules ──► findings
+ *
+ * The rules know nothing but metrics, so an operator can check each finding, and alert rules can
+ * ask the same (deploy/prometheus/alerts.yaml).
+ */
+import type { Gauge } from 'prom-client';
+import {
+  FINDINGS_FRESH_MS,
+  FINDINGS_LOOK_MS,
+  FINDINGS_WINDOW_LOOKS,
+} from '../../base/limits/time.ts';
+import { systemClock } from '../../host/clock.ts';
+import type { Registry } from '../../host/metrics.ts';
+import type { Timers } from '../../host/timers.ts';
+import { RULES } from './finding-rules.ts';
+import { type MetricValue, type Sample, Values } from './metric-values.ts';
+
+// @format ready-finding
+export interface Finding {
+  /** A name that does not change, for programs. */
+  readonly name: string;
+  /** What is wrong, as a sentence. */
+  readonly text: string;
+  /** What to do about it. */
+  readonly advice: string;
+  /** The heading of docs/guides/runbooks.md that has more about it. */
+  readonly runbook: string | undefined;
+  /** Whether it is about the cluster, so that several processes may say the same. */
+  readonly isShared?: true | undefined;
+}
+
+/** The registry changes it when the metric does. */
+interface LiveValue extends MetricValue {
+  /** The name of one of a histogram's series. */
+  readonly metricName?: string;
+}
+
+export class Findings {
+  readonly #registry: Registry;
+  /** The oldest one is from ten minutes ago. */
+  readonly #samples: Sample[] = [];
+  #current: readonly Finding[] = [];
+  #lookedMs = Number.NEGATIVE_INFINITY;
+
+  constructor(registry: Registry) {
+    this.#registry = registry;
+  }
+
+  /** What is wrong now, or was some seconds ago. */
+  async current(): Promise<readonly Finding[]> {
+    if (systemClock.elapsedMs() - this.#lookedMs > FINDINGS_FRESH_MS) await this.look();
+    return this.#current;
+  }
+
+  /** Looks now, and at intervals until the returned function is called. */
+  watch(timers: Pick<Timers, 'every'>): () => void {
+    const look = async (): Promise<void> => {
+      this.#samples.push(await this.look());
+      if (this.#samples.length > FINDINGS_WINDOW_LOOKS) this.#samples.shift();
+    };
+    void look();
+    return timers.every(FINDINGS_LOOK_MS, () => void look());
+  }
+
+  async look(): Promise<Sample> {
+    this.#lookedMs = systemClock.elapsedMs();
+    const now = await sampleOf(this.#registry);
+    this.#current = findIn(now, this.#samples[0] ?? now, systemClock.nowMs());
+    const counts = this.#registry.getSingleMetric('tessera_findings') as Gauge | undefined;
+    counts?.reset();
+    for (const { name } of this.#current) counts?.inc({ finding: name });
+    return now;
+  }
+}
+
+async function sampleOf(registry: Registry): Promise<Sample> {
+  const sample = new Map<string, MetricValue[]>();
+  for (const { name, values } of await registry.getMetricsAsJSON()) {
+    sample.set(name, []);
+    for (const live of values as unknown as readonly LiveValue[]) {
+      const { metricName: series = name, labels, value } = live;
+      sample.set(series, [...(sample.get(series) ?? []), { labels, value }]);
+    }
+  }
+  return sample;
+}
+
+/** Applies the rules to what the metrics say, and what they said some time before. */
+export function findIn(now: Sample, before: Sample, nowMs: number): readonly Finding[] {
+  const values = new Values(now, before, nowMs);
+  return RULES.flatMap(({ name, runbook, isShared, find }) =>
+    find(values).map(([text, advice]) => ({ name, text, advice, runbook, isShared })),
+  );
+}

@@ -1,0 +1,121 @@
+/**
+ * Pages for operators and load balancers: /health (the process runs), /ready (it can serve
+ * requests), /metrics (Prometheus text). Answers are JSON with reasons, for people as well as for
+ * probes.
+ */
+import type { Clock } from '../../host/clock.ts';
+import type { HttpPage, HttpRoute } from '../../host/http-route.ts';
+import type { Registry } from '../../host/metrics.ts';
+import { systemTimers } from '../../host/timers.ts';
+import { type Finding, Findings } from './findings.ts';
+
+export interface OperateOptions {
+  readonly readiness: Readiness;
+  readonly registry: Registry;
+  readonly clock: Clock;
+  readonly version: string;
+}
+
+export function operateRoutes(options: OperateOptions): readonly HttpRoute[] {
+  const startedMs = options.clock.elapsedMs();
+  const findings = new Findings(options.registry);
+  options.readiness.whileReady(() => findings.watch(systemTimers));
+  return [
+    {
+      method: 'GET',
+      path: '/health',
+      handle: () =>
+        json(200, {
+          // Clients of InfluxDB 2 also request this page, and accept a server as healthy if it has
+          // these members.
+          name: 'tessera',
+          message: 'alive',
+          status: 'pass',
+          version: options.version,
+          uptimeSeconds: Math.floor((options.clock.elapsedMs() - startedMs) / 1000),
+        }),
+    },
+    {
+      method: 'GET',
+      path: '/ready',
+      handle: async () => readyPage(options.readiness, await findings.current()),
+    },
+    {
+      method: 'GET',
+      path: '/metrics',
+      handle: async () => ({
+        status: 200,
+        contentType: options.registry.contentType,
+        body: await options.registry.metrics(),
+      }),
+    },
+  ];
+}
+
+function readyPage(readiness: Readiness, found: readonly Finding[]): HttpPage {
+  const { phase } = readiness;
+  const findings = found.length > 0 ? { findings: found } : {};
+  switch (phase.kind) {
+    case 'ready':
+      return readiness.fault === undefined
+        ? json(200, { status: 'ready', ...findings })
+        : json(503, { status: 'unfit', reason: readiness.fault, ...findings });
+    case 'starting':
+      return json(503, { status: 'starting', ...phase.step });
+    case 'draining':
+      return json(503, { status: 'draining' });
+  }
+}
+
+function json(status: number, body: object): HttpPage {
+  return { status, contentType: 'application/json', body: `${JSON.stringify(body)}\n` };
+}
+
+export interface StartupStep {
+  /** A description such as "replaying the log". */
+  readonly step: string;
+  /** The part that is done, from 0 to 1, if it is known. */
+  readonly done?: number;
+}
+
+type Phase =
+  | { readonly kind: 'starting'; readonly step: StartupStep }
+  | { readonly kind: 'ready' }
+  | { readonly kind: 'draining' };
+
+/**
+ * Tells whether the process can serve requests, and what it is doing until then.
+ *
+ *   starting ──► ready ──► draining
+ */
+export class Readiness {
+  /** Why requests are better sent elsewhere, in a sentence, although the process can serve. */
+  fault: string | undefined;
+  #phase: Phase = { kind: 'starting', step: { step: 'starting' } };
+  readonly #begin: (() => () => void)[] = [];
+  #end: readonly (() => void)[] = [];
+
+  starting(step: StartupStep): void {
+    this.#phase = { kind: 'starting', step };
+  }
+
+  ready(): void {
+    this.#phase = { kind: 'ready' };
+    this.#end = this.#begin.map((begin) => begin());
+  }
+
+  draining(): void {
+    this.#phase = { kind: 'draining' };
+    for (const end of this.#end) end();
+    this.#end = [];
+  }
+
+  /** Calls `begin` when the process is ready, and what that returns when it drains. */
+  whileReady(begin: () => () => void): void {
+    this.#begin.push(begin);
+  }
+
+  get phase(): Phase {
+    return this.#phase;
+  }
+}

@@ -1,0 +1,45 @@
+/**
+ * The tables that a request writes to, as its URL names them:
+ *
+ *   database           every measurement is a table of its own (Telegraf's multi-table mapping)
+ *   database/table     all measurements go into one table (its single-table mapping)
+ *
+ * The parameter `create` says what may be made if it is missing: by default tables, as InfluxDB
+ * makes its measurements, but not the database, which InfluxDB wants to exist.
+ */
+import { validation } from '../../base/errors.ts';
+
+export type Creates = 'none' | 'tables' | 'all';
+
+export interface Destination {
+  readonly database: string;
+  /** The table; undefined when each measurement has a table of its own. */
+  readonly table: string | undefined;
+  readonly creates: Creates;
+}
+
+const CREATES: readonly string[] = ['none', 'tables', 'all'] satisfies readonly Creates[];
+
+/** Throws ValidationException. */
+export function destinationOf(
+  place: string,
+  query: URLSearchParams,
+  createsByDefault: Creates = 'tables',
+): Destination {
+  const [database = '', ...rest] = place.split('/');
+  if (database === '' || rest.length > 1) {
+    throw validation(`'${place}' is not a database, nor a database/table.`);
+  }
+  const [table = ''] = rest;
+  return {
+    database,
+    table: table === '' ? undefined : table,
+    creates: createsOf(query, createsByDefault),
+  };
+}
+
+function createsOf(query: URLSearchParams, byDefault: Creates): Creates {
+  const creates = query.get('create') ?? byDefault;
+  if (CREATES.includes(creates)) return creates as Creates;
+  throw validation(`create must be one of ${CREATES.join(', ')}, not '${creates}'.`);
+}

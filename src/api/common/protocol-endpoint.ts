@@ -1,0 +1,157 @@
+/**
+ * What the protocols beside AWS's have in common: a route that refuses requests without an access
+ * key, answers 503 until the server can serve, and gives every answer in the form of its protocol.
+ *
+ *   admit (access, readiness)  →  body  →  write  →  answer  |  refuse
+ */
+import type { Caller } from '../../base/caller.ts';
+import { ServiceError, type ServiceErrorName } from '../../base/errors.ts';
+import { RETRY_AFTER_SECONDS } from '../../base/limits/requests.ts';
+import type { AccountCatalog } from '../../catalog/api.ts';
+import type { Clock } from '../../host/clock.ts';
+import type { HttpPage, HttpRoute, RequestHead } from '../../host/http-route.ts';
+import { isSentAgain } from '../../host/sent-again.ts';
+import type { QueryService } from '../../query/execute/api.ts';
+import type { Access } from './access.ts';
+import type { EndpointMetrics } from './metrics.ts';
+import type { BatchTarget } from './write-batches.ts';
+import { WriteReport } from './write-report.ts';
+
+/**
+ * The parts of the server that writing needs, for the account of a request. They exist once the
+ * server is ready.
+ */
+export interface EndpointDeps extends Omit<BatchTarget, 'caller' | 'signal' | 'isSentAgain'> {
+  readonly clock: Clock;
+  readonly catalog: AccountCatalog;
+  readonly queries: QueryService;
+}
+
+export interface RequestDeps extends EndpointDeps {
+  readonly caller: Caller;
+  /** Gives what is aborted when the client goes away. */
+  readonly signal: () => AbortSignal;
+  readonly isSentAgain: boolean;
+}
+
+export interface EndpointContext {
+  readonly access: Access;
+  readonly metrics: EndpointMetrics;
+  /** Gives the parts for an account; undefined while the server is starting. */
+  readonly parts: (accountId: string) => EndpointDeps | undefined;
+}
+
+/** A failure as the answer to a request. */
+export interface Refusal {
+  readonly status: number;
+  readonly message: string;
+}
+
+export interface ProtocolEndpoint {
+  readonly protocol: 'line_protocol' | 'remote_write' | 'remote_read';
+  readonly path: string;
+  readonly bodyBytesMax: number;
+  readonly ownEncoding?: string;
+  /** The unit that the report counts. */
+  readonly noun: 'line' | 'sample';
+  /** Refuses a request by its head, when its body could not be read. */
+  refusesHead?(head: RequestHead): Refusal | undefined;
+  /** Writes, or answers a request that reads with a page. Throws ServiceErrors for all of it. */
+  write(body: Uint8Array, head: RequestHead, parts: RequestDeps): Promise<WriteReport | HttpPage>;
+  /** The answer when everything is stored; if absent, a status without a body. */
+  success?(report: WriteReport): HttpPage;
+  failure(refusal: Refusal, report?: WriteReport): HttpPage;
+}
+
+const STATUS: Partial<Record<ServiceErrorName, number>> = {
+  AccessDeniedException: 403,
+  ResourceNotFoundException: 404,
+  RequestEntityTooLargeException: 413,
+  // Clients of these protocols repeat a request after 503, but some drop it after 429.
+  ThrottlingException: 503,
+  ServiceUnavailableException: 503,
+  InternalServerException: 500,
+};
+const NO_CONTENT: HttpPage = { status: 204, contentType: 'text/plain', body: '' };
+const UNAVAILABLE = 503;
+
+/** Refuses requests before their body is read: without a valid key, or while the server starts. */
+export async function admissionError(
+  head: RequestHead,
+  deps: EndpointContext,
+): Promise<Refusal | undefined> {
+  const { access, parts } = deps;
+  try {
+    if (!access.allows(head)) return { status: 401, message: 'unauthorized access' };
+  } catch (error) {
+    return refusalOf(error);
+  }
+  // These clients cannot discover another cell. After 503 they keep their data, and send it again.
+  if (access.belongsElsewhere(head)) {
+    return { status: UNAVAILABLE, message: 'another cell serves this account' };
+  }
+  const { accountId } = await access.callerOf(head);
+  if (parts(accountId) !== undefined) return undefined;
+  return { status: UNAVAILABLE, message: 'the server is starting' };
+}
+
+export function endpointRoute(door: ProtocolEndpoint, deps: EndpointContext): HttpRoute {
+  const { metrics } = deps;
+  const { protocol } = door;
+  const answered = (page: HttpPage): HttpPage => {
+    metrics.requests.inc({ protocol, status: page.status });
+    return page;
+  };
+  const refused = (refusal: Refusal, report?: WriteReport): HttpPage =>
+    answered(withRetryAfter(door.failure(refusal, report)));
+  return {
+    method: 'POST',
+    path: door.path,
+    bodyBytesMax: door.bodyBytesMax,
+    ...(door.ownEncoding !== undefined && { ownEncoding: door.ownEncoding }),
+    async admit(head) {
+      const refusal = (await admissionError(head, deps)) ?? door.refusesHead?.(head);
+      if (refusal !== undefined) return refused(refusal);
+      if (protocol === 'remote_read') return undefined;
+      const { accountId } = await deps.access.callerOf(head);
+      try {
+        await deps.parts(accountId)?.order.admit(accountId);
+        return undefined;
+      } catch (error) {
+        return refused(refusalOf(error));
+      }
+    },
+    async handle(body, head, signal) {
+      const caller = await deps.access.callerOf(head);
+      const parts = deps.parts(caller.accountId);
+      if (parts === undefined) throw new ServiceError('ServiceUnavailableException', 'not ready');
+      const request = { caller, signal, isSentAgain: isSentAgain(head.headers) };
+      const writing = door.write(body, head, { ...parts, ...request });
+      const report = await writing.catch((error) => {
+        parts.tables.logDenied(error, caller);
+        throw error;
+      });
+      if (!(report instanceof WriteReport)) return answered(report);
+      count(metrics, protocol, report);
+      if (report.failed === 0) return answered(door.success?.(report) ?? NO_CONTENT);
+      return refused({ status: 400, message: report.text(door.noun) }, report);
+    },
+    refuse: (thrown) => refused(refusalOf(thrown)),
+  };
+}
+
+export function refusalOf(thrown: unknown): Refusal {
+  if (!(thrown instanceof ServiceError)) return { status: 500, message: 'internal error' };
+  return { status: STATUS[thrown.name] ?? 400, message: thrown.message };
+}
+
+export function withRetryAfter(page: HttpPage): HttpPage {
+  if (page.status !== UNAVAILABLE) return page;
+  return { ...page, headers: { ...page.headers, 'Retry-After': `${RETRY_AFTER_SECONDS}` } };
+}
+
+function count({ records }: EndpointMetrics, protocol: string, report: WriteReport): void {
+  for (const outcome of ['stored', 'malformed', 'rejected', 'skipped'] as const) {
+    if (report[outcome] > 0) records.inc({ protocol, outcome }, report[outcome]);
+  }
+}

@@ -1,0 +1,262 @@
+import { gzipSync } from 'node:zlib';
+import { describe, expect, test } from 'vitest';
+import { accessOf } from '../../../test/support/access-of.ts';
+import { compressed, request2Of, requestOf } from '../../../test/support/messages.ts';
+import { newIngest } from '../../../test/support/new-ingest.ts';
+import { NO_QUERIES } from '../../../test/support/no-queries.ts';
+import { NO_TRAIL } from '../../../test/support/no-trail.ts';
+import { createRegistry } from '../../host/metrics.ts';
+import { endpointMetrics } from './metrics.ts';
+import { ProtocolEndpoints } from './protocol-endpoints.ts';
+
+interface Answer {
+  readonly status: number;
+  readonly body: string;
+  readonly headers: Readonly<Record<string, string>> | undefined;
+}
+
+async function newDoors() {
+  const world = await newIngest();
+  const registry = createRegistry();
+  const doors = new ProtocolEndpoints({
+    access: accessOf(),
+    metrics: endpointMetrics(registry),
+  });
+  const open = () =>
+    doors.open({ ...world, queries: NO_QUERIES, auditLog: NO_TRAIL, region: 'us-east-1' });
+  const post = async (
+    url: string,
+    body: Uint8Array | string,
+    headers: Record<string, string> = {},
+  ): Promise<Answer> => {
+    const [path, query] = url.split('?');
+    const route = doors.routes.find((each) => each.path === path)!;
+    const head = { query: new URLSearchParams(query), headers };
+    const page = (await route.admit?.(head)) ?? (await handled());
+    return { status: page.status, body: String(page.body), headers: page.headers };
+
+    async function handled() {
+      try {
+        return await route.handle(Buffer.from(body), head, () => new AbortController().signal);
+      } catch (error) {
+        return route.refuse!(error);
+      }
+    }
+  };
+  return { ...world, registry, open, post };
+}
+
+async function opened() {
+  const world = await newDoors();
+  world.open();
+  return world;
+}
+
+const nowS = (world: { clock: { nowMs(): number } }) => Math.floor(world.clock.nowMs() / 1000);
+
+describe('line protocol', () => {
+  test('goes into one table, whose name stands behind that of the database', async () => {
+    const world = await opened();
+    const body = `cpu,host=a usage=1.5,cores=4i ${nowS(world)}`;
+    const answer = await world.post('/api/v2/write?bucket=iot/sensors&precision=s', body);
+    expect(answer).toMatchObject({ status: 204, body: '' });
+    expect(world.rows()).toEqual([
+      {
+        host: 'a',
+        measure_name: 'cpu',
+        time: BigInt(nowS(world)) * 10n ** 9n,
+        version: 0n,
+        usage: 1.5,
+        cores: 4n,
+      },
+    ]);
+  });
+
+  test('goes into tables of its measurements, which are made with late records taken', async () => {
+    const world = await opened();
+    const answer = await world.post('/write?db=iot&rp=autogen', 'cpu,h=a v=1\nmem,h=a v=1\n');
+    expect(answer.status).toBe(204);
+    for (const table of ['cpu', 'mem']) {
+      const made = world.catalog.own.table({ database: 'iot', table });
+      expect(made.magneticWrites.enabled).toBe(true);
+    }
+  });
+
+  test('makes only what `create` lets it make', async () => {
+    const world = await opened();
+    const missing = await world.post('/api/v2/write?bucket=other', 'cpu v=1');
+    expect(missing).toMatchObject({
+      status: 404,
+      body: '{"code":"not found","message":"database not found: \\"other\\""}\n',
+    });
+    expect(await world.post('/write?db=other', 'cpu v=1')).toMatchObject({
+      status: 404,
+      body: '{"error":"database not found: \\"other\\""}\n',
+    });
+    expect((await world.post('/write?db=other&create=all', 'cpu v=1')).status).toBe(204);
+    const refused = await world.post('/write?db=iot&create=none', 'cpu v=1');
+    expect(refused.status).toBe(400);
+    expect(refused.body).toContain('The table cpu does not exist.');
+    expect((await world.post('/write?db=iot&create=yes', 'cpu v=1')).status).toBe(400);
+  });
+
+  test('stores the good lines and tells of the others by number', async () => {
+    const world = await opened();
+    const at = nowS(world);
+    const lines = [
+      `m,host=a v=1 ${at}`,
+      'broken',
+      `m,host=a v=2 ${at}`,
+      `m,host=b v=1i ${at}`,
+      `m,host=c v=1 ${at - 10 * 3600}`,
+      `m,host=d v=1 ${at}`,
+    ].join('\n');
+    const answer = await world.post('/api/v2/write?bucket=iot/sensors&precision=s', lines);
+    expect(answer.status).toBe(400);
+    const body = JSON.parse(answer.body);
+    expect(body).toMatchObject({ code: 'invalid', line: 2 });
+    expect(body.err).toMatch(/unable to parse 'broken'/);
+    expect(body.message).toMatch(
+      /^partial write: 3 of 6 lines not stored: line 2: .*; line 4: 'm,host=b v=1i' at \S*Z: .*already exists with type DOUBLE.*; line 5: 'm,host=c v=1' at \S*Z: The record timestamp is outside/,
+    );
+    expect(world.rows().map((row) => [row['host'], row['v']])).toEqual([
+      ['a', 2],
+      ['d', 1],
+    ]);
+    expect(await world.registry.metrics()).toContain(
+      'tessera_protocol_records_total{protocol="line_protocol",outcome="rejected"} 2',
+    );
+    const again = await world.post('/write?db=iot&rp=sensors&precision=s', 'broken');
+    expect(JSON.parse(again.body).error).toMatch(/^partial write: 1 of 1 .* dropped=1$/);
+  });
+
+  test('of many lines is stored whole', async () => {
+    const world = await opened();
+    const at = nowS(world);
+    const lines = Array.from(
+      { length: 4567 },
+      (_, i) => `m,host=h${i % 9} v=${i} ${at * 1000 + i}`,
+    );
+    const url = '/write?db=iot&rp=sensors&precision=ms';
+    const body = lines.join('\n');
+    const answers = await Promise.all([world.post(url, body), world.post(url, body)]);
+    expect(answers.map(({ status }) => status)).toEqual([204, 204]);
+    expect(
+      world
+        .rows()
+        .map((row) => row['v'] as number)
+        .toSorted((a, b) => a - b),
+    ).toEqual(lines.map((_, i) => i));
+  });
+
+  test('wants a database, a known precision and a place that makes sense', async () => {
+    const world = await opened();
+    for (const url of [
+      '/api/v2/write',
+      '/write',
+      '/api/v2/write?bucket=',
+      '/write?db=a/b/c',
+      '/write?db=iot&precision=weeks',
+    ]) {
+      expect((await world.post(url, 'm v=1')).status, url).toBe(400);
+    }
+    expect((await world.post('/write?db=iot', '')).status).toBe(204);
+  });
+
+  test('has a time from the server that is as exact as the others', async () => {
+    const world = await opened();
+    await world.post('/write?db=iot&rp=sensors&precision=s', 'm,host=a v=1');
+    expect(world.rows()).toMatchObject([{ time: BigInt(nowS(world)) * 10n ** 9n }]);
+  });
+
+  test('of measurements that cannot be tables goes into some that can', async () => {
+    const world = await opened();
+    const at = nowS(world);
+    const lines = `my\\ mill,t=x v=1 ${at}\nmy_mill,t=x v=2 ${at}\nup,t=x v=3 ${at}`;
+    expect((await world.post('/write?db=iot&precision=s', lines)).status).toBe(204);
+    const { tables } = world.catalog.own.database('iot');
+    expect(tables.sortedKeys).toEqual(['my_mill', 'sensors', 'up_']);
+  });
+
+  test('of InfluxDB 3 makes its database, and tells its times from their size', async () => {
+    const world = await opened();
+    const ms = Math.floor(world.clock.nowMs());
+    const times = [nowS(world), ms, ms * 1000, `${ms}000000`];
+    const lines = [...times.map((time, i) => `m,host=h${i} v=1 ${time}`), 'broken'].join('\n');
+    const answer = await world.post('/api/v3/write_lp?db=iot/sensors&no_sync=true', lines);
+    expect(JSON.parse(answer.body)).toMatchObject({
+      error: expect.stringContaining('partial write: 1 of 5 lines'),
+      data: [{ line_number: 5, error_message: expect.stringContaining("'broken'") }],
+    });
+    expect(world.rows().map((row) => (row['time'] as bigint) / 10n ** 9n)).toEqual(
+      times.map(() => BigInt(nowS(world))),
+    );
+    expect((await world.post('/api/v3/write_lp?db=new_one', 'mill v=1')).status).toBe(204);
+    const whole = await world.post('/api/v3/write_lp?db=iot&accept_partial=false', 'mill v=1');
+    expect(whole.status).toBe(400);
+  });
+
+  test('is to be sent again while the server starts', async () => {
+    const world = await newDoors();
+    const answer = await world.post('/write?db=iot', 'm v=1');
+    expect(answer).toMatchObject({ status: 503, headers: { 'Retry-After': '1' } });
+  });
+});
+
+describe('Prometheus remote write', () => {
+  const samples = (world: { clock: { nowMs(): number } }, value: number, encode = requestOf) =>
+    compressed(
+      encode([
+        {
+          labels: { __name__: 'up', job: 'node' },
+          samples: [[value, BigInt(Math.floor(world.clock.nowMs()))]],
+        },
+      ]),
+    );
+
+  test('stores a record of one measure for each sample', async () => {
+    const world = await opened();
+    const url = '/api/v1/write?db=iot/sensors';
+    expect(await world.post(url, samples(world, 0.5))).toMatchObject({ status: 204 });
+    expect(world.rows()).toMatchObject([
+      { measure_name: 'up', job: 'node', 'measure_value::double': 0.5 },
+    ]);
+    const again = await world.post(url, samples(world, 0.75));
+    expect(again).toMatchObject({ status: 400 });
+    expect(again.body).toMatch(
+      /^partial write: 1 of 1 samples not stored: sample 1: 'up,job=node 0\.75' at .*: A record/,
+    );
+  });
+
+  test('goes into table prometheus when the URL names only a database', async () => {
+    const world = await opened();
+    expect(await world.post('/api/v1/prom/write?db=iot', samples(world, 1))).toMatchObject({
+      status: 204,
+    });
+    expect(world.catalog.own.findTable({ database: 'iot', table: 'prometheus' })).toBeDefined();
+  });
+
+  test('that is not compressed by Snappy is refused', async () => {
+    const world = await opened();
+    const url = '/api/v1/write?db=iot';
+    const gzip = await world.post(url, gzipSync('x'), { 'content-encoding': 'gzip' });
+    expect(gzip.status).toBe(415);
+    expect((await world.post(url, 'not snappy')).status).toBe(400);
+    expect((await world.post('/api/v1/write', samples(world, 1))).status).toBe(400);
+  });
+
+  test('of version 2 is stored also when its sender names no version', async () => {
+    const world = await opened();
+    const body = samples(world, 2.5, request2Of);
+    expect((await world.post('/api/v1/write?db=iot/sensors', body)).status).toBe(204);
+    expect(world.rows()).toMatchObject([{ measure_name: 'up', 'measure_value::double': 2.5 }]);
+  });
+
+  test('of an unknown version is refused, so that its sender takes another', async () => {
+    const world = await opened();
+    const type = 'application/x-protobuf; proto=io.prometheus.write.v3.Request';
+    const sent = [samples(world, 1), { 'content-type': type }] as const;
+    const answer = await world.post('/api/v1/write?db=iot', ...sent);
+    expect(answer).toMatchObject({ status: 415, body: expect.stringContaining('v3.Request') });
+  });
+});

@@ -1,0 +1,66 @@
+/** The routes of all protocols beside AWS's. They exist from the start, and write once opened. */
+import type { AuditLog } from '../../access/api.ts';
+import { LINE_REQUESTS_BEGUN_MAX } from '../../base/limits/requests.ts';
+import type { Catalog } from '../../catalog/api.ts';
+import { type Clock, systemClock } from '../../host/clock.ts';
+import type { HttpRoute } from '../../host/http-route.ts';
+import { RequestOrder } from '../../host/request-order.ts';
+import { systemTimers } from '../../host/timers.ts';
+import type { Ingest } from '../../ingest/api.ts';
+import type { QueryService } from '../../query/execute/api.ts';
+import { influxEndpoints } from '../influx/endpoints.ts';
+import { questionRoutes } from '../influx/questions.ts';
+import { prometheusEndpoints } from '../prometheus/endpoints.ts';
+import { trinoRoutes } from '../trino/endpoints.ts';
+import type { Access } from './access.ts';
+import { BatchPool } from './batch.ts';
+import type { EndpointMetrics } from './metrics.ts';
+import { type EndpointDeps, endpointRoute } from './protocol-endpoint.ts';
+import { TableMaker } from './table-maker.ts';
+
+export interface OpenOptions {
+  readonly catalog: Catalog;
+  readonly ingest: Ingest;
+  readonly clock: Clock;
+  readonly queries: QueryService;
+  /** The region of databases that requests make. */
+  readonly region: string;
+  readonly auditLog: AuditLog;
+}
+
+export class ProtocolEndpoints {
+  readonly routes: readonly HttpRoute[];
+  #parts: ((accountId: string) => EndpointDeps) | undefined;
+
+  constructor(options: { readonly access: Access; readonly metrics: EndpointMetrics }) {
+    const deps = { ...options, parts: (id: string) => this.#parts?.(id) };
+    const doors = [...influxEndpoints(), ...prometheusEndpoints()];
+    this.routes = [
+      ...doors.map((door) => endpointRoute(door, deps)),
+      ...questionRoutes(deps),
+      ...trinoRoutes(deps),
+    ];
+  }
+
+  /** Lets requests write. Before, they are answered 503. */
+  open({ region, auditLog, catalog: whole, ...deps }: OpenOptions): void {
+    const shared = {
+      ...deps,
+      pool: new BatchPool(),
+      order: new RequestOrder({
+        clock: systemClock,
+        timers: systemTimers,
+        underWayMax: LINE_REQUESTS_BEGUN_MAX,
+      }),
+    };
+    const accounts = new Map<string, EndpointDeps>();
+    this.#parts = (accountId) => {
+      const known = accounts.get(accountId);
+      if (known !== undefined) return known;
+      const catalog = whole.forAccount(accountId);
+      const parts = { ...shared, catalog, tables: new TableMaker(catalog, region, auditLog) };
+      accounts.set(accountId, parts);
+      return parts;
+    };
+  }
+}

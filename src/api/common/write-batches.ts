@@ -1,0 +1,128 @@
+/**
+ * Sends the batches of one request to ingest, several at a time, so that one fsync covers them:
+ *
+ *   next() ──► in flight, at most BATCHES_IN_FLIGHT_MAX ──► report
+ *
+ * Reading waits while as many are in flight: that is the back-pressure within a request. When
+ * ingest has no room, nothing more is read, and the client has to repeat the whole request. Records
+ * that are stored already then count as stored.
+ */
+import { type Caller, tableResource } from '../../base/caller.ts';
+import { ServiceError, type ServiceErrorName } from '../../base/errors.ts';
+import { BATCHES_IN_FLIGHT_MAX, BATCHES_PER_TURN } from '../../base/limits/requests.ts';
+import type { AccountCatalog } from '../../catalog/api.ts';
+import type { RequestOrder } from '../../host/request-order.ts';
+import { nextTurn } from '../../host/timers.ts';
+import type { Ingest } from '../../ingest/api.ts';
+import type { Batch, BatchPool } from './batch.ts';
+import type { Creates } from './destination.ts';
+import { recordText } from './record-text.ts';
+import type { TableMaker } from './table-maker.ts';
+import type { WriteReport } from './write-report.ts';
+
+export interface BatchTarget {
+  readonly caller: Caller;
+  readonly ingest: Ingest;
+  readonly catalog: Pick<AccountCatalog, 'accountId'>;
+  readonly tables: TableMaker;
+  readonly pool: BatchPool;
+  readonly order: RequestOrder;
+  /** Gives what is aborted when the client goes away. */
+  readonly signal: () => AbortSignal;
+  /** Whether the client sends the request again, as it had no answer. */
+  readonly isSentAgain: boolean;
+}
+
+export interface WrittenRequest {
+  /** The size of its body. */
+  readonly bytes: number;
+  readonly creates: Creates;
+  readonly report: WriteReport;
+}
+
+/** Errors that pass by themselves: the same request may be accepted later. */
+const PASSING: readonly ServiceErrorName[] = [
+  'ThrottlingException',
+  'ServiceUnavailableException',
+  'InternalServerException',
+];
+
+/** Throws what `next` throws, and errors that are not the fault of the records. */
+export async function writeBatches(
+  next: () => Batch | undefined,
+  request: WrittenRequest,
+  target: BatchTarget,
+): Promise<void> {
+  const inFlight = new Set<Promise<void>>();
+  const failures: unknown[] = [];
+  const start = (batch: Batch): void => {
+    const writing = writeBatch(batch, request, target).then(
+      () => void inFlight.delete(writing),
+      (failure: unknown) => {
+        failures.push(failure);
+        inFlight.delete(writing);
+      },
+    );
+    inFlight.add(writing);
+  };
+  const read = async (): Promise<void> => {
+    let batches = 0;
+    for (let batch = next(); batch !== undefined; batch = next()) {
+      start(batch);
+      if (inFlight.size >= BATCHES_IN_FLIGHT_MAX) await Promise.race(inFlight);
+      else if (++batches % BATCHES_PER_TURN === 0) await nextTurn();
+      if (failures.length > 0) break;
+    }
+  };
+  const begun = await target.order.enter({
+    account: target.catalog.accountId,
+    bytes: request.bytes,
+    isGone: () => target.signal().aborted,
+  });
+  try {
+    await read().finally(begun.next);
+  } finally {
+    await Promise.all(inFlight);
+    begun.leave();
+  }
+  if (failures.length > 0) throw failures[0];
+}
+
+/**
+ * Refuses the whole request if it is for one table that the caller may not write. Where each record
+ * names its table, they are refused one by one.
+ */
+export function requireTable(
+  caller: Caller,
+  { database, table }: { readonly database: string; readonly table: string | undefined },
+): void {
+  if (table === undefined) return;
+  caller.require('timestream:WriteRecords', tableResource({ database, table }));
+}
+
+async function writeBatch(
+  batch: Batch,
+  { creates, report }: WrittenRequest,
+  { ingest, catalog, tables, pool, caller, isSentAgain }: BatchTarget,
+): Promise<void> {
+  const { decoded, place } = batch;
+  const { records, databaseName: database, tableName: table } = decoded;
+  const reject = (row: number, reason: string): void =>
+    report.reject(place[row]!, () => `${recordText(decoded, row)}: ${reason}`);
+  try {
+    caller.require('timestream:WriteRecords', tableResource({ database, table }));
+    const made = tables.needTable({ database, table }, creates, caller);
+    if (made !== undefined) await made;
+    decoded.isSentAgain = isSentAgain;
+    const outcome = await ingest.write(decoded, catalog.accountId);
+    const rejected = outcome.kind === 'rejected' ? outcome.rejected : [];
+    for (const { recordIndex, reason } of rejected) reject(recordIndex, reason);
+    report.stored += records - rejected.length;
+  } catch (error) {
+    if (!(error instanceof ServiceError) || PASSING.includes(error.name)) throw error;
+    tables.logDenied(error, caller);
+    for (let row = 0; row < records; row++) reject(row, error.message);
+  } finally {
+    pool.giveBack(batch);
+  }
+}

@@ -1,0 +1,218 @@
+/**
+ * Answers clients of the services by which AWS's programs manage users and ask who they are: IAM
+ * and STS. They speak the older "query" protocol. A request is a form, and an answer is XML:
+ *
+ *   Action=GetUser&UserName=ann  ──►  <GetUserResponse><GetUserResult>…
+ *
+ * A service is a table of operations (sts.ts, iam.ts). Its requests are known by the name of the
+ * service in their signature, so that they share the port with everything else.
+ */
+import type { IncomingMessage, ServerResponse } from 'node:http';
+import { type CallerOf, type Claim, IamError, type KeyGuard } from '../../access/api.ts';
+import type { Caller } from '../../base/caller.ts';
+import { SERVICE_ERRORS, ServiceError } from '../../base/errors.ts';
+import { IAM_BODY_BYTES_MAX } from '../../base/limits/requests.ts';
+import { systemClock } from '../../host/clock.ts';
+import type { Logger } from '../../host/logger.ts';
+import { randomUuid } from '../../host/random-id.ts';
+import { BodyBuffers } from '../../http/body-buffers.ts';
+import { claimOf, isForRoot, originOf } from '../../http/claim-of.ts';
+import { decode, encodingOf, readRawBody } from '../../http/read-body.ts';
+import type { Served, ServiceEndpoint } from '../../http/service-endpoint.ts';
+import {
+  type SecretLookup,
+  SignatureVerifier,
+  type SignedService,
+} from '../../http/sigv4/sigv4.ts';
+import { type XmlMembers, xmlOf } from '../s3/xml.ts';
+import { Parameters } from './parameters.ts';
+
+export interface QueryCall {
+  readonly caller: Caller;
+  readonly parameters: Parameters;
+}
+
+/** Returns the members of the result, if the operation has one. */
+export type QueryOperation = (
+  call: QueryCall,
+) => XmlMembers | undefined | Promise<XmlMembers | undefined>;
+
+export interface QueryApi {
+  readonly service: SignedService;
+  /** The name space of the service's answers. */
+  readonly space: string;
+  readonly operations: Readonly<Record<string, QueryOperation>>;
+  /** The parameters that each operation knows, if it has any. */
+  readonly parameters: Readonly<Record<string, readonly string[]>>;
+}
+
+export interface QueryApiEndpointOptions {
+  /** Secrets of access keys; undefined when any request is taken (`--auth none`). */
+  readonly secretOf: SecretLookup | undefined;
+  readonly callerOf: CallerOf;
+  readonly guard: KeyGuard;
+  /** The region in which callers are who sign nothing. */
+  readonly region: string;
+  readonly logger: Pick<Logger, 'error'>;
+}
+
+/** Operations that change nothing. */
+const READS = /:(Get|List|Simulate)/;
+
+/** The operation, the version of its API, and the signature, if it is in the URL. */
+const OF_ALL = /^(Action|Version|X-Amz-.*)$/i;
+
+interface QueryAnswer extends Served {
+  readonly body: string;
+}
+
+export class QueryApiEndpoint implements ServiceEndpoint {
+  readonly #api: QueryApi;
+  readonly #options: QueryApiEndpointOptions;
+  readonly #verifier: SignatureVerifier | undefined;
+  readonly #bodies = new BodyBuffers();
+
+  constructor(api: QueryApi, options: QueryApiEndpointOptions) {
+    this.#api = api;
+    this.#options = options;
+    const { secretOf } = options;
+    this.#verifier = secretOf && new SignatureVerifier(secretOf, api.service);
+  }
+
+  takes(request: IncomingMessage): boolean {
+    const { method, headers, url = '' } = request;
+    if (!isForRoot(request) || (method !== 'POST' && method !== 'GET')) return false;
+    const { service } = this.#api;
+    if (headers.authorization?.includes(`/${service}/aws4_request`) === true) return true;
+    if (!url.startsWith('/?')) return false;
+    const credential = new URLSearchParams(url.slice(2)).get('X-Amz-Credential');
+    return credential?.endsWith(`/${service}/aws4_request`) === true;
+  }
+
+  async serve(request: IncomingMessage, response: ServerResponse): Promise<Served> {
+    const requestId = randomUuid();
+    const { operation, status, body } = await this.#answer(request, requestId);
+    if (!request.complete) response.setHeader('connection', 'close');
+    const length = Buffer.byteLength(body);
+    const headers = { 'content-type': 'text/xml', 'content-length': length };
+    response.writeHead(status, { ...headers, 'x-amzn-requestid': requestId }).end(body);
+    return { operation, status };
+  }
+
+  async #answer(request: IncomingMessage, RequestId: string): Promise<QueryAnswer> {
+    const { service, space } = this.#api;
+    try {
+      const claim = claimOf(request, RequestId, service);
+      const { name, run, ...call } = await this.#read(request, claim);
+      const result = await this.#onTrail({ ...claim, operation: `${service}:${name}` }, run, call);
+      const members = {
+        ...(result && { [`${name}Result`]: result }),
+        ResponseMetadata: { RequestId },
+      };
+      const body = xmlOf(`${name}Response`, members, space);
+      return { operation: `${service}:${name}`, status: 200, body };
+    } catch (thrown) {
+      const { code, status, message } = refusalOf(thrown);
+      if (status >= 500) {
+        this.#options.logger.error(
+          { requestId: RequestId, service, err: thrown },
+          'request failed',
+        );
+      }
+      const Type = status >= 500 ? 'Receiver' : 'Sender';
+      const members = { Error: { Type, Code: code, Message: message }, RequestId };
+      return { operation: service, status, body: xmlOf('ErrorResponse', members, space) };
+    }
+  }
+
+  /** Carries an operation out, and logs what it has changed or why it was refused. */
+  async #onTrail(claim: Claim, run: QueryOperation, call: QueryCall) {
+    const { auditLog } = this.#options.guard;
+    const { caller, parameters } = call;
+    const user = parameters.text('UserName');
+    const resource = user === undefined ? parameters.text('PolicyArn') : `user/${user}`;
+    const deed = { ...claim, ...caller, resource };
+    try {
+      const result = await run(call);
+      if (!READS.test(claim.operation)) auditLog.changed(deed);
+      return result;
+    } catch (error) {
+      auditLog.refused(deed, refusalOf(error).code);
+      throw error;
+    }
+  }
+
+  /** Throws ServiceError for a parameter that would be dropped in silence otherwise. */
+  #requireKnown(operation: string, parameters: Parameters): void {
+    const known = this.#api.parameters[operation] ?? [];
+    const other = parameters.names().find((name) => !known.includes(name) && !OF_ALL.test(name));
+    if (other === undefined) return;
+    const text = `${other} of ${operation} is not supported by this server.`;
+    throw new ServiceError('ValidationException', text);
+  }
+
+  /** Reads and verifies the request, and finds its operation. */
+  async #read(request: IncomingMessage, claim: Claim) {
+    const { method = 'POST', url = '/' } = request;
+    const body = await readRawBody(request, this.#bodies, IAM_BODY_BYTES_MAX);
+    try {
+      const headers = request.headers as Readonly<Record<string, string | undefined>>;
+      const signed = { method, url, headers, body: body.raw };
+      const verify = () => this.#verifier?.verify(signed, systemClock.nowMs());
+      const principal = this.#options.guard.watch(claim, verify);
+      const { callerOf, region } = this.#options;
+      const origin = originOf(request, principal?.region ?? region);
+      const encoding = encodingOf(request);
+      const form = encoding ? await decode(body.raw, encoding, IAM_BODY_BYTES_MAX) : body.raw;
+      const parameters = new Parameters(url, form);
+      const name = parameters.text('Action') ?? '';
+      const { operations, service } = this.#api;
+      const run = Object.hasOwn(operations, name) ? operations[name] : undefined;
+      if (run !== undefined) {
+        this.#requireKnown(name, parameters);
+        return { name, run, caller: await callerOf(principal?.accessKeyId, origin), parameters };
+      }
+      const known = Object.keys(operations).join(', ');
+      throw new ServiceError(
+        'UnknownOperationException',
+        `Could not find operation ${name.slice(0, 60)}. Of ${service}, this server has ${known}.`,
+      );
+    } finally {
+      body.release();
+    }
+  }
+}
+
+interface Refusal {
+  readonly code: string;
+  readonly status: number;
+  readonly message: string;
+}
+
+/** The same refusals have other names in this older protocol. */
+const CODES: Readonly<Record<string, readonly [code: string, status: number]>> = {
+  AccessDeniedException: ['AccessDenied', 403],
+  IncompleteSignatureException: ['IncompleteSignature', 400],
+  InvalidSignatureException: ['SignatureDoesNotMatch', 403],
+  MissingAuthenticationTokenException: ['MissingAuthenticationToken', 403],
+  ServiceUnavailableException: ['ServiceUnavailable', 503],
+  ThrottlingException: ['Throttling', 400],
+  UnknownOperationException: ['InvalidAction', 400],
+  UnrecognizedClientException: ['InvalidClientTokenId', 403],
+  ValidationException: ['ValidationError', 400],
+};
+
+function refusalOf(thrown: unknown): Refusal {
+  if (thrown instanceof IamError) {
+    return { code: thrown.code, status: thrown.status, message: thrown.message };
+  }
+  if (thrown instanceof ServiceError && SERVICE_ERRORS[thrown.name].status < 500) {
+    const [code, status] = CODES[thrown.name] ?? ['InvalidInput', 400];
+    return { code, status, message: thrown.message };
+  }
+  if (thrown instanceof ServiceError && thrown.name === 'ServiceUnavailableException') {
+    return { code: 'ServiceUnavailable', status: 503, message: thrown.message };
+  }
+  const message = 'The request could not be carried out. The log of the server has the reason.';
+  return { code: 'ServiceFailure', status: 500, message };
+}

@@ -1,0 +1,332 @@
+/**
+ * Makes the files of one snapshot: Parquet files that together have each row of a table once, as a
+ * query at this moment would see them.
+ *
+ *     objects without hot rows of their times ──► as they are            made once, and kept
+ *     hot rows, and objects that have some of the same ──► merged, as a seal would write them
+ *
+ * All of them get their times in microseconds (magnetic/micro-times.ts). Rows beyond the retention
+ * that are still in a file, and those of a deletion list, are named in another one, by their
+ * positions, as deleted.
+ */
+
+import { assertDefined } from '../../base/assert.ts';
+import type { Nanos, TableId, TileId } from '../../base/brand.ts';
+import { ServiceError } from '../../base/errors.ts';
+import { SNAPSHOT_FILES_MAX } from '../../base/limits/requests.ts';
+import { ALL_TIMES } from '../../base/types.ts';
+import type { Catalog, TableEntry } from '../../catalog/api.ts';
+import { type Clock, nowNanos } from '../../host/clock.ts';
+import { type Disk, writeWhole } from '../../host/disk.ts';
+import { randomId } from '../../host/random-id.ts';
+import {
+  type JoinedFile,
+  type MagneticStore,
+  type ObjectPin,
+  omittedRowsStatement,
+  type ReadableObject,
+  writeMicroTimes,
+} from '../../magnetic/api.ts';
+import { planSeal, type ThreadSealer } from '../../maintenance/api.ts';
+import type { MemoryStore, TileSnapshot } from '../../memory/api.ts';
+import { generationsOf, type Tile, type TileObject } from '../../tiles/api.ts';
+import { timesIn } from './iceberg-schema.ts';
+import { RowsElsewhere, type RowsElsewhereOptions } from './rows-elsewhere.ts';
+
+export interface TableFilesDeps {
+  readonly catalog: Catalog;
+  readonly memory: Pick<MemoryStore, 'snapshot' | 'usageOf'>;
+  readonly magnetic: MagneticStore;
+  readonly sealer: Pick<ThreadSealer, 'seal' | 'run'>;
+  readonly disk: Disk;
+  readonly clock: Clock;
+  readonly objectRowsMax: number;
+  /** Absent for a server alone, which has all hot rows. */
+  readonly shared?: RowsElsewhereOptions;
+  /** Objects that are kept for files of any table. */
+  readonly keptObjects: () => readonly TileObject[];
+  /** Returns false when the disk is too full for files that are not needed to keep rows. */
+  readonly hasCapacity: () => boolean;
+}
+
+/** A file that engines read. It is made of files on this disk, one after the other. */
+export interface TableFile extends JoinedFile {
+  /** The address under which engines find it. */
+  readonly location: string;
+  readonly paths: readonly string[];
+  readonly rows: number;
+  /** Gives up what the file is made of. */
+  readonly drop: () => void;
+}
+
+/** The files of a moment. Rows that a file has and the table has not are in `deleted`. */
+export interface TakenFiles {
+  readonly atMs: number;
+  readonly data: readonly TableFile[];
+  readonly deleted: readonly TableFile[];
+}
+
+interface TakenTile {
+  readonly tile: Tile;
+  /** This text changes whenever the hot rows or the objects of the tile do. */
+  readonly state: string;
+  readonly hot: readonly TileSnapshot[];
+  /** Holds the objects of which there are no files yet, by their keys. */
+  readonly pins: Map<string, ObjectPin>;
+}
+
+interface Written extends ReadableObject {
+  readonly minTime: bigint;
+}
+
+/** A file with what made it. */
+type MadeFile = readonly [TableFile, Written];
+
+/** What became of the hot rows of a tile, and which objects were merged with them. */
+interface MergedTile {
+  readonly state: string;
+  readonly files: readonly MadeFile[];
+  readonly replaced: readonly string[];
+}
+
+/** The bucket in which engines find the files. */
+export const TABLES_BUCKET = 'tessera-iceberg-tables';
+const NAME_LENGTH = 24;
+
+export function locationOf(table: TableId): string {
+  return `s3://${TABLES_BUCKET}/${table}`;
+}
+
+const HOUR_NANOS = 3_600_000_000_000n;
+
+export class TableFiles {
+  readonly #deps: TableFilesDeps;
+  readonly #table: TableId;
+  /** Files made of objects, by the keys of these. */
+  readonly #ofObjects = new Map<
+    string,
+    { readonly object: TileObject; readonly file: TableFile }
+  >();
+  /** Files made of hot rows, which are used again if nothing has changed. */
+  readonly #ofTiles = new Map<TileId, MergedTile>();
+  /** All files, by their locations. */
+  readonly #made = new Map<string, TableFile>();
+  #broughtTimes = 0;
+
+  constructor(deps: TableFilesDeps, table: TableId) {
+    this.#deps = deps;
+    this.#table = table;
+  }
+
+  async take(table: TableEntry): Promise<TakenFiles> {
+    const { clock, hasCapacity, shared } = this.#deps;
+    if (!hasCapacity()) {
+      throw new ServiceError('ServiceUnavailableException', 'The disk is too full for a snapshot.');
+    }
+    const elsewhere = shared && (await RowsElsewhere.begin(shared));
+    for (;;) {
+      const bringing = elsewhere?.bring(table, ALL_TIMES);
+      if (bringing === undefined) break;
+      await bringing;
+    }
+    const { memoryHours, magneticDays } = table.retention;
+    const oldest = nowNanos(clock) - BigInt(memoryHours + magneticDays * 24) * HOUR_NANOS;
+    const atMs = clock.nowMs();
+    // Nothing is waited for until all sources are held, so that they are of one moment.
+    const taken = this.#takenTiles(table, oldest as Nanos, elsewhere);
+    const made: MadeFile[] = [];
+    try {
+      for (const tile of taken) {
+        made.push(...(await this.#filesOf(table, tile)));
+        release(tile);
+      }
+      const tiles = new Set(taken.map(({ tile }) => tile.id));
+      for (const id of this.#ofTiles.keys()) if (!tiles.has(id)) this.#ofTiles.delete(id);
+      const deleted: TableFile[] = [];
+      for (const [file, written] of made) {
+        if (written.minTime >= oldest && written.base === undefined) continue;
+        deleted.push(await this.#omittedRows(file, written, oldest as Nanos));
+      }
+      return { atMs, data: made.map(([file]) => file), deleted };
+    } finally {
+      taken.forEach(release);
+      elsewhere?.drop();
+    }
+  }
+
+  /** Undefined if there is no such file, or none any more. */
+  find(location: string): TableFile | undefined {
+    return this.#made.get(location);
+  }
+
+  get objects(): readonly TileObject[] {
+    return [...this.#ofObjects.values()].map(({ object }) => object);
+  }
+
+  /** Gives up all files but these. */
+  keep(used: ReadonlySet<TableFile>): void {
+    for (const [key, { file }] of this.#ofObjects) {
+      if (!used.has(file)) this.#ofObjects.delete(key);
+    }
+    for (const [tile, { files }] of this.#ofTiles) {
+      if (!files.every(([file]) => used.has(file))) this.#ofTiles.delete(tile);
+    }
+    for (const [location, file] of this.#made) {
+      if (used.has(file)) continue;
+      this.#made.delete(location);
+      file.drop();
+    }
+  }
+
+  /** Makes a file of bytes that are not rows. */
+  async write(bytes: Uint8Array): Promise<TableFile> {
+    const path = this.#deps.magnetic.newStagingPath();
+    await writeWhole(this.#deps.disk, path, bytes);
+    const about = { paths: [path], bytes: bytes.length, rows: 0, columns: new Map() };
+    return this.#new(about, { extension: 'avro' });
+  }
+
+  /**
+   * `drop` gives up what the file is made of; if absent, that is all in `paths`. Some engines tell
+   * the format of a file by the end of its name.
+   */
+  #new(
+    about: Omit<TableFile, 'drop' | 'location'>,
+    { drop = () => this.#discard(about.paths), extension = 'parquet' } = {},
+  ): TableFile {
+    const location = `${locationOf(this.#table)}/${randomId(NAME_LENGTH)}.${extension}`;
+    const file = { ...about, location, drop };
+    this.#made.set(location, file);
+    return file;
+  }
+
+  #discard(paths: readonly string[]): void {
+    for (const path of paths) void this.#deps.magnetic.discard(path);
+  }
+
+  #takenTiles(
+    table: TableEntry,
+    oldest: Nanos,
+    elsewhere: RowsElsewhere | undefined,
+  ): readonly TakenTile[] {
+    const { catalog, memory, magnetic } = this.#deps;
+    const tiles = catalog.state.tiles.within(table.id);
+    const fresh = tiles.flatMap(({ objects }) => objects.filter((one) => this.#isFresh(one)));
+    if (!magnetic.mayKeep([...this.#deps.keptObjects(), ...fresh])) {
+      const text = 'The objects of this table take more than half of --object-files-limit.';
+      throw new ServiceError('ServiceQuotaExceededException', text);
+    }
+    const count = tiles.reduce((sum, { objects }) => sum + objects.length + 1, 0);
+    if (count > SNAPSHOT_FILES_MAX) {
+      const text = `The table has more than ${SNAPSHOT_FILES_MAX} files, which is too many.`;
+      throw new ServiceError('ServiceQuotaExceededException', text);
+    }
+    return tiles.map((tile) => {
+      const objects = tile.objects.filter(({ maxTime }) => maxTime >= oldest);
+      const pinned = objects.filter((object) => this.#isFresh(object));
+      const pins = new Map(pinned.map((object) => [object.key, magnetic.pin([object])]));
+      const generations = generationsOf(tile);
+      const brought = generations.map((each) => elsewhere?.snapshot(each, ALL_TIMES));
+      const hot = generations.map((each, at) => brought[at] ?? memory.snapshot(each, ALL_TIMES));
+      // Nobody tells whether rows of other members have changed, so these count as new each time.
+      const states = generations.map((each, at) =>
+        brought[at] ? `brought ${++this.#broughtTimes}` : memory.usageOf(each)?.state,
+      );
+      const state = [...states, ...objects.map(({ key }) => key)].join(' ');
+      return { tile: { ...tile, objects }, state, hot, pins };
+    });
+  }
+
+  #isFresh({ key }: TileObject): boolean {
+    return !this.#ofObjects.has(key);
+  }
+
+  async #filesOf(table: TableEntry, taken: TakenTile): Promise<readonly MadeFile[]> {
+    const { tile, state, pins } = taken;
+    for (const pin of pins.values()) await pin.fetch?.();
+    const earlier = this.#ofTiles.get(tile.id);
+    const merged = earlier?.state === state ? earlier : await this.#merged(table, taken);
+    this.#ofTiles.set(tile.id, merged);
+    const files = [...merged.files];
+    for (const object of tile.objects) {
+      if (merged.replaced.includes(object.key)) continue;
+      const written = { ...this.#deps.magnetic.readable(object), minTime: object.minTime };
+      files.push([await this.#ofObject(table, { object, written, pins }), written]);
+    }
+    return files;
+  }
+
+  /** Writes the tile's hot rows. */
+  async #merged(table: TableEntry, { tile, state, hot }: TakenTile): Promise<MergedTile> {
+    const { magnetic, sealer, objectRowsMax } = this.#deps;
+    const snapshots = hot.filter(({ statistics }) => statistics.rows > 0);
+    const plan = snapshots.length > 0 ? planSeal({ table, tile, snapshots }) : undefined;
+    const order = plan?.order(magnetic, objectRowsMax);
+    if (order === undefined) return { state, files: [], replaced: [] };
+    const unused = new Set(order.drafts);
+    const files: MadeFile[] = [];
+    try {
+      const { written, replaced } = await sealer.seal(order);
+      for (const { draft: path, rows, minTime } of written) {
+        const about = { path, rows, minTime };
+        const drop = () => this.#discard([path]);
+        unused.delete(path);
+        files.push([await this.#withTimes(table, about, drop), about]);
+      }
+      return { state, files, replaced };
+    } finally {
+      this.#discard([...unused]);
+    }
+  }
+
+  /** The file keeps the object's pin. */
+  async #ofObject(
+    table: TableEntry,
+    about: Pick<TakenTile, 'pins'> & { readonly object: TileObject; readonly written: Written },
+  ): Promise<TableFile> {
+    const { key } = about.object;
+    const present = this.#ofObjects.get(key);
+    if (present !== undefined) return present.file;
+    const pin = assertDefined(about.pins.get(key), 'the pin of an object');
+    about.pins.delete(key);
+    const file = await this.#withTimes(table, about.written, () => pin.release());
+    this.#ofObjects.set(key, { object: about.object, file });
+    return file;
+  }
+
+  /** `drop` gives up the file with the rows. */
+  async #withTimes(table: TableEntry, written: Written, drop: () => void): Promise<TableFile> {
+    const { magnetic, sealer, disk } = this.#deps;
+    const { path, rows } = written.base ?? written;
+    const times = magnetic.newStagingPath();
+    const dropAll = () => {
+      drop();
+      this.#discard([times]);
+    };
+    try {
+      const run = (statement: string) => sealer.run(statement);
+      const wanted = { columns: timesIn(table), path: times };
+      const joined = await writeMicroTimes({ disk, run }, { path, rows }, wanted);
+      return this.#new({ ...joined, rows, paths: [path, times] }, { drop: dropAll });
+    } catch (error) {
+      dropAll();
+      throw error;
+    }
+  }
+
+  async #omittedRows(of: TableFile, written: Written, before: Nanos): Promise<TableFile> {
+    const { magnetic, sealer, disk } = this.#deps;
+    const path = magnetic.newStagingPath();
+    const { location } = of;
+    const rows = await sealer.run(omittedRowsStatement(written, { before, location, path }));
+    const file = await disk.open(path, 'read');
+    const bytes = await file.size().finally(() => file.close());
+    return this.#new({ bytes, rows, columns: new Map(), paths: [path] });
+  }
+}
+
+function release({ hot, pins }: TakenTile): void {
+  for (const snapshot of hot) snapshot.release();
+  for (const pin of pins.values()) pin.release();
+  pins.clear();
+}

@@ -1,0 +1,50 @@
+/**
+ * Credentials with which engines read the files of one table. They are made when a table is loaded,
+ * and nothing is kept of them:
+ *
+ *     access key id   TABLE-<table>-<end of its time>
+ *     secret          a hash of the id, and of a secret that this process alone knows
+ */
+import { createHmac } from 'node:crypto';
+import type { TableId } from '../../base/brand.ts';
+import { SNAPSHOT_TTL_MS } from '../../base/limits/requests.ts';
+import type { Clock } from '../../host/clock.ts';
+import { randomId } from '../../host/random-id.ts';
+
+export interface TableKey {
+  readonly accessKeyId: string;
+  readonly secretAccessKey: string;
+}
+
+const ID = /^TABLE-(\d+)-(\d+)$/;
+const SECRET_LENGTH = 52;
+
+export class TableKeys {
+  readonly #secret = randomId(SECRET_LENGTH);
+  readonly #clock: Pick<Clock, 'nowMs'>;
+
+  constructor(clock: Pick<Clock, 'nowMs'>) {
+    this.#clock = clock;
+  }
+
+  issue(table: TableId): TableKey {
+    const accessKeyId = `TABLE-${table}-${Math.floor(this.#clock.nowMs()) + SNAPSHOT_TTL_MS}`;
+    return { accessKeyId, secretAccessKey: this.#hashOf(accessKeyId) };
+  }
+
+  /** Undefined for other keys, and for one whose time is over. */
+  secretOf(accessKeyId: string): string | undefined {
+    const [, , until] = ID.exec(accessKeyId) ?? [];
+    if (until === undefined || Number(until) < this.#clock.nowMs()) return undefined;
+    return this.#hashOf(accessKeyId);
+  }
+
+  /** The table for which a key is. */
+  tableOf(accessKeyId: string): string | undefined {
+    return ID.exec(accessKeyId)?.[1];
+  }
+
+  #hashOf(accessKeyId: string): string {
+    return createHmac('sha256', this.#secret).update(accessKeyId).digest('base64url');
+  }
+}

@@ -1,0 +1,198 @@
+/**
+ * Keeps the snapshots of all tables that engines have asked for, and their files:
+ *
+ *     asked for ─► is the newest one young enough, and no row deleted since? ─► that one
+ *                                   └ no ───► made now; whoever asks meanwhile gets the same
+ *     after SNAPSHOT_TTL_MS ─► given up, with the files that no other snapshot has
+ *
+ * Nothing is done for tables that nobody asks for. Snapshots end with the process.
+ */
+import type { TableId } from '../../base/brand.ts';
+import { ServiceError } from '../../base/errors.ts';
+import {
+  SNAPSHOT_CHECK_MS,
+  SNAPSHOT_DATED_BACK_MS,
+  SNAPSHOT_TTL_MS,
+  SNAPSHOT_WAIT_MS_MAX,
+} from '../../base/limits/requests.ts';
+import type { TableEntry } from '../../catalog/api.ts';
+import type { Clock } from '../../host/clock.ts';
+import { type Timers, within } from '../../host/timers.ts';
+import { icebergSchema } from './iceberg-schema.ts';
+import { type Manifest, manifestFile, manifestList, type StoredManifest } from './manifests.ts';
+import { type TableFile, TableFiles, type TableFilesDeps, type TakenFiles } from './table-files.ts';
+
+export interface TableSnapshot {
+  /** The time at which it was made, or a little more, so that ids ascend also over restarts. */
+  readonly id: number;
+  /** The time for engines. Some find only snapshots from before their transaction has begun. */
+  readonly datedMs: number;
+  /** The moment by the clock of the rows. */
+  readonly atMs: number;
+  readonly manifestList: string;
+  /** Sizes, by Iceberg's names for them. */
+  readonly summary: Readonly<Record<string, string>>;
+  /** Ids of the columns that files of the snapshot have. */
+  readonly fieldIds: ReadonlySet<number>;
+}
+
+interface Kept {
+  readonly files: TableFiles;
+  readonly snapshots: Map<TableSnapshot, readonly TableFile[]>;
+  /** Ends the lease of each snapshot, for which erasures of the table wait. */
+  readonly leases: Map<TableSnapshot, () => void>;
+  making: Promise<void> | undefined;
+  /** Until then the newest snapshot is given to all who ask. */
+  isNewUntilMs: number;
+}
+
+export interface TableSnapshotsOptions extends Omit<TableFilesDeps, 'keptObjects'> {
+  readonly timers: Timers;
+  /** Age up to which engines that ask for a table get the same snapshot. */
+  readonly ageMsMax: number;
+  /** The clock by which snapshots age. That of the rows may be moved by hand. */
+  readonly machineClock: Pick<Clock, 'nowMs'>;
+}
+
+export class TableSnapshots {
+  readonly #parts: TableSnapshotsOptions;
+  readonly #tables = new Map<TableId, Kept>();
+  #endChecks: (() => void) | undefined;
+
+  constructor(parts: TableSnapshotsOptions) {
+    this.#parts = parts;
+  }
+
+  /** Returns the snapshots that can be used, the newest last. */
+  async of(table: TableEntry): Promise<readonly TableSnapshot[]> {
+    const kept = this.#tables.get(table.id) ?? this.#begin(table.id);
+    const { machineClock, timers } = this.#parts;
+    const isOld = machineClock.nowMs() >= kept.isNewUntilMs || this.#hasDeletedRows(table.id, kept);
+    if (kept.making !== undefined || isOld) {
+      kept.making ??= this.#makeLeased(table, kept).finally(() => {
+        kept.making = undefined;
+      });
+      const late = () => {
+        const text = 'The files of this table are being made, which takes a while. Ask again.';
+        throw new ServiceError('ServiceUnavailableException', text);
+      };
+      await within(timers, { limitMs: SNAPSHOT_WAIT_MS_MAX, late }, kept.making);
+    }
+    return [...kept.snapshots.keys()];
+  }
+
+  /** Returns the file at this location; undefined if there is none, or none any more. */
+  file(table: TableId, location: string): TableFile | undefined {
+    return this.#tables.get(table)?.files.find(location);
+  }
+
+  close(): void {
+    this.#endChecks?.();
+    for (const kept of this.#tables.values()) {
+      kept.snapshots.clear();
+      dropUnused(kept);
+    }
+  }
+
+  /** Whether a statement has deleted rows that the newest snapshot may have. */
+  #hasDeletedRows(table: TableId, { snapshots }: Kept): boolean {
+    const takenMs = [...snapshots.keys()].at(-1)?.atMs ?? Infinity;
+    const { tiles, changes } = this.#parts.catalog.state;
+    // Of rows that were deleted permanently, only the statement is known.
+    const isPurged = changes.some(({ purged, atMs }) => purged === table && atMs >= takenMs);
+    const isLate = ({ atMs }: { readonly atMs: number }) => atMs >= takenMs;
+    return isPurged || tiles.within(table).some(({ deleted = [] }) => deleted.some(isLate));
+  }
+
+  #begin(table: TableId): Kept {
+    const keptObjects = () => [...this.#tables.values()].flatMap((kept) => kept.files.objects);
+    const files = new TableFiles({ ...this.#parts, keptObjects }, table);
+    const snapshots: Kept['snapshots'] = new Map();
+    const kept = { files, snapshots, leases: new Map(), making: undefined, isNewUntilMs: 0 };
+    this.#tables.set(table, kept);
+    this.#endChecks ??= this.#parts.timers.every(SNAPSHOT_CHECK_MS, () => this.#check());
+    return kept;
+  }
+
+  async #makeLeased(table: TableEntry, kept: Kept): Promise<void> {
+    const endLease = this.#parts.magnetic.lease(table.id);
+    try {
+      kept.leases.set(await this.#make(table, kept), endLease);
+    } catch (error) {
+      dropUnused(kept);
+      endLease();
+      throw error;
+    }
+  }
+
+  async #make(table: TableEntry, kept: Kept): Promise<TableSnapshot> {
+    const { machineClock, ageMsMax } = this.#parts;
+    const last = [...kept.snapshots.keys()].at(-1)?.id ?? 0;
+    const id = Math.max(Math.floor(machineClock.nowMs()), last + 1);
+    const taken = await kept.files.take(table);
+    const own: TableFile[] = [];
+    const put = async (bytes: Uint8Array) => {
+      const file = await kept.files.write(bytes);
+      own.push(file);
+      return file;
+    };
+    const manifests: readonly Manifest[] = [
+      { content: 'data', files: taken.data },
+      { content: 'deletes', files: taken.deleted },
+    ];
+    const sizes = sizesOf(taken);
+    const about = { snapshot: id, schema: icebergSchema(table, sizes.fieldIds) };
+    const listed: StoredManifest[] = [];
+    for (const manifest of manifests.filter(({ files }) => files.length > 0)) {
+      const { location, bytes } = await put(await manifestFile(manifest, about));
+      listed.push({ ...manifest, location, bytes });
+    }
+    const { location } = await put(await manifestList(listed, id));
+    const datedMs = id - SNAPSHOT_DATED_BACK_MS;
+    const snapshot = { id, datedMs, atMs: taken.atMs, manifestList: location, ...sizes };
+    // The time that it has taken does not count, or a large table would never be there.
+    kept.isNewUntilMs = machineClock.nowMs() + ageMsMax;
+    kept.snapshots.set(snapshot, [...taken.data, ...taken.deleted, ...own]);
+    return snapshot;
+  }
+
+  /** Gives up snapshots whose time is over, and those of tables that were deleted. */
+  #check(): void {
+    const { catalog, machineClock } = this.#parts;
+    for (const [id, kept] of this.#tables) {
+      const isGone = catalog.tableById(id) === undefined;
+      for (const snapshot of kept.snapshots.keys()) {
+        if (!isGone && machineClock.nowMs() < snapshot.id + SNAPSHOT_TTL_MS) continue;
+        kept.snapshots.delete(snapshot);
+      }
+      if (kept.making === undefined) dropUnused(kept);
+      if (kept.making === undefined && kept.snapshots.size === 0) this.#tables.delete(id);
+    }
+    if (this.#tables.size > 0) return;
+    this.#endChecks?.();
+    this.#endChecks = undefined;
+  }
+}
+
+function dropUnused({ snapshots, files, leases }: Kept): void {
+  files.keep(new Set([...snapshots.values()].flat()));
+  for (const [snapshot, endLease] of leases) {
+    if (snapshots.has(snapshot)) continue;
+    leases.delete(snapshot);
+    endLease();
+  }
+}
+
+function sizesOf({ data, deleted }: TakenFiles): Pick<TableSnapshot, 'summary' | 'fieldIds'> {
+  const sum = (files: readonly TableFile[], key: 'rows' | 'bytes') =>
+    `${files.reduce((total, file) => total + file[key], 0)}`;
+  const summary = {
+    'total-records': sum(data, 'rows'),
+    'total-position-deletes': sum(deleted, 'rows'),
+    'total-equality-deletes': '0',
+    'total-data-files': `${data.length}`,
+    'total-delete-files': `${deleted.length}`,
+    'total-files-size': sum(data, 'bytes'),
+  };
+  return { summary, fieldIds: new Set(data.flatMap(({ columns }) => [...columns.keys()])) };
+}

@@ -1,0 +1,134 @@
+/**
+ * Line protocol over HTTP, as clients of InfluxDB send it:
+ *
+ *   1   POST /write?db=database&rp=table&precision=ns                  errors {"error"}
+ *   2   POST /api/v2/write?bucket=database[/table]&precision=ns        errors {"code", "message", …}
+ *   3   POST /api/v3/write_lp?db=database[/table]&precision=auto       errors {"error", "data"}
+ *
+ * `org` has no meaning here; neither has the retention policy `autogen`, which every database of
+ * InfluxDB 1 has. All of them answer a partial write with 400, as InfluxDB 1 and 3 do; clients of
+ * InfluxDB 2 treat that like its own 422.
+ */
+import { validation } from '../../base/errors.ts';
+import { fromBigInt } from '../../base/int64.ts';
+import { LINE_PROTOCOL_BODY_BYTES_MAX } from '../../base/limits/requests.ts';
+import { nowNanos } from '../../host/clock.ts';
+import type { HttpPage } from '../../host/http-route.ts';
+import { BatchSet } from '../common/batch.ts';
+import { type Destination, destinationOf } from '../common/destination.ts';
+import type { ProtocolEndpoint, Refusal, RequestDeps } from '../common/protocol-endpoint.ts';
+import { requireTable, writeBatches } from '../common/write-batches.ts';
+import { WriteReport } from '../common/write-report.ts';
+import { plainLines } from './encoding.ts';
+import { LineMemory, LineReader } from './line-reader.ts';
+import { cutTo, type Precision, precisionOf } from './precision.ts';
+
+/** The routes of all three versions, which share one memory of series. */
+export function influxEndpoints(): readonly ProtocolEndpoint[] {
+  const memory = new LineMemory();
+  const door = (
+    path: string,
+    failure: ProtocolEndpoint['failure'],
+    asked: Asks,
+  ): ProtocolEndpoint => ({
+    protocol: 'line_protocol',
+    noun: 'line',
+    bodyBytesMax: LINE_PROTOCOL_BODY_BYTES_MAX,
+    path,
+    failure,
+    write: (body, { query }, deps) => write(body, asked(query), { parts: deps, memory }),
+  });
+  return [
+    door('/write', failureV1, (query) => ({
+      destination: destinationOf(placeV1(query), query),
+      precision: precisionOf(query),
+    })),
+    door('/api/v2/write', failureV2, (query) => ({
+      destination: destinationOf(needed(query, 'bucket'), query),
+      precision: precisionOf(query),
+    })),
+    door('/api/v3/write_lp', failureV3, askedV3),
+  ];
+}
+
+/** What the parameters of a URL say. */
+interface Asked {
+  readonly destination: Destination;
+  readonly precision: Precision;
+}
+
+/** Throws ValidationException. */
+type Asks = (query: URLSearchParams) => Asked;
+
+async function write(
+  body: Uint8Array,
+  { destination, precision }: Asked,
+  { parts: deps, memory }: { readonly parts: RequestDeps; readonly memory: LineMemory },
+): Promise<WriteReport> {
+  const { database, table, creates } = destination;
+  requireTable(deps.caller, { database, table });
+  await deps.tables.needDatabase(destination, deps.caller);
+  const report = new WriteReport();
+  const batches = new BatchSet(deps.pool, database);
+  const now = fromBigInt(cutTo(precision, nowNanos(deps.clock)));
+  const lines = plainLines(body);
+  const reader = new LineReader({ body: lines, precision, table, now, batches, report }, memory);
+  await writeBatches(() => reader.next(), { bytes: lines.length, creates, report }, deps);
+  return report;
+}
+
+/** InfluxDB 3 makes missing databases, and guesses the unit of times. */
+function askedV3(query: URLSearchParams): Asked {
+  if (query.get('accept_partial') === 'false') {
+    throw validation('accept_partial=false is not supported: lines are stored one by one.');
+  }
+  return {
+    destination: destinationOf(needed(query, 'db'), query, 'all'),
+    precision: precisionOf(query, 'auto'),
+  };
+}
+
+function needed(query: URLSearchParams, name: 'db' | 'bucket'): string {
+  const place = query.get(name);
+  if (place !== null) return place;
+  throw validation(`The ${name} is missing: ${name}=database[/table].`);
+}
+
+function placeV1(query: URLSearchParams): string {
+  const policy = query.get('rp') ?? '';
+  const database = needed(query, 'db');
+  return policy === '' || policy === 'autogen' ? database : `${database}/${policy}`;
+}
+
+const CODES: Readonly<Record<number, string>> = {
+  400: 'invalid',
+  401: 'unauthorized',
+  404: 'not found',
+  413: 'request too large',
+  500: 'internal error',
+  503: 'unavailable',
+};
+
+function failureV2({ status, message }: Refusal, report?: WriteReport): HttpPage {
+  const [first] = report?.faults ?? [];
+  const code = CODES[status];
+  const line = first && { err: first.reason, line: first.place };
+  return json(status, { code, message, ...line });
+}
+
+function failureV1({ status, message }: Refusal, report?: WriteReport): HttpPage {
+  const error = report === undefined ? message : `${message} dropped=${report.failed}`;
+  return json(status, { error });
+}
+
+function failureV3({ status, message }: Refusal, report?: WriteReport): HttpPage {
+  const data = report?.faults.map(({ place, reason }) => ({
+    line_number: place,
+    error_message: reason,
+  }));
+  return json(status, { error: message, ...(data && { data }) });
+}
+
+export function json(status: number, body: object): HttpPage {
+  return { status, contentType: 'application/json', body: `${JSON.stringify(body)}\n` };
+}

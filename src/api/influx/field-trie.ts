@@ -1,0 +1,165 @@
+/**
+ * The fields that lines have had so far: a tree whose paths are sequences of names and types.
+ *
+ *   root ──usage_user=──► DOUBLE ──usage_system=──► DOUBLE ── …
+ *
+ * A node stands for the first fields of a line, and knows their MeasureShape. Clients repeat the
+ * names of a measurement's fields to the byte and in one order, so that a field costs a comparison
+ * of its name and the reading of its value.
+ */
+
+import {
+  ELEMENT_TEMPLATES_MAX,
+  MEASURE_TRIE_NODES_MAX,
+  MEASURES_PER_RECORD_MAX,
+} from '../../base/limits/write.ts';
+import { isSame } from '../../base/same-bytes.ts';
+import { attributeNameError } from '../../catalog/api.ts';
+import { ABSENT, MeasureShape, NO_MEASURES, VARCHAR, valueBytes } from '../../ingest/api.ts';
+
+/** The spelling of a name with its equals sign, at one place of the tree. */
+export class FieldName {
+  readonly name: string;
+  readonly view: DataView;
+  readonly offset = 0;
+  readonly length: number;
+  /** The nodes that follow, by the code of the value's type. */
+  readonly children: (FieldNode | undefined)[] = new Array(VARCHAR + 2).fill(undefined);
+
+  constructor(spelling: Uint8Array, name: string) {
+    const kept = Uint8Array.from(spelling);
+    this.name = name;
+    this.view = new DataView(kept.buffer);
+    this.length = kept.length;
+  }
+}
+
+export class FieldNode {
+  readonly parent: FieldNode | undefined;
+  readonly name: string;
+  readonly type: number;
+  readonly depth: number;
+  /** The size of all values but texts, as the service counts it for its limit of a record. */
+  readonly fixedBytes: number;
+  /** Position of an earlier field with this name and type, from 0: the last value counts. */
+  readonly repeats: number | undefined;
+  /** The reason why no line with these fields can be stored, if there is one. */
+  readonly fault: string | undefined;
+  /** Names that have followed. The name that matched last comes first. */
+  readonly recent: FieldName[] = [];
+  #next: Map<string, FieldName> | undefined;
+  #shape: MeasureShape | undefined;
+
+  constructor(parent?: FieldNode, name = '', type = ABSENT) {
+    this.parent = parent;
+    this.name = name;
+    this.type = type;
+    this.depth = parent === undefined ? 0 : parent.depth + 1;
+    const ownBytes = parent === undefined || type === VARCHAR ? 0 : valueBytes(type);
+    this.fixedBytes = (parent?.fixedBytes ?? 0) + ownBytes;
+    this.repeats = repeatedBy(this);
+    this.fault = parent && (parent.fault ?? faultOf(this));
+  }
+
+  /** The name at position `at`, if it has come at this place lately. */
+  match(view: DataView, at: number): FieldName | undefined {
+    const { recent } = this;
+    for (let i = 0; i < recent.length; i++) {
+      const next = recent[i]!;
+      if (!isSame(next, view, at)) continue;
+      if (i > 0) {
+        recent[i] = recent[0]!;
+        recent[0] = next;
+      }
+      return next;
+    }
+    return undefined;
+  }
+
+  named(name: string): FieldName | undefined {
+    return this.#next?.get(name);
+  }
+
+  learn(next: FieldName): void {
+    this.#next ??= new Map();
+    this.#next.set(next.name, next);
+  }
+
+  /** Puts a name first, so that it is tried first the next time. */
+  recall(next: FieldName): void {
+    if (this.recent.length === ELEMENT_TEMPLATES_MAX) this.recent.pop();
+    this.recent.unshift(next);
+  }
+
+  get shape(): MeasureShape {
+    this.#shape ??= this.#makeShape();
+    return this.#shape;
+  }
+
+  #makeShape(): MeasureShape {
+    const names: string[] = [];
+    const types: number[] = [];
+    for (let node: FieldNode = this; node.parent !== undefined; node = node.parent) {
+      names.unshift(node.name);
+      types.unshift(node.type);
+    }
+    return names.length === 0 ? NO_MEASURES : new MeasureShape(names, types);
+  }
+}
+
+function faultOf(node: FieldNode): string | undefined {
+  if (node.depth > MEASURES_PER_RECORD_MAX) return `more than ${MEASURES_PER_RECORD_MAX} fields`;
+  const other = namesake(node);
+  if (other !== undefined && other.type !== node.type) {
+    return `field '${node.name}' twice, with different types`;
+  }
+  return attributeNameError(node.name);
+}
+
+function namesake(node: FieldNode): FieldNode | undefined {
+  let other = node.parent;
+  while (other !== undefined && (other.depth === 0 || other.name !== node.name)) {
+    other = other.parent;
+  }
+  return other;
+}
+
+function repeatedBy(node: FieldNode): number | undefined {
+  const other = namesake(node);
+  return other?.type === node.type ? other.depth - 1 : undefined;
+}
+
+export class FieldTrie {
+  #root = new FieldNode();
+  #nodes = 0;
+
+  /** The node at which every line starts. A tree that has grown too large is dropped here. */
+  root(): FieldNode {
+    if (this.#nodes > MEASURE_TRIE_NODES_MAX) {
+      this.#root = new FieldNode();
+      this.#nodes = 0;
+    }
+    return this.#root;
+  }
+
+  /** The name of that spelling after the node. It is made if it has not come there yet. */
+  name(node: FieldNode, spelling: Uint8Array, name: string): FieldName {
+    let next = node.named(name);
+    if (next === undefined) {
+      next = new FieldName(spelling, name);
+      node.learn(next);
+      this.#nodes++;
+    }
+    node.recall(next);
+    return next;
+  }
+
+  child(parent: FieldNode, name: FieldName, type: number): FieldNode {
+    const known = name.children[type];
+    if (known !== undefined) return known;
+    const node = new FieldNode(parent, name.name, type);
+    name.children[type] = node;
+    this.#nodes++;
+    return node;
+  }
+}

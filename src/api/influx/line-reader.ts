@@ -1,0 +1,328 @@
+/**
+ * Reads line protocol straight from its bytes into the columns of batches: no object per line.
+ *
+ *   line  =  series (looked up by its bytes)  fields (along a trie of names)  time
+ *
+ * Lines that cannot be read are reported with their number, and reading goes on after the next line
+ * break. Empty lines and comments are passed over. One reader serves one request; all of them share
+ * a LineMemory of what clients repeat.
+ */
+
+import { BytesCache } from '../../base/bytes-cache.ts';
+import { multiplyInt64, parseInt64 } from '../../base/int64.ts';
+import { LINE_QUOTED_BYTES_MAX } from '../../base/limits/requests.ts';
+import { MEASURE_NAME_BYTES_MAX, RECORDS_PER_WRITE_MAX } from '../../base/limits/write.ts';
+import { seriesCacheLimits } from '../../host/series-cache-limits.ts';
+import { ABSENT, MULTI, NANOSECONDS, TIME_READ } from '../../ingest/api.ts';
+import type { Batch, BatchSet } from '../common/batch.ts';
+import type { WriteReport } from '../common/write-report.ts';
+import { BYTE_ORDER_MARK, isByteOrderMark } from './encoding.ts';
+import { type FieldName, type FieldNode, FieldTrie } from './field-trie.ts';
+import { guessedPrecision, type Precision } from './precision.ts';
+import { decodeSeries, type Series } from './series.ts';
+import {
+  BACKSLASH,
+  COMMA,
+  EQUALS,
+  findUnescaped,
+  HASH,
+  NEWLINE,
+  RETURN,
+  SPACE,
+  TAB,
+  unescapeName,
+} from './syntax.ts';
+import { isEnd, ValueReader } from './value-reader.ts';
+
+/** The length of a name with every byte escaped. Longer ones are not remembered. */
+const NAME_SPELLING_BYTES_MAX = 2 * MEASURE_NAME_BYTES_MAX;
+
+/** What clients repeat. All requests share it, so that a series is decoded once. */
+export class LineMemory {
+  readonly series = new BytesCache<Series>(seriesCacheLimits());
+  readonly fields = new FieldTrie();
+}
+
+export interface LineRequest {
+  readonly body: Uint8Array;
+  readonly precision: Precision;
+  /** The table of all lines; undefined when each measurement has a table of its own. */
+  readonly table: string | undefined;
+  /** The time, in nanoseconds, of lines that have none. */
+  readonly now: { readonly lo: number; readonly hi: number };
+  readonly batches: BatchSet;
+  readonly report: WriteReport;
+}
+
+export class LineReader extends ValueReader {
+  readonly #request: LineRequest;
+  readonly #series: BytesCache<Series>;
+  readonly #fields: FieldTrie;
+  #line = 0;
+  /** The batch that was filled last. */
+  #batch: Batch | undefined;
+  #table = '';
+
+  constructor(request: LineRequest, memory: LineMemory) {
+    super();
+    this.#request = request;
+    this.#series = memory.series;
+    this.#fields = memory.fields;
+    this.begin(request.body);
+  }
+
+  /** The next full batch; after the last line those that are not full, and then undefined. */
+  next(): Batch | undefined {
+    const { length } = this.bytes;
+    while (this.at < length) {
+      const batch = this.#readLine();
+      if (batch !== undefined) return batch;
+    }
+    return this.#takeAny();
+  }
+
+  #readLine(): Batch | undefined {
+    const start = this.at;
+    this.#line++;
+    const series = this.#seriesAt();
+    if (series === undefined) {
+      this.#endLine(start);
+      return undefined;
+    }
+    const table = this.#request.table ?? series.table;
+    if (this.#table !== table) {
+      const taken = this.#request.batches.isCrowded ? this.#takeAny() : undefined;
+      if (taken !== undefined) {
+        // The line is read again when a batch has been taken.
+        this.at = start;
+        this.#line--;
+        return taken;
+      }
+      this.#batch = this.#request.batches.of(table);
+      this.#table = table;
+      this.decoded = this.#batch.decoded;
+    }
+    return this.#readRecord(series, start);
+  }
+
+  /** The series of a record that has been started; undefined for a line without one. */
+  #seriesAt(): Series | undefined {
+    const known = this.#series.follower(this.view, this.at);
+    if (known !== undefined) {
+      this.at = this.#series.end;
+      return this.#usable(known);
+    }
+    // Files that were joined have byte-order marks between their lines, too.
+    while (isByteOrderMark(this.bytes, this.at)) this.at += BYTE_ORDER_MARK.length;
+    this.#skipSpace();
+    const byte = this.bytes[this.at];
+    if (byte === HASH || byte === NEWLINE || byte === RETURN || byte === undefined)
+      return undefined;
+    return this.#otherSeries();
+  }
+
+  #otherSeries(): Series | undefined {
+    const { bytes, view } = this;
+    const from = this.at;
+    const space = findUnescaped(bytes, { from, end: this.#lineEnd() }, SPACE, SPACE);
+    if (bytes[space] !== SPACE) {
+      this.#skipEscapedBreaks();
+      this.fault = 'missing fields';
+      return undefined;
+    }
+    // The space belongs to the bytes, so that they are not the beginning of a longer series.
+    const end = space + 1;
+    let series = this.#series.lookUp(view, from, end);
+    if (series === undefined) {
+      if (!this.isText(from, space)) {
+        this.fault = 'not valid UTF-8';
+        return undefined;
+      }
+      series = decodeSeries(bytes, from, space);
+      this.#series.remember(series, view, from, end);
+    }
+    this.at = end;
+    return this.#usable(series);
+  }
+
+  #usable(series: Series): Series | undefined {
+    if (series.fault === undefined) return series;
+    this.fault = series.fault;
+    return undefined;
+  }
+
+  #readRecord(series: Series, start: number): Batch | undefined {
+    const { decoded } = this;
+    const row = decoded.records;
+    const { cellCount } = decoded;
+    const texts = decoded.texts.length;
+    decoded.beginRow(row);
+    this.textBytes = 0;
+    const fields = this.#readFields();
+    if (fields === undefined || !this.#readTime(row)) {
+      decoded.cellCount = cellCount;
+      decoded.texts.length = texts;
+      this.#endLine(start);
+      return undefined;
+    }
+    decoded.dimensions[row] = series.dimensions;
+    decoded.measureName[row] = series.measurement;
+    decoded.measureType[row] = MULTI;
+    decoded.measures[row] = fields.shape;
+    decoded.valueBytes[row] = fields.fixedBytes + this.textBytes;
+    decoded.timeState[row] = TIME_READ;
+    decoded.timeUnit[row] = NANOSECONDS;
+    // Version 0 means that the fields amend those that the point has.
+    decoded.versionMin = 0;
+    decoded.hasVersion[row] = 1;
+    decoded.version.i32[row * 2] = 0;
+    decoded.version.i32[row * 2 + 1] = 0;
+    const batch = this.#batch!;
+    batch.place[row] = this.#line;
+    this.#line += this.breaks;
+    this.breaks = 0;
+    decoded.records = row + 1;
+    return row + 1 === RECORDS_PER_WRITE_MAX ? this.#take(batch) : undefined;
+  }
+
+  /** The node of all fields of the line; undefined, with `fault` set, when they cannot be read. */
+  #readFields(): FieldNode | undefined {
+    this.#skipSpace();
+    const first = this.decoded.cellCount;
+    let node = this.#fields.root();
+    for (;;) {
+      let name = node.match(this.view, this.at);
+      if (name !== undefined) this.at += name.length;
+      else {
+        name = this.#otherName(node);
+        if (name === undefined) return undefined;
+      }
+      const type = this.value();
+      if (type === ABSENT) return undefined;
+      const next = this.#fields.child(node, name, type);
+      if (next.fault !== undefined) {
+        this.fault = next.fault;
+        return undefined;
+      }
+      if (next.repeats === undefined) node = next;
+      else this.#replaceCell(first + next.repeats);
+      if (this.bytes[this.at] !== COMMA) return node;
+      this.at++;
+    }
+  }
+
+  /** Puts the last cell in the place of this one. */
+  #replaceCell(cell: number): void {
+    const { cells } = this.decoded;
+    const last = --this.decoded.cellCount;
+    cells.i32.copyWithin(cell * 2, last * 2, last * 2 + 2);
+  }
+
+  #otherName(node: FieldNode): FieldName | undefined {
+    const { bytes } = this;
+    const from = this.at;
+    const equals = findUnescaped(bytes, { from, end: this.#lineEnd() }, EQUALS, SPACE);
+    const isName = findUnescaped(bytes, { from, end: equals }, COMMA, COMMA) === equals;
+    if (bytes[equals] !== EQUALS || from === equals || !isName) {
+      const isAbsent = from === equals;
+      this.fault = isAbsent ? 'missing fields' : 'missing field value';
+      return undefined;
+    }
+    if (equals - from > NAME_SPELLING_BYTES_MAX) {
+      this.fault = 'a field name that is too long';
+      return undefined;
+    }
+    this.at = equals + 1;
+    const name = this.textOf(from, equals);
+    if (name === undefined) return undefined;
+    return this.#fields.name(node, bytes.subarray(from, equals + 1), unescapeName(name));
+  }
+
+  /** Reads the time, or fills in the server's, and the end of the line. */
+  #readTime(row: number): boolean {
+    const { time } = this.decoded;
+    this.#skipSpace();
+    const start = this.at;
+    if (isEnd(this.bytes[start])) {
+      const { now } = this.#request;
+      time.i32[row * 2] = now.lo;
+      time.i32[row * 2 + 1] = now.hi;
+    } else {
+      let end = start;
+      while (!isEnd(this.bytes[end])) end++;
+      this.at = end;
+      if (!parseInt64(this.bytes, start, end, time.i32, row)) this.fault = 'bad timestamp';
+      else if (!this.#toNanos(row)) this.fault = 'time outside range';
+      if (this.fault !== '') return false;
+      this.#skipSpace();
+    }
+    if (this.bytes[this.at] === RETURN) this.at++;
+    if (this.bytes[this.at] !== NEWLINE && this.at < this.bytes.length) {
+      this.fault = 'something behind the timestamp';
+      return false;
+    }
+    this.at++;
+    return true;
+  }
+
+  /** Turns the time into nanoseconds; false when it does not fit. */
+  #toNanos(row: number): boolean {
+    const { time } = this.decoded;
+    let { precision } = this.#request;
+    if (precision.isGuessed) precision = guessedPrecision(Number(time.i64[row]));
+    const { factor, secondFactor } = precision;
+    return multiplyInt64(time.i32, row, factor) && multiplyInt64(time.i32, row, secondFactor);
+  }
+
+  /** Goes on to the next line, and reports this one if it has a fault. */
+  #endLine(start: number): void {
+    if (this.fault !== '') {
+      this.#request.report.malform(this.#line, () => this.#told(start));
+      this.fault = '';
+    }
+    this.#line += this.breaks;
+    this.breaks = 0;
+    this.at = this.#lineEnd() + 1;
+  }
+
+  /** Passes over escaped line breaks, after which a name goes on. */
+  #skipEscapedBreaks(): void {
+    const { length } = this.bytes;
+    for (let end = this.#lineEnd(); end < length; end = this.#lineEnd()) {
+      if (this.bytes[end - 1] !== BACKSLASH) return;
+      this.at = end + 1;
+      this.breaks++;
+    }
+  }
+
+  #told(start: number): string {
+    const end = Math.min(this.#endFrom(start), start + LINE_QUOTED_BYTES_MAX);
+    return `unable to parse '${this.bytes.toString('utf8', start, end)}': ${this.fault}`;
+  }
+
+  #lineEnd(): number {
+    return this.#endFrom(this.at);
+  }
+
+  #endFrom(at: number): number {
+    const end = this.bytes.indexOf(NEWLINE, at);
+    return end < 0 ? this.bytes.length : end;
+  }
+
+  #skipSpace(): void {
+    const { bytes } = this;
+    let byte = bytes[this.at];
+    while (byte === SPACE || byte === TAB) byte = bytes[++this.at];
+  }
+
+  #takeAny(): Batch | undefined {
+    this.#table = '';
+    return this.#request.batches.takeAny();
+  }
+
+  #take(batch: Batch): Batch {
+    this.#table = '';
+    this.#request.batches.close(batch);
+    return batch;
+  }
+}

@@ -1,0 +1,116 @@
+/**
+ * Answers what clients of InfluxDB 1 ask before they write:
+ *
+ *   GET, HEAD /ping          204, and the version whose protocol is spoken; with ?verbose=true 200
+ *   GET, POST /query?q=…     CREATE DATABASE "x", SHOW DATABASES; in the URL or as a form
+ *
+ * Nothing else of InfluxQL is served.
+ */
+import type { Caller } from '../../base/caller.ts';
+import { ServiceError } from '../../base/errors.ts';
+import { INFLUXQL_BODY_BYTES_MAX } from '../../base/limits/requests.ts';
+import { parseForm } from '../../host/form.ts';
+import type { HttpPage, HttpRoute, RequestHead } from '../../host/http-route.ts';
+import {
+  admissionError,
+  type EndpointContext,
+  type Refusal,
+  refusalOf,
+  withRetryAfter,
+} from '../common/protocol-endpoint.ts';
+import type { TableMaker } from '../common/table-maker.ts';
+import { json } from './endpoints.ts';
+
+/** The version that clients are told. Some read its numbers. */
+const INFLUXDB_VERSION = '1.8.10';
+
+const VERSION_HEADERS = { 'X-Influxdb-Version': INFLUXDB_VERSION, 'X-Influxdb-Build': 'Tessera' };
+
+const PING: HttpRoute = {
+  method: 'GET',
+  path: '/ping',
+  handle(_body, { query }) {
+    const isVerbose = !['false', '0', ''].includes(query.get('verbose') ?? '');
+    const page = isVerbose
+      ? json(200, { version: INFLUXDB_VERSION })
+      : { status: 204, contentType: 'text/plain', body: '' };
+    return { ...page, headers: VERSION_HEADERS };
+  },
+};
+
+export function questionRoutes(deps: EndpointContext): readonly HttpRoute[] {
+  const refused = ({ status, message }: Refusal): HttpPage =>
+    withRetryAfter(json(status, { error: message }));
+  const query = (method: HttpRoute['method']): HttpRoute => ({
+    method,
+    path: '/query',
+    bodyBytesMax: INFLUXQL_BODY_BYTES_MAX,
+    async admit(head) {
+      const refusal = await admissionError(head, deps);
+      return refusal && refused(refusal);
+    },
+    async handle(body, head) {
+      const statements = statementsOf(body, head);
+      const caller = await deps.access.callerOf(head);
+      const tables = deps.parts(caller.accountId)?.tables;
+      if (tables === undefined) throw new ServiceError('ServiceUnavailableException', 'not ready');
+      const results = [];
+      for (const [at, statement] of statements.entries()) {
+        results.push({ statement_id: at, ...(await answerOf(statement, tables, caller)) });
+      }
+      return { ...json(200, { results }), headers: VERSION_HEADERS };
+    },
+    refuse: (thrown) => refused(refusalOf(thrown)),
+  });
+  return [PING, query('GET'), query('POST')];
+}
+
+/** The name of the database to be made; undefined for a statement that lists all. */
+type Statement = { readonly creates: string | undefined };
+
+/** A quote that is never closed extends to the end, so that matching takes linear time. */
+const STATEMENT = /(?:"(?:[^"\\]|\\.)*"?|[^;"])+/gs;
+const CREATE =
+  /^create\s+database\s+(?:if\s+not\s+exists\s+)?(?:"((?:[^"\\]|\\.)+)"|([\w.-]+))(?:\s+with\s.*)?$/is;
+
+/** Throws ValidationException for statements that are not served. */
+function statementsOf(body: Uint8Array, { query }: RequestHead): readonly Statement[] {
+  const text = query.get('q') ?? parseForm(body).get('q');
+  const statements = (text ?? '').match(STATEMENT) ?? [];
+  return statements
+    .map((statement) => statement.trim())
+    .filter((statement) => statement !== '')
+    .map((statement) => {
+      const [isCreate, quoted, plain] = CREATE.exec(statement) ?? [];
+      if (isCreate !== undefined) return { creates: quoted?.replace(/\\(.)/g, '$1') ?? plain };
+      if (/^show\s+databases$/i.test(statement)) return { creates: undefined };
+      throw notServed(statement);
+    });
+}
+
+function notServed(statement: string): ServiceError {
+  return new ServiceError(
+    'ValidationException',
+    `error parsing query: '${statement.slice(0, 100)}' is not served here, only CREATE DATABASE ` +
+      'and SHOW DATABASES are: tables are queried with the SQL of Timestream',
+  );
+}
+
+async function answerOf(
+  { creates: database }: Statement,
+  tables: TableMaker,
+  caller: Caller,
+): Promise<object> {
+  if (database === undefined) {
+    const values = tables.databases(caller).map((name) => [name]);
+    return { series: [{ name: 'databases', columns: ['name'], values }] };
+  }
+  try {
+    await tables.createDatabase(database, caller);
+    return {};
+  } catch (error) {
+    // InfluxDB answers a statement in this way that it has understood but cannot carry out.
+    if (error instanceof ServiceError) return { error: error.message };
+    throw error;
+  }
+}

@@ -1,0 +1,101 @@
+/**
+ * Prometheus's protocols, at their usual paths and at those that InfluxDB 1 gave them:
+ *
+ *   POST /api/v1/write?db=database[/table]     remote write 1.0 and 2.0
+ *   POST /api/v1/read?db=database[/table]      remote read
+ *   POST /api/v1/prom/write, /api/v1/prom/read
+ *
+ * All bodies are protobuf, compressed by Snappy.
+ */
+
+import { BytesCache } from '../../base/bytes-cache.ts';
+import { validation } from '../../base/errors.ts';
+import { REMOTE_WRITE_BODY_BYTES_MAX } from '../../base/limits/requests.ts';
+import type { HttpPage, RequestHead } from '../../host/http-route.ts';
+import { seriesCacheLimits } from '../../host/series-cache-limits.ts';
+import { BatchSet } from '../common/batch.ts';
+import { destinationOf } from '../common/destination.ts';
+import type { ProtocolEndpoint, Refusal, RequestDeps } from '../common/protocol-endpoint.ts';
+import { requireTable, writeBatches } from '../common/write-batches.ts';
+import { WriteReport } from '../common/write-report.ts';
+import type { MetricSeries } from './metric-series.ts';
+import { readSamples, TABLE_DEFAULT } from './read-samples.ts';
+import { asVersion1, beginsAsVersion2 } from './remote-write-2.ts';
+import { RemoteWriteReader } from './remote-write-reader.ts';
+import { decompressSnappy } from './snappy.ts';
+
+const VERSION_2 = 'io.prometheus.write.v2.Request';
+/** Messages that senders name in the Content-Type; a type that names none is the first. */
+const MESSAGES = ['prometheus.WriteRequest', VERSION_2];
+
+export function prometheusEndpoints(): readonly ProtocolEndpoint[] {
+  const known = new BytesCache<MetricSeries>(seriesCacheLimits());
+  const common = {
+    noun: 'sample',
+    bodyBytesMax: REMOTE_WRITE_BODY_BYTES_MAX,
+    ownEncoding: 'snappy',
+    refusesHead,
+    failure: textPage,
+  } as const;
+  return ['/api/v1', '/api/v1/prom'].flatMap((path): readonly ProtocolEndpoint[] => [
+    {
+      ...common,
+      protocol: 'remote_write',
+      path: `${path}/write`,
+      write: (body, head, deps) => write(body, head, { parts: deps, known }),
+      success: writtenPage,
+    },
+    { ...common, protocol: 'remote_read', path: `${path}/read`, write: readSamples },
+  ]);
+}
+
+async function write(
+  body: Uint8Array,
+  head: RequestHead,
+  { parts: deps, known }: { readonly parts: RequestDeps; readonly known: BytesCache<MetricSeries> },
+): Promise<WriteReport> {
+  const place = head.query.get('db');
+  if (place === null) throw validation('The database is missing: db=database[/table].');
+  const destination = destinationOf(place, head.query);
+  const { database, table = TABLE_DEFAULT, creates } = destination;
+  requireTable(deps.caller, { database, table });
+  await deps.tables.needDatabase(destination, deps.caller);
+  const sent = decompressSnappy(body, REMOTE_WRITE_BODY_BYTES_MAX);
+  const isVersion2 = messageOf(head) === VERSION_2 || beginsAsVersion2(sent);
+  const content = isVersion2 ? asVersion1(sent) : sent;
+  const report = new WriteReport();
+  const batches = new BatchSet(deps.pool, database);
+  const reader = new RemoteWriteReader({ body: content, table, batches, report }, known);
+  await writeBatches(() => reader.next(), { bytes: content.length, creates, report }, deps);
+  return report;
+}
+
+/** Refuses bodies that cannot be read by the headers that describe them. */
+function refusesHead(head: RequestHead): Refusal | undefined {
+  const encoding = head.headers['content-encoding'] ?? 'snappy';
+  if (encoding.toLowerCase() !== 'snappy') {
+    return { status: 415, message: `Content-Encoding must be snappy, not ${encoding}` };
+  }
+  const message = messageOf(head);
+  if (message === undefined || MESSAGES.includes(message)) return undefined;
+  // Senders go back to an older version when they are told so.
+  return { status: 415, message: `proto must be ${MESSAGES.join(' or ')}, not ${message}` };
+}
+
+function messageOf({ headers }: RequestHead): string | undefined {
+  return /;\s*proto="?([^\s;"]+)/i.exec(headers['content-type'] ?? '')?.[1];
+}
+
+/** Tells senders of 2.0 how much was stored. Samples left out on purpose count as stored. */
+function writtenPage({ stored, skipped }: WriteReport): HttpPage {
+  const headers = {
+    'X-Prometheus-Remote-Write-Samples-Written': `${stored + skipped}`,
+    'X-Prometheus-Remote-Write-Histograms-Written': '0',
+    'X-Prometheus-Remote-Write-Exemplars-Written': '0',
+  };
+  return { status: 204, contentType: 'text/plain', headers, body: '' };
+}
+
+function textPage({ status, message }: Refusal): HttpPage {
+  return { status, contentType: 'text/plain; charset=utf-8', body: `${message}\n` };
+}

@@ -1,0 +1,122 @@
+/**
+ * Prometheus remote read gives Prometheus and Grafana the samples that remote write has stored:
+ *
+ *   POST /api/v1/read?db=database[/table]     protobuf, compressed by Snappy
+ *
+ * Each query of a request becomes a statement (read-statement.ts), whose rows are gathered into
+ * series here.
+ */
+import { tableResource } from '../../base/caller.ts';
+import { type ServiceError, validation } from '../../base/errors.ts';
+import {
+  REMOTE_READ_SAMPLES_MAX,
+  REMOTE_WRITE_BODY_BYTES_MAX,
+} from '../../base/limits/requests.ts';
+import type { HttpPage, RequestHead } from '../../host/http-route.ts';
+import { destinationOf } from '../common/destination.ts';
+import type { RequestDeps } from '../common/protocol-endpoint.ts';
+import { NAME_LABEL, OTHER_LABELS } from './metric-series.ts';
+import { type ReadSeries, readQueries, readResponse } from './read-messages.ts';
+import { type ReadQuery, readStatement } from './read-statement.ts';
+import { compressSnappy, decompressSnappy } from './snappy.ts';
+
+/** The table of samples when a URL names only a database. */
+export const TABLE_DEFAULT = 'prometheus';
+
+/** A value of a row in the JSON of a Query answer. */
+interface Datum {
+  readonly ScalarValue?: string;
+}
+
+export async function readSamples(
+  body: Uint8Array,
+  { query }: RequestHead,
+  context: RequestDeps,
+): Promise<HttpPage> {
+  const place = query.get('db');
+  if (place === null) throw validation('The database is missing: db=database[/table].');
+  const { database, table = TABLE_DEFAULT } = destinationOf(place, query);
+  context.caller.require('timestream:Select', tableResource({ database, table }));
+  context.catalog.database(database);
+  const results: (readonly ReadSeries[])[] = [];
+  let room = REMOTE_READ_SAMPLES_MAX;
+  for (const wanted of readQueries(decompressSnappy(body, REMOTE_WRITE_BODY_BYTES_MAX))) {
+    const found = await seriesOf(wanted, { database, table, room }, context);
+    room -= found.reduce((sum, { samples }) => sum + samples.length, 0);
+    results.push(found);
+  }
+  return {
+    status: 200,
+    contentType: 'application/x-protobuf',
+    headers: { 'Content-Encoding': 'snappy' },
+    body: compressSnappy(readResponse(results)),
+  };
+}
+
+async function seriesOf(
+  query: ReadQuery,
+  from: { readonly database: string; readonly table: string; readonly room: number },
+  context: RequestDeps,
+): Promise<readonly ReadSeries[]> {
+  const { database, table, room } = from;
+  const schema = context.catalog.findTable({ database, table })?.schema;
+  const name = `"${database}"."${table}"`;
+  const statement = schema && readStatement(query, { name, schema });
+  if (statement === undefined) return [];
+  const series = new Map<string, ReadSeries>();
+  const rows = rowsOf(statement.sql, room, context);
+  for await (const [measure = '', time = '', value = '', ...labels] of rows) {
+    const key = JSON.stringify([measure, ...labels]);
+    let found = series.get(key);
+    if (found === undefined) {
+      found = { labels: labelsOf(measure ?? '', statement.labels, labels), samples: [] };
+      series.set(key, found);
+    }
+    found.samples.push([BigInt(time ?? 0), Number(value)]);
+  }
+  return [...series.values()];
+}
+
+/** Throws ValidationException when there are more rows than there is room for. */
+async function* rowsOf(
+  sql: string,
+  room: number,
+  { queries, caller, signal }: RequestDeps,
+): AsyncGenerator<readonly (string | undefined)[]> {
+  let nextToken: string | undefined;
+  let count = 0;
+  do {
+    const deps = { caller, clientToken: undefined, maxRows: undefined, signal };
+    const answer = await queries.query({ sql, ...deps, nextToken, insights: false });
+    const rows = JSON.parse(`[${Buffer.from(answer.rows).toString()}]`) as { Data: Datum[] }[];
+    answer.release?.();
+    nextToken = answer.nextToken;
+    count += rows.length;
+    if (count > room) {
+      if (nextToken !== undefined) queries.cancel(answer.queryId, caller);
+      throw tooMany();
+    }
+    for (const { Data } of rows) yield Data.map(({ ScalarValue }) => ScalarValue);
+  } while (nextToken !== undefined);
+}
+
+function labelsOf(
+  measure: string,
+  names: readonly string[],
+  values: readonly (string | undefined)[],
+): ReadSeries['labels'] {
+  const labels = new Map([[NAME_LABEL, measure]]);
+  for (const [at, name] of names.entries()) {
+    const value = values[at];
+    if (value === undefined) continue;
+    if (name !== OTHER_LABELS) labels.set(name, value);
+    else
+      for (const [other, text] of Object.entries(JSON.parse(value))) labels.set(other, `${text}`);
+  }
+  return [...labels];
+}
+
+function tooMany(): ServiceError {
+  const text = `The request asks for more than ${REMOTE_READ_SAMPLES_MAX} samples.`;
+  return validation(`${text} Ask for a shorter time or fewer series.`);
+}

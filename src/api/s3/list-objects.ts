@@ -1,0 +1,183 @@
+/**
+ * ListObjects, ListObjectsV2 and ListObjectVersions: keys in pages. With a delimiter, keys that
+ * continue behind one are only told by what they have in common up to there, as folders would be.
+ */
+import { BUCKET_FILES_AT_ONCE_MAX, BUCKET_KEYS_LISTED_MAX } from '../../base/limits/buckets.ts';
+import type { BucketFile, DirectoryBuckets } from '../../substrate/buckets/api.ts';
+import { countIn, isoTime, quoted, type S3Answer, type S3Call } from './call.ts';
+import { S3Error } from './s3-error.ts';
+import { xmlOf } from './xml.ts';
+
+interface Wanted {
+  readonly bucket: string;
+  readonly prefix: string;
+  readonly delimiter: string;
+  /** The page begins behind this key. */
+  readonly after: string;
+  readonly keysMax: number;
+}
+
+interface Page {
+  readonly keys: readonly string[];
+  readonly commonPrefixes: readonly string[];
+  /** What the next page has to begin behind; undefined after the last one. */
+  readonly next: string | undefined;
+}
+
+/** No key has this character behind a prefix and is not before it. */
+const LAST = '\u{10FFFF}';
+
+export async function listObjectsV2(call: S3Call): Promise<S3Answer> {
+  const { query } = call;
+  const token = query.get('continuation-token');
+  const startAfter = query.get('start-after');
+  const wanted = wantedOf(call, token === null ? (startAfter ?? '') : keyOf(token));
+  const { members, page } = await listed(call, wanted);
+  return {
+    body: xmlOf('ListBucketResult', {
+      ...members,
+      KeyCount: page.keys.length + page.commonPrefixes.length,
+      StartAfter: startAfter === null ? undefined : textOf(query, startAfter),
+      ContinuationToken: token ?? undefined,
+      NextContinuationToken: page.next && Buffer.from(page.next).toString('base64url'),
+    }),
+  };
+}
+
+export async function listObjects(call: S3Call): Promise<S3Answer> {
+  const { query } = call;
+  const marker = query.get('marker') ?? '';
+  const { members, page } = await listed(call, wantedOf(call, behindMarker(query, marker)));
+  return {
+    body: xmlOf('ListBucketResult', {
+      ...members,
+      Marker: textOf(query, marker),
+      NextMarker: nextMarker(query, page.next),
+    }),
+  };
+}
+
+/** Every file has one version, the latest, whose id is `null` in S3. */
+export async function listVersions(call: S3Call): Promise<S3Answer> {
+  const { query } = call;
+  const marker = query.get('key-marker') ?? '';
+  const wanted = wantedOf(call, behindMarker(query, marker));
+  const { members, page } = await listed(call, wanted);
+  const { Contents, ...rest } = members;
+  return {
+    body: xmlOf('ListVersionsResult', {
+      ...rest,
+      KeyMarker: textOf(query, marker),
+      VersionIdMarker: query.get('version-id-marker') ?? '',
+      NextKeyMarker: nextMarker(query, page.next),
+      NextVersionIdMarker: page.next && 'null',
+      Version: Contents.map((file) => ({ ...file, VersionId: 'null', IsLatest: true })),
+    }),
+  };
+}
+
+/** What a page begins behind. A marker may be a common prefix of the page before. */
+export function behindMarker(query: URLSearchParams, marker: string): string {
+  const [prefix, delimiter] = [query.get('prefix') ?? '', query.get('delimiter') || undefined];
+  const isWithin = marker.startsWith(prefix) && marker.length > prefix.length;
+  const isCommon = isWithin && delimiter !== undefined && marker.endsWith(delimiter);
+  return isCommon ? marker + LAST : marker;
+}
+
+function nextMarker(query: URLSearchParams, next: string | undefined): string | undefined {
+  return next && textOf(query, next.endsWith(LAST) ? next.slice(0, -LAST.length) : next);
+}
+
+function wantedOf({ bucket, query }: S3Call, after: string): Wanted {
+  return {
+    bucket,
+    prefix: query.get('prefix') ?? '',
+    delimiter: query.get('delimiter') ?? '',
+    after,
+    keysMax: countIn(query, 'max-keys', BUCKET_KEYS_LISTED_MAX),
+  };
+}
+
+/** What both operations answer. */
+async function listed(call: S3Call, wanted: Wanted) {
+  const { buckets, query, caller } = call;
+  const page = await pageOf(buckets, wanted);
+  const isOwned = !query.has('list-type') || query.get('fetch-owner') === 'true';
+  const Owner = isOwned ? { ID: caller.accountId, DisplayName: caller.accountId } : undefined;
+  const files = await filesOf(buckets, wanted.bucket, page.keys);
+  const members = {
+    Name: wanted.bucket,
+    Prefix: textOf(query, wanted.prefix),
+    Delimiter: wanted.delimiter === '' ? undefined : textOf(query, wanted.delimiter),
+    MaxKeys: wanted.keysMax,
+    EncodingType: query.get('encoding-type') ?? undefined,
+    IsTruncated: page.next !== undefined,
+    Contents: files.map(({ key, etag, bytes, modifiedMs }) => ({
+      Key: textOf(query, key),
+      LastModified: isoTime(modifiedMs),
+      ETag: quoted(etag),
+      Size: bytes,
+      StorageClass: 'STANDARD',
+      Owner,
+    })),
+    CommonPrefixes: page.commonPrefixes.map((prefix) => ({ Prefix: textOf(query, prefix) })),
+  };
+  return { members, page };
+}
+
+async function pageOf(buckets: DirectoryBuckets, wanted: Wanted): Promise<Page> {
+  const { bucket, prefix, delimiter, keysMax } = wanted;
+  const keys: string[] = [];
+  const commonPrefixes: string[] = [];
+  let after = wanted.after;
+  let hasMore = keysMax > 0;
+  while (hasMore) {
+    hasMore = false;
+    for await (const key of buckets.keys(bucket, { prefix, after })) {
+      if (keys.length + commonPrefixes.length === keysMax) {
+        return { keys, commonPrefixes, next: after };
+      }
+      const end = delimiter === '' ? -1 : key.indexOf(delimiter, prefix.length);
+      if (end < 0) {
+        keys.push(key);
+        after = key;
+      } else {
+        const common = key.slice(0, end + delimiter.length);
+        commonPrefixes.push(common);
+        // The list begins anew behind all keys that have this in common.
+        after = common + LAST;
+        hasMore = true;
+        break;
+      }
+    }
+  }
+  if (keysMax === 0) await buckets.requireBucket(bucket);
+  return { keys, commonPrefixes, next: undefined };
+}
+
+/** Leaves out files that have been deleted since they were listed. */
+async function filesOf(
+  buckets: DirectoryBuckets,
+  bucket: string,
+  keys: readonly string[],
+): Promise<readonly BucketFile[]> {
+  const files: BucketFile[] = [];
+  for (let at = 0; at < keys.length; at += BUCKET_FILES_AT_ONCE_MAX) {
+    const some = keys.slice(at, at + BUCKET_FILES_AT_ONCE_MAX);
+    const found = await Promise.all(some.map((key) => buckets.find(bucket, key)));
+    files.push(...found.filter((file) => file !== undefined));
+  }
+  return files;
+}
+
+function keyOf(token: string): string {
+  const key = Buffer.from(token, 'base64url').toString();
+  if (key !== '') return key;
+  throw new S3Error('InvalidArgument', 'The continuation token provided is incorrect');
+}
+
+/** Clients can ask for escaped texts, as XML cannot have every character. */
+export function textOf(query: URLSearchParams, text: string): string {
+  if (query.get('encoding-type') !== 'url') return text;
+  return text.split('/').map(encodeURIComponent).join('/');
+}

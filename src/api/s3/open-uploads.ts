@@ -1,0 +1,105 @@
+/**
+ * Uploads in parts. Parts are drafts, which become one file when the client completes the upload:
+ *
+ *   create ─► parts, in any order and at once ─► complete ─► the file
+ *                                            └─► abort, or no word for a day ─► nothing
+ *
+ * A restart of the server ends all uploads, whose clients begin anew.
+ */
+import { BUCKET_UPLOAD_MS_MAX, BUCKET_UPLOADS_MAX } from '../../base/limits/buckets.ts';
+import { systemClock } from '../../host/clock.ts';
+import { randomId } from '../../host/random-id.ts';
+import type {
+  DirectoryBuckets,
+  FileHeaders,
+  StagedFile,
+  StagingArea,
+} from '../../substrate/buckets/api.ts';
+import type { JoinedChecksum } from './joined-checksum.ts';
+import { S3Error } from './s3-error.ts';
+import type { Target } from './target.ts';
+
+export interface Upload {
+  /** The buckets of the account that has begun it. */
+  readonly buckets: DirectoryBuckets;
+  readonly bucket: string;
+  readonly key: string;
+  readonly headers: FileHeaders;
+  /** The checksum that the file is to have, if the client has named one. */
+  readonly checksum: JoinedChecksum | undefined;
+  readonly begunMs: number;
+  readonly parts: Map<number, Part>;
+}
+
+export interface Part extends StagedFile {
+  /** By the names of their headers. */
+  readonly checksums: Readonly<Record<string, string>>;
+}
+
+/** A request that names an upload, with the buckets of its account. */
+interface UploadCall extends Target {
+  readonly buckets: DirectoryBuckets;
+}
+
+const ID_LENGTH = 32;
+
+export class Uploads {
+  readonly #open = new Map<string, Upload>();
+
+  async begin(upload: Omit<Upload, 'begunMs' | 'parts'>): Promise<string> {
+    const nowMs = systemClock.nowMs();
+    const isOwn = ({ buckets }: Upload): boolean => buckets === upload.buckets;
+    let surplus = [...this.#open.values()].filter(isOwn).length + 1 - BUCKET_UPLOADS_MAX;
+    for (const [id, earlier] of this.#open) {
+      const isLate = earlier.begunMs < nowMs - BUCKET_UPLOAD_MS_MAX;
+      const isSurplus = surplus > 0 && isOwn(earlier);
+      if (!isLate && !isSurplus) continue;
+      if (isOwn(earlier)) surplus--;
+      this.#open.delete(id);
+      await removeAll(earlier.parts, earlier.buckets.drafts);
+    }
+    const id = randomId(ID_LENGTH);
+    this.#open.set(id, { ...upload, begunMs: nowMs, parts: new Map() });
+    return id;
+  }
+
+  /** The upload that the request names. Throws S3Error NoSuchUpload. */
+  of({ buckets, bucket, key, query }: UploadCall): Upload {
+    const upload = this.#open.get(query.get('uploadId') ?? '');
+    const isOwn = upload?.buckets === buckets && upload.bucket === bucket && upload.key === key;
+    if (upload !== undefined && isOwn) return upload;
+    throw new S3Error(
+      'NoSuchUpload',
+      'The specified upload does not exist. The upload ID may be invalid, or the upload may have ' +
+        'been aborted or completed.',
+    );
+  }
+
+  /** Takes the upload out, so that nobody else adds parts to it or completes it. */
+  take(call: UploadCall): Upload {
+    const upload = this.of(call);
+    this.#open.delete(call.query.get('uploadId') ?? '');
+    return upload;
+  }
+
+  putBack({ query }: Target, upload: Upload): void {
+    this.#open.set(query.get('uploadId') ?? '', upload);
+  }
+
+  isOpen({ query }: Target): boolean {
+    return this.#open.has(query.get('uploadId') ?? '');
+  }
+
+  within({ buckets, bucket }: UploadCall): readonly (readonly [id: string, upload: Upload])[] {
+    return [...this.#open].filter(
+      ([, upload]) => upload.buckets === buckets && upload.bucket === bucket,
+    );
+  }
+}
+
+export async function removeAll(
+  parts: ReadonlyMap<number, StagedFile>,
+  drafts: StagingArea,
+): Promise<void> {
+  for (const part of parts.values()) await drafts.remove(part);
+}

@@ -1,0 +1,327 @@
+/**
+ * Answers clients of S3, so that they can put files where the server finds them, and get those that
+ * it has written. It shares the port, and the access keys, with everything else:
+ *
+ *   signed for s3, by header or URL ──► S3Door ──► operation ──► DirectoryBuckets
+ *   anything else                   ──► as if there were no buckets
+ *
+ * Without signatures (`--auth none`) it also takes requests that nobody else answers.
+ *
+ * What users have stored must not act in the name of the server when a browser shows it. So every
+ * answer tells browsers to run no scripts in it.
+ */
+import type { IncomingMessage, ServerResponse } from 'node:http';
+import { Readable } from 'node:stream';
+import { pipeline } from 'node:stream/promises';
+import type { CallerOf, Claim, KeyGuard } from '../../access/api.ts';
+import { BUCKET_SILENCE_MS_MAX } from '../../base/limits/buckets.ts';
+import { BUCKET_REQUESTS_BEGUN_MAX } from '../../base/limits/requests.ts';
+import { systemClock } from '../../host/clock.ts';
+import type { Logger } from '../../host/logger.ts';
+import { randomId } from '../../host/random-id.ts';
+import { type BegunRequest, RequestOrder } from '../../host/request-order.ts';
+import { closeWhenSilent } from '../../host/silent-socket.ts';
+import { nextTurn, systemTimers } from '../../host/timers.ts';
+import { claimOf, originOf } from '../../http/claim-of.ts';
+import { discardBody } from '../../http/read-body.ts';
+import type { Served, ServiceEndpoint } from '../../http/service-endpoint.ts';
+import {
+  type SecretLookup,
+  SignatureVerifier,
+  type SignedHead,
+  type Signing,
+} from '../../http/sigv4/sigv4.ts';
+import type { DirectoryBucketsOf, OpenFile } from '../../substrate/buckets/api.ts';
+import type { S3Answer } from './call.ts';
+import { Uploads } from './open-uploads.ts';
+import { operationOf, requireOperation } from './operations.ts';
+import { presignedByVersion2, signedByVersion2 } from './presigned-v2.ts';
+import { getObject, headObject } from './read-file.ts';
+import { ReceivedBody } from './received-body.ts';
+import { allHeaders, requireObeyed } from './request-rule.ts';
+import { S3Error, s3ErrorOf } from './s3-error.ts';
+import { targetOf } from './target.ts';
+import { xmlOf } from './xml.ts';
+
+export interface S3EndpointOptions {
+  /** Secrets of access keys; undefined when any request is taken (`--auth none`). */
+  readonly secretOf: SecretLookup | undefined;
+  readonly callerOf: CallerOf;
+  /** Absent where no signatures are verified. */
+  readonly guard?: KeyGuard;
+  /** Whether the account of an access key belongs to this cell. */
+  readonly serves: (accessKeyId?: string) => boolean;
+  /** The region in which the buckets are. */
+  readonly region: string;
+  /** Names of this server in front of which there may be the name of a bucket. */
+  readonly hosts: readonly string[];
+  readonly logger: Pick<Logger, 'error'>;
+  readonly given?: GivenBucket;
+}
+
+/** A bucket of the server's own, which can only be read, with keys that are for nothing else. */
+export interface GivenBucket {
+  readonly bucket: string;
+  secretOf(accessKeyId: string): string | undefined;
+  /** The access key is undefined if no signatures are verified. */
+  allows(accessKeyId: string | undefined, key: string): boolean;
+  openFile(key: string): Promise<OpenFile | undefined>;
+}
+
+/** Operations that change a bucket. Those that change its files are too many to be logged. */
+const BUCKET_CHANGES = new Set(['CreateBucket', 'DeleteBucket']);
+const REQUEST_ID_LENGTH = 16;
+/** A match cannot extend over the start of the next one, so that the search takes linear time. */
+const PRESIGNED_FOR_S3 = /[?&]X-Amz-Credential=[^?&]*(%2F|\/)s3(%2F|\/)/i;
+/** A URL whose path is the root or a bucket. */
+const WITHOUT_KEY = /^\/([^/?]+\/?)?(\?|$)/;
+const ELSEWHERE = 'This server has its buckets in the S3 store of its --s3-endpoint; use that.';
+const INTERNAL_MESSAGE = 'We encountered an internal error. The log of the server has the reason.';
+const SAFE_HEADERS = {
+  'content-security-policy': 'sandbox',
+  'x-content-type-options': 'nosniff',
+} as const;
+
+export class S3Endpoint implements ServiceEndpoint {
+  readonly #options: S3EndpointOptions;
+  readonly #verifier: SignatureVerifier | undefined;
+  readonly #uploads = new Uploads();
+  readonly #order = new RequestOrder({
+    clock: systemClock,
+    timers: systemTimers,
+    underWayMax: BUCKET_REQUESTS_BEGUN_MAX,
+  });
+  #buckets: DirectoryBucketsOf | 'starting' | 'elsewhere' = 'starting';
+
+  constructor(options: S3EndpointOptions) {
+    this.#options = options;
+    const { secretOf, given } = options;
+    const secrets = (id: string) => given?.secretOf(id) ?? secretOf?.(id);
+    this.#verifier = secretOf && new SignatureVerifier(secrets, 's3');
+  }
+
+  /**
+   * Begins to answer; before, clients are told to try again. Without buckets of the server's own,
+   * they are told that the buckets are elsewhere.
+   */
+  open(buckets: DirectoryBucketsOf | undefined): void {
+    this.#buckets = buckets ?? 'elsewhere';
+  }
+
+  /** Whether a request is for S3 by its signature, or is a form, which nothing else takes. */
+  takes(request: IncomingMessage): boolean {
+    const { headers, url = '' } = request;
+    if (isForm(request)) return true;
+    if (headers.authorization?.includes('/s3/aws4_request') === true) return true;
+    if (!url.includes('?')) return false;
+    return PRESIGNED_FOR_S3.test(url) || signedByVersion2(url);
+  }
+
+  /** Whether a request that nobody else answers is for a bucket. */
+  takesRest({ method, url = '/' }: IncomingMessage): boolean {
+    const isPlain = ['GET', 'HEAD', 'PUT', 'DELETE'].includes(method ?? '');
+    return this.#verifier === undefined && isPlain && /^\/[^/?]/.test(url);
+  }
+
+  async serve(request: IncomingMessage, response: ServerResponse): Promise<Served> {
+    const requestId = randomId(REQUEST_ID_LENGTH);
+    const served = { operation: 's3' };
+    // The server may then take its time with what has come.
+    closeWhenSilent(request.socket, BUCKET_SILENCE_MS_MAX);
+    request.once('end', () => closeWhenSilent(request.socket, 0));
+    response.setHeader('x-amz-request-id', requestId);
+    const claim = claimOf(request, requestId, 's3');
+    const { accessKeyId: account = '' } = claim;
+    let answer: S3Answer;
+    let begun: BegunRequest | undefined;
+    try {
+      begun = await this.#order.enter({ account, bytes: 0, isGone: () => response.destroyed });
+      void nextTurn().then(begun.next);
+      answer = await this.#run(request, served, claim);
+    } catch (thrown) {
+      answer = this.#refusal(thrown, { requestId, operation: served.operation, request });
+    }
+    await send(request, response, answer).finally(begun?.leave);
+    return { ...served, status: response.statusCode };
+  }
+
+  async #run(
+    request: IncomingMessage,
+    served: { operation: string },
+    claim: Claim,
+  ): Promise<S3Answer> {
+    const { guard } = this.#options;
+    const { method = 'GET', url = '/' } = request;
+    if (isForm(request)) {
+      const message =
+        'The buckets of this server do not take forms of browsers (POST policies). ' +
+        'Upload the file with PUT, to a presigned URL.';
+      throw new S3Error('NotImplemented', message);
+    }
+    const signed = headersOf(request);
+    const head = { method, url, headers: signed };
+    const verify = () => this.#verify(head);
+    const { accessKeyId, signing } = guard ? guard.watch(claim, verify) : verify();
+    const given = this.#fromGiven(head, accessKeyId);
+    if (given !== undefined) return await given;
+    await this.#requireBucketIfUnsigned(request);
+    const bucketsOf = this.#openBuckets();
+    const { region, hosts, callerOf, serves } = this.#options;
+    if (accessKeyId !== undefined && !serves(accessKeyId)) {
+      const message = 'The account of this access key belongs to another cell.';
+      throw new S3Error('AccessDenied', message);
+    }
+    const target = targetOf(url, signed['host'], hosts);
+    const headers = allHeaders(target, signed);
+    const operation = operationOf(method, target, headers);
+    served.operation = `s3:${operation.name}`;
+    const origin = originOf(request, signing?.principal.region ?? region);
+    const caller = await callerOf(accessKeyId, origin);
+    const deed = { ...claim, ...caller, operation: served.operation, resource: target.bucket };
+    const isAllowed = () => requireOperation(operation, target, caller);
+    if (guard === undefined) isAllowed();
+    else guard.auditLog.watch(deed, isAllowed);
+    requireObeyed(operation, { query: target.query, headers }, caller);
+    // The connection stays, so that the client can read why its file was refused.
+    const raw = request.iterator({ destroyOnReturn: false }) as AsyncIterable<Uint8Array>;
+    const answer = await operation.run({
+      ...target,
+      headers,
+      body: new ReceivedBody(raw, headers, signing),
+      buckets: bucketsOf(caller.accountId),
+      uploads: this.#uploads,
+      caller,
+      region,
+    });
+    if (BUCKET_CHANGES.has(operation.name)) guard?.auditLog.changed(deed);
+    return answer;
+  }
+
+  /** Undefined for requests about other buckets. */
+  #fromGiven(
+    { method, url, headers }: SignedHead,
+    accessKeyId: string | undefined,
+  ): Promise<S3Answer> | undefined {
+    const { given, hosts } = this.#options;
+    const target = targetOf(url, headers['host'], hosts);
+    if (given === undefined || target.bucket !== given.bucket) return undefined;
+    const read = { GET: getObject, HEAD: headObject }[method];
+    if (read === undefined || target.key === '' || !given.allows(accessKeyId, target.key)) {
+      throw new S3Error('AccessDenied', 'Access Denied');
+    }
+    const buckets = {
+      openFile: (_: string, key: string) => given.openFile(key),
+      has: async () => true,
+    };
+    return read({ ...target, headers, buckets });
+  }
+
+  #openBuckets(): DirectoryBucketsOf {
+    if (this.#buckets === 'starting') {
+      throw new S3Error('ServiceUnavailable', 'The server is starting. Please try again.');
+    }
+    if (this.#buckets !== 'elsewhere') return this.#buckets;
+    throw new S3Error('NotImplemented', ELSEWHERE);
+  }
+
+  /**
+   * An unsigned request gets here only because no route has its path, so it may not be meant for S3
+   * at all. Unless it creates a bucket or names one that exists, it is answered with 404.
+   */
+  async #requireBucketIfUnsigned(request: IncomingMessage): Promise<void> {
+    if (this.takes(request)) return;
+    if (this.#buckets === 'elsewhere') throw new S3Error('NoSuchBucket', ELSEWHERE);
+    const { region, hosts, callerOf } = this.#options;
+    const { bucket, key } = targetOf(request.url ?? '/', request.headers.host, hosts);
+    if (bucket === '' || (request.method === 'PUT' && key === '')) return;
+    const { accountId } = await callerOf(undefined, originOf(request, region));
+    await this.#openBuckets()(accountId).requireBucket(bucket);
+  }
+
+  #verify(head: {
+    readonly method: string;
+    readonly url: string;
+    readonly headers: Readonly<Record<string, string | undefined>>;
+  }): { readonly accessKeyId?: string; readonly signing?: Signing } {
+    const { secretOf, hosts } = this.#options;
+    const verifier = this.#verifier;
+    if (secretOf === undefined || verifier === undefined) return {};
+    const nowMs = systemClock.nowMs();
+    if (signedByVersion2(head.url)) {
+      return { accessKeyId: presignedByVersion2(head, { secretOf, hosts, nowMs }) };
+    }
+    const signing = verifier.verifyHead(head, nowMs);
+    return { accessKeyId: signing.principal.accessKeyId, signing };
+  }
+
+  #refusal(
+    thrown: unknown,
+    about: {
+      readonly requestId: string;
+      readonly operation: string;
+      readonly request: IncomingMessage;
+    },
+  ): S3Answer {
+    const { requestId, operation, request } = about;
+    const known = s3ErrorOf(thrown);
+    if (known === undefined && !request.destroyed) {
+      this.#options.logger.error({ requestId, operation, err: thrown }, 'request failed');
+    }
+    const error = known ?? new S3Error('InternalError', INTERNAL_MESSAGE);
+    const [Resource = ''] = (request.url ?? '').split('?');
+    const members = { Code: error.code, Message: error.message, Resource, RequestId: requestId };
+    return { status: error.status, headers: error.headers, body: xmlOf('Error', members, '') };
+  }
+}
+
+/** Whether a browser uploads files with a form, whose fields have the signature. */
+function isForm({ method, url = '/', headers }: IncomingMessage): boolean {
+  const type = headers['content-type'] ?? '';
+  return method === 'POST' && /^multipart\/form-data\b/i.test(type) && WITHOUT_KEY.test(url);
+}
+
+async function send(
+  request: IncomingMessage,
+  response: ServerResponse,
+  { status = 200, headers, body = '', release }: S3Answer,
+): Promise<void> {
+  try {
+    if (!request.complete && !request.destroyed) await discardBody(request);
+    if (response.destroyed) return;
+    if (!request.complete) response.setHeader('connection', 'close');
+    const isXml = typeof body === 'string' && body !== '';
+    const own = isXml ? { 'content-type': 'application/xml' } : {};
+    const length = typeof body === 'string' && status !== 204 && status !== 304;
+    const isHead = request.method === 'HEAD';
+    response.writeHead(status, {
+      ...SAFE_HEADERS,
+      ...own,
+      ...(length && !isHead && { 'content-length': Buffer.byteLength(body) }),
+      ...headers,
+    });
+    if (isHead || typeof body === 'string') response.end(isHead ? undefined : body);
+    else {
+      closeWhenSilent(request.socket, BUCKET_SILENCE_MS_MAX);
+      await pipeline(Readable.from(body), response);
+    }
+  } catch (error) {
+    // The client has hung up, or the disk has failed: it sees that the file is not complete.
+    response.destroy();
+    if (!isHangUp(error)) throw error;
+  } finally {
+    await release?.();
+  }
+}
+
+function isHangUp(error: unknown): boolean {
+  const { code } = error as NodeJS.ErrnoException;
+  return code === 'ERR_STREAM_PREMATURE_CLOSE' || code === 'ECONNRESET' || code === 'EPIPE';
+}
+
+/** A header that came twice has its values joined by a comma. */
+function headersOf(request: IncomingMessage): Readonly<Record<string, string | undefined>> {
+  const joined = Object.entries(request.headersDistinct).map(
+    ([name, values = []]) => [name, values.join(',')] as const,
+  );
+  return Object.fromEntries(joined);
+}

@@ -1,0 +1,62 @@
+/**
+ * In a cluster each member runs queries and rejects records of its own. So SHOW QUERIES and
+ * ListRejections ask all of them, whichever member or gateway the client talks to.
+ */
+import type { Member, Peers } from '../../cluster/api.ts';
+import type { Answer, Handler, RequestContext } from './operation.ts';
+
+/** A member that does not answer is left out, with its rows. */
+const ANSWER_MS_MAX = 2000;
+/** A statement that is longer than this is another one. */
+const BODY_BYTES_MAX = 4096;
+const SHOW_QUERIES =
+  /"QueryString"\s*:\s*"(?:\s|\\[nrt])*SHOW(?:\s|\\[nrt])+QUERIES(?:[\s;]|\\[nrt])*"/i;
+
+interface Page {
+  readonly Rows: readonly unknown[];
+}
+
+export function atAllMembers(operation: string, handler: Handler, peers: Peers): Handler {
+  return async (body, context) => {
+    const isAsked = operation !== 'Query' || isShowQueries(body);
+    if (!isAsked || context.isForwarded) return await handler(body, context);
+    const [own, ...others] = await Promise.all([
+      handler(body, context).then(pageOf),
+      ...peers.others.map((member) => askMember(member, { operation, body, context, peers })),
+    ]);
+    return JSON.stringify({ ...own, Rows: [own, ...others].flatMap((page) => page.Rows) });
+  };
+}
+
+/** Other statements are answered by one member. */
+function isShowQueries(body: Uint8Array): boolean {
+  return body.length <= BODY_BYTES_MAX && SHOW_QUERIES.test(Buffer.from(body).toString());
+}
+
+async function askMember(
+  member: Member,
+  question: {
+    readonly operation: string;
+    readonly body: Uint8Array;
+    readonly context: RequestContext;
+    readonly peers: Peers;
+  },
+): Promise<Page> {
+  const { operation, body, context, peers } = question;
+  const { caller, region, address, scheme } = context;
+  const client = { accessKeyId: caller.accessKeyId, region, address, scheme };
+  const signal = AbortSignal.any([context.signal(), AbortSignal.timeout(ANSWER_MS_MAX)]);
+  try {
+    return pageOf(await peers.call(member, { operation, body, client, signal }));
+  } catch {
+    return { Rows: [] };
+  }
+}
+
+function pageOf(answer: Answer): Page {
+  if (typeof answer === 'string') return JSON.parse(answer);
+  if (answer instanceof Uint8Array) return JSON.parse(Buffer.from(answer).toString());
+  const text = answer.parts.map((part) => Buffer.from(part as Uint8Array).toString()).join('');
+  answer.release?.();
+  return JSON.parse(text);
+}

@@ -1,0 +1,36 @@
+/**
+ * In a cluster any member takes any request, but a query that has begun runs at one of them: calls
+ * for its next page, and to cancel it, are sent on to that member.
+ */
+import type { Peers } from '../../cluster/api.ts';
+import { isJsonObject, parseJson } from '../../http/json.ts';
+import type { Handler } from './operation.ts';
+
+export function atItsMember(operation: string, handler: Handler, peers: Peers): Handler {
+  return async (body, context) => {
+    const queryId = queryIdIn(body);
+    const member = queryId === undefined ? undefined : peers.memberOf(queryId);
+    if (member === undefined) return await handler(body, context);
+    const { caller, region, address, scheme } = context;
+    const client = { accessKeyId: caller.accessKeyId, region, address, scheme };
+    return await peers.call(member, { operation, body, client, signal: context.signal() });
+  };
+}
+
+const MENTIONS = /"(?:NextToken|QueryId)"/;
+
+/** The query that a call names; undefined for a new query, and for what is no valid request. */
+function queryIdIn(body: Uint8Array): string | undefined {
+  const text = Buffer.from(body).toString();
+  if (!MENTIONS.test(text)) return undefined;
+  const request = parseJson(text);
+  if (!isJsonObject(request)) return undefined;
+  const { NextToken, QueryId } = request;
+  if (typeof QueryId === 'string') return QueryId;
+  return typeof NextToken === 'string' ? queryIdOf(NextToken) : undefined;
+}
+
+/** The query whose next page a token stands for. */
+export function queryIdOf(nextToken: string): string {
+  return Buffer.from(nextToken, 'base64url').toString('latin1').split('.')[0] ?? '';
+}

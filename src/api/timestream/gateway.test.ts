@@ -1,0 +1,215 @@
+/** Tests which requests a gateway sends to another member. The members do as a test says. */
+
+import { once } from 'node:events';
+import { createServer, type IncomingMessage, request, type ServerResponse } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { pino } from 'pino';
+import { afterEach, describe, expect, it, vi } from 'vitest';
+import { InProcessBus } from '../../../test/support/in-process-bus.ts';
+import { Callers } from '../../access/api.ts';
+import { MemberChoice, Members } from '../../cluster/api.ts';
+import { systemClock } from '../../host/clock.ts';
+import { createRegistry } from '../../host/metrics.ts';
+import { Outgoing } from '../../host/outgoing.ts';
+import { systemTimers } from '../../host/timers.ts';
+import { gatewayMetrics, wireMetrics } from '../../http/metrics.ts';
+import { ApiServer, Gateway } from '../api.ts';
+
+type Fate = (request: IncomingMessage, answer: ServerResponse) => void;
+
+const cleanups: (() => unknown)[] = [];
+afterEach(async () => {
+  for (const cleanup of cleanups.splice(0).reverse()) await cleanup();
+});
+
+/** Members in the zones a, b, c, and a gateway in a. */
+async function newCluster(...fates: readonly Fate[]) {
+  const deps = { bus: new InProcessBus(systemTimers), clock: systemClock, timers: systemTimers };
+  const choice = new MemberChoice({ ...deps, zone: 'a' });
+  cleanups.push(() => choice.stop());
+  const asked: string[] = [];
+  const members = new Map<string, Members>();
+  const urls: string[] = [];
+  for (const [at, fate] of fates.entries()) {
+    const zone = 'abc'[at]!;
+    const server = createServer(async (incoming, answer) => {
+      asked.push(zone);
+      fate(incoming, answer);
+    }).listen(0, '127.0.0.1');
+    await once(server, 'listening');
+    const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+    const self = { name: zone, zone, url };
+    urls.push(url);
+    members.set(zone, new Members({ ...deps, self, owned: () => new Map(), held: () => [] }));
+    cleanups.push(() => {
+      members.get(zone)?.stop();
+      server.close();
+      server.closeAllConnections();
+    });
+  }
+  const registry = createRegistry();
+  const outgoing = new Outgoing();
+  const metrics = gatewayMetrics(registry);
+  const gateway = new Gateway({ ...deps, members: choice, outgoing, metrics });
+  const door = new ApiServer({
+    routes: [],
+    gateway,
+    verifier: undefined,
+    callerOf: new Callers({ keys: [], accountId: '', areVerified: false }).callerOf,
+    accountOf: () => '',
+    defaultRegion: '',
+    connectionsMax: 100,
+    logger: pino({ level: 'silent' }),
+    metrics: wireMetrics(registry),
+  });
+  const port = await door.listen(0, '127.0.0.1');
+  cleanups.push(async () => {
+    await door.drain(AbortSignal.timeout(1));
+    outgoing.close();
+  });
+  const others = new Set(urls.slice(0, -1));
+  await expect.poll(() => choice.choose(others)).toBeDefined();
+  const url = `http://127.0.0.1:${port}`;
+  const call = async (operation: string) => {
+    const headers = { 'X-Amz-Target': `Timestream_20181101.${operation}` };
+    const response = await fetch(url, { method: 'POST', body: '{}', headers });
+    return { status: response.status, text: await response.text() };
+  };
+  return { url, asked, members, call };
+}
+
+const answers: Fate = (incoming, answer) => {
+  incoming.resume().on('end', () => answer.end('done'));
+};
+const starts: Fate = (_, answer) => void answer.writeHead(503).end('starting');
+const breaks: Fate = ({ socket }) => void socket.destroy();
+const breaksWithinAnswer: Fate = (_, answer) => {
+  answer.writeHead(200, { 'Content-Length': 100 });
+  answer.write('half', () => answer.destroy());
+};
+const isSilent: Fate = () => {};
+
+describe('a gateway', () => {
+  it('passes on what the client sent, and what the member answered', async () => {
+    const bodies: Buffer[] = [];
+    const heads: IncomingMessage[] = [];
+    const { url } = await newCluster((incoming, answer) => {
+      heads.push(incoming);
+      incoming.on('data', (piece) => bodies.push(piece));
+      incoming.on('end', () => {
+        answer.writeHead(419, 'Some Rejected', ['X-Own', 'a', 'X-own', 'b', 'Content-Length', '2']);
+        answer.end(Buffer.from([0, 255]));
+      });
+    });
+    const body = Buffer.from([31, 139, 0, 255, 10]);
+    const headers = [
+      'Host',
+      'db.example:99',
+      'x-ODD',
+      ' é',
+      'X-Odd',
+      '2',
+      'Content-Encoding',
+      'gzip',
+    ];
+    const sent = request(`${url}/write?db=a%20b`, {
+      method: 'POST',
+      headers: [...headers, 'Transfer-Encoding', 'chunked'],
+    });
+    sent.write(body.subarray(0, 2));
+    sent.end(body.subarray(2));
+    const [answer] = (await once(sent, 'response')) as [IncomingMessage];
+    const answered = Buffer.concat(await answer.toArray());
+    const { method, url: path, rawHeaders } = heads[0]!;
+    expect([method, path]).toEqual(['POST', '/write?db=a%20b']);
+    expect(rawHeaders.slice(0, 8)).toEqual(headers.map((text) => text.trim()));
+    expect(Buffer.concat(bodies)).toEqual(body);
+    expect([answer.statusCode, answer.statusMessage]).toEqual([419, 'Some Rejected']);
+    expect(answer.rawHeaders.slice(0, 4)).toEqual(['X-Own', 'a', 'X-own', 'b']);
+    expect(answered).toEqual(Buffer.from([0, 255]));
+  });
+
+  it('keeps the doors of members for each other closed', async () => {
+    const { url, asked } = await newCluster(answers);
+    const response = await fetch(`${url}/member/write?shards=1`, { method: 'POST', body: 'x' });
+    expect([response.status, asked]).toEqual([404, []]);
+  });
+
+  it.each([
+    ['is starting', starts],
+    ['breaks off', breaks],
+    ['breaks off within its answer', breaksWithinAnswer],
+  ])('asks another member when one %s, and avoids that for a while', async (_, fate) => {
+    const { call, asked } = await newCluster(fate, answers);
+    expect(await call('WriteRecords')).toEqual({ status: 200, text: 'done' });
+    expect(await call('Query')).toEqual({ status: 200, text: 'done' });
+    expect(asked).toEqual(['a', 'b', 'b']);
+  });
+
+  it('asks another member when one is not heard of any more', async () => {
+    const { call, asked, members } = await newCluster(isSilent, answers);
+    const answer = call('Query');
+    await expect.poll(() => asked).toEqual(['a']);
+    members.get('a')?.stop();
+    expect(await answer).toEqual({ status: 200, text: 'done' });
+  });
+
+  it('waits on when it hears nobody', async () => {
+    const slow: Fate = (_, answer) => void setTimeout(() => answer.end('late'), 1500);
+    const { call, asked, members } = await newCluster(slow);
+    const answer = call('Query');
+    await expect.poll(() => asked).toEqual(['a']);
+    members.get('a')?.stop();
+    expect(await answer).toEqual({ status: 200, text: 'late' });
+    expect(asked).toEqual(['a']);
+  });
+
+  it('leaves it to the client to repeat what may not be done twice', async () => {
+    const { call, asked } = await newCluster(breaks, answers);
+    const { status, text } = await call('DeleteTable');
+    expect([status, text]).toEqual([503, expect.stringContaining('may have been carried out')]);
+    expect(asked).toEqual(['a']);
+  });
+
+  it('does not let one request end all members', async () => {
+    const { call, asked } = await newCluster(breaks, breaks, breaks);
+    expect((await call('Query')).status).toBe(503);
+    expect(asked).toHaveLength(2);
+  });
+
+  it('says so when all are starting', async () => {
+    const { call, asked } = await newCluster(starts, starts);
+    expect(await call('CreateTable')).toEqual({ status: 503, text: 'starting' });
+    expect(asked).toEqual(['a', 'b']);
+  });
+
+  it('brings a client that has hung up to the member that had its call', async () => {
+    const { url, asked } = await newCluster(starts, isSilent, isSilent);
+    const body = JSON.stringify({ ClientToken: 'x'.repeat(32) });
+    for (const calls of [2, 3, 4, 5]) {
+      const client = new AbortController();
+      const response = fetch(url, { method: 'POST', body, signal: client.signal });
+      await expect.poll(() => asked).toHaveLength(calls);
+      client.abort();
+      await expect(response).rejects.toThrow();
+      // Clients wait before they repeat a request, too.
+      await systemTimers.sleep(100);
+    }
+    expect(new Set(asked.slice(1)).size).toBe(1);
+  });
+
+  it('hangs up when the client does', async () => {
+    const hungUp = vi.fn();
+    const { url, asked } = await newCluster(
+      (_, answer) => void answer.on('close', hungUp),
+      answers,
+    );
+    const controller = new AbortController();
+    const response = fetch(url, { signal: controller.signal });
+    await expect.poll(() => asked).toEqual(['a']);
+    controller.abort();
+    await expect(response).rejects.toThrow();
+    await expect.poll(() => hungUp).toHaveBeenCalled();
+    expect(asked).toEqual(['a']);
+  });
+});

@@ -1,0 +1,159 @@
+/**
+ * Brings requests of clients to members that are well, and their answers back.
+ *
+ *   choose a member ──► ask it ──► its whole answer ──────────────────────► the client
+ *        ▲                 ├─ it has not got the request, or is starting ─┐
+ *        │                 └─ it is gone: may the request be repeated? ───┤
+ *        └───────────────────────────────────────────────────────── yes ──┴── no ──► an error
+ *
+ * A client that hangs up and repeats its call is brought to the member where its query goes on.
+ *
+ * A gateway does not decide who may ask for what: members verify signatures, and neither the keys
+ * nor the rules are known here.
+ */
+import type { IncomingMessage } from 'node:http';
+import { LRUCache } from 'lru-cache';
+import { ServiceError } from '../../base/errors.ts';
+import { GATEWAY_BREAKS_MAX, SHARD_WATCH_MS } from '../../base/limits/cluster.ts';
+import { QUERY_RETURN_MS_MAX } from '../../base/limits/query.ts';
+import { WRITE_ANSWER_MS_MAX } from '../../base/limits/write.ts';
+import type { Member, MemberChoice } from '../../cluster/api.ts';
+import type { Clock } from '../../host/clock.ts';
+import type { Outgoing } from '../../host/outgoing.ts';
+import type { Timers } from '../../host/timers.ts';
+import { askMember, type MemberAnswer, type Outcome } from '../../http/ask-member.ts';
+import type { GatewayMetrics } from '../../http/metrics.ts';
+import { unknownOperation } from '../../http/respond.ts';
+import { mayRepeat } from './may-repeat.ts';
+
+export interface GatewayOptions {
+  readonly members: MemberChoice;
+  readonly clock: Clock;
+  readonly timers: Timers;
+  readonly outgoing: Outgoing;
+  readonly metrics: GatewayMetrics;
+}
+
+interface Call {
+  readonly request: IncomingMessage;
+  readonly body: Uint8Array;
+  /** Aborted when nobody waits for the answer any more. */
+  readonly signal: AbortSignal;
+}
+
+/** The beginning of the paths that members have for each other. */
+const INNER_PATHS = '/member/';
+const UNAVAILABLE = 503;
+/** The API allows 128 characters. The bound matters because tokens of any caller are remembered. */
+const CLIENT_TOKEN = /"ClientToken"\s*:\s*"([^"]{1,128})"/;
+/** Calls whose clients have hung up and which are remembered at once. */
+const LEFT_MAX = 10_000;
+
+export class Gateway {
+  readonly #options: GatewayOptions;
+  /** Addresses of the members that had calls whose clients have hung up, by ClientToken. */
+  readonly #left = new LRUCache<string, string>({ max: LEFT_MAX, ttl: QUERY_RETURN_MS_MAX });
+
+  constructor(options: GatewayOptions) {
+    this.#options = options;
+  }
+
+  /** Throws ServiceUnavailableException when no member answers. */
+  async forward(call: Call): Promise<MemberAnswer> {
+    const { members, clock, timers } = this.#options;
+    if (call.request.url?.startsWith(INNER_PATHS)) throw unknownOperation();
+    const untilMs = clock.elapsedMs() + WRITE_ANSWER_MS_MAX;
+    const asked = new Set<string>();
+    let refusal: MemberAnswer | undefined;
+    let breaks = 0;
+    let earlier = this.#earlier(call);
+    while (!call.signal.aborted) {
+      const member = earlier ?? members.choose(asked);
+      earlier = undefined;
+      if (member === undefined) {
+        if (refusal !== undefined) return refusal;
+        if (clock.elapsedMs() > untilMs) throw unavailable('No member of the cluster answers.');
+        await timers.sleep(SHARD_WATCH_MS);
+        asked.clear();
+        continue;
+      }
+      asked.add(member.url);
+      const outcome = await this.#ask(member, call);
+      if (call.signal.aborted) this.#remember(call, member);
+      if (typeof outcome === 'object') {
+        if (outcome.status !== UNAVAILABLE || clock.elapsedMs() > untilMs) return outcome;
+        refusal = outcome;
+      } else if (outcome !== 'unreached') {
+        if (outcome === 'broken') breaks += 1;
+        if (!mayRepeat(call.request, call.body) || breaks === GATEWAY_BREAKS_MAX) throw lost();
+      }
+      members.avoid(member);
+    }
+    throw new ServiceError('RequestAbortedException', 'The client has hung up.');
+  }
+
+  #remember(call: Call, { url }: Member): void {
+    const token = clientTokenOf(call);
+    if (token !== undefined) this.#left.set(token, url);
+  }
+
+  /** The member that has had the same call before, if it is still there. */
+  #earlier(call: Call): Member | undefined {
+    if (this.#left.size === 0) return undefined;
+    const url = this.#left.get(clientTokenOf(call) ?? '');
+    if (url === undefined) return undefined;
+    const others = new Set<string>();
+    for (;;) {
+      const member = this.#options.members.choose(others);
+      if (member === undefined || member.url === url) return member;
+      others.add(member.url);
+    }
+  }
+
+  async #ask(member: Member, { request, body, signal }: Call): Promise<Outcome | 'silent'> {
+    const { members, timers, outgoing, metrics } = this.#options;
+    const isRepeatable = mayRepeat(request, body);
+    // A connection that was kept may be closed by the member just now, and nobody would know
+    // whether it has got the request.
+    const use = isRepeatable ? 'kept' : 'single';
+    const { outcome, hangUp } = askMember(member.url, request, { body, outgoing, use });
+    let isSilent = false;
+    const giveUp = (): void => {
+      isSilent = true;
+      hangUp();
+    };
+    // A silent member may only be busy: a request that cannot be repeated is waited for.
+    const end = members.begin(member, isRepeatable ? giveUp : () => {});
+    const cancel = isRepeatable ? () => {} : timers.after(WRITE_ANSWER_MS_MAX, giveUp);
+    signal.addEventListener('abort', hangUp, { once: true });
+    const found = await outcome;
+    signal.removeEventListener('abort', hangUp);
+    cancel();
+    end();
+    const result = isSilent && found === 'broken' ? 'silent' : found;
+    if (!signal.aborted) metrics.asked.inc({ outcome: nameOf(result) });
+    return result;
+  }
+}
+
+function clientTokenOf({ body }: Call): string | undefined {
+  const token = CLIENT_TOKEN.exec(Buffer.from(body).toString('latin1'))?.[1];
+  // The token is copied, because a substring would keep the whole body in memory.
+  return token && Buffer.from(token).toString();
+}
+
+function nameOf(outcome: Outcome | 'silent'): string {
+  if (typeof outcome === 'string') return outcome;
+  return outcome.status === UNAVAILABLE ? 'unavailable' : 'answered';
+}
+
+function lost(): ServiceError {
+  return unavailable(
+    'The member that had the request does not answer. It may have been carried out: look before ' +
+      'it is repeated.',
+  );
+}
+
+function unavailable(message: string): ServiceError {
+  return new ServiceError('ServiceUnavailableException', message);
+}

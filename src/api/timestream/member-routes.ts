@@ -1,0 +1,148 @@
+/**
+ * The routes for other members of the cluster (cluster/peers.ts, cluster/other-readers.ts): they send
+ * rows of shards that are owned here, calls about queries that run here, and parts of their own
+ * queries. Each request has to carry the token that members share.
+ */
+import type { CallerOf } from '../../access/api.ts';
+import type { ShardId, TableId } from '../../base/brand.ts';
+import { ServiceError } from '../../base/errors.ts';
+import {
+  answerCommonRequest,
+  COMMON_ROWS_VERSION,
+  isMemberToken,
+  MEMBER_CALL_PATH,
+  MEMBER_FRAGMENTS_PATH,
+  MEMBER_ROWS_PATH,
+  MEMBER_TOKEN_HEADER,
+  MEMBER_WRITE_PATH,
+  outcomeToJson,
+  type ReadFragments,
+  serveFragments,
+} from '../../cluster/api.ts';
+import type { HttpPage, HttpRoute, RequestHead } from '../../host/http-route.ts';
+import { errorResponse, unknownOperation } from '../../http/respond.ts';
+import type { Ingest } from '../../ingest/api.ts';
+import { FRAGMENT_FORMAT } from '../../scan/api.ts';
+import type { Operation } from './operation.ts';
+import { WriteRecordsDecoder } from './write-records/decoder.ts';
+
+/** What other members may ask for. Each part is absent until the server can serve it. */
+export interface MemberHandlers {
+  readonly callerOf: CallerOf;
+  ingest?: Ingest;
+  operations?: readonly Operation[];
+  readFragments?: ReadFragments;
+}
+
+const JSON_TYPE = 'application/json';
+const BYTES_TYPE = 'application/octet-stream';
+
+export function memberRoutes(doors: MemberHandlers, token: string): readonly HttpRoute[] {
+  const decoder = new WriteRecordsDecoder();
+  return [
+    fragmentsRoute(doors, token),
+    route(token, MEMBER_ROWS_PATH, async (body, { query }, signal) => {
+      checkForm(query.get('version'), COMMON_ROWS_VERSION);
+      return page(
+        await answerCommonRequest(body, signal(), opened(doors.readFragments)),
+        BYTES_TYPE,
+      );
+    }),
+    route(token, MEMBER_WRITE_PATH, async (body, { query }) => {
+      const table = Number(query.get('table')) as TableId;
+      const shards = new Set(query.get('shards')?.split(',').map(Number) as ShardId[]);
+      const decoded = decoder.decode(body);
+      decoded.isLoad = query.has('load');
+      decoded.isTold = query.has('told') || decoded.isLoad;
+      decoded.isSentAgain = query.has('again');
+      decoded.load = query.get('id') ?? '';
+      // Older members do not tell it.
+      if (query.has('taken')) decoded.takenMs = Number(query.get('taken'));
+      try {
+        const outcomes = await opened(doors.ingest).writeShards(decoded, { table, shards });
+        return page(JSON.stringify(outcomes.map(outcomeToJson)));
+      } finally {
+        decoder.recycle(decoded);
+      }
+    }),
+    route(token, MEMBER_CALL_PATH, async (body, head, signal) =>
+      page(await call(doors, body, { ...head, signal })),
+    ),
+  ];
+}
+
+/** The only route that a worker has (cluster/other-readers.ts). */
+export function fragmentsRoute(
+  doors: Pick<MemberHandlers, 'readFragments'>,
+  token: string,
+): HttpRoute {
+  return route(token, MEMBER_FRAGMENTS_PATH, async (body, { query }, signal) => {
+    checkForm(query.get('format'), String(FRAGMENT_FORMAT));
+    return page(await serveFragments(body, signal(), opened(doors.readFragments)), BYTES_TYPE);
+  });
+}
+
+/** Refuses requests of another form, which would be misread. */
+function checkForm(form: string | null, known: string): void {
+  if (form === known) return;
+  throw new ServiceError('ServiceUnavailableException', `This process knows form ${known}.`);
+}
+
+function route(token: string, path: string, handle: HttpRoute['handle']): HttpRoute {
+  return {
+    method: 'POST',
+    path,
+    handle,
+    admit({ headers }) {
+      if (isMemberToken(headers[MEMBER_TOKEN_HEADER], token)) return undefined;
+      return refusal(new ServiceError('AccessDeniedException', 'This is for members only.'));
+    },
+    refuse: refusal,
+  };
+}
+
+function opened<T>(part: T | undefined): T {
+  if (part !== undefined) return part;
+  throw new ServiceError('ServiceUnavailableException', 'The member is starting.');
+}
+
+async function call(
+  { operations, callerOf }: MemberHandlers,
+  body: Uint8Array,
+  { query, headers, signal }: RequestHead & { readonly signal: () => AbortSignal },
+): Promise<string | Uint8Array> {
+  const operation = opened(operations).find(({ name }) => name === query.get('operation'));
+  if (operation === undefined) throw unknownOperation();
+  const origin = {
+    region: query.get('region') ?? '',
+    address: query.get('address') ?? '',
+    scheme: query.get('scheme') === 'https' ? ('https' as const) : ('http' as const),
+  };
+  const caller = await callerOf(query.get('accessKeyId') ?? '', origin);
+  const answer = await operation.run(body, {
+    requestId: '',
+    caller,
+    accountId: caller.accountId,
+    ...origin,
+    host: headers['host'] ?? '',
+    userAgent: '',
+    isForwarded: true,
+    // The member that was called first hangs up when its client does.
+    signal,
+  });
+  if (typeof answer === 'string' || answer instanceof Uint8Array) return answer;
+  const whole = Buffer.concat(
+    answer.parts.map((part) => (typeof part === 'string' ? Buffer.from(part) : part)),
+  );
+  answer.release?.();
+  return whole;
+}
+
+function page(body: string | Uint8Array, contentType = JSON_TYPE): HttpPage {
+  return { status: 200, contentType, body };
+}
+
+function refusal(thrown: unknown): HttpPage {
+  const { status, body } = errorResponse(thrown);
+  return { status, contentType: JSON_TYPE, body };
+}

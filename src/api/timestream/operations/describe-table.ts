@@ -1,0 +1,19 @@
+/** DescribeTable: a table's settings. Its columns are told by the SQL statement DESCRIBE. */
+import { tableResource } from '../../../base/caller.ts';
+import { stringifyExact } from '../../../http/json.ts';
+import type { Handler, Needs } from '../operation.ts';
+import { NAME } from '../shapes/names.ts';
+import { readRequest } from '../shapes/shape.ts';
+import { renderTable } from '../shapes/table.ts';
+
+const REQUEST = { DatabaseName: NAME, TableName: NAME };
+
+export function describeTable({ catalog }: Needs<'catalog'>): Handler {
+  return async (body, context) => {
+    const { DatabaseName: database, TableName: table } = readRequest(body, REQUEST);
+    context.caller.require('timestream:DescribeTable', tableResource({ database, table }));
+    return stringifyExact({
+      Table: renderTable(catalog.forAccount(context.accountId).table({ database, table }), context),
+    });
+  };
+}

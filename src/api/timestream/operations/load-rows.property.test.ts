@@ -1,0 +1,87 @@
+/** Records that are sent as rows become the same rows as by WriteRecords. */
+import fc from 'fast-check';
+import { expect, test } from 'vitest';
+import { CONTEXT, newIngest } from '../../../../test/support/new-ingest.ts';
+import type { BuiltRecord } from '../../../formats/api.ts';
+import { type PartOutcome, RowSender } from '../../../formats/import/api.ts';
+import { loadRows } from './load-rows.ts';
+
+const text = fc.oneof(
+  fc.constantFrom('a', 'press 1', 'NULL', '007', 'a,b', 'say "hi"', 'two\nlines', ' ', '"', 'é😀'),
+  fc.string({ minLength: 1, maxLength: 12 }).filter((each) => !/[\ud800-\udfff]/.test(each)),
+);
+const number = fc.double({ noNaN: true, noDefaultInfinity: true }).map(String);
+const whole = fc.bigInt({ min: -(2n ** 63n), max: 2n ** 63n - 1n }).map(String);
+
+/** Attributes with their types, of which each record has some. */
+const MEASURES = [
+  ['usage', 'DOUBLE', number],
+  ['idle', 'DOUBLE', number],
+  ['jobs', 'BIGINT', whole],
+  ['state', 'VARCHAR', text],
+  ['isOn', 'BOOLEAN', fc.constantFrom('true', 'false')],
+] as const;
+
+const multi = fc
+  .uniqueArray(fc.constantFrom(...MEASURES), { minLength: 1 })
+  .chain((some) =>
+    fc.tuple(...some.map(([Name, Type, value]) => value.map((Value) => ({ Name, Value, Type })))),
+  )
+  .map((MeasureValues) => ({ MeasureValueType: 'MULTI' as const, MeasureValues }));
+const single = fc.oneof(
+  number.map((MeasureValue) => ({ MeasureValueType: 'DOUBLE' as const, MeasureValue })),
+  text.map((MeasureValue) => ({ MeasureValueType: 'VARCHAR' as const, MeasureValue })),
+);
+
+const record = fc
+  .record({
+    site: fc.option(fc.oneof(text, fc.constant(''))),
+    host: text,
+    name: fc.constantFrom('cpu', 'load', 'a,b'),
+    measured: fc.oneof(multi, single),
+  })
+  .map(({ site, host, name, measured }) => ({
+    Dimensions: [
+      { Name: 'host', Value: host },
+      ...(site === null ? [] : [{ Name: 'site', Value: site }]),
+    ],
+    // A measure name has one type.
+    MeasureName: `${name} ${measured.MeasureValueType}`,
+    ...measured,
+  }));
+
+/** The rows as texts in some order, as JSON has no integers of 64 bits. */
+function told(rows: readonly object[]): readonly string[] {
+  return rows.map((row) => Object.entries(row).map(String).sort().join('|')).sort();
+}
+
+test('whatever columns they have, and however their texts look', async () => {
+  const all = fc.array(record, { minLength: 1, maxLength: 12 });
+  await fc.assert(
+    fc.asyncProperty(all, fc.boolean(), async (some, isLines) => {
+      const [one, other] = [await newIngest(), await newIngest()];
+      const nowMs = Math.floor(one.clock.nowMs());
+      const records: readonly BuiltRecord[] = some.map((each, at) => ({
+        ...each,
+        Time: `${nowMs - at}000000`,
+      }));
+      expect(await one.write(records, { TimeUnit: 'NANOSECONDS' })).toMatchObject({
+        RecordsIngested: { Total: records.length },
+      });
+      const handler = loadRows(other);
+      const sender = new RowSender({
+        database: 'iot',
+        table: 'sensors',
+        isLines,
+        async post(body) {
+          const answer = String(await handler(Buffer.from(body), CONTEXT));
+          return (JSON.parse(answer) as { readonly Outcomes: readonly PartOutcome[] }).Outcomes;
+        },
+        pause: (error) => Promise.reject(error),
+      });
+      expect(await sender.send(records)).toEqual({ repeated: 0, refused: [] });
+      expect(told(other.rows())).toEqual(told(one.rows()));
+    }),
+    { numRuns: 100 },
+  );
+});

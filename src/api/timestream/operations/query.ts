@@ -1,0 +1,79 @@
+/**
+ * Query: runs a statement, or fetches the next page of its result.
+ *
+ * Rows come encoded as JSON, and are sent between the other members of the answer as they are.
+ */
+import { LRUCache } from 'lru-cache';
+import { ServiceError } from '../../../base/errors.ts';
+import {
+  QUERY_INSIGHTS_INTERVAL_MS,
+  QUERY_ROWS_PER_PAGE_MAX,
+  QUERY_STRING_BYTES_MAX,
+} from '../../../base/limits/query.ts';
+import type { ArnScope } from '../../../catalog/api.ts';
+import { stringifyExact } from '../../../http/json.ts';
+import type { Handler, Needs } from '../operation.ts';
+import { QUERY_INSIGHTS, renderQueryInsights } from '../shapes/query-insights.ts';
+import { integer, readRequest, required, text } from '../shapes/shape.ts';
+
+const REQUEST = {
+  QueryString: required(text({ min: 1, max: QUERY_STRING_BYTES_MAX })),
+  ClientToken: text({ min: 32, max: 128 }),
+  NextToken: text({ min: 1, max: 2048 }),
+  MaxRows: integer({ min: 1, max: QUERY_ROWS_PER_PAGE_MAX }),
+  QueryInsights: QUERY_INSIGHTS,
+};
+
+/** Clients of other protocols do not repeat the statement with a token (queries-at-members.ts). */
+const FORWARDED = { ...REQUEST, QueryString: required(text({ max: QUERY_STRING_BYTES_MAX })) };
+
+export function query({ queries }: Needs<'queries'>): Handler {
+  const admitInsights = insightsRate();
+  return async (body, context) => {
+    const request = readRequest(body, context.isForwarded ? FORWARDED : REQUEST);
+    const insights = request.QueryInsights?.Mode === 'ENABLED_WITH_RATE_CONTROL';
+    // SDKs repeat the mode when they ask for further pages.
+    if (insights && request.NextToken === undefined) admitInsights(context);
+    const page = await queries.query({
+      sql: request.QueryString,
+      caller: context.caller,
+      sentBy: context,
+      maxRows: request.MaxRows,
+      nextToken: request.NextToken,
+      clientToken: request.ClientToken,
+      insights,
+      signal: context.signal,
+    });
+    const members = {
+      QueryId: page.queryId,
+      ...(page.nextToken === undefined ? {} : { NextToken: page.nextToken }),
+      QueryStatus: {
+        ProgressPercentage: page.progressPercentage,
+        CumulativeBytesScanned: page.bytesScanned,
+        CumulativeBytesMetered: 0,
+      },
+      QueryInsightsResponse: page.insights && renderQueryInsights(page.insights, context),
+    };
+    const head = `${stringifyExact(members).slice(0, -1)},"ColumnInfo":${page.columnInfo}`;
+    return {
+      parts: [`${head},"Rows":[`, page.rows, ']}'],
+      ...(page.release && { release: page.release }),
+    };
+  };
+}
+
+/** Accounts and regions remembered at once. One that is forgotten may ask again too early. */
+const RATES_MAX = 1000;
+
+/** Throws ThrottlingException for a query with insights that begins too soon after another. */
+function insightsRate(): (scope: ArnScope) => void {
+  const lately = new LRUCache<string, true>({ max: RATES_MAX, ttl: QUERY_INSIGHTS_INTERVAL_MS });
+  return ({ accountId, region }) => {
+    const key = `${accountId} ${region}`;
+    if (lately.has(key)) {
+      const message = 'One query a second may ask for QueryInsights. Retry later, or without them.';
+      throw new ServiceError('ThrottlingException', message);
+    }
+    lately.set(key, true);
+  };
+}

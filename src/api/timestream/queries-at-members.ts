@@ -1,0 +1,73 @@
+/**
+ * The query service of a member in a cluster: a query that has begun at another member goes on
+ * there. Clients of AWS are sent on before (at-its-member.ts), those of other protocols here.
+ */
+import type { Caller } from '../../base/caller.ts';
+import { ServiceError } from '../../base/errors.ts';
+import type { Peers } from '../../cluster/api.ts';
+import type { QueryAnswer, QueryRequest, QueryService } from '../../query/execute/api.ts';
+import { queryIdOf } from './at-its-member.ts';
+
+/** An answer of the operation Query, which other members give. */
+interface QueryOutput {
+  readonly QueryId: string;
+  readonly NextToken?: string;
+  readonly ColumnInfo: readonly object[];
+  readonly Rows: readonly object[];
+  readonly QueryStatus: {
+    readonly ProgressPercentage: number;
+    readonly CumulativeBytesScanned: number;
+  };
+}
+
+export function queriesAtMembers(
+  queries: QueryService,
+  peers: Peers | undefined,
+  region: string,
+): QueryService {
+  if (peers === undefined) return queries;
+  /** Returns undefined if the query is not at another member. */
+  const call = (operation: string, queryId: string, request: object, by: Asking) => {
+    const member = peers.memberOf(queryId);
+    if (member === undefined) return undefined;
+    const client = { accessKeyId: by.caller.accessKeyId, region, address: '', scheme: 'http' };
+    const body = Buffer.from(JSON.stringify(request));
+    return peers.call(member, { operation, body, client, signal: by.signal() });
+  };
+  return {
+    async query(request) {
+      const { nextToken, sql } = request;
+      if (nextToken === undefined) return await queries.query(request);
+      const asked = { QueryString: sql, NextToken: nextToken };
+      const answer = await call('Query', queryIdOf(nextToken), asked, request);
+      return answer === undefined ? await queries.query(request) : answerOf(answer);
+    },
+    cancel(queryId, caller) {
+      const signal = () => new AbortController().signal;
+      const cancelled = call('CancelQuery', queryId, { QueryId: queryId }, { caller, signal });
+      if (cancelled === undefined) return queries.cancel(queryId, caller);
+      // A query that cannot be cancelled has ended, or ends with its member.
+      cancelled.catch((error: unknown) => {
+        if (!(error instanceof ServiceError)) throw error;
+      });
+      return '';
+    },
+    prepare: (sql, caller, options) => queries.prepare(sql, caller, options),
+    stop: () => queries.stop(),
+  };
+}
+
+type Asking = Pick<QueryRequest, 'signal'> & { readonly caller: Pick<Caller, 'accessKeyId'> };
+
+function answerOf(body: Uint8Array): QueryAnswer {
+  const output = JSON.parse(Buffer.from(body).toString()) as QueryOutput;
+  const { ProgressPercentage, CumulativeBytesScanned } = output.QueryStatus;
+  return {
+    queryId: output.QueryId,
+    columnInfo: JSON.stringify(output.ColumnInfo),
+    rows: Buffer.from(JSON.stringify(output.Rows).slice(1, -1)),
+    nextToken: output.NextToken,
+    progressPercentage: ProgressPercentage,
+    bytesScanned: CumulativeBytesScanned,
+  };
+}

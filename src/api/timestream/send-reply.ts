@@ -1,0 +1,44 @@
+/** Writes the response to an operation or a route, with its request id and its length. */
+import type { ServerResponse } from 'node:http';
+import type { HttpPage } from '../../host/http-route.ts';
+import type { Answer } from './operation.ts';
+
+export interface Reply extends Omit<HttpPage, 'body'> {
+  readonly body: Answer;
+  readonly requestId: string;
+}
+
+const NO_CONTENT = 204;
+
+export function sendReply(response: ServerResponse, answer: Reply): void {
+  if (response.destroyed || response.headersSent) return;
+  const { status, contentType, body, requestId, headers } = answer;
+  // The rest of a body that was refused unread must not be taken for the next request.
+  if (!response.req.complete) response.setHeader('connection', 'close');
+  const own =
+    status === NO_CONTENT
+      ? { 'x-amzn-RequestId': requestId }
+      : {
+          'x-amzn-RequestId': requestId,
+          'Content-Type': contentType,
+          'Content-Length': bytesOf(body),
+        };
+  response.writeHead(status, headers === undefined ? own : { ...headers, ...own });
+  if (response.req.method === 'HEAD') response.end();
+  else if (typeof body === 'string' || body instanceof Uint8Array) response.end(body);
+  else {
+    // The response closes when the last byte has left the process, or the client has hung up.
+    if (body.release) response.on('close', body.release);
+    const last = body.parts.length - 1;
+    for (let at = 0; at < last; at++) response.write(body.parts[at]);
+    response.end(body.parts[last]);
+  }
+}
+
+function bytesOf(body: Answer): number {
+  if (typeof body === 'string') return Buffer.byteLength(body);
+  if (body instanceof Uint8Array) return body.length;
+  let bytes = 0;
+  for (const part of body.parts) bytes += bytesOf(part);
+  return bytes;
+}

@@ -1,0 +1,8 @@
+/** What names a query or dashboard that the console has saved. */
+import { NAME_LENGTH_MAX } from '../../../base/limits/catalog.ts';
+import { choice, required, text } from './shape.ts';
+
+export const SAVED_VIEW = {
+  Kind: required(choice(['QUERY', 'DASHBOARD'])),
+  Name: required(text({ min: 1, max: NAME_LENGTH_MAX })),
+};

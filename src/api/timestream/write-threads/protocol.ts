@@ -1,0 +1,61 @@
+/** The messages between the main thread and the threads that decode WriteRecords. */
+import type { ServiceErrorName } from '../../../base/errors.ts';
+import type { Principal, SignedRequest } from '../../../http/sigv4/sigv4.ts';
+import type { DecodedMemory } from '../../../ingest/api.ts';
+import type { NewWords } from './words.ts';
+
+export interface WriteThreadSettings {
+  /** Whether requests need a signature. */
+  readonly verifies: boolean;
+  /** Series that the thread may number at once. The main thread remembers them all. */
+  readonly seriesMax: number;
+}
+
+/** Shared memory for one request at a time. */
+export interface PlaceMemory {
+  readonly body: SharedArrayBuffer;
+  readonly decoded: DecodedMemory;
+  /** Holds WORD_NUMBERS numbers of 32 bits. */
+  readonly numbers: SharedArrayBuffer;
+}
+
+/** Keys of users come and go, so that only the main thread knows them all. */
+export interface ClaimedKey {
+  readonly id: string;
+  readonly secret: string;
+}
+
+export interface DecodeOrder {
+  readonly place: number;
+  /** The memory of the place, if it is new to the thread or has changed. */
+  readonly memory: PlaceMemory | undefined;
+  readonly bodyBytes: number;
+  /** The access key that the request names; undefined when it needs none. */
+  readonly key: ClaimedKey | undefined;
+  readonly head: Omit<SignedRequest, 'body'>;
+}
+
+export type DecodeResult = { readonly place: number } & (
+  | DecodedHead
+  /** The request has another form than usual, and the general reader has to read it. */
+  | { readonly kind: 'unread'; readonly principal: Principal | undefined }
+  | {
+      readonly kind: 'refused';
+      readonly name: ServiceErrorName;
+      readonly message: string;
+    }
+);
+
+/** The part of a decoded request that is not in the memory of its place. */
+export interface DecodedHead {
+  readonly kind: 'decoded';
+  readonly principal: Principal | undefined;
+  readonly databaseName: string;
+  readonly tableName: string;
+  readonly records: number;
+  readonly cellCount: number;
+  readonly texts: readonly string[];
+  /** New memory for the cells, if the old one was too small. */
+  readonly cells: ArrayBufferLike | undefined;
+  readonly words: NewWords | undefined;
+}

@@ -1,0 +1,159 @@
+/**
+ * Numbers that stand for words between threads. Words are dimensions, measure names and shapes of
+ * MeasureValues: they come again in request after request, so each is sent once.
+ *
+ *   decoding thread   WordWriter   rows ──► numbers, and the words that are new
+ *   main thread       WordReader   numbers, and the words that are new ──► rows
+ *
+ * Both sides count alike: the nth word of a kind has the number n, until `isAnew` starts from 0.
+ */
+import { assertDefined } from '../../../base/assert.ts';
+import { RECORDS_PER_WRITE_MAX } from '../../../base/limits/write.ts';
+import {
+  COMMON_ROW,
+  type DecodedWrite,
+  DimensionSet,
+  MeasureShape,
+  NO_MEASURES,
+} from '../../../ingest/api.ts';
+
+const ROWS = RECORDS_PER_WRITE_MAX + 1;
+const NAMES = ROWS;
+const SHAPES = 2 * ROWS;
+/** Numbers of a request: those of all rows' dimensions, then of measure names, then of shapes. */
+export const WORD_NUMBERS = 3 * ROWS;
+const NO_WORD = -1;
+
+/** New words as they arrive in the other thread, where they have lost their classes. */
+export interface NewWords {
+  /** Whether all earlier words are forgotten. */
+  readonly isAnew: boolean;
+  readonly dimensions: readonly Pick<DimensionSet, 'names' | 'values'>[];
+  readonly measureNames: readonly string[];
+  readonly shapes: readonly Pick<MeasureShape, 'names' | 'types'>[];
+}
+
+export class WordWriter {
+  readonly #dimensions = new Numbering<DimensionSet>();
+  readonly #measureNames = new Numbering<string>();
+  readonly #shapes = new Numbering<MeasureShape>();
+  readonly #wordsMax: number;
+  #isAnew = false;
+
+  /** Takes the number of words of each kind to remember, at least as many as a request has rows. */
+  constructor(wordsMax: number) {
+    this.#wordsMax = wordsMax;
+  }
+
+  /** Writes the rows' numbers. Returns the new words; undefined when there are none. */
+  write(decoded: DecodedWrite, numbers: Int32Array): NewWords | undefined {
+    if (this.#kinds.some((kind) => kind.size + ROWS > this.#wordsMax)) this.#beginAnew();
+    for (let row = 0; row < decoded.records; row++) this.#writeRow(decoded, numbers, row);
+    this.#writeRow(decoded, numbers, COMMON_ROW);
+    if (!this.#isAnew && this.#kinds.every((kind) => kind.news.length === 0)) return undefined;
+    const news = {
+      isAnew: this.#isAnew,
+      dimensions: this.#dimensions.takeNews(),
+      measureNames: this.#measureNames.takeNews(),
+      shapes: this.#shapes.takeNews(),
+    };
+    this.#isAnew = false;
+    return news;
+  }
+
+  get #kinds(): readonly Numbering<unknown>[] {
+    return [this.#dimensions, this.#measureNames, this.#shapes];
+  }
+
+  #beginAnew(): void {
+    for (const kind of this.#kinds) kind.clear();
+    this.#isAnew = true;
+  }
+
+  #writeRow(decoded: DecodedWrite, numbers: Int32Array, row: number): void {
+    const measures = decoded.measures[row];
+    numbers[row] = this.#dimensions.of(decoded.dimensions[row]);
+    numbers[NAMES + row] = this.#measureNames.of(decoded.measureName[row]);
+    numbers[SHAPES + row] = this.#shapes.of(measures === NO_MEASURES ? undefined : measures);
+  }
+}
+
+class Numbering<Word> {
+  news: Word[] = [];
+  readonly #numbers = new Map<Word, number>();
+  /** The word that came last. Records of one request mostly have the same names. */
+  #last: Word | undefined;
+  #lastNumber = NO_WORD;
+
+  get size(): number {
+    return this.#numbers.size;
+  }
+
+  of(word: Word | undefined): number {
+    if (word === undefined) return NO_WORD;
+    if (word !== this.#last) {
+      this.#lastNumber = this.#numbers.get(word) ?? this.#add(word);
+      this.#last = word;
+    }
+    return this.#lastNumber;
+  }
+
+  takeNews(): readonly Word[] {
+    const { news } = this;
+    this.news = [];
+    return news;
+  }
+
+  clear(): void {
+    this.#numbers.clear();
+    this.#last = undefined;
+  }
+
+  #add(word: Word): number {
+    const number = this.#numbers.size;
+    this.#numbers.set(word, number);
+    this.news.push(word);
+    return number;
+  }
+}
+
+export class WordReader {
+  #dimensions: DimensionSet[] = [];
+  #measureNames: string[] = [];
+  #shapes: MeasureShape[] = [];
+
+  /** Takes new words in, in the order in which they were written. */
+  learn({ isAnew, dimensions, measureNames, shapes }: NewWords): void {
+    if (isAnew) {
+      this.#dimensions = [];
+      this.#measureNames = [];
+      this.#shapes = [];
+    }
+    for (const { names, values } of dimensions) {
+      this.#dimensions.push(new DimensionSet(this.#shared(names), values));
+    }
+    this.#measureNames.push(...measureNames);
+    for (const { names, types } of shapes) this.#shapes.push(new MeasureShape(names, [...types]));
+  }
+
+  /** Fills in the words of all rows. */
+  read(decoded: DecodedWrite, numbers: Int32Array): void {
+    for (let row = 0; row < decoded.records; row++) this.#readRow(decoded, numbers, row);
+    this.#readRow(decoded, numbers, COMMON_ROW);
+  }
+
+  #readRow(decoded: DecodedWrite, numbers: Int32Array, row: number): void {
+    const shape = numbers[SHAPES + row]!;
+    decoded.dimensions[row] = this.#dimensions[numbers[row]!];
+    decoded.measureName[row] = this.#measureNames[numbers[NAMES + row]!];
+    decoded.measures[row] =
+      shape === NO_WORD ? NO_MEASURES : assertDefined(this.#shapes[shape], 'a shape');
+  }
+
+  /** The same array for sets of the same names, by which they are recognised. */
+  #shared(names: readonly string[]): readonly string[] {
+    const likely = this.#dimensions.at(-1)?.names;
+    if (likely?.length !== names.length) return names;
+    return names.every((name, at) => name === likely[at]) ? likely : names;
+  }
+}

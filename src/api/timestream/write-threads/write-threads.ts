@@ -1,0 +1,223 @@
+/**
+ * Threads that check and decode WriteRecords requests, so that the main thread is left with what
+ * only one thread can do: to give rows their place, and to log them.
+ *
+ *   body ──copy──► place ──► thread: signature, columns ──► the same place ──► ingest
+ *
+ * The main thread decodes a request itself when all threads are busy, or busy with other accounts,
+ * when the request is small, very large or the only one, and while a thread starts. So a thread
+ * that dies costs time, and nothing else.
+ */
+import { Worker } from 'node:worker_threads';
+import { assertDefined } from '../../../base/assert.ts';
+import { ServiceError } from '../../../base/errors.ts';
+import {
+  WRITE_THREAD_BODY_BYTES_MAX,
+  WRITE_THREAD_BODY_BYTES_MIN,
+  WRITE_THREAD_SLOTS_MAX,
+  WRITE_THREAD_WAITING_MAX,
+} from '../../../base/limits/write.ts';
+import { Shares } from '../../../base/shares.ts';
+import { Turns } from '../../../base/turns.ts';
+import type { Logger } from '../../../host/logger.ts';
+import { seriesCacheLimits } from '../../../host/series-cache-limits.ts';
+import { post } from '../../../host/thread-messages.ts';
+import type { WriteThreadCounter } from '../../../http/metrics.ts';
+import type { Principal, SecretLookup, SignedRequest } from '../../../http/sigv4/sigv4.ts';
+import type { DecodedWrite } from '../../../ingest/api.ts';
+import { Place } from './place.ts';
+import type { ClaimedKey, DecodeOrder, DecodeResult, WriteThreadSettings } from './protocol.ts';
+import { WordReader } from './words.ts';
+
+export interface WriteThreadsOptions {
+  readonly threads: number;
+  /** Secrets of access keys; undefined when requests need no signature. */
+  readonly secretOf: SecretLookup | undefined;
+  readonly logger: Logger;
+  readonly requests: WriteThreadCounter;
+  /** Another program for the threads, for tests. */
+  readonly module?: URL;
+}
+
+/** A request with a valid signature. */
+export interface CheckedWrite {
+  readonly principal: Principal | undefined;
+  /** The decoded body; undefined when the main thread has to read it. */
+  readonly decoded: DecodedWrite | undefined;
+  /** To be called when nobody reads `decoded` any more. */
+  release(): void;
+}
+
+export class WriteThreads {
+  readonly #threads: readonly WriteThread[];
+  readonly #requests: WriteThreadCounter;
+  /** Requests of an account go on in the order in which they came. */
+  readonly #turns = new Turns();
+  /** Requests that are being checked, by account. */
+  readonly #checking = new Shares(Number.POSITIVE_INFINITY);
+
+  constructor(options: WriteThreadsOptions) {
+    const { threads, secretOf } = options;
+    const seriesMax = Math.floor(seriesCacheLimits().entriesMax / Math.max(1, threads));
+    const settings = { verifies: secretOf !== undefined, seriesMax };
+    this.#threads = Array.from({ length: threads }, () => new WriteThread(settings, options));
+    this.#requests = options.requests;
+  }
+
+  /**
+   * Gives undefined, at once or later, when the main thread has to read the request. Throws the
+   * errors of SignatureVerifier.verify().
+   */
+  check(request: SignedRequest, accountId: string): Promise<CheckedWrite | undefined> | undefined {
+    const { length } = request.body;
+    if (length < WRITE_THREAD_BODY_BYTES_MIN || length > WRITE_THREAD_BODY_BYTES_MAX) {
+      return undefined;
+    }
+    if (this.#checking.total > 0 && this.#checking.of(accountId) === 0) return undefined;
+    let free: WriteThread | undefined;
+    for (const thread of this.#threads) {
+      thread.start();
+      if (free === undefined || thread.waiting < free.waiting) free = thread;
+    }
+    if (free === undefined) return undefined;
+    const checking = free.check(request);
+    this.#requests.inc({ by: checking === undefined ? 'main' : 'thread' });
+    return checking && this.#inTurn(checking, accountId);
+  }
+
+  async stop(): Promise<void> {
+    await Promise.all(this.#threads.map((thread) => thread.stop()));
+  }
+
+  /** Rows out of order take longer to store. */
+  async #inTurn<T>(checking: Promise<T>, accountId: string): Promise<T> {
+    this.#checking.take(accountId);
+    try {
+      const [checked] = await Promise.all([
+        checking,
+        this.#turns.take(accountId, async () => void (await checking)),
+      ]);
+      return checked;
+    } finally {
+      this.#checking.giveBack(accountId);
+    }
+  }
+}
+
+const CREDENTIAL = /\bCredential=(\w+)\//;
+
+/** Undefined for a key that does not exist, and for unusual requests. */
+function claimedKey(header = '', secretOf: SecretLookup): ClaimedKey | undefined {
+  const [, id] = CREDENTIAL.exec(header) ?? [];
+  const secret = id === undefined ? undefined : secretOf(id);
+  return id === undefined || secret === undefined ? undefined : { id, secret };
+}
+
+interface Waiting {
+  readonly place: Place;
+  readonly bodyBytes: number;
+  readonly resolve: (checked: CheckedWrite | undefined) => void;
+  readonly reject: (error: ServiceError) => void;
+}
+
+class WriteThread {
+  readonly #settings: WriteThreadSettings;
+  readonly #options: WriteThreadsOptions;
+  #worker: Worker | undefined;
+  #isReady = false;
+  #words = new WordReader();
+  #places = 0;
+  #spare: Place[] = [];
+  readonly #waiting = new Map<number, Waiting>();
+
+  constructor(settings: WriteThreadSettings, options: WriteThreadsOptions) {
+    this.#settings = settings;
+    this.#options = options;
+  }
+
+  get waiting(): number {
+    return this.#waiting.size;
+  }
+
+  check({ body, ...head }: SignedRequest): Promise<CheckedWrite | undefined> | undefined {
+    const worker = this.#worker;
+    if (worker === undefined || !this.#isReady || this.waiting >= WRITE_THREAD_WAITING_MAX)
+      return undefined;
+    const { secretOf } = this.#options;
+    const key = secretOf && claimedKey(head.headers['authorization'], secretOf);
+    if (secretOf !== undefined && key === undefined) return undefined;
+    const place = this.#spare.pop() ?? this.#newPlace();
+    if (place === undefined) return undefined;
+    const bodyBytes = body.length;
+    const memory = place.fill(body);
+    return new Promise((resolve, reject) => {
+      this.#waiting.set(place.number, { place, bodyBytes, resolve, reject });
+      post<DecodeOrder>(worker, { place: place.number, memory, bodyBytes, head, key });
+    });
+  }
+
+  /** Called for each request, so that the thread starts with the first, and again after a crash. */
+  start(): void {
+    this.#worker ??= this.#newWorker();
+  }
+
+  async stop(): Promise<void> {
+    await this.#worker?.terminate();
+  }
+
+  #newPlace(): Place | undefined {
+    return this.#places < WRITE_THREAD_SLOTS_MAX ? new Place(this.#places++) : undefined;
+  }
+
+  #newWorker(): Worker {
+    const { module, logger } = this.#options;
+    const worker = new Worker(module ?? new URL('./write-thread.js', import.meta.url), {
+      workerData: this.#settings,
+      name: 'writes',
+    });
+    worker.on('online', () => {
+      this.#isReady = true;
+    });
+    worker.on('message', (result: DecodeResult) => this.#take(result));
+    worker.on('error', (err) => logger.error({ err }, 'a thread for writes failed'));
+    worker.on('exit', () => this.#forget());
+    return worker;
+  }
+
+  /** Gives the thread's requests to the main thread. The next request starts another thread. */
+  #forget(): void {
+    const waiting = [...this.#waiting.values()];
+    this.#worker = undefined;
+    this.#isReady = false;
+    this.#words = new WordReader();
+    this.#places = 0;
+    this.#spare = [];
+    this.#waiting.clear();
+    for (const { resolve } of waiting) resolve(undefined);
+  }
+
+  #take(result: DecodeResult): void {
+    const { place, bodyBytes, resolve, reject } = assertDefined(
+      this.#waiting.get(result.place),
+      'a write',
+    );
+    this.#waiting.delete(result.place);
+    const spare = this.#spare;
+    const release = (): void => {
+      place.clear();
+      spare.push(place);
+    };
+    if (result.kind === 'refused') {
+      release();
+      reject(new ServiceError(result.name, result.message));
+      return;
+    }
+    const { principal } = result;
+    if (result.kind === 'unread') {
+      resolve({ principal, decoded: undefined, release });
+      return;
+    }
+    if (result.words !== undefined) this.#words.learn(result.words);
+    resolve({ principal, decoded: place.decoded(result, this.#words, bodyBytes), release });
+  }
+}

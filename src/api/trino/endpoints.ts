@@ -1,0 +1,280 @@
+/**
+ * The protocol of Trino's clients: the JDBC driver, the command line, and what is built on them.
+ *
+ *   POST   /v1/statement            plans a statement, and tells the address of its first page
+ *   GET    /v1/statement?page=…     that page and the address of the next one, or nothing yet
+ *   DELETE /v1/statement?page=…     ends the query
+ *   GET    /v1/info                 the version, which clients show
+ *
+ * Every answer is 200, also that of a statement which fails. Statements are run by the same query
+ * service as those of the AWS API.
+ */
+import type { Caller } from '../../base/caller.ts';
+import { ServiceError } from '../../base/errors.ts';
+import { QUERY_STRING_BYTES_MAX } from '../../base/limits/query.ts';
+import { TRINO_CALL_WAIT_MS_MAX } from '../../base/limits/requests.ts';
+import type { HttpPage, HttpRoute, RequestHead } from '../../host/http-route.ts';
+import { randomId } from '../../host/random-id.ts';
+import { CATALOG } from '../../query/analyse/api.ts';
+import type { QueryAnswer, QueryService } from '../../query/execute/api.ts';
+import {
+  admissionError,
+  type EndpointContext,
+  type EndpointDeps,
+  type Refusal,
+  refusalOf,
+  withRetryAfter,
+} from '../common/protocol-endpoint.ts';
+import { described } from './described.ts';
+import { errorNamed, queryError, TrinoError } from './errors.ts';
+import { type Session, sessionOf, withCredentials } from './session.ts';
+import { orderOf } from './session-statement.ts';
+import { type Datum, list, trinoType, type WireType } from './types.ts';
+
+const PATH = '/v1/statement';
+const UNAVAILABLE = 503;
+/** The version that clients are told. Some read its number to know what the server can do. */
+const TRINO_VERSION = '479';
+const SIGN_IN =
+  'Sign in with an access key as the user and its secret as the password. Clients that send no ' +
+  'password by plain HTTP take KEY:SECRET as the user, without a password.\n';
+
+interface Call {
+  readonly head: RequestHead;
+  readonly caller: Caller;
+  readonly queries: QueryService;
+  readonly tables: EndpointDeps['tables'];
+  readonly signal: () => AbortSignal;
+}
+
+/** What an answer is made of, beside the pages of the query service. */
+interface Answer {
+  readonly id: string;
+  readonly columns?: readonly object[];
+  /** The JSON text of the rows. */
+  readonly data?: string | undefined;
+  readonly nextUri?: string | undefined;
+  readonly state: 'RUNNING' | 'FINISHED' | 'FAILED';
+  readonly progress?: number;
+  readonly bytesScanned?: number;
+  readonly updateType?: string;
+  readonly error?: object;
+}
+
+export function trinoRoutes(deps: EndpointContext): readonly HttpRoute[] {
+  const route = (
+    method: HttpRoute['method'],
+    answer: (body: Uint8Array, call: Call) => Promise<HttpPage>,
+  ): HttpRoute => ({
+    method,
+    path: PATH,
+    bodyBytesMax: QUERY_STRING_BYTES_MAX,
+    async admit(head) {
+      const refusal = await admissionError(withCredentials(head), deps);
+      return refusal && counted(refused(refusal));
+    },
+    async handle(body, asked, signal) {
+      const head = withCredentials(asked);
+      const caller = await deps.access.callerOf(head);
+      const parts = deps.parts(caller.accountId);
+      if (parts === undefined) throw new ServiceError('ServiceUnavailableException', 'not ready');
+      const { queries, tables } = parts;
+      const page = answer(body, { head, caller, queries, tables, signal }).catch((thrown) => {
+        // Clients repeat a request after 503, and tell their user of any other error.
+        return refusalOf(thrown).status === UNAVAILABLE
+          ? refused(refusalOf(thrown))
+          : failed(thrown);
+      });
+      return counted(await page);
+    },
+    refuse: (thrown) => counted(refused(refusalOf(thrown))),
+  });
+  const counted = (page: HttpPage): HttpPage => {
+    deps.metrics.requests.inc({ protocol: 'trino', status: page.status });
+    return page;
+  };
+  return [route('POST', begin), route('GET', next), route('DELETE', end), INFO];
+}
+
+const INFO: HttpRoute = {
+  method: 'GET',
+  path: '/v1/info',
+  handle() {
+    const nodeVersion = { version: TRINO_VERSION };
+    const more = { environment: CATALOG, coordinator: true, starting: false, uptime: '1.00m' };
+    return json(JSON.stringify({ nodeVersion, ...more }));
+  },
+};
+
+/**
+ * Some clients do not look at the first answer, so an error comes with the second, for which its
+ * address tells it.
+ */
+async function begin(body: Uint8Array, call: Call): Promise<HttpPage> {
+  try {
+    return await planned(body, call);
+  } catch (thrown) {
+    call.tables.logDenied(thrown, call.caller, 'Query');
+    if (refusalOf(thrown).status === UNAVAILABLE) throw thrown;
+    const { errorName, message } = queryError(thrown);
+    const address = new URLSearchParams({ error: errorName, message }).toString();
+    if (address.length > ERROR_ADDRESS_CHARS_MAX) throw thrown;
+    const nextUri = `${originOf(call.head)}${PATH}?${address}`;
+    return answered({ id: randomId(QUERY_ID_LENGTH), nextUri, state: 'RUNNING', progress: 0 });
+  }
+}
+
+/** Longer addresses may be refused on the way. */
+const ERROR_ADDRESS_CHARS_MAX = 4000;
+
+async function planned(body: Uint8Array, call: Call): Promise<HttpPage> {
+  const session = sessionOf(call.head);
+  const order = orderOf(Buffer.from(body).toString('utf8'), session);
+  switch (order.kind) {
+    case 'run':
+      return await page(call, { session, sql: order.sql, nextToken: undefined });
+    case 'describe': {
+      const found = described(order, { ...call, schema: session.schema });
+      const columns = Object.entries(found.columns).map(([name, type]) =>
+        columnOf(name, { ScalarType: type }, true),
+      );
+      const data = JSON.stringify(found.rows);
+      return answered({ id: randomId(QUERY_ID_LENGTH), columns, data, state: 'FINISHED' });
+    }
+    case 'changed': {
+      const { updateType } = order;
+      const columns = [columnOf('result', { ScalarType: 'BOOLEAN' }, true)];
+      const id = randomId(QUERY_ID_LENGTH);
+      const headers = Object.entries(order.headers).map(([name, value]) => [
+        `${session.prefix}${name}`,
+        value,
+      ]);
+      const page = answered({ id, columns, data: '[[true]]', state: 'FINISHED', updateType });
+      return { ...page, headers: Object.fromEntries(headers) };
+    }
+  }
+}
+
+const QUERY_ID_LENGTH = 26;
+
+async function next(_body: Uint8Array, call: Call): Promise<HttpPage> {
+  const { query } = call.head;
+  const error = query.get('error');
+  if (error !== null) throw new TrinoError(errorNamed(error), query.get('message') ?? '');
+  const session = { ...sessionOf(call.head), hasPreciseTimes: !query.has('short') };
+  return await page(call, { session, sql: '', nextToken: query.get('page') ?? '' });
+}
+
+async function end(_body: Uint8Array, { head, caller, queries }: Call): Promise<HttpPage> {
+  const [queryId = ''] = Buffer.from(head.query.get('page') ?? '', 'base64url')
+    .toString('latin1')
+    .split('.');
+  try {
+    queries.cancel(queryId, caller);
+  } catch (error) {
+    // A query that has ended meanwhile is what the client wants.
+    if (!(error instanceof ServiceError)) throw error;
+  }
+  return { status: 204, contentType: 'text/plain', body: '' };
+}
+
+interface Wanted {
+  readonly session: Session;
+  /** Empty for a further page. */
+  readonly sql: string;
+  readonly nextToken: string | undefined;
+}
+
+async function page(call: Call, { session, sql, nextToken }: Wanted): Promise<HttpPage> {
+  const { head, caller, queries, signal } = call;
+  const found = await queries.query({
+    sql,
+    caller,
+    nextToken,
+    signal,
+    insights: false,
+    maxRows: undefined,
+    ...(head.address !== undefined && { sentBy: { address: head.address } }),
+    // A client that has lost the connection asks for the same page again.
+    clientToken: nextToken,
+    schema: session.schema,
+    waitMs: nextToken === undefined ? 0 : TRINO_CALL_WAIT_MS_MAX,
+  });
+  try {
+    return answered(answerOf(found, head, session.hasPreciseTimes));
+  } finally {
+    found.release?.();
+  }
+}
+
+function answerOf(found: QueryAnswer, head: RequestHead, isPrecise: boolean): Answer {
+  const columns = JSON.parse(found.columnInfo) as readonly { Name: string; Type: WireType }[];
+  const types = columns.map(({ Type }) => trinoType(Type, isPrecise));
+  const rows = JSON.parse(`[${Buffer.from(found.rows).toString()}]`) as { Data: Datum[] }[];
+  const data = rows.map(({ Data }) => list(Data, (at) => types[at]!)).join(',');
+  const { nextToken, queryId } = found;
+  return {
+    id: queryId,
+    columns: columns.map(({ Name, Type }) => columnOf(Name, Type, isPrecise)),
+    data: rows.length === 0 ? undefined : `[${data}]`,
+    nextUri: nextToken && `${originOf(head)}${PATH}?page=${nextToken}${isPrecise ? '' : '&short'}`,
+    state: nextToken === undefined ? 'FINISHED' : 'RUNNING',
+    progress: found.progressPercentage,
+    bytesScanned: found.bytesScanned,
+  };
+}
+
+function columnOf(name: string, type: WireType, isPrecise: boolean): object {
+  const { name: written, signature } = trinoType(type, isPrecise);
+  return { name, type: written, typeSignature: signature };
+}
+
+/** The address by which the client has reached the server, perhaps through a proxy. */
+function originOf({ headers, scheme = 'http' }: RequestHead): string {
+  return `${scheme}://${headers['x-forwarded-host'] ?? headers['host'] ?? ''}`;
+}
+
+function answered({ id, columns, data, ...members }: Answer): HttpPage {
+  const { state, progress = 100, bytesScanned = 0, ...rest } = members;
+  const isRunning = state === 'RUNNING';
+  const stats = {
+    state,
+    queued: false,
+    scheduled: true,
+    nodes: 1,
+    progressPercentage: progress,
+    totalSplits: 1,
+    queuedSplits: 0,
+    runningSplits: Number(isRunning),
+    completedSplits: Number(!isRunning),
+    cpuTimeMillis: 0,
+    wallTimeMillis: 0,
+    queuedTimeMillis: 0,
+    elapsedTimeMillis: 0,
+    processedRows: 0,
+    peakMemoryBytes: 0,
+    processedBytes: bytesScanned,
+    physicalInputBytes: bytesScanned,
+    spilledBytes: 0,
+  };
+  const head = JSON.stringify({ id, infoUri: 'about:blank', columns }).slice(0, -1);
+  // The rows are text already, which would take long to read and write again.
+  const rows = data === undefined ? '' : `,"data":${data}`;
+  const tail = JSON.stringify({ ...rest, stats, warnings: [] }).slice(1);
+  return json(`${head}${rows},${tail}`);
+}
+
+function failed(thrown: unknown): HttpPage {
+  return answered({ id: randomId(QUERY_ID_LENGTH), state: 'FAILED', error: queryError(thrown) });
+}
+
+function refused(refusal: Refusal): HttpPage {
+  const { status, message } = refusal;
+  const page = { status, contentType: 'text/plain; charset=utf-8' };
+  if (status !== 401) return withRetryAfter({ ...page, body: `${message}\n` });
+  return { ...page, body: SIGN_IN, headers: { 'WWW-Authenticate': 'Basic realm="Tessera"' } };
+}
+
+function json(body: string): HttpPage {
+  return { status: 200, contentType: 'application/json', body };
+}

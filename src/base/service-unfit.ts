@@ -1,7 +1,0 @@
-/**
- * Thrown when something that the server depends on, such as NATS, an object store or a backup,
- * cannot be used as it is. The message is for the operator: what is wrong, and how to correct it.
- */
-export class ServiceUnfit extends Error {
-  override readonly name: string = 'ServiceUnfit';
-}

@@ -1,0 +1,94 @@
+/**
+ * The data folder of several cells:
+ *
+ *   <data>/cells.json         who is served by which; its accounts may be edited at any time
+ *   <data>/credentials.json   the access keys of all accounts
+ *   <data>/cells/<cell>/      a data folder for each
+ *
+ * The first start gives each cell an account and the account a key. Later ones keep what the files
+ * say, but for the addresses, which are those of this start.
+ */
+import { existsSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { assertDefined } from '../../base/assert.ts';
+import { type CellsJson, InvalidCells, parseCells } from '../../cells/api.ts';
+import { type AccessKey, credentialsFileOf, keysForAccounts } from '../../host/credentials.ts';
+import { replaceFile } from '../../host/replace-file.ts';
+import { urlOf } from '../../server/endpoints.ts';
+import type { CellPlace } from './cell-places.ts';
+
+export interface CellsDirectory {
+  readonly cellsFile: string;
+  readonly credentialsFile: string;
+  readonly accounts: readonly CellAccount[];
+}
+
+export interface CellAccount {
+  readonly id: string;
+  readonly cell: string;
+  readonly key: AccessKey;
+}
+
+/**
+ * Clients ask for the address of their cell again after this time. It is short, so that accounts
+ * can be seen to move.
+ */
+const CACHE_PERIOD_MINUTES = 1;
+const ACCOUNT_DIGITS = 12;
+/** Everybody may read the file, because it has addresses and no secrets. */
+const READABLE = 0o644;
+
+/** The account that a cell has from the start: 000000000001 for the first. */
+export function firstAccountOf(at: number): string {
+  return String(at + 1).padStart(ACCOUNT_DIGITS, '0');
+}
+
+/** Throws InvalidCells or InvalidCredentials. */
+export function openCellsDirectory(
+  folder: string,
+  places: readonly CellPlace[],
+  scheme: 'http' | 'https',
+): CellsDirectory {
+  const cellsFile = join(folder, 'cells.json');
+  try {
+    const map = writeCells(cellsFile, places, scheme);
+    const credentialsFile = credentialsFileOf(folder);
+    const ids = [...map.accounts.keys()];
+    const keys = keysForAccounts(credentialsFile, ids);
+    const accounts = [...map.accounts].map(([id, cell]) => ({
+      id,
+      cell,
+      key: assertDefined(
+        keys.find(({ accountId }) => accountId === id),
+        `a key of account ${id}`,
+      ),
+    }));
+    return { cellsFile, credentialsFile, accounts };
+  } catch (error) {
+    if (!(error instanceof InvalidCells)) throw error;
+    throw new InvalidCells(`${cellsFile}: ${error.message}`);
+  }
+}
+
+function writeCells(
+  path: string,
+  places: readonly CellPlace[],
+  scheme: 'http' | 'https',
+): ReturnType<typeof parseCells> {
+  const earlier = existsSync(path) ? parseCells(readFileSync(path, 'utf8')) : undefined;
+  const addresses = places.map(({ name, host, port }) => {
+    const url = urlOf(scheme, host, port);
+    return [name, { ingest: url, query: url }] as const;
+  });
+  const accounts = places.map(({ name }, at) => [firstAccountOf(at), name] as const);
+  const file: CellsJson = {
+    cells: Object.fromEntries(addresses),
+    accounts: Object.fromEntries([...accounts, ...(earlier?.accounts ?? [])]),
+    defaultCell: earlier?.defaultCell ?? places[0]?.name ?? '',
+    cachePeriodMinutes: earlier?.cachePeriodMinutes ?? CACHE_PERIOD_MINUTES,
+  };
+  const text = `${JSON.stringify(file, null, 2)}\n`;
+  const map = parseCells(text);
+  replaceFile(path, text, READABLE);
+  return map;
+}

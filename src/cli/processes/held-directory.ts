@@ -1,0 +1,35 @@
+/**
+ * Locks the folder of several servers that one command starts, so that no other command starts any
+ * in it.
+ */
+import { systemClock } from '../../host/clock.ts';
+import { lockDirectory } from '../../host/directory-lock.ts';
+import { makeDurableDirectory } from '../../host/disk.ts';
+import type { Logger } from '../../host/logger.ts';
+import { nodeDisk } from '../../host/node-disk.ts';
+import { systemProcesses } from '../../host/process-table.ts';
+import { systemRandom } from '../../host/random.ts';
+import { systemTimers } from '../../host/timers.ts';
+
+export interface HeldDirectory {
+  /** The absolute path of the folder. */
+  readonly path: string;
+  release(): Promise<void>;
+}
+
+/** Throws DirectoryLocked. */
+export async function holdDirectory(path: string, logger: Logger): Promise<HeldDirectory> {
+  await makeDurableDirectory(nodeDisk, path, path);
+  const lock = await lockDirectory({
+    folder: path,
+    disk: nodeDisk,
+    clock: systemClock,
+    random: systemRandom,
+    processes: systemProcesses,
+    timers: systemTimers,
+    logger,
+    // The servers have locks of their own, so only a second start is no longer prevented.
+    onLost: (err) => logger.error({ err }, 'the lock of the data folder is lost'),
+  });
+  return { path, release: () => lock.release() };
+}

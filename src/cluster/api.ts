@@ -1,0 +1,29 @@
+/**
+ * The members of a cluster as other folders use them: which member owns which rows, how rows reach
+ * their owner, and how a query sees all rows.
+ */
+export { CatalogBarrier } from './catalog-barrier.ts';
+export { isOff } from './clock-differences.ts';
+export { answerCommonRequest, COMMON_ROWS_VERSION, MEMBER_ROWS_PATH } from './common-rows.ts';
+export { MemberChoice } from './member-choice.ts';
+export { memberTag } from './member-tag.ts';
+export { isMemberToken, MEMBER_TOKEN_HEADER, memberToken } from './member-token.ts';
+export { type KnownMember, MEMBER_ROLE, type Member, Members } from './members.ts';
+export {
+  announceWorker,
+  MEMBER_FRAGMENTS_PATH,
+  OtherReaders,
+  type ReadFragments,
+  serveFragments,
+} from './other-readers.ts';
+export {
+  MEMBER_CALL_PATH,
+  MEMBER_WRITE_PATH,
+  outcomeToJson,
+  Peers,
+  type PeersOptions,
+} from './peers.ts';
+export { ReadBarrier } from './read-barrier.ts';
+export { ShardController } from './shard-controller.ts';
+export { ShardCopies } from './shard-copies.ts';
+export { ShardLoads } from './shard-loads.ts';

@@ -1,0 +1,205 @@
+/**
+ * The members of a cell, which hold rows in memory, as they describe themselves in heartbeats.
+ *
+ * Heartbeats only decide when a member tries to take over a shard. The log decides who owns it. So
+ * a wrong guess, such as about a member that paused for a moment, costs time but no rows.
+ */
+import type { ShardId } from '../base/brand.ts';
+import { RECORDS_FORMAT } from '../catalog/api.ts';
+import type { Clock } from '../host/clock.ts';
+import type { Timers } from '../host/timers.ts';
+import { FRAGMENT_FORMAT } from '../scan/api.ts';
+import type { Bus, Heartbeat } from '../substrate/bus/api.ts';
+import { isOff } from './clock-differences.ts';
+import { Presence } from './presence.ts';
+
+/** The role on the bus of all members. */
+export const MEMBER_ROLE = 'memory';
+
+export interface Member {
+  /** The name is unique in the cell and stays the same after a restart. */
+  readonly name: string;
+  readonly zone: string;
+  /** The address for other members: `http://host:port`. */
+  readonly url: string;
+  /** Whether the member is about to end. Then it takes over no more shards. */
+  readonly isLeaving: boolean;
+  /** The shards for which it accepts rows, with the load of each (shard-loads.ts). */
+  readonly owns: ReadonlyMap<ShardId, number>;
+  /** The shards whose rows it has, including those that it owns. */
+  readonly holds: ReadonlySet<ShardId>;
+  /** How far it has applied the logs of the shards that it owns; empty for older members. */
+  readonly applied: ReadonlyMap<ShardId, number>;
+  /** Undefined if it is older than the members that tell it. */
+  readonly version?: string | undefined;
+  /** The FRAGMENT_FORMAT that it knows (scan/fragment/fragment.ts); undefined for the first release. */
+  readonly partsFormat?: number | undefined;
+  /** The RECORDS_FORMAT that it knows (catalog/records.ts). */
+  readonly recordsFormat: number;
+}
+
+/** A member as this one knows it, which may be gone. */
+export interface KnownMember {
+  readonly member: Member;
+  readonly isPresent: boolean;
+  /** How long ago it was last heard. */
+  readonly silentMs: number;
+}
+
+export interface MembersOptions {
+  readonly bus: Bus;
+  readonly clock: Clock;
+  readonly timers: Timers;
+  readonly self: Pick<Member, 'name' | 'zone' | 'url' | 'version'>;
+  /** Returns what `owns` of this member is now; `held` does so for `holds`. */
+  readonly owned: () => ReadonlyMap<ShardId, number>;
+  readonly held: () => readonly ShardId[];
+  readonly applied?: (shard: ShardId) => number;
+}
+
+export class Members {
+  readonly #options: MembersOptions;
+  readonly #presence: Presence;
+  #isLeaving = false;
+
+  constructor(options: MembersOptions) {
+    this.#options = options;
+    const { name: member, zone, url, version = '' } = options.self;
+    const self = () => ({
+      member,
+      status: {
+        zone,
+        url,
+        version,
+        isLeaving: this.#isLeaving,
+        partsFormat: FRAGMENT_FORMAT,
+        recordsFormat: RECORDS_FORMAT,
+        owns: [...options.owned()].map((each) => each.join(':')).join(','),
+        holds: options.held().join(','),
+        applied: [...this.#applied].map((each) => each.join(':')).join(','),
+        time: options.clock.nowMs(),
+      },
+    });
+    this.#presence = new Presence({ ...options, role: MEMBER_ROLE, self });
+    this.#presence.beat();
+  }
+
+  /** All other members that have ever been heard, including those that are silent now. */
+  get known(): readonly Member[] {
+    return this.#presence.known.map(memberOf).filter(({ name }) => name !== this.self.name);
+  }
+
+  /** All members that are not silent, including this one, in the order of their names. */
+  get present(): readonly Member[] {
+    const others = this.#presence.present
+      .map(memberOf)
+      .filter(({ name }) => name !== this.self.name);
+    return [this.self, ...others].sort((a, b) => (a.name < b.name ? -1 : 1));
+  }
+
+  /** Returns the names of the members whose RECORDS_FORMAT is lower than this one. */
+  olderThan(format: number): readonly string[] {
+    const older = this.present.filter(({ recordsFormat }) => recordsFormat < format);
+    return older.map(({ name }) => name);
+  }
+
+  /** All members that have ever been heard, in the order of their names. */
+  get all(): readonly KnownMember[] {
+    const nowMs = this.#options.clock.elapsedMs();
+    const { self } = this;
+    const present = new Set(this.present.map(({ name }) => name));
+    const others = this.#presence.heard
+      .map(({ heartbeat, atMs }) => ({ member: memberOf(heartbeat), silentMs: nowMs - atMs }))
+      .filter(({ member }) => member.name !== self.name)
+      .map((known) => ({ ...known, isPresent: present.has(known.member.name) }));
+    return [{ member: self, isPresent: true, silentMs: 0 }, ...others].sort((a, b) =>
+      a.member.name < b.member.name ? -1 : 1,
+    );
+  }
+
+  get self(): Member {
+    const { self, owned, held } = this.#options;
+    const isLeaving = this.#isLeaving;
+    const holds = new Set(held());
+    const applied = this.#applied;
+    const formats = { partsFormat: FRAGMENT_FORMAT, recordsFormat: RECORDS_FORMAT };
+    return { ...self, ...formats, isLeaving, owns: owned(), holds, applied };
+  }
+
+  get #applied(): ReadonlyMap<ShardId, number> {
+    const { owned, applied = () => 0 } = this.#options;
+    return new Map([...owned().keys()].map((shard) => [shard, applied(shard)]));
+  }
+
+  /**
+   * What the clock of this member is ahead of those of most members, negative if it is behind; 0
+   * while no majority agrees.
+   */
+  get clockAheadMs(): number {
+    return this.#presence.clockDifferences.get(this.self.name) ?? 0;
+  }
+
+  /** Names of the members whose clocks differ from those of most members. */
+  get withWrongClocks(): ReadonlySet<string> {
+    const wrong = [...this.#presence.clockDifferences].filter(([, aheadMs]) => isOff(aheadMs));
+    return new Set(wrong.map(([name]) => name));
+  }
+
+  /** Returns undefined if the member is silent or unknown. */
+  find(name: string): Member | undefined {
+    return this.present.find((member) => member.name === name);
+  }
+
+  /** Tells the other members to take over the shards of this one. */
+  leave(): void {
+    this.#isLeaving = true;
+    this.#presence.beat();
+  }
+
+  stop(): void {
+    this.#presence.stop();
+  }
+}
+
+/** What the last heartbeats say, which is asked for many times a second. */
+const told = new WeakMap<Heartbeat, Member>();
+
+export function memberOf(heartbeat: Heartbeat): Member {
+  const member = told.get(heartbeat) ?? readMember(heartbeat);
+  told.set(heartbeat, member);
+  return member;
+}
+
+function readMember(heartbeat: Heartbeat): Member {
+  const { member: name, status } = heartbeat;
+  return {
+    name,
+    zone: String(status['zone']),
+    url: String(status['url']),
+    isLeaving: status['isLeaving'] === true,
+    owns: ownedOf(status['owns']),
+    applied: ownedOf(status['applied']),
+    holds: new Set(listed(status['holds']).map(Number) as ShardId[]),
+    version: String(status['version'] ?? '') || undefined,
+    partsFormat: formatOf(heartbeat),
+    // Older members do not tell it.
+    recordsFormat: Number(status['recordsFormat'] ?? 1),
+  };
+}
+
+/** Returns the FRAGMENT_FORMAT that a member or worker knows; undefined for the first release. */
+export function formatOf({ status }: Heartbeat): number | undefined {
+  const { partsFormat } = status;
+  return typeof partsFormat === 'number' ? partsFormat : undefined;
+}
+
+/** Reads a list of shards, each with a number. */
+function ownedOf(list: unknown): ReadonlyMap<ShardId, number> {
+  return new Map(listed(list).map((each) => each.split(':').map(Number) as [ShardId, number]));
+}
+
+function listed(list: unknown): readonly string[] {
+  return String(list ?? '')
+    .split(',')
+    .filter(Boolean);
+}

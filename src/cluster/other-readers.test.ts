@@ -1,0 +1,94 @@
+/** Tests which processes read for a member while others have another version. */
+import { serialize } from 'node:v8';
+import { afterEach, expect, it } from 'vitest';
+import { InProcessBus } from '../../test/support/in-process-bus.ts';
+import type { GenerationId, LogIndex, Nanos, ShardId } from '../base/brand.ts';
+import { systemClock } from '../host/clock.ts';
+import { systemTimers } from '../host/timers.ts';
+import { FRAGMENT_FORMAT, type FragmentsRequest } from '../scan/api.ts';
+import { MEMBER_ROLE, Members } from './members.ts';
+import { OtherReaders } from './other-readers.ts';
+
+const cleanups: (() => void)[] = [];
+afterEach(() => {
+  for (const cleanup of cleanups.splice(0)) cleanup();
+});
+
+const SHARD = 1 as ShardId;
+const KERNEL = { keys: [], aggregates: [], time: {}, seriesFilters: [], rowFilters: [] };
+const REQUEST: FragmentsRequest = {
+  due: new Map([[SHARD, 7 as LogIndex]]),
+  parts: [
+    {
+      kind: 'part',
+      scanId: 1,
+      kernel: KERNEL,
+      names: [],
+      sources: [
+        {
+          kind: 'generation',
+          generation: 3 as GenerationId,
+          shard: SHARD,
+          rivals: [],
+          rows: { fromTime: 0n as Nanos, untilTime: 1n as Nanos },
+          columns: [4],
+        },
+      ],
+    },
+  ],
+};
+
+/** A member `self` of zone a, with others that say which FRAGMENT_FORMAT they know. */
+function newReaders(others: Readonly<Record<string, number | undefined>>) {
+  const bus = new InProcessBus(systemTimers);
+  const deps = { bus, clock: systemClock, timers: systemTimers };
+  const self = { name: 'self', zone: 'a', url: 'http://self' };
+  const members = new Members({ ...deps, self, owned: () => new Map(), held: () => [] });
+  const asked: string[] = [];
+  const readers = new OtherReaders({
+    ...deps,
+    members,
+    shards: 3,
+    isHeld: () => false,
+    pass: async () => new Map(),
+    readHere: () => Promise.reject(new Error('not here')),
+    async post(url) {
+      asked.push(url);
+      return { status: 200, body: serialize({ kind: 'gone' }) };
+    },
+  });
+  cleanups.push(
+    () => readers.stop(),
+    () => members.stop(),
+  );
+  for (const [name, partsFormat] of Object.entries(others)) {
+    const [role, zone] = [name.startsWith('worker') ? 'worker' : MEMBER_ROLE, name[0] ?? ''];
+    const known = partsFormat === undefined ? {} : { partsFormat };
+    const status = { zone, url: `http://${name}`, holds: `${SHARD}`, ...known };
+    bus.beat({ role, member: name, status });
+  }
+  return { readers, asked };
+}
+
+it('asks members of another form for rows, in the form that all know', async () => {
+  const { readers, asked } = newReaders({
+    'a-old': undefined,
+    'a-new': FRAGMENT_FORMAT + 1,
+    'b-same': FRAGMENT_FORMAT,
+  });
+  expect(readers.holdersOf(SHARD)).toEqual(['b-same', 'a-new', 'a-old']);
+  const { signal } = new AbortController();
+  for (const name of readers.holdersOf(SHARD)) await readers.send(name, REQUEST, signal);
+  expect(asked).toEqual([
+    `http://b-same/member/parts?format=${FRAGMENT_FORMAT}`,
+    'http://a-new/member/rows?version=0.1.0',
+    'http://a-old/member/rows?version=0.1.0',
+  ]);
+});
+
+it('shares objects only with processes that know the same form', () => {
+  const mixed = { 'a-old': undefined, 'b-same': FRAGMENT_FORMAT, 'worker-old': undefined };
+  expect(newReaders(mixed).readers.readers).toEqual(['b-same', 'self']);
+  const upgraded = { ...mixed, 'worker-new': FRAGMENT_FORMAT };
+  expect(newReaders(upgraded).readers.readers).toEqual(['worker-new']);
+});

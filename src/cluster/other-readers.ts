@@ -1,0 +1,165 @@
+/**
+ * The other processes of a cluster that read parts of queries (scan/remote/send-fragments.ts). Members hold
+ * hot rows. Objects are read by workers, which do nothing else, or by members if there are no
+ * workers.
+ *
+ *   POST <process>/member/parts?format=1     parts of a statement ──► groups and rows
+ *
+ * An answer may take long, so silence on the connection says nothing. A process whose heartbeats
+ * stop is gone, and another one is asked.
+ *
+ * While a cluster is being upgraded, some processes may know another FRAGMENT_FORMAT. They read no
+ * objects for this one, and are asked for hot rows in the form that all versions know
+ * (common-rows.ts).
+ */
+import { deserialize, serialize } from 'node:v8';
+import type { ShardId } from '../base/brand.ts';
+import type { Clock } from '../host/clock.ts';
+import type { HttpPost } from '../host/http-post.ts';
+import type { Timers } from '../host/timers.ts';
+import {
+  FRAGMENT_FORMAT,
+  type FragmentsRequest,
+  type FragmentsResponse,
+  type Others,
+} from '../scan/api.ts';
+import type { Bus } from '../substrate/bus/api.ts';
+import {
+  COMMON_ROWS_VERSION,
+  commonRequest,
+  fromCommonAnswer,
+  MEMBER_ROWS_PATH,
+} from './common-rows.ts';
+import { formatOf, type Member, type Members } from './members.ts';
+import { postWhileThere } from './post-while-there.ts';
+import { Presence } from './presence.ts';
+
+export const MEMBER_FRAGMENTS_PATH = '/member/parts';
+
+/** The role in the heartbeats of processes that only read objects for others. */
+const WORKER_ROLE = 'worker';
+
+/** Reads parts in this process. */
+export type ReadFragments = (
+  request: FragmentsRequest,
+  signal: AbortSignal,
+) => Promise<FragmentsResponse>;
+
+export interface OtherReadersOptions extends Pick<Others, 'shards' | 'pass' | 'isHeld'> {
+  readonly bus: Bus;
+  readonly clock: Clock;
+  readonly timers: Timers;
+  readonly members: Members;
+  /** Sends requests with the members' token. */
+  readonly post: HttpPost;
+  readonly readHere: ReadFragments;
+}
+
+export class OtherReaders implements Others {
+  readonly shards: number;
+  readonly pass: Others['pass'];
+  readonly isHeld: Others['isHeld'];
+  readonly readHere: ReadFragments;
+  readonly #options: OtherReadersOptions;
+  readonly #workers: Presence;
+
+  constructor(options: OtherReadersOptions) {
+    this.#options = options;
+    this.shards = options.shards;
+    this.pass = options.pass;
+    this.isHeld = options.isHeld;
+    this.readHere = options.readHere;
+    this.#workers = new Presence({ ...options, role: WORKER_ROLE });
+  }
+
+  get readers(): readonly string[] {
+    const workers = this.#workers.present.filter((worker) => formatOf(worker) === FRAGMENT_FORMAT);
+    if (workers.length > 0) return workers.map(({ member }) => member);
+    const members = this.#options.members.present.filter(
+      ({ isLeaving, partsFormat }) => !isLeaving && partsFormat === FRAGMENT_FORMAT,
+    );
+    return members.map(({ name }) => name);
+  }
+
+  holdersOf(shard: ShardId): readonly string[] {
+    const { present, self } = this.#options.members;
+    // Groups from another zone are less to send than all rows from this one.
+    const distance = ({ zone, partsFormat }: Member): number =>
+      (partsFormat === FRAGMENT_FORMAT ? 0 : 2) + (zone === self.zone ? 0 : 1);
+    return present
+      .filter(({ name, holds }) => name !== self.name && holds.has(shard))
+      .sort((a, b) => distance(a) - distance(b))
+      .map(({ name }) => name);
+  }
+
+  async send(
+    name: string,
+    request: FragmentsRequest,
+    signal: AbortSignal,
+  ): Promise<FragmentsResponse> {
+    const { members } = this.#options;
+    if (name === members.self.name) return await this.readHere(request, signal);
+    const member = members.find(name);
+    if (member !== undefined && member.partsFormat !== FRAGMENT_FORMAT) {
+      const path = `${MEMBER_ROWS_PATH}?version=${COMMON_ROWS_VERSION}`;
+      const answer = await this.#post(name, { path, body: commonRequest(request) }, signal);
+      return fromCommonAnswer(answer, request);
+    }
+    const path = `${MEMBER_FRAGMENTS_PATH}?format=${FRAGMENT_FORMAT}`;
+    const answer = await this.#post(name, { path, body: serialize(request) }, signal);
+    return deserialize(answer) as FragmentsResponse;
+  }
+
+  async #post(
+    name: string,
+    { path, body: sent }: { readonly path: string; readonly body: Uint8Array },
+    signal: AbortSignal,
+  ): Promise<Uint8Array> {
+    const url = this.#urlOf(name);
+    if (url === undefined) throw new Error(`${name} is gone`);
+    const { status, body } = await postWhileThere(
+      this.#options,
+      { url: `${url}${path}`, body: sent, signal },
+      () => this.#urlOf(name) === url,
+    );
+    if (status !== 200) throw new Error(`${name} refuses: ${body}`);
+    return body;
+  }
+
+  stop(): void {
+    this.#workers.stop();
+  }
+
+  /** Returns undefined if the process is silent or unknown. */
+  #urlOf(name: string): string | undefined {
+    const worker = this.#workers.present.find(({ member }) => member === name);
+    return worker ? String(worker.status['url']) : this.#options.members.find(name)?.url;
+  }
+}
+
+/** Sends heartbeats of a worker until the returned function is called. */
+export function announceWorker(
+  deps: Pick<OtherReadersOptions, 'bus' | 'clock' | 'timers'>,
+  self: { readonly name: string; readonly zone: string; readonly url: string },
+): () => void {
+  const { name: member, zone, url } = self;
+  const presence = new Presence({
+    ...deps,
+    role: WORKER_ROLE,
+    self: () => ({ member, status: { zone, url, partsFormat: FRAGMENT_FORMAT } }),
+  });
+  presence.beat();
+  return () => presence.stop();
+}
+
+/**
+ * Answers the request of another process. Request and answer are plain data in V8's own format, as
+ * groups are.
+ */
+export async function serveFragments(
+  body: Uint8Array,
+  signal: AbortSignal,
+  readHere: ReadFragments,
+): Promise<Uint8Array> {
+  return serialize(await readHere(deserialize(body) as FragmentsRequest, signal));
+}

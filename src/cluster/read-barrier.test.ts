@@ -1,0 +1,113 @@
+/** Tests what a query waits for before it reads rows. */
+import { expect, it } from 'vitest';
+import { InProcessBus } from '../../test/support/in-process-bus.ts';
+import {
+  batchOf,
+  columnTypes,
+  SHARD,
+  seriesNamed,
+  TABLE,
+  TILE,
+} from '../../test/support/memory-model.ts';
+import type { Catalog } from '../catalog/api.ts';
+import { systemClock } from '../host/clock.ts';
+import { systemTimers } from '../host/timers.ts';
+import { createMemoryStore } from '../memory/api.ts';
+import { InMemoryLogs } from '../substrate/wal/api.ts';
+import { CatalogBarrier } from './catalog-barrier.ts';
+import { Members } from './members.ts';
+import { ReadBarrier } from './read-barrier.ts';
+
+const stateWith = (tile: number) => ({ owners: new Map([[SHARD, 'owner']]), next: { tile } });
+
+it('does not wait for a copy that lags, because other members have the rows', async () => {
+  const bus = new InProcessBus(systemTimers);
+  const catalog = { state: stateWith(1) } as unknown as Catalog;
+  const [owner, copy] = ['owner', 'copy'].map((self) => {
+    const memory = createMemoryStore({ memoryLimitBytes: 2 ** 26 });
+    memory.openGeneration(TILE, TABLE, SHARD);
+    const barrier = new ReadBarrier({
+      shards: 1,
+      self,
+      bus,
+      memory,
+      catalog,
+      clock: systemClock,
+      timers: systemTimers,
+      isHeld: () => true,
+      untilCurrent: () => undefined,
+      isOurs: async () => self === 'owner',
+    });
+    return { memory, barrier };
+  });
+  await owner!.memory.own(SHARD, await new InMemoryLogs().open('shard-0', { writer: 'owner' }));
+  const rows = [{ series: seriesNamed('a'), time: 1n, version: 1n, cells: new Map([[4, 1]]) }];
+  await owner!.memory.write(TILE, batchOf(owner!.memory, rows), columnTypes);
+  expect(await copy!.barrier.pass()).toEqual(new Map([[SHARD, 1]]));
+  expect(copy!.memory.applied(SHARD)).toBe(0);
+  for (const { barrier } of [owner!, copy!]) barrier.stop();
+});
+
+it('knows all generations that the owner knows, before it asks others for their rows', async () => {
+  const bus = new InProcessBus(systemTimers);
+  const lagging = {
+    state: stateWith(1),
+    async catchUp() {
+      this.state = stateWith(2);
+    },
+  };
+  const memory = createMemoryStore({ memoryLimitBytes: 2 ** 26 });
+  await memory.own(SHARD, await new InMemoryLogs().open('shard-0', { writer: 'owner' }));
+  const catalogs = { owner: { state: stateWith(2) }, other: lagging };
+  const barriers = Object.entries(catalogs).map(([self, catalog]) => {
+    return new ReadBarrier({
+      shards: 1,
+      self,
+      bus,
+      memory,
+      clock: systemClock,
+      timers: systemTimers,
+      isHeld: () => self === 'owner',
+      isOurs: async () => true,
+      catalog: catalog as unknown as Catalog,
+      untilCurrent: () => undefined,
+    });
+  });
+  await barriers[1]!.pass();
+  expect(lagging.state.next.tile).toBe(2);
+  for (const barrier of barriers) barrier.stop();
+});
+
+it('lets a member that was silent read what others have recorded meanwhile', async () => {
+  const bus = new InProcessBus(systemTimers);
+  const state = stateWith(1);
+  let recorded = 0;
+  let known = 0;
+  const catalog = {
+    state,
+    async catchUp() {
+      known = recorded;
+    },
+  } as unknown as Catalog;
+  const deps = { bus, catalog, clock: systemClock, timers: systemTimers };
+  const members = ['owner', 'silent'].map((name) => {
+    const self = { name, zone: name, url: '' };
+    return new Members({ ...deps, self, owned: () => new Map(), held: () => [] });
+  });
+  const catalogBarrier = new CatalogBarrier({ ...deps, members: members[1]! });
+  const memory = createMemoryStore({ memoryLimitBytes: 2 ** 26 });
+  await memory.own(SHARD, await new InMemoryLogs().open('shard-0', { writer: 'silent' }));
+  const barrier = new ReadBarrier({
+    ...deps,
+    shards: 1,
+    self: 'owner',
+    memory,
+    isHeld: () => true,
+    isOurs: async () => true,
+    untilCurrent: () => catalogBarrier.untilCurrent(),
+  });
+  recorded = 1;
+  await barrier.pass();
+  expect(known).toBe(1);
+  for (const each of [barrier, catalogBarrier, ...members]) each.stop();
+});

@@ -1,0 +1,159 @@
+/**
+ * The JSON of requests and answers, exact for int64: integers beyond 2^53 are read as bigint, and
+ * bigints are written with all their digits. `JSON.parse` and `JSON.stringify` do neither.
+ *
+ *   parseJson      bytes or text → JsonValue       all that is legal JSON, to JSON_DEPTH_MAX levels
+ *   stringifyExact JsonValue → text                compact; undefined members are left out
+ *
+ * Texts without long numbers are left to `JSON.parse`, which is several times as fast.
+ *
+ * Text that cannot be read is a SerializationException. Of members with one name the last wins.
+ * Which members an operation wants is checked elsewhere (shapes/shape.ts).
+ */
+import { ServiceError } from '../base/errors.ts';
+import { type JsonForm, readJsonAs } from '../base/json-reader.ts';
+import { JSON_DEPTH_MAX } from '../base/limits/requests.ts';
+
+export type JsonValue =
+  | null
+  | boolean
+  | number
+  | bigint
+  | string
+  | readonly JsonValue[]
+  | JsonObject;
+
+export interface JsonObject {
+  readonly [member: string]: JsonValue | undefined;
+}
+
+/** Numbers of so many digits, without an exponent, lose nothing in a double. */
+const DIGITS_EXACT_MAX = 15;
+
+/** Longer numbers are kept as doubles: an int64 has 19 digits, so no operation accepts them. */
+const DIGITS_MAX = 40;
+
+const PARTS = /^-?([0-9]+)(?:\.([0-9]+))?(?:[eE](.+))?$/;
+
+/** Integers beyond 2^53 become bigints, also those written as 1.0 or 1e3; other numbers doubles. */
+const EXACT: JsonForm<JsonValue> = {
+  depthMax: JSON_DEPTH_MAX,
+  scalar: (value) => value,
+  number: (text) => {
+    const number = Number(text);
+    if (Number.isSafeInteger(number) || !Number.isInteger(number)) return number;
+    return exactInteger(text) ?? number;
+  },
+  array: (items) => items,
+  object: (members) => Object.fromEntries(members),
+  invalid: (_, at) => serializationError(`The request is not valid JSON at character ${at}.`),
+  tooDeep,
+};
+
+const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
+
+export function parseJson(source: Uint8Array | string): JsonValue {
+  const text = typeof source === 'string' ? source : decodeUtf8(source);
+  if (needsExactParser(text)) return readJsonAs(text, EXACT);
+  try {
+    return JSON.parse(text) as JsonValue;
+  } catch (error) {
+    if (error instanceof SyntaxError) throw serializationError('The request is not valid JSON.');
+    throw error;
+  }
+}
+
+/** The integer that the text of a number stands for, if it is one and of sensible length. */
+function exactInteger(text: string): bigint | undefined {
+  const [, whole = '', fraction = '', exponent = '0'] = PARTS.exec(text) ?? [];
+  const scale = Number(exponent) - fraction.length;
+  const digits = whole + fraction;
+  if (digits.length > DIGITS_MAX || Math.abs(scale) > DIGITS_MAX) return undefined;
+  const mantissa = BigInt(digits) * (text.startsWith('-') ? -1n : 1n);
+  if (scale >= 0) return mantissa * 10n ** BigInt(scale);
+  const divisor = 10n ** BigInt(-scale);
+  return mantissa % divisor === 0n ? mantissa / divisor : undefined;
+}
+
+export function serializationError(message: string): ServiceError {
+  return new ServiceError('SerializationException', message);
+}
+
+function tooDeep(): ServiceError {
+  return serializationError(`The request is nested deeper than ${JSON_DEPTH_MAX} levels.`);
+}
+
+export function isJsonObject(value: JsonValue | undefined): value is JsonObject {
+  return typeof value === 'object' && value !== null && !Array.isArray(value);
+}
+
+function decodeUtf8(bytes: Uint8Array): string {
+  try {
+    return decoder.decode(bytes);
+  } catch (error) {
+    if (error instanceof TypeError) throw serializationError('The request is not valid UTF-8.');
+    throw error;
+  }
+}
+
+/**
+ * Whether a number outside the strings has many digits or an exponent. Refuses deep nesting, in one
+ * pass; on text that is not JSON it may say either, and the parser it chose will complain.
+ */
+function needsExactParser(text: string): boolean {
+  let depth = 0;
+  let digits = 0;
+  for (let at = 0; at < text.length; at++) {
+    const char = text.charCodeAt(at);
+    if (char === 0x22) {
+      at = endOfString(text, at + 1);
+      digits = 0;
+    } else if (char >= 0x30 && char <= 0x39) {
+      if (++digits > DIGITS_EXACT_MAX) return true;
+    } else if (char === 0x5b || char === 0x7b) {
+      if (++depth > JSON_DEPTH_MAX) throw tooDeep();
+      digits = 0;
+    } else if (char === 0x5d || char === 0x7d) {
+      depth--;
+      digits = 0;
+    } else if ((char === 0x65 || char === 0x45) && digits > 0) return true;
+    else if (char !== 0x2e) digits = 0;
+  }
+  return false;
+}
+
+/** The position of the string's closing quote, or the end of the text. */
+function endOfString(text: string, start: number): number {
+  for (let at = start; at < text.length; at++) {
+    const char = text.charCodeAt(at);
+    if (char === 0x22) return at;
+    if (char === 0x5c) at++;
+  }
+  return text.length;
+}
+
+export function stringifyExact(value: JsonValue): string {
+  try {
+    // This is much faster, and throws for the few answers that hold a bigint.
+    return JSON.stringify(value);
+  } catch {
+    return stringifyBigints(value);
+  }
+}
+
+function stringifyBigints(value: JsonValue): string {
+  if (typeof value === 'bigint') return value.toString();
+  if (typeof value !== 'object' || value === null) return JSON.stringify(value);
+  if (isArray(value)) return `[${value.map(stringifyBigints).join(',')}]`;
+  const members: string[] = [];
+  for (const name of Object.keys(value)) {
+    const member = value[name];
+    if (member !== undefined) members.push(`${JSON.stringify(name)}:${stringifyBigints(member)}`);
+  }
+  return `{${members.join(',')}}`;
+}
+
+/** `Array.isArray` does not narrow readonly arrays. */
+export function isArray(value: JsonValue | undefined): value is readonly JsonValue[] {
+  return Array.isArray(value);
+}

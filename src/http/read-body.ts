@@ -1,0 +1,225 @@
+/**
+ * Reads a request's body whole, within the limit, and undoes `Content-Encoding: gzip`.
+ *
+ * The signature covers the bytes as sent, so both forms are returned. They may lie in a pooled
+ * buffer: nobody may read them any more once they are released.
+ */
+import type { IncomingMessage } from 'node:http';
+import { promisify } from 'node:util';
+import { gunzip } from 'node:zlib';
+import { ServiceError } from '../base/errors.ts';
+import { REQUEST_BODY_BYTES_MAX, REQUEST_DISCARD_BYTES_MAX } from '../base/limits/requests.ts';
+import { type BodyBuffers, freePiece } from './body-buffers.ts';
+
+export interface RequestBody {
+  /** The bytes as sent, which the signature covers. */
+  readonly raw: Uint8Array;
+  /** The decoded bytes, which the operation reads. */
+  readonly content: Uint8Array;
+  /**
+   * Gives the memory back. To be called once, when the request has been answered or refused. With
+   * `isFreed` none is left to the garbage collector, so no socket may still be sending the bytes.
+   */
+  release(options?: { readonly isFreed: boolean }): void;
+}
+
+const gunzipAsync = promisify(gunzip);
+const NOTHING = Buffer.alloc(0);
+
+export interface BodyRules {
+  readonly bytesMax?: number | undefined;
+  /** A Content-Encoding that is left to the caller, in any letter case. */
+  readonly ownEncoding?: string | undefined;
+}
+
+const NO_RULES: BodyRules = {};
+
+/**
+ * Resolves when the whole body has come. Throws RequestEntityTooLargeException,
+ * MalformedHttpRequestException or RequestAbortedException.
+ */
+export function readBody(
+  request: IncomingMessage,
+  buffers: BodyBuffers,
+  { bytesMax = REQUEST_BODY_BYTES_MAX, ownEncoding }: BodyRules = NO_RULES,
+): Promise<RequestBody> {
+  const reading = readRawBody(request, buffers, bytesMax);
+  const encoding = encodingOf(request);
+  return encoding === undefined || encoding === ownEncoding?.toLowerCase()
+    ? reading
+    : decoded(reading, encoding, bytesMax);
+}
+
+/**
+ * Reads the body without decoding it. Signed requests are read this way, so that nothing is
+ * decompressed before the signature has been verified.
+ */
+export function readRawBody(
+  request: IncomingMessage,
+  buffers: BodyBuffers,
+  bytesMax = REQUEST_BODY_BYTES_MAX,
+): Promise<RequestBody> {
+  return new BodyReader(request, buffers, bytesMax).read();
+}
+
+/** The Content-Encoding in lower case, or undefined if the body is not encoded. */
+export function encodingOf({ headers }: IncomingMessage): string | undefined {
+  const encoding = headers['content-encoding']?.toLowerCase();
+  return encoding === 'identity' ? undefined : encoding;
+}
+
+/** Throws RequestEntityTooLargeException or MalformedHttpRequestException. */
+export async function decode(
+  raw: Uint8Array,
+  encoding: string,
+  bytesMax = REQUEST_BODY_BYTES_MAX,
+): Promise<Uint8Array> {
+  if (encoding === 'gzip' || encoding === 'x-gzip') return await decompress(raw, bytesMax);
+  throw new ServiceError(
+    'MalformedHttpRequestException',
+    `Content-Encoding '${encoding.slice(0, 40)}' is not supported; send the body plain or as gzip.`,
+  );
+}
+
+async function decoded(
+  reading: Promise<RequestBody>,
+  encoding: string,
+  bytesMax: number,
+): Promise<RequestBody> {
+  const body = await reading;
+  const { raw } = body;
+  const release: RequestBody['release'] = (options) => body.release(options);
+  try {
+    return { raw, content: await decode(raw, encoding, bytesMax), release };
+  } catch (error) {
+    release();
+    throw error;
+  }
+}
+
+/** Reads a body that nobody wants, within reason, so that its sender gets to read the answer. */
+export async function discardBody(request: IncomingMessage): Promise<void> {
+  const declared = Number(request.headers['content-length'] ?? 0);
+  if (declared > REQUEST_DISCARD_BYTES_MAX || request.destroyed || request.readableEnded) return;
+  let length = 0;
+  await new Promise((resolve) => {
+    request.on('data', (piece: Buffer) => {
+      length += piece.length;
+      freePiece(piece);
+      if (length > REQUEST_DISCARD_BYTES_MAX) request.destroy();
+    });
+    // A request that breaks off has been refused already.
+    request.on('end', resolve).on('error', resolve).on('close', resolve);
+  });
+}
+
+/**
+ * Collects a body. One beyond the limit is read to its end and thrown away, within reason: a client
+ * that is cut off while it sends sees a broken connection instead of the answer.
+ *
+ * It uses listeners, as an async iterator takes as long as all the rest of reading.
+ */
+class BodyReader implements RequestBody {
+  readonly #request: IncomingMessage;
+  readonly #buffers: BodyBuffers;
+  readonly #bytesMax: number;
+  /** The length that the client declares; 0 when it does not. */
+  readonly #declared: number;
+  raw: Uint8Array = NOTHING;
+  #first: Buffer | undefined;
+  /** Holds the body when it has come in more than one piece. */
+  #pooled: Buffer | undefined;
+  #length = 0;
+
+  constructor(request: IncomingMessage, buffers: BodyBuffers, bytesMax: number) {
+    this.#request = request;
+    this.#buffers = buffers;
+    this.#bytesMax = bytesMax;
+    this.#declared = Number(request.headers['content-length'] ?? 0);
+  }
+
+  get content(): Uint8Array {
+    return this.raw;
+  }
+
+  /** Resolves with this reader, which then has the whole body. */
+  read(): Promise<RequestBody> {
+    if (this.#declared > this.#discardedMax) return Promise.reject(tooLarge(this.#bytesMax));
+    return new Promise((resolve, reject) => {
+      this.#request.on('data', (piece: Buffer) => this.#add(piece));
+      this.#request.on('end', () => {
+        this.raw = this.#pooled?.subarray(0, this.#length) ?? this.#first ?? NOTHING;
+        if (this.#length <= this.#bytesMax) resolve(this);
+        else reject(tooLarge(this.#bytesMax));
+      });
+      this.#request.on('error', (error) => {
+        this.release();
+        reject(error instanceof ServiceError ? error : aborted());
+      });
+    });
+  }
+
+  release({ isFreed = false } = {}): void {
+    if (this.#pooled !== undefined) this.#buffers.giveBack(this.#pooled);
+    if (isFreed && this.#first !== undefined) freePiece(this.#first);
+    this.#pooled = undefined;
+    this.#first = undefined;
+  }
+
+  get #discardedMax(): number {
+    return Math.max(REQUEST_DISCARD_BYTES_MAX, this.#bytesMax);
+  }
+
+  #add(piece: Buffer): void {
+    const at = this.#length;
+    this.#length = at + piece.length;
+    if (this.#length > this.#bytesMax) {
+      freePiece(piece);
+      this.release({ isFreed: true });
+      if (this.#length > this.#discardedMax) this.#request.destroy(tooLarge(this.#bytesMax));
+    } else if (at === 0) {
+      this.#first = piece;
+    } else {
+      this.#makeSpace(at);
+      piece.copy(this.#pooled as Buffer, at);
+      freePiece(piece);
+    }
+  }
+
+  /** Finds memory for all that has come, and moves the first `kept` bytes there. */
+  #makeSpace(kept: number): void {
+    const old = this.#pooled ?? this.#first;
+    if (this.#pooled !== undefined && this.#pooled.length >= this.#length) return;
+    const expected = Math.min(this.#declared, this.#bytesMax);
+    const next = this.#buffers.take(Math.max(expected, this.#length));
+    old?.copy(next, 0, 0, kept);
+    if (this.#pooled !== undefined) this.#buffers.giveBack(this.#pooled);
+    if (this.#first !== undefined) freePiece(this.#first);
+    this.#pooled = next;
+    this.#first = undefined;
+  }
+}
+
+async function decompress(raw: Uint8Array, bytesMax: number): Promise<Uint8Array> {
+  try {
+    return await gunzipAsync(raw, { maxOutputLength: bytesMax });
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'ERR_BUFFER_TOO_LARGE') throw tooLarge(bytesMax);
+    throw new ServiceError(
+      'MalformedHttpRequestException',
+      'The request body could not be decompressed as gzip.',
+    );
+  }
+}
+
+function tooLarge(bytesMax: number): ServiceError {
+  return new ServiceError(
+    'RequestEntityTooLargeException',
+    `The request body is larger than ${bytesMax} bytes.`,
+  );
+}
+
+/** No client gets this error. It tells the log that the server has not failed. */
+function aborted(): ServiceError {
+  return new ServiceError('RequestAbortedException', 'The request was not sent to its end.');
+}

@@ -1,0 +1,316 @@
+/**
+ * Verifies AWS Signature Version 4 on a received request.
+ *
+ * The signature is derived again from what arrived: the headers that the client's own SignedHeaders
+ * list names, the Host header as received, the query string, and a hash of the received body, which
+ * is never taken from the client's word. A client may leave its body out of what it signs: then
+ * UNSIGNED-PAYLOAD stands in place of the hash. Comparison takes the same time wherever the first
+ * difference is.
+ *
+ * The Authorization header of a client stays the same for a day but for the signature at its end.
+ * So it is read, and the day's key derived, once: the verifier remembers the headers of requests
+ * that it has accepted, as long as their access key has the same secret.
+ *
+ * The verifier does not decide what a principal may do, nor does it keep secrets.
+ */
+import { createHmac, createSecretKey, hash, type KeyObject, timingSafeEqual } from 'node:crypto';
+import { ServiceError } from '../../base/errors.ts';
+import { SIGNATURE_SKEW_MS } from '../../base/limits/requests.ts';
+import {
+  type Authorization,
+  authorizationInHeader,
+  authorizationInQuery,
+} from './authorization.ts';
+import { escapedPath, QueryParameters } from './query-parameters.ts';
+
+/** A request without its body. */
+export interface SignedHead {
+  readonly method: string;
+  /** The path and the query string as received. */
+  readonly url: string;
+  /** Lower-case names; a header that came twice has its values joined by a comma. */
+  readonly headers: Readonly<Record<string, string | undefined>>;
+}
+
+export interface SignedRequest extends SignedHead {
+  readonly body: Uint8Array;
+}
+
+export interface Principal {
+  readonly accessKeyId: string;
+  readonly region: string;
+}
+
+/** How a request is signed. Parts of a body that are signed one by one continue from there. */
+export interface Signing {
+  readonly principal: Principal;
+  readonly key: KeyObject;
+  /** The time in the basic form of ISO 8601. */
+  readonly stamp: string;
+  /** `<yyyymmdd>/<region>/<service>/aws4_request` */
+  readonly scope: string;
+  readonly signature: string;
+}
+
+/** Services whose requests are verified here, by their names in signatures. */
+export type SignedService = 'timestream' | 's3' | 'sts' | 'iam';
+
+/** The secret of an access key, or undefined when there is no such key. */
+export type SecretLookup = (accessKeyId: string) => string | undefined;
+
+const MISMATCH =
+  'The request signature we calculated does not match the signature you provided. Check your ' +
+  'AWS Secret Access Key and signing method. Consult the service documentation for details.';
+
+/** Headers that must be signed when present: their absence would let a proxy change the request. */
+const SIGNED_ALWAYS = ['host', 'x-amz-target'] as const;
+const UNSIGNED_PAYLOAD = 'UNSIGNED-PAYLOAD';
+/** A time in the basic form of ISO 8601. */
+const STAMP = /^\d{8}T\d{6}Z$/;
+/** Blanks that a signer has replaced by one space. */
+const LONG_BLANKS = /\s\s|[^\S ]/;
+
+/** Hexadecimal digits of a signature. */
+const SIGNATURE_LENGTH = 64;
+/** Clients remembered at once; a client counts again each day, and for other signed headers. */
+const SIGNERS_MAX = 1000;
+
+/** What the requests of one client have in common. */
+interface Signer {
+  readonly authorization: Authorization;
+  readonly principal: Principal;
+  /** The secret of the access key, by which to notice that it was taken away. */
+  readonly secret: string;
+  /** The key of the day, region and service, which takes four hashes to derive. */
+  readonly key: KeyObject;
+}
+
+export class SignatureVerifier {
+  readonly #secretOf: SecretLookup;
+  readonly #service: SignedService;
+  /** Signers of accepted requests, by their Authorization header without the signature. */
+  readonly #signers = new Map<string, Signer>();
+
+  constructor(secretOf: SecretLookup, service: SignedService = 'timestream') {
+    this.#secretOf = secretOf;
+    this.#service = service;
+  }
+
+  /** Returns who signed the request, or throws the ServiceError that AWS answers. */
+  verify(request: SignedRequest, nowMs: number): Principal {
+    return this.#verify(request, nowMs, () => {
+      const bodyHash = hash('sha256', request.body);
+      checkBodyHash(request.headers['x-amz-content-sha256'], bodyHash);
+      return [bodyHash, UNSIGNED_PAYLOAD];
+    }).principal;
+  }
+
+  /**
+   * Does the same for a request whose body is not here yet. The caller has to compare the body with
+   * the hash that the header x-amz-content-sha256 names.
+   */
+  verifyHead(request: SignedHead, nowMs: number): Signing {
+    const claimed = new QueryParameters(request.url).getAnyCase('x-amz-content-sha256');
+    const payload = request.headers['x-amz-content-sha256'] ?? claimed ?? UNSIGNED_PAYLOAD;
+    return this.#verify(request, nowMs, () => [payload, UNSIGNED_PAYLOAD]);
+  }
+
+  /**
+   * Throws what `verify` would throw for a request that has no well-formed signature or names an
+   * unknown access key. It needs no body, and passing it proves nothing about the caller.
+   */
+  checkKey(url: string, header = ''): void {
+    if (this.#signers.has(header.slice(0, -SIGNATURE_LENGTH))) return;
+    this.#secretFor(authorizationOf(url, header));
+  }
+
+  /** `payloadsOf` returns what may stand for the body in the text that is signed. */
+  #verify(request: SignedHead, nowMs: number, payloadsOf: () => readonly string[]): Signing {
+    const header = request.headers['authorization'] ?? '';
+    const claim = header.slice(0, -SIGNATURE_LENGTH);
+    const known = this.#signers.get(claim);
+    if (known !== undefined && this.#secretOf(known.principal.accessKeyId) === known.secret) {
+      const signature = header.slice(-SIGNATURE_LENGTH);
+      return checkSignature(request, known, { signature, nowMs, payloadsOf });
+    }
+    const signer = this.#signerOf(authorizationOf(request.url, header));
+    const { signature } = signer.authorization;
+    const signing = checkSignature(request, signer, { signature, nowMs, payloadsOf });
+    if (header === claim + signature) this.#remember(claim, signer);
+    return signing;
+  }
+
+  #secretFor({ accessKeyId }: Authorization): string {
+    const secret = this.#secretOf(accessKeyId);
+    if (secret !== undefined) return secret;
+    throw new ServiceError(
+      'UnrecognizedClientException',
+      'The security token included in the request is invalid.',
+    );
+  }
+
+  #signerOf(authorization: Authorization): Signer {
+    const { accessKeyId, region, date } = authorization;
+    const secret = this.#secretFor(authorization);
+    checkScope(authorization, this.#service);
+    const key = [date, region, this.#service, 'aws4_request'].reduce<string | Buffer>(
+      (derived, part) => createHmac('sha256', derived).update(part).digest(),
+      `AWS4${secret}`,
+    );
+    const principal = { accessKeyId, region };
+    return { authorization, principal, secret, key: createSecretKey(Buffer.from(key)) };
+  }
+
+  #remember(claim: string, signer: Signer): void {
+    if (this.#signers.size >= SIGNERS_MAX) this.#signers.clear();
+    this.#signers.set(claim, signer);
+  }
+}
+
+function authorizationOf(url: string, header: string): Authorization {
+  const authorization = header
+    ? authorizationInHeader(header)
+    : authorizationInQuery(new QueryParameters(url));
+  if (authorization !== undefined) return authorization;
+  throw new ServiceError(
+    'MissingAuthenticationTokenException',
+    'Request is missing Authentication Token',
+  );
+}
+
+/** Throws the ServiceError that AWS answers when the request is not what was signed, or too old. */
+function checkSignature(
+  request: SignedHead,
+  { authorization, key, principal }: Signer,
+  given: {
+    readonly signature: string;
+    readonly nowMs: number;
+    readonly payloadsOf: () => readonly string[];
+  },
+): Signing {
+  const { signature } = given;
+  const stamp = signedAt(request, authorization, given.nowMs);
+  const payloads = given.payloadsOf();
+  const query = new QueryParameters(request.url);
+  checkSignedHeaders(request, query, authorization);
+  const head = canonicalHead(request, query, authorization);
+  const { date, region, service } = authorization;
+  const scope = `${date}/${region}/${service}/aws4_request`;
+  const isSigned = (payload: string): boolean => {
+    const text = `AWS4-HMAC-SHA256\n${stamp}\n${scope}\n${hash('sha256', head + payload)}`;
+    return isSame(createHmac('sha256', key).update(text).digest('hex'), signature);
+  };
+  if (!payloads.some(isSigned)) throw new ServiceError('InvalidSignatureException', MISMATCH);
+  return { principal, key, stamp, scope, signature };
+}
+
+/** Compares hexadecimal digits, in the same time wherever the first difference is. */
+export function isSame(expected: string, given: string): boolean {
+  const bytes = Buffer.from(given.toLowerCase());
+  return bytes.length === expected.length && timingSafeEqual(bytes, Buffer.from(expected));
+}
+
+function checkScope(authorization: Authorization, service: SignedService): void {
+  if (authorization.service !== service) {
+    throw new ServiceError(
+      'InvalidSignatureException',
+      `Credential should be scoped to correct service: '${service}'.`,
+    );
+  }
+}
+
+function signedAt(request: SignedHead, authorization: Authorization, nowMs: number): string {
+  const { presigned } = authorization;
+  const stamp = presigned
+    ? presigned.stamp
+    : (request.headers['x-amz-date'] ?? basicFormOf(request.headers['date']));
+  if (stamp === undefined || !STAMP.test(stamp)) {
+    throw new ServiceError(
+      'IncompleteSignatureException',
+      "Authorization header requires existence of either a 'X-Amz-Date' or a 'Date' header.",
+    );
+  }
+  const atMs = msOf(stamp);
+  const skewMinutes = SIGNATURE_SKEW_MS / 60_000;
+  const validMs = presigned?.validMs ?? SIGNATURE_SKEW_MS;
+  if (atMs < nowMs - validMs) {
+    const bound = basicForm(nowMs - validMs);
+    throw new ServiceError(
+      'InvalidSignatureException',
+      `Signature expired: ${stamp} is now earlier than ${bound} ` +
+        `(${basicForm(nowMs)} - ${validMs / 60_000} min.)`,
+    );
+  }
+  if (atMs > nowMs + SIGNATURE_SKEW_MS) {
+    const bound = basicForm(nowMs + SIGNATURE_SKEW_MS);
+    throw new ServiceError(
+      'InvalidSignatureException',
+      `Signature not yet current: ${stamp} is still later than ${bound} ` +
+        `(${basicForm(nowMs)} + ${skewMinutes} min.)`,
+    );
+  }
+  if (!stamp.startsWith(authorization.date)) {
+    throw new ServiceError(
+      'InvalidSignatureException',
+      'Date in Credential scope does not match YYYYMMDD from ISO-8601 version of date from ' +
+        `HTTP: '${authorization.date}' != '${stamp.slice(0, 8)}'.`,
+    );
+  }
+  return stamp;
+}
+
+/** `stamp`: yyyymmddThhmmssZ */
+function msOf(stamp: string): number {
+  const part = (from: number, until: number): number => Number(stamp.slice(from, until));
+  const dayMs = Date.UTC(part(0, 4), part(4, 6) - 1, part(6, 8));
+  return dayMs + ((part(9, 11) * 60 + part(11, 13)) * 60 + part(13, 15)) * 1000;
+}
+
+function checkBodyHash(claimed: string | undefined, bodyHash: string): void {
+  if (claimed === undefined || claimed === UNSIGNED_PAYLOAD) return;
+  if (claimed.toLowerCase() !== bodyHash) {
+    throw new ServiceError('InvalidSignatureException', MISMATCH);
+  }
+}
+
+function checkSignedHeaders(
+  { headers }: SignedHead,
+  query: QueryParameters,
+  { signedHeaders }: Authorization,
+): void {
+  for (const name of SIGNED_ALWAYS) {
+    const value = headers[name];
+    if (value === undefined || signedHeaders.includes(name)) continue;
+    // Signers of URLs move headers into the query string.
+    if (value === query.getAnyCase(name)) continue;
+    throw new ServiceError('InvalidSignatureException', `'${name}' must be a signed header.`);
+  }
+}
+
+/** The canonical request up to the hash of its payload. */
+function canonicalHead(
+  request: SignedHead,
+  query: QueryParameters,
+  { service, signedHeaders }: Authorization,
+): string {
+  const [given = '/'] = request.url.split('?', 1);
+  const path = service === 's3' ? escapedPath(given) : given;
+  let head = `${request.method}\n${path}\n${query.canonical()}\n`;
+  for (const name of signedHeaders) {
+    // The client chooses the name: `constructor` finds a function, and `set-cookie` an array.
+    const value = Object.hasOwn(request.headers, name)
+      ? `${request.headers[name] ?? ''}`.trim()
+      : '';
+    head += `${name}:${LONG_BLANKS.test(value) ? value.replace(/\s+/g, ' ') : value}\n`;
+  }
+  return `${head}\n${signedHeaders.join(';')}\n`;
+}
+
+function basicForm(ms: number): string {
+  return new Date(ms).toISOString().replace(/[-:]|\.\d{3}/g, '');
+}
+
+function basicFormOf(httpDate: string | undefined): string | undefined {
+  const ms = httpDate === undefined ? Number.NaN : Date.parse(httpDate);
+  return Number.isNaN(ms) ? undefined : basicForm(ms);
+}

@@ -1,0 +1,9 @@
+/** Jobs that users define: batch loads, and scheduled queries with their notifications. */
+export { BatchLoadScheduler } from './batch-load/batch-load-scheduler.ts';
+export { modelError } from './batch-load/load-plan.ts';
+export { RowLoads } from './batch-load/load-rows.ts';
+export { notificationCounter } from './metrics.ts';
+export { NotificationQueue } from './notifications/notification-queue.ts';
+export { QueryNotifications } from './notifications/query-notifications.ts';
+export { targetError } from './schedules/check-target.ts';
+export { QueryScheduler, type QuerySchedulerOptions } from './schedules/query-scheduler.ts';

@@ -1,0 +1,98 @@
+/**
+ * Runs batch load tasks: those that are new, that were resumed, and that a stopped process has left
+ * unfinished.
+ *
+ *   every second: a task to run, and a place free? ──► run ──► ended | stopped | to be repeated
+ *
+ * Where several processes share the catalog, one of them runs the tasks. When another one takes
+ * over, it goes on from the places that were recorded last.
+ */
+import { BATCH_LOADS_AT_ONCE_MAX } from '../../base/limits/batch-load.ts';
+import type { AccountCatalog, BatchLoadEntry, Catalog } from '../../catalog/api.ts';
+import type { Logger } from '../../host/logger.ts';
+import type { Registry } from '../../host/metrics.ts';
+import type { BucketsOf } from '../../substrate/buckets/api.ts';
+import { type BatchLoadCounter, batchLoadCounter } from '../metrics.ts';
+import { WatchedRuns } from '../watched-runs.ts';
+import { type LoadDeps, LoadRun } from './load-run.ts';
+
+/** After this time a run is repeated that broke off. */
+const RETRY_MS = 10_000;
+const WAITING: ReadonlySet<string> = new Set(['CREATED', 'IN_PROGRESS', 'PENDING_RESUME']);
+
+export interface BatchLoadSchedulerOptions extends Omit<LoadDeps, 'catalog' | 'buckets'> {
+  readonly catalog: Catalog;
+  readonly buckets: BucketsOf;
+  /** Whether this process runs the tasks. */
+  readonly isOurs: () => boolean;
+  readonly logger: Pick<Logger, 'info' | 'error'>;
+  readonly registry: Registry;
+}
+
+export class BatchLoadScheduler {
+  readonly #options: BatchLoadSchedulerOptions;
+  readonly #ended: BatchLoadCounter;
+  readonly #running = new WatchedRuns(() => this.#look(), BATCH_LOADS_AT_ONCE_MAX);
+  /** When to try again, by a clock that never jumps. */
+  readonly #retryMs = new Map<string, number>();
+
+  constructor(options: BatchLoadSchedulerOptions) {
+    this.#options = options;
+    this.#ended = batchLoadCounter(options.registry);
+  }
+
+  start(): void {
+    this.#running.start(this.#options.timers);
+  }
+
+  /** Stops. Tasks that are under way go on when a server runs again. */
+  stop(): Promise<void> {
+    return this.#running.stop();
+  }
+
+  /** Carries out all tasks that there are, for callers who have just moved the clock. */
+  settle(): Promise<void> {
+    return this.#running.settle();
+  }
+
+  #look(): void {
+    const { catalog, clock, isOurs } = this.#options;
+    if (!isOurs()) {
+      this.#running.giveUp();
+      return;
+    }
+    const tasks = this.#running.inTurn(catalog.accounts()).flatMap((account) =>
+      [...account.state.batchLoads.values()]
+        .filter(({ status }) => WAITING.has(status))
+        .sort((a, b) => a.createdMs - b.createdMs)
+        .map((task) => ({ account, task })),
+    );
+    for (const { account, task } of tasks) {
+      if (!this.#running.isOpenFor(account.accountId)) continue;
+      if (this.#running.has(task.id)) continue;
+      if ((this.#retryMs.get(task.id) ?? 0) > clock.elapsedMs()) continue;
+      void this.#running.add(task.id, account.accountId, () => this.#run(task, account));
+    }
+  }
+
+  /** Makes one run. Never fails: a run that broke off is repeated. */
+  async #run(task: BatchLoadEntry, account: AccountCatalog): Promise<void> {
+    const { clock, logger } = this.#options;
+    const { signal } = this.#running;
+    const { id } = task;
+    const buckets = this.#options.buckets(account.accountId);
+    const parts = { ...this.#options, catalog: account, buckets };
+    logger.info({ task: id }, 'batch load task begins');
+    try {
+      const { status, progress, message } = await new LoadRun(task, parts, signal).run();
+      this.#retryMs.delete(id);
+      this.#ended.inc({ status });
+      const fields = { task: id, status, ...progress, ...(message && { message }) };
+      logger.info(fields, 'batch load task ended');
+    } catch (err) {
+      if (signal.aborted) return;
+      this.#retryMs.set(id, clock.elapsedMs() + RETRY_MS);
+      logger.error({ err, task: id }, 'a batch load task broke off, and will go on');
+    }
+  }
+}

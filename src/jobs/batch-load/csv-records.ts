@@ -1,0 +1,387 @@
+/**
+ * Fills records from rows of a CSV file, straight from the bytes into the columns of a batch:
+ *
+ *   row  ─┬─ dimensions, measure name   looked up by their bytes: decoded once for each series
+ *         ├─ time                       as nanoseconds
+ *         └─ values                     cells; which of them there are is a path in a tree
+ *
+ * Empty fields and null markers are values that the record does not have. A row that cannot become
+ * a record is refused with a reason that quotes the first such value.
+ */
+
+import { BytesCache } from '../../base/bytes-cache.ts';
+import { parseDouble, readShortDouble } from '../../base/double-text.ts';
+import { fromBigInt, multiplyInt64, parseInt64 } from '../../base/int64.ts';
+import { BATCH_LOAD_QUOTED_CHARS_MAX } from '../../base/limits/batch-load.ts';
+import { MEASURE_VALUE_BYTES_MAX, SERIES_BYTES_MAX } from '../../base/limits/write.ts';
+import { measureNameError } from '../../catalog/api.ts';
+import { type CsvReader, readTime, UTC } from '../../formats/api.ts';
+import { seriesCacheLimits } from '../../host/series-cache-limits.ts';
+import {
+  BIGINT,
+  type DecodedWrite,
+  DimensionSet,
+  DOUBLE,
+  MULTI,
+  NANOSECONDS,
+  readValue,
+  SCALAR_IN_CELL,
+  TIME_READ,
+  TIMESTAMP,
+  typeName,
+  VARCHAR,
+} from '../../ingest/api.ts';
+import type { Cells } from '../../memory/api.ts';
+import type { LoadPlan, PlannedMeasure } from './load-plan.ts';
+import { MeasureShapes, type ShapeNode } from './measure-shapes.ts';
+import type { RecordWriter } from './record-writer.ts';
+
+interface Series {
+  readonly dimensions: DimensionSet;
+  /** The text of the measure name column, if there is one. */
+  readonly measureName: string | undefined;
+  readonly fault: string | undefined;
+}
+
+interface BoundMeasure extends Pick<PlannedMeasure, 'selects' | 'name' | 'type'> {
+  readonly sources: readonly string[];
+  readonly columns: Int32Array;
+  readonly types: Uint8Array;
+  readonly shapes: MeasureShapes;
+}
+
+export interface CsvRecordsOptions {
+  readonly plan: LoadPlan;
+  /** The columns of the file, which has all that the plan needs. */
+  readonly header: readonly string[];
+  /** Columns that are not in the file, with the value that all its rows have; undefined for none. */
+  readonly fixed?: ReadonlyMap<string, string | undefined> | undefined;
+  readonly version: bigint;
+  /** Whether quotes without a text are a dimension that is empty, and not one that is missing. */
+  readonly hasEmptyTexts?: boolean;
+  readonly writer: RecordWriter;
+  /** Learns of rows that cannot be read. */
+  readonly onFault: (reason: string, lines: readonly [number, number]) => void;
+}
+
+/** A part of what requests may use, as several loads can run at once beside them. */
+const CACHE_SHARE = 1 / 8;
+const ABSENT_LENGTH = 0xffff;
+const QUOTE = 0x22;
+export const NOTHING_MEASURED = 'All measures of the row are missing.';
+const NO_DIMENSION = 'At least one dimension is required for a record.';
+
+export class CsvRecords {
+  readonly #options: CsvRecordsOptions;
+  readonly #time: number;
+  readonly #seriesColumns: Int32Array;
+  /** The columns that make a series: their places, or their values if the file does not have them. */
+  readonly #seriesSources: readonly (number | string)[];
+  readonly #dimensionNames: readonly string[];
+  readonly #measures: readonly BoundMeasure[];
+  readonly #version: { readonly lo: number; readonly hi: number };
+  readonly #series: BytesCache<Series>;
+  readonly #hasEmptyTexts: boolean;
+  readonly #key = new Uint8Array(4 * SERIES_BYTES_MAX);
+  readonly #keyView = new DataView(this.#key.buffer);
+  /** Reasons by what they are about, so that one text stands for all such rows. */
+  readonly #reasons = new Map<string, string>();
+  #fault: string | undefined;
+  #textBytes = 0;
+
+  constructor(options: CsvRecordsOptions) {
+    const { plan, header, version } = options;
+    const place = (source: string): number => header.indexOf(source);
+    const { entriesMax, bytesMax } = seriesCacheLimits();
+    this.#options = options;
+    this.#hasEmptyTexts = options.hasEmptyTexts ?? false;
+    this.#version = fromBigInt(version);
+    this.#time = place(plan.timeColumn);
+    this.#dimensionNames = plan.dimensions.map(({ name }) => name);
+    const named = plan.measureNameColumn === undefined ? [] : [plan.measureNameColumn];
+    const sources = [...plan.dimensions.map(({ source }) => source), ...named];
+    this.#seriesSources = sources.map((source) =>
+      options.fixed?.has(source) ? (options.fixed.get(source) ?? '') : place(source),
+    );
+    this.#seriesColumns = Int32Array.from(
+      this.#seriesSources.filter((source) => typeof source === 'number'),
+    );
+    this.#series = new BytesCache({
+      entriesMax: entriesMax * CACHE_SHARE,
+      bytesMax: bytesMax * CACHE_SHARE,
+    });
+    this.#measures = plan.measures.map(({ values, ...measure }) => ({
+      ...measure,
+      sources: values.map(({ source }) => source),
+      columns: Int32Array.from(values, ({ source }) => place(source)),
+      types: Uint8Array.from(values, ({ type }) => type),
+      shapes: new MeasureShapes(values),
+    }));
+  }
+
+  /** Adds the records of the reader's row to the writer. Returns how many there are. */
+  read(reader: CsvReader): number {
+    const fault = reader.fault ?? this.#widthFault(reader);
+    if (fault !== undefined) return this.#refuse(reader, fault);
+    const series = this.#seriesOf(reader);
+    if (series.fault !== undefined) return this.#refuse(reader, series.fault);
+    let records = 0;
+    let refused = 0;
+    for (let i = 0; i < this.#measures.length; i++) {
+      const measure = this.#measures[i]!;
+      if (measure.selects !== undefined && measure.selects !== series.measureName) continue;
+      if (this.#readRecord(reader, series, measure)) records++;
+      else if (this.#fault !== undefined) refused += this.#refuse(reader, this.#fault);
+    }
+    if (records + refused > 0) return records + refused;
+    return this.#refuse(reader, this.#missing(series));
+  }
+
+  /** Says why a row has no record at all. */
+  #missing({ measureName }: Series): string {
+    const isMeant = this.#measures.some(({ selects = measureName }) => selects === measureName);
+    return isMeant ? NOTHING_MEASURED : `No mapping has the measure name '${measureName}'.`;
+  }
+
+  /** Counts a refused row; none if the row has no value at all, as spreadsheets add them. */
+  #refuse(reader: CsvReader, reason: string): number {
+    this.#fault = undefined;
+    if (reader.fault === undefined && isEmpty(reader)) return 0;
+    this.#options.onFault(reason, [reader.line, reader.lastLine]);
+    return 1;
+  }
+
+  /** A separator too many is common at the end of lines; other differences shift the values. */
+  #widthFault(reader: CsvReader): string | undefined {
+    const { header } = this.#options;
+    const { fields, starts, ends } = reader;
+    if (fields === header.length) return undefined;
+    let last = fields;
+    while (last > header.length && ends[last - 1]! <= starts[last - 1]!) last--;
+    if (last === header.length) return undefined;
+    return this.#reason('width', () => {
+      return `The row has ${fields} columns, but the header has ${header.length}.`;
+    });
+  }
+
+  #seriesOf(reader: CsvReader): Series {
+    const end = this.#writeKey(reader);
+    if (end < 0) return this.#decodeSeries(reader);
+    const view = this.#keyView;
+    const known = this.#series.follower(view, 0) ?? this.#series.lookUp(view, 0, end);
+    if (known !== undefined) return known;
+    const series = this.#decodeSeries(reader);
+    this.#series.remember(series, view, 0, end);
+    return series;
+  }
+
+  /** Writes length and bytes of each field, so that no key is the beginning of another one. */
+  #writeKey(reader: CsvReader): number {
+    const { bytes, starts, ends } = reader;
+    const key = this.#key;
+    const columns = this.#seriesColumns;
+    let to = 0;
+    for (let i = 0; i < columns.length; i++) {
+      const start = starts[columns[i]!]!;
+      const end = ends[columns[i]!]!;
+      const length = this.#isThere(reader, columns[i]!) ? end - start : ABSENT_LENGTH;
+      if (length !== ABSENT_LENGTH && to + length + 2 > key.length) return -1;
+      key[to++] = length & 0xff;
+      key[to++] = length >>> 8;
+      for (let at = start; at < end; at++) key[to++] = bytes[at]!;
+    }
+    return to;
+  }
+
+  #isThere({ bytes, starts, ends }: CsvReader, column: number): boolean {
+    const start = starts[column]!;
+    const end = ends[column]!;
+    return end > start || (end === start && this.#hasEmptyTexts && bytes[start - 1] === QUOTE);
+  }
+
+  #decodeSeries(reader: CsvReader): Series {
+    const sources = this.#seriesSources;
+    const texts = sources.map((source) =>
+      typeof source === 'number' ? reader.text(source) : source,
+    );
+    const all = this.#dimensionNames;
+    const isPresent = (_: string, at: number): boolean => {
+      const source = sources[at]!;
+      return typeof source === 'number' ? this.#isThere(reader, source) : source !== '';
+    };
+    const names = all.every(isPresent) ? all : all.filter(isPresent);
+    const values = texts.slice(0, all.length).filter(isPresent);
+    const column = this.#options.plan.measureNameColumn;
+    const measureName = column === undefined ? undefined : texts.at(-1);
+    let fault = names.length === 0 ? NO_DIMENSION : undefined;
+    if (measureName === '') fault ??= `The measure name column '${column}' is empty.`;
+    else if (measureName !== undefined) fault ??= measureNameError(measureName);
+    return { dimensions: new DimensionSet(names, values), measureName, fault };
+  }
+
+  /** Returns false if there is no such record, or its `#fault` says why it cannot be read. */
+  #readRecord(reader: CsvReader, series: Series, measure: BoundMeasure): boolean {
+    const { writer } = this.#options;
+    const { decoded } = writer.batch;
+    const row = decoded.records;
+    const { cellCount } = decoded;
+    const texts = decoded.texts.length;
+    decoded.beginRow(row);
+    this.#textBytes = 0;
+    const node = this.#readTime(reader, decoded, row)
+      ? this.#readValues(reader, decoded, measure)
+      : undefined;
+    if (node === undefined || decoded.cellCount === cellCount) {
+      decoded.cellCount = cellCount;
+      decoded.texts.length = texts;
+      return false;
+    }
+    decoded.dimensions[row] = series.dimensions;
+    decoded.measureName[row] = measure.name ?? series.measureName;
+    decoded.measureType[row] = measure.type;
+    if (measure.type === MULTI) {
+      decoded.measures[row] = node.shape;
+      decoded.valueBytes[row] = node.fixedBytes + this.#textBytes;
+    } else decoded.scalarStart[row] = SCALAR_IN_CELL;
+    decoded.hasVersion[row] = 1;
+    decoded.version.i32[row * 2] = this.#version.lo;
+    decoded.version.i32[row * 2 + 1] = this.#version.hi;
+    writer.add(reader.line, reader.lastLine);
+    return true;
+  }
+
+  #readTime({ bytes, starts, ends }: CsvReader, decoded: DecodedWrite, row: number): boolean {
+    const { plan } = this.#options;
+    const start = starts[this.#time]!;
+    const end = ends[this.#time]!;
+    const cells = decoded.time.i32;
+    decoded.timeState[row] = TIME_READ;
+    decoded.timeUnit[row] = NANOSECONDS;
+    if (parseInt64(bytes, start, end, cells, row) && multiplyInt64(cells, row, plan.nanosPerUnit)) {
+      return true;
+    }
+    if (readTimeText(bytes, start, end, decoded.time, row)) return true;
+    this.#fault = this.#reason('time', () => {
+      const found = end > start ? `is ${quoted(bytes, start, end)}` : 'is empty';
+      const unit = plan.timeUnit.toLowerCase();
+      return `Invalid time for record: '${plan.timeColumn}' ${found}, not a whole number of ${unit}.`;
+    });
+    return false;
+  }
+
+  /** Returns the shape of the values that there are; undefined if one of them is invalid. */
+  #readValues(
+    reader: CsvReader,
+    decoded: DecodedWrite,
+    { columns, types, shapes, sources }: BoundMeasure,
+  ): ShapeNode | undefined {
+    const { bytes, starts, ends } = reader;
+    let node = shapes.root();
+    for (let i = 0; i < columns.length; i++) {
+      const column = columns[i]!;
+      const start = starts[column]!;
+      const end = ends[column]!;
+      if (end <= start) {
+        node = node.without ?? shapes.extend(node, false);
+        continue;
+      }
+      node = node.with ?? shapes.extend(node, true);
+      const cell = decoded.addCell();
+      const isRead =
+        types[i] === DOUBLE
+          ? readShortDouble(bytes, start, decoded.cells.f64, cell) === end ||
+            parseDouble(bytes, start, end, decoded.cells.f64, cell)
+          : this.#readOther(reader, column, { decoded, cell, type: types[i]! });
+      if (isRead) continue;
+      this.#fault = this.#reason(`value ${column} ${types[i]}`, () => {
+        const value = quoted(bytes, start, end);
+        const isComma = types[i] === DOUBLE && /^"[-+]?\d+,\d+"$/.test(value);
+        return (
+          `Invalid value for ${typeName(types[i]!)} measure value type in '${sources[i]}', such as ` +
+          `${value}.${isComma ? ' Decimals need a point instead of the comma.' : ''}`
+        );
+      });
+      return undefined;
+    }
+    return node;
+  }
+
+  #readOther(
+    reader: CsvReader,
+    column: number,
+    { decoded, cell, type }: { decoded: DecodedWrite; cell: number; type: number },
+  ): boolean {
+    const { bytes } = reader;
+    const start = reader.starts[column]!;
+    const end = reader.ends[column]!;
+    const { cells } = decoded;
+    if (type === VARCHAR) {
+      if (end - start > MEASURE_VALUE_BYTES_MAX) return false;
+      this.#textBytes += end - start;
+      cells.i32[cell * 2] = decoded.texts.push(reader.text(column)) - 1;
+      cells.i32[cell * 2 + 1] = 0;
+      return true;
+    }
+    // Programs write a column of integers as decimals when one of them is missing.
+    const until = type === BIGINT ? endOfWhole(bytes, start, end) : end;
+    if (!readValue(bytes, start, until, { cells, cell, type })) {
+      return type === TIMESTAMP && readTimeText(bytes, start, end, cells, cell);
+    }
+    return type !== TIMESTAMP || multiplyInt64(cells.i32, cell, this.#options.plan.nanosPerUnit);
+  }
+
+  #reason(about: string, make: () => string): string {
+    let reason = this.#reasons.get(about);
+    if (reason === undefined) {
+      reason = make();
+      this.#reasons.set(about, reason);
+    }
+    return reason;
+  }
+}
+
+const DASH = 0x2d;
+const YEAR_DIGITS = 4;
+/** Length of a date with hours, minutes and seconds. Times without them may be meant otherwise. */
+const TIME_LENGTH_MIN = 19;
+
+/** Reads a time as answers to queries and files of UNLOAD have it: 2026-12-18 08:00:00.000000000. */
+function readTimeText(
+  bytes: Uint8Array,
+  start: number,
+  end: number,
+  { i64 }: Pick<Cells, 'i64'>,
+  cell: number,
+): boolean {
+  const length = end - start;
+  if (bytes[start + YEAR_DIGITS] !== DASH || length < TIME_LENGTH_MIN) return false;
+  if (length > BATCH_LOAD_QUOTED_CHARS_MAX) return false;
+  const text = Buffer.from(bytes.buffer, bytes.byteOffset + start, length).toString();
+  const read = readTime(text, { zone: UTC });
+  if (!('nanos' in read)) return false;
+  i64[cell] = BigInt(read.nanos);
+  return true;
+}
+
+const POINT = 0x2e;
+const ZERO = 0x30;
+
+/** The end of a whole number without the zeros behind its decimal point. */
+function endOfWhole(bytes: Uint8Array, start: number, end: number): number {
+  let at = end;
+  while (at > start && bytes[at - 1] === ZERO) at--;
+  return at > start + 1 && at < end && bytes[at - 1] === POINT ? at - 1 : end;
+}
+
+function quoted(bytes: Uint8Array, start: number, end: number): string {
+  const text = Buffer.from(bytes.buffer, bytes.byteOffset + start, end - start).toString();
+  const isLong = text.length > BATCH_LOAD_QUOTED_CHARS_MAX;
+  return JSON.stringify(isLong ? `${text.slice(0, BATCH_LOAD_QUOTED_CHARS_MAX)}…` : text);
+}
+
+function isEmpty(reader: CsvReader): boolean {
+  for (let field = 0; field < reader.fields; field++) {
+    if (reader.text(field).trim() !== '') return false;
+  }
+  return true;
+}

@@ -1,0 +1,58 @@
+/**
+ * Collects what a task's error report will tell: reasons, with the lines of each file that they
+ * concern. The collection is limited; failures beyond it are only counted.
+ */
+import { BATCH_LOAD_REPORT_CHARS_MAX } from '../../base/limits/batch-load.ts';
+import { joinedLines, type LoadError } from '../../catalog/api.ts';
+
+const RANGE_CHARS = 20;
+const NOT_ALL = 'There are more errors than the report has room for.';
+
+export class LoadErrors {
+  #room: number;
+  #isFull = false;
+  readonly #new = new Map<
+    string,
+    { readonly fault: LoadError; readonly lines: [number, number][] }
+  >();
+
+  constructor(earlier: readonly LoadError[]) {
+    const chars = earlier.reduce((sum, { reason, lines }) => {
+      return sum + reason.length + lines.length * RANGE_CHARS;
+    }, 0);
+    this.#room = BATCH_LOAD_REPORT_CHARS_MAX - chars;
+    this.#isFull = earlier.some(({ reason }) => reason === NOT_ALL);
+  }
+
+  /** Adds a reason for lines of a file, or for the whole task. */
+  add(reason: string, file?: string, lines?: readonly [number, number]): void {
+    const key = `${reason}\n${file ?? ''}`;
+    let found = this.#new.get(key);
+    const last = found?.lines.at(-1);
+    if (last !== undefined && lines !== undefined && lines[0] === last[1] + 1) {
+      last[1] = lines[1];
+      return;
+    }
+    if (this.#room <= 0) {
+      if (!this.#isFull) this.#new.set('', { fault: { reason: NOT_ALL, lines: [] }, lines: [] });
+      this.#isFull = true;
+      return;
+    }
+    if (found === undefined) {
+      found = { fault: { reason, lines: [], ...(file !== undefined && { file }) }, lines: [] };
+      this.#new.set(key, found);
+      this.#room -= reason.length;
+    }
+    if (lines !== undefined) found.lines.push([...lines]);
+    this.#room -= RANGE_CHARS;
+  }
+
+  /** Gives those that have been added since the last call. */
+  take(): readonly LoadError[] {
+    const taken = [...this.#new.values()].map(({ fault, lines }) => {
+      return { ...fault, lines: joinedLines(lines) };
+    });
+    this.#new.clear();
+    return taken;
+  }
+}

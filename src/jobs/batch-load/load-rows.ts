@@ -1,0 +1,164 @@
+/**
+ * Loads CSV rows that came with a request in the way of a batch load task, and tells what became of
+ * each. The rules for their times are those of WriteRecords.
+ */
+import { assertDefined } from '../../base/assert.ts';
+import { ServiceError, validation } from '../../base/errors.ts';
+import type { CsvConfiguration, LoadModel, TableEntry } from '../../catalog/api.ts';
+import { CsvReader } from '../../formats/api.ts';
+import { nextTurn } from '../../host/timers.ts';
+import type { Ingest } from '../../ingest/api.ts';
+import { CsvRecords, NOTHING_MEASURED } from './csv-records.ts';
+import { formatOf } from './file-head.ts';
+import { type LoadPlan, modelError, planOf, sourcesOf } from './load-plan.ts';
+import { ROWS_PER_TURN } from './load-run.ts';
+import { RecordWriter } from './record-writer.ts';
+
+export interface GivenRows {
+  readonly rows: Uint8Array;
+  /** The columns of the rows, which have no header. */
+  readonly columns: readonly string[];
+  readonly model: LoadModel;
+  readonly csv: CsvConfiguration;
+  readonly version: bigint;
+  readonly hasEmptyTexts: boolean;
+  /** The id of the import that the rows belong to; empty if there is none. */
+  readonly load: string;
+}
+
+export interface LoadTarget {
+  readonly accountId: string;
+  readonly database: string;
+  readonly table: TableEntry;
+}
+
+export interface LoadedRows {
+  /** Records that are new in the table. */
+  readonly stored: number;
+  /** Records that are equal to stored ones. */
+  readonly repeated: number;
+  /** Rows without any measured value. */
+  readonly empty: number;
+  /** Rows that are not stored, by their first line, from 1. */
+  readonly rejected: readonly { readonly line: number; readonly reason: string }[];
+}
+
+/** Loaders that nobody uses are kept for the next request: as many as clients commonly use at once. */
+const SPARE_MAX = 16;
+
+export class RowLoads {
+  readonly #ingest: Pick<Ingest, 'write'>;
+  /** Loaders that are not in use, by all that they depend on. The first one is the oldest. */
+  readonly #spare = new Map<RowLoader, string>();
+
+  constructor(ingest: Pick<Ingest, 'write'>) {
+    this.#ingest = ingest;
+  }
+
+  /**
+   * Throws ValidationException if the model does not fit, and what a write throws that may succeed
+   * later. Some rows can be stored then.
+   */
+  async load({ rows, model, ...given }: GivenRows, target: LoadTarget): Promise<LoadedRows> {
+    const fault = modelError(model, target.table);
+    if (fault !== undefined) throw validation(fault);
+    const plan = planOf(model, target.table);
+    const missing = sourcesOf(plan).find((name) => !given.columns.includes(name));
+    if (missing !== undefined) throw validation(`The rows have no column '${missing}'.`);
+    const { accountId, database, table } = target;
+    const version = String(given.version);
+    const key = JSON.stringify([accountId, database, table.name, plan, { ...given, version }]);
+    const loader =
+      this.#takeSpare(key) ??
+      new RowLoader({ ...given, plan }, { ...target, ingest: this.#ingest });
+    const loaded = await loader.load(rows);
+    // One whose write has failed is not used again.
+    this.#spare.set(loader, key);
+    if (this.#spare.size > SPARE_MAX)
+      this.#spare.delete(assertDefined(this.#spare.keys().next().value, 'a spare loader'));
+    return loaded;
+  }
+
+  #takeSpare(key: string): RowLoader | undefined {
+    for (const [loader, own] of this.#spare) {
+      if (own !== key) continue;
+      this.#spare.delete(loader);
+      return loader;
+    }
+    return undefined;
+  }
+}
+
+/** Knows the series of earlier rows, and has the memory that they were decoded into. */
+class RowLoader {
+  readonly #writer: RecordWriter;
+  readonly #records: CsvRecords;
+  readonly #csv: CsvConfiguration;
+  #loaded = nothing();
+
+  constructor(
+    {
+      plan,
+      columns,
+      csv,
+      load,
+      ...own
+    }: Omit<GivenRows, 'rows' | 'model'> & { readonly plan: LoadPlan },
+    { table, ...target }: LoadTarget & { readonly ingest: Pick<Ingest, 'write'> },
+  ) {
+    const reject = (reason: string, [line]: readonly [number, number]): void => {
+      if (reason === NOTHING_MEASURED) this.#loaded.empty++;
+      else this.#loaded.rejected.push({ line, reason });
+    };
+    this.#csv = csv;
+    this.#writer = new RecordWriter({
+      ...target,
+      table: table.name,
+      backoff: NO_PATIENCE,
+      isTask: false,
+      load,
+      hasCapacity: () => true,
+      onStored: (records, repeated) => {
+        this.#loaded.stored += records - repeated;
+        this.#loaded.repeated += repeated;
+      },
+      onRefused: (reason, _, lines) => reject(reason, lines),
+    });
+    const parts = { plan, header: columns, writer: this.#writer, onFault: reject };
+    this.#records = new CsvRecords({ ...own, ...parts });
+  }
+
+  async load(rows: Uint8Array): Promise<LoadedRows> {
+    const loaded = nothing();
+    this.#loaded = loaded;
+    const writer = this.#writer;
+    const reader = new CsvReader(formatOf(this.#csv.columnSeparator ?? ',', this.#csv));
+    try {
+      reader.add(rows);
+      reader.end();
+      for (let row = 1; reader.next(); row++) {
+        this.#records.read(reader);
+        if (writer.isBusy) await writer.room();
+        if (row % ROWS_PER_TURN === 0) await nextTurn();
+      }
+      await writer.settled();
+    } finally {
+      await writer.close();
+    }
+    loaded.rejected.sort((a, b) => a.line - b.line);
+    return loaded;
+  }
+}
+
+function nothing() {
+  const rejected: { readonly line: number; readonly reason: string }[] = [];
+  return { stored: 0, repeated: 0, empty: 0, rejected };
+}
+
+/** A client repeats the request, instead of waiting for its answer. */
+const NO_PATIENCE = {
+  wait(reason: string): never {
+    throw new ServiceError('ThrottlingException', reason);
+  },
+  renew(): void {},
+};

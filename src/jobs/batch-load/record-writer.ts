@@ -1,0 +1,144 @@
+/**
+ * Sends the records of a task to ingest, a hundred at a time and several batches at once, so that
+ * one sync of the disk covers them:
+ *
+ *   batch (being filled) ──► in flight, at most BATCH_LOAD_BATCHES_MAX ──► stored | refused
+ *
+ * While the store is full, batches wait. Clients go first: a load leaves them a part of the memory.
+ */
+import { ServiceError } from '../../base/errors.ts';
+import { BATCH_LOAD_BATCHES_MAX } from '../../base/limits/batch-load.ts';
+import { RECORDS_PER_WRITE_MAX } from '../../base/limits/write.ts';
+import { DecodedWrite, type Ingest } from '../../ingest/api.ts';
+import type { Backoff } from './backoff.ts';
+
+export class RecordBatch {
+  readonly decoded = new DecodedWrite();
+  /** The first and the last line of each record's row. */
+  readonly lines = new Int32Array(2 * RECORDS_PER_WRITE_MAX);
+  file = '';
+}
+
+export interface RecordWriterOptions {
+  readonly ingest: Pick<Ingest, 'write'>;
+  readonly accountId: string;
+  readonly database: string;
+  readonly table: string;
+  readonly backoff: Pick<Backoff, 'wait' | 'renew'>;
+  /** The id of the import or the task, by which its rows can be found again; empty if there is none. */
+  readonly load: string;
+  /** Whether times may lie outside the memory store also where late writes are off. */
+  readonly isTask: boolean;
+  /** Whether the memory store has room that clients do not need. */
+  readonly hasCapacity: () => boolean;
+  /** Learns of each batch how many records are stored, and how many of these were there before. */
+  readonly onStored: (records: number, repeated: number) => void;
+  readonly onRefused: (reason: string, file: string, lines: readonly [number, number]) => void;
+}
+
+const NO_SOURCE = new Uint8Array(0);
+const PASSING: ReadonlySet<string> = new Set([
+  'ThrottlingException',
+  'ServiceUnavailableException',
+  'InternalServerException',
+]);
+
+export class RecordWriter {
+  /** Has room for one more record. */
+  batch: RecordBatch;
+  /** The file that records come from. */
+  file = '';
+  readonly #options: RecordWriterOptions;
+  readonly #inFlight = new Set<Promise<void>>();
+  readonly #spare: RecordBatch[] = [];
+  #failure: { readonly error: unknown } | undefined;
+
+  constructor(options: RecordWriterOptions) {
+    this.#options = options;
+    this.batch = this.#newBatch();
+  }
+
+  /** Takes the record that has been filled in behind the others of the batch. */
+  add(line: number, lastLine: number): void {
+    const { decoded, lines } = this.batch;
+    const row = decoded.records++;
+    lines[2 * row] = line;
+    lines[2 * row + 1] = lastLine;
+    if (decoded.records === RECORDS_PER_WRITE_MAX) this.#send();
+  }
+
+  get isBusy(): boolean {
+    return this.#inFlight.size >= BATCH_LOAD_BATCHES_MAX;
+  }
+
+  /** Resolves when there is room for another batch. Throws what a write has thrown. */
+  async room(): Promise<void> {
+    while (this.isBusy && this.#failure === undefined) await Promise.race(this.#inFlight);
+    this.#check();
+  }
+
+  /** Resolves when all records are stored or refused. */
+  async settled(): Promise<void> {
+    if (this.batch.decoded.records > 0) this.#send();
+    await Promise.all(this.#inFlight);
+    this.#check();
+  }
+
+  /** Waits for writes that are under way, whatever becomes of them. */
+  async close(): Promise<void> {
+    await Promise.all(this.#inFlight);
+  }
+
+  #check(): void {
+    if (this.#failure !== undefined) throw this.#failure.error;
+  }
+
+  #send(): void {
+    const { batch } = this;
+    batch.file = this.file;
+    const writing = this.#write(batch).then(
+      () => {
+        this.#inFlight.delete(writing);
+        this.#spare.push(batch);
+      },
+      (error: unknown) => {
+        this.#inFlight.delete(writing);
+        this.#failure ??= { error };
+      },
+    );
+    this.#inFlight.add(writing);
+    this.batch = this.#newBatch();
+  }
+
+  async #write(batch: RecordBatch): Promise<void> {
+    const { ingest, accountId, hasCapacity, backoff, onStored, onRefused } = this.#options;
+    const { decoded, lines, file } = batch;
+    for (;;) {
+      while (!hasCapacity()) await backoff.wait('The memory store is full.');
+      try {
+        const outcome = await ingest.write(decoded, accountId);
+        const rejected = outcome.kind === 'rejected' ? outcome.rejected : [];
+        for (const { recordIndex: row, reason } of rejected) {
+          onRefused(reason, file, [lines[2 * row]!, lines[2 * row + 1]!]);
+        }
+        onStored(decoded.records - rejected.length, outcome.repeated);
+        backoff.renew();
+        return;
+      } catch (error) {
+        if (!(error instanceof ServiceError) || !PASSING.has(error.name)) throw error;
+        await backoff.wait(error.message);
+      }
+    }
+  }
+
+  #newBatch(): RecordBatch {
+    const batch = this.#spare.pop() ?? new RecordBatch();
+    batch.decoded.begin(NO_SOURCE);
+    batch.decoded.databaseName = this.#options.database;
+    batch.decoded.tableName = this.#options.table;
+    batch.decoded.isLoad = this.#options.isTask;
+    batch.decoded.isTold = true;
+    batch.decoded.load = this.#options.load;
+    return batch;
+  }
+}

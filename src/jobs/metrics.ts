@@ -1,0 +1,36 @@
+/** The metrics of scheduled queries, their notifications, and batch loads. */
+import { Counter } from 'prom-client';
+import type { Registry } from '../host/metrics.ts';
+
+export type ScheduledRunCounter = Counter<'status'>;
+
+export function scheduledRunCounter(registry: Registry): ScheduledRunCounter {
+  return new Counter({
+    name: 'tessera_scheduled_runs_total',
+    help: 'Runs of scheduled queries that have ended, by their status',
+    labelNames: ['status'],
+    registers: [registry],
+  });
+}
+
+export type NotificationCounter = Counter<'receiver' | 'outcome'>;
+
+export function notificationCounter(registry: Registry): NotificationCounter {
+  return new Counter({
+    name: 'tessera_notifications_total',
+    help: 'Notifications of scheduled queries, by receiver and by outcome: sent, refused by the receiver, or dropped after an hour, for want of room, or at a stop',
+    labelNames: ['receiver', 'outcome'],
+    registers: [registry],
+  });
+}
+
+export type BatchLoadCounter = Counter<'status'>;
+
+export function batchLoadCounter(registry: Registry): BatchLoadCounter {
+  return new Counter({
+    name: 'tessera_batch_loads_total',
+    help: 'Runs of batch load tasks that have ended or stopped, by the status of the task',
+    labelNames: ['status'],
+    registers: [registry],
+  });
+}

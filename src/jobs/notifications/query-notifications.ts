@@ -1,0 +1,94 @@
+/**
+ * Tells others what becomes of scheduled queries, in the words of Timestream: a JSON text, whose
+ * type and ARN are attributes of the message, too.
+ *
+ * Whichever process changes or runs a query tells it, so that it is told once in a cluster.
+ */
+import {
+  type ArnScope,
+  type RunStatus,
+  type ScheduledQueryEntry,
+  type ScheduledRun,
+  scheduledQueryArn,
+} from '../../catalog/api.ts';
+import { type Random, randomHex } from '../../host/random.ts';
+import type { Notification } from '../../substrate/notifications/api.ts';
+
+/** What has happened: the members of the JSON text, but for the ARN. */
+export type QueryNews =
+  | { readonly type: 'SCHEDULED_QUERY_CREATING' | 'SCHEDULED_QUERY_DELETED' }
+  | { readonly type: 'SCHEDULED_QUERY_UPDATED'; readonly state: 'ENABLED' | 'DISABLED' }
+  | {
+      readonly type: RunStatus;
+      readonly nextInvocationEpochSecond?: number;
+      readonly scheduledQueryRunSummary: object;
+    };
+
+export interface QueryNotificationsOptions {
+  readonly queues: readonly { add(notification: Notification): void }[];
+  readonly random: Random;
+  /** For ARNs in what no request has caused, if a query's topic names no region. */
+  readonly region: string;
+}
+
+const ID_BYTES = 16;
+const TOPIC_REGION = /^arn:[^:]*:sns:([a-z0-9-]+):/;
+
+export class QueryNotifications {
+  readonly #options: QueryNotificationsOptions;
+
+  constructor(options: QueryNotificationsOptions) {
+    this.#options = options;
+  }
+
+  /**
+   * `scope` is the query's account, and the region of the request which has changed the query, if
+   * there was one.
+   */
+  tell(
+    { id, definition }: ScheduledQueryEntry,
+    news: QueryNews,
+    { accountId, region }: Pick<ArnScope, 'accountId'> & Partial<ArnScope>,
+  ): void {
+    const { queues, random } = this.#options;
+    if (queues.length === 0) return;
+    const { topicArn } = definition.notificationConfiguration.snsConfiguration;
+    const scope = { accountId, region: region ?? this.#regionOf(topicArn) };
+    const queryArn = scheduledQueryArn(scope, id);
+    const { type, ...rest } = news;
+    const notification = {
+      id: randomHex(random, ID_BYTES),
+      topicArn,
+      queryArn,
+      type,
+      body: JSON.stringify({ type, arn: queryArn, ...rest }),
+    };
+    for (const queue of queues) queue.add(notification);
+  }
+
+  /**
+   * A query belongs to no region, and clients see it in the one they ask. That is most likely where
+   * its topic is.
+   */
+  #regionOf(topicArn: string): string {
+    return TOPIC_REGION.exec(topicArn)?.[1] ?? this.#options.region;
+  }
+}
+
+/** `nextMs` is when the schedule runs the query again; undefined after a run by hand. */
+export function newsOfRun(run: ScheduledRun, nextMs: number | undefined): QueryNews {
+  const { invocationMs, triggerMs, runStatus, executionStats, errorReport, failureReason } = run;
+  return {
+    type: runStatus,
+    ...(nextMs !== undefined && { nextInvocationEpochSecond: Math.floor(nextMs / 1000) }),
+    scheduledQueryRunSummary: {
+      invocationEpochSecond: Math.floor(invocationMs / 1000),
+      triggerTimeMillis: triggerMs,
+      runStatus,
+      // Tessera meters nothing.
+      executionStats: { ...executionStats, dataWrites: 0, bytesMetered: 0 },
+      ...(errorReport && { errorReportLocation: { s3ReportLocation: errorReport } }),
+      ...(failureReason !== undefined && { failureReason }),
+    },
+  };
+}

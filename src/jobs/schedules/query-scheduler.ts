@@ -1,0 +1,233 @@
+/**
+ * Runs scheduled queries when they are due, a few at a time, but never two runs of one query. Runs
+ * that were missed while no server was there are made up for, or the last of them when they are
+ * many.
+ *
+ *   every second: due and not running? ──► run ──► recorded in the catalog ──► due again?
+ *
+ * After a clock was ahead, runs are recorded for times that are still to come. The schedule does
+ * not wait for these times, but goes on by the clock when that has stayed behind them for some
+ * minutes.
+ *
+ * Where several processes share the catalog, one of them runs the queries. When another one takes
+ * over, a run may be made twice. The second one replaces the records of the first, but only one of
+ * them is recorded and told.
+ */
+import { assertDefined } from '../../base/assert.ts';
+import { ServiceError } from '../../base/errors.ts';
+import {
+  SCHEDULED_RUN_TRIES_MAX,
+  SCHEDULED_RUNS_AT_ONCE_MAX,
+  SCHEDULED_RUNS_MISSED_MAX,
+  SCHEDULED_RUNS_WAITING_MAX,
+} from '../../base/limits/catalog.ts';
+import { CLOCK_BEHIND_WAIT_MS_MAX, CLOCK_STEP_MS_MAX } from '../../base/limits/time.ts';
+import { nextRun, parseSchedule, type Schedule } from '../../base/schedule.ts';
+import { Shares } from '../../base/shares.ts';
+import type { Catalog, ScheduledQueryEntry } from '../../catalog/api.ts';
+import type { Logger } from '../../host/logger.ts';
+import type { Registry } from '../../host/metrics.ts';
+import type { Timers } from '../../host/timers.ts';
+import { type ScheduledRunCounter, scheduledRunCounter } from '../metrics.ts';
+import { newsOfRun, type QueryNotifications } from '../notifications/query-notifications.ts';
+import { WatchedRuns } from '../watched-runs.ts';
+import {
+  type RunOccasion,
+  type RunOutcome,
+  runScheduledQuery,
+  type ScheduledRunDeps,
+} from './scheduled-run.ts';
+
+const MINUTE_MS = 60_000;
+/** After this time a run is repeated that could not be made or recorded. */
+const RETRY_MS = 30_000;
+
+export interface QuerySchedulerOptions extends ScheduledRunDeps {
+  readonly catalog: Catalog;
+  /** Whether this process runs what is due. */
+  readonly isOurs: () => boolean;
+  readonly notifications: QueryNotifications;
+  readonly timers: Timers;
+  readonly logger: Pick<Logger, 'info' | 'warn' | 'error'>;
+  readonly registry: Registry;
+}
+
+export class QueryScheduler {
+  readonly #options: QuerySchedulerOptions;
+  readonly #runs: ScheduledRunCounter;
+  readonly #running = new WatchedRuns(() => this.#look(), SCHEDULED_RUNS_AT_ONCE_MAX);
+  /** When each query is due next. Each change of a query makes another entry of the catalog. */
+  readonly #due = new WeakMap<ScheduledQueryEntry, { afterMs: number; dueMs: number }>();
+  /** When a query was first seen whose last run is in the future, by both clocks. */
+  readonly #ahead = new WeakMap<ScheduledQueryEntry, { elapsedMs: number; clockMs: number }>();
+  /** When to try again, by a clock that never jumps. */
+  readonly #retryMs = new WeakMap<ScheduledQueryEntry, number>();
+  /** How often the next run of a query has failed because of the server. */
+  readonly #tries = new WeakMap<ScheduledQueryEntry, number>();
+  /** Runs that clients have asked for and that have not ended. */
+  readonly #manualRuns = new Shares(SCHEDULED_RUNS_WAITING_MAX);
+
+  constructor(options: QuerySchedulerOptions) {
+    this.#options = options;
+    this.#runs = scheduledRunCounter(options.registry);
+  }
+
+  start(): void {
+    this.#running.start(this.#options.timers);
+  }
+
+  /** Stops. Runs that are under way are given up, and repeated by the process that comes next. */
+  stop(): Promise<void> {
+    return this.#running.stop();
+  }
+
+  /** Makes all runs that are due now, for callers who have just moved the clock. */
+  settle(): Promise<void> {
+    return this.#running.settle();
+  }
+
+  /** Begins a run that a client has asked for. Throws ThrottlingException. */
+  execute(accountId: string, query: ScheduledQueryEntry, invocationMs: number): void {
+    if (!this.#manualRuns.isOpenFor(accountId)) {
+      const message = 'Too many runs of scheduled queries are waiting. Retry the request later.';
+      throw new ServiceError('ThrottlingException', message);
+    }
+    this.#manualRuns.take(accountId);
+    const occasion = { trigger: 'MANUAL', invocationMs, accountId } as const;
+    void this.#run(query, occasion).finally(() => this.#manualRuns.giveBack(accountId));
+  }
+
+  #look(): void {
+    const { catalog, clock, isOurs } = this.#options;
+    if (!isOurs()) return;
+    const queries = this.#running
+      .inTurn(catalog.accounts())
+      .flatMap(({ accountId, state }) =>
+        [...state.scheduledQueries.values()].map((query) => ({ accountId, query })),
+      );
+    for (const { accountId, query } of queries) {
+      if (!this.#running.isOpenFor(accountId)) continue;
+      if (!query.isEnabled || this.#running.has(query.id)) continue;
+      const afterMs = this.#doneUntil(query);
+      if (this.#nextOf(query, afterMs) > clock.nowMs()) continue;
+      if ((this.#retryMs.get(query) ?? 0) > clock.elapsedMs()) continue;
+      const invocationMs = oldestToMake(query, afterMs, clock.nowMs());
+      void this.#run(query, { trigger: 'AUTO', invocationMs, accountId });
+    }
+  }
+
+  /** Returns the time up to which the schedule's runs are over. */
+  #doneUntil(query: ScheduledQueryEntry): number {
+    const { clock } = this.#options;
+    const { scheduledMs, lastRun } = query;
+    const [elapsedMs, clockMs] = [clock.elapsedMs(), clock.nowMs()];
+    if (scheduledMs <= clockMs + CLOCK_STEP_MS_MAX) {
+      this.#ahead.delete(query);
+      return scheduledMs;
+    }
+    const hasRunSince = lastRun?.runStatus.startsWith('AUTO') && lastRun.invocationMs <= clockMs;
+    if (lastRun !== undefined && hasRunSince) return lastRun.invocationMs;
+    const seen = this.#ahead.get(query) ?? { elapsedMs, clockMs };
+    this.#ahead.set(query, seen);
+    return elapsedMs - seen.elapsedMs < CLOCK_BEHIND_WAIT_MS_MAX ? scheduledMs : seen.clockMs;
+  }
+
+  #nextOf(query: ScheduledQueryEntry, afterMs: number): number {
+    const last = this.#due.get(query);
+    if (last?.afterMs === afterMs) return last.dueMs;
+    const { createdMs } = query;
+    const dueMs = nextRun(scheduleOf(query), { afterMs, createdMs }) ?? Number.POSITIVE_INFINITY;
+    this.#due.set(query, { afterMs, dueMs });
+    return dueMs;
+  }
+
+  #run(query: ScheduledQueryEntry, occasion: Omit<RunOccasion, 'signal'>): Promise<void> {
+    return this.#running.add(query.id, occasion.accountId, () => this.#runNow(query, occasion));
+  }
+
+  /** Makes one run. Never fails: the run itself says what went wrong. */
+  async #runNow({ id }: ScheduledQueryEntry, occasion: Omit<RunOccasion, 'signal'>): Promise<void> {
+    const { clock, logger } = this.#options;
+    const catalog = this.#options.catalog.forAccount(occasion.accountId);
+    const { signal } = this.#running;
+    // The query may have changed while it waited for another run.
+    const query = catalog.state.scheduledQueries.get(id);
+    if (query === undefined || signal.aborted) return;
+    try {
+      const outcome = await runScheduledQuery(query, { ...occasion, signal }, this.#options);
+      if (outcome === undefined) return;
+      const { run, disables } = outcome;
+      if (occasion.trigger === 'AUTO' && outcome.mayPass && this.#isTriedAgain(query)) {
+        const { failureReason } = run;
+        logger.warn({ query: id, failureReason }, 'a scheduled query cannot run now; trying again');
+        return;
+      }
+      const { scheduledMs } = query;
+      if (!(await catalog.recordScheduledRun(id, { run, disables, scheduledMs }))) return;
+      this.#runs.inc({ status: run.runStatus });
+      this.#notify(query, outcome, occasion);
+      const { runStatus: status, failureReason } = run;
+      const fields = { query: id, status, ...(failureReason && { failureReason }) };
+      if (disables) logger.warn(fields, 'scheduled query failed, and is disabled');
+      else logger.info(fields, 'scheduled query ran');
+    } catch (err) {
+      if (signal.aborted) return;
+      this.#retryMs.set(query, clock.elapsedMs() + RETRY_MS);
+      logger.error({ err, query: id }, 'a run of a scheduled query broke off');
+    }
+  }
+
+  /** A run that is left out would be missing in the results for ever. */
+  #isTriedAgain(query: ScheduledQueryEntry): boolean {
+    const tries = (this.#tries.get(query) ?? 0) + 1;
+    this.#tries.set(query, tries);
+    this.#retryMs.set(query, this.#options.clock.elapsedMs() + RETRY_MS);
+    return tries < SCHEDULED_RUN_TRIES_MAX;
+  }
+
+  #notify(
+    query: ScheduledQueryEntry,
+    { run, disables }: RunOutcome,
+    { accountId }: Pick<RunOccasion, 'accountId'>,
+  ): void {
+    const { notifications } = this.#options;
+    const { invocationMs: afterMs, runStatus } = run;
+    const { createdMs } = query;
+    const hasNext = runStatus === 'AUTO_TRIGGER_SUCCESS';
+    const nextMs = hasNext ? nextRun(scheduleOf(query), { afterMs, createdMs }) : undefined;
+    notifications.tell(query, newsOfRun(run, nextMs), { accountId });
+    if (!disables) return;
+    const news = { type: 'SCHEDULED_QUERY_UPDATED', state: 'DISABLED' } as const;
+    notifications.tell(query, news, { accountId });
+  }
+}
+
+function scheduleOf({ definition }: ScheduledQueryEntry): Schedule {
+  return assertDefined(
+    parseSchedule(definition.scheduleConfiguration.scheduleExpression),
+    'a schedule',
+  );
+}
+
+/**
+ * Returns the time of the oldest run that is still to be made. Very many may be due, so they are
+ * counted from the newest one on.
+ */
+function oldestToMake(query: ScheduledQueryEntry, afterMs: number, nowMs: number): number {
+  for (let agoMs = SCHEDULED_RUNS_MISSED_MAX * MINUTE_MS; ; agoMs *= 2) {
+    const fromMs = Math.max(afterMs, nowMs - agoMs);
+    const missed = runsBetween(query, fromMs, nowMs);
+    if (missed.length < SCHEDULED_RUNS_MISSED_MAX && fromMs > afterMs) continue;
+    return assertDefined(missed.slice(-SCHEDULED_RUNS_MISSED_MAX)[0], 'a run that is due');
+  }
+}
+
+function runsBetween(query: ScheduledQueryEntry, fromMs: number, nowMs: number): readonly number[] {
+  const schedule = scheduleOf(query);
+  const { createdMs } = query;
+  const next = (afterMs: number): number =>
+    nextRun(schedule, { afterMs, createdMs }) ?? Number.POSITIVE_INFINITY;
+  const missed: number[] = [];
+  for (let at = next(fromMs); at <= nowMs; at = next(at)) missed.push(at);
+  return missed;
+}

@@ -1,0 +1,140 @@
+/**
+ * The five shapes of targets that Timestream's guide to scheduled queries documents, and results
+ * that do not fit them.
+ */
+import { describe, expect, test } from 'vitest';
+import type { ScheduledTarget } from '../../catalog/api.ts';
+import { targetError } from './check-target.ts';
+import { type SourceColumn, type TargetRecord, TargetRecords } from './target-records.ts';
+
+const COLUMNS: readonly SourceColumn[] = [
+  { name: 'host', type: 'VARCHAR' },
+  { name: 'at', type: 'TIMESTAMP' },
+  { name: 'what', type: 'VARCHAR' },
+  { name: 'cpu', type: 'DOUBLE' },
+  { name: 'n', type: 'BIGINT' },
+  { name: 'seen', type: 'TIMESTAMP' },
+];
+const TIME = '2026-01-31 12:00:00.000000001';
+const ROW = ['a', TIME, 'cpu', '1.5', '7', TIME];
+const NANOS = '1769860800000000001';
+const BASE = {
+  databaseName: 'd',
+  tableName: 't',
+  timeColumn: 'at',
+  dimensionMappings: [{ name: 'host' }],
+};
+const CPU = { sourceColumn: 'cpu', measureValueType: 'DOUBLE' } as const;
+const N = { sourceColumn: 'n', measureValueType: 'BIGINT' } as const;
+const TABLE = { partitionKey: { kind: 'measure' } } as const;
+
+/** Returns the measure name and values of each record. */
+function told(target: Partial<ScheduledTarget>, row: readonly (string | undefined)[] = ROW) {
+  const records = new TargetRecords({ ...BASE, ...target }, COLUMNS).of(row);
+  const values = ({ MeasureValue, MeasureValues = [] }: TargetRecord) =>
+    MeasureValue ?? MeasureValues.map(({ Name, Value }) => `${Name}=${Value}`).join(' ');
+  return records.map((record) => `${record.MeasureName}: ${values(record)}`);
+}
+
+describe('TargetRecords', () => {
+  test('has the time in nanoseconds, and dimensions that are not NULL', () => {
+    const target = { ...BASE, mixedMeasureMappings: [CPU] };
+    const [record] = new TargetRecords(target, COLUMNS).of(ROW);
+    const Dimensions = [{ Name: 'host', Value: 'a' }];
+    expect(record).toEqual({
+      Dimensions,
+      Time: NANOS,
+      MeasureName: 'cpu',
+      MeasureValueType: 'DOUBLE',
+      MeasureValue: '1.5',
+    });
+    const [without] = new TargetRecords(target, COLUMNS).of([undefined, ...ROW.slice(1)]);
+    expect(without?.Dimensions).toEqual([]);
+  });
+
+  test('makes one record with a name for all', () => {
+    const attributes = [CPU, { ...N, targetMultiMeasureAttributeName: 'count' }];
+    const seen = { sourceColumn: 'seen', measureValueType: 'TIMESTAMP' } as const;
+    const multiMeasureMappings = {
+      targetMultiMeasureName: 'all',
+      multiMeasureAttributeMappings: [...attributes, seen],
+    };
+    expect(told({ multiMeasureMappings })).toEqual([`all: cpu=1.5 count=7 seen=${NANOS}`]);
+    expect(told({ multiMeasureMappings, measureNameColumn: 'what' })).toEqual([
+      `cpu: cpu=1.5 count=7 seen=${NANOS}`,
+    ]);
+  });
+
+  test('makes several records of a row, or the one that it names', () => {
+    const both = { measureValueType: 'MULTI', multiMeasureAttributeMappings: [CPU, N] } as const;
+    const mixedMeasureMappings = [{ ...both, targetMeasureName: 'both' }, CPU, N];
+    expect(told({ mixedMeasureMappings })).toEqual(['both: cpu=1.5 n=7', 'cpu: 1.5', 'n: 7']);
+    const own = [
+      { ...both, measureName: 'pair' },
+      { ...CPU, measureName: 'load' },
+    ];
+    expect(told({ mixedMeasureMappings: own })).toEqual(['pair: cpu=1.5 n=7', 'load: 1.5']);
+    const named = [
+      { ...CPU, measureName: 'cpu' },
+      { ...N, measureName: 'disk', targetMeasureName: 'files' },
+    ];
+    const of = { mixedMeasureMappings: named, measureNameColumn: 'what' };
+    expect(told(of)).toEqual(['cpu: 1.5']);
+    expect(told(of, ['a', TIME, 'disk', '1.5', '7', TIME])).toEqual(['files: 7']);
+  });
+
+  test('leaves out what is NULL, and says so when nothing is left', () => {
+    const mixedMeasureMappings = [CPU, N];
+    expect(told({ mixedMeasureMappings }, ['a', TIME, 'x', undefined, '7'])).toEqual(['n: 7']);
+    const nothing = () => told({ mixedMeasureMappings }, ['a', TIME, 'x', undefined, undefined]);
+    expect(nothing).toThrow('All measures of the row are NULL.');
+    expect(() => told({ mixedMeasureMappings }, ['a'])).toThrow('The time column at is NULL.');
+  });
+});
+
+describe('targetFault()', () => {
+  const multi = { targetMultiMeasureName: 'm', multiMeasureAttributeMappings: [CPU] };
+  const key = { kind: 'dimension', name: 'rack', enforcement: 'REQUIRED' } as const;
+
+  test.each<[Partial<ScheduledTarget>, string | undefined, object?]>([
+    [{ multiMeasureMappings: multi }, undefined],
+    [{}, 'Exactly one of MultiMeasureMappings and MixedMeasureMappings is needed.'],
+    [
+      { mixedMeasureMappings: [CPU], timeColumn: 'host' },
+      'The column host is VARCHAR, not TIMESTAMP.',
+    ],
+    [
+      { mixedMeasureMappings: [CPU], dimensionMappings: [{ name: 'x' }] },
+      'The query has no column x.',
+    ],
+    [
+      { mixedMeasureMappings: [{ ...N, sourceColumn: 'cpu' }] },
+      'The column cpu is DOUBLE, not BIGINT.',
+    ],
+    [{ mixedMeasureMappings: [{ ...CPU, sourceColumn: 'n' }] }, undefined],
+    [
+      { multiMeasureMappings: { multiMeasureAttributeMappings: [CPU] } },
+      'A multi-measure record needs a name: a TargetMultiMeasureName, or the TargetMeasureName or ' +
+        'MeasureName of its mapping.',
+    ],
+    [
+      {
+        mixedMeasureMappings: [
+          { measureValueType: 'MULTI', measureName: 'm', multiMeasureAttributeMappings: [CPU] },
+        ],
+      },
+      undefined,
+    ],
+    [
+      { mixedMeasureMappings: [CPU], measureNameColumn: 'what' },
+      'Each mapping needs a MeasureName where there is a MeasureNameColumn.',
+    ],
+    [
+      { multiMeasureMappings: multi },
+      'The table needs the dimension rack, which is not mapped.',
+      { partitionKey: key },
+    ],
+  ])('%j: %s', (target, fault, table = TABLE) => {
+    expect(targetError({ ...BASE, ...target }, COLUMNS, table as typeof TABLE)).toBe(fault);
+  });
+});

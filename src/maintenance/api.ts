@@ -1,0 +1,12 @@
+/** Background maintenance of tiles: sealing, compaction, retention, mutations and erasure. */
+export { CRASH_POINTS, type CrashPoint, type ReachCrashPoint } from './crash-points.ts';
+export { Erasures } from './erasures.ts';
+export { trustedClock } from './expiry-clock.ts';
+export { waitForRepair } from './misplaced-rows.ts';
+export { type RowChangesOptions, rowChanges } from './row-changes.ts';
+export { planSeal } from './seal-order.ts';
+export { type Sealer, ThreadSealer } from './sealer.ts';
+export { tableChanges } from './table-changes.ts';
+export { TableRestores } from './table-restores.ts';
+export { TileScheduler, type TileSchedulerOptions } from './tile-scheduler.ts';
+export { type TileSettings, tileSettings } from './tile-settings.ts';

@@ -1,0 +1,213 @@
+/**
+ * Finds out what a step of a mutation makes of each object, and writes what takes its place:
+ *
+ *   statement   rows of the object    in its place              kept as deleted
+ *   DELETE      some are named        a deletion list for it    those that are named
+ *               all are named         nothing                   the object itself
+ *   PERMANENTLY some are named        the others                nothing; of an object with deleted
+ *                                                               rows, the others
+ *   UPDATE      some are named        all, with new values
+ *   UNDELETE    deleted ones are      those whose key the       the others
+ *               named                 tile does not have
+ *
+ * An object without named rows stays as it is. Of a row that was deleted twice, only the newer one
+ * comes back. An object has one deletion list at most, which background work soon applies
+ * (tile-needs.ts).
+ *
+ * Rows that a load has replaced are kept like deleted ones, in objects with the column that names
+ * the load. An UNDELETE is about these if its condition names that column, and else about the
+ * others. Replaced rows that cannot be restored, because their key is in use, are still kept, and
+ * so are those of an UNDELETE … MUTATION.
+ */
+import { assertDefined } from '../base/assert.ts';
+import { LOAD_COLUMN_ID, REPLACED_COLUMN_ID } from '../base/load-column.ts';
+import type { CatalogState } from '../catalog/api.ts';
+import type { MagneticStore, NamedRows } from '../magnetic/api.ts';
+import type { FileOfRows, Precondition, RowsChange, SelectedRows } from '../query/execute/api.ts';
+import { type TileObject, thinned } from '../tiles/api.ts';
+import { hasReplacedRows, type Outcome, type StepInput } from './mutation-steps.ts';
+import type { TileScheduler } from './tile-scheduler.ts';
+import { validateUpdate } from './update-validation.ts';
+
+export interface ChangedObjectsOptions {
+  readonly catalog: { readonly state: CatalogState };
+  readonly magnetic: MagneticStore;
+  readonly scheduler: Pick<TileScheduler, 'between' | 'retire'>;
+  /** Whether deleted rows can be had back. */
+  readonly keepsDeleted: boolean;
+}
+
+const UNCHANGED: Outcome = { isChanged: false, rows: 0, added: [], deleted: [], written: [] };
+
+export class ChangedObjects {
+  readonly #options: ChangedObjectsOptions;
+  readonly #change: RowsChange;
+  readonly #isPending: (input: StepInput) => boolean;
+
+  /** `isPending` returns whether the mutation still needs the outcome for an input. */
+  constructor(
+    options: ChangedObjectsOptions,
+    change: RowsChange,
+    isPending: (input: StepInput) => boolean,
+  ) {
+    this.#options = options;
+    this.#change = change;
+    this.#isPending = isPending;
+  }
+
+  /**
+   * Resolves with undefined if other work has replaced the object meanwhile. Throws
+   * ValidationException if a precondition fails, or if an updated row is invalid.
+   */
+  async outcomeOf(input: StepInput): Promise<Outcome | undefined> {
+    const { step, object, others } = input;
+    const pin = this.#options.magnetic.pin([object, ...others]);
+    try {
+      await pin.fetch?.();
+      return await (step.kind === 'check' ? this.#check(input, step) : this.#apply(input, step));
+    } finally {
+      pin.release();
+    }
+  }
+
+  async #check(input: StepInput, step: Precondition): Promise<Outcome | undefined> {
+    const others = input.others.map((other) => this.#fileOf(other));
+    const sql = step.sqlFor(this.#fileOf(input.object), others);
+    const [found] = await this.#change.execute(sql, ['varchar']);
+    if (found === undefined) return UNCHANGED;
+    if (!this.#isPending(input)) return undefined;
+    throw step.errorFor(found[0] ?? '');
+  }
+
+  async #apply(input: StepInput, step: SelectedRows): Promise<Outcome | undefined> {
+    const { magnetic } = this.#options;
+    const { object } = input;
+    const { kind, isPermanent } = step;
+    const [named, returning] = [magnetic.newStagingPath(), magnetic.newStagingPath()];
+    const written: TileObject[] = [];
+    let outcome: Outcome | undefined;
+    try {
+      const listed = kind === 'delete' ? (object.base ?? object).rows - object.rows : 0;
+      const rows = (await this.#find(step, object, named)) - listed;
+      // The rows of a list are still in a file, and some may be among those that have to be gone.
+      if (rows === 0 && !(isPermanent && listed > 0)) return UNCHANGED;
+      const write = async (wanted: NamedRows['wanted'], path = named) => {
+        const objects = await this.#write(input, {
+          path,
+          wanted,
+          changed: changedIn(object, step),
+        });
+        if (objects === undefined) throw new Replaced();
+        written.push(...objects);
+        return objects;
+      };
+      const change = { ...input, step, rows, write, written };
+      if (kind === 'undelete') outcome = await this.#restored(change, returning);
+      else if (kind === 'delete') outcome = await this.#deleted(change, named);
+      else outcome = await this.#updated(change, named);
+      return outcome;
+    } catch (error) {
+      if (error instanceof Replaced) return undefined;
+      throw error;
+    } finally {
+      if (outcome === undefined) this.#options.scheduler.retire(written);
+      for (const draft of [named, returning]) await magnetic.discard(draft);
+    }
+  }
+
+  /** Writes the positions of the step's rows to a file, and resolves with their number. */
+  async #find(
+    step: SelectedRows,
+    object: TileObject,
+    path: string,
+    others: readonly TileObject[] = [],
+  ): Promise<number> {
+    const files = others.map((other) => this.#fileOf(other));
+    const sql = step.sqlFor(this.#fileOf(object), path, files);
+    const [[rows] = []] = await this.#change.execute(sql, ['bigint']);
+    return Number(rows);
+  }
+
+  /** The file `named` has the positions of all rows that the object's base has lost. */
+  async #deleted(change: ObjectChange, named: string): Promise<Outcome> {
+    const { step, object, rows, write, written, deletion } = change;
+    const { keepsDeleted, magnetic } = this.#options;
+    const isWhole = rows === object.rows;
+    if (step.isPermanent) {
+      const left = isWhole ? [] : await write('others');
+      const outcome = { ...UNCHANGED, isChanged: true, rows, written };
+      return deletion === undefined ? { ...outcome, added: left } : { ...outcome, deleted: left };
+    }
+    const isSame = isWhole && object.base === undefined;
+    const deleted = !keepsDeleted ? [] : isSame ? [object] : await write('these');
+    const list = isWhole ? undefined : await magnetic.put(this.#change.table.id, named);
+    const added = list ? [thinned(object.base ?? object, list, object.rows - rows)] : [];
+    written.push(...added);
+    return { isChanged: true, rows, added, deleted, written };
+  }
+
+  async #restored(
+    { step, object, others, rows: named, write, written }: ObjectChange,
+    returning: string,
+  ): Promise<Outcome> {
+    const rows = await this.#find(step, object, returning, others);
+    const keepsBlocked = step.namesReplaced || step.deletedBy !== undefined;
+    if (rows === 0 && keepsBlocked) return UNCHANGED;
+    const isWhole = rows === object.rows && !hasReplacedRows(object);
+    const added = rows === 0 ? [] : isWhole ? [object] : await write('these', returning);
+    const isEmptied = (keepsBlocked ? rows : named) === object.rows;
+    const deleted = isEmptied ? [] : await write('others', keepsBlocked ? returning : undefined);
+    return { isChanged: true, rows, added, deleted, written };
+  }
+
+  async #updated(change: ObjectChange, path: string): Promise<Outcome> {
+    const { step, object, rows, write, written } = change;
+    if (!this.#isPending(change)) throw new Replaced();
+    const { schema } = this.#table();
+    const updated = { schema, file: this.#fileOf(object), columns: object.columns, path };
+    await validateUpdate(step, updated, this.#change.execute);
+    return { ...UNCHANGED, isChanged: true, rows, added: await write('all'), written };
+  }
+
+  /** Resolves with undefined if the object is not there any more. */
+  async #write(input: StepInput, named: NamedRows): Promise<readonly TileObject[] | undefined> {
+    const { step, object } = input;
+    const isReturning = step.kind === 'undelete' && named.wanted === 'these';
+    const columns = object.columns.filter((id) => !isReturning || id !== REPLACED_COLUMN_ID);
+    // What a DELETE names includes the rows of the list, so the others are those of the base.
+    const source = named.wanted === 'others' ? (object.base ?? object) : object;
+    return await this.#options.scheduler.between(async (work) => {
+      if (!this.#isPending(input)) return undefined;
+      return await work.rewrite(this.#table(), { ...source, columns }, named);
+    });
+  }
+
+  /** An object may be newer than the statement, and have columns that its plan does not know. */
+  #table() {
+    return assertDefined(
+      this.#options.catalog.state.tables.get(this.#change.table.id),
+      'the table',
+    );
+  }
+
+  #fileOf(object: TileObject): FileOfRows {
+    return { ...this.#options.magnetic.readable(object), dimensions: object.dimensions };
+  }
+}
+
+/** An UPDATE also clears the load id of its rows, so that undoing the load leaves them alone. */
+function changedIn({ columns }: TileObject, { kind, changed }: SelectedRows): readonly number[] {
+  const clearsLoad = kind === 'update' && columns.includes(LOAD_COLUMN_ID);
+  return clearsLoad ? [...changed, LOAD_COLUMN_ID] : changed;
+}
+
+/** Thrown when other work has replaced the object that is being changed. */
+class Replaced extends Error {}
+
+interface ObjectChange extends StepInput {
+  readonly step: SelectedRows;
+  /** How many rows of the object are named. */
+  readonly rows: number;
+  readonly write: (wanted: NamedRows['wanted'], path?: string) => Promise<readonly TileObject[]>;
+  readonly written: TileObject[];
+}

@@ -1,0 +1,231 @@
+/**
+ * Carries out the erasures that DELETE … PERMANENTLY requests (catalog/erasures.ts), each table
+ * independently of the others:
+ *
+ *   every member     waits for its readers of the table, and drops its copies of old objects
+ *   a shard's owner  seals all rows that are hot now, and truncates the shard's WAL
+ *   one member       when all have reported: deletes the table's unreferenced objects, and replaces
+ *                    the metadata log by a snapshot, as old records have values of dimensions
+ *
+ * The last step ends with a record, and each member logs that the rows are gone when it applies
+ * this record. The same member also removes deleted tables once they cannot be restored any more.
+ */
+import type { ShardId, TableId } from '../base/brand.ts';
+import { PURGE_POLL_MS, PURGE_RETRY_MS } from '../base/limits/write.ts';
+import {
+  type Catalog,
+  type CatalogRecord,
+  type CatalogState,
+  type Erasure,
+  type ErasureParty,
+  erasureOf,
+  storedObjects,
+} from '../catalog/api.ts';
+import type { Clock } from '../host/clock.ts';
+import type { Logger } from '../host/logger.ts';
+import type { Timers } from '../host/timers.ts';
+import type { MagneticStore } from '../magnetic/api.ts';
+import type { MemoryStore } from '../memory/api.ts';
+import type { Metadata } from '../substrate/metadata/api.ts';
+import { generationsOf, shardOf, type Tile } from '../tiles/api.ts';
+import type { TileScheduler } from './tile-scheduler.ts';
+
+/** Interval at which deleted tables are checked for expiry. */
+const TABLES_MS = 60_000;
+
+export interface ErasuresOptions {
+  readonly catalog: Catalog;
+  readonly memory: Pick<MemoryStore, 'usageOf' | 'trimLogs' | 'giveUpEntries' | 'isOwned'>;
+  readonly magnetic: Pick<MagneticStore, 'watchReaders' | 'dropCopiesExcept' | 'beginErasure'>;
+  readonly scheduler: Pick<TileScheduler, 'between'>;
+  readonly metadata: Pick<Metadata<CatalogState, CatalogRecord>, 'renew'>;
+  /** The name of this member. */
+  readonly member: string;
+  /** Returns the names of all members that are running. */
+  readonly runningMembers: () => readonly string[];
+  /** Resolves when all other members know what is recorded. */
+  readonly told: () => Promise<void>;
+  readonly clock: Clock;
+  readonly timers: Pick<Timers, 'after' | 'every'>;
+  /** How long deleted tables can be restored. */
+  readonly keptMs: number;
+  /** Whether this is the member that completes erasures and removes deleted tables. */
+  readonly isOurs: () => boolean;
+  readonly logger: Pick<Logger, 'info' | 'warn'>;
+}
+
+export class Erasures {
+  readonly #options: ErasuresOptions;
+  #erasures: readonly Erasure[] = [];
+  readonly #running = new Map<TableId, Promise<void>>();
+  /** Ends the pauses that are under way, and the subscriptions. */
+  readonly #endings = new Set<() => void>();
+  #isStopped = false;
+
+  constructor(options: ErasuresOptions) {
+    this.#options = options;
+  }
+
+  start(): void {
+    const { catalog, timers } = this.#options;
+    this.#reconcile();
+    this.#endings.add(catalog.onChange(() => this.#reconcile()));
+    this.#endings.add(timers.every(TABLES_MS, () => void this.settle()));
+  }
+
+  /** Removes the deleted tables that cannot be restored any more. */
+  async settle(): Promise<void> {
+    const { catalog, clock, isOurs, keptMs, logger } = this.#options;
+    const untilMs = clock.nowMs() - keptMs;
+    try {
+      for (const { id, account, droppedMs } of catalog.state.tables.values()) {
+        if (droppedMs === undefined || droppedMs > untilMs || !isOurs()) continue;
+        await catalog.forAccount(account).forgetTable(id);
+      }
+    } catch (err) {
+      logger.warn({ err }, 'a deleted table could not be removed; retrying later');
+    }
+  }
+
+  /** Unfinished erasures are in the metadata, and continue after the next start. */
+  async stop(): Promise<void> {
+    this.#isStopped = true;
+    for (const end of this.#endings) end();
+    await Promise.all(this.#running.values());
+  }
+
+  #reconcile(): void {
+    const { catalog, clock, logger } = this.#options;
+    const { erasures } = catalog.state;
+    if (erasures === this.#erasures) return;
+    for (const { table: id, sinceMs } of this.#erasures) {
+      if (erasureOf(erasures, id) !== undefined) continue;
+      const entry = catalog.tableById(id);
+      const table = entry && `${entry.database}.${entry.name}`;
+      const seconds = Math.max(0, Math.round((clock.nowMs() - sinceMs) / 1000));
+      logger.info({ table, seconds }, 'permanently deleted rows are in no file any more');
+    }
+    this.#erasures = erasures;
+    for (const { table } of erasures) {
+      if (!this.#running.has(table)) this.#running.set(table, this.#run(table));
+    }
+  }
+
+  async #run(table: TableId): Promise<void> {
+    const { catalog, logger, isOurs } = this.#options;
+    // The other listeners of the record have to retire its objects first.
+    await this.#pause(0);
+    let completed = 0;
+    for (;;) {
+      const erasure = erasureOf(catalog.state.erasures, table);
+      if (erasure === undefined || this.#isStopped) break;
+      try {
+        const reported = await this.#eraseLocally(erasure);
+        const request = this.#reportedByAll(erasureOf(catalog.state.erasures, table));
+        if (isOurs() && request > completed && (await this.#complete(table, request))) {
+          completed = request;
+        } else if (!reported) await this.#pause(PURGE_POLL_MS);
+      } catch (err) {
+        logger.warn({ err }, 'permanently deleted rows could not be erased yet; retrying');
+        await this.#pause(PURGE_RETRY_MS);
+      }
+    }
+    this.#running.delete(table);
+  }
+
+  /** Does what this process has not reported yet. Resolves with whether it has made a report. */
+  async #eraseLocally({ table, requested, reports }: Erasure): Promise<boolean> {
+    const { catalog, magnetic, member } = this.#options;
+    const isDue = (party: ErasureParty): boolean => (reports[party] ?? 0) < requested;
+    const areReadersDone = magnetic.watchReaders(table);
+    const shards = this.#shards().filter((shard) => isDue(`shard ${shard}`));
+    const by = (await this.#truncateLogs(shards)).map((shard): ErasureParty => `shard ${shard}`);
+    if (isDue(`member ${member}`) && (await this.#until(areReadersDone))) {
+      await magnetic.dropCopiesExcept(storedObjects(catalog.state).map(({ key }) => key));
+      by.push(`member ${member}`);
+    }
+    if (by.length > 0) await catalog.recordErasure({ table, request: requested, by });
+    return by.length > 0;
+  }
+
+  /** Resolves with those of the shards whose WAL now has no entry from before this call. */
+  async #truncateLogs(shards: readonly ShardId[]): Promise<readonly ShardId[]> {
+    const { catalog, memory, scheduler } = this.#options;
+    const { epochs } = catalog.state;
+    const isOwned = (shard: ShardId): boolean =>
+      memory.isOwned(shard) &&
+      catalog.state.epochs.get(`shard ${shard}`) === epochs.get(`shard ${shard}`);
+    const owned = shards.filter(isOwned);
+    if (owned.length === 0) return [];
+    const areGone = await memory.giveUpEntries();
+    const old = new Set(this.#hotTiles().flatMap(generationsOf));
+    const isTruncated = await this.#until(async () => {
+      for (const tile of this.#hotTiles()) {
+        if (this.#isStopped || !generationsOf(tile).some((each) => old.has(each))) continue;
+        await scheduler.between((work) => work.relieve(tile.id));
+      }
+      await memory.trimLogs();
+      return areGone() || !owned.every(isOwned);
+    });
+    return isTruncated && owned.every(isOwned) ? owned : [];
+  }
+
+  /** Returns the newest request that all running members and all shards have carried out. */
+  #reportedByAll(erasure: Erasure | undefined): number {
+    const parties = [
+      ...this.#options.runningMembers().map((name): ErasureParty => `member ${name}`),
+      ...this.#shards().map((shard): ErasureParty => `shard ${shard}`),
+    ];
+    return Math.min(...parties.map((party) => erasure?.reports[party] ?? 0));
+  }
+
+  /** Resolves with false if the process stops first. */
+  async #complete(table: TableId, request: number): Promise<boolean> {
+    const { catalog, magnetic, metadata, told } = this.#options;
+    if (!(await this.#until(await magnetic.beginErasure(table)))) return false;
+    const removeRecords = await metadata.renew();
+    await told();
+    if (!(await this.#until(removeRecords))) return false;
+    await catalog.recordErasure({ table, request });
+    return true;
+  }
+
+  #shards(): readonly ShardId[] {
+    return Array.from({ length: this.#options.catalog.state.shards }, (_, at) => at as ShardId);
+  }
+
+  /** Returns the tiles with hot rows that this process owns. */
+  #hotTiles(): readonly Tile[] {
+    const { catalog, memory } = this.#options;
+    const { tables, tiles, shards } = catalog.state;
+    const all = [...tables.keys()].flatMap((table) => tiles.within(table));
+    return all.filter(
+      (tile) =>
+        memory.isOwned(shardOf(tile.id, shards)) &&
+        generationsOf(tile).some((generation) => (memory.usageOf(generation)?.rows ?? 0) > 0),
+    );
+  }
+
+  /** Polls a condition. Resolves with false if the process stops before it holds. */
+  async #until(condition: () => boolean | Promise<boolean>): Promise<boolean> {
+    while (!this.#isStopped) {
+      if (await condition()) return true;
+      await this.#pause(PURGE_POLL_MS);
+    }
+    return false;
+  }
+
+  /** Resolves after the time, or as soon as the process stops. */
+  #pause(ms: number): Promise<void> {
+    return new Promise((resolve) => {
+      if (this.#isStopped) return resolve();
+      const end = (): void => {
+        cancel();
+        this.#endings.delete(end);
+        resolve();
+      };
+      const cancel = this.#options.timers.after(ms, end);
+      this.#endings.add(end);
+    });
+  }
+}

@@ -1,0 +1,188 @@
+/**
+ * Applies the steps of a mutation to private copies of the tiles, and computes the difference that
+ * one record then commits:
+ *
+ *     tiles ─► step 1 ─► step 2 ─► … ─► tiles afterwards
+ *       └────────────── difference ───────────┘
+ *
+ * The outcome of a step for an object is cached under the keys of all objects that it was computed
+ * from. If background work replaces some of them, only those outcomes are computed again
+ * (changed-objects.ts). This file does no I/O.
+ */
+import { assertDefined } from '../base/assert.ts';
+import { REPLACED_COLUMN_ID } from '../base/load-column.ts';
+import { type CatalogState, missingTable, type TileRecord } from '../catalog/api.ts';
+import type { MutationStep, RowsChange } from '../query/execute/api.ts';
+import { prunedTiles } from '../scan/api.ts';
+import {
+  canHold,
+  type DeletedRows,
+  deletedRowsToJson,
+  sealed,
+  type Tile,
+  type TileObject,
+  tileObjectToJson,
+} from '../tiles/api.ts';
+
+/** An object that may have rows of a step. */
+export interface StepInput {
+  readonly step: MutationStep;
+  readonly object: TileObject;
+  /** Identifies the step and all objects on which the outcome depends. */
+  readonly basis: string;
+  /** Objects whose rows take precedence over deleted rows with the same key. */
+  readonly others: readonly TileObject[];
+  /** Present if the object holds deleted rows. */
+  readonly deletion?: DeletedRows;
+}
+
+export interface Outcome {
+  /** False if the object stays as it is. */
+  readonly isChanged: boolean;
+  /** How many rows the step changes. */
+  readonly rows: number;
+  readonly added: readonly TileObject[];
+  /** Objects whose rows are kept as deleted. */
+  readonly deleted: readonly TileObject[];
+  /** The objects that were written for this. */
+  readonly written: readonly TileObject[];
+}
+
+type Outcomes = ReadonlyMap<string, Outcome>;
+type TileDifference = Extract<TileRecord, { kind: 'rows-changed' }>['tiles'][number];
+/** What the rows that a mutation deletes remember of it. */
+type Stamp = Omit<DeletedRows, 'object'>;
+
+/** Throws ResourceNotFoundException if the table has been deleted. */
+export function tilesOf(
+  { tables, tiles }: CatalogState,
+  { table, request }: RowsChange,
+): readonly Tile[] {
+  if (!tables.has(table.id)) throw missingTable(table.name);
+  return prunedTiles(tiles, table, request).tiles;
+}
+
+/** Returns the inputs without an outcome of the first step that has any. */
+export function pendingInputs(
+  state: CatalogState,
+  change: RowsChange,
+  outcomes: Outcomes,
+): readonly StepInput[] {
+  let tiles = tilesOf(state, change);
+  for (const [at, step] of change.steps.entries()) {
+    const inputs = tiles.map((tile) => inputsOf(tile, step, at));
+    const pending = inputs.flat().filter(({ basis }) => !outcomes.has(basis));
+    if (pending.length > 0 || at === change.steps.length - 1) return pending;
+    tiles = tiles.map((tile, i) => applyStep(tile, inputs[i]!, outcomes, { atMs: 0 }).tile);
+  }
+  return [];
+}
+
+/** Returns the changed tiles and the number of rows of each step. No input may be pending. */
+export function differenceOf(
+  state: CatalogState,
+  change: RowsChange,
+  outcomes: Outcomes,
+  stamp: Stamp,
+): { readonly tiles: readonly TileDifference[]; readonly rows: readonly number[] } {
+  const rows = change.steps.map(() => 0);
+  const tiles = tilesOf(state, change).flatMap((before) => {
+    let after = before;
+    const remainderOf: Record<string, string> = {};
+    for (const [at, step] of change.steps.entries()) {
+      const applied = applyStep(after, inputsOf(after, step, at), outcomes, stamp);
+      after = applied.tile;
+      rows[at]! += applied.rows;
+      Object.assign(remainderOf, applied.remainderOf);
+    }
+    return after === before ? [] : tileDifference(before, after, remainderOf);
+  });
+  return { tiles, rows };
+}
+
+function inputsOf(tile: Tile, step: MutationStep, at: number): readonly StepInput[] {
+  return candidatesOf(tile, step)
+    .filter(({ object }) => canHold(object, step.request))
+    .map(({ object, others: all, deletion }) => {
+      const others = all.filter(
+        ({ minTime, maxTime }) => minTime <= object.maxTime && object.minTime <= maxTime,
+      );
+      // An object keeps its key when all its rows are deleted or restored.
+      const role = deletion === undefined ? 'current' : 'deleted';
+      const basis = [at, role, object.key, ...others.map(({ key }) => key)].join();
+      return { step, object, others, basis, ...(deletion && { deletion }) };
+    });
+}
+
+type Candidate = Pick<StepInput, 'object' | 'others' | 'deletion'>;
+
+function candidatesOf({ objects, deleted = [] }: Tile, step: MutationStep): readonly Candidate[] {
+  const current = objects.map((object) => ({ object, others: [] }));
+  const against = (others: readonly TileObject[]) => (deletion: DeletedRows) => {
+    return { object: deletion.object, others, deletion };
+  };
+  if (step.kind === 'check') {
+    if (step.among === 'current') return current;
+    return deleted.filter(({ object }) => hasReplacedRows(object)).map(against(objects));
+  }
+  if (step.isPermanent) return [...current, ...deleted.map(against([]))];
+  if (step.kind !== 'undelete') return current;
+  if (step.deletedBy !== undefined) {
+    return deleted.filter(({ mutationId }) => mutationId === step.deletedBy).map(against(objects));
+  }
+  // Of a row that was deleted twice, the later deletion wins, and that comes later in the list.
+  const alike = deleted.filter(({ object }) => hasReplacedRows(object) === step.namesReplaced);
+  return alike.map((deletion, at) => {
+    const later = alike.slice(at + 1).map(({ object }) => object);
+    return against([...objects, ...later])(deletion);
+  });
+}
+
+export function hasReplacedRows({ columns }: TileObject): boolean {
+  return columns.includes(REPLACED_COLUMN_ID);
+}
+
+function applyStep(tile: Tile, inputs: readonly StepInput[], outcomes: Outcomes, stamp: Stamp) {
+  const removed: string[] = [];
+  const added: TileObject[] = [];
+  const deleted: DeletedRows[] = [];
+  const remainderOf: Record<string, string> = {};
+  let rows = 0;
+  for (const { object: input, basis, deletion } of inputs) {
+    const outcome = assertDefined(outcomes.get(basis), 'the outcome of a step');
+    if (!outcome.isChanged) continue;
+    rows += outcome.rows;
+    removed.push(input.key);
+    added.push(...outcome.added);
+    for (const object of outcome.deleted) {
+      deleted.push({ ...(deletion ?? stamp), object });
+      if (deletion !== undefined) remainderOf[object.key] = input.key;
+    }
+  }
+  const change = { generations: [], removed, added, deleted, remainderOf };
+  return { tile: removed.length === 0 ? tile : sealed(tile, change), rows, remainderOf };
+}
+
+function tileDifference(
+  before: Tile,
+  after: Tile,
+  remainderOf: Readonly<Record<string, string>>,
+): TileDifference {
+  const [deletedBefore, deletedAfter] = [before.deleted ?? [], after.deleted ?? []];
+  const removed = [
+    ...without(before.objects, after.objects),
+    ...without(deletedBefore, deletedAfter).map(({ object }) => object),
+  ];
+  return {
+    tile: before.id,
+    removed: removed.map(({ key }) => key),
+    added: without(after.objects, before.objects).map(tileObjectToJson),
+    deleted: without(deletedAfter, deletedBefore).map((rows) => deletedRowsToJson(rows)),
+    ...(Object.keys(remainderOf).length > 0 && { remainderOf }),
+  };
+}
+
+function without<T>(items: readonly T[], others: readonly T[]): readonly T[] {
+  const excluded = new Set(others);
+  return items.filter((item) => !excluded.has(item));
+}

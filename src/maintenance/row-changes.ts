@@ -1,0 +1,361 @@
+/**
+ * Carries out mutations (DELETE, UNDELETE, UPDATE, UNDO IMPORT): the objects with such rows
+ * get a deletion list or are written anew, and one record has all tiles take the new ones.
+ *
+ *   hot rows of the tiles concerned ─► sealed, as when memory is short
+ *   each object that may have such rows ─► its outcome (mutation-steps.ts, changed-objects.ts)
+ *   all objects known ─► record ──(others have replaced some meanwhile)──► these, once more
+ *
+ * Background work goes on between the steps. Before the record nothing has changed, and a crash
+ * leaves only objects that no tile has.
+ *
+ * Rows that are written while the statement runs may count as earlier or as later ones.
+ */
+import { assertDefined } from '../base/assert.ts';
+import type { GenerationId, TileId } from '../base/brand.ts';
+import { ServiceError, validation } from '../base/errors.ts';
+import {
+  CHANGE_BYTES_MAX,
+  CHANGE_REPEATED_MS_MAX,
+  CHANGE_TRIES_MAX,
+} from '../base/limits/write.ts';
+import {
+  ATTRIBUTE_COLUMN_FIRST,
+  areEpochsCurrent,
+  type Catalog,
+  type CatalogState,
+  COMMIT_PROTOCOL_FORMAT,
+  missingTable,
+  type ReadSet,
+  readSetOf,
+  type TileRecord,
+} from '../catalog/api.ts';
+import type { Clock } from '../host/clock.ts';
+import type { Timers } from '../host/timers.ts';
+import type { MemoryStore } from '../memory/api.ts';
+import {
+  type ChangeRows,
+  type MutationResult,
+  measureInUse,
+  type RowsChange,
+} from '../query/execute/api.ts';
+import { prunedTiles, RunFailure } from '../scan/api.ts';
+import { generationsOf, type Tile, tileObjectToJson } from '../tiles/api.ts';
+import { ChangedObjects, type ChangedObjectsOptions } from './changed-objects.ts';
+import type { ReachCrashPoint } from './crash-points.ts';
+import { deletedRowsOf, firstMutationId, newMutationId } from './mutation-id.ts';
+import { differenceOf, type Outcome, pendingInputs, type StepInput } from './mutation-steps.ts';
+
+export interface RowChangesOptions extends ChangedObjectsOptions {
+  readonly catalog: Catalog;
+  readonly clock: Clock;
+  /** How long a DELETE can be undone. By default, until background work has removed its rows. */
+  readonly keepDeletedMs?: number;
+  readonly memory: Pick<MemoryStore, 'snapshot'>;
+  readonly reached: ReachCrashPoint;
+  /** Whether this process seals the hot rows of the tile, and has all of them. */
+  readonly isOwned: (tile: TileId) => boolean;
+  readonly timers: Pick<Timers, 'sleep'>;
+  /** Names of the members of a cluster that could not read the record. */
+  readonly olderMembers: (format?: number) => readonly string[];
+  /** Resolves when all other members know what is recorded. */
+  readonly told: () => Promise<void>;
+}
+
+const SEALED_ELSEWHERE_POLL_MS = 100;
+/** What a tile takes in the record besides its objects. */
+const TILE_BYTES = 100;
+/** An upper bound for the time, the mutation id and the position of one object of deleted rows. */
+const DELETION_BYTES = 150;
+
+/** What the outcomes are together. The record is undefined if nothing changes. */
+interface Decision {
+  readonly result: MutationResult;
+  readonly record: Extract<TileRecord, { kind: 'rows-changed' }> | undefined;
+}
+
+export function rowChanges(options: RowChangesOptions): ChangeRows {
+  return (change, signal) => new RowChange(options, change, signal).run();
+}
+
+class RowChange {
+  readonly #options: RowChangesOptions;
+  readonly #change: RowsChange;
+  readonly #signal: AbortSignal;
+  readonly #objects: ChangedObjects;
+  /** What becomes of each object or tile, by the text that names what this was computed from. */
+  readonly #outcomes = new Map<string, Outcome>();
+  /** How long the record is that the outcomes make. */
+  #recordBytes = 0;
+  /** The schema and the epochs with which the outcomes were computed. */
+  #read: ReadSet | undefined;
+  /** Whether a commit has begun and not ended, which only a stopping server leaves so. */
+  #isRecording = false;
+  /** Later changes with the same id are the same statement, however long this one takes. */
+  readonly #sinceMs: number;
+
+  constructor(options: RowChangesOptions, change: RowsChange, signal: AbortSignal) {
+    this.#options = options;
+    this.#change = change;
+    this.#signal = signal;
+    this.#sinceMs = options.clock.nowMs() - CHANGE_REPEATED_MS_MAX;
+    this.#objects = new ChangedObjects(options, change, (input) =>
+      this.#pending(options.catalog.state).some(({ basis }) => basis === input.basis),
+    );
+  }
+
+  async run(): Promise<MutationResult> {
+    const earlier = this.#earlierResult(this.#options.catalog.state);
+    if (earlier !== undefined) return earlier;
+    let decision: Decision | undefined;
+    this.#checkMembers();
+    this.#checkTargets(this.#options.catalog.state);
+    try {
+      await this.#sealHotRows();
+      for (let tries = 0; decision === undefined; tries++) {
+        if (tries === CHANGE_TRIES_MAX) throw busyError();
+        await this.#findOutcomes();
+        decision = await this.#record();
+      }
+      this.#options.reached('change: recorded');
+      await this.#options.told();
+      if (decision.result.rows === 0) this.#checkPurged();
+      return decision.result;
+    } finally {
+      if (!this.#isRecording) this.#retireOthers(decision?.record);
+    }
+  }
+
+  /** The result of an earlier attempt of the same statement, if one has been committed. */
+  #earlierResult({ changes }: CatalogState): MutationResult | undefined {
+    const { id } = this.#change;
+    if (id === undefined) return undefined;
+    const done = changes.findLast((change) => change.id === id && change.atMs > this.#sinceMs);
+    if (done === undefined) return undefined;
+    const { rows, restoredRows = 0, mutationId = firstMutationId(this.#change) } = done;
+    return { rows, restoredRows, mutationId };
+  }
+
+  /** Returns the inputs that still need an outcome. Throws if the statement no longer applies. */
+  #pending(state: CatalogState): readonly StepInput[] {
+    if (this.#earlierResult(state) !== undefined) return [];
+    const pending = pendingInputs(state, this.#change, this.#outcomes);
+    this.#checkTargets(state);
+    return pending;
+  }
+
+  /** Throws ValidationException if a column or a mutation that the statement names is gone. */
+  #checkTargets(state: CatalogState): void {
+    const { table, steps, reverts } = this.#change;
+    const schema = state.tables.get(table.id)?.schema;
+    // Compactions remove the values of a dropped column, so even reading one would be wrong.
+    const used = steps.flatMap((step) => (step.kind === 'check' ? [] : step.columns));
+    const dropped = used.find((id) => schema?.isDropped(id));
+    if (dropped !== undefined) {
+      const name = table.schema.attributes[dropped - ATTRIBUTE_COLUMN_FIRST]?.name;
+      throw validation(
+        `Column '${name}' was dropped while the statement ran. Nothing was changed.`,
+      );
+    }
+    if (reverts === undefined) return;
+    const { clock, keepDeletedMs = Number.POSITIVE_INFINITY } = this.#options;
+    // Expired rows are removed tile by tile, so those that are left may be only a part.
+    const isKept = deletedRowsOf(state, this.#change).some(
+      ({ mutationId, atMs }) => mutationId === reverts && atMs > clock.nowMs() - keepDeletedMs,
+    );
+    if (isKept) return;
+    throw validation(
+      `Mutation '${reverts}' has no deleted rows in this table: the id is unknown, or its rows have ` +
+        'expired or been restored already. SHOW MUTATIONS lists what can be undone.',
+    );
+  }
+
+  /**
+   * Has the hot rows of the tiles that the statement may be about written as objects. Another
+   * member does so by itself as soon as a generation of its tiles is frozen.
+   */
+  async #sealHotRows(): Promise<void> {
+    const { catalog, scheduler, isOwned, timers } = this.#options;
+    const onlyRestores = this.#change.steps.every(({ kind }) => kind === 'undelete');
+    const hot = new Set<GenerationId>();
+    for (const tile of this.#tiles()) {
+      // Rows come back only to tiles that have deleted ones.
+      if (onlyRestores && tile.deleted === undefined) continue;
+      if (isOwned(tile.id) && !this.#hasHotRows(tile)) continue;
+      for (const generation of generationsOf(tile)) hot.add(generation);
+    }
+    for (;;) {
+      this.#checkSignal();
+      const next = this.#tiles().filter((tile) => generationsOf(tile).some((one) => hot.has(one)));
+      if (next.length === 0) return;
+      for (const { id } of next) {
+        if (isOwned(id)) await scheduler.between((work) => work.relieve(id));
+        else await catalog.changeTiles(({ tiles }) => frozenRecord(tiles.tile(id), hot));
+      }
+      if (next.some(({ id }) => !isOwned(id))) await timers.sleep(SEALED_ELSEWHERE_POLL_MS);
+    }
+  }
+
+  #tiles(): readonly Tile[] {
+    const { table, request } = this.#change;
+    return prunedTiles(this.#options.catalog.state.tiles, table, request).tiles;
+  }
+
+  #hasHotRows(tile: Tile): boolean {
+    return generationsOf(tile).some((generation) => {
+      const snapshot = this.#options.memory.snapshot(generation, this.#change.request);
+      snapshot.release();
+      return snapshot.statistics.rows > 0;
+    });
+  }
+
+  /** Finds out what becomes of each object, until there is none that is not known. */
+  async #findOutcomes(): Promise<void> {
+    for (;;) {
+      this.#checkSignal();
+      const { state } = this.#options.catalog;
+      if (!state.tables.has(this.#change.table.id)) throw missingTable(this.#change.table.name);
+      this.#refreshRead(state);
+      const [next] = this.#pending(state);
+      if (next === undefined) return;
+      const outcome = await this.#objects.outcomeOf(next);
+      if (outcome === undefined) continue;
+      this.#outcomes.set(next.basis, outcome);
+      if (outcome.isChanged) this.#measure(outcome);
+    }
+  }
+
+  /** After a fence the garbage collector may delete all objects that were written so far. */
+  #refreshRead(state: CatalogState): void {
+    if (this.#read !== undefined && !areEpochsCurrent(state, this.#read)) {
+      this.#retireOthers(undefined);
+      this.#outcomes.clear();
+      this.#recordBytes = 0;
+    }
+    this.#read = readSetOf(state, { table: this.#change.table.id, tiles: [] });
+  }
+
+  /** Throws ValidationException if the change is too large for one record. */
+  #measure({ added, deleted }: Outcome): void {
+    const objects = [...added, ...deleted].map(tileObjectToJson);
+    this.#recordBytes +=
+      JSON.stringify(objects).length + TILE_BYTES + deleted.length * DELETION_BYTES;
+    if (this.#recordBytes <= CHANGE_BYTES_MAX) return;
+    const advice = 'Divide it into several statements, each for a part of the time.';
+    throw validation(`The statement changes rows all over a very large table. ${advice}`);
+  }
+
+  /** Resolves with undefined after a conflict, or if there are objects whose outcome is not known. */
+  async #record(): Promise<Decision | undefined> {
+    const { catalog } = this.#options;
+    const { table, schema, epochs } = assertDefined(this.#read, 'a read set');
+    let decision: Decision | undefined;
+    const isCommitted = await catalog.changeTiles((state) => {
+      decision = this.#decide(state);
+      const record = decision?.record;
+      this.#isRecording = record !== undefined;
+      if (record === undefined) return undefined;
+      const tiles = record.tiles.map(({ tile }) => tile);
+      return { ...record, read: { ...readSetOf(state, { table, tiles }), schema, epochs } };
+    });
+    this.#isRecording = false;
+    return isCommitted || decision?.record === undefined ? decision : undefined;
+  }
+
+  #decide(state: CatalogState): Decision | undefined {
+    // The record of an earlier call has not been committed, or there would be no further call.
+    this.#isRecording = false;
+    const earlier = this.#earlierResult(state);
+    if (earlier !== undefined) return { result: earlier, record: undefined };
+    if (this.#pending(state).length > 0) return undefined;
+    const { droppedMeasure } = this.#change;
+    if (droppedMeasure !== undefined) {
+      const owned = this.#tiles().filter(({ id }) => this.#options.isOwned(id));
+      if (owned.some((tile) => this.#hasHotRows(tile))) throw measureInUse(droppedMeasure);
+    }
+    return decide(state, this.#change, this.#outcomes, this.#options.clock.nowMs());
+  }
+
+  /** Gives up the new objects that are not in the record. */
+  #retireOthers(record: Decision['record']): void {
+    const named = new Set(
+      record?.tiles.flatMap(({ added, deleted = [] }) =>
+        [...added, ...deleted.map(([, object]) => object)].map(([, key]) => key),
+      ),
+    );
+    const written = [...this.#outcomes.values()].flatMap((outcome) => outcome.written);
+    this.#options.scheduler.retire(written.filter(({ key }) => !named.has(key)));
+  }
+
+  /** Throws ValidationException for an UNDELETE that finds nothing as the rows are gone for good. */
+  #checkPurged(): void {
+    const { kind, table, steps } = this.#change;
+    const namesReplaced = steps.some((step) => step.kind === 'undelete' && step.namesReplaced);
+    if (kind !== 'undelete' || namesReplaced) return;
+    const { changes } = this.#options.catalog.state;
+    if (!changes.some(({ purged }) => purged === table.id)) return;
+    throw validation(
+      'There are no such rows. What was deleted PERMANENTLY cannot be brought back.',
+    );
+  }
+
+  #checkMembers(): void {
+    // An older member would keep the type of a dropped measure.
+    const { kind } = this.#change;
+    const format = kind === 'drop-measure' ? COMMIT_PROTOCOL_FORMAT : undefined;
+    const older = this.#options.olderMembers(format);
+    if (older.length === 0) return;
+    const names = older.join(', ');
+    throw validation(`Rows can be changed when all members run this version. Older: ${names}.`);
+  }
+
+  #checkSignal(): void {
+    if (this.#signal.aborted) throw new RunFailure('cancelled', 'cancelled');
+  }
+}
+
+function decide(
+  state: CatalogState,
+  change: RowsChange,
+  outcomes: ReadonlyMap<string, Outcome>,
+  atMs: number,
+): Decision {
+  const { id, kind, table, isPermanent, droppedMeasure } = change;
+  const mutationId = newMutationId(state, change);
+  const { tiles, rows: stepRows } = differenceOf(state, change, outcomes, { atMs, mutationId });
+  const counts = stepRows.filter((_, at) => change.steps[at]?.kind !== 'check');
+  const [rows = 0, restoredRows = 0] = counts;
+  const result = { mutationId, rows, restoredRows };
+  if (tiles.length === 0 && !isPermanent && droppedMeasure === undefined) {
+    return { result, record: undefined };
+  }
+  const record: Decision['record'] = {
+    v: 1,
+    kind: 'rows-changed',
+    rows,
+    atMs,
+    mutationId,
+    tiles,
+    ...(id && { id }),
+    ...(isPermanent && { purged: table.id }),
+    ...(kind === 'undo-import' && { restoredRows }),
+    ...(droppedMeasure !== undefined && {
+      droppedMeasure: { table: table.id, name: droppedMeasure },
+    }),
+  };
+  return { result, record };
+}
+
+/** Freezes the tile's active generation if that is one of these. */
+function frozenRecord(
+  tile: Tile | undefined,
+  generations: ReadonlySet<GenerationId>,
+): TileRecord | undefined {
+  const isHot = tile?.active !== undefined && generations.has(tile.active);
+  return isHot ? { v: 1, kind: 'generation-frozen', tile: tile.id } : undefined;
+}
+
+function busyError(): ServiceError {
+  const text = 'Other work keeps changing the rows of the table. Retry the statement later.';
+  return new ServiceError('ThrottlingException', text);
+}

@@ -1,0 +1,54 @@
+/**
+ * Decodes an object while it is summed up. That costs a third of what it costs to read it anew for
+ * the first queries that want it.
+ */
+import { assertDefined } from '../base/assert.ts';
+import { type Held, type ObjectContents, objectColumn, type RowSink } from '../magnetic/api.ts';
+import { type SealedColumn, SealedTile } from '../memory/api.ts';
+import { cachedBytes, type DecodedObject } from '../scan/api.ts';
+import type { SealOrder } from './seal-protocol.ts';
+
+export interface DecodingSink extends RowSink {
+  /** Returns the decoded object, once all rows have been added. */
+  decoded(): DecodedObject;
+}
+
+/** Returns undefined if the decoded object is not wanted, or would be too large. */
+export function decodingSink(
+  { decoded, layout }: Pick<SealOrder, 'decoded' | 'layout'>,
+  { rows, dimensions, columns }: ObjectContents,
+): DecodingSink | undefined {
+  const measures = layout.flatMap(({ holds }) =>
+    holds.kind === 'measure' && columns.includes(holds.columnId) ? holds : [],
+  );
+  const definitions = measures.map(({ columnId: id, type }) => ({ id, type }));
+  if (decoded === undefined || cachedBytes({ rows, columns: definitions }) > decoded.bytesMax) {
+    return undefined;
+  }
+  const tile = new SealedTile(decoded.table, definitions);
+  const held: readonly Held[] = [{ kind: 'time' }, { kind: 'version' }, ...measures];
+  const filled: readonly SealedColumn[] = ['time', 'version', ...definitions.map(({ id }) => id)];
+  return {
+    columns: held,
+    begin(series) {
+      tile.begin(
+        series.map((row) => ({
+          definition: {
+            dimensions: dimensions.flatMap((id, at) => {
+              const { name } = objectColumn({ kind: 'dimension', dimensionId: id });
+              return row[at] === null ? [] : [{ id, name, value: String(row[at]) }];
+            }),
+            measureName: String(row[dimensions.length]),
+          },
+          rows: Number(row[dimensions.length + 1]),
+        })),
+      );
+    },
+    add(until, vectors) {
+      for (const [at, column] of filled.entries()) {
+        tile.fill(column, assertDefined(vectors[at], 'a vector'), { from: 0, until });
+      }
+    },
+    decoded: () => ({ image: tile.image(), columns: definitions }),
+  };
+}

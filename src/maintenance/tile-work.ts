@@ -1,0 +1,487 @@
+/**
+ * Does the background work on one tile that tile-needs.ts asks for, in steps between which a crash
+ * may happen.
+ *
+ *   cut      hold writes ─► record
+ *   seal     record: frozen ─► drain ─► drafts ─► objects ─► record: sealed ─► log trimmed
+ *   expire   as seal, without drafts and objects
+ *   forget   record: objects with deleted rows leave the tile
+ *   compact  drafts ─► objects ─► record: sealed
+ *   rewrite  drafts ─► objects; row-changes.ts has one record for all that a statement changes
+ *   divide, merge   record
+ *
+ * Each step is durable before the next begins. After a crash the next need of the tile takes up the
+ * work (a frozen generation is sealed), and the garbage collector removes what no record names.
+ *
+ * Every record is an optimistic commit (catalog/tile-commit.ts). After a conflict the tile has the
+ * same need as before, so the work is done again from the new state.
+ */
+
+import { assertDefined } from '../base/assert.ts';
+import type { GenerationId, Nanos, TileId } from '../base/brand.ts';
+import { ALL_TIMES } from '../base/types.ts';
+import {
+  type Catalog,
+  type CatalogState,
+  type ReadSet,
+  readSetOf,
+  type TableEntry,
+  type TileRecord,
+} from '../catalog/api.ts';
+import type { Clock } from '../host/clock.ts';
+import type { Ingest } from '../ingest/api.ts';
+import {
+  type MagneticStore,
+  type NamedRows,
+  type RejectedReports,
+  rejectedOf,
+  rejectedRecords,
+} from '../magnetic/api.ts';
+import type { MemoryStore, TileSnapshot } from '../memory/api.ts';
+import type { ObjectCache } from '../scan/api.ts';
+import {
+  generationsOf,
+  shardOf,
+  storedIn,
+  type Tile,
+  type TileObject,
+  tileObjectToJson,
+} from '../tiles/api.ts';
+import type { CrashPoint, ReachCrashPoint } from './crash-points.ts';
+import type { TileTaskMetrics } from './metrics.ts';
+import { hasMisplacedRows } from './misplaced-rows.ts';
+import { planSeal } from './seal-order.ts';
+import type { SealOrder, SealResult } from './seal-protocol.ts';
+import type { Sealer } from './sealer.ts';
+import type { TileNeed } from './tile-needs.ts';
+import type { TileSettings } from './tile-settings.ts';
+
+export interface TileWorkOptions {
+  readonly catalog: Catalog;
+  readonly ingest: Ingest;
+  readonly memory: MemoryStore;
+  readonly magnetic: MagneticStore;
+  readonly sealer: Sealer;
+  readonly reports: RejectedReports;
+  /** Takes decoded objects, so that queries find new ones in memory at once. */
+  readonly objectCache?: Pick<ObjectCache, 'take' | 'forget' | 'objectBytesMax'>;
+  readonly settings: TileSettings;
+  readonly clock: Pick<Clock, 'nowMs'>;
+  /**
+   * Whether this process may work on the tile; by default it may work on all. It may if its memory
+   * store owns the tile's shard, and so has all of its rows. The epoch in the read set proves that
+   * no other process has owned the shard between reading and committing.
+   */
+  readonly isOwned?: (tile: TileId) => boolean;
+  readonly metrics: TileTaskMetrics | undefined;
+  readonly reached: ReachCrashPoint;
+}
+
+/** A tile and its table as they were at one moment, and the read set of that moment. */
+interface TileRead {
+  readonly table: TableEntry;
+  readonly tile: Tile;
+  readonly read: ReadSet;
+  /** The tile that this process has to own in order to commit, if that is another one. */
+  readonly owned?: TileId;
+}
+
+/** The objects that an order has made. */
+interface PutObjects {
+  readonly added: readonly TileObject[];
+  /** Objects with rows that loads have replaced. */
+  readonly displaced: readonly TileObject[];
+}
+
+export class TileWork {
+  readonly #options: TileWorkOptions;
+
+  constructor(options: TileWorkOptions) {
+    this.#options = options;
+  }
+
+  async run(id: TileId, need: TileNeed): Promise<void> {
+    switch (need.kind) {
+      case 'cut':
+        return await this.#cut(id, need.parts);
+      case 'seal':
+        return await this.seal(id);
+      case 'expire':
+        return await this.#expire(id);
+      case 'forget':
+        return await this.#forget(id, need.keys);
+      case 'compact':
+        return await this.#compact(id, need.keys);
+      case 'divide':
+        return await this.#divide(id, need.cuts);
+      case 'merge':
+        return await this.#merge(id, need.above);
+    }
+  }
+
+  /**
+   * Frees the memory of a tile that is still written to. Rows that are newer than all others go
+   * above a cut, so that they never compete with the sealed ones; other rows go into a new
+   * generation.
+   */
+  async relieve(id: TileId): Promise<void> {
+    await this.#cut(id, 1);
+    await this.seal(id, { roll: this.#isOpenAbove(id) });
+  }
+
+  #isOpenAbove(id: TileId): boolean {
+    const tile = this.#options.catalog.state.tiles.tile(id);
+    const newest = tile && this.#newestOf(tile);
+    return tile !== undefined && newest !== undefined && newest + 1n < tile.rectangle.timeHi;
+  }
+
+  /**
+   * Turns the hot rows of a tile into objects. With `roll` the tile goes on taking writes, into
+   * another generation.
+   */
+  async seal(id: TileId, options: { readonly roll?: boolean } = {}): Promise<void> {
+    let drained = await this.#freeze(id, options.roll ?? false);
+    const { memory } = this.#options;
+    let found = this.#read(id);
+    // Another member may have frozen a further generation, whose writes are still in flight.
+    while (found?.tile.frozen.some((generation) => !drained.includes(generation))) {
+      drained = await this.#drain(id);
+      found = this.#read(id);
+    }
+    if (found === undefined || found.tile.frozen.length === 0) return;
+    const { frozen, rectangle } = found.tile;
+    const hasMisplaced = frozen.some((each) => hasMisplacedRows(found.tile, memory.extentOf(each)));
+    if (hasMisplaced) {
+      if (!(await this.#moveMisplacedRows(found))) return;
+      // A mutation may have replaced objects meanwhile. The next attempt then reads the new ones.
+      if (this.#read(id)?.tile.objects !== found.tile.objects) return;
+    }
+    const snapshots = frozen.map((generation) =>
+      hasMisplaced
+        ? memory.snapshotWithin(generation, rectangle)
+        : memory.snapshot(generation, ALL_TIMES),
+    );
+    try {
+      await this.#replace({ ...found, snapshots }, ['seal: written', 'seal: put all']);
+    } finally {
+      for (const snapshot of snapshots) snapshot.release();
+    }
+    this.#options.reached('seal: recorded');
+    await memory.trimLogs();
+    this.#options.reached('seal: trimmed');
+  }
+
+  /**
+   * Merges rows that lie above their tile into the objects of the tiles that they belong to.
+   * Releases before the commit protocol could write such rows after a cut that was not answered.
+   * Resolves with false after a conflict. Moving the same rows twice changes nothing.
+   */
+  async #moveMisplacedRows({ table, tile }: TileRead): Promise<boolean> {
+    const { catalog, memory } = this.#options;
+    const { spaceLo, spaceHi, timeHi: timeLo } = tile.rectangle;
+    const { state } = catalog;
+    for (const target of state.tiles.within(table.id, { spaceLo, spaceHi, timeLo })) {
+      // Pinning the target's objects below requires that none of them has been retired.
+      if (catalog.state.tiles.tile(target.id)?.objects !== target.objects) return false;
+      if (this.#read(tile.id) === undefined) return false;
+      const all = tile.frozen.map((each) => memory.snapshotWithin(each, target.rectangle));
+      const snapshots = all.filter(({ statistics }) => statistics.rows > 0);
+      const read = readSetOf(state, { table: table.id, tiles: [target.id] });
+      const sources = { table, tile: { ...target, frozen: [] }, read, snapshots, owned: tile.id };
+      try {
+        const points = ['seal: written', 'seal: put all'] as const;
+        if (snapshots.length > 0 && !(await this.#replace(sources, points))) return false;
+      } finally {
+        for (const snapshot of all) snapshot.release();
+      }
+    }
+    return true;
+  }
+
+  /** Resolves with the generations that are frozen and drained. */
+  async #freeze(id: TileId, roll: boolean): Promise<readonly GenerationId[]> {
+    const { reached } = this.#options;
+    await this.#change(id, (state) => {
+      const tile = state.tiles.tile(id);
+      if (tile?.active === undefined) return undefined;
+      if (!roll) return { v: 1, kind: 'generation-frozen', tile: id };
+      const generation = state.next.tile as number as GenerationId;
+      return { v: 1, kind: 'generation-opened', tile: id, generation };
+    });
+    reached('seal: frozen');
+    const drained = await this.#drain(id);
+    reached('seal: drained');
+    return drained;
+  }
+
+  /** Waits for the writes in flight to the tile's frozen generations, and resolves with those. */
+  async #drain(id: TileId): Promise<readonly GenerationId[]> {
+    const { catalog, memory } = this.#options;
+    const frozen = catalog.state.tiles.tile(id)?.frozen ?? [];
+    for (const generation of frozen) await memory.freeze(generation);
+    return frozen;
+  }
+
+  /** Cuts the tile above the newest row that it has, or that a write under way can still bring. */
+  async #cut(id: TileId, parts: number): Promise<void> {
+    const { catalog, ingest, memory, reached } = this.#options;
+    await ingest.holding(id, async () => {
+      const active = catalog.state.tiles.tile(id)?.active;
+      if (active === undefined) return;
+      memory.turnAway(active);
+      const spaceCuts = parts > 1 ? memory.spaceCuts(active, parts) : [];
+      await this.#change(id, (state) => this.#cutRecord(state, id, spaceCuts));
+    });
+    reached('cut: recorded');
+  }
+
+  #cutRecord(
+    state: CatalogState,
+    id: TileId,
+    spaceCuts: readonly bigint[],
+  ): TileRecord | undefined {
+    const tile = state.tiles.tile(id);
+    const newest = tile && this.#newestOf(tile);
+    if (tile === undefined || newest === undefined || newest + 1n >= tile.rectangle.timeHi) {
+      return undefined;
+    }
+    const { spaceLo } = tile.rectangle;
+    const inside = spaceCuts.filter((cut) => cut > spaceLo);
+    const first = state.next.tile;
+    return {
+      v: 1,
+      kind: 'tile-cut',
+      tile: id,
+      at: String(newest + 1n),
+      spaceCuts: inside.map(String),
+      above: Array.from({ length: inside.length + 1 }, (_, at) => (first + at) as TileId),
+    };
+  }
+
+  #newestOf(tile: Tile): bigint | undefined {
+    const times = [
+      ...generationsOf(tile).map((one) => this.#options.memory.extentOf(one)?.newest),
+      ...storedIn(tile).map(({ maxTime }) => maxTime),
+    ].filter((time) => time !== undefined);
+    return times.length === 0 ? undefined : times.reduce((a, b) => (a > b ? a : b));
+  }
+
+  async #expire(id: TileId): Promise<void> {
+    const { memory, reached } = this.#options;
+    await this.#freeze(id, false);
+    await this.#change(id, (state) => {
+      const tile = state.tiles.tile(id);
+      if (tile === undefined) return undefined;
+      const removed = storedIn(tile).map(({ key }) => key);
+      const generations = tile.frozen;
+      if (removed.length + generations.length === 0) return undefined;
+      return { v: 1, kind: 'tile-sealed', tile: id, generations, removed, added: [] };
+    });
+    reached('expire: recorded');
+    await memory.trimLogs();
+  }
+
+  async #forget(id: TileId, keys: readonly string[]): Promise<void> {
+    await this.#change(id, ({ tiles }) => {
+      const stored = new Set(tiles.tile(id)?.deleted?.map(({ object }) => object.key));
+      const removed = keys.filter((key) => stored.has(key));
+      if (removed.length === 0) return undefined;
+      return { v: 1, kind: 'tile-sealed', tile: id, generations: [], removed, added: [] };
+    });
+  }
+
+  /**
+   * Writes these objects anew. The tile's hot rows are left alone, as they came after those of the
+   * objects.
+   */
+  async #compact(id: TileId, keys: readonly string[]): Promise<void> {
+    const found = this.#read(id);
+    if (found === undefined) return;
+    const objects = found.tile.objects.filter(({ key }) => keys.includes(key));
+    if (objects.length < keys.length) return;
+    const tile = { ...found.tile, objects, frozen: [] };
+    await this.#replace({ ...found, tile, snapshots: [] }, ['compact: written', 'compact: put']);
+    this.#options.reached('compact: recorded');
+  }
+
+  async #divide(id: TileId, cuts: readonly Nanos[]): Promise<void> {
+    await this.#change(id, (state) => {
+      const tile = state.tiles.tile(id);
+      const isWhole = tile !== undefined && tile.deleted === undefined;
+      if (!isWhole || generationsOf(tile).length > 0) return undefined;
+      const above = cuts.map((_, at) => (state.next.tile + at) as TileId);
+      return { v: 1, kind: 'tile-divided', tile: id, cuts: cuts.map(String), above };
+    });
+    this.#options.reached('divide: recorded');
+  }
+
+  async #merge(a: TileId, b: TileId): Promise<void> {
+    await this.#change(a, (state) => {
+      const isPossible = state.tiles.mergeable(a) === b;
+      return isPossible ? { v: 1, kind: 'tiles-merged', a, b } : undefined;
+    });
+    this.#options.reached('merge: recorded');
+  }
+
+  /**
+   * Writes new objects for the tile's frozen generations, or for its objects when there are no
+   * snapshots. Resolves with false after a conflict.
+   */
+  async #replace(
+    sources: TileRead & { readonly snapshots: readonly TileSnapshot[] },
+    points: readonly [written: CrashPoint, put: CrashPoint],
+  ): Promise<boolean> {
+    const { magnetic, settings, metrics } = this.#options;
+    const { table, snapshots } = sources;
+    const plan = planSeal({ ...sources, keepsReplaced: settings.keepDeletedMs > 0 });
+    const order = plan.order(magnetic, settings.objectRowsMax);
+    const hotRows = snapshots.reduce((sum, { statistics }) => sum + statistics.rows, 0);
+    let isCommitted = false;
+    await this.#write({ table, objects: plan.objects, order }, points, async (put, result) => {
+      const replaced = plan.objects.filter(({ key }) => result?.replaced.includes(key));
+      isCommitted = await this.#commitObjects(sources, replaced, put);
+      if (!isCommitted) return;
+      metrics?.sealed({ hotRows, replaced, added: put.added });
+      if (order && result) await this.#report(table, order, result);
+    });
+    return isCommitted;
+  }
+
+  /**
+   * Writes new objects that have some of the rows of this one. They belong to no tile yet: the
+   * caller has a record name them or retires them. `table` must not be older than the object.
+   */
+  async rewrite(
+    table: TableEntry,
+    object: TileObject,
+    named: NamedRows,
+  ): Promise<readonly TileObject[]> {
+    const { magnetic, settings, metrics } = this.#options;
+    const objects = [object];
+    const columns = [...object.columns, ...(named.changed ?? [])];
+    const source = { objects: [{ ...object, columns }], frozen: [] };
+    const plan = planSeal({ table, tile: source, snapshots: [] });
+    const order = assertDefined(
+      plan.order(magnetic, settings.objectRowsMax),
+      'an order for an object',
+    );
+    const points = ['change: written', 'change: put'] as const;
+    let added: readonly TileObject[] = [];
+    await this.#write({ table, objects, order: { ...order, named } }, points, (put) => {
+      added = put.added;
+      metrics?.sealed({ hotRows: 0, replaced: objects, added });
+    });
+    return added;
+  }
+
+  /** Carries out an order. `use` gets the new objects while the old ones are still kept. */
+  async #write(
+    work: {
+      readonly table: TableEntry;
+      readonly objects: readonly TileObject[];
+      /** Undefined if there are no rows to write. */
+      readonly order: SealOrder | undefined;
+    },
+    points: readonly [written: CrashPoint, put: CrashPoint],
+    use: (put: PutObjects, result: SealResult | undefined) => Promise<void> | void,
+  ): Promise<void> {
+    const { magnetic, reached, objectCache, sealer } = this.#options;
+    const { table, objects, order } = work;
+    const bytesMax = objectCache?.objectBytesMax ?? 0;
+    const decoded = bytesMax > 0 ? { table: table.id, bytesMax } : undefined;
+    // The objects are checked first, as a damaged row would get a new and right checksum.
+    const pin = magnetic.pin(objects, { isDoubted: true });
+    try {
+      await pin.fetch?.();
+      const result = order && (await sealer.seal({ ...order, ...(decoded && { decoded }) }));
+      reached(points[0]);
+      const { written = [], displaced = [] } = result ?? {};
+      const put = await this.#put(table, [...written, ...displaced]);
+      reached(points[1]);
+      await use(
+        { added: put.slice(0, written.length), displaced: put.slice(written.length) },
+        result,
+      );
+    } finally {
+      const drafts = [order?.drafts ?? [], ...(order?.displaced?.drafts ?? [])].flat();
+      for (const draft of drafts) await magnetic.discard(draft);
+      pin.release();
+    }
+  }
+
+  async #put(table: TableEntry, written: SealResult['written']): Promise<TileObject[]> {
+    const { magnetic, reached, objectCache } = this.#options;
+    const put: TileObject[] = [];
+    try {
+      for (const { draft, summary, decoded, ...contents } of written) {
+        const file = await magnetic.put(table.id, draft, summary);
+        put.push({ ...contents, ...file });
+        if (decoded !== undefined) await objectCache?.take(magnetic.path(file.key), decoded);
+        reached('seal: put one');
+      }
+      return put;
+    } catch (error) {
+      this.retire(put);
+      throw error;
+    }
+  }
+
+  /** Gives up objects that no tile has. */
+  retire(objects: readonly TileObject[]): void {
+    const { magnetic, objectCache } = this.#options;
+    const keys = objects.map(({ key }) => key);
+    objectCache?.forget(keys.map((key) => magnetic.path(key)));
+    magnetic.retire(keys);
+  }
+
+  /** Gives the new objects to the tile, or retires them. Resolves with false after a conflict. */
+  async #commitObjects(
+    { tile, read, owned = tile.id }: TileRead,
+    replaced: readonly TileObject[],
+    { added, displaced }: PutObjects,
+  ): Promise<boolean> {
+    const atMs = this.#options.clock.nowMs();
+    const deleted = displaced.map((object) => [atMs, tileObjectToJson(object)] as const);
+    const record: TileRecord = {
+      v: 1,
+      kind: 'tile-sealed',
+      read,
+      tile: tile.id,
+      generations: tile.frozen,
+      removed: replaced.map(({ key }) => key),
+      added: added.map(tileObjectToJson),
+      ...(deleted.length > 0 && { deleted }),
+    };
+    const isCommitted = await this.#change(owned, () => record);
+    if (!isCommitted) this.retire([...added, ...displaced]);
+    return isCommitted;
+  }
+
+  async #report(table: TableEntry, { layout }: SealOrder, { rejected }: SealResult): Promise<void> {
+    if (rejected.length === 0) return;
+    const records = rejectedRecords({ schema: table.schema, layout, rows: rejected });
+    await this.#options.reports.write(rejectedOf(table, records));
+  }
+
+  /** Commits a record. One without a read set has read only the state that it is decided on. */
+  #change(id: TileId, decide: (state: CatalogState) => TileRecord | undefined): Promise<boolean> {
+    return this.#options.catalog.changeTiles((state) => {
+      const current = this.#read(id, state);
+      const record = current && decide(state);
+      return record && { read: current.read, ...record };
+    });
+  }
+
+  /** Returns undefined if the tile is gone, or if this process does not own it. */
+  #read(id: TileId, state = this.#options.catalog.state): TileRead | undefined {
+    const tile = state.tiles.tile(id);
+    if (tile === undefined || this.#options.isOwned?.(id) === false) return undefined;
+    const table = assertDefined(state.tables.get(tile.table), `table ${tile.table}`);
+    const read = readSetOf(state, {
+      table: table.id,
+      tiles: [id],
+      shard: shardOf(id, state.shards),
+    });
+    return { table, tile, read };
+  }
+}

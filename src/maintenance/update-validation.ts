@@ -1,0 +1,108 @@
+/**
+ * Validates the rows that an UPDATE would store in one object. SQL only aggregates them into a few
+ * groups, so the cost does not depend on JavaScript; the rules are those of a write
+ * (ingest/stored-rows.ts).
+ */
+import { assertDefined } from '../base/assert.ts';
+import { validation } from '../base/errors.ts';
+import { LOAD_COLUMNS } from '../base/load-column.ts';
+import type { StoredType } from '../base/types.ts';
+import { ATTRIBUTE_COLUMN_FIRST, SCALAR_TYPES, type TableSchema } from '../catalog/api.ts';
+import { type RowGroup, storedRowsError, typeCode, valueBytes } from '../ingest/api.ts';
+import { objectLayout, objectsRelation, type ReadableObject } from '../magnetic/api.ts';
+import type { RowsChange, SelectedRows } from '../query/execute/api.ts';
+
+export interface UpdatedObject {
+  /** A schema that is at least as new as the object. */
+  readonly schema: TableSchema;
+  readonly file: ReadableObject;
+  /** Ids of the measure columns that the object has. */
+  readonly columns: readonly number[];
+  /** The file with the positions and the new values of the updated rows. */
+  readonly path: string;
+}
+
+interface Column {
+  readonly id: number;
+  readonly name: string;
+  readonly type: StoredType;
+}
+
+/** Throws ValidationException if WriteRecords would reject one of the updated rows. */
+export async function validateUpdate(
+  { changed, request }: SelectedRows,
+  { schema, file, columns: stored, path }: UpdatedObject,
+  execute: RowsChange['execute'],
+): Promise<void> {
+  const ids = [...stored, ...changed].filter(
+    (id) => !LOAD_COLUMNS.has(id) && !schema.isDropped(id),
+  );
+  const layout = objectLayout(schema, { dimensions: [], columns: ids });
+  const columns = layout.flatMap(({ holds, name }) =>
+    holds.kind === 'measure' ? { id: holds.columnId, name, type: holds.type } : [],
+  );
+  const relation = objectsRelation({
+    objects: [file],
+    columns: layout.map(({ holds }) => holds),
+    where: request,
+    named: { path, wanted: 'updated', changed },
+  });
+  const assigned = columns.filter(({ id, type }) => changed.includes(id) && type !== 'boolean');
+  const sql = groupsQuery(assertDefined(relation, 'a relation'), columns, assigned);
+  const extremes = assigned.flatMap(({ type }) => [type, type]);
+  const types = extremes.map((type) => (type === 'double' ? 'double' : 'bigint'));
+  for (const row of await execute(sql, ['varchar', 'bigint', 'bigint', 'bigint', ...types])) {
+    const group = groupOf(row, extremes);
+    const error = storedRowsError(schema, group);
+    if (error === undefined) continue;
+    throw validation(
+      `UPDATE would store an invalid row for measure '${group.measureName}'. ${error} ` +
+        'Nothing was changed.',
+    );
+  }
+}
+
+/** DuckDB orders NaN above all other doubles, so the maximum reveals it. */
+function groupsQuery(relation: string, columns: readonly Column[], assigned: readonly Column[]) {
+  const scalars = columns.filter(({ id }) => id < ATTRIBUTE_COLUMN_FIRST);
+  const attributes = columns.filter(({ id }) => id >= ATTRIBUTE_COLUMN_FIRST);
+  const size = ({ name, type }: Column) =>
+    type === 'varchar' ? `strlen(${name})` : valueBytes(typeCode(type.toUpperCase()));
+  const items = [
+    'measure_name',
+    sumOverPresent(scalars, ({ id }) => 1 << id),
+    sumOverPresent(attributes, () => 1),
+    `max(${sumOverPresent(attributes, size)})`,
+    ...assigned.flatMap((column) => {
+      const value = column.type === 'varchar' ? size(column) : column.name;
+      return [`min(${value})`, `max(${value})`];
+    }),
+  ];
+  return `SELECT ${items.join(', ')} FROM (${relation}) GROUP BY 1, 2, 3 ORDER BY 1, 2, 3`;
+}
+
+/** Adds up a term for each column that is not NULL. */
+function sumOverPresent(columns: readonly Column[], term: (column: Column) => string | number) {
+  const terms = columns.map(
+    (column) => `CASE WHEN ${column.name} IS NULL THEN 0 ELSE ${term(column)} END`,
+  );
+  return `CAST(${balancedSum(terms)} AS BIGINT)`;
+}
+
+/** A table may have more columns than DuckDB allows levels in an expression. */
+function balancedSum(terms: readonly string[]): string {
+  if (terms.length <= 1) return terms[0] ?? '0';
+  const half = terms.length >> 1;
+  return `(${balancedSum(terms.slice(0, half))} + ${balancedSum(terms.slice(half))})`;
+}
+
+function groupOf(row: readonly (string | null)[], types: readonly StoredType[]): RowGroup {
+  const [measureName, scalarBits, attributes, bytesMax, ...values] = row;
+  return {
+    measureName: measureName ?? '',
+    scalarTypes: SCALAR_TYPES.filter((_, id) => (Number(scalarBits) & (1 << id)) !== 0),
+    attributes: Number(attributes),
+    attributeBytesMax: Number(bytesMax),
+    extremes: values.flatMap((value, at) => (value === null ? [] : { type: types[at]!, value })),
+  };
+}

@@ -1,0 +1,120 @@
+/**
+ * The module that a query worker runs. It opens the engine, and then runs statements and writes the
+ * pages of their results as the main thread requests (room-protocol.ts).
+ *
+ * The thread ends only after all runs have been interrupted and closed. If it ended while a
+ * statement runs, the whole process would abort.
+ */
+import { setFlagsFromString } from 'node:v8';
+import { parentPort, workerData } from 'node:worker_threads';
+import { assertDefined } from '../../../base/assert.ts';
+import { UNLOAD_DISK_BYTES_MAX, UNLOAD_DISK_SHARE_MAX } from '../../../base/limits/unload.ts';
+import { EngineError, openEngine } from '../../../engine/api.ts';
+import { nodeDisk } from '../../../host/node-disk.ts';
+import { systemMemory } from '../../../host/process-memory.ts';
+import { post } from '../../../host/thread-messages.ts';
+import { giveWay } from '../../../host/thread-priority.ts';
+import { KeptSummaries } from '../../../magnetic/api.ts';
+import { Slabs } from '../../../memory/api.ts';
+import { TileDictionaries } from '../../../scan/api.ts';
+import { REGEXP_V8_FLAGS } from '../../functions/java-regexp.ts';
+import { registerFunctions } from '../../functions/register-functions.ts';
+import type { FilesLocation } from '../unload/files-task.ts';
+import { SparePages } from './page-buffer.ts';
+import type { FromWorker, ToWorker, WorkerSettings } from './room-protocol.ts';
+import { ThreadRun } from './thread-run.ts';
+
+const port = assertDefined(parentPort, 'the port of a query worker');
+const settings = workerData as WorkerSettings;
+const ceiling = new Float64Array(settings.memoryCeiling);
+const slabs = new Slabs();
+const dictionaries = new TileDictionaries();
+const pages = new SparePages();
+const spillLimit = new Float64Array(settings.spillLimit);
+const files: FilesLocation = {
+  disk: nodeDisk,
+  folder: `${settings.tempDir}-files`,
+  bytesMax: () => Math.min(UNLOAD_DISK_BYTES_MAX, (spillLimit[0] ?? 0) * UNLOAD_DISK_SHARE_MAX),
+  takenBytes: 0,
+};
+const runs = new Map<number, ThreadRun>();
+
+giveWay();
+const engine = await openEngine({
+  memoryLimitBytes: settings.memoryBytesMax,
+  threads: settings.threads,
+  threadsMax: settings.threadsMax,
+  tempDirectory: settings.tempDir,
+  spillLimit: settings.spillLimit,
+  spillTaken: () => files.takenBytes,
+  allowedDirectories: settings.allowedDirectories,
+});
+// These flags have to be set before any pattern is compiled. Patterns that would take exponential
+// time are then matched by V8's linear engine.
+for (const flag of REGEXP_V8_FLAGS) setFlagsFromString(flag);
+registerFunctions(engine, (bytes) => {
+  if (systemMemory.residentBytes() + bytes <= (ceiling[0] ?? 0)) return;
+  throw new EngineError('out-of-memory', 'the process holds as much memory as it may');
+});
+
+const summaries = new KeptSummaries(nodeDisk, settings.summaryBytesMax);
+const thread = { engine, slabs, dictionaries, summaries, pages, files };
+
+function send(message: FromWorker, memory: readonly ArrayBufferView[] = []): void {
+  post(port, message, memory);
+}
+
+async function handle(message: ToWorker): Promise<void> {
+  switch (message.kind) {
+    case 'run':
+      for (const slab of message.slabs) slabs.add(slab);
+      runs.set(message.run, new ThreadRun(thread, message.work));
+      return;
+    case 'page':
+      await makePage(message.run, assertDefined(runs.get(message.run), 'a run'), message.request);
+      return;
+    case 'cancel':
+      await end(message.run);
+      return;
+    case 'memory':
+      pages.add(message.memory);
+      return;
+    case 'ping':
+      send({ kind: 'pong' });
+      return;
+    case 'stop':
+      await Promise.all([...runs.keys()].map(end));
+      await engine.close();
+      port.close();
+      return;
+  }
+}
+
+async function makePage(
+  run: number,
+  threadRun: ThreadRun,
+  request: Parameters<ThreadRun['page']>[0],
+): Promise<void> {
+  const answer = await threadRun.page(request);
+  if (answer.kind === 'failed') {
+    send({ kind: 'failed', run, failure: answer.failure, text: answer.text });
+    await end(run);
+    return;
+  }
+  const { rows, read } = answer.page;
+  const images = read?.tiles.flatMap(({ image }) => image?.slabs ?? []) ?? [];
+  send({ kind: 'page', run, page: answer.page }, [rows, ...(read?.groups ?? []), ...images]);
+  if (answer.page.last) await end(run);
+}
+
+/** Closes a run only once, even if a cancel and the last page cross. */
+async function end(run: number): Promise<void> {
+  const threadRun = runs.get(run);
+  if (!threadRun) return;
+  runs.delete(run);
+  await threadRun.close();
+  send({ kind: 'ended', run });
+}
+
+port.on('message', (message: ToWorker) => void handle(message));
+send({ kind: 'ready' });

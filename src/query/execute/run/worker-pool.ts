@@ -1,0 +1,247 @@
+/**
+ * The engine room: a fixed number of worker threads in which statements run, so that a heavy query
+ * never delays the acknowledgement of writes in the main thread.
+ *
+ *   run(statement) ──► the worker with the least work ──► Run: page(), page(), … or cancel()
+ *   read(part) ───────►              "                ──► groups or rows
+ *
+ * If a worker dies, its runs fail and another one is started. A worker that does not react to a
+ * cancel is replaced, too, and may finish its runs. Every snapshot is released exactly once, when
+ * nothing reads it any more. If the process holds too much memory (memory-watch.ts), the runs that
+ * are making a page are stopped.
+ *
+ * statement-pages.ts limits how many statements run at once.
+ */
+import { sumOf } from '../../../base/arithmetic.ts';
+import { assertDefined } from '../../../base/assert.ts';
+import { WORKER_POOL_STOP_MS_MAX, WORKERS_RETIRED_MAX } from '../../../base/limits/query.ts';
+import type { Logger } from '../../../host/logger.ts';
+import type { ProcessMemory } from '../../../host/process-memory.ts';
+import type { Timers } from '../../../host/timers.ts';
+import type { LentMemory, MemoryStore, TileImage } from '../../../memory/api.ts';
+import type { DecodableObject, DecodeOrder, Fragment, FragmentResult } from '../../../scan/api.ts';
+import type { WorkerPoolMetrics } from '../service/metrics.ts';
+import { MemoryWatch } from './memory-watch.ts';
+import { QueryWorker } from './query-worker.ts';
+import type { EncodedPage, PageSource, WorkerSettings } from './room-protocol.ts';
+import type { Statement, Work } from './statement.ts';
+
+export interface WorkerPoolSettings extends Omit<WorkerSettings, 'tempDir' | 'memoryCeiling'> {
+  /**
+   * An existing folder. Each worker has a folder of its own in it, because engines would overwrite
+   * each other's files.
+   */
+  readonly spillDir: string;
+}
+
+export interface WorkerPoolOptions {
+  readonly workers: number;
+  readonly settings: WorkerPoolSettings;
+  readonly memory: MemoryStore;
+  readonly logger: Logger;
+  readonly timers: Timers;
+  readonly processMemory: ProcessMemory;
+  readonly metrics: WorkerPoolMetrics;
+  /** The module that the threads run, for tests. */
+  readonly module?: URL;
+}
+
+const RESTART_MS = 5000;
+/** The size of a part's only page, which has no limit. */
+const WHOLE = { rowsMax: Number.POSITIVE_INFINITY, bytesMax: Number.POSITIVE_INFINITY };
+
+/** What runs statements: an WorkerPool, or something like it in tests. */
+export type QueryPool = Pick<WorkerPool, 'workers' | 'summaryBytesMax' | 'run'>;
+
+export class WorkerPool {
+  readonly #options: WorkerPoolOptions;
+  readonly #watch: MemoryWatch;
+  readonly #workers: QueryWorker[] = [];
+  /** Workers that were replaced and have not ended yet. */
+  readonly #retired = new Set<QueryWorker>();
+  /** Numbers of the pages that are being made, in the order in which they began. */
+  readonly #making = new Set<number>();
+  #lastPage = 0;
+  #started = 0;
+  #stopping = false;
+
+  constructor(options: WorkerPoolOptions) {
+    this.#options = options;
+    this.#watch = this.#newWatch();
+    for (let i = 0; i < options.workers; i++) this.#workers.push(this.#newWorker());
+  }
+
+  get workers(): number {
+    return this.#workers.length;
+  }
+
+  /** Whether a worker makes no page and reads no part. */
+  get isIdle(): boolean {
+    return this.#workers.some((worker) => worker.isAlive && worker.making === 0);
+  }
+
+  /** Memory for the summaries of objects that each thread keeps. */
+  get summaryBytesMax(): number {
+    return this.#options.settings.summaryBytesMax;
+  }
+
+  /** Resolves when every worker can run statements. */
+  async started(): Promise<void> {
+    await Promise.all(this.#workers.map((worker) => worker.started()));
+  }
+
+  /** `release` is called once, when nothing reads what the statement reads any more. */
+  run(statement: Statement, release: () => void): PageSource {
+    return this.#start(this.#leastLoaded(), statement, release);
+  }
+
+  /**
+   * Reads a part whose sources are open, or decodes an object. Resolves with undefined if there are
+   * too many groups. Rejects with RunFailure. Either happens only when nothing reads the sources
+   * any more.
+   */
+  async read(
+    part: Fragment | DecodeOrder,
+    signal?: AbortSignal,
+  ): Promise<FragmentResult | undefined> {
+    const worker = this.#leastLoaded();
+    const readers = [`query worker ${this.#workers.indexOf(worker) + 1}`];
+    let run: PageSource | undefined;
+    const ended = new Promise<void>((resolve) => {
+      run = this.#start(worker, part, resolve);
+    });
+    const cancel = (): void => run?.cancel();
+    signal?.addEventListener('abort', cancel, { once: true });
+    try {
+      const making = assertDefined(run, 'a run').page(WHOLE);
+      if (signal?.aborted) cancel();
+      const { read } = await making;
+      return read && { ...read, readers };
+    } finally {
+      signal?.removeEventListener('abort', cancel);
+      await ended;
+    }
+  }
+
+  /**
+   * Decodes an object, whose file has to stay until then, into memory that the store has lent.
+   * Rejects with RunFailure. Nothing uses the memory any more when the promise settles.
+   */
+  async decode({ resident: object }: DecodableObject, lent: LentMemory): Promise<TileImage> {
+    const read = await this.read({ kind: 'decode', object, lent });
+    return assertDefined(read?.tiles[0]?.image, 'the image of an object');
+  }
+
+  #start(worker: QueryWorker, work: Work, release: () => void): PageSource {
+    const run = worker.start(work, release);
+    return {
+      page: (request) => this.#counted(worker.page(run, request)),
+      cancel: () => worker.cancel(run),
+    };
+  }
+
+  /** Ends the threads. The time is limited, so that a thread that hangs cannot block the server. */
+  async stop(): Promise<void> {
+    this.#stopping = true;
+    this.#watch.stop();
+    const workers = this.#allWorkers();
+    const stopped = Promise.all(workers.map((worker) => worker.stop()));
+    let stopTimer = (): void => {};
+    const timeUp = new Promise<'late'>((resolve) => {
+      stopTimer = this.#options.timers.after(WORKER_POOL_STOP_MS_MAX, () => resolve('late'));
+    });
+    if ((await Promise.race([stopped, timeUp])) === 'late') {
+      this.#options.logger.error('query workers did not stop in time; leaving them');
+    }
+    stopTimer();
+  }
+
+  async #counted(page: Promise<EncodedPage>): Promise<EncodedPage> {
+    const number = ++this.#lastPage;
+    this.#making.add(number);
+    try {
+      return await page;
+    } finally {
+      this.#making.delete(number);
+    }
+  }
+
+  /**
+   * Returns the worker that makes the fewest pages, and of several the one with the fewest results
+   * that are not read to their end. It is a dead worker only if all are dead, so that the run fails
+   * at once.
+   */
+  #leastLoaded(): QueryWorker {
+    const alive = this.#workers.filter((worker) => worker.isAlive);
+    const candidates = alive.length > 0 ? alive : this.#workers;
+    return candidates.reduce((best, worker) => {
+      return (worker.making - best.making || worker.runs - best.runs) < 0 ? worker : best;
+    });
+  }
+
+  #newWatch(): MemoryWatch {
+    const { settings, memory, processMemory, timers, metrics, workers } = this.#options;
+    return new MemoryWatch({
+      process: processMemory,
+      timers,
+      queryBytesMax: workers * settings.memoryBytesMax,
+      accountedBytes: () => memory.usage().reservedBytes,
+      pages: {
+        oldest: () => this.#making.values().next().value,
+        newest: () => this.#lastPage,
+      },
+      onChecked: (bytes) => metrics.memory.set(bytes),
+      onExceeded: (bytes) => this.#stopForMemory(bytes),
+    });
+  }
+
+  #stopForMemory(bytes: number): void {
+    const stopped = sumOf(this.#allWorkers(), (worker) => worker.stopMaking('out-of-memory'));
+    this.#options.metrics.memoryStops.inc(stopped);
+    this.#options.logger.error({ bytes, stopped }, 'queries hold too much memory; stopping them');
+  }
+
+  #allWorkers(): readonly QueryWorker[] {
+    return [...this.#workers, ...this.#retired];
+  }
+
+  #newWorker(): QueryWorker {
+    const { spillDir, ...settings } = this.#options.settings;
+    const worker = new QueryWorker({
+      settings: {
+        ...settings,
+        tempDir: `${spillDir}/${++this.#started}`,
+        memoryCeiling: this.#watch.ceiling,
+      },
+      slabFeed: this.#options.memory.createSlabFeed(),
+      timers: this.#options.timers,
+      ...(this.#options.module && { module: this.#options.module }),
+      onLate: () => this.#retire(worker),
+      onExit: (error, died) => {
+        if (!this.#retired.delete(worker)) this.#replace(worker, error, died);
+      },
+    });
+    return worker;
+  }
+
+  /** Replaces a worker that hangs, unless too many hang already. Then it continues to get runs. */
+  #retire(worker: QueryWorker): void {
+    const place = this.#workers.indexOf(worker);
+    if (this.#stopping || place < 0 || this.#retired.size >= WORKERS_RETIRED_MAX) return;
+    this.#options.logger.error('query worker does not react to a cancel; starting another');
+    this.#retired.add(worker);
+    this.#workers[place] = this.#newWorker();
+    worker.retire();
+  }
+
+  /** If a worker died while it started, the next one probably would, too, so it starts later. */
+  #replace(worker: QueryWorker, error: Error | undefined, died: 'starting' | 'running'): void {
+    if (this.#stopping) return;
+    this.#options.logger.error({ err: error, died }, 'query worker ended; starting another');
+    const succeed = (): void => {
+      if (!this.#stopping) this.#workers[this.#workers.indexOf(worker)] = this.#newWorker();
+    };
+    if (died === 'running') succeed();
+    else this.#options.timers.after(RESTART_MS, succeed);
+  }
+}

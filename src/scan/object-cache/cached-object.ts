@@ -1,0 +1,104 @@
+/**
+ * Describes an object to the thread that decodes it, and estimates the memory that it takes once it
+ * is decoded. Pure.
+ */
+import { assertDefined } from '../../base/assert.ts';
+import type { TableId } from '../../base/brand.ts';
+import type { StoredType } from '../../base/types.ts';
+import type { TableEntry } from '../../catalog/api.ts';
+import type { MagneticStore, ReadableObject, StoredFile } from '../../magnetic/api.ts';
+import type { LentMemory, TileImage } from '../../memory/api.ts';
+import type { TileObject } from '../../tiles/api.ts';
+
+/** An object to be decoded into the form of a hot tile, with the columns that are wanted. */
+export interface CachedObject extends ReadableObject {
+  readonly table: TableId;
+  readonly minTime: bigint;
+  readonly maxTime: bigint;
+  /** The dimensions that the object has, with their series keys. */
+  readonly dimensions: readonly { readonly id: number; readonly name: string }[];
+  /** The wanted measure columns, as far as the object has them. */
+  readonly columns: readonly { readonly id: number; readonly type: StoredType }[];
+}
+
+/** An object with its file, so that the file can be copied to this machine and kept there. */
+export interface DecodableObject {
+  readonly file: StoredFile;
+  readonly resident: CachedObject;
+}
+
+/** Has a thread decode an object into memory that the store has lent. */
+export interface DecodeOrder {
+  readonly kind: 'decode';
+  readonly object: CachedObject;
+  readonly lent: LentMemory;
+}
+
+/** A decoded object on its way to the memory that all threads share. */
+export interface DecodedObject {
+  readonly image: TileImage;
+  readonly columns: CachedObject['columns'];
+}
+
+export function decodableObject(
+  object: TileObject,
+  deps: Pick<CachedObject, 'columns'> & {
+    readonly table: TableEntry;
+    readonly magnetic: Pick<MagneticStore, 'readable'>;
+  },
+): DecodableObject {
+  const { table, columns, magnetic } = deps;
+  const dimensions = object.dimensions.map((id) => ({
+    id,
+    name: assertDefined(table.schema.seriesKey(id), `dimension ${id}`),
+  }));
+  const { minTime, maxTime } = object;
+  const about = { table: table.id, minTime, maxTime, dimensions };
+  const resident = { ...magnetic.readable(object), ...about, columns: columnsIn(object, columns) };
+  return { file: fileOf(object), resident };
+}
+
+/** Leaves out what other processes do not need to find the file. */
+function fileOf({ key, bytes, crc32, base }: StoredFile): StoredFile {
+  return { key, bytes, crc32, ...(base && { base: fileOf(base) }) };
+}
+
+/** Returns the object with the paths that its files have in this process. */
+export function withOwnPaths<O extends DecodableObject>(object: O, magnetic: MagneticStore): O {
+  const { file, resident } = object;
+  const base = resident.base && { ...resident.base, path: magnetic.path(file.base!.key) };
+  return {
+    ...object,
+    resident: { ...resident, path: magnetic.path(file.key), ...(base && { base }) },
+  };
+}
+
+/** Returns all measure columns of a table. */
+export function measuresOf({ schema }: TableEntry): CachedObject['columns'] {
+  return schema.columns.flatMap((column) =>
+    column.kind === 'measure_value' || column.kind === 'multi'
+      ? [{ id: column.columnId, type: column.type }]
+      : [],
+  );
+}
+
+/** Returns those of the columns that the object has. */
+export function columnsIn(
+  object: TileObject,
+  columns: CachedObject['columns'],
+): CachedObject['columns'] {
+  return columns.filter(({ id }) => object.columns.includes(id));
+}
+
+/** Returns how many values are decoded: the times and the wanted columns. */
+export function cachedCells({ rows, columns }: Pick<CachedObject, 'rows' | 'columns'>): number {
+  return rows * (1 + columns.length);
+}
+
+/**
+ * Returns about how many bytes the decoded object takes: 8 for each time, version and value. Series
+ * and texts take little in comparison.
+ */
+export function cachedBytes({ rows, columns }: Pick<CachedObject, 'rows' | 'columns'>): number {
+  return rows * 8 * (2 + columns.length);
+}

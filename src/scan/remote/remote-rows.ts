@@ -1,0 +1,154 @@
+/**
+ * Keeps the hot rows that other members hold and that are brought here for one statement:
+ *
+ *     scan ──► generations that are not held here ──► parts, one for each shard ──► their rows
+ *
+ * The rows become tiles in this process's memory until the statement has ended. If a kernel groups
+ * many rows, their groups come instead. These hold only as long as no other source has the same
+ * rows.
+ */
+import { assertDefined } from '../../base/assert.ts';
+import type { GenerationId, ShardId } from '../../base/brand.ts';
+import type { TableEntry } from '../../catalog/api.ts';
+import type { MemoryStore, RemoteTile, SnapshotRequest, TileSnapshot } from '../../memory/api.ts';
+import { canHold, generationsOf, shardOf, type Tile, type TileIndex } from '../../tiles/api.ts';
+import {
+  type Fragment,
+  type FragmentResult,
+  type FragmentTile,
+  type GenerationSource,
+  hasOverlaps,
+  type TimeSpan,
+} from '../fragment/fragment.ts';
+import type { ScanKernel } from '../kernel/scan-kernel.ts';
+import { prunedTiles } from '../tile-sources.ts';
+
+/** Says which rows and columns a scan reads of its table. */
+export interface WantedRows {
+  readonly scanId: number;
+  readonly table: TableEntry;
+  readonly request: SnapshotRequest;
+  /** Ids of the measure columns that the scan reads. */
+  readonly columns: readonly number[];
+  readonly kernel: ScanKernel | undefined;
+}
+
+interface Brought extends FragmentTile {
+  readonly scanId: number;
+  /** Absent if groups have come instead of the rows. */
+  readonly tile?: RemoteTile;
+}
+
+const ALWAYS: TimeSpan = { from: -(1n << 63n), to: 1n << 63n };
+
+export class RemoteRows {
+  readonly #memory: MemoryStore;
+  readonly #asRows: boolean;
+  readonly #rows = new Map<string, Brought>();
+  readonly #groups = new Map<number, readonly Uint8Array[]>();
+
+  /** With `asRows`, no groups are brought in the place of rows. */
+  constructor(memory: MemoryStore, asRows: boolean) {
+    this.#memory = memory;
+    this.#asRows = asRows;
+  }
+
+  /** Returns parts with the hot rows that the scan still lacks, by the current tile index. */
+  missing(
+    wanted: WantedRows,
+    deps: {
+      readonly tiles: TileIndex;
+      readonly shards: number;
+      readonly isHere: (shard: ShardId) => boolean;
+    },
+  ): readonly Fragment[] {
+    const { scanId, table, request: rows, columns, kernel } = wanted;
+    const byShard = new Map<ShardId, GenerationSource[]>();
+    for (const tile of prunedTiles(deps.tiles, table, rows).tiles) {
+      const shard = shardOf(tile.id, deps.shards);
+      if (deps.isHere(shard)) continue;
+      const rivals = rivalsIn(tile, rows);
+      for (const generation of generationsOf(tile)) {
+        if (this.#rows.has(keyOf(scanId, generation))) continue;
+        const sources = byShard.get(shard) ?? [];
+        sources.push({ kind: 'generation', generation, shard, rows, columns, rivals });
+        byShard.set(shard, sources);
+      }
+    }
+    return [...byShard.values()].map((sources) => {
+      const part = { kind: 'part', scanId, sources } as const;
+      return kernel && !this.#asRows ? { ...part, kernel, names: [] } : { ...part, columns: [] };
+    });
+  }
+
+  /**
+   * Whether some rows of the groups that were brought may by now be in other sources as well: their
+   * generation was sealed, or another one has begun beside it.
+   */
+  hasOutdatedGroups({ scanId, table, request }: WantedRows, tiles: TileIndex): boolean {
+    const grouped = [...this.#rows.values()].filter((rows) => rows.scanId === scanId && !rows.tile);
+    if (grouped.length === 0) return false;
+    const found = prunedTiles(tiles, table, request).tiles;
+    return grouped.some(({ generation, statistics }) => {
+      const tile = found.find((each) => generationsOf(each).includes(generation));
+      return tile === undefined || hasOverlaps(statistics, rivalsIn(tile, request));
+    });
+  }
+
+  async add({ scanId, sources }: Fragment, { groups, tiles }: FragmentResult): Promise<void> {
+    this.#groups.set(scanId, [...(this.groupsOf(scanId) ?? []), ...groups]);
+    const byGeneration = new Map(tiles.map((tile) => [tile.generation, tile]));
+    for (const source of sources) {
+      if (source.kind !== 'generation') continue;
+      const read = assertDefined(byGeneration.get(source.generation), 'the rows of a generation');
+      const tile = read.image && (await this.#memory.bring(read.image));
+      this.#rows.set(keyOf(scanId, source.generation), { ...read, scanId, ...(tile && { tile }) });
+    }
+  }
+
+  /**
+   * Returns undefined if the rows were not brought, because the memory store has them. If groups
+   * were brought instead, the snapshot has no rows, but their statistics.
+   */
+  snapshot(
+    scanId: number,
+    generation: GenerationId,
+    rows: SnapshotRequest,
+  ): TileSnapshot | undefined {
+    const brought = this.#rows.get(keyOf(scanId, generation));
+    if (brought === undefined || brought.tile !== undefined) return brought?.tile?.snapshot(rows);
+    const none = this.#memory.snapshot(generation, { ...rows, untilTime: rows.fromTime });
+    return { ...none, statistics: brought.statistics };
+  }
+
+  /** Whether rows or groups of the generation were brought for the scan. */
+  has(scanId: number, generation: GenerationId): boolean {
+    return this.#rows.has(keyOf(scanId, generation));
+  }
+
+  /** Returns the encoded groups that other members made for the scan; undefined if none did. */
+  groupsOf(scanId: number): readonly Uint8Array[] | undefined {
+    const groups = this.#groups.get(scanId);
+    return groups?.length === 0 ? undefined : groups;
+  }
+
+  /** Gives the tiles up. It is called when no more snapshots will be taken. */
+  drop(): void {
+    for (const { tile } of this.#rows.values()) tile?.drop();
+    this.#rows.clear();
+  }
+}
+
+/**
+ * Returns the times at which other sources of the tile may have versions of its hot rows. If the
+ * tile has two generations, these are all times.
+ */
+function rivalsIn(tile: Tile, rows: SnapshotRequest): readonly TimeSpan[] {
+  if (generationsOf(tile).length > 1) return [ALWAYS];
+  const objects = tile.objects.filter((object) => canHold(object, rows));
+  return objects.map(({ minTime, maxTime }) => ({ from: minTime, to: maxTime }));
+}
+
+function keyOf(scanId: number, generation: GenerationId): string {
+  return `${scanId} ${generation}`;
+}

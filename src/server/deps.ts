@@ -1,0 +1,32 @@
+/** What every part of a server needs, and how the server ends when a part has failed for good. */
+
+import type { Readiness } from '../api/admin/api.ts';
+import type { Clock } from '../host/clock.ts';
+import type { Config } from '../host/config/config.ts';
+import type { Logger } from '../host/logger.ts';
+import type { Registry } from '../host/metrics.ts';
+import type { Certificates } from './certificate.ts';
+import type { Platform } from './platform.ts';
+
+export interface ServerDeps {
+  readonly config: Config;
+  readonly logger: Logger;
+  readonly registry: Registry;
+  readonly readiness: Readiness;
+  readonly clock: Clock;
+  readonly certificates: Certificates;
+  readonly platform: Platform;
+}
+
+/**
+ * Ends the process, as it could not keep what it acknowledges from now on. A restart recovers
+ * everything that was acknowledged before.
+ */
+export function fatal(
+  { logger, platform }: Pick<ServerDeps, 'logger' | 'platform'>,
+  err: unknown,
+  what: string,
+): void {
+  logger.fatal({ err }, what);
+  platform.exit();
+}

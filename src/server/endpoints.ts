@@ -1,0 +1,226 @@
+/** Makes the HTTP server for clients, with the access keys that it accepts. */
+import { AuditLog, Callers, KeyGuard, refusalCounter, StoreRule } from '../access/api.ts';
+import {
+  clockRoutes,
+  consoleRoutes,
+  operateRoutes,
+  type ResettableServer,
+} from '../api/admin/api.ts';
+import {
+  Access,
+  ApiServer,
+  endpointMetrics,
+  type Gateway,
+  GivenFiles,
+  IcebergCatalog,
+  iamApi,
+  ProtocolEndpoints,
+  QueryApiEndpoint,
+  S3Endpoint,
+  STS,
+  TableKeys,
+  WriteThreads,
+} from '../api/api.ts';
+import { CONNECTIONS_MAX, CONNECTIONS_SHARE_MAX } from '../base/limits/requests.ts';
+import { ManualClock, systemClock } from '../host/clock.ts';
+import { type ClusterConfig, type Config, isLoopback } from '../host/config/config.ts';
+import {
+  type Credentials,
+  openCredentials,
+  readCredentials,
+  temporaryCredentials,
+} from '../host/credentials.ts';
+import { descriptorsMax } from '../host/descriptors.ts';
+import type { HttpRoute } from '../host/http-route.ts';
+import type { Logger } from '../host/logger.ts';
+import type { Registry } from '../host/metrics.ts';
+import { nodeDisk } from '../host/node-disk.ts';
+import { isFor } from '../host/tls/certificate.ts';
+import { VERSION } from '../host/version.ts';
+import { wireMetrics, writeThreadCounter } from '../http/metrics.ts';
+import type { ServiceEndpoint } from '../http/service-endpoint.ts';
+import { authorizationInHeader } from '../http/sigv4/authorization.ts';
+import { SignatureVerifier } from '../http/sigv4/sigv4.ts';
+import type { Certificates } from './certificate.ts';
+import type { ServerDeps } from './deps.ts';
+
+export interface EndpointOptions {
+  readonly config: Config;
+  readonly certificates: Certificates;
+  readonly callers: Callers;
+  readonly guard?: KeyGuard;
+  readonly logger: Logger;
+  readonly registry: Registry;
+  readonly routes: readonly HttpRoute[];
+  readonly gateway?: Gateway;
+  readonly serviceEndpoints?: readonly ServiceEndpoint[];
+}
+
+/** Access keys, shared with other servers or this server's own. Throws InvalidCredentials. */
+export function credentialsOf(config: Config, dataDir: string): Credentials {
+  if (config.accessKey !== undefined) return { keys: [config.accessKey], file: undefined };
+  if (config.credentialsFile !== undefined) return readCredentials(config.credentialsFile);
+  return config.inMemory ? temporaryCredentials() : openCredentials(dataDir);
+}
+
+export function callersOf(
+  { auth, accountId, store, accountBuckets: grants, cluster }: Config,
+  { keys }: Credentials,
+  logger: Logger,
+): Callers {
+  const storeRule =
+    store && new StoreRule({ keys, accountId, grants, objectBucket: cluster?.bucket });
+  return new Callers({ keys, accountId, areVerified: auth !== 'none', storeRule, logger });
+}
+
+/** Threads that check and decode writes. */
+export function newWriteThreads(
+  { config, logger, registry }: Pick<EndpointOptions, 'config' | 'logger' | 'registry'>,
+  { secretOf }: Callers,
+): WriteThreads {
+  const requests = writeThreadCounter(registry);
+  return new WriteThreads({ threads: config.writeThreads, secretOf, logger, requests });
+}
+
+/** Refuses those who send many wrong signatures, at all doors of a process together. */
+export function newGuard(
+  { registry, logger }: Pick<EndpointOptions, 'registry' | 'logger'>,
+  callers: Callers,
+): KeyGuard {
+  const auditLog = new AuditLog({ clock: systemClock, logger });
+  const accountOf = (id: string): string | undefined =>
+    callers.secretOf?.(id) === undefined ? undefined : callers.accountOf(id);
+  return new KeyGuard({
+    accountOf,
+    auditLog,
+    clock: systemClock,
+    refusals: refusalCounter(registry),
+  });
+}
+
+export function newHttpServer({ config, callers, ...deps }: EndpointOptions): ApiServer {
+  const { secretOf, callerOf } = callers;
+  return new ApiServer({
+    routes: deps.routes,
+    ...(deps.gateway && { gateway: deps.gateway }),
+    ...(deps.serviceEndpoints && { serviceEndpoints: deps.serviceEndpoints }),
+    verifier: secretOf && new SignatureVerifier(secretOf),
+    ...(deps.guard && { guard: deps.guard }),
+    callerOf,
+    accountOf: (accessKeyId) => callers.accountOf(accessKeyId),
+    defaultRegion: config.region,
+    certificate: deps.certificates.own,
+    connectionsMax: Math.min(CONNECTIONS_MAX, descriptorsMax() * CONNECTIONS_SHARE_MAX),
+    logger: deps.logger,
+    metrics: wireMetrics(deps.registry),
+  });
+}
+
+/** This member as the others know it. With a certificate it has no address without TLS. */
+export function memberOf({ member, memberUrl, zone }: ClusterConfig, url: string) {
+  const isSecure = url.startsWith('https:');
+  const reached = (isSecure ? memberUrl?.replace(/^http:/, 'https:') : memberUrl) ?? url;
+  return { name: member ?? new URL(reached).host, zone, url: reached };
+}
+
+/** Lets clients connect, and returns the port and the URL by which those of this machine do so. */
+export async function listenAt(
+  door: ApiServer,
+  { host, port: wanted }: Pick<Config, 'host' | 'port'>,
+): Promise<{ readonly port: number; readonly url: string }> {
+  const port = await door.listen(wanted, host);
+  const certificate = door.certificate?.current();
+  if (certificate === undefined) return { port, url: urlOf('http', host, port) };
+  // Many certificates for this machine are for its name alone.
+  const isNamed = isLoopback(host) && !isFor(certificate, host) && isFor(certificate, 'localhost');
+  return { port, url: urlOf('https', isNamed ? 'localhost' : host, port) };
+}
+
+export function urlOf(scheme: 'http' | 'https', host: string, port: number): string {
+  return `${scheme}://${host.includes(':') ? `[${host}]` : host}:${port}`;
+}
+
+export function newProtocolEndpoints(
+  { config, registry }: ServerDeps,
+  { secretOf, callerOf }: Callers,
+  serves: (accessKeyId?: string) => boolean,
+  guard: KeyGuard,
+): ProtocolEndpoints {
+  return new ProtocolEndpoints({
+    access: new Access({ secretOf, callerOf, guard, serves, region: config.region }),
+    metrics: endpointMetrics(registry),
+  });
+}
+
+/** What engines beside this one read tables by (docs/guides/iceberg.md). */
+export interface IcebergEndpoints {
+  readonly catalog: IcebergCatalog;
+  readonly files: GivenFiles;
+}
+
+export function newIcebergEndpoints(
+  { config: { region, publicUrl } }: ServerDeps,
+  { secretOf, callerOf }: Callers,
+  serves: (accessKeyId?: string) => boolean,
+  guard: KeyGuard,
+): IcebergEndpoints {
+  const keys = new TableKeys(systemClock);
+  const verifier = secretOf && new SignatureVerifier(secretOf);
+  const access = new Access({
+    secretOf,
+    callerOf,
+    guard,
+    serves,
+    region,
+    signatures: {
+      keyOf: (authorization) => authorizationInHeader(authorization).accessKeyId,
+      verify: ({ method = 'GET', url = '/', headers }) =>
+        verifier?.verifyHead({ method, url, headers }, systemClock.nowMs()),
+    },
+  });
+  return {
+    catalog: new IcebergCatalog({ access, keys, region, publicUrl }),
+    files: new GivenFiles(keys, nodeDisk),
+  };
+}
+
+export interface ServiceEndpoints {
+  readonly s3: S3Endpoint;
+  readonly all: readonly ServiceEndpoint[];
+}
+
+/** Answers clients of S3, IAM and STS, who use the same access keys. */
+export function newServiceEndpoints(
+  { config, logger }: ServerDeps,
+  callers: Callers,
+  serves: (accessKeyId?: string) => boolean,
+  { guard, given }: { readonly guard: KeyGuard; readonly given: GivenFiles },
+): ServiceEndpoints {
+  const { secretOf, callerOf } = callers;
+  const { region, publicUrl } = config;
+  const hosts = ['localhost', ...(publicUrl === undefined ? [] : [new URL(publicUrl).hostname])];
+  const s3 = new S3Endpoint({ secretOf, callerOf, guard, serves, region, hosts, logger, given });
+  const deps = { secretOf, callerOf, guard, region, logger };
+  const queryDoors = [STS, iamApi(callers)].map((api) => new QueryApiEndpoint(api, deps));
+  return { s3, all: [s3, ...queryDoors] };
+}
+
+export function openHttpServer(
+  parts: ServerDeps,
+  deps: {
+    readonly callers: Callers;
+    readonly guard: KeyGuard;
+    readonly routes: readonly HttpRoute[];
+    readonly serviceEndpoints: readonly ServiceEndpoint[];
+    /** Gives what a reset of the server needs; undefined until it serves. */
+    readonly server: () => ResettableServer | undefined;
+  },
+): ApiServer {
+  const { clock, config, readiness, registry } = parts;
+  const { callers, guard, serviceEndpoints, server } = deps;
+  const operate = operateRoutes({ readiness, registry, clock: systemClock, version: VERSION });
+  const { inMemory } = config;
+  const moving = clock instanceof ManualClock ? clockRoutes({ clock, inMemory, server }) : [];
+  const routes = [...operate, ...consoleRoutes(), ...deps.routes, ...moving];
+  return newHttpServer({ ...parts, callers, guard, routes, serviceEndpoints });
+}

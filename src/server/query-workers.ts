@@ -1,0 +1,123 @@
+/**
+ * Opens the engine room of a process as its settings say, its decoded objects, and the reader of
+ * parts for other processes.
+ */
+import { availableParallelism } from 'node:os';
+import { SUMMARIES_KEPT_BYTES_MAX, SUMMARIES_KEPT_SHARE_MAX } from '../base/limits/query.ts';
+import type { ReadFragments } from '../cluster/api.ts';
+import type { Config } from '../host/config/config.ts';
+import { plannedBytes } from '../host/config/memory-plan.ts';
+import type { DiskMetrics } from '../host/disk-space.ts';
+import type { Logger } from '../host/logger.ts';
+import type { Registry } from '../host/metrics.ts';
+import { systemMemory } from '../host/process-memory.ts';
+import type { MagneticStore } from '../magnetic/api.ts';
+import type { MemoryStore } from '../memory/api.ts';
+import { workerPoolMetrics } from '../query/execute/api.ts';
+import {
+  FragmentRunner,
+  type FragmentRunnerOptions,
+  fragmentRunnerMetrics,
+  ObjectCache,
+} from '../scan/api.ts';
+import { diskMetrics } from './metrics.ts';
+import type { DiskUsage, Platform, QueryWorkers } from './platform.ts';
+
+/** How many engines there are besides those of query workers: the sealing thread has one. */
+const SEALING_ENGINES = 1;
+/**
+ * The share of the memory store's free memory that decoded objects may take. The rest is for writes
+ * that come before they have given it back.
+ */
+const SPARE_MEMORY_SHARE = 1 / 2;
+
+export interface WorkerPoolDeps {
+  readonly config: Config;
+  readonly platform: Platform;
+  readonly logger: Logger;
+  readonly registry: Registry;
+  readonly memory: MemoryStore;
+  readonly magnetic: MagneticStore;
+  readonly spillDir: string;
+  readonly disk: DiskUsage;
+}
+
+/** Watches the space on the disk for as long as the process runs. */
+export function watchDisk(
+  {
+    config,
+    logger,
+    registry,
+    platform,
+  }: Pick<WorkerPoolDeps, 'config' | 'logger' | 'registry' | 'platform'>,
+  spillDir: string,
+  metrics: DiskMetrics = diskMetrics(registry),
+): Promise<DiskUsage> {
+  return platform.watchDisk({
+    spillDir,
+    spillBytesMax: config.spillBytesMax,
+    engines: config.queryWorkers + SEALING_ENGINES,
+    timers: platform.timers,
+    logger,
+    metrics,
+  });
+}
+
+export function openWorkerPool(context: WorkerPoolDeps): QueryWorkers {
+  const { config, logger, registry, memory, magnetic, spillDir, disk, platform } = context;
+  const workers = config.queryWorkers;
+  return platform.startQueryWorkers({
+    workers,
+    settings: {
+      memoryBytesMax: Math.floor(config.queryMemoryBytesMax / workers),
+      summaryBytesMax: Math.min(
+        SUMMARIES_KEPT_BYTES_MAX,
+        Math.floor(config.objectCacheBytesMax * SUMMARIES_KEPT_SHARE_MAX),
+      ),
+      threads: Math.max(1, Math.floor(availableParallelism() / workers)),
+      threadsMax: availableParallelism(),
+      spillDir,
+      spillLimit: disk.spillLimit,
+      allowedDirectories: magnetic.engineDirs,
+    },
+    memory,
+    logger,
+    timers: platform.timers,
+    processMemory: { ...systemMemory, bytesMax: plannedBytes(config) },
+    metrics: workerPoolMetrics(registry),
+  });
+}
+
+export function openObjectCache(
+  { config, logger, memory, magnetic, platform }: WorkerPoolDeps,
+  room: QueryWorkers,
+): ObjectCache {
+  return new ObjectCache({
+    memory,
+    magnetic,
+    bytesMax: config.objectCacheBytesMax,
+    ...(config.objectCacheGrows && {
+      spare: { bytes: () => memory.freeBytes * SPARE_MEMORY_SHARE, timers: platform.timers },
+    }),
+    decode: (object, lent) => room.decode(object, lent),
+    isIdle: () => room.isIdle,
+    onFailed: (err) => logger.warn({ err }, 'an object could not be decoded; SQL reads it'),
+  });
+}
+
+export function fragmentReader(
+  { registry, platform }: Pick<WorkerPoolDeps, 'registry' | 'platform'>,
+  deps: Omit<FragmentRunnerOptions, 'read' | 'threads' | 'timers' | 'metrics'> & {
+    readonly room: QueryWorkers;
+  },
+): ReadFragments {
+  const { room } = deps;
+  const runner = new FragmentRunner({
+    ...deps,
+    read: (part, signal) => room.read(part, signal),
+    threads: room.workers,
+    timers: platform.timers,
+    metrics: fragmentRunnerMetrics(registry),
+  });
+  return (request, signal) => runner.run(request, signal);
+}

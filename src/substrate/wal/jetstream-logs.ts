@@ -1,0 +1,173 @@
+/**
+ * The logs of a cluster, stored on its NATS servers. Each log is two streams,
+ * `tessera-<space>-<log>-0` and `-1` (jetstream-lane.ts).
+ *
+ * Taking over a log requires only that the leaders of its two lanes answer. The loss of a zone
+ * leaves both leaders to a new owner (jetstream-leaders.ts).
+ */
+import { jetstreamManager } from '@nats-io/jetstream';
+import { RequestError } from '@nats-io/transport-node';
+import { assert } from '../../base/assert.ts';
+import { NATS_ATTEMPT_MS_MAX } from '../../base/limits/substrate.ts';
+import { systemClock } from '../../host/clock.ts';
+import { systemTimers } from '../../host/timers.ts';
+import { type NatsConnection, untilAnswered, withSecondOpinion } from '../nats/api.ts';
+import { JetStreamFollower } from './jetstream-follower.ts';
+import { keepLeadersApart } from './jetstream-leaders.ts';
+import { JetStreamLog } from './jetstream-log.ts';
+import { StreamLane } from './jetstream-stream.ts';
+import { firstPosition, type Takeover, takeOver } from './jetstream-takeover.ts';
+import { checkLogName } from './local-logs.ts';
+import {
+  type FollowedLogs,
+  type LogFollower,
+  LogIncomplete,
+  type LogObserver,
+  type OpenLogOptions,
+  type SharedLog,
+  StaleWriter,
+} from './log.ts';
+
+export interface JetStreamLogsOptions {
+  readonly connection: NatsConnection;
+  /** Distinguishes clusters that share the NATS servers; [a-z0-9]. */
+  readonly space: string;
+  /** Zone of this process, which is the name of a NATS server. */
+  readonly zone?: string;
+  readonly observer?: LogObserver;
+  /** Entries from this index on are not trimmed, because a backup lacks them. */
+  readonly keptFrom?: (log: string) => number;
+  /** Whether a log whose streams are gone begins anew. */
+  readonly acceptLoss?: boolean;
+}
+
+export class JetStreamLogs implements FollowedLogs {
+  readonly #options: JetStreamLogsOptions;
+  /** The logs that this process writes. */
+  readonly #written = new Set<JetStreamLog>();
+
+  constructor(options: JetStreamLogsOptions) {
+    assert(/^[a-z0-9]{1,32}$/.test(options.space), `not a space of logs: ${options.space}`);
+    this.#options = options;
+    void this.#watchConnection();
+  }
+
+  /** Throws StaleWriter when another process takes over the log at the same time and wins. */
+  async open(
+    name: string,
+    { isWanted = () => true, isKnown = false }: OpenLogOptions,
+  ): Promise<SharedLog> {
+    const { zone, observer = {}, keptFrom } = this.#options;
+    const lanes = await this.#lanesOf(name, this.#options.connection);
+    const takeover = await untilAnswered(`let ${name} be taken over`, () => {
+      if (!isWanted()) throw new StaleWriter(`${name} has an owner again`);
+      return this.#takeOverOrMake(name, lanes, { isWanted, isKnown });
+    });
+    const clock = systemClock;
+    const timers = systemTimers;
+    const onGone = (): void => log.fail(streamsGone(name));
+    const stopKeeping = keepLeadersApart({ lanes, zone, timers, onGone });
+    const onEnd = (): void => {
+      stopKeeping();
+      this.#written.delete(log);
+    };
+    const log = new JetStreamLog({
+      name,
+      lanes,
+      takeover,
+      observer,
+      clock,
+      timers,
+      onEnd,
+      keptFrom: () => keptFrom?.(name) ?? Number.POSITIVE_INFINITY,
+    });
+    this.#written.add(log);
+    const { epoch, tail } = takeover;
+    const { first, next } = log;
+    const found = { log: name, first, next, epoch, segments: lanes.length, bytes: tail.bytes };
+    observer.recovered?.({ ...found, tornTail: undefined });
+    return log;
+  }
+
+  /**
+   * If the servers disagree about the leader, a follower believes one of them. It notices wrong
+   * messages, and reads them again. A new owner waits until the servers agree.
+   */
+  async follow(name: string): Promise<LogFollower> {
+    const connection = withSecondOpinion(this.#options.connection);
+    return new JetStreamFollower(await this.#lanesOf(name, connection), systemTimers);
+  }
+
+  /** Throws UnusableDependency when a stream was changed so that the servers lose entries. */
+  async list(): Promise<readonly string[]> {
+    const { connection } = this.#options;
+    const settings = { timeout: NATS_ATTEMPT_MS_MAX, checkAPI: false };
+    const manager = await jetstreamManager(connection, settings);
+    const logs = await untilAnswered('list the streams', async () => {
+      const names: string[] = [];
+      const prefix = streamPrefix(this.#options.space);
+      for await (const stream of manager.streams.names()) {
+        if (stream.startsWith(prefix) && stream.endsWith('-0')) {
+          names.push(stream.slice(prefix.length, -2));
+        }
+      }
+      return names.sort((a, b) => (a < b ? -1 : 1));
+    });
+    const lanes = await Promise.all(logs.map((log) => this.#lanesOf(log, connection)));
+    await Promise.all(lanes.flat().map((lane) => lane.check()));
+    return logs;
+  }
+
+  async #takeOverOrMake(
+    name: string,
+    lanes: readonly StreamLane[],
+    { isWanted, isKnown }: { readonly isWanted: () => boolean; readonly isKnown: boolean },
+  ): Promise<Takeover> {
+    try {
+      return await takeOver(lanes, { timers: systemTimers, isWanted });
+    } catch (error) {
+      const nobody = error instanceof RequestError && error.isNoResponders();
+      // There may be streams without a leader at the moment; then this changes nothing.
+      if (nobody) await this.#makeMissing(name, lanes, isKnown);
+      throw error;
+    }
+  }
+
+  async #makeMissing(name: string, lanes: readonly StreamLane[], isKnown: boolean): Promise<void> {
+    const isThere = await Promise.all(lanes.map((lane) => lane.check()));
+    const left = lanes.filter((_, lane) => isThere[lane]);
+    if (left.length === 0 && isKnown && !this.#options.acceptLoss) throw streamsGone(name);
+    const missing = lanes.filter((lane) => !left.includes(lane));
+    const first = left.length === 0 ? 1 : await firstPosition(left, systemTimers);
+    await Promise.all(missing.map((lane) => lane.make(first)));
+    if (first === 1 || missing.length === 0) return;
+    const lost = new Error(
+      `the NATS stream ${missing[0]!.name} was gone, and with it rows that only members have in ` +
+        'memory until they are sealed; stop none of them before that',
+    );
+    this.#options.observer?.failed?.(name, lost);
+  }
+
+  /** Runs until the connection ends. */
+  async #watchConnection(): Promise<void> {
+    for await (const { type } of this.#options.connection.status()) {
+      if (type === 'reconnect') for (const log of this.#written) log.sendAgain();
+    }
+  }
+
+  #lanesOf(name: string, connection: NatsConnection): Promise<StreamLane[]> {
+    checkLogName(name);
+    const { space } = this.#options;
+    const names = ['0', '1'].map((lane) => `${streamPrefix(space)}${name}-${lane}`);
+    return Promise.all(names.map((stream) => StreamLane.of({ connection, name: stream })));
+  }
+}
+
+function streamsGone(name: string): LogIncomplete {
+  const what = 'its NATS streams are gone, with rows that were not in objects yet';
+  return new LogIncomplete(name, `${what}; see "NATS majority lost" in the runbooks`);
+}
+
+function streamPrefix(space: string): string {
+  return `tessera-${space}-`;
+}

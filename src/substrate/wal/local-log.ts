@@ -1,0 +1,391 @@
+/**
+ * A log in segment files on a local disk, with group commit.
+ *
+ *   append ─► encoded into the last queued group ──┐
+ *   append ─► …                                    ▼
+ *                        flush: one writev that ends when it is durable, then all appends resolve
+ *
+ * No timer delays a flush. It starts at the end of the first turn of the event loop that brings no
+ * more appends, or after LOG_GATHER_MS; all clients that have sent something are heard within one
+ * turn. A single writer therefore waits for one sync, and many writers share it. Entries that
+ * arrive during a flush form the next group.
+ *
+ * A new segment's header is written and synced under a draft name; then the file is renamed and its
+ * folder synced. Only after that are entries written, so a segment with its final name always has a
+ * complete header.
+ *
+ * The lease of the data folder is checked before each write, and again before the appends resolve.
+ * A suspended process waits there until it is certain that the folder is still its own. If another
+ * process has taken over, it neither writes nor acknowledges anything (host/directory-lock.ts).
+ *
+ * log-format.ts describes the bytes, and recover.ts the recovery. Segments are not preallocated:
+ * this would make a single writer up to a third faster, but every byte would be written twice.
+ */
+import { assert } from '../../base/assert.ts';
+import type { LogIndex } from '../../base/brand.ts';
+import {
+  LOG_ENTRY_BYTES_MAX,
+  LOG_GATHER_MS,
+  LOG_QUEUE_BYTES_MAX,
+} from '../../base/limits/substrate.ts';
+import type { Clock } from '../../host/clock.ts';
+import type { WriterLease } from '../../host/directory-lock.ts';
+import type { Disk, DiskFile } from '../../host/disk.ts';
+import { nextTurn } from '../../host/timers.ts';
+import { AppendGroup, ChunkPool } from './append-group.ts';
+import type { ExtentRecord } from './extent.ts';
+import {
+  type Log,
+  LogClosed,
+  LogCorruption,
+  type LogEntry,
+  LogFailed,
+  type LogObserver,
+  LogTrimmed,
+  queueIsFull,
+  StaleWriter,
+} from './log.ts';
+import {
+  encodeSegmentHeader,
+  entryBytes,
+  SEGMENT_HEADER_BYTES,
+  segmentName,
+} from './log-format.ts';
+import { recoverLog, type Segment, TEMPORARY_SUFFIX } from './recover.ts';
+import { type EntryPosition, readSegmentHeader, scanSegment } from './segment-scan.ts';
+
+export interface LocalLogOptions {
+  readonly name: string;
+  readonly folder: string;
+  readonly disk: Disk;
+  readonly clock: Clock;
+  readonly lease: WriterLease;
+  /** A random number, which is new for every opening. */
+  readonly salt: number;
+  /**
+   * With 'none' a power failure loses acknowledged entries. This is meant for data that may be
+   * lost.
+   */
+  readonly sync: 'always' | 'none';
+  readonly segmentBytes: number;
+  readonly observer: LogObserver;
+  /** Without the record, missing segments at either end of the log go unnoticed. */
+  readonly record: ExtentRecord | undefined;
+  readonly traceOf: ((log: string) => Promise<string | undefined>) | undefined;
+  /** Entries from this index on are not trimmed yet. */
+  readonly keptFrom: () => number;
+}
+
+export class LocalLog implements Log {
+  readonly #options: LocalLogOptions;
+  readonly #epoch: number;
+  readonly #pool = new ChunkPool();
+  /** Segments, oldest first. The last one is being written. */
+  readonly #segments: Segment[];
+  #file: DiskFile;
+  #fileBytes = SEGMENT_HEADER_BYTES;
+  /** Whether the next entries go into a new segment, however small this one is. */
+  #isDivided = false;
+  #next: LogIndex;
+  #durable: LogIndex;
+  /** Groups that wait to be flushed, without the one that is being flushed. */
+  readonly #queue: AppendGroup[] = [];
+  #queuedBytes = 0;
+  #flushing: Promise<void> | undefined;
+  /**
+   * The place after the last entry that was read, and the first index of its segment. Who reads the
+   * log again and again goes on from there.
+   */
+  #lastRead: (EntryPosition & { readonly segment: number }) | undefined;
+  /** The error with which appends are refused. It is set once. */
+  #refusal: Error | undefined;
+  #failed = false;
+  #closed: Promise<void> | undefined;
+
+  private constructor(options: LocalLogOptions, opened: Opened) {
+    this.#options = options;
+    this.#epoch = opened.epoch;
+    this.#segments = [...opened.segments];
+    this.#file = opened.file;
+    this.#next = opened.next as LogIndex;
+    this.#durable = this.#next;
+  }
+
+  static async open(options: LocalLogOptions): Promise<LocalLog> {
+    const { record } = options;
+    const found = await recoverLog({ ...options, extent: record?.extent });
+    const epoch = Math.max(found.epoch, record?.extent?.epoch ?? -1) + 1;
+    // An empty last segment has the same name as the new one, which replaces it.
+    const kept = found.segments.filter((segment) => segment.first < found.next);
+    const { segment, file } = await createSegment(options, { first: found.next, epoch });
+    const log = new LocalLog(options, {
+      epoch,
+      segments: [...kept, segment],
+      file,
+      next: found.next,
+    });
+    const { bytes, tornTail } = found;
+    const { first, next } = log;
+    await record?.save({ epoch, first, next, isOpen: true });
+    const segments = kept.length;
+    options.observer.recovered?.({
+      log: options.name,
+      first,
+      next,
+      epoch,
+      segments,
+      bytes,
+      tornTail,
+    });
+    return log;
+  }
+
+  get next(): LogIndex {
+    return this.#next;
+  }
+
+  get durable(): LogIndex {
+    return this.#durable;
+  }
+
+  get first(): LogIndex {
+    return this.#segments[0]?.first as LogIndex;
+  }
+
+  append(entry: Uint8Array): Promise<LogIndex> {
+    if (this.#refusal !== undefined) return Promise.reject(this.#refusal);
+    assert(entry.length <= LOG_ENTRY_BYTES_MAX, `a log entry of ${entry.length} bytes`);
+    const bytes = entryBytes(entry.length);
+    if (this.#queuedBytes + bytes > LOG_QUEUE_BYTES_MAX) return Promise.reject(queueIsFull());
+
+    const appended = this.#groupFor(entry).add(entry);
+    this.#queuedBytes += bytes;
+    this.#next = (this.#next + 1) as LogIndex;
+    this.#flushing ??= this.#flushAll();
+    return appended;
+  }
+
+  read(from: LogIndex): AsyncIterable<LogEntry> {
+    return this.#readUntil(from, this.#durable);
+  }
+
+  async trim(unneeded: LogIndex): Promise<void> {
+    assert(unneeded <= this.#next, `trim(${unneeded}) of a log that ends at ${this.#next}`);
+    const { disk, folder, record, keptFrom } = this.#options;
+    const upTo = Math.min(unneeded, keptFrom());
+    const kept = this.#segments.findLast((segment) => segment.first <= upTo);
+    if (kept === undefined || kept === this.#segments[0]) return;
+    await this.#requireLease();
+    await record?.save({ first: kept.first });
+    for (;;) {
+      await this.#requireLease();
+      const oldest = this.#segments[0];
+      const following = this.#segments[1];
+      if (oldest === undefined || following === undefined || following.first > upTo) return;
+      this.#segments.shift();
+      await disk.remove(oldest.path);
+      // The folder is synced after each removal, so that a power failure cannot leave a gap between
+      // segments.
+      await disk.syncDirectory(folder);
+    }
+  }
+
+  async divide(): Promise<void> {
+    if (this.#refusal !== undefined) return;
+    this.#isDivided = this.#fileBytes > SEGMENT_HEADER_BYTES || this.#queue.length > 0;
+    this.#flushing ??= this.#flushAll();
+    await this.#flushing;
+  }
+
+  close(): Promise<void> {
+    return this.#stop(new LogClosed(`the log ${this.#options.name} is closed`));
+  }
+
+  /**
+   * Ends the log because another owner opens it: queued entries are still written, new ones
+   * refused.
+   */
+  fence(writer: string): Promise<void> {
+    return this.#stop(new StaleWriter(`${writer} has taken over the log ${this.#options.name}`));
+  }
+
+  #stop(refusal: Error): Promise<void> {
+    this.#refusal ??= refusal;
+    this.#closed ??= (async () => {
+      await this.#flushing;
+      await this.#file.close();
+      // A process that has lost the folder, or does not know the contents of the disk, must not
+      // record anything.
+      if (this.#failed || !(await this.#options.lease.stillHeld())) return;
+      await this.#options.record?.save({ next: this.#durable, isOpen: false });
+    })();
+    return this.#closed;
+  }
+
+  #groupFor(entry: Uint8Array): AppendGroup {
+    const last = this.#queue.at(-1);
+    if (last?.hasCapacityFor(entry) === true) return last;
+    const first = this.#next;
+    // Without syncs, a later group does not prove that an earlier one was durable.
+    const groupFirst = this.#options.sync === 'always' ? first : 0;
+    const { salt } = this.#options;
+    const group = new AppendGroup({ first, groupFirst, epoch: this.#epoch, salt }, this.#pool);
+    this.#queue.push(group);
+    return group;
+  }
+
+  /** Never rejects, because all waiting appends and the observer get the error. */
+  async #flushAll(): Promise<void> {
+    for (;;) {
+      await this.#gather();
+      const group = this.#queue.shift();
+      if (group === undefined) {
+        if (!this.#isDivided || !(await this.#options.lease.stillHeld())) break;
+        await this.#roll();
+        continue;
+      }
+      this.#queuedBytes -= group.bytes;
+      try {
+        await this.#flush(group);
+      } catch (error) {
+        this.#fail(group, error instanceof Error ? error : new Error(String(error)));
+      }
+    }
+    this.#flushing = undefined;
+  }
+
+  async #gather(): Promise<void> {
+    const { clock } = this.#options;
+    const untilMs = clock.elapsedMs() + LOG_GATHER_MS;
+    let before: LogIndex;
+    do {
+      before = this.#next;
+      await nextTurn();
+    } while (this.#next > before && clock.elapsedMs() < untilMs);
+  }
+
+  async #flush(group: AppendGroup): Promise<void> {
+    const { clock, observer, name, segmentBytes } = this.#options;
+    await this.#requireLease();
+    if (this.#fileBytes >= segmentBytes || this.#isDivided) await this.#roll();
+    const { bytes, entries } = group;
+
+    const startedMs = clock.elapsedMs();
+    await this.#file.write(group.buffers(), this.#fileBytes);
+    const syncMs = clock.elapsedMs() - startedMs;
+    await this.#requireLease();
+
+    this.#fileBytes += bytes;
+    this.#durable = group.end;
+    const { first, durable } = this;
+    observer.flushed?.({ log: name, first, durable, entries, bytes, syncMs });
+    await group.succeed();
+  }
+
+  async #requireLease(): Promise<void> {
+    if (await this.#options.lease.stillHeld()) return;
+    throw new StaleWriter('this process no longer holds the data folder');
+  }
+
+  async #roll(): Promise<void> {
+    const header = { first: this.#durable, epoch: this.#epoch };
+    const { segment, file } = await createSegment(this.#options, header, 'must-be-new');
+    const full = this.#file;
+    this.#file = file;
+    this.#fileBytes = SEGMENT_HEADER_BYTES;
+    this.#isDivided = false;
+    this.#segments.push(segment);
+    await full.close();
+    await this.#options.record?.save({ next: this.#durable, isOpen: true });
+  }
+
+  #fail(group: AppendGroup, cause: Error): void {
+    const { name, observer } = this.#options;
+    const failure =
+      cause instanceof StaleWriter
+        ? cause
+        : new LogFailed(`the log ${name} could not be written: ${cause.message}`, { cause });
+    this.#refusal = failure;
+    this.#failed = true;
+    for (const refused of [group, ...this.#queue.splice(0)]) refused.fail(failure);
+    this.#queuedBytes = 0;
+    observer.failed?.(name, cause);
+  }
+
+  async *#readUntil(from: LogIndex, until: LogIndex): AsyncGenerator<LogEntry> {
+    if (from >= until) return;
+    if (from < this.first) {
+      throw new LogTrimmed(`entry ${from} is trimmed away; the log begins with ${this.first}`);
+    }
+    // The copy protects this reader from later trims and new segments.
+    const segments = this.#segments.slice();
+    for (const [at, segment] of segments.entries()) {
+      const end = Math.min(until, segments[at + 1]?.first ?? until);
+      if (end <= from || segment.first >= until) continue;
+      yield* this.#readSegment(segment, from, end);
+    }
+  }
+
+  async *#readSegment(segment: Segment, from: number, until: number): AsyncGenerator<LogEntry> {
+    const file = await this.#options.disk.open(segment.path, 'read');
+    try {
+      const header = await readSegmentHeader(file);
+      if (typeof header === 'string') {
+        throw new LogCorruption({ file: file.path, offset: 0, index: segment.first }, header);
+      }
+      const last = this.#lastRead;
+      const isAhead = last?.segment === segment.first && last.index <= from;
+      let place = isAhead ? last : { index: segment.first, offset: SEGMENT_HEADER_BYTES };
+      const scan = scanSegment(file, header, until, place);
+      for (;;) {
+        const step = await scan.next();
+        if (step.done === true) {
+          const { offset, index, why } = step.value;
+          if (index === until) return;
+          const what = why === '' ? 'the file ends before it' : why;
+          throw new LogCorruption({ file: file.path, offset, index }, what);
+        }
+        for (const entry of step.value) {
+          const offset = place.offset + entryBytes(entry.payload.length);
+          place = { index: entry.index + 1, offset };
+          this.#lastRead = { ...place, segment: segment.first };
+          if (entry.index >= from) yield entry;
+        }
+      }
+    } finally {
+      await file.close();
+    }
+  }
+}
+
+interface Opened {
+  readonly epoch: number;
+  readonly segments: readonly Segment[];
+  readonly file: DiskFile;
+  readonly next: number;
+}
+
+/**
+ * Replaces an existing file only when the log is opened, because the last owner may have left an
+ * empty segment. If an open log finds the name of its next segment in use, another owner has taken
+ * over, and the call must fail.
+ */
+async function createSegment(
+  options: LocalLogOptions,
+  { first, epoch }: { readonly first: number; readonly epoch: number },
+  existing: 'replace' | 'must-be-new' = 'replace',
+): Promise<{ segment: Segment; file: DiskFile }> {
+  const { disk, folder, salt, sync } = options;
+  const path = `${folder}/${segmentName(first)}`;
+  const draft = `${path}${TEMPORARY_SUFFIX}`;
+  const file = await disk.open(draft, sync === 'always' ? 'journal' : 'create');
+  await file.write([encodeSegmentHeader({ first, epoch, salt })], 0);
+  if (existing === 'replace') {
+    await disk.rename(draft, path);
+  } else {
+    await disk.link(draft, path);
+    await disk.remove(draft);
+  }
+  if (sync === 'always') await disk.syncDirectory(folder);
+  return { segment: { path, first, epoch }, file };
+}

@@ -1,0 +1,194 @@
+/**
+ * Examines a log on the disk without locking, cutting or creating anything.
+ *
+ * This also works while a server is writing. Only the bytes that a segment had at the beginning are
+ * read, and a group is written only after the one before it was synced, so the result is the log up
+ * to some entry, and a torn tail is a write under way. Segments that are trimmed in the meantime
+ * are left out.
+ */
+import type { LogIndex } from '../../base/brand.ts';
+import { type Disk, ifMissing } from '../../host/disk.ts';
+import { checkEpoch, checkHeader, checkSegment, type SegmentError } from './check-segment.ts';
+import { ExtentRecord, missingEnds } from './extent.ts';
+import { LogCorruption, type LogEntry, type LogIncomplete, LogTrimmed } from './log.ts';
+import { parseSegmentName, type SegmentHeader, segmentName } from './log-format.ts';
+import { type SegmentFile, scanSegment } from './segment-scan.ts';
+
+export interface StoredError extends SegmentError {
+  /** Number of bytes from the fault to the end of the file. */
+  readonly bytes: number;
+}
+
+export interface StoredSegment {
+  readonly file: string;
+  readonly first: LogIndex;
+  /** The index after the last entry that can be read. */
+  readonly next: LogIndex;
+  /** Undefined when the header cannot be read. */
+  readonly epoch: number | undefined;
+  readonly bytes: number;
+  readonly fault: StoredError | undefined;
+}
+
+export interface StoredLog {
+  /** The segments, oldest first. */
+  readonly segments: readonly StoredSegment[];
+  readonly first: LogIndex;
+  /** All entries from `first` up to this index can be read. */
+  readonly soundUntil: LogIndex;
+  /** The first damage because of which a start would fail. */
+  readonly damage: StoredError | undefined;
+  /** The torn tail that a start would cut off, if it did not fail. */
+  readonly tornTail: StoredError | undefined;
+}
+
+/** Reads and verifies the whole log in `folder`. */
+export async function examineLog(disk: Disk, folder: string): Promise<StoredLog> {
+  const found = await findSegments(disk, folder);
+  const segments: StoredSegment[] = [];
+  let epoch = 0;
+  for (const [at, segment] of found.entries()) {
+    const examined = await examineSegment(disk, segment, {
+      previousEpoch: epoch,
+      following: found[at + 1],
+    });
+    if (examined !== undefined) segments.push(examined);
+    epoch = segment.header?.epoch ?? epoch;
+  }
+  const faults = segments.flatMap(({ fault }) => fault ?? []);
+  const damaged = segments.find(({ fault }) => fault?.kind === 'damaged');
+  return {
+    segments,
+    first: segments[0]?.first ?? (0 as LogIndex),
+    soundUntil: (damaged ?? segments.at(-1))?.next ?? (0 as LogIndex),
+    damage: damaged?.fault,
+    tornTail: faults.find(({ kind }) => kind === 'torn'),
+  };
+}
+
+/** A log of which only the last segment was read. */
+export interface GlancedLog {
+  readonly segments: readonly Pick<StoredSegment, 'file' | 'first' | 'next'>[];
+  readonly first: LogIndex;
+  /** The index after the last entry that can be read. */
+  readonly next: LogIndex;
+}
+
+/** Finds the ends of the log in `folder` quickly, without verifying all of it. */
+export async function readLogBounds(disk: Disk, folder: string): Promise<GlancedLog> {
+  const found = await findSegments(disk, folder);
+  const last = found.at(-1);
+  const deps = { previousEpoch: 0, following: undefined };
+  const examined = last && (await examineSegment(disk, last, deps));
+  const next = examined?.next ?? (0 as LogIndex);
+  const segments = found.map(({ path, first }, at) => ({
+    file: path,
+    first: first as LogIndex,
+    next: (found[at + 1]?.first ?? next) as LogIndex,
+  }));
+  return { segments, first: segments[0]?.first ?? next, next };
+}
+
+/** The missing ends of a log that no process is writing. Because of them a start would fail. */
+export async function missingFrom(
+  disk: Disk,
+  { extents, name }: { readonly extents: string; readonly name: string },
+  { segments, soundUntil }: Pick<StoredLog, 'segments' | 'soundUntil'>,
+): Promise<LogIncomplete | undefined> {
+  const { extent } = await ExtentRecord.read(disk, extents, name);
+  const found = segments.map(({ first, epoch = 0 }) => ({ first, epoch }));
+  const next = segments.length > 0 ? soundUntil : (extent?.first ?? 0);
+  return extent && missingEnds(name, { segments: found, next }, extent);
+}
+
+/**
+ * Yields all readable entries from `from` on. After damage it continues with the next segment, so
+ * indexes may jump, but not below `soundUntil`. Throws LogTrimmed when a server has trimmed the log
+ * since it was examined.
+ */
+export async function* readStoredLog(
+  disk: Disk,
+  log: Pick<GlancedLog, 'segments'>,
+  from: LogIndex,
+): AsyncGenerator<LogEntry> {
+  for (const { file: path, first, next } of log.segments) {
+    if (next <= from || next === first) continue;
+    const file = await disk.open(path, 'read').catch(ifMissing);
+    if (file === undefined) throw new LogTrimmed(`${path} was trimmed away just now`);
+    try {
+      const header = await checkHeader(file, first);
+      if ('kind' in header) throw new LogCorruption(header, header.why);
+      for await (const entries of scanSegment(file, header, next)) {
+        for (const entry of entries) if (entry.index >= from) yield entry;
+      }
+    } finally {
+      await file.close();
+    }
+  }
+}
+
+interface FoundSegment {
+  readonly path: string;
+  readonly first: number;
+  readonly size: number;
+  /** Undefined when the header cannot be read. */
+  readonly header: SegmentHeader | undefined;
+}
+
+async function findSegments(disk: Disk, folder: string): Promise<FoundSegment[]> {
+  const found: FoundSegment[] = [];
+  for (const { name } of await disk.list(folder)) {
+    const first = parseSegmentName(name);
+    if (first === undefined) continue;
+    const path = `${folder}/${segmentName(first)}`;
+    const file = await disk.open(path, 'read').catch(ifMissing);
+    if (file === undefined) continue;
+    try {
+      const header = await checkHeader(file, first);
+      const size = await file.size();
+      found.push({ path, first, size, header: 'kind' in header ? undefined : header });
+    } finally {
+      await file.close();
+    }
+  }
+  return found;
+}
+
+/** Undefined when the segment has been trimmed. */
+async function examineSegment(
+  disk: Disk,
+  { path, first, size, header }: FoundSegment,
+  deps: { readonly previousEpoch: number; readonly following: FoundSegment | undefined },
+): Promise<StoredSegment | undefined> {
+  const file = await disk.open(path, 'read').catch(ifMissing);
+  if (file === undefined) return undefined;
+  try {
+    const { following, previousEpoch } = deps;
+    const prefix = prefixOf(file, size);
+    const verdict = await checkSegment(
+      prefix,
+      first,
+      following && { first: following.first, epoch: following.header?.epoch },
+    );
+    const fault = verdict.fault ?? (header && checkEpoch(prefix, header, previousEpoch));
+    return {
+      file: path,
+      first: first as LogIndex,
+      next: verdict.next as LogIndex,
+      epoch: header?.epoch,
+      bytes: size,
+      fault: fault && { ...fault, bytes: size - fault.offset },
+    };
+  } finally {
+    await file.close();
+  }
+}
+
+/** A view of the first bytes of a file that may be growing. */
+function prefixOf(file: SegmentFile, bytes: number): SegmentFile {
+  return {
+    path: file.path,
+    read: (into, at) => file.read(into.subarray(0, Math.max(0, bytes - at)), at),
+    size: () => Promise.resolve(bytes),
+  };
+}
