@@ -144,7 +144,7 @@ describe('a stream that an operator has changed', () => {
     await (await logs.open('shard-0', { writer: 'a' })).close();
     await edit(connection, `tessera-${space}-shard-0-1`, change);
     await expect(logs.list()).rejects.toMatchObject({
-      name: 'ServiceUnfit',
+      name: 'UnusableDependency',
       message: `the NATS stream tessera-${space}-shard-0-1 was changed: ${sentence}`,
     });
     await (await openGuardedStream(connection, { name: `${space}-metadata` })).close();

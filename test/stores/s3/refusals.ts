@@ -124,7 +124,7 @@ describe('a bucket that allows all but', () => {
       needs({ method, url }) ? denied : 'pass',
     );
     await expect(opening).rejects.toMatchObject({
-      name: 'ServiceUnfit',
+      name: 'UnusableDependency',
       message:
         `the bucket ${BUCKET} cannot be used: its store refuses ${action} to these credentials ` +
         '(AccessDenied); what members need to be allowed is listed in docs/guides/cluster.md',
