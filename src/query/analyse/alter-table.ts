@@ -1,6 +1,6 @@
 /**
- * Statements about what the catalog says of a table. The analyser finds the table; whether it can
- * change so is the catalog's to decide (catalog/decide-alter-table.ts).
+ * Statements that change a table's catalog entry. The analyser resolves the table; the catalog
+ * decides whether the change is allowed (catalog/decide-alter-table.ts).
  */
 import { assertNever } from '../../base/assert.ts';
 import type * as ast from '../parse/ast.ts';
@@ -11,7 +11,7 @@ import type { SchemaLookup, TableRef, TableSchema } from './schema-lookup.ts';
 export interface AlteredTable {
   readonly kind: 'alter-table';
   readonly table: Pick<TableSchema, 'ref'>;
-  readonly change: /** An empty comment is none. */
+  readonly change: /** An empty string means no comment. */
     | { readonly kind: 'comment'; readonly column?: string; readonly comment: string }
     | { readonly kind: 'rename-column'; readonly column: string; readonly to: string }
     | { readonly kind: 'rename'; readonly to: TableRef }
@@ -51,7 +51,7 @@ function changeOf(
     case 'rename-table': {
       const { parts, at } = statement.to;
       const names = parts.map(({ name }) => name);
-      // A single name is one in the table's own database.
+      // An unqualified name refers to the table's own database.
       const to = placeNamed(names.length === 1 ? [database, ...names] : names, lookup);
       if (to === undefined) throw syntaxError(at);
       return { kind: 'rename', to };

@@ -1,7 +1,4 @@
-/**
- * What all parts of the analysis of one statement share: the catalog, the numbers of columns, and
- * the parameters.
- */
+/** State shared by the whole analysis of one statement: the catalog, column ids and parameters. */
 import { Repetitions } from './complexity.ts';
 import type { SchemaLookup } from './schema-lookup.ts';
 import type { ArgumentId, Column, ColumnId, CteId, ScanId } from './typed.ts';

@@ -1,7 +1,6 @@
 /**
- * The analyser turns a statement's syntax tree into its typed tree, or throws the
- * ValidationException that says where the statement is wrong. It is pure: the catalog and the time
- * are passed in.
+ * The analyser turns a statement's syntax tree into a typed tree, or throws a ValidationException
+ * with the position of the error. It is pure: the catalog and the time are passed in.
  */
 
 import { assertNever } from '../../base/assert.ts';
@@ -72,7 +71,7 @@ export interface AnalysedQuery {
   readonly kind: 'query';
   readonly relation: Relation;
   readonly columns: readonly OutputColumn[];
-  /** The highest number of a column. Those above it are free for columns that a planner adds. */
+  /** The highest column id in use. A planner may allocate higher ones. */
   readonly lastColumn: ColumnId;
   /** Parameters without a value. Only PrepareQuery accepts them. */
   readonly parameters: readonly StatementParameter[];
@@ -184,9 +183,9 @@ function explain({ statement, analyze }: ast.Explain, lookup: SchemaLookup): Ana
   if (analysed.kind !== 'change') return { kind: 'explain', analyze, statement: analysed };
   const { kind } = analysed.change;
   if (analyze) throw notYet(`EXPLAIN ANALYZE of ${kind.toUpperCase()}`);
-  // Deleted rows are in no query.
+  // No query can read deleted rows.
   if (kind === 'undelete') throw notYet('EXPLAIN of UNDELETE');
-  // The number of rows says more than a plan.
+  // The number of affected rows is more useful than a plan.
   return query(countingQuery(statement as ast.Change), lookup);
 }
 
@@ -228,7 +227,7 @@ function tableStatement(statement: ast.TableStatement, lookup: SchemaLookup): An
     return alteredTable(statement, tableNamed(statement.table, lookup), lookup);
   }
   const ref = placeOf(statement.table, lookup);
-  // Callers who may not make the table are not told whether it existed.
+  // A caller who may not create the table must not learn whether it existed.
   lookup.table(ref.database, ref.table);
   return alteredTable(statement, { ref }, lookup);
 }

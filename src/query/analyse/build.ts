@@ -1,6 +1,6 @@
 /**
- * Builds typed expressions from typed parts: with coercions where types differ, and in plain forms
- * that several constructs share.
+ * Builders for typed expressions that several constructs share. They add coercions where types
+ * differ.
  */
 
 import type { Position } from '../parse/ast.ts';
@@ -23,7 +23,7 @@ export function coerce(expression: Expression, type: SqlType): Expression {
   return { kind: 'cast', mode: 'coerce', type, value: expression };
 }
 
-/** Coerces numbers and NULL at once. Text to time may fail, so it stays a cast. */
+/** Coerces numbers and NULL immediately. String to time may fail, so it stays a cast. */
 function coerceLiteral(value: LiteralValue, from: SqlType, to: SqlType): LiteralValue | undefined {
   if (value === null) return null;
   if (from.kind === 'integer' && to.kind === 'bigint') return BigInt(Number(value));

@@ -1,8 +1,9 @@
 /**
- * The aggregate, grouping and window calls that occur in the expressions of one SELECT.
+ * Collects the aggregate, grouping and window calls in the expressions of one SELECT.
  *
- * A call becomes a column at once: the expression around it refers to that column, and the call is
- * added to the list that becomes the aggregate or window stage. Equal calls share a column.
+ * Each call is immediately replaced by a column: the enclosing expression refers to that column,
+ * and the call is added to the list that becomes the aggregate or window stage. Equal calls share a
+ * column.
  */
 import type * as ast from '../parse/ast.ts';
 import { aggregateKey, structuralKey, windowKey } from './structural-key.ts';

@@ -129,12 +129,14 @@ function aggregateCall(
   const inner: Environment = { ...visible, place: { kind: 'in-aggregate', name } };
   const { shared, result } = sharedParts(node, name, inner, analyse);
   const orderBy = sortKeys(node.orderBy, (each) => analyse(each, inner));
-  if (node.distinct) refuseForeignOrder(node, shared.arguments, orderBy);
+  if (node.distinct) checkDistinctOrder(node, shared.arguments, orderBy);
   const call = { ...shared, orderBy };
   return columnExpression(place.calls.aggregate(call, () => analysis.column(result)));
 }
 
-/** What aggregate and window calls have in common, analysed in the environment of the arguments. */
+/**
+ * Analyses the clauses that aggregate and window calls share, in the environment of the arguments.
+ */
 function sharedParts(node: ast.Call, name: string, inner: Environment, analyse: Analyse) {
   const { resolved, args } = resolveCall({
     name,
@@ -149,8 +151,7 @@ function sharedParts(node: ast.Call, name: string, inner: Environment, analyse: 
 }
 
 /**
- * The number of arguments that are values. Those after them say how to aggregate, such as a
- * percentile.
+ * The number of value arguments. Any further ones configure the aggregate, such as a percentile.
  */
 function valueCount(name: string, argumentCount: number): number {
   if (name === 'approx_percentile') return argumentCount === 2 ? 1 : 2;
@@ -173,10 +174,10 @@ function refuseVariableParameters(node: ast.Call, name: string, args: readonly E
 }
 
 /**
- * Refuses to order a DISTINCT aggregate by anything else than its value. Rows with the same value
- * are one, and may differ in everything else.
+ * Rejects ordering a DISTINCT aggregate by anything other than its value. Rows with the same value
+ * are merged, and may differ in all other columns.
  */
-function refuseForeignOrder(
+function checkDistinctOrder(
   { at }: ast.Call,
   args: readonly Expression[],
   orderBy: readonly SortKey[],
@@ -256,8 +257,8 @@ export interface UntypedLambda {
 }
 
 /**
- * Chooses the overload of a call and coerces its arguments. AWS answers that a call which fits no
- * overload is invalid syntax. The error here says the same, followed by what is wrong.
+ * Chooses a call's overload and coerces its arguments. AWS reports a call that matches no overload
+ * as invalid syntax. The error here says the same, followed by the reason.
  */
 export type CallArgument = Expression | UntypedLambda;
 

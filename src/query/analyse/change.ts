@@ -1,12 +1,12 @@
 /**
- * DELETE, UNDELETE and UPDATE: finds out which rows of which table a statement changes, and how.
+ * DELETE, UNDELETE and UPDATE: determines which rows of which table a statement changes, and how.
  *
  *     DELETE FROM db.t WHERE x > 1              ──► filter x > 1 ─ scan db.t
  *     UPDATE db.t SET x = x / 2 WHERE x > 1     ──► extend x / 2 ─ filter x > 1 ─ scan db.t
  *     EXPLAIN DELETE FROM db.t WHERE x > 1      ──► SELECT count(*) AS rows FROM db.t WHERE x > 1
  *
- * All are analysed as queries, so a condition means the same, and fails with the same words, as in
- * a SELECT.
+ * All three are analysed as queries, so a condition has the same meaning and the same error
+ * messages as in a SELECT.
  */
 import { parseExpression } from '../parse/api.ts';
 import type * as ast from '../parse/ast.ts';
@@ -21,14 +21,14 @@ import { displayType } from './types.ts';
 export interface AnalysedChange {
   readonly kind: ast.Change['kind'];
   readonly table: TableRef;
-  /** Whether rows are deleted so that they cannot be brought back. */
+  /** Whether the rows are erased, so that they cannot be restored. */
   readonly isPermanent: boolean;
   readonly returnsId: boolean;
   /** The rows that the statement changes, with their new values: filtered rows of one scan. */
   readonly rows: Relation;
   /** The measures that an UPDATE sets. */
   readonly values: readonly NewValue[];
-  /** The highest number of a column. Those above it are free. */
+  /** The highest column id in use. */
   readonly lastColumn: ColumnId;
 }
 
@@ -53,7 +53,10 @@ export function countingQuery(statement: ast.Change): ast.Query {
   return queryOf(statement, [{ value: parseExpression('count(*)'), alias }]);
 }
 
-/** A query of the rows with their new values, which analysedChange() needs to be analysed. */
+/**
+ * Builds the query for the affected rows and their new values, which analysedChange() takes once it
+ * is analysed.
+ */
 export function rowsQuery(statement: ast.Change): ast.Query {
   const { at } = statement;
   return queryOf(

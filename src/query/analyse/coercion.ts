@@ -1,12 +1,12 @@
 /**
- * Tells which types are coerced to which, and what two types have in common.
+ * Defines the implicit coercions between types, and the common supertype of two types.
  *
  *   unknown → anything      integer → bigint → double      date → timestamp
  *   varchar → timestamp, varchar → date    (Timestream's own: text where a time is needed)
  *
  * Arrays, rows, maps and series are coerced element by element. Each coercion has a cost, by which
- * the function resolver chooses the nearest overload. Text to time costs most, so that `f(varchar)`
- * is preferred to `f(timestamp)` where both exist.
+ * the resolver chooses the closest overload. String to time costs most, so `f(varchar)` is
+ * preferred to `f(timestamp)` where both exist.
  */
 import { innerTypes, rowOf, type SqlType, sameType, UNKNOWN, withInnerTypes } from './types.ts';
 
@@ -74,7 +74,9 @@ function withoutPrecision(type: SqlType): SqlType {
 
 type RowType = Extract<SqlType, { kind: 'row' }>;
 
-/** The first row, without the names of fields that the second one has not, ignoring case. */
+/**
+ * Returns the first row type, keeping only the field names that the second shares, ignoring case.
+ */
 function withSharedNames(a: RowType, b: RowType): SqlType {
   return rowOf(
     a.fields.map(({ name, type }, at) => {

@@ -1,10 +1,10 @@
 /**
- * Limits how complex a typed tree may get (base/limits/query.ts): how deep types are nested and how
- * wide they are, how many columns a SELECT has, and how often operands are repeated.
+ * Limits the complexity of a typed tree (base/limits/query.ts): the depth and width of types, the
+ * number of columns in a SELECT, and how often operands are repeated.
  *
- * If the analysis uses an operand twice, such as the value of NULLIF, both places share one node.
- * But a walk over the tree comes to the node twice, and 2ⁿ times if n such operands are nested. So
- * repeated operands are counted as often as a walk comes to them.
+ * If the analysis uses an operand twice, such as the value of NULLIF, both uses share one node. But
+ * a tree walk visits that node twice, and 2ⁿ times if n such operands are nested. So a repeated
+ * operand is counted once per visit.
  */
 import {
   ROW_FIELDS_MAX,
@@ -72,7 +72,7 @@ export function checkSetOperations(operations: number, at: Location): void {
 
 const nodeCounts = new WeakMap<Expression, number>();
 
-/** The number of nodes that a walk over the expression and its sub-queries comes to. */
+/** The number of nodes that a walk over the expression and its sub-queries visits. */
 function nodesIn(expression: Expression): number {
   const known = nodeCounts.get(expression);
   if (known !== undefined) return known;
@@ -95,7 +95,7 @@ export class Repetitions {
   #nodes = 0;
 
   /**
-   * Counts an expression that is used `times` more. Throws ValidationException if the total is too
+   * Counts `times` additional uses of an expression. Throws ValidationException if the total is too
    * large.
    */
   add(expression: Expression, times: number, at: Location): void {

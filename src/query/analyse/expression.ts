@@ -261,7 +261,7 @@ function dottedName(node: ast.Expression): readonly string[] | undefined {
   return base && [...base, node.field.name];
 }
 
-/** Whether the name begins with a column, so that the rest could name its fields. */
+/** Whether the name begins with a column, in which case the rest could name its fields. */
 function namesAnything(parts: readonly string[], { scope, aliases }: Environment): boolean {
   if (aliases?.has((parts[0] ?? '').toLowerCase())) return true;
   const at = { line: 1, column: 1 };
@@ -339,7 +339,7 @@ function caseExpression(node: ast.Case, env: Environment): Expression {
 function cast(node: ast.Cast, value: Expression): Expression {
   const { type: written, at } = node;
   if (written.kind === 'named-type' && written.name === 'decimal') {
-    // There are no decimals: a double with as many digits behind the point takes their place.
+    // There is no decimal type, so a double with the same number of decimal places is used.
     const [, digits = 0] = written.arguments;
     const type = { ...written, name: 'double', arguments: [] };
     const scale = typeof digits === 'number' ? digits : 0;

@@ -1,7 +1,7 @@
-/** The analyser's errors: `line L:C: ` and a text that says what is wrong. */
+/** The analyser's errors, in the form `line L:C: message`. */
 import { ServiceError } from '../../base/errors.ts';
 
-/** A place in the query. Lines and columns are counted from 1. */
+/** A position in the query. Lines and columns are counted from 1. */
 export interface Location {
   readonly line: number;
   readonly column: number;
@@ -12,8 +12,8 @@ export function fault(at: Location, text: string): ServiceError {
 }
 
 /**
- * The error for a call that fits no overload: AWS answers that it is invalid syntax. The reason is
- * added after that.
+ * The error for a call that matches no overload, which AWS reports as invalid syntax. The reason is
+ * appended.
  */
 export function syntaxError(at: Location, reason?: string): ServiceError {
   const text = `The query syntax is invalid at line ${at.line}:${at.column}`;

@@ -114,12 +114,14 @@ export function tableReference(
   return { relation, fields: fields.map((field) => ({ ...field, qualifier })) };
 }
 
-/** The catalog that clients of Trino name before a database. */
+/** The catalog name with which Trino clients qualify a database. */
 export const CATALOG = 'tessera';
-/** Trino's catalog of tables that tell about the server. */
+/** Trino's catalog of system tables. */
 const SYSTEM_CATALOG = 'system';
 
-/** Finds the database and table that a name means; undefined if it has too few or many parts. */
+/**
+ * Resolves a name to a database and table. Returns undefined if it has too few or too many parts.
+ */
 export function placeNamed(
   parts: readonly string[],
   lookup: SchemaLookup,
@@ -184,7 +186,8 @@ export function lookUpTable(
   table: string,
   at: ast.Position,
 ) {
-  // The table comes first: whoever may not read it is not told whether its database exists.
+  // The table is looked up first, so that a caller who may not read it does not learn whether its
+  // database exists.
   const schema = lookup.table(database, table);
   if (schema !== undefined) return schema;
   if (lookup.database(database) === undefined) {
@@ -233,10 +236,10 @@ function isLateral(node: ast.Relation): boolean {
 }
 
 /**
- * Refuses a condition on a join with UNNEST, which combines each row with the elements of its
+ * Rejects a condition on a join with UNNEST, which combines each row with the elements of its
  * arrays. Further conditions belong in WHERE.
  */
-function refuseUnnestCondition({ right, criteria, type, at }: ast.Join): void {
+function rejectUnnestCondition({ right, criteria, type, at }: ast.Join): void {
   const unnested = right.kind === 'aliased' ? right.relation : right;
   if (unnested.kind !== 'unnest' || criteria === undefined) return;
   const isTrue =
@@ -254,7 +257,7 @@ function joined(node: ast.Join, context: FromContext): AnalysedRelation {
   const leftScope: Scope = { fields: left.fields, ...(outer && { parent: outer }) };
   // In a RIGHT or FULL join, rows of the right side exist without a row of the left side.
   const lateral = isLateral(node.right) && node.type !== 'right' && node.type !== 'full';
-  refuseUnnestCondition(node);
+  rejectUnnestCondition(node);
   const right = analyseFrom(node.right, lateral ? { ...context, left: leftScope } : context);
   const { analysis } = context.query;
   const options = { node, left, right, lateral, analysis, ...(outer && { outer }) };

@@ -35,7 +35,7 @@ import type {
 } from './typed.ts';
 import { displayType, hasTrait } from './types.ts';
 
-/** The place of an expression in the text and its spelling, for error messages. */
+/** An expression's position and source text, for error messages. */
 export interface Written {
   readonly at: Location;
   readonly text: string;
@@ -124,7 +124,7 @@ class Regrouper {
   }
 }
 
-/** The error for an argument of grouping() that is no key. */
+/** The error for an argument of grouping() that is not a grouping key. */
 function notGroupedBy({ at, columns }: Grouping, argument: number): Error {
   const column = columns[argument];
   const text =
@@ -169,7 +169,7 @@ export function groupingSets(
   return groupBy.distinct ? withoutRepeats(sets) : sets;
 }
 
-/** Refuses an ordinal that refers to an aggregate or window call. */
+/** Rejects an ordinal that refers to an aggregate or window call. */
 function checkPlain({ expression, at, text }: SelectItem, calls: CallCollector): void {
   const staged = new Set([...calls.groupedColumns(), ...calls.windowColumns()]);
   const isStaged = anyWithin(

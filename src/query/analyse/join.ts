@@ -59,7 +59,7 @@ export function join(
   }
 }
 
-/** A join that keeps rows without a partner, and whose condition may have anything. */
+/** An outer join with an arbitrary condition. */
 function outerJoin(
   options: JoinOptions,
   condition: Expression,
@@ -152,9 +152,9 @@ function checkRepeats({ columns }: ast.JoinUsing): void {
 }
 
 /**
- * `left LEFT JOIN right ON condition` as `left LEFT JOIN LATERAL (right WHERE condition)`, where
- * the condition can have everything that DuckDB does not accept in that of an outer join. A RIGHT
- * join is a LEFT join whose sides have changed places.
+ * Rewrites `left LEFT JOIN right ON condition` as `left LEFT JOIN LATERAL (right WHERE condition)`,
+ * which allows conditions that DuckDB rejects in an outer join. A RIGHT join is a LEFT join with
+ * its sides swapped.
  */
 function filteredSide({ node, left, right }: JoinOptions, condition: Expression): AnalysedRelation {
   const [kept, optional] = node.type === 'right' ? [right, left] : [left, right];

@@ -35,7 +35,7 @@ export function negativeIntegerLiteral(node: ast.NumberLiteral): Expression {
 }
 
 function wholeNumber(value: bigint, { text, at }: ast.NumberLiteral) {
-  // The digits without the sign decide about the type: -2147483648 is a bigint.
+  // The type depends on the digits without the sign, so -2147483648 is a bigint.
   if (value <= INT32_MAX && value >= -INT32_MAX) return { value: Number(value), type: INTEGER };
   if (BigInt.asIntN(64, value) === value) return { value, type: BIGINT };
   throw fault(at, `Invalid numeric literal: ${text}`);

@@ -59,7 +59,7 @@ export interface Page {
   readonly offset?: ast.Offset | undefined;
 }
 
-/** Orders the rows and takes some of them. */
+/** Applies ORDER BY, LIMIT and OFFSET. */
 export function limited(
   input: Relation,
   keys: readonly SortKey[],
@@ -79,7 +79,7 @@ export function limited(
   };
 }
 
-/** Keeps the rows whose rank is that of the last wanted row, or a better one. */
+/** Keeps the rows that rank no lower than the last row within the limit. */
 function firstWithTies(
   input: Relation,
   orderBy: readonly SortKey[],

@@ -1,11 +1,10 @@
 /**
- * Columns of enclosing queries, where they need a number of their own.
+ * Gives columns of enclosing queries a new id where they need one.
  *
- * A correlated query refers to an outer column by its number in the outer query. DuckDB accepts
- * that in WHERE and in plain expressions, but not in a window call, and takes an aggregate of outer
- * columns for one of the outer query. And in a LATERAL join, a result column with the outer number
- * would exist on both sides. In these cases the outer column is first computed again, as a column
- * of the inner query.
+ * A correlated query refers to an outer column by its id in the outer query. DuckDB accepts that in
+ * WHERE and in plain expressions, but not in a window call, and it attributes an aggregate of outer
+ * columns to the outer query. In a LATERAL join, a result column with the outer id would also exist
+ * on both sides. In these cases the outer column is first copied to a column of the inner query.
  */
 
 import { type AnalysedRelation, columnExpression, type QueryScope } from './environment.ts';
@@ -32,7 +31,7 @@ export function isCorrelated(relation: Relation, scope: OuterScope): boolean {
   return refersTo(relation, (each) => outer.has(each) || scope.analysis.correlated.has(each));
 }
 
-/** Gives a number to a relation that several others read. */
+/** Assigns an id to a relation that several others read. */
 export function namedRelation({ relation, fields }: AnalysedRelation, scope: OuterScope): Cte {
   const columns = [...new Map(fields.map(({ column }) => [column.id, column])).values()];
   const correlated = isCorrelated(relation, scope);
@@ -45,7 +44,7 @@ interface Stage<Call> {
   readonly calls: readonly Call[];
 }
 
-/** The calls, with an input of which they use only columns. */
+/** Rewrites the calls and their input so that the calls use only that input's columns. */
 export function withOwnColumns<Call>(
   { input, calls }: Stage<Call>,
   scope: QueryScope,

@@ -75,7 +75,7 @@ function queryWithoutWith(node: ast.Query, scope: QueryScope): AnalysedRelation 
   const keys = outputSortKeys(orderBy, fields, (each) => analyseExpression(each, env));
   const input = limited(relation, keys, node, scope.analysis);
   const columns = fields.map(({ column }) => column);
-  // The rank of rows is not among the columns that the query has.
+  // The rank that WITH TIES adds is not an output column of the query.
   return { relation: node.limit?.withTies ? { kind: 'project', input, columns } : input, fields };
 }
 

@@ -1,12 +1,12 @@
 /**
- * The names that are visible in a place, and what they stand for.
+ * Name resolution: the names that are visible in an expression, and what they refer to.
  *
  * A scope lists the columns of one FROM. Its parent is the scope of the enclosing query (for
  * correlated sub-queries) or of the relations to the left (for UNNEST and LATERAL). A name is
- * searched level by level. Within a level an exact match takes precedence over one that ignores
- * case, and two equally good matches are ambiguous.
+ * looked up level by level. Within a level an exact match takes precedence over a case-insensitive
+ * one, and two equally good matches are ambiguous.
  *
- * Parameters of lambdas hide columns. They have scopes of their own (LambdaScope).
+ * Lambda parameters shadow columns. They have their own scopes (LambdaScope).
  */
 import { fault, type Location } from './fault.ts';
 import type { TableRef } from './schema-lookup.ts';
@@ -22,7 +22,7 @@ export interface ColumnOrigin {
 export interface Field {
   /** Absent if the column is an expression without a name. */
   readonly name?: string;
-  /** What may come before the name: an alias, or a database and a table. */
+  /** The name's possible qualifier: an alias, or a database and a table. */
   readonly qualifier: readonly string[];
   readonly column: Column;
   readonly origin?: ColumnOrigin;

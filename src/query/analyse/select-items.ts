@@ -129,7 +129,7 @@ function fieldItems(fields: readonly Field[], at: Location): readonly SelectItem
 }
 
 /**
- * The names by which ORDER BY can refer to items. A name that two different items have refers to
+ * The names by which ORDER BY can refer to items. A name shared by two different items refers to
  * neither.
  */
 export function namesOf(items: readonly SelectItem[]): ReadonlyMap<string, Expression> {

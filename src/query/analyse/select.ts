@@ -1,9 +1,10 @@
 /**
- * One SELECT with its ORDER BY and LIMIT, as the pipe of relations that typed.ts describes.
+ * Analyses one SELECT, with its ORDER BY and LIMIT, into the pipeline of relations that typed.ts
+ * describes.
  *
  * All expressions are analysed first, over the columns of FROM, and their aggregate and window
- * calls are collected. Then the stages are built from the bottom up, and the expressions over
- * columns of FROM are rewritten to the columns that are left after grouping (grouping.ts).
+ * calls are collected. Then the stages are built bottom-up, and expressions over columns of FROM
+ * are rewritten to use the columns that remain after grouping (grouping.ts).
  */
 
 import { textOf } from '../parse/api.ts';
@@ -36,15 +37,15 @@ export interface SelectOptions {
 }
 
 /** An expression of the SELECT, which is rewritten as the stages are built. */
-interface Part extends Written {
+interface SelectExpression extends Written {
   readonly expression: Expression;
 }
 
 interface Parts {
-  readonly items: readonly (SelectItem & Part)[];
-  readonly having: Part | undefined;
-  readonly qualify: Part | undefined;
-  readonly order: readonly (Part & { readonly item: ast.SortItem })[];
+  readonly items: readonly (SelectItem & SelectExpression)[];
+  readonly having: SelectExpression | undefined;
+  readonly qualify: SelectExpression | undefined;
+  readonly order: readonly (SelectExpression & { readonly item: ast.SortItem })[];
 }
 
 export function analyseSelect(options: SelectOptions): AnalysedRelation {
@@ -72,7 +73,7 @@ export function analyseSelect(options: SelectOptions): AnalysedRelation {
   };
 
   const grouped = groupStage({ options, calls, input: filtered, fields: from.fields, sets, parts });
-  const rewrite = (part: Part): Expression =>
+  const rewrite = (part: SelectExpression): Expression =>
     grouped ? grouped.regroup(part.expression, part) : part.expression;
 
   let relation = grouped?.relation ?? filtered;
@@ -134,7 +135,11 @@ function where(select: ast.Select, input: Relation, env: Environment): Relation 
   return { kind: 'filter', input, condition: analyseCondition(select.where, env, 'WHERE clause') };
 }
 
-function havingPart(node: ast.Expression, env: Environment, calls: CallCollector): Part {
+function havingPart(
+  node: ast.Expression,
+  env: Environment,
+  calls: CallCollector,
+): SelectExpression {
   const place = { kind: 'free', calls, barsWindows: 'HAVING clause' } as const;
   return conditionPart(node, { ...env, place }, 'HAVING clause');
 }
@@ -143,18 +148,22 @@ function havingPart(node: ast.Expression, env: Environment, calls: CallCollector
  * Analyses the condition of QUALIFY. Like ORDER BY it can refer to names of the select list, where
  * the window calls that it filters by usually are.
  */
-function qualifyPart(node: ast.Expression, items: readonly SelectItem[], env: Environment): Part {
+function qualifyPart(
+  node: ast.Expression,
+  items: readonly SelectItem[],
+  env: Environment,
+): SelectExpression {
   return conditionPart(node, { ...env, aliases: namesOf(items) }, 'QUALIFY clause');
 }
 
-function conditionPart(node: ast.Expression, env: Environment, clause: string): Part {
+function conditionPart(node: ast.Expression, env: Environment, clause: string): SelectExpression {
   const expression = analyseCondition(node, env, clause);
   return { expression, at: node.at, text: textOf(node) };
 }
 
 function orderParts(
   orderBy: readonly ast.SortItem[],
-  items: readonly (SelectItem & Part)[],
+  items: readonly (SelectItem & SelectExpression)[],
   env: Environment,
 ): Parts['order'] {
   const sorting: Environment = { ...env, aliases: namesOf(items) };
@@ -174,7 +183,7 @@ interface Projection {
   readonly options: SelectOptions;
   readonly relation: Relation;
   readonly parts: Parts;
-  readonly rewrite: (part: Part) => Expression;
+  readonly rewrite: (part: SelectExpression) => Expression;
   readonly sources: readonly Field[];
 }
 

@@ -1,10 +1,10 @@
 /**
  * Compares typed trees: two expressions are structurally equal if their keys are equal.
  *
- * They then apply the same operators to the same columns, whatever their spelling. This is how a
- * select expression is recognised as a grouping expression, and why equal calls are computed once.
- * Parameters of lambdas, and the columns that sub-queries make, have other numbers in each copy of
- * an expression, so the key counts them by their order.
+ * They then apply the same operators to the same columns, however they are spelt. This is how a
+ * select expression is matched with a grouping expression, and why equal calls are computed once.
+ * Lambda parameters and the columns that sub-queries produce have different ids in each copy of an
+ * expression, so the key identifies them by ordinal.
  */
 import { assertNever } from '../../base/assert.ts';
 import { expressionsOf, inputsOf, operandsOf } from './tree.ts';
@@ -42,7 +42,7 @@ class Keys {
   readonly #parameters = new Map<ArgumentId, number>();
   readonly #made = new Map<ColumnId, number>();
 
-  /** `isWithin` tells whether the keys are those of parts of one sub-query. */
+  /** `isWithin` is true if the keys describe parts of one sub-query. */
   constructor(isWithin = false) {
     this.#isWithin = isWithin;
   }
@@ -133,10 +133,10 @@ class Keys {
     return key;
   }
 
-  /** A column that a sub-query has made is `#` and its place in the order of all of them. */
+  /** A column that a sub-query produces is written as `#` and its ordinal among such columns. */
   #column(column: ColumnId): string {
-    const place = this.#made.get(column);
-    return place === undefined ? `${column}` : `#${place}`;
+    const ordinal = this.#made.get(column);
+    return ordinal === undefined ? `${column}` : `#${ordinal}`;
   }
 
   #make(columns: readonly Column[]): string {
@@ -148,7 +148,7 @@ class Keys {
     return columns.map((column) => this.#column(column)).join(',');
   }
 
-  /** Inputs come first, because they make the columns that the relation uses. */
+  /** Inputs come first, because they produce the columns that the relation uses. */
   #relation(relation: Relation): string {
     const inputs = inputsOf(relation).map((input) => this.#relation(input));
     return `${relation.kind}[${inputs.join(',')}](${this.#contentOf(relation)})`;

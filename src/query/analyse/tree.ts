@@ -28,7 +28,7 @@ export function expressionsOf(relation: Relation): readonly Expression[] {
   return partsOf((visit) => mapInputs(relation, (each) => each, visit));
 }
 
-/** The parts that `map` hands to its argument. */
+/** Collects the nodes that `map` passes to its callback. */
 function partsOf<Part>(map: (visit: (part: Part) => Part) => unknown): readonly Part[] {
   const parts: Part[] = [];
   map((part) => {
@@ -212,7 +212,7 @@ interface Visitor {
   expression?(expression: Expression): void;
 }
 
-/** Visits all that a relation is made of, inputs first, also within sub-queries. */
+/** Visits every node of a relation, inputs first, including sub-queries. */
 export function walk(relation: Relation, visitor: Visitor): void {
   for (const input of inputsOf(relation)) walk(input, visitor);
   for (const expression of expressionsOf(relation)) walkExpression(expression, visitor);
@@ -226,8 +226,10 @@ export function walkExpression(expression: Expression, visitor: Visitor): void {
   if (query !== undefined) walk(query.relation, visitor);
 }
 
-/** Whether the relation refers to one of the columns or hands it on, also within sub-queries. */
-export function refersTo(relation: Relation, isWanted: (column: ColumnId) => boolean): boolean {
+/**
+ * Whether the relation refers to one of the columns or passes it through, including in sub-queries.
+ */
+export function refersTo(relation: Relation, matches: (column: ColumnId) => boolean): boolean {
   const columns: ColumnId[] = [];
   walk(relation, {
     relation: (each) => columns.push(...columnsHandedOn(each)),
@@ -236,7 +238,7 @@ export function refersTo(relation: Relation, isWanted: (column: ColumnId) => boo
       if ('query' in each) columns.push(each.query.column.id);
     },
   });
-  return columns.some(isWanted);
+  return columns.some(matches);
 }
 
 /**

@@ -87,7 +87,7 @@ export type Expression = {
       readonly operands: readonly Expression[];
     }
   /**
-   * The operands are never doubles, for which NaN makes it two comparisons. That also holds for
+   * The operands are never doubles, which need two comparisons because of NaN. The same holds for
    * `in-list`.
    */
   | {
@@ -162,8 +162,8 @@ export interface AggregateCall {
 }
 
 /**
- * A call of grouping(…): bits for the grouping columns that a row does not have, the first operand
- * as the highest bit.
+ * A call of grouping(…): a bit mask of the columns that are not in the row's grouping set, with the
+ * first operand as the highest bit.
  */
 export interface GroupingCall {
   readonly column: Column;

@@ -38,7 +38,7 @@ export type ScalarKind =
   | 'varbinary'
   | 'json';
 
-/** A column of a result, an answer or a file. */
+/** A column of a query result, a response or a file. */
 export interface ResultColumn {
   readonly name: string;
   readonly type: SqlType;
@@ -260,7 +260,7 @@ export function containsDouble(type: SqlType): boolean {
   return type.kind === 'double' || innerTypes(type).some(containsDouble);
 }
 
-/** The types without parts, by the names that casts and signatures have for them. */
+/** The scalar types, by their names in casts and signatures. */
 export const NAMED: Readonly<Record<string, SqlType>> = {
   boolean: BOOLEAN,
   integer: INTEGER,

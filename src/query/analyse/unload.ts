@@ -1,11 +1,11 @@
 /**
- * UNLOAD: reads its target and its options, and checks them against the columns of the result.
+ * UNLOAD: parses its target and options, and validates them against the result columns.
  *
  *     UNLOAD (SELECT value, region, host …) TO 's3://bucket/folder' WITH (partitioned_by = …)
  *                           └─ partitions ─┘       └bucket┘└prefix┘
  *
- * Names of options, and words such as 'csv', are accepted in any case. Options for CSV have no
- * effect on Parquet. Encryption is accepted and has no effect, because the bucket decides about it.
+ * Option names, and keywords such as 'csv', are case-insensitive. CSV options have no effect on
+ * Parquet. Encryption options are accepted and ignored, because the bucket determines encryption.
  */
 import { sumOf } from '../../base/arithmetic.ts';
 import { type ServiceError, validation } from '../../base/errors.ts';
@@ -22,7 +22,7 @@ import { displayType, innerTypes, type ResultColumn, type SqlType } from './type
 
 export interface Unload {
   readonly bucket: string;
-  /** The folder in the bucket: empty, or with a slash at its end. */
+  /** The key prefix in the bucket: empty, or ending with a slash. */
   readonly prefix: string;
   readonly format: 'CSV' | 'PARQUET';
   readonly isCompressed: boolean;
@@ -98,7 +98,7 @@ function targetOf({ value, at }: ast.StringLiteral): Pick<Unload, 'bucket' | 'pr
   return { bucket, prefix: folder === '' || folder.endsWith('/') ? folder : `${folder}/` };
 }
 
-/** Types without a form in the files, wherever they are inside of a column. */
+/** Rejects types that the files cannot represent, at any nesting depth in a column. */
 function checkType(name: string, type: SqlType, at: ast.Position): void {
   if (type.kind === 'time' || type.kind === 'unknown') {
     throw fault(at, `UNLOAD does not support the type ${displayType(type)} of column '${name}'`);
@@ -129,7 +129,7 @@ function partitionNames(option: ast.UnloadOption | undefined): readonly string[]
   });
 }
 
-/** The texts are those of Presto, which Timestream's language comes from. */
+/** The error messages are those of Presto, from which Timestream's language derives. */
 function checkPartitions(
   names: readonly string[],
   columns: readonly ResultColumn[],

@@ -97,8 +97,8 @@ function frameOf(
 }
 
 /**
- * Gives the sort key and the distance of a RANGE frame types that can be added: doubles for a
- * distance of type double, timestamps for one of time.
+ * Coerces the sort key and the offset of a RANGE frame to types that can be added: doubles for a
+ * double offset, timestamps for an interval.
  */
 function measuredAlike(
   orderBy: readonly SortKey[],

@@ -1,6 +1,4 @@
-/**
- * Says what helps after an error whose words are those of Timestream, and do not.
- */
+/** Adds hints to error messages that imitate Timestream's and do not say how to fix the query. */
 import { documentedFunctions, type SchemaLookup } from '../analyse/api.ts';
 
 const NO_DATABASE = /session schema is not set$/;
@@ -10,11 +8,11 @@ const NO_COLUMN = /Column '(.+)' does not exist$/;
 const NO_FUNCTION = /Function (\w+) not registered$/;
 const NO_RESULT = /A column of type (map|json|varbinary)\b.* cannot be returned/;
 const TEXT_AS_NUMBER = /'[-+*/%]' cannot be applied to (?:varchar\S*, \w+|\w+, varchar\S*)$/;
-/** Names with more different letters are other names. */
-const DIFFERENT_MAX = 2;
+/** Maximum edit distance at which a name is suggested as a correction. */
+const EDIT_DISTANCE_MAX = 2;
 
-/** What other databases call a function, and what does the same here. */
-const ELSEWHERE: Readonly<Record<string, string>> = {
+/** Maps function names from other databases to their equivalents here. */
+const EQUIVALENTS: Readonly<Record<string, string>> = {
   charindex: 'strpos(text, part)',
   date_bin: 'bin(time, 5m)',
   dateadd: "date_add('day', 1, time)",
@@ -46,13 +44,13 @@ const AS_TEXT: Readonly<Record<string, string>> = {
   varbinary: 'to_hex(x)',
 };
 
-/** What there is. */
+/** The existing names, from which corrections are suggested. */
 interface Names {
   readonly columns: Iterable<string>;
   readonly schema: Pick<SchemaLookup, 'names'>;
 }
 
-/** Half a sentence; undefined if the error says it all. */
+/** Returns a hint to append to the error message, or undefined if there is nothing to add. */
 export function adviceFor(
   message: string,
   sql: string,
@@ -63,9 +61,9 @@ export function adviceFor(
   const column = NO_COLUMN.exec(message)?.[1];
   if (column !== undefined) return aboutColumn(column, sql, columns);
   const database = UNKNOWN_DATABASE.exec(message)?.[1];
-  if (database !== undefined) return meant(nearName(database, schema.names?.() ?? []));
+  if (database !== undefined) return didYouMean(nearName(database, schema.names?.() ?? []));
   const table = NO_TABLE.exec(message)?.[1];
-  if (table !== undefined) return meant(nearTable(table, schema));
+  if (table !== undefined) return didYouMean(nearTable(table, schema));
   const called = NO_FUNCTION.exec(message)?.[1]?.toLowerCase();
   if (called !== undefined) return aboutFunction(called);
   const type = NO_RESULT.exec(message)?.[1];
@@ -78,7 +76,7 @@ function aboutColumn(column: string, sql: string, names: Iterable<string>): stri
     return `write CAST(${value} AS ${type})`;
   }
   const near = nearName(column, names);
-  if (near !== undefined) return meant(near);
+  if (near !== undefined) return didYouMean(near);
   const word = column.replace(/[^\w\s]/g, '\\$&');
   if (new RegExp(`\\bas\\s+"?${word}(?!\\w)`, 'i').test(sql)) {
     return 'only ORDER BY knows the names that SELECT gives: repeat the expression';
@@ -87,30 +85,30 @@ function aboutColumn(column: string, sql: string, names: Iterable<string>): stri
 }
 
 function aboutFunction(name: string): string | undefined {
-  if (Object.hasOwn(ELSEWHERE, name)) return `write ${ELSEWHERE[name]}`;
+  if (Object.hasOwn(EQUIVALENTS, name)) return `write ${EQUIVALENTS[name]}`;
   const names = documentedFunctions().flatMap(({ functions }) =>
     functions.map((each) => each.name),
   );
-  return meant(nearName(name, names));
+  return didYouMean(nearName(name, names));
 }
 
-/** `name` is that of a database and a table. Both may have dots. */
+/** `name` is `database.table`, where both parts may contain dots. */
 function nearTable(name: string, schema: Names['schema']): string | undefined {
   const database = schema.names?.().find((each) => name.startsWith(`${each}.`));
   if (database === undefined) return undefined;
   return nearName(name.slice(database.length + 1), schema.names?.(database) ?? []);
 }
 
-function meant(near: string | undefined): string | undefined {
+function didYouMean(near: string | undefined): string | undefined {
   return near && `did you mean ${near}?`;
 }
 
 function nearName(word: string, names: Iterable<string>): string | undefined {
   let near: string | undefined;
-  let least = Math.min(DIFFERENT_MAX + 1, word.length / 2);
+  let least = Math.min(EDIT_DISTANCE_MAX + 1, word.length / 2);
   for (const name of names) {
     if (Math.abs(name.length - word.length) >= least) continue;
-    const count = differences(word.toLowerCase(), name.toLowerCase());
+    const count = editDistance(word.toLowerCase(), name.toLowerCase());
     if (count >= least) continue;
     near = name;
     least = count;
@@ -118,8 +116,8 @@ function nearName(word: string, names: Iterable<string>): string | undefined {
   return near;
 }
 
-/** How many letters are missing, too many, wrong, or in the place of their neighbour. */
-function differences(a: string, b: string): number {
+/** The edit distance: the number of insertions, deletions, substitutions and adjacent swaps. */
+function editDistance(a: string, b: string): number {
   let [before, last]: number[][] = [[], Array.from({ length: b.length + 1 }, (_, at) => at)];
   for (let i = 1; i <= a.length; i++) {
     const row = [i];

@@ -1,7 +1,7 @@
 /**
- * What editors of SQL need while somebody types: which statements a text has, where one is wrong,
- * and what can stand at the cursor. The console and the interactive shell use it. It is pure, and
- * never throws for any text.
+ * Language support for SQL editors: splitting input into statements, locating errors, and
+ * completion at the cursor. The console and the interactive shell use it. It is pure, and never
+ * throws for any input.
  */
 export type { SchemaLookup } from '../analyse/api.ts';
 export { type DescribedColumn, describedColumn } from './described-column.ts';

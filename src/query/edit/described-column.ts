@@ -1,6 +1,6 @@
 /**
- * A row of DESCRIBE as a column, for checks of a statement outside the server. Its type is no more
- * than a name, which is enough to find names that are wrong.
+ * Converts a row of DESCRIBE into a column, for checking statements outside the server. The
+ * column's type is only a name, which is enough to detect unknown names.
  */
 import type { ColumnKind, ColumnRef } from '../analyse/api.ts';
 

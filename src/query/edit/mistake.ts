@@ -1,11 +1,13 @@
 /**
- * Finds the mistake of a statement as the server would, and shows the place that an error names:
+ * Finds the error in a statement as the server would, and marks the position that an error message
+ * refers to:
  *
  *   ValidationException: The query syntax is invalid at line 2:19
  *     GROUP BY bin(time 1m)
  *                       ^ expected ')', found '1m'
  *
- * What was expected the service does not say; the parser, which is the server's, does so here.
+ * The service's message does not say what was expected. That hint comes from running the server's
+ * parser locally.
  */
 import { ServiceError } from '../../base/errors.ts';
 import { analyse, type SchemaLookup } from '../analyse/api.ts';
@@ -14,23 +16,23 @@ import { adviceFor } from './advice.ts';
 import { offsetOf } from './statements.ts';
 
 export interface Mistake {
-  /** Where it begins in the statement. */
+  /** The offset in the statement at which the error begins. */
   readonly at: number;
   readonly text: string;
-  /** What helps, which is the end of the text as well. */
+  /** A hint on how to fix the error. It is also appended to `text`. */
   readonly advice?: string;
 }
 
-const PLACES = [
+const POSITION_PATTERNS = [
   /^line (\d+):(\d+): /,
   /^The query syntax is invalid at line (\d+):(\d+)(?:: )?/,
   / at line (\d+):(\d+)$/,
 ];
 
-/** Undefined if the statement is right. What `schema` throws is passed on. */
+/** Returns undefined if the statement is valid. Errors thrown by `schema` propagate. */
 export function mistakeIn(sql: string, schema: SchemaLookup): Mistake | undefined {
   const names = new Set<string>();
-  const noting: SchemaLookup = {
+  const recording: SchemaLookup = {
     database: (name) => schema.database(name),
     table(database, table) {
       const found = schema.table(database, table);
@@ -39,7 +41,7 @@ export function mistakeIn(sql: string, schema: SchemaLookup): Mistake | undefine
     },
   };
   try {
-    analyse(parseStatement(sql), noting);
+    analyse(parseStatement(sql), recording);
     return undefined;
   } catch (error) {
     if (!(error instanceof ServiceError)) throw error;
@@ -53,12 +55,14 @@ export function mistakeIn(sql: string, schema: SchemaLookup): Mistake | undefine
   }
 }
 
-/** The place in a statement that the server's error names, with the rest of the error. */
+/** Splits a server error into the position that it refers to and the rest of the message. */
 export function placeNamed(sql: string, message: string): Mistake | undefined {
-  const match = PLACES.map((place) => place.exec(message)).find((found) => found !== null);
+  const match = POSITION_PATTERNS.map((position) => position.exec(message)).find(
+    (found) => found !== null,
+  );
   if (match === undefined) return undefined;
-  const [place, line, column] = match;
-  const text = sentence(message.replace(place, '') || message);
+  const [position, line, column] = match;
+  const text = sentence(message.replace(position, '') || message);
   return { at: Math.min(offsetOf(sql, Number(line), Number(column)), sql.length), text };
 }
 
@@ -66,41 +70,43 @@ function sentence(text: string): string {
   return text.charAt(0).toUpperCase() + text.slice(1);
 }
 
-/** At most so many characters are shown; of a longer line, those around the place. */
+/** Maximum number of characters shown. A longer line is cropped around the error position. */
 const WIDTH = 76;
 const INDENT = '  ';
 
-/** The line with a caret under the place that the message names; undefined when it names none. */
+/** Returns the line with a caret under the position in the message, or undefined if it has none. */
 export function caretUnder(sql: string, message: string): string | undefined {
   const [, line = 0, column = 0] = /\bline (\d+):(\d+)/.exec(message) ?? [];
   const length = [...(sql.split('\n')[Number(line) - 1] ?? '').trimEnd()].length;
-  // The place right behind the last character counts, because something may be missing there.
+  // The position just after the last character is valid, because something may be missing there.
   if (length === 0 || Number(column) > length + 1) return undefined;
   const hint = expectedAt(sql, `${line}:${column}`) || (adviceFor(message, sql) ?? '');
   return caretAt(sql, offsetOf(sql, Number(line), Number(column)), hint);
 }
 
-/** The line of a place, with a caret under the place and a hint behind the caret. */
+/**
+ * Returns the line that contains `offset`, with a caret under that position followed by the hint.
+ */
 export function caretAt(text: string, offset: number, hint: string): string {
   const begin = text.lastIndexOf('\n', offset - 1) + 1;
   const [whole = ''] = text.slice(begin).split('\n', 1);
-  // Carets stand under code points.
+  // The caret's column is counted in code points.
   const line = [...whole.trimEnd()];
   const at = [...text.slice(begin, offset)].length;
   const from = Math.max(0, Math.min(at - WIDTH / 2, line.length - WIDTH));
-  // Tabs stay tabs, so that the caret stands where the terminal shows the character.
+  // Tabs are preserved, so that the caret lines up with the character in a terminal.
   const before = line.slice(from, at).map((character) => (character === '\t' ? '\t' : ' '));
-  const place = `${INDENT}${before.join('')}^ ${hint}`;
-  return `${INDENT}${line.slice(from, from + WIDTH).join('')}\n${place.trimEnd()}`;
+  const position = `${INDENT}${before.join('')}^ ${hint}`;
+  return `${INDENT}${line.slice(from, from + WIDTH).join('')}\n${position.trimEnd()}`;
 }
 
-/** The parser's complaint about this place; empty when it finds nothing wrong there. */
-function expectedAt(sql: string, place: string): string {
+/** Returns the parser's hint for this position, or '' if it reports no error there. */
+function expectedAt(sql: string, position: string): string {
   try {
     parseStatement(sql);
   } catch (error) {
     if (!(error instanceof ParseError)) throw error;
-    if (place === `${error.line}:${error.column}`) return error.hint;
+    if (position === `${error.line}:${error.column}`) return error.hint;
   }
   return '';
 }

@@ -1,13 +1,13 @@
 /**
- * Proposes what can stand at the cursor: databases and tables after FROM, else columns of the
- * tables that the statement names, functions with their documentation, and keywords.
+ * Completion at the cursor: databases and tables after FROM; elsewhere the columns of the
+ * statement's tables, functions with their documentation, and keywords.
  *
- * The statement is mostly unfinished, so its words are looked at and not its syntax tree.
+ * The statement is usually incomplete, so this inspects its words instead of a syntax tree.
  */
 import { type ColumnKind, type ColumnRef, documentedFunctions } from '../analyse/api.ts';
 import { statementAt } from './statements.ts';
 
-/** What is known of databases and tables. What is undefined is not known yet. */
+/** The databases, tables and columns loaded so far. Undefined means not loaded yet. */
 export interface KnownSchema {
   databases(): readonly string[] | undefined;
   tables(database: string): readonly string[] | undefined;
@@ -17,14 +17,14 @@ export interface KnownSchema {
 export interface Proposal {
   readonly kind: 'database' | 'table' | 'column' | 'function' | 'keyword';
   readonly name: string;
-  /** What is written when it is taken. */
+  /** The text that is inserted when the proposal is accepted. */
   readonly text: string;
   readonly detail?: string;
   readonly doc?: string;
 }
 
 export interface Proposals {
-  /** Where the word begins that a proposal replaces. */
+  /** The start offset of the word that a proposal replaces. */
   readonly from: number;
   readonly all: readonly Proposal[];
 }
@@ -39,8 +39,8 @@ const KEYWORDS = (
 ).split(',');
 
 /**
- * A name as it is being typed, with the names and dots before it. It is looked for only where a
- * word begins, as long words would take seconds otherwise.
+ * Matches the qualified name that is being typed. It matches only at the start of a word, because
+ * long words would otherwise take seconds.
  */
 const TYPED = /(?<![\w:.])(?:"[^"]*"|[\w:]+)?(?:\.(?:"[^"]*"|[\w:]*))*(?:"[\w:]*)?$/;
 const TABLE_BEFORE = /\b(?:from|join|describe|in)\s+$/i;
@@ -64,17 +64,17 @@ const keywords: readonly Proposal[] = KEYWORDS.map((name) => ({
 }));
 const functions: readonly Proposal[] = functionProposals();
 
-/** Undefined where nothing has been typed yet, unless `isAsked`. */
+/** Returns undefined if nothing has been typed yet, unless completion was explicitly requested. */
 export function proposalsAt(
   text: string,
   cursor: number,
   schema: KnownSchema,
-  isAsked = true,
+  isExplicit = true,
 ): Proposals | undefined {
   const { from, until } = statementAt(text, cursor) ?? { from: 0, until: text.length };
   const before = text.slice(Math.min(from, cursor), cursor);
   const typed = TYPED.exec(before)?.[0] ?? '';
-  if (typed === '' && !isAsked) return undefined;
+  if (typed === '' && !isExplicit) return undefined;
   const parts = partsOf(typed);
   const last = parts.pop() ?? '';
   const isTable = TABLE_BEFORE.test(before.slice(0, before.length - typed.length));
@@ -120,7 +120,7 @@ const KINDS: Readonly<Partial<Record<ColumnKind, string>>> = {
   multi: 'measure',
 };
 
-/** What a column is, in the words of its users. */
+/** The user-facing name of a column kind. */
 export function columnKind(kind: ColumnKind): string {
   return KINDS[kind] ?? kind;
 }

@@ -1,7 +1,7 @@
 /**
- * The statements in a text: where each begins and ends, and where a place is that an error names.
+ * Finds the boundaries of the statements in an input, and converts error positions to offsets.
  *
- * Statements are separated by semicolons, which do not count in texts, quoted names and comments.
+ * Statements are separated by semicolons, except inside strings, quoted names and comments.
  */
 export interface Span {
   readonly from: number;
@@ -11,7 +11,7 @@ export interface Span {
 const PIECE = /'(?:[^']|'')*'?|"(?:[^"]|"")*"?|--[^\n]*|\/\*[\s\S]*?(?:\*\/|$)|;/g;
 const BLANK_OR_COMMENT = /(?:\s+|--[^\n]*|\/\*[\s\S]*?\*\/)*/y;
 
-/** Statements without the blanks around them and without comments before them. */
+/** Returns the statements without surrounding whitespace and leading comments. */
 export function statementsIn(text: string): readonly Span[] {
   const ends = [...text.matchAll(PIECE)]
     .filter(([piece]) => piece === ';')
@@ -28,10 +28,10 @@ export function statementsIn(text: string): readonly Span[] {
   return spans;
 }
 
-/** The statement at a place, or the nearest one before it, or the first one. */
-export function statementAt(text: string, place: number): Span | undefined {
+/** Returns the statement at an offset, else the nearest one before it, else the first one. */
+export function statementAt(text: string, offset: number): Span | undefined {
   const spans = statementsIn(text);
-  return spans.findLast(({ from }) => from <= place) ?? spans[0];
+  return spans.findLast(({ from }) => from <= offset) ?? spans[0];
 }
 
 /** The offset of a line and a column, which count from 1, columns in code points. */
@@ -48,7 +48,7 @@ export function offsetOf(text: string, line: number, column: number): number {
 
 const WORD = /[\p{L}\p{N}_:@$]+|"(?:[^"]|"")*"?|'(?:[^']|'')*'?|\S/uy;
 
-/** The end of the word, name or symbol that begins at a place, for underlining it. */
+/** Returns the end of the word, name or symbol that begins at `from`, for underlining it. */
 export function endOfWord(text: string, from: number): number {
   WORD.lastIndex = from;
   return WORD.exec(text) === null ? Math.min(text.length, from + 1) : WORD.lastIndex;

@@ -70,8 +70,8 @@ function namedOffset(text: string): number | undefined {
 type ElementOf = (length: number, beforeDigits: boolean) => DateElement;
 
 /**
- * Two digits mean a year from 1950 to 2049. A text may have all digits of the year instead, if what
- * follows is no number.
+ * Two digits mean a year from 1950 to 2049. The full year is also accepted, unless a number
+ * follows.
  */
 function year(field: 'year' | 'weekYear'): ElementOf {
   return (length, beforeDigits) =>

@@ -1,11 +1,11 @@
 /**
- * A compiled pattern for dates as text: a row of elements, each of which prints itself from the
- * fields of a timestamp and reads itself from text. The two pattern languages
- * (date-pattern-mysql.ts, date-pattern-joda.ts) only differ in how they are read into elements.
+ * A compiled date pattern: a sequence of elements, each of which formats and parses fields of a
+ * timestamp. The two pattern languages (date-pattern-mysql.ts, date-pattern-joda.ts) differ only in
+ * how they compile to elements.
  *
- * Reading collects fields, and a missing field is that of 1970-01-01 00:00:00. If a text has
- * several kinds of dates, an ISO week date wins over a day of the year, and that over month and
- * day.
+ * Parsing collects fields, and a missing field defaults to that of 1970-01-01 00:00:00. If a string
+ * has several kinds of date, an ISO week date takes precedence over a day of the year, and that
+ * over month and day.
  */
 import type { TimeZone } from '../../formats/api.ts';
 import {
@@ -45,9 +45,9 @@ export type PrintFields = Readonly<Record<Exclude<DateField, 'offsetSeconds'>, n
 
 export interface DateElement {
   print(fields: PrintFields): string;
-  /** A sticky expression for the texts of the element. */
+  /** A sticky regular expression that matches the element. */
   readonly form: RegExp;
-  /** Sets the fields that such a text gives. Returns false if its value is out of range. */
+  /** Sets the fields from the matched string. Returns false if its value is out of range. */
   read(text: string, into: ReadFields): boolean;
 }
 
@@ -102,7 +102,7 @@ export function readDate(pattern: DatePattern, text: string): bigint {
   return nanosOf(days, clock + BigInt(fields.nanos ?? 0));
 }
 
-/** Seconds by which the clocks of the text's zone are ahead of UTC at a local time. */
+/** The UTC offset of the parsed zone at a local time, in seconds. */
 function offsetOf({ zone, offsetSeconds = 0 }: ReadFields, local: number): number | undefined {
   if (zone === undefined) return offsetSeconds;
   const utc = zone.toUtc(local);
@@ -211,7 +211,7 @@ const MONTHS =
   'January February March April May June July August September October November December';
 const WEEKDAYS = 'Monday Tuesday Wednesday Thursday Friday Saturday Sunday';
 
-/** The name of a month or weekday. One length is printed, both are read. */
+/** The name of a month or weekday. It is formatted in one length, and parsed in both. */
 export function calendarName(field: 'month' | 'dayOfWeek', length: 'short' | 'full'): DateElement {
   const full = (field === 'month' ? MONTHS : WEEKDAYS).split(' ');
   const short = full.map((name) => name.slice(0, 3));

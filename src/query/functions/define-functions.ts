@@ -1,16 +1,16 @@
 /**
- * The scalar functions of SQL that are written in TypeScript, because DuckDB has no function that
- * gives the same answers. The engine calls them from SQL by their names, with the physical forms of
- * values (analyse/types.ts). An Error thrown ends the query with its message.
+ * Scalar SQL functions that are written in TypeScript, because DuckDB has no function with the same
+ * results. The engine calls them from SQL by name, with values in physical form (analyse/types.ts).
+ * A thrown Error fails the query with its message.
  *
- * Most are written for one row, in tables whose keys are their signatures. Those over long lists,
- * such as time series, are written for whole vectors (ScalarFunction) and read the columns as the
- * engine has them.
+ * Most process one row, and are defined in tables keyed by signature. Functions over long lists,
+ * such as time series, process whole vectors (ScalarFunction) and read the engine's columns
+ * directly.
  *
  *     'fn_split(varchar, varchar, bigint) -> varchar[]': splitLimited
  *     'fn_add_up(double?, double[]?) -> double': …      is also called if an argument is NULL
  *
- * Names begin with `fn_`, which no function of DuckDB does.
+ * All names begin with `fn_`, a prefix that no DuckDB function uses.
  */
 import { assertDefined } from '../../base/assert.ts';
 import type { RowFunction, ScalarFunction, VectorType, VectorValue } from '../../engine/api.ts';
@@ -82,7 +82,7 @@ export function defineFunctions<Signature extends string>(
       parameters: assertDefined(parameters, 'parameters').split(', ').map(typeNamed),
       result: typeNamed(assertDefined(result, 'a result')),
       nulls: parameters?.includes('?') ? 'called' : 'propagate',
-      // The engine passes what the signature says, which is what the body's type says.
+      // The engine passes the types in the signature, which are the types that the body declares.
       apply: apply as RowFunction<readonly VectorValue[]>['apply'],
     };
   });

@@ -6,7 +6,7 @@
  *   inverse  by halving the interval until it is as small as a double can tell
  */
 
-/** Series and fractions are given up after so many terms; they converge long before. */
+/** Maximum number of terms in a series or continued fraction. They converge much earlier. */
 const TERMS_MAX = 500;
 const TINY = 1e-300;
 const SQRT_PI = Math.sqrt(Math.PI);
@@ -56,7 +56,7 @@ export function inverseNormalCdf(mean: number, deviation: number, p: number): nu
   if (p === 0.5) return mean;
   const upper = p > 0.5;
   const target = upper ? 1 - p : p;
-  const z = halved(-40, 0, (x) => normalCdf(0, 1, x) < target);
+  const z = bisect(-40, 0, (x) => normalCdf(0, 1, x) < target);
   return mean + deviation * (upper ? -z : z);
 }
 
@@ -74,7 +74,7 @@ export function betaCdf(a: number, b: number, value: number): number {
 export function inverseBetaCdf(a: number, b: number, p: number): number {
   if (p <= 0) return 0;
   if (p >= 1) return 1;
-  return halved(0, 1, (x) => betaCdf(a, b, x) < p);
+  return bisect(0, 1, (x) => betaCdf(a, b, x) < p);
 }
 
 function betaFraction(a: number, b: number, x: number): number {
@@ -96,8 +96,8 @@ function betaFraction(a: number, b: number, x: number): number {
   return result;
 }
 
-/** Finds by halving where `isBelow` turns from true to false. */
-function halved(from: number, until: number, isBelow: (x: number) => boolean): number {
+/** Finds by bisection where `isBelow` changes from true to false. */
+function bisect(from: number, until: number, isBelow: (x: number) => boolean): number {
   let [low, high] = [from, until];
   for (;;) {
     const middle = (low + high) / 2;

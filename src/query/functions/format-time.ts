@@ -1,6 +1,6 @@
 /**
- * Dates, times and timestamps as text: seconds always have nine decimals, and there is no time
- * zone. Casts use it, and so does the encoder of result pages, which has 64-bit values as two
+ * Formats dates, times and timestamps. Seconds always have nine decimals, and there is no time
+ * zone. It is used by casts and by the result page encoder, which holds 64-bit values as two
  * halves.
  */
 import { civilFromDays, SECONDS_PER_DAY, splitCells, splitNanos } from './calendar.ts';
@@ -15,7 +15,7 @@ function pair(value: number): string {
   return PAIRS[value] ?? '';
 }
 
-/** The text of the last day is kept, because rows of a result mostly share their day. */
+/** The last formatted day is cached, because consecutive result rows usually share their day. */
 let lastDays = 0;
 let lastDate = '1970-01-01';
 

@@ -36,13 +36,13 @@ function toBigEndian(value: bigint, bytes: number): string {
     .padStart(2 * bytes, '0');
 }
 
-/** Bytes come and go as hexadecimal text. */
+/** Bytes are passed and returned as hexadecimal strings. */
 export const hashFunctions = defineFunctions({
   'fn_hex_sha512(varchar) -> varchar': (hex) =>
     createHash('sha512').update(bytesOf(hex)).digest('hex'),
   'fn_hex_xxhash64(varchar) -> varchar': (hex) =>
     xxhash64(bytesOf(hex)).toString(16).padStart(16, '0'),
-  // Bytes that are no UTF-8 become replacement characters, as in Trino.
+  // Invalid UTF-8 becomes replacement characters, as in Trino.
   'fn_hex_text(varchar) -> varchar': (hex) => bytesOf(hex).toString('utf8'),
   'fn_hex_base64url(varchar) -> varchar': (hex) => bytesOf(hex).toString('base64url'),
   'fn_checked_hex(varchar) -> varchar': fromHex,

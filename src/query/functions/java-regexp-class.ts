@@ -127,9 +127,9 @@ export function escapeInClass(character: string): string {
 }
 
 /**
- * The letters of a range in their other cases, as the content of a class, without those that are
- * in the range. Like the service's ancestor this ignores the case of all letters, not only of
- * ASCII's. Letters that become several characters, such as `ß`, have one case only.
+ * The other-case letters of a range, as the content of a class, without those already in the range.
+ * As in the engine that the service derives from, this applies to all letters, not only ASCII.
+ * Letters that map to several characters, such as `ß`, have only one case.
  */
 export function otherCases(from: string, to: string): string {
   if (from.length > 1) return '';
@@ -166,8 +166,7 @@ const SHORTHANDS: Readonly<Record<string, string>> = {
 };
 
 /**
- * The POSIX classes and those of java.lang, by name, as contents of a class. They are of ASCII, as
- * in Java.
+ * The POSIX and java.lang classes by name, as contents of a class. They are ASCII-only, as in Java.
  */
 const NAMED_CLASSES: Readonly<Record<string, string>> = {
   Lower: 'a-z',

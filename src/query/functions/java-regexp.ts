@@ -14,7 +14,7 @@
  *   `.`      and negated classes take a surrogate pair as one character
  *   `$`      also matches before a final line terminator: a second translation, used only for
  *            texts that end with one
- * These are refused with an error that names them: `\G`, `\X`, `(?U)`, `(?u)`, `(?d)`, `\N{…}`.
+ * These are rejected with an error that names them: `\G`, `\X`, `(?U)`, `(?u)`, `(?d)`, `\N{…}`.
  */
 import {
   ANY_BUT_NEWLINE,

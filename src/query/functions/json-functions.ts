@@ -53,12 +53,11 @@ function size(value: Json | undefined): bigint | null {
 }
 
 /** Whether an array contains a value, which is given as JSON. An integer never equals a double. */
-function arrayContains(text: string, wanted: string): boolean | null {
+function arrayContains(text: string, needle: string): boolean | null {
   const items = itemsOf(parsed(text));
-  const value = parsed(wanted);
+  const value = parsed(needle);
   if (items === undefined || value === undefined) return null;
-  // Equal doubles are written alike. Neighbouring integers are not, nor are an integer and a
-  // double.
+  // Equal doubles serialise identically. Adjacent integers do not, nor do an integer and a double.
   return items.some((item) => writeJson(item) === writeJson(value));
 }
 
@@ -139,7 +138,7 @@ function fieldItems(text: string, names: readonly (string | null)[]): readonly (
  * and objects are taken apart here, and SQL casts each part.
  */
 export const jsonCastFunctions = defineFunctions({
-  /** A JSON value cast to text. Only scalars have one. */
+  /** Casts a JSON value to a string. Only scalars can be cast. */
   'fn_json_text(varchar) -> varchar': (text) => {
     const value = readJson(text);
     return isScalar(value) ? scalarText(value) : refuseCast(text, 'varchar');

@@ -1,15 +1,15 @@
-/** Patterns come from queries, so their number is limited. A compiled one takes up to some KB. */
-const PATTERNS_KEPT_MAX = 256;
+/** Maximum number of cached patterns. Patterns come from queries, and each takes up to a few KB. */
+const CACHED_PATTERNS_MAX = 256;
 
-/** Compiles each pattern once. A query mostly has one pattern for all rows. */
+/** Caches compiled patterns. A query usually has one pattern for all rows. */
 export function keepingPatterns<T>(compile: (pattern: string) => T): (pattern: string) => T {
-  const kept = new Map<string, T>();
+  const cache = new Map<string, T>();
   return (pattern) => {
-    const known = kept.get(pattern);
-    if (known !== undefined) return known;
+    const cached = cache.get(pattern);
+    if (cached !== undefined) return cached;
     const compiled = compile(pattern);
-    if (kept.size >= PATTERNS_KEPT_MAX) kept.clear();
-    kept.set(pattern, compiled);
+    if (cache.size >= CACHED_PATTERNS_MAX) cache.clear();
+    cache.set(pattern, compiled);
     return compiled;
   };
 }

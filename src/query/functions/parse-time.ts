@@ -20,7 +20,10 @@ import {
 } from './calendar.ts';
 import { utcTime } from './zones.ts';
 
-/** Functions that read texts. Each has a twin, `try_fn_…`, that gives NULL where it would fail. */
+/**
+ * Matches the parsing functions. Each has a variant, `try_fn_…`, that returns NULL instead of
+ * failing.
+ */
 export const PARSING = /^fn_(?:parse_|from_iso8601_|from_base$|date_parse$|json_parse$)/;
 
 const SECOND = 1_000_000_000n;

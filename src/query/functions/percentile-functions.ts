@@ -1,7 +1,7 @@
 /**
- * Percentiles of weighted values, which come in ascending order. The percentile p is the first
- * value whose weight, together with the weights before it, exceeds p times the total. The result is
- * exact, so an accuracy that a call asks for is only checked for being valid.
+ * Percentiles of weighted values, which arrive in ascending order. The percentile p is the first
+ * value whose cumulative weight exceeds p times the total. The result is exact, so a requested
+ * accuracy is only validated.
  */
 import { assertDefined } from '../../base/assert.ts';
 import {

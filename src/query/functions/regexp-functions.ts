@@ -14,7 +14,7 @@ function from(regexp: JavaRegexp, text: string): RegExp {
   return expression;
 }
 
-/** Whether the place is between the two halves of a surrogate pair, where nothing can match. */
+/** Whether the offset is between the two halves of a surrogate pair, where nothing can match. */
 function splitsCharacter(text: string, at: number): boolean {
   return at > 0 && at < text.length && (text.codePointAt(at - 1) ?? 0) > 0xffff;
 }

@@ -33,11 +33,11 @@ const FUNCTIONS: readonly SqlFunction[] = [
 ];
 
 /**
- * Registers all functions. `askMemory` is called before one takes much memory, and throws if there
- * is none.
+ * Registers all functions. `checkMemory` is called before a large allocation, and throws if the
+ * memory is not available.
  */
-export function registerFunctions(engine: Engine, askMemory: AskMemory = () => {}): void {
-  for (const each of [...sizeFunctions(askMemory), ...FUNCTIONS]) {
+export function registerFunctions(engine: Engine, checkMemory: AskMemory = () => {}): void {
+  for (const each of [...sizeFunctions(checkMemory), ...FUNCTIONS]) {
     engine.registerFunction('apply' in each ? perRow(each) : each);
     if (!('apply' in each && PARSING.test(each.name))) continue;
     const apply: typeof each.apply = (...values) => attempt(() => each.apply(...values)) ?? null;

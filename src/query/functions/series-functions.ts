@@ -43,13 +43,13 @@ export function seriesOf(value: VectorType): VectorType {
 const TIMES: VectorType = { list: 'bigint' };
 
 /**
- * Writes the value for the wanted time `index` into `row` of `out`. `point` is the last point at or
- * before that time.
+ * Writes the value for the requested time `index` into `row` of `out`. `point` is the last point at
+ * or before that time.
  */
 type WriteValue = (index: number, point: number, out: ResultVector, row: number) => void;
 
 /** A kind of interpolation: given the points and times of a row, it returns how to write a value. */
-type Interpolation = (reader: PointsReader) => (points: Points, wanted: Times) => WriteValue;
+type Interpolation = (reader: PointsReader) => (points: Points, requested: Times) => WriteValue;
 
 function interpolating(name: string, interpolation: Interpolation): readonly ScalarFunction[] {
   return NUMERIC_VALUES.map((value) => ({
@@ -63,15 +63,15 @@ function interpolating(name: string, interpolation: Interpolation): readonly Sca
       const writerFor = interpolation(reader);
       for (let row = 0; row < rows; row++) {
         const points = reader.at(row);
-        const wanted = wantedTimes(times, row);
-        const write = writerFor(points, wanted);
-        const offset = out.startList(row, wanted.count);
+        const requested = wantedTimes(times, row);
+        const write = writerFor(points, requested);
+        const offset = out.startList(row, requested.count);
         const timeColumn = assertDefined(out.child.fields[0], 'times');
         const valueColumn = assertDefined(out.child.fields[1], 'values');
         const { cells32 } = timeColumn;
-        forEachWanted(points, wanted, (index, point) => {
-          cells32[2 * (offset + index)] = wanted.low[index]!;
-          cells32[2 * (offset + index) + 1] = wanted.high[index]!;
+        forEachWanted(points, requested, (index, point) => {
+          cells32[2 * (offset + index)] = requested.low[index]!;
+          cells32[2 * (offset + index) + 1] = requested.high[index]!;
           write(index, point, valueColumn, offset + index);
         });
       }
@@ -81,8 +81,8 @@ function interpolating(name: string, interpolation: Interpolation): readonly Sca
 
 const linear: Interpolation = (reader) => {
   const numbers = numbersOf(reader.values);
-  return (points, wanted) => (index, point, out, row) => {
-    if (isAt(points, point, wanted, index)) {
+  return (points, requested) => (index, point, out, row) => {
+    if (isAt(points, point, requested, index)) {
       out.doubles[row] = numbers[points.rows[point]!]!;
     } else if (point < 0 || point + 1 >= points.count) {
       out.setNull(row);
@@ -90,7 +90,7 @@ const linear: Interpolation = (reader) => {
       const value = numbers[points.rows[point]!]!;
       const rise = numbers[points.rows[point + 1]!]! - value;
       const run = nanosBetween(points, point, points, point + 1);
-      out.doubles[row] = value + (rise * nanosBetween(points, point, wanted, index)) / run;
+      out.doubles[row] = value + (rise * nanosBetween(points, point, requested, index)) / run;
     }
   };
 };
@@ -99,7 +99,7 @@ const spline: Interpolation = (reader) => {
   const numbers = numbersOf(reader.values);
   let splined: Points | undefined;
   let curve = splineThrough(new Float64Array(0), new Float64Array(0));
-  return (points, wanted) => {
+  return (points, requested) => {
     if (points !== splined) {
       const x = new Float64Array(points.count);
       const y = new Float64Array(points.count);
@@ -111,12 +111,12 @@ const spline: Interpolation = (reader) => {
       splined = points;
     }
     return (index, point, out, row) => {
-      if (isAt(points, point, wanted, index)) {
+      if (isAt(points, point, requested, index)) {
         out.doubles[row] = curve.y[point]!;
       } else if (point < 0 || point + 1 >= points.count) {
         out.setNull(row);
       } else {
-        out.doubles[row] = splineAt(curve, point, nanosBetween(points, 0, wanted, index) / 1e9);
+        out.doubles[row] = splineAt(curve, point, nanosBetween(points, 0, requested, index) / 1e9);
       }
     };
   };
@@ -138,12 +138,12 @@ function positions(name: string, isFound: (at: boolean) => boolean): ScalarFunct
       const times = viewOf(args[1], 'list');
       for (let row = 0; row < rows; row++) {
         const points = reader.at(row);
-        const wanted = wantedTimes(times, row);
-        const offset = out.startList(row, wanted.count);
+        const requested = wantedTimes(times, row);
+        const offset = out.startList(row, requested.count);
         const { bigints } = out.child;
         const nowhere = series.length(row) + 1;
-        forEachWanted(points, wanted, (index, point) => {
-          const found = point >= 0 && isFound(isAt(points, point, wanted, index));
+        forEachWanted(points, requested, (index, point) => {
+          const found = point >= 0 && isFound(isAt(points, point, requested, index));
           const position = found ? points.rows[point]! - series.offset(row) + 1 : nowhere;
           bigints[offset + index] = BigInt(position);
         });
@@ -183,12 +183,12 @@ const sortedTimes: ScalarFunction = {
   run(args, rows, out) {
     const times = viewOf(args[0], 'list');
     for (let row = 0; row < rows; row++) {
-      const wanted = wantedTimes(times, row);
-      const offset = out.startList(row, wanted.count);
+      const requested = wantedTimes(times, row);
+      const offset = out.startList(row, requested.count);
       const { cells32 } = out.child;
-      for (let index = 0; index < wanted.count; index++) {
-        cells32[2 * (offset + index)] = wanted.low[index]!;
-        cells32[2 * (offset + index) + 1] = wanted.high[index]!;
+      for (let index = 0; index < requested.count; index++) {
+        cells32[2 * (offset + index)] = requested.low[index]!;
+        cells32[2 * (offset + index) + 1] = requested.high[index]!;
       }
     }
   },

@@ -1,15 +1,14 @@
 /**
- * Time series read from vectors into columns, for the functions over them.
+ * Reads time series from vectors into columns, for the time series functions.
  *
  *     LIST of STRUCT(time BIGINT, value T)   ──►   Points: high[], low[], row[]
  *
- * A time is kept as its two halves, so that comparing times is exact and needs no BigInt for each
- * point. Points without a time or a value are left out. Of several points at one time the last
- * counts. Rows of a vector often share a list (one series beside many times), which is then read
- * once.
+ * A time is stored as two 32-bit halves, so comparisons are exact and need no BigInt per point.
+ * Points without a time or a value are skipped. Of several points with the same time, the last
+ * wins. Rows of a vector often share a list (one series with many times), which is then read once.
  *
- * The times that a call asks for come in any order and may contain NULLs. They are sorted first,
- * because a series is in ascending order; NULLs are left out.
+ * The requested times come in any order and may contain NULLs. They are sorted first, because a
+ * series is in ascending order, and NULLs are dropped.
  */
 import { assertDefined } from '../../base/assert.ts';
 import { type VectorView, type ViewOf, viewOf } from '../../engine/api.ts';
@@ -134,26 +133,26 @@ export function nanosBetween(a: Times, from: number, b: Times, to: number): numb
 }
 
 /**
- * Calls `visit` for each wanted time in order, with the index of the last point at or before it, or
- * -1 if all points are later. Both are ascending, so many times take one walk over the points; a
- * single time takes a binary search.
+ * Calls `visit` for each requested time in order, with the index of the last point at or before it,
+ * or -1 if all points are later. Both lists are ascending, so many times take one pass over the
+ * points; a single time takes a binary search.
  */
 export function forEachWanted(
   points: Points,
-  wanted: Times,
+  requested: Times,
   visit: (index: number, point: number) => void,
 ): void {
-  let next = wanted.count === 1 ? firstAfter(points, wanted) : 0;
-  for (let index = 0; index < wanted.count; index++) {
-    const [high, low] = [wanted.high[index]!, wanted.low[index]!];
+  let next = requested.count === 1 ? firstAfter(points, requested) : 0;
+  for (let index = 0; index < requested.count; index++) {
+    const [high, low] = [requested.high[index]!, requested.low[index]!];
     while (next < points.count && !isAfter(points.high[next]!, points.low[next]!, high, low))
       next++;
     visit(index, next - 1);
   }
 }
 
-function firstAfter(points: Points, wanted: Times): number {
-  const [high, low] = [wanted.high[0]!, wanted.low[0]!];
+function firstAfter(points: Points, requested: Times): number {
+  const [high, low] = [requested.high[0]!, requested.low[0]!];
   let [from, until] = [0, points.count];
   while (from < until) {
     const middle = (from + until) >>> 1;
@@ -163,11 +162,11 @@ function firstAfter(points: Points, wanted: Times): number {
   return from;
 }
 
-/** Whether the point is exactly at the wanted time. Point -1, which stands for none, never is. */
-export function isAt(points: Points, point: number, wanted: Times, index: number): boolean {
+/** Whether the point is exactly at the requested time. False for point -1, which means none. */
+export function isAt(points: Points, point: number, requested: Times, index: number): boolean {
   return (
     point >= 0 &&
-    points.low[point] === wanted.low[index] &&
-    points.high[point] === wanted.high[index]
+    points.low[point] === requested.low[index] &&
+    points.high[point] === requested.high[index]
   );
 }

@@ -1,25 +1,25 @@
 /**
- * Functions that can produce large values from small arguments ask for memory first.
- * `fn_text_room(bytes)`, and for arrays `fn_array_room(bytes)`, returns true, or fails if one value
- * would be too large or if all values of the vector together would take more than the process has
- * left.
+ * Functions that can produce large values from small arguments check for memory first.
+ * `fn_text_room(bytes)`, or `fn_array_room(bytes)` for arrays, returns true. It fails if one value
+ * would be too large, or if all values of the vector together would exceed the process's free
+ * memory.
  *
  *     CASE WHEN fn_text_room(strlen(a) + strlen(b)) THEN a || b END
  *
- * The form with a second parameter keeps the engine from asking only once when the size is the same
- * for all rows, because the value is still copied for each row.
+ * The overload with a second parameter stops the engine from checking only once when the size is
+ * the same for all rows, because the value is still copied for each row.
  */
 import { ARRAY_BYTES_MAX, TEXT_BYTES_MAX } from '../../base/limits/query.ts';
 import { ARRAY_TOO_LARGE, TEXT_TOO_LARGE } from '../../base/too-large.ts';
 import type { ScalarFunction } from '../../engine/api.ts';
 
-/** Throws if the process cannot take so many more bytes. */
+/** Throws if the process cannot allocate this many more bytes. */
 export type AskMemory = (bytes: number) => void;
 
 function roomFunction(
   name: string,
   limit: { readonly bytesMax: number; readonly failure: string },
-  askMemory: AskMemory,
+  checkMemory: AskMemory,
 ): ScalarFunction {
   return {
     name,
@@ -35,19 +35,23 @@ function roomFunction(
         if (bytes > limit.bytesMax) throw new Error(limit.failure);
         sum += bytes;
       }
-      askMemory(sum);
+      checkMemory(sum);
       out.bytes.fill(1, 0, rows);
     },
   };
 }
 
-export function sizeFunctions(askMemory: AskMemory): readonly ScalarFunction[] {
+export function sizeFunctions(checkMemory: AskMemory): readonly ScalarFunction[] {
   const functions = [
-    roomFunction('fn_text_room', { bytesMax: TEXT_BYTES_MAX, failure: TEXT_TOO_LARGE }, askMemory),
+    roomFunction(
+      'fn_text_room',
+      { bytesMax: TEXT_BYTES_MAX, failure: TEXT_TOO_LARGE },
+      checkMemory,
+    ),
     roomFunction(
       'fn_array_room',
       { bytesMax: ARRAY_BYTES_MAX, failure: ARRAY_TOO_LARGE },
-      askMemory,
+      checkMemory,
     ),
   ];
   return functions.flatMap((each) => [

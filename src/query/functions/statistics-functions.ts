@@ -80,7 +80,7 @@ interface Bucket {
   readonly value: number;
 }
 
-/** With more buckets, placing each value would be slow. */
+/** Maximum number of buckets. With more, inserting each value would be slow. */
 const HISTOGRAM_BUCKETS_MAX = 10_000n;
 
 /**
@@ -98,7 +98,7 @@ function numericHistogram(
   const buckets: Bucket[] = [];
   for (const point of points) {
     if (point === null || point.v === null || point.w === null) continue;
-    const at = placeOf(buckets, point.v);
+    const at = bucketIndexOf(buckets, point.v);
     const found = buckets[at];
     if (found?.key === point.v) buckets[at] = { key: found.key, value: found.value + point.w };
     else buckets.splice(at, 0, { key: point.v, value: point.w });
@@ -108,7 +108,7 @@ function numericHistogram(
 }
 
 /** The index of the first bucket whose centre is not below the value. */
-function placeOf(buckets: readonly Bucket[], value: number): number {
+function bucketIndexOf(buckets: readonly Bucket[], value: number): number {
   let [low, high] = [0, buckets.length];
   while (low < high) {
     const middle = (low + high) >>> 1;

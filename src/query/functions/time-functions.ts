@@ -1,6 +1,6 @@
 /**
- * Functions of dates, times, timestamps and intervals that need text, calendar months or units
- * named by text. What plain arithmetic on 64-bit numbers can do is SQL
+ * Date, time, timestamp and interval functions that involve strings, calendar months or units given
+ * by name. Functions that need only 64-bit arithmetic are lowered to SQL
  * (analyse/functions/datetime.ts).
  */
 import { floorDiv, floorTo } from '../../base/arithmetic.ts';
@@ -120,8 +120,8 @@ function checkUnit(unit: string, units: readonly string[], kind: string): void {
 }
 
 /**
- * Each entry is counted from the start, so that a day cut to the end of a short month comes back in
- * longer ones.
+ * Each entry is computed from the start, so a day clamped to the end of a short month is restored
+ * in longer ones.
  */
 function monthSequence<T extends number | bigint>(
   range: { readonly start: T; readonly stop: T; readonly months: number },

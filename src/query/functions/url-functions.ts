@@ -34,7 +34,7 @@ function readUri(text: string): Uri | undefined {
   };
 }
 
-/** The text with its escapes decoded. Bytes that are no UTF-8 become replacement characters. */
+/** Decodes percent escapes. Invalid UTF-8 becomes replacement characters. */
 function decoded(text: string): string {
   if (!text.includes('%')) return text;
   return text.replace(/(?:%[0-9A-Fa-f]{2})+/g, (escapes) => utf8(escapes.slice(1).split('%')));
@@ -58,7 +58,7 @@ function parameter(text: string, name: string): string | null {
   return null;
 }
 
-/** The text as an HTML form writes it, with a plus for a blank. */
+/** Encodes a string as an HTML form does, with a plus for a space. */
 function encode(text: string): string {
   return encodeURIComponent(text)
     .replace(/[!'()~]/g, (sign) => `%${sign.charCodeAt(0).toString(16).toUpperCase()}`)

@@ -1,6 +1,5 @@
 /**
- * Times in other zones than UTC. A timestamp has no zone: one that was moved shows what clocks in
- * the zone show.
+ * Time zone conversion. A timestamp has no zone: a converted one holds the zone's wall-clock time.
  */
 import { floorDiv } from '../../base/arithmetic.ts';
 import { zoneNamed } from '../../formats/api.ts';
@@ -19,7 +18,9 @@ export function localTime(nanos: bigint, zone: string): bigint {
   return nanos + (BigInt(zoneOf(zone).toLocal(Number(seconds))) - seconds) * SECOND;
 }
 
-/** Returns undefined for a time that clocks in the zone have left out. */
+/**
+ * Returns undefined for a local time that the zone skips, as at the start of daylight saving time.
+ */
 export function utcTime(local: bigint, zone: string): bigint | undefined {
   const seconds = floorDiv(local, SECOND);
   const utc = zoneOf(zone).toUtc(Number(seconds));

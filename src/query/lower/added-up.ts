@@ -1,13 +1,13 @@
 /**
- * reduce() that computes a sum: for each element, a value that does not depend on the state is
- * added to the state. Counts, sums and means are written like this, also in the examples of
- * Timestream's developer guide. The values to add are then computed for all elements at once.
- * DuckDB's list_reduce, which runs any other lambda, takes microseconds for each element.
+ * A fast path for a reduce() that computes a sum, where each element adds a value that does not
+ * depend on the state. Counts, sums and means are written like this, including in Timestream's
+ * developer guide. The addends are computed for all elements at once. DuckDB's list_reduce, which
+ * runs any other lambda, takes microseconds per element.
  *
  *     reduce(a, 0, (s, x) -> s + f(x), s -> g(s))
  *       ──►  g(fn_add_up(0, list_transform(a, lambda x: f(x))))
  *
- * If the state is a row, each of its fields has to be such a sum.
+ * If the state is a row, each of its fields must be such a sum.
  */
 import type { FastPaths } from '../../base/fast-paths.ts';
 import { quotedName } from '../../base/sql-quotes.ts';
@@ -65,9 +65,7 @@ function sumsOf(start: Expression, body: Expression, state: ArgumentId): Sum[] |
   return sums.length > 0 && sums.length === starts.length ? sums : undefined;
 }
 
-/**
- * The fields of a row that is written out, cast to the types of the row. Any other row has none.
- */
+/** The fields of a row constructor, cast to the row's field types. Empty for other expressions. */
 function fieldsOf(row: Expression): readonly Expression[] {
   if (row.kind === 'row') return row.values;
   if (row.kind !== 'cast' || row.mode === 'try' || row.type.kind !== 'row') return [];

@@ -1,10 +1,9 @@
 /**
- * A planned query as one SQL text for DuckDB.
+ * Lowers a planned query to one SQL string for DuckDB.
  *
- * The text refers to each scan as `tile_scan(<scan>)`, with the number of its ScanPlan, which the
- * executor replaces by its own ids. The columns of a scan have the names that its plan gives them.
- * The columns of the result are named by position and hold values in physical form
- * (analyse/types.ts).
+ * The SQL refers to each scan as `tile_scan(<scan>)`, with the number of its ScanPlan, which the
+ * executor replaces with its own ids. A scan's columns have the names given in its plan. Result
+ * columns are named by position and hold values in physical form (analyse/types.ts).
  */
 import type { PlanContext, QueryPlan } from '../plan/api.ts';
 import { RelationLowering } from './relation.ts';

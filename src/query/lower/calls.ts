@@ -1,9 +1,9 @@
 /**
- * Calls of aggregates and window functions.
+ * Lowers calls of aggregates and window functions.
  *
- * The function tables say which DuckDB aggregate an aggregate is and what it needs around it. The
- * clauses of the call itself (DISTINCT, ORDER BY, FILTER, OVER) are added here. In DuckDB, IGNORE
- * NULLS stands inside the parentheses.
+ * The function tables map each aggregate to DuckDB aggregates and any SQL around them. The call's
+ * own clauses (DISTINCT, ORDER BY, FILTER, OVER) are added here. In DuckDB, IGNORE NULLS goes
+ * inside the parentheses.
  */
 import { assert, assertDefined } from '../../base/assert.ts';
 import { type AggregatePart, constantsFor } from '../analyse/functions/overload.ts';
@@ -49,7 +49,7 @@ function assembled(call: Call, context: ExpressionContext, over: string): string
   return finish ? finish(texts) : (texts[0] ?? '');
 }
 
-/** What the lowering of a function is called with. */
+/** The arguments that are passed to a function's lowering. */
 function argumentsOf(
   { arguments: args, column, overload, distinct }: Call,
   context: ExpressionContext,

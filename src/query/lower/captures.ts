@@ -1,11 +1,11 @@
 /**
- * Names of columns in expressions inside sub-queries.
+ * Captures the columns that expressions inside sub-queries refer to.
  *
- * DuckDB finds a column inside a lambda only in the SELECT of the lambda and in the one directly
- * around it. Many functions are written with lambdas, so which columns are inside one is known only
- * when the text is complete. Until then each column has a name that nothing else has, such as `u7`.
- * If the text has a lambda, these names become columns of the input or of a row around the text;
- * otherwise the columns get their own names back.
+ * Inside a lambda, DuckDB resolves a column only in the lambda's own SELECT and in the directly
+ * enclosing one. Many functions are lowered to lambdas, so which columns end up inside one is known
+ * only when the SQL is complete. Until then each column has a unique placeholder name, such as
+ * `u7`. If the SQL contains a lambda, the placeholders become columns of the input or of a row that
+ * wraps the expression. Otherwise the original names are restored.
  */
 import type { Item } from './select.ts';
 
@@ -20,7 +20,7 @@ export class Captures {
     this.#newName = newName;
   }
 
-  /** The columns under the names that they have in the texts. */
+  /** The captured columns under their placeholder names. */
   get items(): readonly Item[] {
     return [...this.#columns].map(([name, text]) => ({ name, text }));
   }
@@ -35,12 +35,14 @@ export class Captures {
     return name;
   }
 
-  /** The text with the columns' own names. */
+  /** Returns the SQL with the original column names restored. */
   released(text: string): string {
     return this.#replaced(text, (column) => column);
   }
 
-  /** As `released`, with the columns handed to the lambdas of the text by another one around it. */
+  /**
+   * Like `released`, but passes the columns to the lambdas in the SQL through an enclosing lambda.
+   */
   inline(text: string): string {
     if (!hasLambda(text)) return this.released(text);
     const row = this.#newName();

@@ -1,9 +1,9 @@
 /**
- * Expressions as SQL. Each text is a literal, a name, a call or in parentheses, so that it can be
- * an operand of anything.
+ * Lowers expressions to SQL. Each result is a literal, a name, a call or parenthesised, so it can
+ * be used as an operand anywhere.
  *
- * The tables of analyse/functions say what operators, casts and functions become. This file only
- * writes what is syntax in SQL: three-valued logic, CASE, sub-queries, constructors, lambdas.
+ * The tables in analyse/functions define the SQL for operators, casts and functions. This file
+ * generates only SQL syntax: three-valued logic, CASE, sub-queries, constructors and lambdas.
  */
 
 import { assert, assertNever } from '../../base/assert.ts';
@@ -37,7 +37,7 @@ export interface ExpressionContext {
    * Takes the text of a sub-query, and returns it or the name under which it is computed elsewhere.
    */
   readonly hoist: (text: string) => string;
-  /** Returns the name of a column in the text, where that is not its own (captures.ts). */
+  /** Returns a column's placeholder name, if it is captured (captures.ts). */
   readonly captured?: (name: string) => string;
   readonly inLambda?: true;
   /** Whether the expression is inside a TRY, and not inside a lambda in it. */
@@ -158,7 +158,7 @@ function castOf(expression: ExpressionOf<'cast'>, context: ExpressionContext): s
   return cast(expressionText(value, context));
 }
 
-/** Puts an expression that DuckDB must not compute while planning where it does not (guards.ts). */
+/** Hides an expression from DuckDB's constant folding during planning (guards.ts). */
 function hidden(
   expression: Expression,
   context: ExpressionContext,
@@ -213,8 +213,7 @@ function tryText(value: Expression, context: ExpressionContext): string {
         calls.push({ name, text: call });
         return name;
       };
-      // A text that draws for every element of a list is bound as a whole, because it does not
-      // fail.
+      // An expression that draws a random value per list element cannot fail, so it is bound whole.
       if (/\blambda (?!bound_)/.test(text)) return bind(text);
       return text.replaceAll('random()', bind);
     },
@@ -254,8 +253,8 @@ function lambdaText(lambda: ExpressionOf<'lambda'>, context: ExpressionContext):
   const body = expressionText(lambda.body, inner);
   const [first] = names;
   // The elements themselves need no new memory.
-  const asks = first !== undefined && lambda.body.kind !== 'argument';
-  const made = asks ? withRoomEach(first, body, lambda.body.type) : body;
+  const reservesMemory = first !== undefined && lambda.body.kind !== 'argument';
+  const made = reservesMemory ? withRoomEach(first, body, lambda.body.type) : body;
   return `lambda ${names.join(', ')}: ${made}`;
 }
 
@@ -271,7 +270,7 @@ function capturing(captures: Captures, context: ExpressionContext): ExpressionCo
 function quantifiedOf(expression: ExpressionOf<'quantified'>, context: ExpressionContext): string {
   const captures = new Captures(context.newName);
   const around = capturing(captures, context);
-  // The comparison moves out of a TRY, with all that it uses. The TRY is still NULL if the value
+  // The comparison is hoisted out of a TRY with all its inputs. The TRY is still NULL if the value
   // fails.
   const within = context.inTry ? { ...around, hoistVolatile: around.hoist } : around;
   const value = expressionText(expression.value, within);
@@ -306,11 +305,11 @@ interface QuantifiedTexts {
 }
 
 /**
- * `value operator ANY|ALL (query)`, IN and NOT IN.
+ * Lowers `value operator ANY|ALL (query)`, IN and NOT IN.
  *
- * DuckDB has this form, too, and runs it as a semi-join. But it compares NaN, and NULLs inside
- * arrays and rows, in another way. So as few values as possible are compared pair by pair, with a
- * list of the query's rows. In a correlated sub-query DuckDB would read a CTE once for each value.
+ * DuckDB supports this form and runs it as a semi-join, but it compares NaN, and NULLs inside
+ * arrays and rows, differently. So as few values as possible are compared pairwise against a list
+ * of the query's rows. In a correlated sub-query DuckDB would read a CTE once per value.
  */
 function quantifiedText(
   { operator, quantifier, query }: ExpressionOf<'quantified'>,

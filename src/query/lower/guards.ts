@@ -1,7 +1,7 @@
 /**
- * Writes expressions around what DuckDB 1.5 does slowly, and around two of its faults. A third one,
- * that expressions which occur twice are computed beforehand whether they are reached or not, is
- * avoided by a setting (engine/open-database.ts).
+ * Works around slow paths and two bugs in DuckDB 1.5. A third bug, that repeated expressions are
+ * evaluated up front even if they are never reached, is avoided by a setting
+ * (engine/open-database.ts).
  *
  *   - DuckDB computes a constant condition of a CASE while planning. If that fails, the query
  *     fails, even if the CASE is never reached or is inside a TRY: `TRY(IF(1 / 0 > 1, x, y))`. Many
@@ -30,9 +30,9 @@ export function holdsFailingConstant(expression: Expression, constants: Constant
  * fixed: a constant that cannot fail; failing: a constant that may fail; varying: not a constant;
  * holds-failing: not a constant, but a part of it is one that may fail.
  */
-type Nature = 'fixed' | 'failing' | 'varying' | 'holds-failing';
+type Constness = 'fixed' | 'failing' | 'varying' | 'holds-failing';
 
-function natureOf(expression: Expression, constants: Constants): Nature {
+function natureOf(expression: Expression, constants: Constants): Constness {
   switch (expression.kind) {
     case 'literal':
       return 'fixed';
@@ -56,10 +56,7 @@ function natureOf(expression: Expression, constants: Constants): Nature {
 
 const NEVER_FAIL = new Set(['=', '<>', '<', '<=', '>', '>=', 'is distinct from', '||', 'like']);
 
-/**
- * Whether a constant may fail although its operands do not. The answer is true unless it is known
- * to be safe.
- */
+/** Whether a constant may fail although its operands do not. True unless it is known to be safe. */
 function mayFail(expression: Expression, constants: Constants): boolean {
   if (foldToNanos(expression, constants) !== undefined) return false;
   switch (expression.kind) {
@@ -88,12 +85,13 @@ export function coalesceInTry(texts: readonly string[]): string {
   );
 }
 
-/** Quoted texts and names, casts that raise an error, and names of functions. */
+/** Matches quoted strings and names, casts that raise an error, and function names. */
 const FAILING = new RegExp(`'[^']*'|"[^"]*"|\\bCAST(?=\\(+'${ERROR_MARK})|\\bfn_\\w+`, 'g');
 
 /**
- * The text of what is tried, with NULL in the place of failures if that gives the same. DuckDB
- * takes fifty microseconds for each row that fails in a TRY, a thousand times the usual.
+ * Returns the SQL of a TRY operand, rewritten to yield NULL instead of failing where that is
+ * equivalent. DuckDB takes 50 microseconds per row that fails in a TRY, a thousand times the usual
+ * cost.
  */
 export function quietText(tried: Expression, text: string, constants: Constants): string {
   // A lambda over a list would make one element NULL.

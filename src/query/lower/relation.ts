@@ -1,5 +1,5 @@
 /**
- * Relations as SQL.
+ * Lowers relations to SQL.
  *
  *     scan          tile_scan(7) AS t1            its columns already have the right names
  *     unnest        joined plainly: SELECT *, unnest(…) FROM left; otherwise a lateral sub-query
@@ -8,8 +8,8 @@
  *                   its columns when a sub-query further in reads it
  *     everything    a clause of the current SELECT, or a new SELECT around it (select.ts)
  *
- * Tables are named t1, t2 …, CTEs w1 …, columns c1 …, and values that only this file knows u1 …, so
- * that no name comes from the user. Sub-queries refer to outer columns by the same names.
+ * Tables are named t1, t2 …, CTEs w1 …, columns c1 …, and internal values u1 …, so that no name
+ * comes from the user. Sub-queries refer to outer columns by the same names.
  */
 import { assertNever } from '../../base/assert.ts';
 import type { Constants } from '../analyse/functions/overload.ts';
@@ -143,7 +143,7 @@ export class RelationLowering {
 
   // --- building blocks ---
 
-  /** An expression where no column can be added to the input. */
+  /** Lowers an expression in a position where no column can be added to the input. */
   #text(expression: Expression): string {
     const captures = this.#captures();
     const text = expressionText(expression, this.#capturing(captures));
@@ -186,9 +186,9 @@ export class RelationLowering {
   }
 
   /**
-   * Applies `lower` to expressions over the Select's columns. What DuckDB does not accept inside an
-   * expression becomes a column first: a sub-query deep inside, because the text around it may bind
-   * its operands in a lambda; and the columns of texts with lambdas, if they may be outer ones.
+   * Applies `lower` to expressions over the Select's columns. Anything that DuckDB does not accept
+   * inside an expression becomes a column first: deeply nested sub-queries, because the surrounding
+   * SQL may bind its operands in a lambda, and possibly outer columns in SQL that contains lambdas.
    */
   #over(
     input: Select,
@@ -288,8 +288,8 @@ export class RelationLowering {
     const groups = this.#wrapped({ ...select, star: false, items, groupBy: groupByText(relation) });
     const { keys, sets } = relation;
     if (keys.length > 0 || sets.length === 1) return groups;
-    // DuckDB answers aggregates without keys from the statistics of Parquet files, and then returns
-    // one row however many grouping sets there are. So the row of one set is repeated.
+    // DuckDB computes aggregates without keys from Parquet statistics, and then returns one row
+    // regardless of the number of grouping sets. So the row of one set is repeated.
     const copies = `(SELECT unnest(range(${sets.length})) AS ${this.#name('u')}) AS ${this.#name('t')}`;
     return selectFrom(`${groups.from} CROSS JOIN ${copies}`);
   }
@@ -316,7 +316,7 @@ export class RelationLowering {
   }
 
   /**
-   * Several unnest() in one SELECT list run in parallel, and the shorter ones are filled up with
+   * Several unnest() calls in one SELECT list advance in step, and the shorter ones are padded with
    * NULL.
    */
   #unnest({ arrays, ordinality }: RelationOf<'unnest'>, from: Select): Select {

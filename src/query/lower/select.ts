@@ -68,8 +68,8 @@ export function withColumns(select: Select, names: readonly string[]): Select {
 const CONSTANT = /^(?:'(?:[^']|'')*'|[\d.]+(?:e[+-]?\d+)?|NULL|true|false)$/i;
 
 /**
- * Whether a text in ORDER BY is a constant, which does not change the order. DuckDB refuses a
- * string there, and takes a number for the position of a column.
+ * Whether an ORDER BY key is a constant, which does not affect the order. DuckDB rejects a string
+ * there, and interprets a number as a column position.
  */
 export function isConstant(text: string): boolean {
   return CONSTANT.test(text);
@@ -94,8 +94,8 @@ export function selectText(select: Select): string {
 const WORDS = /'(?:[^']|'')*'|\w+/g;
 
 /**
- * Divides items into lists of which each can use the names of those before it. DuckDB does not let
- * an item with a sub-query use another one of the same SELECT.
+ * Splits items into stages, each of which can refer to the names of earlier stages. DuckDB does not
+ * let an item with a sub-query refer to another item of the same SELECT.
  */
 export function inSteps(items: readonly Item[]): readonly (readonly Item[])[] {
   const steps: Item[][] = [];

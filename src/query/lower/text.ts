@@ -1,6 +1,6 @@
 /**
- * Writes values as SQL, and limits the text. This is the only place where text from the user gets
- * into the SQL for DuckDB, and there it is always a literal.
+ * Renders values as SQL and limits the size of the generated SQL. This is the only place where user
+ * input enters the SQL for DuckDB, and it always does so as a literal.
  */
 
 import { assertNever } from '../../base/assert.ts';

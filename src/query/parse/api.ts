@@ -1,8 +1,8 @@
 /**
- * The SQL front end: it turns text into a syntax tree.
+ * The SQL parser, which turns a string into a syntax tree.
  *
- * For a text that is not a statement it throws ParseError, which is also the service's answer. It
- * throws nothing else, whatever the text.
+ * For invalid input it throws ParseError, which is also the error that the service returns. It
+ * throws nothing else, whatever the input.
  */
 import { SQL_DEPTH_MAX } from '../../base/limits/query.ts';
 import type { Expression, Position, Statement } from './ast.ts';
@@ -68,9 +68,9 @@ const PIECES =
   /'[^']*'|"[^"]*"|--[^\n]*|\/\*[\s\S]*?\*\/|@[A-Za-z_][A-Za-z0-9_@:]*|[A-Za-z0-9_][A-Za-z0-9_@:]*/g;
 
 /**
- * Replaces a named parameter in the text of a statement by a value, after which the statement is
- * like any other. What only looks like the parameter stays: in a string, a quoted name, a comment
- * or a longer word.
+ * Substitutes a value for a named parameter in a statement's text, which yields an ordinary
+ * statement. Occurrences inside a string, a quoted name, a comment or a longer word are left
+ * unchanged.
  *
  * `value` is the text of an expression, in parentheses if it needs them.
  */

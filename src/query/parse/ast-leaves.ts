@@ -124,7 +124,7 @@ export interface RowTypeField extends Node<'row-type-field'> {
 export interface Limit extends Node<'limit'> {
   /** Undefined for LIMIT ALL. */
   readonly rows: bigint | undefined;
-  /** Whether rows come besides that are equal to the last one by ORDER BY. */
+  /** Whether rows that tie with the last one under ORDER BY are included. */
   readonly withTies?: true;
 }
 
@@ -134,7 +134,12 @@ export interface Offset extends Node<'offset'> {
 
 // --- statements about the catalog ---
 
-export type CatalogStatement = ShowNames | ShowColumns | ShowTable | ShowPresent | TableStatement;
+export type CatalogStatement =
+  | ShowNames
+  | ShowColumns
+  | ShowTable
+  | ShowServerState
+  | TableStatement;
 
 export interface LikePattern extends Node<'like-pattern'> {
   readonly pattern: StringLiteral;
@@ -154,8 +159,8 @@ interface ShowColumns extends Node<'show-columns'> {
 }
 
 /**
- * Tells about one table. Timestream has no SHOW TILES, SHOW MUTATIONS or SHOW CREATE TABLE. The
- * last returns the statement that would make the table in Trino.
+ * Describes one table. Timestream has no SHOW TILES, SHOW MUTATIONS or SHOW CREATE TABLE. The last
+ * returns the statement that would create the table in Trino.
  */
 interface ShowTable
   extends Node<
@@ -167,12 +172,12 @@ interface ShowTable
 }
 
 /**
- * What changes without the catalog: the queries that run, the members of the cluster, and the
- * moments that can be brought back. Timestream has no such statements.
+ * Lists state outside the catalog: running queries, cluster members and restore points. Timestream
+ * has no such statements.
  */
-type ShowPresent = Node<'show-queries' | 'show-members' | 'show-backups'>;
+type ShowServerState = Node<'show-queries' | 'show-members' | 'show-backups'>;
 
-/** Statements that change what the catalog says of a table. Timestream has none of them. */
+/** Statements that change a table's catalog entry. Timestream has none of them. */
 export type TableStatement =
   | CommentOn
   | RenameTable

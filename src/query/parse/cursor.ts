@@ -1,11 +1,11 @@
 /**
- * A place in the list of tokens, with the questions that the grammar asks about it.
+ * A position in the token list, with the lookahead methods that the grammar uses.
  *
- * Expressions contain queries and queries contain expressions. So that their files need not import
- * each other, the grammar's entry functions are passed in and called through the cursor.
+ * Expressions contain queries and queries contain expressions. To avoid an import cycle, the
+ * grammar's entry functions are passed in and called through the cursor.
  *
- * The cursor never goes back: the grammar decides by looking ahead. The cursor counts how deep the
- * grammar's recursion is, which SQL_DEPTH_MAX limits. After an error it cannot be used again.
+ * The cursor never backtracks: the grammar decides by lookahead. The cursor tracks the recursion
+ * depth, which SQL_DEPTH_MAX limits. It cannot be used after an error.
  */
 import { assertDefined } from '../../base/assert.ts';
 import { SQL_DEPTH_MAX } from '../../base/limits/query.ts';
@@ -63,7 +63,7 @@ export class Cursor {
     return query;
   }
 
-  /** Remembers the text of an expression that begins with the token and ends here. */
+  /** Records the source text of an expression that begins with the token and ends here. */
   noted<E extends Expression>(first: Token, expression: E): E {
     const last = this.#tokens[this.#index - 1];
     texts.set(expression, this.#sql.slice(first.from, last?.until));
@@ -179,7 +179,7 @@ export class Cursor {
   }
 }
 
-/** Finds the partner of each opening parenthesis, which is the end for one that is never closed. */
+/** Finds the matching closing parenthesis of each opening one, or the end if it is never closed. */
 function matchParentheses(tokens: readonly Token[]): Int32Array {
   const closings = new Int32Array(tokens.length).fill(tokens.length - 1);
   const open: number[] = [];

@@ -10,7 +10,10 @@
 import { validation } from '../../base/errors.ts';
 import { FAST_PATHS, type FastPath } from '../../base/fast-paths.ts';
 
-/** Strings, quoted names and comments. One without an end takes the rest of the statement. */
+/**
+ * Matches strings, quoted names and comments. An unterminated one extends to the end of the
+ * statement.
+ */
 const QUOTED_OR_COMMENT = /'[^']*'?|"[^"]*"?|--[^\n]*|\/\*(\+?)([\s\S]*?)(?:\*\/|$)/g;
 /** A misspelt hint is an error, because its author would trust a result that was not checked. */
 const RESEMBLES_HINT = /no.?fast.?path/i;

@@ -1,21 +1,20 @@
 /**
- * Cuts a statement into tokens.
+ * Splits a statement into tokens.
  *
  *   measure_value::double     one word: `:` and `@` are identifier characters
  *   15m   72.5h   1day        one short interval: digits and a unit, no blank between
  *   1e3                       one double
  *   15 m                      an integer and a word
  *
- * Text that is no token becomes a token of kind `invalid`, because the parser reports the first
- * error of a statement, which may come before it. Positions count code points, and only LF ends a
- * line.
+ * Unrecognised input becomes a token of kind `invalid`, because the parser reports a statement's
+ * first error, which may come earlier. Positions count code points, and only LF ends a line.
  */
 
 import { ServiceError } from '../../base/errors.ts';
 import { SQL_DEPTH_MAX } from '../../base/limits/query.ts';
 import type { Position, ShortIntervalUnit } from './ast.ts';
 
-/** The groups are what counts of a token, in the order in which contentOf() takes them. */
+/** The capture groups hold a token's content, in the order in which contentOf() reads them. */
 const TOKEN = new RegExp(
   [
     String.raw`[ \t\r\n]+|--[^\n]*|/\*[\s\S]*?\*/`,
@@ -29,8 +28,8 @@ const TOKEN = new RegExp(
   'y',
 );
 
-/** What begins here without an end makes the rest of the statement one invalid token. */
-const ENDLESS = [
+/** An unterminated construct turns the rest of the statement into one invalid token. */
+const UNTERMINATED = [
   [/(?:[xX]|[uU]&)?'/y, 'a string without an end'],
   [/"/y, 'a quoted name without an end'],
   [/\/\*/y, 'a comment without an end'],
@@ -66,7 +65,7 @@ export function tokenize(sql: string): readonly Token[] {
 interface Content extends Pick<Token, 'kind' | 'text'> {
   readonly word?: string;
   readonly unit?: ShortIntervalUnit;
-  /** The characters that text takes which is no token. */
+  /** The length of unrecognised input, in characters. */
   readonly length?: number;
 }
 
@@ -92,7 +91,7 @@ function numberOf(number: string, suffix: string): Content {
 }
 
 function unknownAt(sql: string, from: number): Content {
-  for (const [beginning, text] of ENDLESS) {
+  for (const [beginning, text] of UNTERMINATED) {
     beginning.lastIndex = from;
     if (beginning.test(sql)) return { kind: 'invalid', text, length: sql.length - from };
   }
@@ -115,9 +114,7 @@ export type TokenKind =
   | 'parameter'
   | 'symbol'
   | 'end'
-  /**
-   * Text that is no token; `text` says why. The error is reported only if the parser gets there.
-   */
+  /** Unrecognised input; `text` gives the reason. It is reported only if the parser reaches it. */
   | 'invalid';
 
 export interface Token {
@@ -176,7 +173,7 @@ export function shortIntervalUnit(text: string): ShortIntervalUnit | undefined {
   return Object.hasOwn(UNITS, unit) ? UNITS[unit] : undefined;
 }
 
-/** The token as a hint names it. */
+/** Describes the token for an error hint. */
 export function describeToken(token: Token): string {
   switch (token.kind) {
     case 'end':
@@ -197,8 +194,8 @@ export function describeToken(token: Token): string {
 }
 
 /**
- * The error for a text that is not a statement. Timestream's message only says where the error is.
- * What was expected there is kept beside it, for the log, the console and the tests.
+ * The error for input that is not a valid statement. Timestream's message gives only the position.
+ * What was expected there is stored separately, for the log, the console and the tests.
  */
 export class ParseError extends ServiceError {
   readonly line: number;

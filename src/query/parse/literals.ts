@@ -1,6 +1,6 @@
 /**
- * Literals. The texts of dates, intervals and typed literals are not checked here, because a wrong
- * one is an error of the value and not of the syntax.
+ * Parses literals. The strings of dates, intervals and typed literals are not validated here,
+ * because an invalid one is a value error and not a syntax error.
  */
 import type {
   Expression,
@@ -132,8 +132,8 @@ function intervalField(cursor: Cursor, ahead: number): IntervalField | undefined
 }
 
 /**
- * INTERVAL is no reserved word, and `interval - 'x'` may subtract from a column. Followed by a sign
- * it is a literal only if a string and a field come next.
+ * INTERVAL is not reserved, and `interval - 'x'` may subtract from a column. If a sign follows, it
+ * is a literal only if a string and a field come next.
  */
 export function parseInterval(cursor: Cursor): IntervalLiteral | undefined {
   if (!cursor.isWord('INTERVAL')) return undefined;

@@ -134,7 +134,7 @@ function parsePage(cursor: Cursor): Pick<Query, 'limit' | 'offset'> {
   let offset: Offset | undefined;
   for (;;) {
     const { word, at } = cursor.peek();
-    // As a name LIMIT would belong to what stands before it, and have been read already.
+    // If LIMIT were a name, it would have been consumed as part of the preceding construct.
     if (word !== 'LIMIT' && !opensPage(cursor)) return { limit, offset };
     if (word === 'OFFSET' && offset === undefined) {
       cursor.next();

@@ -1,8 +1,8 @@
 /**
- * Forms that look like calls but have their own syntax or evaluation.
+ * Forms that look like calls but have their own syntax or evaluation rules.
  *
- * A form is recognised by its name and the parenthesis behind it, as some names are not reserved.
- * POSITION, SUBSTRING, TRIM and NORMALIZE, which only have a syntax of their own, become plain
+ * A form is recognised by its name and the following parenthesis, because some names are not
+ * reserved. POSITION, SUBSTRING, TRIM and NORMALIZE, which differ only in syntax, become plain
  * calls.
  */
 import type { Call, Case, CaseBranch, Cast, Expression, Extract, Lazy, Position } from './ast.ts';

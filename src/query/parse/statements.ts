@@ -1,4 +1,4 @@
-/** Statements. A text that begins like none of them is refused at its first token. */
+/** Parses statements. Input that starts like no known statement is rejected at its first token. */
 import { quotedText } from '../../base/sql-quotes.ts';
 import type {
   Assignment,
@@ -132,7 +132,7 @@ const LISTS = {
   SCHEMAS: { title: 'Schema', name: 'schema_name', from: 'information_schema.schemata' },
 };
 
-/** SHOW CATALOGS and SHOW SCHEMAS are queries of tables that tell about the catalog. */
+/** SHOW CATALOGS and SHOW SCHEMAS are queries on catalog views. */
 function parseShowNames(cursor: Cursor, word: keyof typeof LISTS, at: Position): Statement {
   cursor.next();
   if (word === 'SCHEMAS' && takeFrom(cursor)) parseIdentifier(cursor);
@@ -145,7 +145,7 @@ function parseShowNames(cursor: Cursor, word: keyof typeof LISTS, at: Position):
   return { kind: 'query-statement', query, at };
 }
 
-/** The name of a database, perhaps behind that of the catalog. */
+/** A database name, optionally qualified by the catalog. */
 function parseDatabase(cursor: Cursor): Identifier {
   const first = parseIdentifier(cursor);
   return cursor.takeSymbol('.') ? parseIdentifier(cursor) : first;
@@ -243,8 +243,8 @@ function parseAssignment(cursor: Cursor): Assignment {
 }
 
 /**
- * The condition is required: without it a whole table would be lost by a statement that was sent
- * before it was finished.
+ * The condition is required, so that a statement sent before it was finished cannot destroy a whole
+ * table.
  */
 function parseWhere(cursor: Cursor): Expression {
   cursor.expectWord('WHERE');

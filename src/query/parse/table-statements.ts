@@ -1,4 +1,4 @@
-/** Statements that change what the catalog says of a table, in the forms that Trino has for them. */
+/** Parses statements that change a table's catalog entry, in Trino's syntax. */
 import type { Identifier, QualifiedName, TableStatement } from './ast.ts';
 import type { Cursor } from './cursor.ts';
 import { parseString } from './literals.ts';

@@ -76,8 +76,8 @@ function parseWindow(cursor: Cursor): Window {
 const AFTER_BASE: ReadonlySet<string> = new Set(['PARTITION', 'ORDER', 'ROWS', 'RANGE', 'GROUPS']);
 
 /**
- * Whether a window begins with the name of another: a name that the end or the next part follows.
- * Words such as `partition` and `rows` may be that name.
+ * Whether a window begins with the name of a base window, which is a name followed by the end or by
+ * the next clause. Words such as `partition` and `rows` may be that name.
  */
 function opensBase(cursor: Cursor): boolean {
   return cursor.isIdentifier() && (cursor.isSymbol(')', 1) || cursor.isAnyWord(AFTER_BASE, 1));

@@ -1,6 +1,6 @@
 /**
- * The planner as other folders use it: it derives from an analysed query what has to be read and
- * computed. All of it is pure.
+ * The planner's public interface. The planner derives from an analysed query what must be read and
+ * computed. It is pure.
  */
 export type { DirectResult, DirectRows } from './direct.ts';
 export { foldToNanos } from './fold.ts';

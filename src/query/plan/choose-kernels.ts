@@ -1,14 +1,14 @@
 /**
- * Replaces relations that a kernel can compute by scans. The columns of such a scan are the keys
- * and aggregates of the kernel, and everything above it stays as it is.
+ * Replaces each relation that a kernel can compute with a scan, whose columns are the kernel's keys
+ * and aggregates. The relations above it are unchanged.
  *
  *     sort                             sort
  *       filter n > 3          ──►        filter n > 3
  *         aggregate … n                    scan 1         (its plan has the kernel)
  *           scan 1
  *
- * Some groupings are divided, so that a kernel makes smaller groups of which SQL makes those of the
- * statement (divided-grouping.ts). CTEs and sub-queries are treated in the same way.
+ * Some aggregations run in two phases: a kernel computes partial groups, and SQL combines them into
+ * the final groups (divided-grouping.ts). CTEs and sub-queries are treated in the same way.
  */
 
 import { valueKeyOf } from '../../scan/api.ts';
@@ -20,15 +20,15 @@ import type { NewColumn } from './new-expressions.ts';
 import type { PlanContext } from './plan-context.ts';
 
 export interface ChosenKernel extends PlannedKernel {
-  /** The relation that stands for what the kernel replaces. */
+  /** The relation that takes the place of the replaced one. */
   readonly place: Relation;
-  /** What that was, if it is more than the kernel's own relation. */
+  /** The replaced relation, if it covers more than the kernel's own relation. */
   readonly whole?: Relation;
 }
 
 export type Kernels = ReadonlyMap<ScanId, ChosenKernel>;
 
-/** `newColumn` makes columns that the statement does not have. */
+/** `newColumn` allocates columns that do not occur in the statement. */
 export function chooseKernels(
   relation: Relation,
   context: PlanContext,
@@ -44,7 +44,7 @@ export function chooseKernels(
     const kernel = divided?.kernel ?? planned;
     if (kernel === undefined) return mapInputs(whole, replaced);
     const { scan, table } = kernel.input.scan;
-    // A statement that repeats a sub-query, as NULLIF does with its value, has it once.
+    // A repeated sub-query, such as the value of NULLIF, is planned only once.
     const known = kernels.get(scan);
     if (known !== undefined) return known.place;
     const groups: Relation = { kind: 'scan', scan, table, columns: [] };
@@ -61,8 +61,8 @@ function costOf(planned: PlannedKernel | undefined): number {
 }
 
 /**
- * Puts back what these kernels would compute. `rewrite` changes expressions on the way, if there is
- * anything to change.
+ * Restores the relations that these kernels replaced. `rewrite`, if given, is applied to the
+ * expressions along the way.
  */
 export function withoutKernels(
   relation: Relation,

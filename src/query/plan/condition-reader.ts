@@ -1,6 +1,6 @@
 /**
- * Reads conditions that compare the time or a text with constants. They become filters of a kernel,
- * which must be exact, unlike the predicates for pruning (predicate.ts): nothing checks the rows
+ * Converts conditions that compare the time or a string with constants into kernel filters. Unlike
+ * pruning predicates (predicate.ts), these filters must be exact, because the rows are not checked
  * again.
  */
 
@@ -28,7 +28,7 @@ export class ConditionReader {
     this.#constants = constants;
   }
 
-  /** Returns the range of times for which the condition is true, if it asks for the time alone. */
+  /** Returns the time range in which the condition is true, if it depends only on the time. */
   timeRange(condition: Expression): TimeRange | undefined {
     const ranges = this.compared(condition)?.map((each) => this.#timeComparison(each)) ?? [];
     const [first, second = {}] = ranges;
@@ -62,7 +62,7 @@ export class ConditionReader {
     }
   }
 
-  /** Returns filters of a text that all have to hold, if the condition is made of such alone. */
+  /** Returns the condition as a conjunction of string filters, if it consists only of those. */
   textFilters(condition: Expression): readonly TextFilter[] | undefined {
     if (condition.kind === 'in-list') return this.#inList(condition);
     if (condition.kind === 'operation' && condition.operator === 'like') {
@@ -80,14 +80,14 @@ export class ConditionReader {
     return isComplete ? filters : undefined;
   }
 
-  /** Returns comparisons with constants that together are the condition, if it is made of such. */
+  /** Returns the condition as a conjunction of comparisons with constants, if it is one. */
   compared(condition: Expression): readonly Compared[] | undefined {
     return comparisonsIn(condition, (side) => this.#isConstant(side));
   }
 
-  /** Whether the value of the expression is known here. */
+  /** Whether the value of the expression is known at planning time. */
   #isConstant(expression: Expression): boolean {
-    // Whole numbers of 32 bits are left to SQL.
+    // 32-bit integers are left to SQL.
     const value = fold(expression, this.#constants);
     const isKnown = value !== undefined && typeof value !== 'number';
     return isKnown || numberOf(expression) !== undefined;
@@ -112,7 +112,7 @@ export class ConditionReader {
     return [{ kind: 'text', column, condition: { kind: 'in', texts } }];
   }
 
-  /** SQL has the error of a wrong escape. */
+  /** An invalid escape is left to SQL, which raises the error. */
   #like({ operands }: ExpressionOf<'operation'>): readonly TextFilter[] | undefined {
     const [value, ...others] = operands;
     const column = value && this.#textColumn(value);

@@ -1,14 +1,16 @@
 /**
- * Recognises queries that need no SQL. The result of one may be that of a kernel: columns are
- * chosen and named, numbers are computed of them, and rows are ordered and limited.
+ * Recognises queries that can run without SQL. In the first case the result is a kernel's result,
+ * with columns selected and renamed, numeric columns derived from them, and rows sorted and
+ * limited.
  *
  *     sort t desc, limit 5                     computed  3 := round(2, 1)
  *       extend t := bin#3                      outputs   1, 3
  *              a := round(avg#4, 1)   ──►      order     column 1, descending
  *         scan 1   (kernel)                    limit     5
  *
- * Or it is rows of a table as they are: some of the columns, with filters that a scan can decide.
- * The rows have no order, or a limited number of them is ordered first of all by time.
+ * In the second case the result is raw table rows: a subset of the columns, with filters that a
+ * scan can evaluate. The rows are either unordered, or limited and sorted with time as the first
+ * key.
  *
  *     sort time desc, limit 10                 outputs   host, cpu, time
  *       filter cpu > 90               ──►      filters   rows: cpu > 90
@@ -35,14 +37,14 @@ import type { PlanContext } from './plan-context.ts';
 import { ValueReader } from './value-reader.ts';
 
 export interface DirectResult {
-  /** Further columns, whose numbers follow those of the kernel. Each may read only the kernel's. */
+  /** Derived columns, numbered after the kernel's. Each may read only the kernel's columns. */
   readonly computed: readonly Computed<ResultRef>[];
   /**
-   * The number of its column for each column of the result. Keys come first, then aggregates, then
-   * what is computed.
+   * The source column index of each result column. Keys are numbered first, then aggregates, then
+   * derived columns.
    */
   readonly outputs: readonly number[];
-  /** Sort keys, of which the first counts most. */
+  /** Sort keys, most significant first. */
   readonly order: readonly DirectOrder[];
   readonly limit: bigint | undefined;
   readonly offset: bigint | undefined;
@@ -51,7 +53,7 @@ export interface DirectResult {
 }
 
 interface DirectOrder {
-  /** Number of a column of the kernel, or of one that is computed. */
+  /** The index of a kernel column or a derived column. */
   readonly column: number;
   readonly descending: boolean;
   readonly nullsFirst: boolean;
@@ -86,12 +88,12 @@ export function directResult(
   return { ...result, computed: columns.computedColumns, mayReadTopBins };
 }
 
-/** Numbers the columns of the kernel, and those that are computed of them. */
+/** Assigns indexes to the kernel's columns and to the columns derived from them. */
 class ResultColumns extends ValueReader<ResultRef> {
   readonly computedColumns: Computed<ResultRef>[] = [];
   readonly #kernel: ReadonlyMap<ColumnId, { readonly at: number; readonly type: SqlType }>;
   readonly #definitions: ReadonlyMap<ColumnId, Expression>;
-  /** The numbers of computed columns. */
+  /** The indexes of derived columns. */
   readonly #computed = new Map<Expression, number>();
 
   constructor(kernel: readonly Column[], definitions: ReadonlyMap<ColumnId, Expression>) {
@@ -129,7 +131,7 @@ class ResultColumns extends ValueReader<ResultRef> {
 
 const UNSORTED: Partial<RelationOf<'sort'>> = {};
 
-/** `numberOf` gives undefined for what only SQL can compute. */
+/** `numberOf` returns undefined for an expression that only SQL can compute. */
 function resultOf(
   {
     outputs,
@@ -164,7 +166,7 @@ export interface DirectRows {
   readonly result: DirectResult;
 }
 
-/** `isNear` tells whether a scan leaves out all but the rows at one end of time. */
+/** `isNear` returns whether a scan reads only the earliest or the latest rows. */
 export function directRows(
   relation: Relation,
   outputs: readonly Column[],

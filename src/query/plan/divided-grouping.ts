@@ -1,6 +1,7 @@
 /**
- * Divides a grouping that no kernel can compute into two. A kernel groups the rows by dimensions,
- * bins of time and values of measures, and SQL groups these groups, of which there are far fewer:
+ * Two-phase aggregation, for a grouping that no kernel can compute directly. A kernel groups the
+ * rows by dimensions, time bins and measure values. SQL then aggregates these partial groups, which
+ * are far fewer than the rows:
  *
  *     aggregate [hour]  avg(cpu)              aggregate [hour]  sum(s) / sum(n)
  *       extend hour := hour(time)    ──►        extend hour := hour(start)
@@ -9,8 +10,8 @@
  *                                                     extend start := bin(time, 1h)
  *                                                       scan
  *
- * This needs keys and conditions that have one value in each of the smaller groups
- * (group-reader.ts), and aggregates that can be made of those of its parts (AggregateDivider).
+ * This requires keys and conditions that are constant within each partial group (group-reader.ts),
+ * and aggregates that can be combined from partial aggregates (AggregateDivider).
  */
 
 import { noOtherFields } from '../../base/fast-paths.ts';
@@ -38,7 +39,7 @@ type Grouping = RelationOf<'aggregate'>;
 
 export interface DividedGrouping {
   readonly kernel: PlannedKernel;
-  /** Returns the grouping of what the kernel returns. */
+  /** Builds the final aggregation over the kernel's output. */
   readonly above: (groups: Relation) => Relation;
 }
 
@@ -77,7 +78,7 @@ export function dividedGrouping(
     input: without(grouping.input, new Set(left)),
     aggregates: divider.within,
   };
-  const smaller = smallerGroups(groups, input, within);
+  const smaller = partialGroups(groups, input, within);
   const columns = [...smaller.keys, ...smaller.aggregates.map(({ column }) => column)];
   const kernel = kernelOf(
     trim(
@@ -87,7 +88,7 @@ export function dividedGrouping(
     context,
     isWhole,
   );
-  // A group of all rows would be there even if there are no rows.
+  // A grouping without keys would return one group even for empty input.
   if (kernel === undefined || kernel.kernel.keys.length === 0) return undefined;
   const above = (scan: Relation): Relation => {
     const condition = conjunction(conditions);
@@ -113,8 +114,8 @@ function isColumn(expression: Expression, { id }: Column): boolean {
   return expression.kind === 'column' && expression.column === id;
 }
 
-/** The groups that the kernel makes: one for each series and value that matters, and each bin. */
-function smallerGroups(
+/** The kernel's partial groups: one per combination of series, relevant value and bin. */
+function partialGroups(
   { columns, computed, span }: GroupReader,
   { scan }: KernelInput,
   { start, input, aggregates }: Pick<Grouping, 'input' | 'aggregates'> & { readonly start: Column },
@@ -169,19 +170,20 @@ export const IGNORING_DUPLICATES: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * Divides aggregates into those of small groups and those that make the results of these:
+ * Splits aggregates into partial aggregates and the final aggregates that combine them:
  *
  *     count(x)           sum of the counts, or 0
  *     avg(x)             sum of the sums / sum of the counts
  *     max_by(x, time)    x at the latest of the latest times
  *     count(DISTINCT d)  the same, if d has one value in each small group
  *
- * There is nothing for percentiles, deviations and the like, whose parts do not make the whole.
+ * Percentiles, standard deviations and the like are not supported, because they cannot be combined
+ * from partial results.
  */
 class AggregateDivider {
-  /** The aggregates of the small groups, which a kernel computes. */
+  /** The partial aggregates, which a kernel computes. */
   readonly within: AggregateCall[] = [];
-  /** The aggregates of the groups that the statement asks for, which SQL computes. */
+  /** The final aggregates, which SQL computes. */
   readonly above: AggregateCall[] = [];
   readonly #groups: GroupReader;
   readonly #isOfKernel: (condition: Expression) => boolean;
@@ -189,7 +191,7 @@ class AggregateDivider {
 
   constructor(options: {
     readonly groups: GroupReader;
-    /** Tells whether a kernel can decide the condition for each row. */
+    /** Whether a kernel can evaluate the condition for each row. */
     readonly isOfKernel: (condition: Expression) => boolean;
     readonly newColumn: NewColumn;
   }) {
@@ -198,7 +200,7 @@ class AggregateDivider {
     this.#newColumn = options.newColumn;
   }
 
-  /** Returns how the result of the call is computed of the columns of the aggregates above. */
+  /** Returns how the call's result is computed from the final aggregates. */
   divide(call: AggregateCall): ComputedColumn | undefined {
     const { column, orderBy, ...others } = call;
     // Both ways of dividing a call read these fields.
@@ -215,11 +217,13 @@ class AggregateDivider {
     return expression && { column, expression };
   }
 
-  /** The call itself, if it reads nothing that differs within a small group. */
+  /**
+   * Runs the call unsplit in the final phase, if its inputs are constant within a partial group.
+   */
   #whole(call: AggregateCall): Expression | undefined {
     if (!call.distinct && !IGNORING_DUPLICATES.has(call.overload.id)) return undefined;
     if (call.arguments.length === 0) return undefined;
-    // Kernels aggregate numbers themselves, but neither texts nor different values.
+    // Kernels aggregate numbers themselves, but not strings or distinct values.
     const args = call.arguments.map((each) => {
       const isGrouped = call.distinct || /varchar|boolean/.test(each.type.kind);
       return this.#groups.read(each, isGrouped ? 'rows' : 'series');
@@ -270,7 +274,7 @@ class AggregateDivider {
     return aggregateOf(name, args, this.#newColumn);
   }
 
-  /** Has these calls made of the small groups, and combines their results by another aggregate. */
+  /** Adds `calls` as partial aggregates, and combines their results with the aggregate `name`. */
   #combined(
     name: string,
     { filter }: AggregateCall,

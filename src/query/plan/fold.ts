@@ -1,9 +1,10 @@
 /**
- * Computes expressions over constants, for pruning: now() and ago(), literals, text that is read as
- * a time, bin(), and arithmetic on them that needs no calendar.
+ * Constant folding for pruning: now() and ago(), literals, strings that are parsed as times, bin(),
+ * and arithmetic on them that needs no calendar.
  *
- * The result undefined means "not known here", never "NULL". The condition stays in the SQL and is
- * decided there, so rare expressions and those that could fail are left out. Nothing here throws.
+ * A result of undefined means "not known at planning time", never NULL. The condition stays in the
+ * SQL and is evaluated there, so rare expressions and expressions that could fail are not folded.
+ * Nothing here throws.
  */
 
 import { floorDiv, floorTo } from '../../base/arithmetic.ts';
@@ -24,7 +25,7 @@ export function foldToText(expression: Expression, constants: Constants): string
 
 type Constant = Exclude<LiteralValue, null>;
 
-/** Returns the value, if it is known here. */
+/** Returns the value, if it is known at planning time. */
 export function fold(expression: Expression, constants: Constants): Constant | undefined {
   switch (expression.kind) {
     case 'literal':
@@ -61,7 +62,7 @@ function foldCast(cast: ExpressionOf<'cast'>, constants: Constants): Constant | 
   return undefined;
 }
 
-/** Computes whole numbers, times and intervals. Floating-point arithmetic is left to DuckDB. */
+/** Folds integers, times and intervals. Floating-point arithmetic is left to DuckDB. */
 function foldOperation(
   { operator, operands, type }: ExpressionOf<'operation'>,
   constants: Constants,
@@ -118,7 +119,7 @@ function foldMonths(
   return inRange(BigInt(moved) * NANOS_PER_DAY + (nanos - midnight));
 }
 
-/** The value of a whole number, as it multiplies an interval. Year-month intervals are none. */
+/** Folds an integer factor of an interval. Year-month intervals do not count as integers. */
 function foldInteger(expression: Expression, constants: Constants): bigint | undefined {
   if (expression.type.kind === 'interval-year-month') return undefined;
   if (expression.type.kind === 'date') return undefined;
@@ -182,7 +183,7 @@ function foldScaled(
   return value === undefined ? undefined : inRange(value * factor);
 }
 
-/** Returns the length of the bins at whose starts date_trunc ends, if the unit has such. */
+/** Returns the bin length that is equivalent to date_trunc with this unit, if there is one. */
 export function truncationNanos(unit: string | undefined): bigint | undefined {
   const name = unit?.toLowerCase() ?? '';
   return /^(nano|micro|week)/.test(name) ? undefined : UNIT_NANOS.get(name);

@@ -1,17 +1,17 @@
 /**
- * Reads expressions that have one value for all rows of a series within a bin of time, and says how
- * long these bins may be:
+ * Recognises expressions that are constant for all rows of a series within a time bin, and
+ * determines the longest such bin:
  *
  *     hour(time)                                1 h
  *     day_of_week(time - 5h)                    1 h     such days begin at 5 o'clock
  *     upper(region)                             any
  *     concat(region, date_format(time, '%Y'))   1 d
  *
- * The expressions are rewritten over the start of the bin in the place of the time. Bins are
- * counted from 1970, as those of `bin()`.
+ * The expressions are rewritten to use the start of the bin instead of the time. Bins are aligned
+ * to the epoch, like those of `bin()`.
  *
- * What differs from row to row can become a key of the groups, too. The key is as large a part of
- * the expression as a kernel can compute, because that has the fewest different values:
+ * A value that varies from row to row can also become a grouping key. The key is the largest
+ * sub-expression that a kernel can compute, because that has the fewest distinct values:
  *
  *     upper(state)                                    state
  *     CASE WHEN cpu > 90 THEN 'high' ELSE 'low' END   the number of the branch
@@ -35,7 +35,7 @@ const DAY = NANOS_PER_DAY;
 const HOUR = 3_600_000_000_000n;
 const MINUTE = 60_000_000_000n;
 
-/** Functions of one time that keep their value for a day, and for how long others do. */
+/** Time functions that are constant for a day, followed by the spans of the other functions. */
 const OF_DAYS: ReadonlySet<string> = new Set([
   'year',
   'quarter',
@@ -58,8 +58,8 @@ const OF_CLOCKS: Readonly<Record<string, bigint>> = { hour: HOUR, minute: MINUTE
 /** Units of date_trunc that have no fixed length, or do not begin in 1970. */
 const CALENDAR_UNITS: ReadonlySet<string> = new Set(['week', 'month', 'quarter', 'year']);
 
-/** What one expression reads. */
-interface Notes {
+/** The inputs that one expression depends on. */
+interface Dependencies {
   span: bigint;
   parts: number;
   readonly columns: Map<ColumnId, Column>;
@@ -68,7 +68,7 @@ interface Notes {
 }
 
 export class GroupReader {
-  /** The longest bins that do for everything read so far, or 0 if nothing depends on the time. */
+  /** The longest bin that suits all expressions read so far, or 0 if none depends on the time. */
   span = 0n;
   /** The columns that everything read so far depends on, and the definitions of computed ones. */
   readonly columns = new Map<ColumnId, Column>();
@@ -93,39 +93,41 @@ export class GroupReader {
   /** Returns undefined if rows of one group can have different values. With `rows`, measures are keys. */
   read(expression: Expression, of: 'series' | 'rows' = 'series'): Expression | undefined {
     const computed = of === 'rows' ? [] : undefined;
-    const notes: Notes = { span: 0n, parts: 0, columns: new Map(), computed };
-    const rewritten = this.#rewrite(expression, notes);
+    const dependencies: Dependencies = { span: 0n, parts: 0, columns: new Map(), computed };
+    const rewritten = this.#rewrite(expression, dependencies);
     if (rewritten === undefined) return undefined;
-    this.span = commonDivisor(this.span, notes.span);
-    for (const [id, column] of notes.columns) this.columns.set(id, column);
+    this.span = commonDivisor(this.span, dependencies.span);
+    for (const [id, column] of dependencies.columns) this.columns.set(id, column);
     this.computed.push(...(computed ?? []));
     return rewritten;
   }
 
-  #rewrite(expression: Expression, notes: Notes): Expression | undefined {
+  #rewrite(expression: Expression, dependencies: Dependencies): Expression | undefined {
     const value = this.#input.resolve(expression);
-    notes.parts += 1;
-    if (notes.parts > KERNEL_FRAGMENTS_MAX || !isRepeatable(value)) return undefined;
-    // Both zeros are in one group, and a function could tell them apart.
+    dependencies.parts += 1;
+    if (dependencies.parts > KERNEL_FRAGMENTS_MAX || !isRepeatable(value)) return undefined;
+    // 0 and -0 fall into the same group, but a function could distinguish them.
     const mayBeKey =
-      notes.computed !== undefined && (value.type.kind !== 'double' || notes.parts === 1);
+      dependencies.computed !== undefined &&
+      (value.type.kind !== 'double' || dependencies.parts === 1);
     if (value.kind === 'column') {
       const source = this.#input.sourceOf(value);
       if (!source || !(belongsToSeries(source) || (mayBeKey && isMeasure(source))))
         return undefined;
-      notes.columns.set(value.column, { id: value.column, type: value.type });
+      dependencies.columns.set(value.column, { id: value.column, type: value.type });
       return value;
     }
-    const key = mayBeKey && this.#readsMeasure(value) ? this.#overKey(value, notes) : undefined;
+    const key =
+      mayBeKey && this.#readsMeasure(value) ? this.#overKey(value, dependencies) : undefined;
     if (key !== undefined) return key;
     const span = this.#spanOf(value);
     if (span !== undefined) {
-      notes.span = commonDivisor(notes.span, span);
+      dependencies.span = commonDivisor(dependencies.span, span);
       return this.#overStart(value);
     }
     let isRead = true;
     const rewritten = mapOperands(value, (operand) => {
-      const read = this.#rewrite(operand, notes);
+      const read = this.#rewrite(operand, dependencies);
       if (read === undefined) isRead = false;
       return read ?? operand;
     });
@@ -139,13 +141,13 @@ export class GroupReader {
   }
 
   /** Makes a key of a number, or of the branch that a CASE or a condition takes, if a kernel can. */
-  #overKey(value: Expression, notes: Notes): Expression | undefined {
+  #overKey(value: Expression, dependencies: Dependencies): Expression | undefined {
     const keyOf = (expression: Expression): Expression | undefined => {
       const rows = new RowReader(this.#input, this.#context, false);
       if (expression.type.kind === 'integer' || !rows.computed(expression)) return undefined;
       const column = this.#newColumn(expression.type);
-      notes.computed?.push({ column, expression });
-      notes.columns.set(column.id, column);
+      dependencies.computed?.push({ column, expression });
+      dependencies.columns.set(column.id, column);
       return columnOf(column);
     };
     const choice = value.type.kind === 'boolean' && value.kind !== 'case' ? asCase(value) : value;
@@ -154,9 +156,9 @@ export class GroupReader {
     const numberOf = (at: number) => literal(BigInt(at), BIGINT);
     const numbered = choice.branches.map(({ when }, at) => ({ when, result: numberOf(at + 1) }));
     const key = keyOf({ kind: 'case', type: BIGINT, branches: numbered, otherwise: numberOf(0) });
-    const otherwise = key && this.#rewrite(choice.otherwise, notes);
+    const otherwise = key && this.#rewrite(choice.otherwise, dependencies);
     const branches = choice.branches.flatMap((branch, at) => {
-      const result = key && this.#rewrite(branch.result, notes);
+      const result = key && this.#rewrite(branch.result, dependencies);
       return key && result ? { when: operationOf('=', key, numberOf(at + 1)), result } : [];
     });
     return otherwise && branches.length === numbered.length
@@ -164,7 +166,7 @@ export class GroupReader {
       : undefined;
   }
 
-  /** Returns how long a function of the time keeps its value, if the expression is one. */
+  /** If the expression is a function of the time, returns the span over which it is constant. */
   #spanOf(value: Expression): bigint | undefined {
     const isDate = value.kind === 'cast' && value.type.kind === 'date';
     if (isDate) return this.#shifted(value.value, DAY);
@@ -207,7 +209,7 @@ export class GroupReader {
     return this.#isTime(left) ? foldToNanos(right, this.#context) : undefined;
   }
 
-  /** BI tools cast the time to the type that it has. */
+  /** BI tools add a redundant cast of the time to its own type. */
   #isTime(expression: Expression): boolean {
     const value = this.#input.resolve(expression);
     const isSame =
@@ -234,7 +236,7 @@ function asCase(when: Expression): Expression {
   return { kind: 'case', type: BOOLEAN, branches, otherwise: literal(null, BOOLEAN) };
 }
 
-/** Whether the expression has the same value each time that it is computed of the same columns. */
+/** Whether the expression is deterministic. */
 function isRepeatable(value: Expression): boolean {
   if (value.kind === 'call' && value.overload.volatility === 'volatile') return false;
   return value.kind !== 'parameter' && subqueryOf(value) === undefined;

@@ -21,7 +21,7 @@ import type { RowReader } from './kernel-filter.ts';
 import { belongsToSeries, type KernelInput } from './kernel-input.ts';
 import { isMeasure } from './predicate.ts';
 
-/** The standard error of approx_distinct if the call names no other. */
+/** The default standard error of approx_distinct. */
 const STANDARD_ERROR = 0.023;
 
 type Aggregate = KernelAggregate<ColumnRef>;
@@ -75,7 +75,7 @@ export class AggregateReader {
     const kind = KERNEL_AGGREGATES.get(overload.id);
     if (kind === undefined || orderBy.length > 0) return undefined;
     const element = column.type.kind === 'array' ? column.type.element : column.type;
-    // Kernels have no results of 32 bits.
+    // Kernels have no 32-bit result columns.
     if (element.kind === 'integer') return undefined;
     const aggregate = distinct ? this.#ofDistinctValues(kind, args) : this.#aggregate(kind, args);
     if (aggregate === undefined || filter === undefined) return aggregate;
@@ -245,7 +245,7 @@ function nullUnless(
   return valueWhere(when, { kind: 'column', column }, readAs ?? kind);
 }
 
-/** SQL counts exactly, which it has to if the call asks for a smaller error than a kernel has. */
+/** A call that requires a smaller error than the kernel's is left to SQL, which counts exactly. */
 function distinctOf(
   column: Operand<ColumnRef> | undefined,
   error: Expression | undefined,

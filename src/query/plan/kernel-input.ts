@@ -1,6 +1,6 @@
 /**
- * What lies below a grouping that a kernel may compute: the scan, the conditions on its rows, and
- * the definitions of computed columns.
+ * The input of a grouping that a kernel may compute: the scan, the conditions on its rows, and the
+ * definitions of computed columns.
  */
 
 import { noOtherFields } from '../../base/fast-paths.ts';
@@ -17,16 +17,18 @@ import { conjunctsOf, isMeasure } from './predicate.ts';
 
 interface InputWindow {
   readonly calls: readonly WindowCall[];
-  /** The conditions on its result. Those of the input are on the rows that it reads. */
+  /** The conditions on the window's result. The input's conditions apply to the rows it reads. */
   readonly conditions: readonly Expression[];
 }
 
 /** A scan with the filters, projections and computed columns between it and the grouping. */
 export class KernelInput {
   readonly scan: RelationOf<'scan'>;
-  /** The conditions in the order in which they are decided, as one may guard the next. */
+  /** The conditions in evaluation order, which matters because one may guard the next. */
   readonly conditions: readonly Expression[];
-  /** What is between the grouping and a window, whose calls look like functions of the row. */
+  /**
+   * The window between the scan and the grouping. Its calls are treated as functions of the row.
+   */
   readonly window: InputWindow | undefined;
   readonly #definitions: ReadonlyMap<ColumnId, Expression>;
   readonly #sources: ReadonlyMap<ColumnId, ColumnRef>;
@@ -44,7 +46,7 @@ export class KernelInput {
     this.conditions = conditions;
   }
 
-  /** `mayHaveWindow`: there may be one window between. */
+  /** With `mayHaveWindow`, one window may lie between the scan and the grouping. */
   static of(relation: Relation, mayHaveWindow = false): KernelInput | undefined {
     let conditions: Expression[] = [];
     const definitions = new Map<ColumnId, Expression>();
@@ -137,7 +139,7 @@ export function belongsToSeries({ kind }: ColumnRef): boolean {
   return kind === 'dimension' || kind === 'measure_name';
 }
 
-/** Returns undefined if one of the parts is missing. */
+/** Returns undefined if any element is undefined. */
 export function complete<T extends object>(
   parts: readonly (T | undefined)[],
 ): readonly T[] | undefined {

@@ -1,15 +1,16 @@
 /**
- * Recognises what a tile scan kernel can compute (scan/api.ts): aggregates over one scan with one
- * grouping set, of dimensions, measure name, one bin of time, and one value of each row.
+ * Recognises the relations that a tile scan kernel can compute (scan/api.ts): aggregates over one
+ * scan with one grouping set, keyed by dimensions, the measure name, one time bin, and one per-row
+ * value.
  *
  *     aggregate [host, bin]  avg(cpu)                        keys        host, bin 1m
  *       extend bin := bin(time, 1m)                ──►       aggregates  avg cpu
  *         filter host = 'a' AND cpu > 90                     filters     series: host = 'a'
  *           scan [host, time, cpu]                                       rows: cpu > 90
  *
- * There is a kernel only if it is known to give the same answer as SQL in every part. Columns that
- * an `extend` computes are replaced by their definitions, so a sub-query that only renames columns
- * does not matter. kernel-filter.ts reads the filters.
+ * A kernel is used only if it is known to return exactly the same result as SQL. Columns that an
+ * `extend` computes are replaced by their definitions, so a sub-query that only renames columns has
+ * no effect. kernel-filter.ts converts the filters.
  */
 
 import { noOtherFields } from '../../base/fast-paths.ts';
@@ -53,8 +54,8 @@ export function groupingOf(relation: Relation): RelationOf<'aggregate'> | undefi
 }
 
 /**
- * Returns the kernel that computes this relation, if there is one. Without `mayFail` it computes
- * nothing that can overflow, as it reads rows that the statement leaves out later.
+ * Returns the kernel that computes this relation, if there is one. Without `mayFail` the kernel
+ * computes nothing that can overflow, because it reads rows that the statement filters out later.
  */
 export function kernelOf(
   relation: Relation,
@@ -94,7 +95,7 @@ export function kernelOf(
 }
 
 /**
- * Reads a window of which each call is the value of the row before in the same series:
+ * Converts a window in which every call returns the previous row's value in the same series:
  *
  *     lag(cpu) OVER (PARTITION BY host ORDER BY time)    ──►    partition: host
  */
@@ -145,7 +146,7 @@ function keyOf(
   return { kind: 'bin', nanos };
 }
 
-/** A key whose values differ within a series. Kernels have no results of 32 bits. */
+/** A key whose values vary within a series. Kernels have no 32-bit result columns. */
 function valueKeyOf(
   key: Expression,
   input: KernelInput,

@@ -1,4 +1,4 @@
-/** Makes the columns and expressions that a plan has and its statement has not. */
+/** Builds the columns and expressions that the planner adds to a statement. */
 import { assert } from '../../base/assert.ts';
 import { coerce } from '../analyse/build.ts';
 import { resolveOperator } from '../analyse/functions/operators.ts';
@@ -7,7 +7,7 @@ import type { ResolvedCall } from '../analyse/functions/resolve.ts';
 import type { AggregateCall, Column, Expression } from '../analyse/typed.ts';
 import type { SqlType } from '../analyse/types.ts';
 
-/** Makes a column with a number of its own. */
+/** Allocates a column with a new id. */
 export type NewColumn = (type: SqlType) => Column;
 
 export function columnOf({ id, type }: Column): Expression {

@@ -1,9 +1,9 @@
 /**
- * Makes the plan of an analysed query: its tree without unused parts and, for each scan in it, what
- * has to be read.
+ * Plans an analysed query. A plan is the query's tree with unused parts removed, and a description
+ * of what each scan must read.
  *
- *     planQuery()   kernels where they fit, and whether the result needs SQL at all
- *     sqlPlan()     what is left for SQL, once it is known which of the kernels run
+ *   planQuery()   chooses kernels where they fit, and decides whether the result needs SQL at all
+ *   sqlPlan()     the remaining SQL plan, once it is known which of the kernels will run
  */
 
 import type { AnalysedQuery } from '../analyse/api.ts';
@@ -26,9 +26,9 @@ export interface QueryPlan {
   readonly scans: readonly ScanPlan[];
   /** Present if the result is that of the plan's only kernel. */
   readonly direct?: DirectResult;
-  /** Present if the result is rows of the plan's only scan as they are. */
+  /** Present if the result is raw rows of the plan's only scan. */
   readonly directRows?: DirectRows;
-  /** Present if the relations have the constants of another statement: puts in those of this one. */
+  /** Present if the relations hold another statement's constants. Substitutes this statement's. */
   readonly rewrite?: (expression: Expression) => Expression;
 }
 
@@ -58,9 +58,9 @@ export function planQuery(query: AnalysedQuery, context: PlanContext): QueryPlan
 }
 
 /**
- * Returns what SQL computes if only these kernels run: it reads rows in the place of the others.
- * With `exactScans`, scans return no rows but those of their plans, so that SQL need not decide
- * these conditions.
+ * Returns the SQL plan for the case that only these kernels run; the others are replaced by row
+ * scans. With `exactScans`, scans return only rows that match their plans, so SQL need not evaluate
+ * those conditions again.
  */
 export function sqlPlan(
   { relation, outputs, scans, rewrite }: QueryPlan,
@@ -90,13 +90,15 @@ export function sqlPlan(
   return { relation: needed, outputs, scans: plans };
 }
 
-/** Numbers columns from the statement's last one on. */
+/** Allocates column ids after the statement's highest one. */
 function newColumns({ lastColumn }: AnalysedQuery): NewColumn {
   let last = lastColumn;
   return (type) => ({ id: ++last, type });
 }
 
-/** Returns what is left of a condition without what its scan decides; undefined if nothing. */
+/**
+ * Returns the residual condition that the scan does not evaluate, or undefined if there is none.
+ */
 export function undecidedCondition(
   filter: RelationOf<'filter'>,
   context: PlanContext,

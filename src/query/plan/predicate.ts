@@ -1,12 +1,11 @@
 /**
- * Derives from conditions the simple predicates that scans are pruned by. Each compares a column
- * with constants:
+ * Derives simple pruning predicates from conditions. Each compares a column with constants:
  *
- *     range    `from <= column < until`, of times, or of numbers rounded down; an end may be absent
- *     one-of   the column equals one of these texts
+ *   range    `from <= column < until`, for times or numbers rounded down; either end may be absent
+ *   one-of   the column equals one of these strings
  *
  * Every row that satisfies the condition also satisfies the predicate, but not the reverse. No
- * predicate holds for NULL, so scan-plan.ts can move them through outer joins, too.
+ * predicate holds for NULL, so scan-plan.ts can also push them down through outer joins.
  */
 
 import { narrowed, type TimeRange } from '../../scan/api.ts';
@@ -59,14 +58,14 @@ export function predicatesOf(
 }
 
 /**
- * Leaves out conditions that the scan decides for all of its rows: comparisons of time, measure
- * name and dimensions with constants. Such a condition is part of the scan's plan (scan-plan.ts),
- * and the scan returns no other rows.
+ * Removes the conditions that the scan already enforces: comparisons of the time, the measure name
+ * and dimensions with constants. Such a condition is part of the scan's plan (scan-plan.ts), and
+ * the scan returns only matching rows.
  *
  *     filter time > … AND host = 'a' AND cpu > 90        filter cpu > 90
  *       scan [host, time, cpu]                      ──►    scan [cpu]     time > …, host = 'a'
  *
- * Neither SQL nor a kernel then reads the columns. The time of an object's rows takes longer to
+ * Neither SQL nor a kernel then has to read those columns. An object's time column takes longer to
  * decode than most others.
  */
 export function undecided(
@@ -84,8 +83,9 @@ export function undecided(
 }
 
 /**
- * Returns how many predicates mean the same as the condition, if it can be said by predicates at
- * all. A list of times has only one for the range from the first to the last, so it cannot.
+ * Returns the number of predicates that are equivalent to the condition, if predicates can express
+ * it exactly. They cannot express a list of times, which yields only the range from the first to
+ * the last.
  */
 function predicatesIn(condition: Expression): number | undefined {
   if (condition.kind !== 'in-list') return comparisonsIn(condition, isNoColumn)?.length;
@@ -101,7 +101,7 @@ export interface Compared {
   readonly constant: Expression;
 }
 
-/** Returns comparisons with constants that together are the condition, if it is made of such. */
+/** Returns the condition as a conjunction of comparisons with constants, if it is one. */
 export function comparisonsIn(
   condition: Expression,
   isConstant: (side: Expression) => boolean,
@@ -171,7 +171,9 @@ export function timesWhere(operator: Comparison, nanos: bigint): TimeRange | und
   }
 }
 
-/** Returns what holds if any branch does: predicates on columns that all branches restrict. */
+/**
+ * Returns the predicates implied by a disjunction: those on columns that every branch restricts.
+ */
 export function union(
   branches: readonly (readonly SimplePredicate[])[],
 ): readonly SimplePredicate[] {
@@ -199,7 +201,7 @@ function widened({ from: a, until: c }: TimeRange, { from: b, until: d }: TimeRa
   };
 }
 
-/** Combines predicates that all hold into one for each column and kind. */
+/** Merges a conjunction of predicates into one predicate per column and kind. */
 export function mergePredicates(all: readonly SimplePredicate[]): readonly SimplePredicate[] {
   const merged = new Map<string, SimplePredicate>();
   for (const predicate of all) {

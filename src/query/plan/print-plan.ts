@@ -6,7 +6,7 @@
  *         Filter (measure_name = 'metrics')
  *           Scan 1 "iot"."sensors" [host, time, cpu]
  *
- * Under a line such as `Tile kernel 1` stand the relations that the kernel computes.
+ * The relations that a kernel computes are listed under a line such as `Tile kernel 1`.
  */
 import { inputsOf, operandsOf } from '../analyse/tree.ts';
 import type {

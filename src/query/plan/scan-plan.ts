@@ -1,9 +1,9 @@
 /**
- * Plans the scans of a statement: which columns each has to read, and which rows it can skip. For
- * this, simple predicates move from conditions down to the scans that they can prune.
+ * Plans a statement's scans: which columns each must read, and which rows it can skip. Simple
+ * predicates are pushed down from conditions to the scans that they can prune.
  *
- * A column has the same number in all relations, so a predicate applies to every relation that has
- * the column. It can pass through these relations:
+ * A column has the same id in all relations, so a predicate applies to every relation that has the
+ * column. It can be pushed through these relations:
  *
  *     filter, sort without limit, distinct, project, extend     always
  *     aggregate        on a key of all grouping sets, because it removes whole groups
@@ -14,12 +14,12 @@
  *     set              to both branches, with their own column numbers
  *     cte              if it follows from the predicates of all uses
  *
- * A condition `a.k = b.k` applies the predicates on one column to the other, too.
+ * A condition `a.k = b.k` applies the predicates on either column to the other as well.
  *
- * Other conditions are moved as they are, but not as far, because they may hold for NULL: through
- * filters, projections, DISTINCT, inner joins, and to the side that an outer join preserves.
+ * Other conditions are pushed down unchanged, but not as far, because they may be true for NULL:
+ * through filters, projections, DISTINCT, inner joins, and to the preserved side of an outer join.
  *
- * The conditions themselves stay in the tree, so the answer is right without any of this.
+ * The conditions also stay in the tree, so the result is correct without any pushdown.
  */
 
 import { assertNever } from '../../base/assert.ts';
@@ -77,11 +77,11 @@ export interface ScanPlan {
   readonly time: { readonly from?: bigint; readonly until?: bigint };
   readonly measureNames?: readonly string[];
   readonly dimensionEquals: readonly DimensionEquality[];
-  /** The conditions on the rows, of which `filters` are made if SQL reads them. */
+  /** The row conditions, from which `filters` are derived if SQL reads the rows. */
   readonly input?: KernelInput | undefined;
-  /** Decides more of these conditions where that is quicker than leaving it to SQL. */
+  /** Conditions that the scan also evaluates, where that is faster than leaving them to SQL. */
   readonly filters?: Filters;
-  /** Present if only those rows at one end of time are needed that satisfy all conditions. */
+  /** Present if only the earliest or latest rows that satisfy all conditions are needed. */
   readonly nearest?: NearestRows | undefined;
   /** Present if the scan returns the groups of this kernel instead of the table's rows. */
   readonly kernel?: ChosenKernel;
@@ -133,7 +133,7 @@ export function pruning(scan: Scan, predicates: readonly SimplePredicate[]): Pru
   return { time, ...(measureNames === undefined ? {} : { measureNames }), dimensionEquals };
 }
 
-/** What is known of the rows that are needed of a relation. */
+/** The constraints on the rows that are needed from a relation. */
 interface Demand {
   readonly predicates: readonly SimplePredicate[];
   readonly equalities: readonly ColumnEquality[];
@@ -142,7 +142,7 @@ interface Demand {
   readonly definitions: ReadonlyMap<ColumnId, Expression>;
 }
 
-/** The most rows that are kept in memory to be put in order by time. */
+/** Maximum number of rows kept in memory for sorting by time. */
 const NEAREST_ROWS_MAX = 100_000n;
 
 const EVERYTHING: Demand = {
@@ -152,7 +152,7 @@ const EVERYTHING: Demand = {
   definitions: new Map(),
 };
 
-/** What is known of the rows that are needed of a scan. */
+/** The constraints on the rows that are needed from a scan. */
 export interface ScanDemand {
   readonly predicates: readonly SimplePredicate[];
   readonly input: KernelInput;
@@ -336,7 +336,7 @@ export function predicatesOfAll(
   });
 }
 
-/** Returns the predicates, and those that follow from them for equal columns. */
+/** Returns the predicates, and those that column equalities imply. */
 function closed({ predicates, equalities }: Demand): readonly SimplePredicate[] {
   const classes = new Map<ColumnId, Set<ColumnId>>();
   for (const { left, right } of equalities) {

@@ -1,18 +1,18 @@
 /**
- * Removes what is not used: columns of scans, computed columns, aggregates, window calls, CTEs.
+ * Removes unused scan columns, computed columns, aggregates, window calls and CTEs.
  *
- * It goes from each relation to its inputs, and collects the columns that are needed in one set.
- * One set is enough, because each column number exists once in the statement, and all references to
- * a column are visited before the relation that makes it. For this reason the right side of a
- * lateral join comes before its left side, and CTEs come after their uses, the last CTE first.
+ * The pass walks from each relation to its inputs and collects the needed columns in one set. One
+ * set is enough, because column ids are unique in the statement, and all references to a column are
+ * visited before the relation that produces it. For this reason the right side of a lateral join is
+ * visited before its left side, and CTEs after their uses, the last CTE first.
  *
- * Columns that determine which rows there are, are always needed: grouping keys, and the columns of
+ * Columns that determine which rows exist are always needed: grouping keys, and the columns of
  * DISTINCT and of set operations other than UNION ALL.
  */
 import { mapInputs, mapOperands, subqueryOf } from '../analyse/tree.ts';
 import type { Column, ColumnId, Cte, Expression, Relation, RelationOf } from '../analyse/typed.ts';
 
-/** What is left of a filter's condition; undefined if it leaves out no rows. */
+/** Returns a filter's residual condition, or undefined if it removes no rows. */
 type Remaining = (filter: RelationOf<'filter'>) => Expression | undefined;
 
 export function trim(
@@ -74,7 +74,7 @@ class Trimmer {
     }
   }
 
-  /** Notes what the expressions of the relation read, and then trims its input. */
+  /** Marks the columns that the relation's expressions read as needed, then trims its input. */
   #below(relation: Relation): Relation {
     return mapInputs(relation, (input) => this.trim(input), this.#expression);
   }

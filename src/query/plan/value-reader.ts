@@ -1,6 +1,6 @@
 /**
- * Converts expressions to how a number is computed of columns. There is nothing for functions that
- * kernels do not know.
+ * Converts expressions into numeric computations over columns. The result is undefined for
+ * functions that kernels do not implement.
  */
 import { KERNEL_FRAGMENTS_MAX } from '../../base/limits/query.ts';
 import type {
@@ -32,21 +32,23 @@ export const KERNEL_FUNCTIONS = new Map<string, NumberFunction | 'lag' | 'mod' |
   ['truncate(double) -> double', 'trunc'],
 ]);
 
-/** With so many decimals the factor is a whole number that a double holds exactly. */
+/**
+ * Maximum number of decimals for which the scale factor is an integer that a double holds exactly.
+ */
 const DECIMALS_MAX = 15;
 
 /** Expressions whose value depends on a condition. */
 export type Choice = ExpressionOf<'case' | 'coalesce' | 'null-if'>;
 
-/** `C` names columns. */
+/** `C` is the type of a column reference. */
 export abstract class ValueReader<C> {
   readonly #resolve: (expression: Expression) => Expression;
   readonly #mayFail: boolean;
   #parts = 0;
 
   /**
-   * `resolve` replaces a computed column by its definition. Without `mayFail` there is nothing for
-   * arithmetic of integers, which may overflow.
+   * `resolve` replaces a computed column by its definition. Without `mayFail`, integer arithmetic
+   * is not converted, because it may overflow.
    */
   constructor(resolve: (expression: Expression) => Expression, mayFail: boolean) {
     this.#resolve = resolve;
@@ -59,7 +61,7 @@ export abstract class ValueReader<C> {
     return type && value && { kind: 'computed', type, value };
   }
 
-  /** Returns the column that the expression is, if a value can be computed of it. */
+  /** Returns the column that the expression refers to, if a computation can use it. */
   protected abstract columnOf(
     expression: Expression,
   ): { readonly column: C; readonly type: SqlType } | undefined;
@@ -176,7 +178,7 @@ function decimalsOf(expression: Expression): number | undefined {
 
 type Constant = Extract<RowValue<never>, { readonly kind: 'constant' }>;
 
-/** Integers of 32 bits are computed as those of 64 bits. Only constants have that type. */
+/** 32-bit integers are computed as 64-bit integers. Only constants have that type. */
 function computedType({ type }: Expression): ComputedType | undefined {
   switch (type.kind) {
     case 'integer':
@@ -201,7 +203,7 @@ function fitting(value: number | bigint): Constant | undefined {
   return isFitting ? { kind: 'constant', value } : undefined;
 }
 
-/** Whether every value of the type is also one of the other kind, but for rounding. */
+/** Whether the other type can represent every value of this type, apart from rounding. */
 function isWider({ kind }: SqlType, other: string): boolean {
   if (kind === 'integer') return other === 'bigint' || other === 'double';
   return kind === 'unknown' || (kind === 'bigint' && other === 'double');

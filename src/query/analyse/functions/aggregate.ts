@@ -1,9 +1,9 @@
 /**
- * Aggregates. In SQL approximate ones give exact results: approx_distinct counts distinct values,
- * and approx_percentile takes the value of rank floor(p·n), counted from zero. Where a kernel
- * answers instead (query/plan/kernel-rule.ts), both are approximate if there are many values.
+ * Aggregate functions. In SQL the approximate ones are exact: approx_distinct counts distinct
+ * values, and approx_percentile takes the value of zero-based rank floor(p·n). When a kernel
+ * computes them instead (query/plan/kernel-rule.ts), both are approximate for large inputs.
  *
- * For a discrete quantile q, DuckDB takes the value of rank ceil(q·n) - 1. With q a little above p
+ * For a discrete quantile q, DuckDB takes the value of rank ceil(q·n) - 1. With q slightly above p
  * that is floor(p·n), as long as n stays below 1 / RANK_SHIFT.
  */
 import { physicalType, type SqlType } from '../types.ts';
@@ -46,7 +46,7 @@ const counting = aggregates({
   'count<T>(T) -> bigint': { doc: 'The number of values that are not NULL.' },
   'count_if(boolean) -> bigint': {
     doc: 'The number of rows where the condition is true.',
-    // Within CASE, DuckDB computes `1 / b` of `b <> 0 AND 1 / b > 2` only where it has to.
+    // Inside CASE, DuckDB short-circuits, so `b <> 0 AND 1 / b > 2` never divides by zero.
     lower: aggregateSql(([condition = '']) => ({
       parts: [part('count', `CASE WHEN ${condition} THEN true END`)],
     })),
@@ -201,9 +201,9 @@ const extremes = aggregates({
 });
 
 /**
- * The variance, as the covariance of the values with themselves. DuckDB computes that by the steps
- * of its own variance, which fails when the result is not finite. Random values differ each time
- * they are written, and are finite.
+ * The variance, computed as the covariance of the values with themselves. DuckDB uses the same
+ * steps as for its own variance, which fails when the result is not finite. Random values differ at
+ * each occurrence in the SQL, and are finite.
  */
 function variancePart(population: 'pop' | 'samp', x: string): AggregatePart {
   return x.includes('random(') ? part(`var_${population}`, x) : part(`covar_${population}`, x, x);

@@ -1,9 +1,9 @@
 /**
- * Functions that search in arrays, take them for sets, or take a lambda.
+ * Functions that search arrays, treat them as sets, or take a lambda.
  *
- * Values are found by the `=` of comparison.ts, so that NaN is never found. Elements that are
- * arrays, rows or maps may not be comparable because of a NULL inside. If the result depends on one
- * of them, it is an error, as in Trino.
+ * Values are matched with the `=` of comparison.ts, so NaN is never found. Elements that are
+ * arrays, rows or maps may be incomparable because they contain a NULL. If the result depends on
+ * such an element, the call fails, as in Trino.
  */
 
 import { ARRAY_COMPARED_MAX } from '../../../base/limits/query.ts';
@@ -213,9 +213,9 @@ const BAD_COMPARATOR = 'Lambda comparator must return either -1, 0, or 1';
 const TOO_MANY = `array_sort with a comparator takes at most ${ARRAY_COMPARED_MAX} elements`;
 
 /**
- * The place of an element is the number of elements that come before it: those that the comparator
- * puts first, and of those that compare equal, the ones that already were before it. DuckDB cannot
- * sort by a comparator. Counting compares all pairs.
+ * An element's position is the number of elements that precede it: those that the comparator orders
+ * first, and equal ones that already preceded it. DuckDB cannot sort with a comparator, so all
+ * pairs are compared.
  */
 const sortByComparator: SqlTextOf = ([list = '', lambda = ''], types) =>
   bound(list, (a) => {

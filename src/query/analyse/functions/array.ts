@@ -182,8 +182,8 @@ const ngrams: SqlTextOf = ([list = '', count = ''], types) =>
   });
 
 /**
- * All combinations of n elements. Their memory is estimated from the mean size of an element. They
- * are counted for that only if they may be many.
+ * All combinations of n elements. Their memory is estimated from the mean element size. They are
+ * counted exactly only if there may be many.
  */
 const combinations: SqlTextOf = ([list = '', size = ''], types) =>
   boundBoth(list, size, (a, n) => {

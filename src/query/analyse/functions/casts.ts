@@ -1,9 +1,9 @@
 /**
- * Casts as SQL for DuckDB. coercion.ts says which casts are allowed. Implicit coercions use the
- * same SQL. TRY_CAST is TRY around the cast, so the SQL contains no coalesce(), which gives wrong
- * results in DuckDB's TRY.
+ * Lowers casts to SQL for DuckDB. coercion.ts defines which casts are allowed, and implicit
+ * coercions use the same SQL. TRY_CAST is TRY around the cast, so the SQL avoids coalesce(), which
+ * gives wrong results inside DuckDB's TRY.
  *
- * A cast between types with the same physical form and meaning leaves the text as it is.
+ * A cast between types with the same physical form and meaning leaves the SQL unchanged.
  */
 
 import { assert } from '../../../base/assert.ts';
@@ -180,8 +180,8 @@ const INTEGER_RANGE = { above: '> -2147483648.5e0', below: '< 2147483647.5e0' };
 const BIGINT_RANGE = { above: '>= -9223372036854775808e0', below: '< 9223372036854775808e0' };
 
 /**
- * Checks the form of a text first, because DuckDB accepts more forms than Java. DuckDB finds
- * numbers out of range, and engine-texts.ts replaces its error text.
+ * Validates the string's format first, because DuckDB accepts more formats than Java. DuckDB
+ * detects numbers out of range, and engine-texts.ts replaces its error message.
  */
 function parsed(physical: string, name: string, form: string): CastOf {
   return (text) =>
@@ -247,8 +247,8 @@ const CASTS: Readonly<Record<string, CastOf>> = {
 };
 
 /**
- * An array becomes a JSON array and a map an object. So does a row an array, because the positions
- * of its fields matter more than their names.
+ * An array becomes a JSON array and a map an object. A row also becomes an array, because the
+ * positions of its fields matter more than their names.
  */
 function toJson(text: string, from: SqlType): string {
   switch (from.kind) {

@@ -51,8 +51,8 @@ function typeOf([type]: readonly SqlType[]): SqlType {
 }
 
 /**
- * Operands up to this length are written twice, longer ones are bound to names, because repeated
- * texts double in length at each level of nesting. Operands of join conditions are never that long.
+ * Operands up to this length are written twice. Longer ones are bound to names, because repeated
+ * SQL doubles in length at each level of nesting. Operands of join conditions are never that long.
  */
 const REPEATED_LENGTH_MAX = 300;
 
@@ -92,7 +92,7 @@ export function equal(a: string, b: string, type: SqlType): string {
 
 function equalDoubles(a: string, b: string): string {
   const literal = writtenNumber(a) ?? writtenNumber(b);
-  // Objects have no negative zeros, so any other literal is found in them.
+  // Stored objects contain no negative zeros, so any other literal can be looked up directly.
   if (literal !== undefined && !Object.is(Number(literal), -0)) return `(${a} = ${b})`;
   const [x, y] = [withUnsignedZero(a), withUnsignedZero(b)];
   if (literal !== undefined) return `(${x} = ${y})`;
@@ -128,10 +128,10 @@ export const distinctFrom: SqlTextOf = ([a = '', b = ''], types) => {
   return `(${part(a)} IS DISTINCT FROM ${part(b)})`;
 };
 
-/** The OR of a list of booleans, which one that is true decides, or their AND. */
-export function decidedBy(answers: string, decisive: boolean): string {
+/** The OR of a list of booleans if `decisive` is true, otherwise their AND. */
+export function decidedBy(booleans: string, decisive: boolean): string {
   return bound(
-    answers,
+    booleans,
     (each) =>
       `CASE WHEN list_contains(${each}, ${decisive}) THEN ${decisive} ` +
       `WHEN list_count(${each}) < len(${each}) THEN NULL ELSE ${!decisive} END`,
@@ -160,12 +160,12 @@ function fieldPairs(x: string, y: string, fields: readonly RowField[]): readonly
 function inOrder(a: string, b: string, sign: Ordering, type: SqlType): string {
   switch (type.kind) {
     case 'double': {
-      // DuckDB takes NaN for the largest number, so only the greater side has to be tested for NaN.
+      // DuckDB treats NaN as the largest number, so only the greater side needs a NaN test.
       const isLess = sign.startsWith('<');
       const [greater, lesser] = isLess ? [b, a] : [a, b];
       if (isNumberText(greater)) return `(${a} ${sign} ${b})`;
-      // Both sides change places when they are negated, and NaN is then on the lesser one. A column
-      // stays as it is, because DuckDB leaves out parts of files by its comparison with a number.
+      // Negating both sides swaps them, which puts NaN on the lesser side. A plain column is left
+      // unchanged, because DuckDB prunes parts of files by its comparison with a number.
       if (isNumberText(lesser) && !COLUMN.test(greater)) {
         return `(-(${greater}) ${sign.replace('>', '<')} -(${lesser}))`;
       }

@@ -29,7 +29,7 @@ function startOf(unit: string, days: string): string {
   return `CAST(${first} - DATE '1970-01-01' AS INTEGER)`;
 }
 
-/** The length of a written unit in nanoseconds, if it always has the same. */
+/** The length of a literal unit in nanoseconds, if it is fixed. */
 function sizeOf(unit: string): bigint | undefined {
   return UNIT_NANOS.get(literalText(unit)?.toLowerCase() ?? '');
 }
@@ -250,7 +250,7 @@ const zones = scalars({
   },
 });
 
-/** Formats whose specifiers are those of strftime, but for the minute and the second. */
+/** Formats whose specifiers match strftime's, except for the minute and the second. */
 const PLAIN_FORMAT = /^(?:[^%]|%[abdfHIijmpSsYy%])+$/;
 const STRFTIME: Readonly<Record<string, string>> = { '%i': '%M', '%s': '%S' };
 

@@ -1,6 +1,6 @@
 /**
- * Makes FunctionOverloads of the tables that describe functions. The keys of a table are names and
- * signatures as the documentation has them.
+ * Builds FunctionOverloads from the tables that describe functions. A table's keys are names and
+ * signatures as they appear in the documentation.
  *
  *     'upper(varchar) -> varchar': { doc: 'The text in upper case.', lower: sql(upperText) },
  *     'stddev, stddev_samp(double) -> double': { … }                     two names
@@ -28,15 +28,15 @@ export interface Definition {
   /** Computes the type of the result if the signature cannot express it. */
   readonly result?: (args: readonly SqlType[]) => SqlType;
   /**
-   * Without it, an aggregate is the one of DuckDB with the same name, and a scalar function is the
-   * one in TypeScript with this name after `fn_`.
+   * The default is DuckDB's aggregate of the same name, or for a scalar the TypeScript function of
+   * this name with the prefix `fn_`.
    */
   readonly lower?: Lowering;
 }
 
 export type Definitions = Readonly<Record<string, Definition>>;
 
-/** The names, and perhaps a signature. The names of operators may begin like one. */
+/** Matches the names and an optional signature. An operator's name may begin like a signature. */
 const KEY = /^(.*?)([<(].*->.*)?$/;
 
 type Kind = FunctionOverload['kind'];
@@ -91,7 +91,7 @@ export const called =
   (args) =>
     `${name}(${args.join(', ')})`;
 
-/** A function with the same behaviour, of DuckDB or in TypeScript, under its name there. */
+/** Lowers to an equivalent DuckDB or TypeScript function with a different name. */
 export function sameAs(duckName: string): Lowering {
   return sql(called(duckName));
 }

@@ -1,7 +1,7 @@
 /**
- * Replaces DuckDB's run-time errors by those of the query language: the marked texts of
- * sql-text.ts, and the errors for overflows and ranges that DuckDB finds. The result is undefined
- * for any other message. Errors of functions in TypeScript already have the right text.
+ * Translates DuckDB's run-time errors into those of the query language: the marked messages of
+ * sql-text.ts, and DuckDB's overflow and range errors. The result is undefined for any other
+ * message. Errors from TypeScript functions already have the right message.
  */
 import { formatDouble } from '../../functions/format-double.ts';
 import { formatTimestamp } from '../../functions/format-time.ts';

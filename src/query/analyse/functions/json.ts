@@ -1,6 +1,6 @@
 /**
- * JSON functions, from text to text. A value of type json is its text without blanks. It exists
- * only inside expressions, and json_format turns it into a varchar.
+ * JSON functions over strings. A value of type json is its serialisation without whitespace. It
+ * exists only inside expressions, and json_format converts it to a varchar.
  */
 import { scalars, sql } from './define.ts';
 

@@ -10,7 +10,7 @@ import { bound, boundBoth, INFINITY, isNumberText, NAN, raise } from './sql-text
 
 const NUMERIC = ['(integer) -> integer', '(bigint) -> bigint', '(double) -> double'];
 
-/** NaN where the condition on `x` holds, and DuckDB's result elsewhere. */
+/** NaN where the condition on `x` holds, and DuckDB's result otherwise. */
 function nanWhere(condition: (x: string) => string, call: string): SqlTextOf {
   return ([a = '']) =>
     bound(a, (x) => `CASE WHEN ${condition(x)} THEN ${NAN} ELSE ${call}(${x}) END`);

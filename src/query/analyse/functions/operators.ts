@@ -114,8 +114,8 @@ const subscriptText: SqlTextOf = ([a = '', i = ''], types) => {
 };
 
 /**
- * The cast gives the result its type. DuckDB gives `x || NULL` none, which would affect the
- * expressions around it.
+ * The cast fixes the result type. DuckDB leaves `x || NULL` untyped, which would affect the
+ * enclosing expressions.
  */
 export const concatenated: SqlTextOf = (args, { result }) =>
   withRoomFor(
@@ -125,8 +125,8 @@ export const concatenated: SqlTextOf = (args, { result }) =>
   );
 
 /**
- * Joins the operands in halves, because a plain chain of thousands would be nested as deep as it is
- * long.
+ * Joins the operands as a balanced tree, because a chain of thousands would be nested thousands
+ * deep.
  */
 function joined(args: readonly string[]): string {
   if (args.length <= 4) return `(${args.join(' || ')})`;
@@ -192,7 +192,7 @@ const MONTHS = 'interval year to month';
 
 type Row = readonly [operator: Operator, signatures: readonly string[], text: SqlTextOf];
 
-/** What is added to times and intervals, and taken from them. */
+/** Addition and subtraction for times and intervals. */
 const moving = (['+', '-'] as const).flatMap((sign): readonly Row[] => [
   [sign, NUMBERS, infix(sign)],
   [sign, [`(timestamp, ${DAYS}) -> timestamp`], infix(sign)],

@@ -17,7 +17,7 @@
 import { AssertionError } from '../../../base/assert.ts';
 import type { SqlType, TypeTrait } from '../types.ts';
 
-/** A type with variables. `type` says what the pattern is, and `inner` what is inside of it. */
+/** A type with variables. `type` is the outer type, and `inner` holds the nested patterns. */
 export type TypePattern =
   | { readonly kind: 'variable'; readonly name: string }
   | { readonly kind: 'type'; readonly type: SqlType; readonly inner: readonly TypePattern[] };
@@ -27,7 +27,7 @@ export interface TypeVariable {
   readonly trait?: TypeTrait;
 }
 
-/** Values that are the same for a whole run of a statement and unknown to its analysis. */
+/** Values that are constant during one execution of a statement, but unknown to its analysis. */
 export interface Constants {
   /** The value of `now()`. */
   readonly nowNanos: bigint;
@@ -55,7 +55,7 @@ export interface AggregatePart {
 }
 
 /**
- * An aggregate call, which is mostly one aggregate of DuckDB. `finish` makes the result from the
+ * An aggregate call, usually a single DuckDB aggregate. `finish` builds the result from the
  * complete SQL of the parts (`sum(x) FILTER (…) OVER (…)`). Without it there is one part, which is
  * the result.
  */
@@ -76,7 +76,7 @@ export type Lowering =
   | { readonly kind: 'aggregate-sql'; readonly call: AggregateTextOf }
   /** The analyser and the lowering handle this form by its name. */
   | { readonly kind: 'special' }
-  /** Only the name is known. The analyser answers that the function is not supported yet. */
+  /** Only the name is known. The analyser reports that the function is not supported yet. */
   | { readonly kind: 'not-yet' };
 
 /**

@@ -66,7 +66,8 @@ export function resolveAmong(
 }
 
 /**
- * A function that is known only by name accepts any arguments. The caller refuses it.
+ * A function that is known only by name accepts any arguments. The caller reports it as
+ * unsupported.
  */
 function unsupported(overload: FunctionOverload, args: readonly Argument[]): ResolvedCall {
   const types = args.map((arg) => (arg.kind === 'lambda' ? UNKNOWN : arg));
@@ -132,7 +133,7 @@ function bind(pattern: TypePattern, type: SqlType, bindings: Bindings): boolean 
     if (after !== undefined) bindings.set(pattern.name, after);
     return after !== undefined;
   }
-  // Whether a type without variables fits, its coercion decides.
+  // For a type without variables, the coercion check decides whether it fits.
   if (pattern.inner.length === 0) return true;
   const parts = innerTypes(type);
   const fits = type.kind === pattern.type.kind && parts.length === pattern.inner.length;
@@ -184,8 +185,8 @@ function settleLambda(
     const common = bound === undefined ? body : commonSuperType(bound, body);
     if (common === undefined) return false;
     bindings.set(wanted.name, common);
-    // The body is analysed again if it has widened a variable of its own parameters. Types only get
-    // wider, so this ends.
+    // The body is analysed again if it widened a variable of its own parameters. Types only get
+    // wider, so this terminates.
     return (
       bound === undefined || sameType(common, bound) || settleLambda(pattern, lambda, bindings)
     );

@@ -1,5 +1,5 @@
 /**
- * Reads the signatures of overload.ts.
+ * Parses the signatures of overload.ts.
  *
  *   signature  = [ '<' variable {', ' variable} '>' ] parameters ' -> ' type
  *   variable   = NAME [' comparable' | ' orderable' | ' printable']
@@ -8,7 +8,7 @@
  *              | 'array(' type ')' | 'timeseries(' type ')' | 'map(' type ', ' type ')'
  *              | 'row(' NAME ' ' type {', ' …} ')' | 'row(' type {', ' …} ')'
  *
- * Only the tables of this folder contain signatures, so a wrong one fails an assertion.
+ * Only the tables in this directory contain signatures, so an invalid one fails an assertion.
  */
 import { assertDefined } from '../../../base/assert.ts';
 import { arrayOf, NAMED, rowOf, type SqlType, timeseriesOf, UNKNOWN } from '../types.ts';
@@ -21,8 +21,8 @@ export interface Signature {
   readonly result: TypePattern;
 }
 
-/** The types that are made of others, by their names. */
-const MADE: Readonly<Record<string, SqlType>> = {
+/** The composite types by name. */
+const COMPOSITE_TYPES: Readonly<Record<string, SqlType>> = {
   array: arrayOf(UNKNOWN),
   timeseries: timeseriesOf(UNKNOWN),
   map: { kind: 'map', key: UNKNOWN, value: UNKNOWN },
@@ -50,7 +50,7 @@ export function parseSignature(text: string): Signature {
   };
 }
 
-/** The parts between the commas that are in no parentheses. */
+/** Splits a list at the commas outside parentheses. */
 function partsOf(list: string): readonly string[] {
   const parts = [''];
   let depth = 0;
@@ -81,7 +81,7 @@ function patternOf(text: string, variables: ReadonlySet<string>): TypePattern {
   if (variables.has(text)) return { kind: 'variable', name: text };
   return {
     kind: 'type',
-    type: assertDefined(MADE[name] ?? NAMED[name], `type ${text}`),
+    type: assertDefined(COMPOSITE_TYPES[name] ?? NAMED[name], `type ${text}`),
     inner: inner(list),
   };
 }

@@ -1,16 +1,15 @@
 /**
- * Estimates the size of a value, and asks for the memory before the value is made
+ * Estimates the size of a value, and checks that memory is available before the value is built
  * (functions/size-functions.ts).
  *
- * Estimates are quick to compute: the bytes of a text, or the number of entries of an array times
- * the size of a cell. Nested arrays are not counted, because their memory was asked for when they
- * were made.
+ * Estimates are cheap: the bytes of a string, or the length of an array times the cell size. Nested
+ * arrays are not counted, because their memory was checked when they were built.
  */
 import { VALUE_BYTES_UNASKED } from '../../../base/limits/query.ts';
 import { elementOf, innerTypes, type SqlType } from '../types.ts';
 import { bound, freshName, isCheap } from './sql-text.ts';
 
-/** The size of a cell, which for a text or an array holds a pointer to the rest. */
+/** The size of a vector cell, which for a string or an array holds a pointer to the rest. */
 const CELL_BYTES = 16;
 
 type Shape = 'text' | 'array' | 'fixed';
@@ -55,7 +54,7 @@ export function sizeText(value: string, type: SqlType): string {
   }
 }
 
-/** As sizeText, but includes the texts in an array, for which it looks at every element. */
+/** Like sizeText, but includes the strings in an array, which requires visiting every element. */
 export function fullSizeText(array: string, type: SqlType): string {
   if (shapeOf(elementOf(type)) !== 'text') return sizeText(array, type);
   const item = freshName('item', array);
@@ -63,22 +62,19 @@ export function fullSizeText(array: string, type: SqlType): string {
   return `(len(${array}) * ${CELL_BYTES} + CAST(coalesce(list_sum(${bytes}), 0) AS BIGINT))`;
 }
 
-/**
- * The expression `text`, evaluated only if there is memory for a result of `type` with so many
- * bytes (a BIGINT).
- */
+/** Evaluates `text` only if there is memory for a result of `type` and size `bytes` (a BIGINT). */
 export function withRoom(bytes: string, text: string, type: SqlType): string {
   return withExactRoom(bytes, bytes, text, type);
 }
 
-/** As `withRoom`, but the exact size is computed only if the estimate `most` is large. */
+/** Like `withMemoryCheck`, but computes the exact size only if the upper bound `most` is large. */
 export function withExactRoom(most: string, exact: string, text: string, type: SqlType): string {
   const asked = `CASE WHEN ${most} > ${VALUE_BYTES_UNASKED} THEN ${roomCall(type)}(${exact}) ELSE true END`;
   return `(CASE WHEN ${asked} THEN ${text} END)`;
 }
 
 /**
- * As `withRoom`, for a value that is put together from parts. Parts that are long expressions are
+ * Like `withMemoryCheck`, for a value assembled from parts. Long expressions among the parts are
  * not measured.
  */
 export function withRoomFor(
@@ -93,8 +89,8 @@ export function withRoomFor(
 }
 
 /**
- * Asks for the memory of the result of a lambda. It does so for small results as well, because
- * there is one for each element.
+ * Checks the memory for a lambda's result. Small results are checked too, because there is one per
+ * element.
  */
 export function withRoomEach(parameter: string, body: string, type: SqlType): string {
   if (!hasAnySize(type)) return body;

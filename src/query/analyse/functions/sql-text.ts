@@ -1,24 +1,23 @@
 /**
- * SQL that the lowerings share: errors, binding a value to a name, lambdas, integer division that
- * rounds down, days and nanoseconds.
+ * SQL fragments that the lowerings share: errors, binding a value to a name, lambdas, floor
+ * division, days and nanoseconds.
  *
  * Errors are raised by a cast that fails: `CAST('<mark><text>' AS INTEGER)`. Unlike DuckDB's
- * error() a cast is not volatile, so it can be used inside TRY() and is evaluated only for the rows
- * of its CASE branch. engine-texts.ts turns the message of the failed cast back into the text.
+ * error(), a cast is not volatile, so it can be used inside TRY() and is evaluated only for the
+ * rows of its CASE branch. engine-texts.ts extracts the message from the failed cast's error.
  */
 import { quotedText } from '../../../base/sql-quotes.ts';
 
 export const ERROR_MARK = 'tessera:';
 
 /**
- * Fails with a fixed text when it is evaluated. `physical` is the type that the expression has for
- * DuckDB.
+ * SQL that fails with a fixed message when evaluated. `physical` is the expression's DuckDB type.
  */
 export function raise(text: string, physical = 'INTEGER'): string {
   return raiseText(quotedText(ERROR_MARK + text), physical);
 }
 
-/** Fails with a text that SQL computes. */
+/** SQL that fails with a message computed at run time. */
 export function raiseComputed(textExpression: string, physical = 'INTEGER'): string {
   return raiseText(`(${quotedText(ERROR_MARK)} || ${textExpression})`, physical);
 }
@@ -38,9 +37,8 @@ export function isCheap(text: string): boolean {
 }
 
 /**
- * The body with the value in it. The value is evaluated once, even if the body uses it several
- * times: a short expression is repeated, any other is bound to a name by a lambda over a list of
- * one element.
+ * Substitutes the value into the body. A short expression is repeated. Any other is evaluated only
+ * once, by binding it to a name with a lambda over a one-element list.
  */
 export function bound(value: string, body: (name: string) => string): string {
   if (isCheap(value)) return body(value);
@@ -150,7 +148,7 @@ function floorDivide(value: string, divisor: string): string {
 export function floorTo(value: string, divisor: string): string {
   return bound(
     value,
-    // Nearly all values are positive. The second remainder would double the time that they take.
+    // Nearly all values are positive, and a second remainder would double their cost.
     (x) =>
       `(CASE WHEN ${x} >= 0 THEN ${x} - ${x} % ${divisor} ` +
       `ELSE ${x} - ${x} % ${divisor} - CASE WHEN ${x} % ${divisor} < 0 THEN ${divisor} ELSE 0 END END)`,
@@ -172,9 +170,9 @@ export function nanosOfDay(nanos: string): string {
 }
 
 /**
- * A timestamp as text, in a format of DuckDB's strftime, which is several times faster than
- * `otherwise`. It is not used for times before 1970, nor for the last one, which is infinite there.
- * DuckDB writes nanoseconds (`%n`) right only at the end of a format.
+ * Formats a timestamp with DuckDB's strftime, which is several times faster than `otherwise`. It is
+ * not used for times before 1970, nor for the maximum timestamp, which DuckDB treats as infinity.
+ * DuckDB prints nanoseconds (`%n`) correctly only at the end of a format.
  */
 export function timeText(nanos: string, format: string, otherwise: (x: string) => string): string {
   return bound(nanos, (x) => {

@@ -4,8 +4,8 @@ import type { FunctionOverload } from './overload.ts';
 import { bound, raise, writtenNumber } from './sql-text.ts';
 
 /**
- * The SQL of width_bucket. Written bounds and counts, as nearly all are, need no function in
- * TypeScript, which takes three times as long for each row.
+ * The SQL of width_bucket. Literal bounds and counts, the usual case, avoid the TypeScript
+ * function, which takes three times as long per row.
  */
 function bucketText([value = '', ...rest]: readonly string[]): string {
   const [first = Number.NaN, second = Number.NaN, count = Number.NaN] = rest.map((text) =>

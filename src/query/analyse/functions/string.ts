@@ -1,4 +1,4 @@
-/** Text functions. Positions start at 1 and count code points. */
+/** String functions. Positions start at 1 and count code points. */
 import { quotedText } from '../../../base/sql-quotes.ts';
 import { physicalType } from '../types.ts';
 import { sameAs, scalars, sql } from './define.ts';
@@ -17,18 +17,17 @@ import {
 } from './sql-text.ts';
 
 /**
- * The characters that are blanks for Java's Character.isWhitespace. DuckDB's trim only removes
- * spaces.
+ * The whitespace characters of Java's Character.isWhitespace. DuckDB's trim removes only spaces.
  */
 const WHITESPACE = quotedText(
   '\t\n\u000b\f\r\u001c\u001d\u001e\u001f \u1680\u2000\u2001\u2002\u2003\u2004\u2005\u2006' +
     '\u2008\u2009\u200a\u2028\u2029\u205f\u3000',
 );
 
-/** A longer padded text is refused, because it could not be returned on a page anyway. */
+/** Maximum length of a padded string. A longer one would not fit on a result page anyway. */
 const PAD_LENGTH_MAX = 1_048_576;
 
-/** DuckDB makes a set of the blanks for each row, so texts with plain ends are passed by. */
+/** DuckDB builds the whitespace set for each row, so strings that need no trimming bypass it. */
 const trimWith =
   (call: string): SqlTextOf =>
   ([text = '']) =>
@@ -57,7 +56,7 @@ const padWith =
  * `start` is outside the text.
  */
 const substr: SqlTextOf = (args) => {
-  // DuckDB's own function does the same for a position from the start on.
+  // For positive positions, DuckDB's built-in function behaves the same.
   if (args.slice(1).every((text) => /^[1-9]\d{0,8}$/.test(writtenNumber(text) ?? ''))) {
     return `substring(${args.join(', ')})`;
   }
@@ -259,7 +258,7 @@ const cutting = scalars({
 
 export const stringFunctions: readonly FunctionOverload[] = [...building, ...searching, ...cutting];
 
-/** Parts of URLs. They are NULL for a text that is no URL. */
+/** Components of URLs. They are NULL for a string that is not a URL. */
 export const urlFunctions = scalars({
   'url_extract_protocol(varchar) -> varchar': { doc: 'The protocol, as https.' },
   'url_extract_host(varchar) -> varchar': { doc: 'The host.' },

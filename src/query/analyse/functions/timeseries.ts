@@ -1,10 +1,9 @@
 /**
- * Time series functions. A series is a list of {time, value} in ascending order of time. They are
- * computed by functions/series-functions.ts; locf and fill pick values by the positions that it
+ * Time series functions. A series is a list of {time, value} in ascending time order. They are
+ * computed by functions/series-functions.ts; locf and fill pick values at the positions that it
  * finds.
  *
- * The times that a call asks for can have any order, and each gives one point. NULLs among them are
- * left out.
+ * The requested times may be in any order, and each yields one point. NULL times are skipped.
  */
 import { physicalType, type SqlType, UNKNOWN } from '../types.ts';
 import { reduceText } from './array-search.ts';
@@ -19,39 +18,39 @@ function valueTypeOf(type: SqlType | undefined): SqlType {
 const NUMBERS = ['double', 'bigint', 'integer'] as const;
 
 /**
- * For each wanted time in ascending order, a point with the value that `valueFrom` makes of the
- * point found for it, which may be NULL.
+ * Returns one point per requested time, in ascending order. `valueFrom` derives its value from the
+ * matching point, which may be NULL.
  */
 function picked(
   positions: string,
-  { series, wanted }: { readonly series: string; readonly wanted: string },
+  { series, wanted: requested }: { readonly series: string; readonly wanted: string },
   valueFrom: (point: string) => string,
 ): string {
   const pair = freshName('pair', valueFrom(''));
-  const found = pickedText(series, `${positions}(${series}, ${wanted})`);
+  const found = pickedText(series, `${positions}(${series}, ${requested})`);
   const point = `{'time': ${pair}[1], 'value': ${valueFrom(`${pair}[2]`)}}`;
-  const zipped = `list_zip(fn_sorted_times(${wanted}), ${found})`;
+  const zipped = `list_zip(fn_sorted_times(${requested}), ${found})`;
   const points = `list_transform(${zipped}, lambda ${pair}: ${point})`;
-  return `CASE WHEN ${series} IS NULL OR ${wanted} IS NULL THEN NULL ELSE ${points} END`;
+  return `CASE WHEN ${series} IS NULL OR ${requested} IS NULL THEN NULL ELSE ${points} END`;
 }
 
 /** The last value at or before each time, or NULL before the first point. */
-const carried: SqlTextOf = ([series = '', wanted = '']) =>
-  boundBoth(series, wanted, (s, at) =>
+const carried: SqlTextOf = ([series = '', requested = '']) =>
+  boundBoth(series, requested, (s, at) =>
     picked('fn_locf_positions', { series: s, wanted: at }, (point) => `${point}."value"`),
   );
 
 /** The value exactly at each time, or the constant if there is none. */
 const filled: SqlTextOf = (args) =>
-  boundAll(args, ([series = '', wanted = '', fill = '']) =>
+  boundAll(args, ([series = '', requested = '', fill = '']) =>
     picked(
       'fn_match_positions',
-      { series, wanted },
+      { series, wanted: requested },
       (point) => `CASE WHEN ${point} IS NULL THEN ${fill} ELSE ${point}."value" END`,
     ),
   );
 
-/** The form for a single time: the value of the only point that the form for many times gives. */
+/** The overload for a single time: the value of the only point that the array overload returns. */
 const once =
   (many: SqlTextOf): SqlTextOf =>
   ([series = '', time = '', ...rest], types, context) => {
