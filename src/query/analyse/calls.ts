@@ -35,21 +35,21 @@ export function callExpression(node: ast.Call, env: Environment, analyse: Analys
     throw fault(node.at, `Window function ${name} requires an OVER clause`);
   }
   if (kind === 'aggregate') return aggregateCall(node, name, env, analyse);
-  refuseAggregateClauses(node, name);
+  rejectAggregateClauses(node, name);
   return functionCall({ name, args: callArguments(node, env, analyse), at: node.at });
 }
 
-function refuseAggregateClauses(node: ast.Call, name: string): void {
+function rejectAggregateClauses(node: ast.Call, name: string): void {
   const clause =
     (node.distinct && 'DISTINCT') ||
     (node.filter && 'FILTER') ||
     (node.orderBy.length > 0 && 'ORDER BY') ||
     (node.star && '*');
   if (clause) throw syntaxError(node.at, `${clause} is not allowed for function ${name}`);
-  refuseNullTreatment(node, name);
+  rejectNullTreatment(node, name);
 }
 
-function refuseNullTreatment(node: ast.Call, name: string): void {
+function rejectNullTreatment(node: ast.Call, name: string): void {
   if (node.nulls === undefined) return;
   throw fault(node.at, `Cannot specify null treatment clause for ${name} function`);
 }
@@ -115,7 +115,7 @@ function aggregateCall(
   env: Environment,
   analyse: Analyse,
 ): Expression {
-  refuseNullTreatment(node, name);
+  rejectNullTreatment(node, name);
   const { place, analysis } = env;
   if (place.kind === 'in-aggregate') {
     const shown = textOf(node);
@@ -143,7 +143,7 @@ function sharedParts(node: ast.Call, name: string, inner: Environment, analyse: 
     args: callArguments(node, inner, analyse),
     at: node.at,
   });
-  refuseVariableParameters(node, name, args);
+  rejectVariableParameters(node, name, args);
   const filter = node.filter && filterOf(node.filter, inner, analyse);
   const { overload, result } = resolved;
   const { distinct } = node;
@@ -158,7 +158,7 @@ function valueCount(name: string, argumentCount: number): number {
   return name === 'approx_distinct' ? 1 : argumentCount;
 }
 
-function refuseVariableParameters(node: ast.Call, name: string, args: readonly Expression[]): void {
+function rejectVariableParameters(node: ast.Call, name: string, args: readonly Expression[]): void {
   for (const [at, argument] of args.entries()) {
     if (at < valueCount(name, args.length)) continue;
     const varies = anyWithin(
@@ -232,7 +232,7 @@ function windowCall(
       throw syntaxError(node.at, `Function ${name} not registered`);
     throw fault(node.at, `Not a window function: ${name}`);
   }
-  if (!NULL_TREATING.has(name)) refuseNullTreatment(node, name);
+  if (!NULL_TREATING.has(name)) rejectNullTreatment(node, name);
   if (kind === 'window' && node.filter) {
     throw fault(node.at, 'FILTER is not yet supported for window functions');
   }

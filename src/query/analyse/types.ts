@@ -211,9 +211,9 @@ export function physicalType(type: SqlType): string {
 export function physicalFieldNames(fields: readonly RowField[]): readonly string[] {
   const taken = new Set<string>();
   return fields.map((field, at) => {
-    const wanted = field.name;
-    const free = wanted !== undefined && wanted !== '' && !taken.has(wanted.toLowerCase());
-    let name = free ? wanted : `f${at}`;
+    const preferred = field.name;
+    const free = preferred !== undefined && preferred !== '' && !taken.has(preferred.toLowerCase());
+    let name = free ? preferred : `f${at}`;
     while (taken.has(name.toLowerCase())) name = `_${name}`;
     taken.add(name.toLowerCase());
     return name;

@@ -5,7 +5,7 @@
  * the pattern itself has some. V8 then falls back from backtracking to its linear engine when a
  * pattern takes too long, provided that the process sets REGEXP_V8_FLAGS. Patterns outside of that
  * subset (lookaround, back references, possessive and atomic groups, Unicode properties, `(?m)`)
- * are refused if they nest unbounded repetitions, because backtracking can then take exponential
+ * are rejected if they nest unbounded repetitions, because backtracking can then take exponential
  * time.
  *
  * The translation differs from the Java pattern in these ways:

@@ -86,7 +86,7 @@ function castItem(item: Json | undefined): string | null {
   return item === undefined || item === null ? null : writeJson(item);
 }
 
-function refuseCast(text: string, type: string): never {
+function failCast(text: string, type: string): never {
   throw new Error(`Cannot cast '${text}' to ${type}`);
 }
 
@@ -96,7 +96,7 @@ function castScalar<T>(text: string, type: string, read: (value: string) => T | 
   if (json === null) return null;
   const value = scalarText(json);
   const result = value === null ? undefined : read(value);
-  return result ?? refuseCast(text, type);
+  return result ?? failCast(text, type);
 }
 
 function readBoolean(text: string): boolean | undefined {
@@ -128,7 +128,7 @@ function fieldItems(text: string, names: readonly (string | null)[]): readonly (
   const value = readJson(text);
   const items = itemsOf(value);
   if (items?.length === names.length) return items.map(castItem);
-  const members = [...(membersOf(value) ?? refuseCast(text, 'row'))];
+  const members = [...(membersOf(value) ?? failCast(text, 'row'))];
   const byName = new Map(members.map(([key, member]) => [key.toLowerCase(), member]));
   return names.map((name) => castItem(byName.get((name ?? '').toLowerCase())));
 }
@@ -141,7 +141,7 @@ export const jsonCastFunctions = defineFunctions({
   /** Casts a JSON value to a string. Only scalars can be cast. */
   'fn_json_text(varchar) -> varchar': (text) => {
     const value = readJson(text);
-    return isScalar(value) ? scalarText(value) : refuseCast(text, 'varchar');
+    return isScalar(value) ? scalarText(value) : failCast(text, 'varchar');
   },
   'fn_json_number(double) -> varchar': (value) =>
     Number.isFinite(value) ? formatDouble(value) : `"${formatDouble(value)}"`,
@@ -155,12 +155,12 @@ export const jsonCastFunctions = defineFunctions({
   'fn_json_items(varchar) -> varchar[]': (text) => {
     const value = readJson(text);
     if (value === null) return null;
-    return (itemsOf(value) ?? refuseCast(text, 'array')).map(castItem);
+    return (itemsOf(value) ?? failCast(text, 'array')).map(castItem);
   },
   'fn_json_members(varchar) -> text_entry[]': (text) => {
     const json = readJson(text);
     if (json === null) return null;
-    const members = [...(membersOf(json) ?? refuseCast(text, 'map'))];
+    const members = [...(membersOf(json) ?? failCast(text, 'map'))];
     return members.map(([key, value]) => ({ key, value: castItem(value) }));
   },
   'fn_json_fields(varchar, varchar[]) -> varchar[]': (text, names) =>
@@ -181,7 +181,7 @@ type Json = null | boolean | string | { readonly digits: string } | Items | Memb
 type Items = { readonly items: readonly Json[] };
 type Members = { readonly members: ReadonlyMap<string, Json> };
 
-function refusal(text: string): Error {
+function parseFailure(text: string): Error {
   return new Error(`Cannot convert value to JSON: '${text}'`);
 }
 
@@ -191,8 +191,8 @@ const FORM: JsonForm<Json> = {
   number: (digits) => ({ digits }),
   array: (items) => ({ items }),
   object: (members) => ({ members }),
-  invalid: refusal,
-  tooDeep: refusal,
+  invalid: parseFailure,
+  tooDeep: parseFailure,
 };
 
 function readJson(text: string): Json {

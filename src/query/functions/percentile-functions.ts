@@ -42,11 +42,11 @@ function cumulated(weights: { readonly [row: number]: number }, from: number, co
 /** The index of the value that is the percentile p. */
 function rankOf(p: number, totals: Float64Array): number {
   if (!(p >= 0 && p <= 1)) throw new Error('Percentile must be between 0 and 1');
-  const wanted = p * assertDefined(totals.at(-1), 'the total');
+  const requested = p * assertDefined(totals.at(-1), 'the total');
   let [low, high] = [0, totals.length - 1];
   while (low < high) {
     const middle = (low + high) >>> 1;
-    if (totals[middle]! > wanted) high = middle;
+    if (totals[middle]! > requested) high = middle;
     else low = middle + 1;
   }
   return low;
@@ -64,11 +64,11 @@ export const percentileFunctions = (['double', 'bigint'] as const).map(
     result: { list: value },
     nulls: 'propagate',
     run(args, rows, out) {
-      const [list, wanted] = [viewOf(args[0], 'list'), viewOf(args[1], 'list')];
+      const [list, requested] = [viewOf(args[0], 'list'), viewOf(args[1], 'list')];
       const { fields } = viewOf(list.child, 'struct');
       const values = assertDefined(fields[0], 'values');
       const weights = numbersOf(assertDefined(fields[1], 'weights'));
-      const { doubles: percentiles } = viewOf(wanted.child, 'double');
+      const { doubles: percentiles } = viewOf(requested.child, 'double');
       const { doubles: accuracies } = viewOf(args[2], 'double');
       for (let row = 0; row < rows; row++) {
         if (list.length(row) === 0 || args.some((view) => view.isNull(row))) {
@@ -80,9 +80,9 @@ export const percentileFunctions = (['double', 'bigint'] as const).map(
         }
         const from = list.offset(row);
         const totals = cumulated(weights, from, list.length(row));
-        const offset = out.startList(row, wanted.length(row));
-        for (let at = 0; at < wanted.length(row); at++) {
-          const rank = rankOf(percentiles[wanted.offset(row) + at]!, totals);
+        const offset = out.startList(row, requested.length(row));
+        for (let at = 0; at < requested.length(row); at++) {
+          const rank = rankOf(percentiles[requested.offset(row) + at]!, totals);
           copy(values, from + rank, out.child, offset + at);
         }
       }

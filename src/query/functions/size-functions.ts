@@ -16,7 +16,7 @@ import type { ScalarFunction } from '../../engine/api.ts';
 /** Throws if the process cannot allocate this many more bytes. */
 export type AskMemory = (bytes: number) => void;
 
-function roomFunction(
+function memoryCheckFunction(
   name: string,
   limit: { readonly bytesMax: number; readonly failure: string },
   checkMemory: AskMemory,
@@ -43,12 +43,12 @@ function roomFunction(
 
 export function sizeFunctions(checkMemory: AskMemory): readonly ScalarFunction[] {
   const functions = [
-    roomFunction(
+    memoryCheckFunction(
       'fn_text_room',
       { bytesMax: TEXT_BYTES_MAX, failure: TEXT_TOO_LARGE },
       checkMemory,
     ),
-    roomFunction(
+    memoryCheckFunction(
       'fn_array_room',
       { bytesMax: ARRAY_BYTES_MAX, failure: ARRAY_TOO_LARGE },
       checkMemory,

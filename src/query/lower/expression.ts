@@ -325,9 +325,9 @@ function quantifiedText(
   const paired = (right: string): string => {
     const [both, each] = [newName(), newName()];
     const compared = comparisonOf(operator)([`${both}.v`, each], types, constants);
-    const answer = decidedBy(`list_transform(${both}.l, lambda ${each}: ${compared})`, isAny);
+    const outcome = decidedBy(`list_transform(${both}.l, lambda ${each}: ${compared})`, isAny);
     const list = `(SELECT list(${name}) FROM (${right}) AS t0)`;
-    return `list_transform([{'v': ${value}, 'l': ${list}}], lambda ${both}: ${answer})[1]`;
+    return `list_transform([{'v': ${value}, 'l': ${list}}], lambda ${both}: ${outcome})[1]`;
   };
   if (type.kind !== 'double' && type.kind !== 'array' && type.kind !== 'row') return native(text);
   if (!fastPaths.allows('subquery_comparison')) return paired(rows(`DISTINCT ${name}`));

@@ -1,4 +1,4 @@
-/** Converts conditions on rows to filters, but for those by which their scan chooses its rows. */
+/** Converts row conditions to filters, except the conditions that the scan already enforces. */
 
 import {
   type Computed,
@@ -21,7 +21,7 @@ import { type Choice, ValueReader } from './value-reader.ts';
 
 export type Filters = Pick<ScanKernel<ColumnRef>, 'time' | 'seriesFilters' | 'rowFilters'>;
 
-/** Returns undefined if one of the conditions can only be decided by SQL. */
+/** Returns undefined if any condition can only be evaluated by SQL. */
 export function readFilters(
   input: KernelInput,
   context: PlanContext,
@@ -32,8 +32,9 @@ export function readFilters(
 }
 
 /**
- * Returns filters that leave out rows before SQL reads them. SQL decides all conditions once more.
- * They never fail, as SQL may not look at all rows, and are undefined if none would leave out any.
+ * Returns filters that drop rows before SQL reads them, or undefined if none would drop any. SQL
+ * still evaluates all conditions. The filters never fail, because SQL might not have evaluated
+ * every row.
  */
 export function earlyFilters(input: KernelInput, context: PlanContext): Filters | undefined {
   const { filters } = convertedFilters(input, context, false);
@@ -62,12 +63,12 @@ type Filter = RowFilter<ColumnRef>;
 type Value = RowValue<ColumnRef>;
 
 /**
- * Converts expressions over the columns of one row to what a kernel can compute of them.
+ * Converts expressions over the columns of one row into kernel computations.
  *
  *     avg(CASE WHEN host = 'a' THEN cpu END)      case   when series: host = 'a'   cpu
  *     used / total > 0.9 OR state = 'full'        or     compare used / total > 0.9   text state
  *
- * There is nothing for expressions that kernels do not know.
+ * The result is undefined for expressions that kernels do not implement.
  */
 export class RowReader extends ValueReader<ColumnRef> {
   readonly #input: KernelInput;
@@ -123,7 +124,7 @@ export class RowReader extends ValueReader<ColumnRef> {
     }
   }
 
-  /** Returns the column that the expression is, or how it is computed of columns. */
+  /** Returns the column that the expression refers to, or its computation from columns. */
   operand(expression: Expression): Operand<ColumnRef> | undefined {
     const column = this.#input.sourceOf(expression);
     if (column !== undefined) return isMeasure(column) ? column : undefined;

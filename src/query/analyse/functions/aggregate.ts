@@ -356,8 +356,8 @@ function weightedQuantile(args: readonly string[], result: SqlType) {
     ],
     finish: ([list = '']: readonly string[]) => {
       const isList = result.kind === 'array';
-      const wanted = isList ? percentile : listOfOne(percentile);
-      const found = `fn_weighted_percentile(${list}, ${wanted}, CAST(${accuracy} AS DOUBLE))`;
+      const requested = isList ? percentile : listOfOne(percentile);
+      const found = `fn_weighted_percentile(${list}, ${requested}, CAST(${accuracy} AS DOUBLE))`;
       return isList ? found : `${found}[1]`;
     },
   };

@@ -203,9 +203,9 @@ const matching =
   ([list = '', lambda = '']) =>
     bound(
       `list_transform(${list}, ${lambda})`,
-      (answers) =>
-        `CASE WHEN ${answers} IS NULL THEN NULL WHEN list_contains(${answers}, ${found}) ` +
-        `THEN ${decided} WHEN list_count(${answers}) < len(${answers}) THEN NULL ` +
+      (outcomes) =>
+        `CASE WHEN ${outcomes} IS NULL THEN NULL WHEN list_contains(${outcomes}, ${found}) ` +
+        `THEN ${decided} WHEN list_count(${outcomes}) < len(${outcomes}) THEN NULL ` +
         `ELSE ${!decided} END`,
     );
 

@@ -208,7 +208,7 @@ function listsInOrder(x: string, y: string, sign: Ordering, element: SqlType): s
   const differs = `coalesce(NOT ${equal(item, other, element)}, true)`;
   const common = `list_slice(${x}, 1, len(${y}))`;
   const tests = `list_transform(${common}, lambda ${item}, ${at}: ${differs})`;
-  const answer = bound(`coalesce(list_position(${tests}, true), 0)`, (first) => {
+  const outcome = bound(`coalesce(list_position(${tests}, true), 0)`, (first) => {
     const [left, right] = [`list_extract(${x}, ${first})`, `list_extract(${y}, ${first})`];
     return (
       `CASE WHEN ${first} = 0 THEN len(${x}) ${sign} len(${y}) ` +
@@ -216,7 +216,7 @@ function listsInOrder(x: string, y: string, sign: Ordering, element: SqlType): s
       `ELSE ${inOrder(left, right, sign, element)} END`
     );
   });
-  return `(CASE WHEN ${x} IS NULL OR ${y} IS NULL THEN NULL ELSE ${answer} END)`;
+  return `(CASE WHEN ${x} IS NULL OR ${y} IS NULL THEN NULL ELSE ${outcome} END)`;
 }
 
 /**

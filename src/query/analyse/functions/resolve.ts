@@ -179,18 +179,18 @@ function settleLambda(
 ): boolean {
   const parameters = pattern.slice(0, -1).map((inner) => instantiate(inner, bindings));
   const body = lambda.resultOf(parameters);
-  const wanted = assertDefined(pattern.at(-1), 'the result of a function');
-  if (wanted.kind === 'variable') {
-    const bound = bindings.get(wanted.name);
+  const expected = assertDefined(pattern.at(-1), 'the result of a function');
+  if (expected.kind === 'variable') {
+    const bound = bindings.get(expected.name);
     const common = bound === undefined ? body : commonSuperType(bound, body);
     if (common === undefined) return false;
-    bindings.set(wanted.name, common);
+    bindings.set(expected.name, common);
     // The body is analysed again if it widened a variable of its own parameters. Types only get
     // wider, so this terminates.
     return (
       bound === undefined || sameType(common, bound) || settleLambda(pattern, lambda, bindings)
     );
   }
-  if (wanted.inner.length === 0) return coercionCost(body, wanted.type) !== undefined;
-  return bind(wanted, body, bindings) && sameType(body, instantiate(wanted, bindings));
+  if (expected.inner.length === 0) return coercionCost(body, expected.type) !== undefined;
+  return bind(expected, body, bindings) && sameType(body, instantiate(expected, bindings));
 }

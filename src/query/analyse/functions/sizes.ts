@@ -69,8 +69,8 @@ export function withRoom(bytes: string, text: string, type: SqlType): string {
 
 /** Like `withMemoryCheck`, but computes the exact size only if the upper bound `most` is large. */
 export function withExactRoom(most: string, exact: string, text: string, type: SqlType): string {
-  const asked = `CASE WHEN ${most} > ${VALUE_BYTES_UNASKED} THEN ${roomCall(type)}(${exact}) ELSE true END`;
-  return `(CASE WHEN ${asked} THEN ${text} END)`;
+  const hasMemory = `CASE WHEN ${most} > ${VALUE_BYTES_UNASKED} THEN ${memoryCheckName(type)}(${exact}) ELSE true END`;
+  return `(CASE WHEN ${hasMemory} THEN ${text} END)`;
 }
 
 /**
@@ -95,12 +95,12 @@ export function withRoomFor(
 export function withRoomEach(parameter: string, body: string, type: SqlType): string {
   if (!hasAnySize(type)) return body;
   return bound(body, (made) => {
-    const asked = `${roomCall(type)}(coalesce(${sizeText(made, type)}, 0), ${parameter} IS NULL)`;
-    return `(CASE WHEN ${asked} THEN ${made} END)`;
+    const hasMemory = `${memoryCheckName(type)}(coalesce(${sizeText(made, type)}, 0), ${parameter} IS NULL)`;
+    return `(CASE WHEN ${hasMemory} THEN ${made} END)`;
   });
 }
 
-function roomCall(type: SqlType): string {
+function memoryCheckName(type: SqlType): string {
   return shapeOf(type) === 'text' ? 'fn_text_room' : 'fn_array_room';
 }
 

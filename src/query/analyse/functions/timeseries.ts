@@ -23,7 +23,7 @@ const NUMBERS = ['double', 'bigint', 'integer'] as const;
  */
 function picked(
   positions: string,
-  { series, wanted: requested }: { readonly series: string; readonly wanted: string },
+  { series, requested }: { readonly series: string; readonly requested: string },
   valueFrom: (point: string) => string,
 ): string {
   const pair = freshName('pair', valueFrom(''));
@@ -37,7 +37,7 @@ function picked(
 /** The last value at or before each time, or NULL before the first point. */
 const carried: SqlTextOf = ([series = '', requested = '']) =>
   boundBoth(series, requested, (s, at) =>
-    picked('fn_locf_positions', { series: s, wanted: at }, (point) => `${point}."value"`),
+    picked('fn_locf_positions', { series: s, requested: at }, (point) => `${point}."value"`),
   );
 
 /** The value exactly at each time, or the constant if there is none. */
@@ -45,7 +45,7 @@ const filled: SqlTextOf = (args) =>
   boundAll(args, ([series = '', requested = '', fill = '']) =>
     picked(
       'fn_match_positions',
-      { series, wanted: requested },
+      { series, requested },
       (point) => `CASE WHEN ${point} IS NULL THEN ${fill} ELSE ${point}."value" END`,
     ),
   );
