@@ -1,4 +1,4 @@
-/** The execution of queries as other folders use it. */
+/** Public interface of query execution. */
 
 export { CHANGE_ACTIONS } from './prepare/analyse-allowed.ts';
 export { type MutationStep, measureInUse, type Precondition } from './prepare/plan-mutation.ts';

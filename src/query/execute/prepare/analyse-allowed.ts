@@ -1,6 +1,6 @@
 /**
- * Analyses a statement for one who may not be allowed to run it. What it needs follows from its
- * kind, and is asked for before anything is looked up:
+ * Analyses and authorizes a statement. The required permissions depend on the kind of statement and
+ * are checked before any catalog lookup:
  *
  *     SELECT … FROM a.b        Select of a.b; SelectValues if it has no table at all
  *     UNLOAD (…) TO 's3://…'   Select and Unload of its tables, PutObject into the folder
@@ -18,19 +18,19 @@ import { type AnalysedStatement, analyse } from '../../analyse/api.ts';
 import type { Statement } from '../../parse/api.ts';
 import { CatalogLookup, type Reader } from './catalog-lookup.ts';
 
-interface Around {
+interface AnalysisContext {
   readonly state: AccountState;
   readonly caller: Reader;
-  /** Has to be allowed, too, for the same resources. */
+  /** An additional action that the caller must be allowed on the same resources. */
   readonly action?: Action | undefined;
-  /** The database of tables that are named without one. */
+  /** Default database for unqualified table names. */
   readonly schema?: string | undefined;
 }
 
 /** Throws ValidationException and AccessDeniedException. */
 export function analysed(
   tree: Statement,
-  { state, caller, action, schema }: Around,
+  { state, caller, action, schema }: AnalysisContext,
 ): { readonly statement: AnalysedStatement; readonly lookup: CatalogLookup } {
   const asked = tree.kind === 'explain' ? tree.statement : tree;
   const more = action === undefined ? [] : [action];
@@ -44,9 +44,9 @@ export function analysed(
     const database = asked.database?.name ?? schema;
     lookup.use('timestream:ListTables', database ? databaseResource(database) : '*');
   }
-  // With a database that the client has set, the name may also be that of a table in it.
+  // If the client has set a default database, the name may also refer to a table in it.
   const isTable = asked.kind === 'show-columns' && schema && !lookup.database(asked.database.name);
-  if (asked.kind === 'show-columns' && !isTable) useTables(lookup, asked.database.name);
+  if (asked.kind === 'show-columns' && !isTable) authorizeAllTables(lookup, asked.database.name);
   const statement = withMeasureResolved(analyse(tree, lookup), lookup);
   if (lookup.uses.length === 0) {
     for (const each of [...more, 'timestream:SelectValues'] as const) lookup.use(each, '*');
@@ -82,8 +82,8 @@ function withMeasureResolved(
   };
 }
 
-/** Asks for what tells the columns of all tables in the database. */
-function useTables(lookup: CatalogLookup, database: string): void {
+/** Requires the permissions to list and describe all tables in the database. */
+function authorizeAllTables(lookup: CatalogLookup, database: string): void {
   lookup.use('timestream:ListTables', databaseResource(database));
   for (const table of lookup.state.databases.get(database)?.tables.sortedKeys ?? []) {
     lookup.use('timestream:DescribeTable', tableResource({ database, table }));
@@ -100,7 +100,7 @@ export const CHANGE_ACTIONS = {
   update: 'UpdateRecords',
 } as const;
 
-/** What has to be allowed for each table that the statement names. */
+/** Returns the actions that the caller must be allowed on each table in the statement. */
 function actionsOf({ kind }: Statement): readonly Action[] {
   switch (kind) {
     case 'describe':

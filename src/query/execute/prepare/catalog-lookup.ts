@@ -1,7 +1,6 @@
 /**
- * Gives the analyser the tables of one state of the catalog. A table is looked up only if the
- * policies of the one who asks allow it, so that every way in which a statement can name a table
- * passes here.
+ * Resolves table names for the analyser against one catalog state. Every table reference in a
+ * statement goes through this class, which checks the caller's policies before the lookup.
  */
 import { type Action, type Caller, tableResource } from '../../../base/caller.ts';
 import { LOAD_COLUMNS } from '../../../base/load-column.ts';
@@ -11,10 +10,10 @@ import type { SqlType } from '../../analyse/types.ts';
 import type { Expression, Query } from '../../parse/api.ts';
 import { catalogView } from './catalog-views.ts';
 
-/** What a statement does with the catalog and the rows, as policies name it. */
+/** A permission that a statement requires. */
 export type Use = readonly [action: Action, resource: string];
 
-/** Who runs a statement. */
+/** The caller that runs a statement. */
 export type Reader = Pick<Caller, 'require'>;
 
 export class CatalogLookup implements SchemaLookup {
@@ -25,18 +24,18 @@ export class CatalogLookup implements SchemaLookup {
   readonly #hasLoads: boolean;
   readonly #uses: Use[] = [];
 
-  /** Whether the statement names a table without its database, which then is the client's. */
+  /** Whether the statement has an unqualified table name, which depends on the default database. */
   usesSchema = false;
 
   constructor(
     state: AccountState,
     reader: Reader,
     options: {
-      /** The statement needs to be allowed each of them for every table that it names. */
+      /** Actions that the caller must be allowed on every table in the statement. */
       readonly actions?: readonly Action[];
-      /** The database of tables that are named without one. */
+      /** Default database for unqualified table names. */
       readonly schema?: string | undefined;
-      /** Whether the statement can name the columns that tell of loads (base/load-column.ts). */
+      /** Whether the statement may refer to the hidden batch load columns (base/load-column.ts). */
       readonly hasLoads?: boolean;
     } = {},
   ) {
@@ -47,7 +46,7 @@ export class CatalogLookup implements SchemaLookup {
     this.#hasLoads = options.hasLoads ?? false;
   }
 
-  /** All that the statement had to be allowed so far. */
+  /** The permissions that have been checked so far. */
   get uses(): readonly Use[] {
     return this.#uses;
   }

@@ -122,7 +122,7 @@ function showColumns({ databases, tables }: AccountState, database: string): Fix
   return described(['Table'], rows);
 }
 
-/** The answer has the columns that Timestream gives it, and one more if there are comments. */
+/** The result has Timestream's columns, plus a Comment column if any row has a comment. */
 function described(
   before: readonly string[],
   rows: readonly (readonly (string | null)[])[],
@@ -134,7 +134,7 @@ function described(
   return { columns: textColumns(names), rows: rows.map((row) => row.slice(0, -1)) };
 }
 
-/** Returns the statement by which Trino would make the table. */
+/** Returns the table's CREATE TABLE statement in Trino's syntax. */
 function showCreateTable(
   { schema, comment: ofTable }: TableEntry,
   { ref }: Pick<TableSchema, 'ref'>,
@@ -252,7 +252,7 @@ function tileRow(tile: Tile, hot: HotTiles | undefined): readonly FixedValue[] {
   ];
 }
 
-function share(place: bigint): string {
-  const value = Number(place) / Number(WHOLE_PLANE.spaceHi);
+function share(position: bigint): string {
+  const value = Number(position) / Number(WHOLE_PLANE.spaceHi);
   return Number.isInteger(value) ? `${value}.0` : String(value);
 }

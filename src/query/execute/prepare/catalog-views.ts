@@ -1,13 +1,12 @@
 /**
- * Tables that tell about the catalog, as tools ask for it: `information_schema` of standard SQL,
- * and those that Trino's JDBC driver reads. Each stands for a query over the names of databases,
- * tables or columns:
+ * System views of the catalog: the standard `information_schema`, and the views that Trino's JDBC
+ * driver reads. Each view expands to a query over the names of databases, tables or columns:
  *
  *   information_schema.tables
  *     ──► SELECT 'tessera' AS table_catalog, "schema" AS table_schema, …
  *         FROM UNNEST(split('plant,plant', ','), split('cpu,sensors', ',')) AS t("schema", "table")
  *
- * Callers see the tables that they may read or describe.
+ * Callers see only the tables that they may read or describe.
  */
 
 import { type Action, type Caller, databaseResource, tableResource } from '../../../base/caller.ts';
@@ -20,10 +19,10 @@ import { type Expression, parseStatement, type Query } from '../../parse/api.ts'
 
 type Reader = Pick<Caller, 'require'>;
 
-type Source = 'catalog' | 'schemas' | 'tables' | 'columns' | 'types' | 'nothing';
+type ViewSource = 'catalog' | 'schemas' | 'tables' | 'columns' | 'types' | 'nothing';
 
-/** Names of the lists by which a source is made of a text each. */
-const LISTS: Readonly<Record<Source, readonly string[]>> = {
+/** The columns of each source. A column is passed as one delimited string. */
+const LISTS: Readonly<Record<ViewSource, readonly string[]>> = {
   catalog: ['catalog'],
   schemas: ['schema'],
   tables: ['schema', 'table', 'comment'],
@@ -32,23 +31,23 @@ const LISTS: Readonly<Record<Source, readonly string[]>> = {
   nothing: [],
 };
 
-/** Stands between the names in a list. Names that contain it are shown without it. */
+/** Delimits the names in a list. It is stripped from names that contain it. */
 const SEPARATOR = '\u001f';
 
 const NAME = 'CAST(NULL AS varchar)';
-/** Texts in a list are not NULL. */
+/** List elements cannot be NULL, so the empty string stands for NULL. */
 const COMMENT = `nullif("comment", '')`;
 const NUMBER = 'CAST(NULL AS bigint)';
 const POSITION = 'CAST("position" AS bigint)';
-/** The numbers that JDBC has for types. */
+/** JDBC type codes. */
 const JDBC_TYPE = `CASE "type" WHEN 'boolean' THEN 16 WHEN 'bigint' THEN -5 WHEN 'double' THEN 8
   WHEN 'timestamp(9)' THEN 93 ELSE 12 END`;
 
 /** Types of columns as clients of Trino know them. */
 const TYPES = ['bigint', 'boolean', 'double', 'timestamp(9)', 'varchar'];
 
-/** The columns of each table, with what they are made of. */
-const VIEWS: Readonly<Record<string, readonly [Source, Readonly<Record<string, string>>]>> = {
+/** The source of each view, and the SQL expression of each of its columns. */
+const VIEWS: Readonly<Record<string, readonly [ViewSource, Readonly<Record<string, string>>]>> = {
   'information_schema.schemata': [
     'schemas',
     { catalog_name: `'${CATALOG}'`, schema_name: '"schema"' },
@@ -193,18 +192,18 @@ const VIEWS: Readonly<Record<string, readonly [Source, Readonly<Record<string, s
   ],
 };
 
-interface Around {
+interface ViewContext {
   readonly state: AccountState;
   readonly reader: Reader;
   /** The condition of the statement. Rows for which it is not true may be left out. */
   readonly where: Expression | undefined;
 }
 
-/** Whether a database or a table of that name can be in a row that the statement wants. */
-type IsWanted = (list: 'schema' | 'table', name: string) => boolean;
+/** Whether a database or table with this name can satisfy the WHERE clause. */
+type NameFilter = (list: 'schema' | 'table', name: string) => boolean;
 
-/** Returns the query for a table that tells about the catalog; undefined if there is none. */
-export function catalogView(name: string, deps: Around): Query | undefined {
+/** Returns the query that defines a system view, or undefined if there is no such view. */
+export function catalogView(name: string, deps: ViewContext): Query | undefined {
   const view = VIEWS[name.toLowerCase()];
   if (view === undefined) return undefined;
   const [source, columns] = view;
@@ -213,9 +212,9 @@ export function catalogView(name: string, deps: Around): Query | undefined {
     list: columnNamed(columns, column),
     test,
   }));
-  const isWanted: IsWanted = (list, text) =>
+  const mayMatch: NameFilter = (list, text) =>
     tests.every((each) => each.list !== `"${list}"` || each.test(text));
-  const rows = rowsOf(source, deps, isWanted);
+  const rows = rowsOf(source, deps, mayMatch);
   const statement = parseStatement(`SELECT ${items.join(', ')} ${from(source, rows)}`);
   return statement.kind === 'query-statement' ? statement.query : undefined;
 }
@@ -230,14 +229,14 @@ interface TextTest {
   readonly test: (text: string) => boolean;
 }
 
-/** Finds parts of a condition that compare a column with a text, all of which must hold. */
+/** Finds the conjuncts of a condition that compare a column with a string literal. */
 function textTests(where: Expression | undefined): readonly TextTest[] {
   if (where?.kind === 'logical' && where.operator === 'and')
     return where.operands.flatMap(textTests);
   if (where?.kind === 'binary' && where.operator === '=') {
     const { left, right } = where;
-    const wanted = right.kind === 'string-literal' ? right.value : undefined;
-    return wanted === undefined ? [] : testOf(left, (text) => text === wanted);
+    const literal = right.kind === 'string-literal' ? right.value : undefined;
+    return literal === undefined ? [] : testOf(left, (text) => text === literal);
   }
   if (where?.kind !== 'like' || where.pattern.kind !== 'string-literal') return [];
   const mark = where.escape;
@@ -251,7 +250,7 @@ function testOf(column: Expression, test: TextTest['test']): readonly TextTest[]
   return name.kind === 'identifier' ? [{ column: name.name.toLowerCase(), test }] : [];
 }
 
-function from(source: Source, rows: readonly (readonly string[])[]): string {
+function from(source: ViewSource, rows: readonly (readonly string[])[]): string {
   const names = LISTS[source].map((name) => `"${name}"`);
   if (rows.length === 0) {
     const nulls = names.map((name) => `${NAME} AS ${name}`);
@@ -264,15 +263,19 @@ function from(source: Source, rows: readonly (readonly string[])[]): string {
   return `FROM UNNEST(${lists.join(', ')}) AS t(${names.join(', ')})`;
 }
 
-function rowsOf(source: Source, deps: Around, isWanted: IsWanted): readonly (readonly string[])[] {
+function rowsOf(
+  source: ViewSource,
+  deps: ViewContext,
+  mayMatch: NameFilter,
+): readonly (readonly string[])[] {
   if (source === 'nothing') return [];
   if (source === 'catalog') return [[CATALOG]];
   if (source === 'types') return TYPES.map((type) => [type]);
   const { state, reader } = deps;
-  const databases = state.databases.sortedKeys.filter((name) => isWanted('schema', name));
+  const databases = state.databases.sortedKeys.filter((name) => mayMatch('schema', name));
   const seen = databases.map((database) => ({
     database,
-    tables: tablesOf(database, deps).filter((name) => isWanted('table', name)),
+    tables: tablesOf(database, deps).filter((name) => mayMatch('table', name)),
   }));
   if (source === 'schemas') {
     return seen
@@ -300,7 +303,7 @@ function rowsOf(source: Source, deps: Around, isWanted: IsWanted): readonly (rea
 }
 
 /** Names of the tables in a database that the caller may read or describe. */
-function tablesOf(database: string, { state, reader }: Around): readonly string[] {
+function tablesOf(database: string, { state, reader }: ViewContext): readonly string[] {
   const names = state.databases.get(database)?.tables.sortedKeys ?? [];
   return names.filter((table) => {
     const resource = tableResource({ database, table });

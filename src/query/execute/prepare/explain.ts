@@ -96,7 +96,7 @@ export function explainResult(lines: readonly string[]): FixedResult {
   return { columns: [{ name: 'Query Plan', type: VARCHAR }], rows: lines.map((line) => [line]) };
 }
 
-/** What a scan has to read, and how much there is in its table. */
+/** How much a scan reads, compared with the size of its table. */
 export interface ScanReport {
   readonly plan: ScanPlan;
   readonly table: TableEntry;
@@ -110,23 +110,23 @@ export interface ScanReport {
     readonly ids: readonly number[];
   };
   readonly objects: { readonly read: number; readonly all: number };
-  /** Number of decoded objects that SQL reads from their files, because it wants most rows. */
+  /** Number of cached objects that SQL reads from their files because it needs most rows. */
   readonly asFiles: number;
   /** Number of objects whose rows are not read, as the tile index or their summary answers. */
   readonly unread: number;
   /** Number of tiles in which several sources may have versions of the same rows. */
   readonly merged: number;
-  /** Number of parts that are read before the statement runs, and of the processes that do so. */
+  /** Number of fragments read before the statement runs, and of processes that read them. */
   readonly parts: number;
   readonly processes: number;
-  /** Number of parts that query workers of this process read; 0 if one reads all. */
+  /** Number of fragments read by local query workers; 0 if one worker reads everything. */
   readonly localFragments: number;
   readonly hotSeries: number;
   readonly rows: number;
   readonly bytes: number;
 }
 
-/** `facts` are what only the statement knows of the scan. */
+/** `facts` holds the figures that cannot be derived from the scan's sources. */
 export function reportOf(
   { scanned, sources }: { readonly scanned: ScannedTable; readonly sources: TileSources },
   index: TileIndex,

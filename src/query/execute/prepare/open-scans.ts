@@ -1,10 +1,10 @@
 /**
- * Opens the scans of one statement: finds out what each has to read, and describes it as a part
- * for the thread that runs the statement. Snapshots of tiles are taken at one moment. Snapshots and
- * pins of objects are released together.
+ * Opens the scans of one statement: determines the sources of each scan and describes them as
+ * fragments for the thread that runs the statement. All tile snapshots are taken at the same point
+ * in time. Snapshots and object pins are released together.
  *
- *     ScannedTable ─► sources ─┬ for a kernel ─► a part, and parts of objects that others read
- *                              ├ in memory ────► a part, for SQL or for rows as they are
+ *     ScannedTable ─► sources ─┬ for a kernel ─► a fragment, plus object fragments read first
+ *                              ├ in memory ────► a fragment, for SQL or for direct rows
  *                              └ objects too ──► a relation of several branches, for SQL
  */
 
@@ -69,29 +69,32 @@ export interface ScanDeps {
   readonly magnetic: MagneticStore;
   /** The default is SIZE_THRESHOLDS. */
   readonly thresholds?: SizeThresholds;
-  /** Decoded objects. Without them SQL reads all objects. */
+  /** Without an object cache, SQL reads all objects from their files. */
   readonly objectCache?: ObjectCache;
   /** How several processes share the reading of objects; absent if there is only one. */
   readonly sharing?: Sharing;
   /** Hot rows of other members; absent if all rows are in `memory`. */
   readonly brought?: RemoteRows;
-  /** Whether parts of a statement can be read before it runs, and summaries of objects. */
+  /** Whether fragments and object summaries can be read before the statement runs. */
   readonly readsFragments?: boolean;
-  /** Tells hot rows apart from those of objects. Without it all that share times may meet. */
+  /**
+   * Rules out duplicates between hot rows and objects. Without it, any sources whose time ranges
+   * overlap are deduplicated.
+   */
   readonly rivals?: Pick<Overlaps, 'mayMeet'>;
 }
 
 /**
- * The share of rows between others of their series from which on SQL sorts all rows sooner than a
- * kernel reads each of these by itself, and how many may always be there.
+ * Above this fraction of out-of-order rows, sorting all rows in SQL is faster than handling each
+ * late row in a kernel. Up to LATE_ROWS_MIN late rows are always accepted.
  */
 const LATE_SHARE_MAX = 1 / 150;
 const LATE_ROWS_MIN = 500;
 
-/** Scans that the plan does not have, as parts of relations, get higher numbers. */
+/** Scans that are added for the branches of a relation get ids above this value. */
 const PLANNED_SCANS_MAX = 2 ** 20;
 
-/** Takes away what only the disabled fast paths use. */
+/** Removes the dependencies that only disabled fast paths use. */
 function withoutDisabled(deps: ScanDeps, fastPaths: FastPaths): ScanDeps {
   const { objectCache, rivals, sharing, ...others } = deps;
   return {
@@ -108,13 +111,13 @@ interface OpenScan {
 }
 
 export class OpenScans {
-  /** Rows that SQL reads at most, without those that kernels read for it. */
+  /** Upper bound on the rows that SQL reads, excluding those read by kernels. */
   sqlRows = 0;
   /** Bytes that the statement reads at most. */
   bytes = 0;
-  /** What SQL reads of tiles. */
+  /** Fragments of tiles that SQL reads. */
   readonly tasks: RowsFragment[] = [];
-  /** What is read before the statement runs: objects, by this process or by others. */
+  /** Object fragments that are read, locally or remotely, before the statement runs. */
   readonly parts: Fragment[] = [];
   readonly #deps: ScanDeps;
   readonly #tiles: TileIndex;
@@ -128,10 +131,10 @@ export class OpenScans {
   readonly #relations = new Map<number, string>();
   /** Objects that need not be read, by the numbers of their scans. */
   readonly #unread = new Map<number, ReadonlySet<TileObject>>();
-  /** Numbers of decoded objects that SQL reads from their files, by the numbers of their scans. */
+  /** Number of cached objects that SQL reads from their files, by scan id. */
   readonly #asFiles = new Map<number, number>();
-  /** Numbers of the scans that have registered objects as wanted in memory. */
-  readonly #wanting = new Set<number>();
+  /** Ids of the scans that have requested objects from the object cache. */
+  readonly #requestingScans = new Set<number>();
   #lastScanId = PLANNED_SCANS_MAX;
 
   constructor(deps: ScanDeps, tiles: TileIndex, fastPaths: FastPaths) {
@@ -142,8 +145,8 @@ export class OpenScans {
   }
 
   /**
-   * Has SQL read the rows of the scan. Returns false if other members have sent groups in the place
-   * of some.
+   * Adds a scan whose rows SQL reads. Returns false if other members have sent aggregated groups
+   * instead of some of the rows.
    */
   add(scanned: ScannedTable): boolean {
     const { magnetic, brought } = this.#deps;
@@ -153,14 +156,14 @@ export class OpenScans {
     const isFile = (object: TileObject): boolean =>
       nearest === undefined &&
       isQuickerAsFile(object, scanned.request, scanned.earlyFilters, this.#thresholds);
-    // Decoded objects of which hot rows may be other versions are compared in memory.
+    // Cached objects that may overlap hot rows are deduplicated in memory.
     const files = found.hot.flatMap(({ object }) =>
       object && magnetic.isAtHand(object) && isFile(object) ? object : [],
     );
     const rest = without(found, new Set(files));
     const sources = { ...rest, objects: [...rest.objects, ...files] };
     const others = found.objects.filter((object) => !isFile(object));
-    if (others.length > 0) this.#want(scanned, others);
+    if (others.length > 0) this.#requestCaching(scanned, others);
     this.#scans.set(scanId, { scanned, sources });
     this.#asFiles.set(scanId, files.length);
     if (scanned.plan.filters && hotOf(sources).length > 0) {
@@ -169,12 +172,12 @@ export class OpenScans {
     const hot = nearest ? [] : hotOf(sources).map(({ statistics }) => statistics);
     this.sqlRows += rowsOf([...hot, ...objectsOf(sources)]);
     if (sources.objects.length === 0 && sources.contests.length === 0) {
-      this.tasks.push(this.#sqlPart(scanned, sources));
+      this.tasks.push(this.#sqlFragment(scanned, sources));
     } else this.#addRelation(scanned, sources);
     return true;
   }
 
-  /** Returns what a thread reads for the scan's kernel, or undefined if the kernel cannot run. */
+  /** Returns the fragment for the scan's kernel, or undefined if the kernel cannot run. */
   kernel(scanned: ScannedTable): GroupsFragment | undefined {
     const { readsFragments = false, brought, memory, sharing } = this.#deps;
     const { scan: scanId, kernel: planned } = scanned.plan;
@@ -183,10 +186,10 @@ export class OpenScans {
     const { sources } = scan;
     if (!this.#mayRead(sources)) return undefined;
     if (kernel.window !== undefined && !this.#isInOrder(scan, kernel)) return undefined;
-    const answered = this.#answered(scanned, kernel, sources);
+    const answered = this.#answerFromMetadata(scanned, kernel, sources);
     const rest = answered ? without(sources, answered.objects) : sources;
     const described = this.#described(scanned);
-    const here = [...described.tiles(rest.hot), ...described.contests(rest.contests)];
+    const local = [...described.tiles(rest.hot), ...described.contests(rest.contests)];
     const before =
       objectsOf(rest).length === 0
         ? []
@@ -194,8 +197,8 @@ export class OpenScans {
             objects: described.objects(rest.objects),
             isRest: answered !== undefined,
           });
-    if (before === undefined || !(readsFragments || here.every(isInMemory))) return undefined;
-    const all = [...here, ...before.flat()];
+    if (before === undefined || !(readsFragments || local.every(isInMemory))) return undefined;
+    const all = [...local, ...before.flat()];
     const values = sampledValues(kernel, all, memory.slabs);
     if (!fitsKernel(kernel, extentsOf(all), values)) return undefined;
 
@@ -208,17 +211,17 @@ export class OpenScans {
     }
     if (rest.contests.length > 0) this.#fastPaths.recordUse('memory_deduplication');
     const summed = answered ? described.summed(answered.summed, sources.hot) : [];
-    this.#objects.push(...rest.contests.flatMap((contest) => contest.objects));
+    this.#objects.push(...rest.contests.flatMap((overlap) => overlap.objects));
     const names = assertDefined(planned, 'a kernel').columns.map(({ id }) => columnName(id));
-    const part = { kind: 'part', scanId, kernel, names } as const;
-    const limited = { ...part, ...(sharing && { groupsBytesMax: sharing.groupsBytesMax }) };
+    const fragment = { kind: 'part', scanId, kernel, names } as const;
+    const limited = { ...fragment, ...(sharing && { groupsBytesMax: sharing.groupsBytesMax }) };
     this.parts.push(...before.map((objects) => ({ ...limited, sources: objects })));
     const remote = brought?.groupsOf(scanId) ?? [];
     if (remote.length > 0) this.#fastPaths.recordUse('remote_aggregation');
     const groups = [...remote, ...(answered?.groups ?? [])];
     return {
-      ...part,
-      sources: [...here, ...summed],
+      ...fragment,
+      sources: [...local, ...summed],
       ...(groups.length + before.length > 0 && { groups }),
     };
   }
@@ -227,7 +230,11 @@ export class OpenScans {
    * Finds the objects whose rows need not be read, because the tile index or their summaries answer
    * for them. Returns undefined if there are none.
    */
-  #answered(scanned: ScannedTable, kernel: ScanKernel, { hot, objects: stored }: TileSources) {
+  #answerFromMetadata(
+    scanned: ScannedTable,
+    kernel: ScanKernel,
+    { hot, objects: stored }: TileSources,
+  ) {
     const { readsFragments, magnetic } = this.#deps;
     const all = [...stored, ...largeObjects(hot, this.#thresholds)];
     if (all.length === 0) return undefined;
@@ -238,7 +245,7 @@ export class OpenScans {
       readsFragments && this.#fastPaths.allows('summaries')
         ? summable(scanned, kernel, facts?.rest ?? all, this.#thresholds)
         : [];
-    // These files are pinned together, whereas parts take turns to read theirs.
+    // These files are pinned all at once, whereas fragments read their files in turn.
     const summed = magnetic.mayKeep([...this.#objects, ...found]) ? found : [];
     const objects = new Set([...(facts?.objects ?? []), ...summed]);
     return objects.size === 0
@@ -247,20 +254,20 @@ export class OpenScans {
   }
 
   /**
-   * Returns what is read for a statement whose result is rows as they are, or undefined if not all
-   * of them are in memory.
+   * Returns the fragment for a statement that returns stored rows directly, or undefined if some of
+   * the rows are not in memory.
    */
   rows(scanned: ScannedTable, { columns, filters }: DirectRows): RowsFragment | undefined {
     const scan = this.#open(scanned);
     if (!this.#mayRead(scan.sources) || !this.#isInMemory(scan)) return undefined;
-    return this.#rowsPart(scanned, scan.sources, {
+    return this.#rowsFragment(scanned, scan.sources, {
       columns: columns.map((column, at) => ({ name: `r${at}`, source: scanned.sourceOf(column) })),
       filters: scanned.filtersOf(filters),
       nearest: scanned.plan.nearest,
     });
   }
 
-  /** Returns the SQL with relations in the place of the scans that also read objects. */
+  /** Rewrites the SQL, replacing each scan that also reads objects with its relation. */
   bound(sql: string): string {
     return sql.replace(/tile_scan\((\d+)\)/g, (scan, id: string) => {
       return this.#relations.get(Number(id)) ?? scan;
@@ -282,7 +289,7 @@ export class OpenScans {
     for (const release of this.#held.splice(0)) release();
   }
 
-  /** SQL gets the sources that a kernel would have read. */
+  /** Opens a scan only once, so a fallback from a kernel to SQL reads the same sources. */
   #open(scanned: ScannedTable): OpenScan {
     const earlier = this.#scans.get(scanned.plan.scan);
     if (earlier !== undefined) return { ...earlier, scanned };
@@ -295,8 +302,9 @@ export class OpenScans {
     const context = {
       tiles: this.#tiles,
       table,
-      hotRows: (generation: GenerationId, wanted: typeof request) =>
-        brought?.snapshot(plan.scan, generation, wanted) ?? memory.snapshot(generation, wanted),
+      hotRows: (generation: GenerationId, requested: typeof request) =>
+        brought?.snapshot(plan.scan, generation, requested) ??
+        memory.snapshot(generation, requested),
       cachedObjectOf,
       ...(rivals && {
         mayMeet: (generation: GenerationId, object: TileObject) => {
@@ -319,8 +327,9 @@ export class OpenScans {
   }
 
   /**
-   * Divides the objects that are not in memory among the parts that are read before the statement
-   * runs. Returns undefined if SQL is to read them. `isRest`: most objects need not be read.
+   * Distributes the uncached objects over fragments that are read before the statement runs.
+   * Returns undefined if SQL should read them instead. `isRest` means that the tile index or
+   * summaries already cover other objects of the scan.
    */
   #objectFragments(
     scan: OpenScan,
@@ -358,16 +367,16 @@ export class OpenScans {
     return new DescribedSources(scanned, this.#deps.magnetic);
   }
 
-  /** Whether the statement itself has the missing objects decoded, and others then find them. */
+  /** Whether the statement should wait for its missing objects to be loaded into the cache. */
   #isWorthWaiting({ scanned, sources }: OpenScan): boolean {
     const objects = this.#described(scanned).objects(kindsOf(sources).objects);
     return this.#deps.objectCache?.isWorthWaiting(objects) === true;
   }
 
-  /** Whether all sources are in memory. If not, the missing objects are registered as wanted. */
+  /** Whether all sources are in memory. If not, requests the missing objects from the cache. */
   #isInMemory({ scanned, sources }: OpenScan): boolean {
     if (objectsOf(sources).length === 0) return true;
-    this.#want(scanned, kindsOf(sources).objects);
+    this.#requestCaching(scanned, kindsOf(sources).objects);
     return false;
   }
 
@@ -376,9 +385,9 @@ export class OpenScans {
     if (!this.#isInMemory(scan)) return false;
     const hot = hotOf(scan.sources);
     if (sumOf(hot, ({ statistics }) => statistics.series) > ORDERED_SERIES_MAX) return false;
-    const late = scan.sources.contests.reduce((sum, contest) => {
-      const sizes = contest.hot.map(({ statistics }) => statistics.rows);
-      return sum + rowsOf(contest.hot.map(({ statistics }) => statistics)) - Math.max(...sizes);
+    const late = scan.sources.contests.reduce((sum, overlap) => {
+      const sizes = overlap.hot.map(({ statistics }) => statistics.rows);
+      return sum + rowsOf(overlap.hot.map(({ statistics }) => statistics)) - Math.max(...sizes);
     }, 0);
     const rows = rowsOf(hot.map(({ statistics }) => statistics));
     if (late > Math.max(LATE_ROWS_MIN, rows * LATE_SHARE_MAX)) return false;
@@ -387,17 +396,17 @@ export class OpenScans {
     return tiles.every((tile) => isInOrder(kernel, openTile(thread, tile)));
   }
 
-  /** Registers the objects as wanted in memory, once for each scan. */
-  #want(scanned: ScannedTable, objects: readonly TileObject[]): void {
+  /** Requests that the objects be loaded into the cache, at most once per scan. */
+  #requestCaching(scanned: ScannedTable, objects: readonly TileObject[]): void {
     const { objectCache, sharing } = this.#deps;
-    if (this.#wanting.has(scanned.plan.scan)) return;
-    this.#wanting.add(scanned.plan.scan);
+    if (this.#requestingScans.has(scanned.plan.scan)) return;
+    this.#requestingScans.add(scanned.plan.scan);
     // With more cells, other processes would share the reading.
     const cellsMax = sharing?.readers().length ? sharing.cellsMax : undefined;
-    const wanted = this.#described(scanned).objects(objects);
-    objectCache?.want(wanted, cellsMax, (object) => {
+    const requested = this.#described(scanned).objects(objects);
+    objectCache?.want(requested, cellsMax, (object) => {
       const stored = assertDefined(
-        objects[wanted.indexOf(object as ObjectSource)],
+        objects[requested.indexOf(object as ObjectSource)],
         'a wanted object',
       );
       return { ...object.resident, columns: columnsIn(stored, measuresOf(scanned.table)) };
@@ -406,7 +415,7 @@ export class OpenScans {
 
   #addRelation(scanned: ScannedTable, sources: TileSources): void {
     const { magnetic } = this.#deps;
-    const decided = this.#decided(scanned, sources);
+    const decided = this.#deduplicated(scanned, sources);
     const read = decided === undefined ? sources : { ...sources, contests: [] };
     this.#objects.push(...objectsOf(read));
     const { text, scans } = tableRelation({
@@ -430,29 +439,29 @@ export class OpenScans {
    * Returns a scan of the rows that exist in several versions, if all of their sources are in
    * memory. The thread that opens the tiles then finds the newest versions, far faster than SQL.
    */
-  #decided(scanned: ScannedTable, all: TileSources): RowsFragment | undefined {
+  #deduplicated(scanned: ScannedTable, all: TileSources): RowsFragment | undefined {
     if (all.contests.length === 0 || !this.#mayRead(all)) return undefined;
     const sources = { ...all, hot: [], objects: [] };
-    return this.#isInMemory({ scanned, sources }) ? this.#sqlPart(scanned, sources) : undefined;
+    return this.#isInMemory({ scanned, sources }) ? this.#sqlFragment(scanned, sources) : undefined;
   }
 
   /** Returns what SQL reads of sources that are in memory. */
-  #sqlPart(scanned: ScannedTable, sources: TileSources): RowsFragment {
-    return this.#rowsPart(scanned, sources, {
+  #sqlFragment(scanned: ScannedTable, sources: TileSources): RowsFragment {
+    return this.#rowsFragment(scanned, sources, {
       columns: scanned.columns,
       ...this.#narrowing(scanned),
     });
   }
 
-  #rowsPart(
+  #rowsFragment(
     scanned: ScannedTable,
     { hot, contests }: TileSources,
-    wanted: Pick<RowsFragment, 'columns' | 'filters' | 'nearest'>,
+    requested: Pick<RowsFragment, 'columns' | 'filters' | 'nearest'>,
   ): RowsFragment {
     if (contests.length > 0) this.#fastPaths.recordUse('memory_deduplication');
     const described = this.#described(scanned);
     const sources = [...described.tiles(hot), ...described.contests(contests)];
-    return { kind: 'part', scanId: scanned.plan.scan, sources, ...wanted };
+    return { kind: 'part', scanId: scanned.plan.scan, sources, ...requested };
   }
 
   #narrowing({
@@ -463,8 +472,8 @@ export class OpenScans {
   }
 
   /**
-   * Reports are made only on request, because they look at all tiles of the tables. `own` are the
-   * parts that query workers of this process read.
+   * Reports are built on demand, because they visit all tiles of the tables. `own` holds the
+   * fragments that local query workers read.
    */
   reports(own: readonly Fragment[]): readonly ScanReport[] {
     const { sharing } = this.#deps;

@@ -126,8 +126,8 @@ const LOAD: Held = { kind: 'measure', columnId: LOAD_COLUMN_ID, type: 'varchar' 
 const REPLACED_BY: Held = { kind: 'measure', columnId: REPLACED_COLUMN_ID, type: 'varchar' };
 
 /**
- * Finds a later import whose undo would bring rows of this one back. A row that an ordinary write
- * has changed since is no obstacle, because no undo touches it.
+ * Finds a later import whose undo would restore rows of this one. A row that an ordinary write has
+ * changed since does not block the undo, because no undo touches it.
  */
 function notReplacedSince(id: string, request: SnapshotRequest): Precondition {
   const [load, replacedBy] = [LOAD, REPLACED_BY].map((holds) => objectColumn(holds).name);

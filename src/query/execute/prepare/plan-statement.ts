@@ -1,7 +1,7 @@
 /**
- * Makes the plan of a statement from its text: parse → analyse → plan. This runs in the main thread
- * and awaits nothing, so it sees one state of the catalog. If the statement differs from an earlier
- * one only in constants, it takes the earlier plan (statement-forms.ts).
+ * Plans a statement: parse → analyse → plan. Planning is synchronous and runs in the main thread,
+ * so it sees one state of the catalog. A statement that differs from an earlier one only in its
+ * constants reuses the cached plan (plan-cache.ts).
  */
 
 import type { Action } from '../../../base/caller.ts';
@@ -32,18 +32,17 @@ import { ALTER_COLUMNS, type Mutation, mutationColumns, planMutation } from './p
 import type { FoundQuery, StatementForms } from './statement-forms.ts';
 
 export interface PlanningDeps {
-  /** The catalog of the account that asks. */
+  /** The catalog of the caller's account. */
   readonly catalog: Pick<AccountCatalog, 'state'>;
-  /** Who asks. */
   readonly caller: Reader;
-  /** The database of tables that are named without one. */
+  /** Default database for unqualified table names. */
   readonly schema?: string | undefined;
   readonly clock: Clock;
   /** Counts the plans that are made. */
   readonly plans?: { inc(): void };
-  /** Plans of earlier statements. Without them every statement is planned from the start. */
+  /** The plan cache. Without it, every statement is planned from scratch. */
   readonly forms?: StatementForms;
-  /** Says how many hot rows tiles have, for SHOW TILES. */
+  /** Provides the hot row counts for SHOW TILES. */
   readonly memory?: HotTiles;
 }
 
@@ -58,7 +57,7 @@ export interface FixedStatement {
   readonly fastPaths?: FastPaths;
 }
 
-/** A statement that changes rows, and answers with their number. */
+/** A statement that changes rows and returns their count. */
 export interface ChangeStatement {
   readonly kind: 'change';
   readonly columns: FixedResult['columns'];
@@ -66,7 +65,7 @@ export interface ChangeStatement {
   readonly uses: readonly Use[];
 }
 
-/** A statement that changes what the catalog says of a table. */
+/** A statement that changes a table's catalog entry. */
 export interface AlterStatement {
   readonly kind: 'alter';
   readonly columns: FixedResult['columns'];
@@ -95,7 +94,7 @@ export interface PlanningTimes {
 
 const NO_TIMES: PlanningTimes = { parse: 0, analyse: 0, plan: 0 };
 
-/** `now` is the value of now(). Throws ValidationException if the statement is wrong. */
+/** `now` is the value of now(). Throws ValidationException if the statement is invalid. */
 export function planStatement(
   sql: string,
   { catalog, caller, schema, clock, forms, memory, plans }: PlanningDeps,
@@ -106,9 +105,11 @@ export function planStatement(
   const context = { nowNanos: now, fastPaths };
   const startMs = clock.elapsedMs();
   const deps = { state: catalog.state, caller, schema };
-  const again = new CatalogLookup(deps.state, caller);
-  const cached = fastPaths.allows('plan_cache') ? forms?.find(sql, again, context) : undefined;
-  if (cached?.known) return reused(cached.known, again, context);
+  const cacheLookup = new CatalogLookup(deps.state, caller);
+  const cached = fastPaths.allows('plan_cache')
+    ? forms?.find(sql, cacheLookup, context)
+    : undefined;
+  if (cached?.known) return reused(cached.known, cacheLookup, context);
   const tree = parseStatement(sql);
   const parsedMs = clock.elapsedMs();
   const { statement, lookup } = analysed(tree, deps);
@@ -132,8 +133,8 @@ export function planStatement(
     return { kind: 'fixed', result: constants, uses: lookup.uses, fastPaths };
   }
   const plan = planQuery(query, context);
-  const isKept = statement.kind === 'query' && cached?.form !== undefined;
-  if (isKept && !lookup.usesSchema) forms?.keep(sql, cached.form, { query, plan }, lookup);
+  const isCacheable = statement.kind === 'query' && cached?.form !== undefined;
+  if (isCacheable && !lookup.usesSchema) forms?.keep(sql, cached.form, { query, plan }, lookup);
   const times = {
     parse: parsedMs - startMs,
     analyse: analysedMs - parsedMs,
@@ -163,7 +164,7 @@ function changeStatement(
   return { kind: 'change', columns: mutationColumns(change), mutation, uses: lookup.uses };
 }
 
-/** Returns the statement of a cached plan. Throws if the caller may not do what it does. */
+/** Builds a statement from a cached plan. Throws if the caller lacks a required permission. */
 function reused(
   { query, plan, uses }: FoundQuery,
   lookup: CatalogLookup,
@@ -175,7 +176,7 @@ function reused(
   return { kind: 'query', query, plan, lookup, fastPaths, nowNanos, explained, times: NO_TIMES };
 }
 
-/** Throws the error by which the catalog would refuse the change at present. */
+/** Throws if the catalog would reject the change in its current state. */
 function alteration({ table, change }: AlteredTable, { state }: CatalogLookup): AlterTable {
   const request = { ...table.ref, change };
   const decision = decideAlterTable(state, request, 0);
@@ -228,13 +229,13 @@ export interface ValidatedStatement {
 }
 
 export interface PrepareOptions {
-  /** Has to be allowed besides what running the statement needs. */
+  /** An action that the caller must be allowed in addition to those the statement needs. */
   readonly action?: Action;
-  /** The database of tables that are named without one. */
+  /** Default database for unqualified table names. */
   readonly schema?: string | undefined;
 }
 
-/** Returns what PrepareQuery answers for a statement. */
+/** Returns the PrepareQuery result for a statement. */
 export function validateStatement(
   sql: string,
   { catalog, caller }: Pick<PlanningDeps, 'catalog' | 'caller'>,

@@ -1,12 +1,12 @@
 /**
- * Makes a statement ready to run: plans its text once, and then opens its scans.
+ * Prepares a statement for execution: plans it once, and then opens its scans.
  *
- *     planned ─► hot rows that other members hold are brought ─► scans opened, all at one moment
+ *     planned ─► remote hot rows are fetched ─► scans opened, all at the same point in time
  *        ▲                     │                                     ├─ kernels, where they can run
  *        └── a generation is gone: it was sealed,                    └─ SQL for all the rest
  *            or its table deleted
  *
- * Snapshots hold memory, so they are taken last, and released when the statement has ended.
+ * Snapshots hold memory, so they are taken last and released when the statement ends.
  */
 
 import { assertDefined } from '../../../base/assert.ts';
@@ -40,7 +40,7 @@ import { type RowsElsewhere, wantedOf } from './rows-elsewhere.ts';
 import { ScannedTable } from './scanned-table.ts';
 
 export interface StatementDeps extends Omit<PlanningDeps, 'memory'>, ScanDeps {
-  /** Query workers that read parts of a statement. Without them one thread reads all. */
+  /** Query workers that read fragments in parallel. Without them, one thread reads everything. */
   readonly readers?: OwnReaders;
 }
 
@@ -48,19 +48,19 @@ export type PreparedStatement = FixedStatement | PreparedQuery | ChangeStatement
 
 export interface PreparedQuery {
   readonly kind: 'query';
-  /** The plan, of which the scans can be opened again. */
+  /** The plan, kept so that its scans can be reopened. */
   readonly planned: PlannedQuery;
   readonly columns: readonly ResultColumn[];
-  /** What the caller has to be allowed, also when it asks for further pages. */
+  /** The required permissions, which are checked again for each page. */
   readonly uses: readonly Use[];
   readonly statement: Statement;
   readonly bytesScanned: number;
   readonly reports: () => readonly ScanReport[];
   /** To be called before the statement runs, if its objects have to be copied or checked first. */
   readonly fetch: (() => Promise<void>) | undefined;
-  /** Parts that other processes read before the statement runs. It continues with their groups. */
+  /** Fragments that other processes aggregate before the statement runs. */
   readonly parts: readonly Fragment[];
-  /** Parts that query workers of this process read before the statement runs. */
+  /** Fragments that local query workers read before the statement runs. */
   readonly localFragments: readonly Fragment[];
   /** To be called once, when nothing reads the statement's rows any more. */
   readonly release: () => void;
@@ -89,9 +89,9 @@ export function prepareStatement(
 }
 
 /**
- * Prepares a statement in a cluster, where other members may hold some of the hot rows. Without
- * `planned` it is planned first, and again whenever a generation that it has to read is gone. Throws
- * ValidationException, and ServiceUnavailableException if some rows cannot be had now.
+ * Prepares a statement in a cluster, where other members may hold some of the hot rows. Plans it
+ * unless `planned` is given, and replans whenever a generation that it needs is gone. Throws
+ * ValidationException, or ServiceUnavailableException if some rows are currently unavailable.
  */
 export async function prepareShared(
   sql: string,
@@ -114,8 +114,9 @@ export async function prepareShared(
 }
 
 /**
- * Brings the hot rows that are elsewhere, or groups of them, and opens the scans. Where the groups
- * turn out to be of no use, the rows are brought. Resolves with undefined if a generation is gone.
+ * Fetches the remote hot rows, or groups aggregated from them, and opens the scans. If the groups
+ * turn out to be unusable, fetches the rows instead. Resolves with undefined if a generation is
+ * gone.
  */
 async function openShared(
   planned: PlannedQuery,
@@ -142,7 +143,7 @@ async function openShared(
   return prepared.kind === 'query' ? endingWith(prepared, () => brought.drop()) : prepared;
 }
 
-/** Returns undefined if SQL needs rows of which only groups were brought. */
+/** Returns undefined if SQL needs rows for which only aggregated groups were fetched. */
 function opened(planned: PlannedQuery, parts: StatementDeps): PreparedStatement | undefined {
   const startMs = parts.clock.elapsedMs();
   const { unload, query, explained, times, fastPaths } = planned;
@@ -186,8 +187,8 @@ function opened(planned: PlannedQuery, parts: StatementDeps): PreparedStatement 
 }
 
 /**
- * Returns the statement that threads run, with the plan that it follows. Where a kernel cannot run,
- * SQL reads the rows. Returns undefined if it would need rows of which only groups were brought.
+ * Returns the executable statement and its final plan. Where a kernel cannot run, SQL reads the
+ * rows. Returns undefined if SQL needs rows for which only aggregated groups were fetched.
  */
 function statementOf(
   planned: PlannedQuery,

@@ -1,13 +1,11 @@
 /**
- * Answers what changes without the catalog. Statements are planned as results without rows, which
- * get those of the moment when they run:
+ * SHOW statements that report runtime state instead of the catalog. They are planned as empty
+ * results, and their rows are filled in at execution time:
  *
- *   SHOW MEMBERS    the processes that store rows. A server alone is the only one.
- *   SHOW BACKUPS    what can be restored, and how far the backup lags. There is one row, or none
- *                   without a backup.
- *   SHOW QUERIES    what queries do at present, those of the caller or, for an administrator, of
- *                   the account. Queries with more pages than their client has fetched are among
- *                   them, as they hold rows.
+ *   SHOW MEMBERS    the processes that store rows; one row on a single server.
+ *   SHOW BACKUPS    the restorable time range and the backup lag; no row without a backup.
+ *   SHOW QUERIES    the caller's running queries or, for an administrator, the account's.
+ *                   Queries with unfetched pages are included, because they hold rows.
  */
 import { type Caller, isAdministrator } from '../../../base/caller.ts';
 import { formatTimestamp } from '../../functions/format-time.ts';
@@ -15,16 +13,16 @@ import { columnsOf, type FixedResult } from '../run/fixed-pages.ts';
 
 export interface MemberReport {
   readonly name: string;
-  /** Empty for a server alone. */
+  /** Empty on a single server. */
   readonly zone: string;
   readonly url: string;
-  /** Leaving: about to end. Silent: not heard for some seconds. */
+  /** Leaving: shutting down. Silent: no heartbeat for several seconds. */
   readonly state: 'running' | 'leaving' | 'left' | 'silent';
-  /** How many parts of the hot rows it takes writes for. */
+  /** Number of shards for which the member accepts writes. */
   readonly shards: number;
-  /** How long ago it was last heard. */
+  /** Time since its last heartbeat. */
   readonly silentMs: number;
-  /** Undefined if it is older than those that tell it. */
+  /** Undefined if the member is too old to report its version. */
   readonly version: string | undefined;
 }
 
@@ -49,7 +47,7 @@ export interface BackupReport {
 export interface RunningQuery {
   readonly queryId: string;
   readonly sql: string;
-  /** The access key, or the part of the server, that has begun it. */
+  /** The access key, or the server component, that started the query. */
   readonly principal: string;
   readonly startedNanos: bigint;
   readonly runningMs: number;
@@ -101,7 +99,7 @@ export const RUNNING_QUERIES: FixedResult = {
   rows: [],
 };
 
-/** Returns the result with its rows of this moment, and other results as they are. */
+/** Fills in the current rows of a runtime-state result. Returns other results unchanged. */
 export function withPresentRows(
   result: FixedResult,
   now: bigint,

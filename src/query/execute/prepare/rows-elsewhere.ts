@@ -1,6 +1,7 @@
 /**
- * Brings the hot rows that a planned statement needs and that are not here: other members hold
- * them, or the copy here lags behind what the statement has to see.
+ * Fetches the hot rows that a planned statement needs but cannot read locally, because other
+ * members hold them or because the local replica lags behind the position that the statement must
+ * see.
  */
 import { ServiceError } from '../../../base/errors.ts';
 import type { Catalog } from '../../../catalog/api.ts';
@@ -28,7 +29,7 @@ export class RowsElsewhere {
     this.#options = options;
   }
 
-  /** Returns what still has to be brought, as tiles and shards are at this moment. */
+  /** Returns the fragments that remain to be fetched, given the current tiles and shards. */
   missing(tables: readonly ScannedTable[], brought: RemoteRows): readonly Fragment[] {
     const { catalog, memory, others, due } = this.#options;
     const deps = {

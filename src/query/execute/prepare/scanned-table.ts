@@ -1,6 +1,6 @@
 /**
- * Describes what a planned scan reads of its table to those who read it: columns by ids of the
- * catalog instead of names, and sources by what they are.
+ * Resolves a planned scan for its readers: column names become catalog ids, and sources become
+ * descriptors of tiles, objects and overlaps.
  */
 
 import { larger } from '../../../base/arithmetic.ts';
@@ -40,7 +40,7 @@ const HOUR_NANOS = 3_600_000_000_000n;
 export class ScannedTable {
   readonly plan: ScanPlan;
   readonly table: TableEntry;
-  /** The rows that are wanted. Rows beyond the retention never are, even if they still exist. */
+  /** The requested rows. Rows past the retention period are excluded even if still stored. */
   readonly request: SnapshotRequest;
   #measures: CachedObject['columns'] | undefined;
 
@@ -133,10 +133,10 @@ function sourceOf(column: SchemaColumn): KernelColumn {
   }
 }
 
-/** The length of the spans of most objects of which it is not known. */
+/** The summary span that is assumed for objects that do not record theirs. */
 const USUAL_SPAN_NANOS = 3_600_000_000_000n;
 
-/** Separates generations from objects, whether these are decoded or not. */
+/** Separates generations from objects, whether cached or not. */
 export function kindsOf(sources: TileSources) {
   const inMemory = hotOf(sources);
   return {
@@ -149,13 +149,13 @@ export function hotOf({ hot, contests }: TileSources): readonly MemorySource[] {
   return contests.length === 0 ? hot : [...hot, ...contests.flatMap((contest) => contest.hot)];
 }
 
-/** Returns the objects that are not decoded. */
+/** Returns the objects that are not cached. */
 export function objectsOf({ objects, contests }: TileSources): readonly TileObject[] {
   if (contests.length === 0) return objects;
   return [...objects, ...contests.flatMap((contest) => contest.objects)];
 }
 
-/** Leaves out objects of which no hot row may be another version, decoded or not. */
+/** Removes the given objects, cached or not, from the sources that need no deduplication. */
 export function without(sources: TileSources, objects: ReadonlySet<TileObject>): TileSources {
   return {
     ...sources,
@@ -164,7 +164,7 @@ export function without(sources: TileSources, objects: ReadonlySet<TileObject>):
   };
 }
 
-/** Returns the objects whose rows are all wanted, and may be answered for by their summaries. */
+/** Returns the objects that the request covers fully and whose summaries may replace their rows. */
 export function summable(
   { request, plan }: ScannedTable,
   kernel: ScanKernel,
@@ -172,7 +172,7 @@ export function summable(
   { summaryRowsMin }: SizeThresholds,
 ): readonly TileObject[] {
   if (!isSummable(kernel)) return [];
-  // SQL reads the little that is wanted of a small object in no more time.
+  // For a selective query on a small object, SQL is as fast as the summary.
   const rowsMin = plan.dimensionEquals.length > 0 ? summaryRowsMin : 0;
   return objects.filter(
     (object) =>
@@ -182,7 +182,7 @@ export function summable(
   );
 }
 
-/** Returns the objects in memory that take longer to read there than their summaries on disk. */
+/** Returns the cached objects that take longer to scan than their summaries take to read. */
 export function largeObjects(
   hot: readonly MemorySource[],
   { summaryRowsMin }: SizeThresholds,
@@ -190,11 +190,11 @@ export function largeObjects(
   return hot.flatMap(({ object }) => (object && object.rows >= summaryRowsMin ? object : []));
 }
 
-/** Describes the sources of one scan, and numbers them in the order in which it is asked. */
+/** Builds the source descriptors of one scan, and numbers them in call order. */
 export class DescribedSources {
   readonly #scanned: ScannedTable;
   readonly #magnetic: MagneticStore;
-  #place = 0;
+  #ordinal = 0;
 
   constructor(scanned: ScannedTable, magnetic: MagneticStore) {
     this.#scanned = scanned;
@@ -202,7 +202,7 @@ export class DescribedSources {
   }
 
   tiles(hot: readonly MemorySource[]): readonly TileSource[] {
-    return hot.map(({ descriptor: tile }) => ({ kind: 'tile', tile, place: this.#place++ }));
+    return hot.map(({ descriptor: tile }) => ({ kind: 'tile', tile, place: this.#ordinal++ }));
   }
 
   contests(contests: readonly Overlap[]): readonly OverlapSource[] {
@@ -218,11 +218,11 @@ export class DescribedSources {
     const { table, measures: columns, request: rows } = this.#scanned;
     return objects.map((object) => {
       const decodable = decodableObject(object, { table, columns, magnetic: this.#magnetic });
-      return { kind: 'object', ...decodable, rows, reading, place: this.#place++ };
+      return { kind: 'object', ...decodable, rows, reading, place: this.#ordinal++ };
     });
   }
 
-  /** Objects whose summaries may answer. `hot` has the rows of those that are decoded. */
+  /** Describes objects whose summaries may be used. `hot` has the rows of the cached ones. */
   summed(objects: readonly TileObject[], hot: readonly MemorySource[]): readonly ObjectSource[] {
     const decoded = new Map(hot.map((source) => [source.object, source.descriptor]));
     return this.objects(objects, 'kept').map((source, at) => {

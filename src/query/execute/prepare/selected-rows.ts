@@ -27,7 +27,7 @@ import type { CatalogLookup } from './catalog-lookup.ts';
 import { ScannedTable } from './scanned-table.ts';
 import { heldBy } from './table-relation.ts';
 
-/** An object whose file is at hand. */
+/** An object whose file is available locally. */
 export interface FileOfRows extends ReadableObject {
   /** Ids of the dimensions that its rows have. */
   readonly dimensions: readonly number[];
@@ -48,9 +48,9 @@ export interface SelectedRows {
   /** Ids of the measure columns that it changes. */
   readonly changed: readonly number[];
   /**
-   * Returns SQL that writes a file which names the rows, and answers with their number. Rows that
-   * one of the other objects has as well are left out. A DELETE also names the rows of the object's
-   * deletion list.
+   * Returns SQL that writes the positions of the selected rows to a file and returns their count.
+   * Rows that also exist in one of `others` are excluded. For a DELETE, the file also includes the
+   * positions in the object's deletion list.
    */
   sqlFor(object: FileOfRows, file: string, others?: readonly FileOfRows[]): string;
 }

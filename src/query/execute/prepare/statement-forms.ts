@@ -1,11 +1,11 @@
 /**
- * Keeps the plans of earlier statements for later ones that differ only in constants. The panels of
- * a dashboard do so, when they ask for another host or another hour each time.
+ * The plan cache. It reuses a plan for statements that differ only in their constants, such as
+ * those of a dashboard panel that queries a different host or hour each time.
  *
- *     sql ─► form ─► a plan kept for it? ─► its conditions with the new constants ─► plan
- *                          └ none, or the table has changed ─► parse, analyse, plan; kept
+ *     sql ─► fingerprint ─► cached plan? ─► bind the new constants in its conditions ─► plan
+ *                             └ none, or the table has changed ─► parse, analyse, plan; cache
  *
- * Such a plan is the same as if the statement had been planned from the start (PlanForm).
+ * A reused plan is identical to one that is planned from scratch (see PlanTemplate).
  */
 
 import { LRUCache } from 'lru-cache';
@@ -26,7 +26,7 @@ import { predicatesOfAll, pruning } from '../../plan/scan-plan.ts';
 import type { CatalogLookup, Use } from './catalog-lookup.ts';
 
 /** The constants of one statement, in the order of its text. */
-type FormConstants = readonly Pick<FormConstant, 'kind' | 'text'>[];
+type Constants = readonly Pick<FormConstant, 'kind' | 'text'>[];
 
 export interface CachedPlan {
   readonly query: AnalysedQuery;
@@ -34,7 +34,7 @@ export interface CachedPlan {
 }
 
 export interface FoundQuery extends CachedPlan {
-  /** What has to be allowed again. */
+  /** Permissions to check again on each reuse. */
   readonly uses: readonly Use[];
 }
 
@@ -44,56 +44,57 @@ export interface FoundQuery extends CachedPlan {
  *     form of   … WHERE host = 'a' AND time > from_milliseconds(5) …
  *     bound     'b', 9   ──►   the plan of   … WHERE host = 'b' AND time > from_milliseconds(9) …
  *
- * Only plans of one scan without SQL have a form, and only if nothing but the scan's own conditions
- * depends on the time of the query or on chance. Only kernel-filter.ts and predicate.ts read these
- * conditions, so reading them again with other constants gives the same plan as planning from the
- * start. A constant that does not occur in a condition as it was written, such as the length of a
- * bin or the argument of an aggregate, is fixed: statements of the form all have it.
+ * A plan is cacheable only if it has one scan, needs no SQL, and depends on the query time or on
+ * randomness nowhere but in the scan's own conditions. Only kernel-filter.ts and predicate.ts read
+ * these conditions, so reading them again with other constants gives the same plan as planning from
+ * scratch. A constant that does not appear verbatim in a condition, such as a bin width or the
+ * argument of an aggregate, is fixed: a statement must have the same value to use the template.
  */
-interface PlanForm extends FoundQuery {
+interface PlanTemplate extends FoundQuery {
   /** The table's schema when the statement was analysed. */
   readonly schema: TableEntry['schema'];
   readonly input: KernelInput;
   /** The number of the constant for each literal in the conditions that may change. */
   readonly free: ReadonlyMap<Expression, number>;
-  /** The constants that all statements of the form have in common, by their number. */
+  /** The constants that a statement must match to use the template, by index. */
   readonly fixed: ReadonlyMap<number, string>;
 }
 
-/** Plans that are kept for one text, for example with different lengths of a bin. */
+/** Maximum number of plans per fingerprint, for example with different bin widths. */
 const VARIANTS_MAX = 8;
 
 export class StatementForms {
-  readonly #kept = new LRUCache<string, readonly PlanForm[]>({ max: FORMS_KEPT_MAX });
+  readonly #templates = new LRUCache<string, readonly PlanTemplate[]>({ max: FORMS_KEPT_MAX });
 
-  /** The result has `known` if the statement need not be planned from the start. */
+  /** The result has `known` on a cache hit. */
   find(
     sql: string,
     lookup: CatalogLookup,
     context: PlanContext,
   ): { readonly form: StatementForm | undefined; readonly known?: FoundQuery } {
     const form = statementForm(sql);
-    const kept = form && this.#kept.get(form.text)?.find((each) => fits(each, form.constants));
-    if (form === undefined || kept === undefined) return { form };
-    const { query, uses, schema, input } = kept;
+    const template =
+      form && this.#templates.get(form.text)?.find((each) => fits(each, form.constants));
+    if (form === undefined || template === undefined) return { form };
+    const { query, uses, schema, input } = template;
     if (lookup.entry(input.scan.table)?.schema !== schema) {
-      this.#kept.delete(form.text);
+      this.#templates.delete(form.text);
       return { form };
     }
-    const plan = boundPlan(kept, form.constants, context);
+    const plan = boundPlan(template, form.constants, context);
     // Without `form` the plan is not kept, because it could not serve other statements either.
     return plan ? { form, known: { query, plan, uses } } : { form: undefined };
   }
 
-  /** Keeps the plan if it can serve other statements, too. */
+  /** Caches the plan if it is reusable. */
   keep(sql: string, form: StatementForm, { query, plan }: CachedPlan, lookup: CatalogLookup): void {
     const input = rebindableInput(plan);
     const schema = input && lookup.entry(input.scan.table)?.schema;
     if (input === undefined || schema === undefined) return;
     const constants = constantsIn(input, form.constants, positionsOf(sql, form.constants));
-    const kept = { query, plan, uses: lookup.uses, schema, input, ...constants };
-    const variants = this.#kept.get(form.text) ?? [];
-    this.#kept.set(form.text, [kept, ...variants].slice(0, VARIANTS_MAX));
+    const template = { query, plan, uses: lookup.uses, schema, input, ...constants };
+    const variants = this.#templates.get(form.text) ?? [];
+    this.#templates.set(form.text, [template, ...variants].slice(0, VARIANTS_MAX));
   }
 }
 
@@ -124,15 +125,15 @@ function rebindableInput(plan: QueryPlan): KernelInput | undefined {
 
 function constantsIn(
   { conditions }: KernelInput,
-  constants: FormConstants,
+  constants: Constants,
   positions: readonly Position[],
-): Pick<PlanForm, 'free' | 'fixed'> {
-  const places = new Map(positions.map((at, number) => [placeOf(at), number]));
+): Pick<PlanTemplate, 'free' | 'fixed'> {
+  const indexByPosition = new Map(positions.map((at, number) => [positionKey(at), number]));
   const free = new Map<Expression, number>();
-  /** Constants of which the analyser has made another value than constantIn() would. */
+  /** Constants that the analyser converted differently than constantIn() would. */
   const converted = new Set<number>();
   for (const literal of conditions.flatMap(literalsIn)) {
-    const number = literal.at && places.get(placeOf(literal.at));
+    const number = literal.at && indexByPosition.get(positionKey(literal.at));
     if (number === undefined) continue;
     if (Object.is(constantIn(constants[number]!, literal), literal.value))
       free.set(literal, number);
@@ -143,16 +144,16 @@ function constantsIn(
   return { free, fixed: new Map(fixed) };
 }
 
-/** Whether a statement with these constants is of the form. */
-function fits({ fixed }: PlanForm, constants: FormConstants): boolean {
+/** Whether these constants match the template's fixed constants. */
+function fits({ fixed }: PlanTemplate, constants: Constants): boolean {
   for (const [number, text] of fixed) if (constants[number]?.text !== text) return false;
   return true;
 }
 
 /** Returns undefined if a constant leads to a condition that only SQL can decide, or an error. */
 function boundPlan(
-  { plan, input: planned, free }: PlanForm,
-  values: FormConstants,
+  { plan, input: planned, free }: PlanTemplate,
+  values: Constants,
   context: PlanContext,
 ): QueryPlan | undefined {
   const rewrite = (expression: Expression): Expression => {
@@ -196,7 +197,7 @@ function withFilters(kernel: ScanKernel<ColumnRef>, filters: Filters): ScanKerne
   return window === undefined ? bound : { ...bound, window };
 }
 
-function literalOf(constant: FormConstants[number], literal: ExpressionOf<'literal'>): Expression {
+function literalOf(constant: Constants[number], literal: ExpressionOf<'literal'>): Expression {
   const { type } = literal;
   const isMeasured = type.kind === 'varchar' && 'length' in type;
   return {
@@ -206,7 +207,7 @@ function literalOf(constant: FormConstants[number], literal: ExpressionOf<'liter
   };
 }
 
-function placeOf({ line, column }: Position): string {
+function positionKey({ line, column }: Position): string {
   return `${line}:${column}`;
 }
 
@@ -215,13 +216,13 @@ function literalsIn(expression: Expression): readonly ExpressionOf<'literal'>[] 
 }
 
 /** Converts the constant to the literal's type, as the analyser does (analyse/build.ts). */
-function constantIn(constant: FormConstants[number], { type }: Expression): LiteralValue {
+function constantIn(constant: Constants[number], { type }: Expression): LiteralValue {
   if (constant.kind === 'string') return constant.text;
   return type.kind === 'bigint' ? BigInt(constant.text) : Number(constant.text);
 }
 
 export interface FormConstant {
-  /** The kind is part of the form. Whether the digits fit into 32 bits decides about the type. */
+  /** Part of the fingerprint. A number's type depends on whether it fits in 32 bits. */
   readonly kind: 'integer' | 'bigint' | 'string';
   /** The text without quotes. Doubled quotes inside are single. */
   readonly text: string;
@@ -230,35 +231,32 @@ export interface FormConstant {
 }
 
 /**
- * The form of a statement: its text without its plain constants, which are listed beside it.
+ * The fingerprint of a statement: its text with placeholders for the plain constants, which are
+ * listed separately.
  *
- *     … WHERE host = 'a' AND cpu > 90          form       … WHERE host = ¬ AND cpu > ¤
+ *     … WHERE host = 'a' AND cpu > 90          text       … WHERE host = ¬ AND cpu > ¤
  *     … WHERE host = 'b' AND cpu > 75          constants  'a', 90        'b', 75
  *
- * Statements that clients repeat mostly differ in these constants only, so much of the work on one
- * statement serves the next. Plain constants are whole numbers and strings. Everything else stays
- * in the form as it is written: numbers with a point, intervals, strings with a prefix, comments,
- * quoted names.
+ * Repeated statements mostly differ only in these constants, so much of the planning can be reused.
+ * Plain constants are integers and strings. Everything else stays in the fingerprint verbatim:
+ * decimal numbers, intervals, prefixed strings, comments and quoted names.
  *
- * One pattern finds the tokens in which constants can be, much faster than the lexer. It finds no
- * constant where the lexer finds none, and does not check whether the text is a statement.
+ * One regular expression finds the tokens that can hold constants, much faster than the lexer. It
+ * never finds a constant where the lexer finds none, and it does not validate the statement.
  */
 export interface StatementForm {
   readonly text: string;
   readonly constants: readonly FormConstant[];
 }
 
-/**
- * The characters that replace constants in the form. A statement that contains one of them has no
- * form.
- */
+/** Placeholders for constants. A statement that contains one of them has no fingerprint. */
 const MARKS = { integer: '¤', bigint: '¦', string: '¬' } as const;
 const HAS_MARKS = /[¤¦¬]/;
 
 const INT32_MAX = 2 ** 31 - 1;
 /**
- * Strings, quoted names, comments, and whole numbers that fit 64 bits and are no part of a word or
- * of another number; last, the beginnings of those without an end.
+ * Matches strings, quoted names, comments, and standalone integers that fit in 64 bits. The last
+ * alternative matches the start of an unterminated string, name or comment.
  */
 const TOKENS = new RegExp(
   [
@@ -270,18 +268,18 @@ const TOKENS = new RegExp(
   ].join('|'),
   'g',
 );
-const ENDLESS: ReadonlySet<string> = new Set(["'", '"', '/*']);
+const UNTERMINATED: ReadonlySet<string> = new Set(["'", '"', '/*']);
 /** What stands before the quote of X'…' and U&'…', whose characters have another meaning. */
 const PREFIX = /[\w@:&]/;
 
-/** Returns undefined for a text that is too long or too unusual to be worth remembering. */
+/** Returns undefined if the statement is too long or too unusual to cache. */
 export function statementForm(sql: string): StatementForm | undefined {
   if (sql.length > FORM_CHARS_MAX || HAS_MARKS.test(sql)) return undefined;
   const constants: FormConstant[] = [];
   let text = '';
   let copied = 0;
   for (const { 0: token, index } of sql.matchAll(TOKENS)) {
-    if (ENDLESS.has(token)) return undefined;
+    if (UNTERMINATED.has(token)) return undefined;
     const constant = constantOf(token, index, sql);
     if (constant === undefined) continue;
     if (constants.length === FORM_CONSTANTS_MAX) return undefined;

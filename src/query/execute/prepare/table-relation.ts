@@ -1,17 +1,17 @@
 /**
- * Writes the SQL relation for a scan that does not only read tiles in memory:
+ * Generates the SQL relation for a scan that reads more than in-memory tiles:
  *
  *     SELECT time AS c1, d0 AS c2 FROM (SELECT time, d0 FROM tile_scan(4))        hot rows
  *     UNION ALL
  *     SELECT time AS c1, d0 AS c2 FROM (SELECT … FROM read_parquet([…]) …)        objects
  *     UNION ALL
- *     SELECT time AS c1, d0 AS c2 FROM (… highest version of each key …)          a contest
+ *     SELECT time AS c1, d0 AS c2 FROM (… highest version of each key …)          an overlap
  *
- * If all sources of a contest are in memory, the thread that opens the tiles finds the newest
- * versions. The contest is then a scan like the first one.
+ * If all sources of an overlap are in memory, the thread that opens the tiles deduplicates them,
+ * and the overlap becomes a scan like the first branch.
  *
- * Within the branches, columns have the names that the magnetic store gives them. The relation's
- * own columns have the names that the lowering gives them.
+ * Inside the branches, columns have the magnetic store's names. The relation's output columns have
+ * the names assigned by lowering.
  */
 
 import { ALL_TIMES } from '../../../base/types.ts';
@@ -66,7 +66,7 @@ class RelationBuilder {
 
   branches(): readonly string[] {
     const { hot, objects, contests } = this.#request.sources;
-    const branches = contests.map((contest) => this.#named(this.#merged(contest)));
+    const branches = contests.map((overlap) => this.#named(this.#merged(overlap)));
     const { decided, newScanId } = this.#request;
     if (decided !== undefined) {
       const scan = { ...decided, scanId: newScanId() };
@@ -90,7 +90,7 @@ class RelationBuilder {
     return `SELECT ${items.join(', ')} FROM (${relation})`;
   }
 
-  #merged(contest: Overlap): string {
+  #merged(overlap: Overlap): string {
     const dimensions = this.#request.table.schema.dimensions.map(
       (_, dimensionId): Held => ({ kind: 'dimension', dimensionId }),
     );
@@ -102,13 +102,13 @@ class RelationBuilder {
       { kind: 'version' },
       ...measures,
     ];
-    // DuckDB keeps the side of a join in memory that it takes for the smaller one: the late rows.
-    const stored = this.#objects(contest.objects, held, true);
+    // DuckDB builds its hash table on the side that it estimates to be smaller: the late rows.
+    const stored = this.#objects(overlap.objects, held, true);
     const nameOf = (holds: Held): string => objectColumn(holds).name;
     return mergedRelation({
       sources: [
         ...(stored === undefined ? [] : [stored]),
-        ...contest.hot.map((snapshot) => this.#hot([snapshot], held)),
+        ...overlap.hot.map((snapshot) => this.#hot([snapshot], held)),
       ],
       dimensions: dimensions.map(nameOf),
       measures: measures.map(nameOf),
@@ -125,7 +125,7 @@ class RelationBuilder {
     return text;
   }
 
-  /** Conditions that all rows of an object satisfy are left out, as they cost much to decide. */
+  /** Omits conditions that all rows of an object satisfy, because they are costly to evaluate. */
   #objects(
     objects: readonly TileObject[],
     columns: readonly Held[],

@@ -1,6 +1,6 @@
 /**
- * Returns results of statements that need no SQL, in the form that those of the engine have: groups
- * of a kernel, or rows of tiles.
+ * Streams the result of a statement that needs no SQL (kernel groups or tile rows) through the same
+ * interface as the engine's results.
  */
 import { assert, assertDefined } from '../../../base/assert.ts';
 import {
@@ -26,7 +26,7 @@ import type { DirectResult } from '../../plan/api.ts';
 /** Vectors that are read before the thread handles its messages. */
 const VECTORS_PER_TURN = 32;
 
-/** `rowsKnown` is a number of rows that there are at most. */
+/** `rowsKnown` is an upper bound on the number of rows. */
 type DirectSource = ScanSource & { readonly rowsKnown?: number | undefined };
 
 /** Rows that have been read, and the numbers of those that are still to be returned, in order. */
@@ -44,7 +44,7 @@ export class DirectStream implements ResultStream {
   #batch: Batch | undefined;
   #vectors = 0;
   #skipped: number;
-  #wanted: number;
+  #remaining: number;
   #isInterrupted = false;
 
   constructor(source: DirectSource, direct: DirectResult) {
@@ -52,7 +52,7 @@ export class DirectStream implements ResultStream {
     this.#direct = direct;
     this.#cursor = source.open(source.columns.map((_, ordinal) => ordinal));
     this.#skipped = Number(direct.offset ?? 0);
-    this.#wanted = Number(direct.limit ?? Number.POSITIVE_INFINITY);
+    this.#remaining = Number(direct.limit ?? Number.POSITIVE_INFINITY);
     this.columns = direct.outputs.map((ordinal) => {
       const { name = `computed${ordinal}`, type = 'double' } = source.columns[ordinal] ?? {};
       return { name, type: type as VectorType };
@@ -61,7 +61,7 @@ export class DirectStream implements ResultStream {
 
   async next(): Promise<ResultChunk | null> {
     while (!this.#batch?.left.length) {
-      this.#batch = this.#wanted > 0 ? await this.#read() : undefined;
+      this.#batch = this.#remaining > 0 ? await this.#read() : undefined;
       if (this.#batch === undefined) return null;
     }
     const { columns, left } = this.#batch;
@@ -109,9 +109,9 @@ export class DirectStream implements ResultStream {
     columns.push(...computed.map((value) => computedColumn(value, views, count)));
     const by = order.map((key) => ({ ...key, column: columns[key.column]!.view() }));
     const from = Math.min(this.#skipped, count);
-    const left = sortedRows(count, by).subarray(from, Math.min(count, from + this.#wanted));
+    const left = sortedRows(count, by).subarray(from, Math.min(count, from + this.#remaining));
     this.#skipped -= from;
-    this.#wanted -= left.length;
+    this.#remaining -= left.length;
     return { columns, left };
   }
 
@@ -127,7 +127,7 @@ export class DirectStream implements ResultStream {
   }
 }
 
-/** Returns the first row if the rows follow each other, and otherwise -1. */
+/** Returns the first row number if the rows are consecutive, and -1 otherwise. */
 function rangeStart(order: Int32Array): number {
   const first = order[0] ?? 0;
   for (let at = 1; at < order.length; at++) if (order[at] !== first + at) return -1;

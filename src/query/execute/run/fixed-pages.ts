@@ -1,11 +1,8 @@
-/**
- * Pages of rows that are known at once, such as the answers to SHOW and DESCRIBE, which come from
- * the catalog.
- */
+/** Pages of a result that is already in memory, such as that of SHOW or DESCRIBE. */
 import type { ResultColumn } from '../../analyse/types.ts';
 import type { EncodedPage, PageRequest, PageSource } from './room-protocol.ts';
 
-/** A text, NULL, or a list of rows of texts, as SHOW MEASURES has for the dimensions. */
+/** A string, NULL, or an array of rows of strings (the dimensions in SHOW MEASURES). */
 export type FixedValue = string | null | readonly (readonly string[])[];
 
 export interface FixedResult {

@@ -1,19 +1,19 @@
 /**
- * Limits the memory of the whole process. The engine counts the memory of its operators, but not
- * that of expressions and functions. A few nested functions could therefore fill the machine
- * without being noticed.
+ * Limits the memory of the whole process. DuckDB accounts for the memory of its operators, but not
+ * for that of expressions and functions, so a few nested functions could exhaust the machine's
+ * memory unnoticed.
  *
- *   resident ─┬─ accounted for: memory store, decoded objects, this thread's heap
- *             ├─ held when no page is being made
- *             └─ the rest, which queries hold ── more than they may? ──► `onExceeded`
+ *   RSS ─┬─ accounted for: memory store, object cache, this thread's heap
+ *        ├─ baseline: held while no page is in progress
+ *        └─ the rest, attributed to queries ── over the limit? ──► `onExceeded`
  *
- * The memory is checked a few times a second. Between two checks, and where the engine cannot be
- * interrupted, functions check the free memory before they make large values (size-functions.ts).
- * For this purpose the ceiling is shared with the workers.
+ * Memory is checked a few times per second. Between checks, and where the engine cannot be
+ * interrupted, functions check the free memory before they build large values (size-functions.ts).
+ * The ceiling is shared with the workers for this purpose.
  *
- * Memory that the allocator keeps after a query does not count for the next one. On an idle server
- * it is what the process holds while no page is being made. On a server that is never idle, it is
- * what remains after all queries have ended that were running at the last stop.
+ * Memory that the allocator retains after a query is not charged to the next one. On an idle
+ * server, this baseline is measured while no page is in progress. On a server that is never idle,
+ * it is measured once all queries that were running at the last stop have ended.
  */
 import {
   QUERY_MEMORY_CHECK_MS,
@@ -24,8 +24,8 @@ import type { ProcessMemory } from '../../../host/process-memory.ts';
 import type { Timers } from '../../../host/timers.ts';
 
 /**
- * The pages that are being made, numbered from 1 in the order in which they begin. Between two
- * pages a run holds only memory that the engine counts.
+ * The pages in progress, numbered from 1 in start order. Between pages, a run holds only memory
+ * that the engine accounts for.
  */
 export interface PagesInMaking {
   /** Returns the number of the oldest page that is being made, if there is one. */
@@ -54,18 +54,18 @@ export class MemoryWatch {
   readonly #ceiling = new Float64Array(this.ceiling);
   readonly #options: MemoryWatchOptions;
   readonly #stopTimer: () => void;
-  #restBytes: number;
+  #baselineBytes: number;
   /** Bytes that were not accounted for when no page was being made the last time. */
   #idleBytes: number;
-  /** Number of checks until which stopped queries have time to free their memory. */
+  /** Remaining checks of the grace period in which stopped queries free their memory. */
   #grace = 0;
   /** The newest page that was being made at the last stop. */
   #stopped = 0;
 
   constructor(options: MemoryWatchOptions) {
     this.#options = options;
-    this.#restBytes = this.#unaccounted();
-    this.#idleBytes = this.#restBytes;
+    this.#baselineBytes = this.#unaccounted();
+    this.#idleBytes = this.#baselineBytes;
     this.check();
     this.#stopTimer = options.timers.every(QUERY_MEMORY_CHECK_MS, () => this.check());
   }
@@ -74,17 +74,18 @@ export class MemoryWatch {
     const { queryBytesMax, process, pages, accountedBytes, onChecked, onExceeded } = this.#options;
     const unaccounted = this.#unaccounted();
     const oldest = pages.oldest();
-    if (oldest === undefined || unaccounted < this.#restBytes) this.#restBytes = unaccounted;
+    if (oldest === undefined || unaccounted < this.#baselineBytes)
+      this.#baselineBytes = unaccounted;
     if (oldest === undefined) this.#idleBytes = unaccounted;
-    const othersBytes = this.#restBytes + process.heapBytes() + accountedBytes();
+    const othersBytes = this.#baselineBytes + process.heapBytes() + accountedBytes();
     const bytesMax = this.#bytesMax(othersBytes);
     this.#ceiling[0] = othersBytes + bytesMax;
-    const bytes = Math.max(0, unaccounted - this.#restBytes);
+    const bytes = Math.max(0, unaccounted - this.#baselineBytes);
     onChecked(bytes);
     if (bytes <= bytesMax) this.#grace = 0;
     else if (this.#grace > 0) this.#grace--;
     else if (this.#isLeftBehind(oldest, unaccounted, bytesMax)) {
-      this.#restBytes = Math.min(unaccounted, this.#idleBytes + queryBytesMax);
+      this.#baselineBytes = Math.min(unaccounted, this.#idleBytes + queryBytesMax);
       this.#stopped = 0;
     } else {
       this.#stopped = pages.newest();
@@ -109,8 +110,8 @@ export class MemoryWatch {
    */
   #bytesMax(othersBytes: number): number {
     const { process, queryBytesMax } = this.#options;
-    const roomBytes = (process.bytesMax ?? Number.POSITIVE_INFINITY) - othersBytes;
-    const marginBytes = Math.min(QUERY_MEMORY_MARGIN_BYTES, roomBytes - queryBytesMax);
+    const availableBytes = (process.bytesMax ?? Number.POSITIVE_INFINITY) - othersBytes;
+    const marginBytes = Math.min(QUERY_MEMORY_MARGIN_BYTES, availableBytes - queryBytesMax);
     return queryBytesMax + Math.max(0, marginBytes);
   }
 

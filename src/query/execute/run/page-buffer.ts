@@ -30,14 +30,14 @@ const ASCII_MAX = 0x7f;
 const PIECE_OVERHANG = 7;
 /** Initial size of a page whose size is not known. It is enough for most pages. */
 const SMALL_BYTES = 16 * 1024;
-/** What a page gets beyond its expected size, so that it seldom has to grow. */
-const ROOM_BYTES = 256;
+/** Headroom beyond a page's expected size, so that the buffer rarely has to grow. */
+const HEADROOM_BYTES = 256;
 /** A page that grows beyond this gets memory for the largest possible page. */
 const LARGE_BYTES = 256 * 1024;
 
 /**
- * An ASCII text that is written very often. It is copied in doubles, eight bytes at a time. A copy
- * could change the bits of a NaN, but ASCII characters up to 0x7e never form one.
+ * A frequently written ASCII string. It is copied as doubles, eight bytes at a time. Copying could
+ * change the bits of a NaN, but ASCII characters up to 0x7e never form one.
  */
 export class Piece {
   readonly length: number;
@@ -67,7 +67,7 @@ export class PageBuffer {
   ) {
     this.#bytesMax = bytesMax;
     this.#spare = spare;
-    this.bytes = this.#allocate(bytesExpected > 0 ? bytesExpected + ROOM_BYTES : SMALL_BYTES);
+    this.bytes = this.#allocate(bytesExpected > 0 ? bytesExpected + HEADROOM_BYTES : SMALL_BYTES);
     this.#view = new DataView(this.bytes.buffer);
   }
 
@@ -180,9 +180,10 @@ const TWO_32 = 2 ** 32;
 const HIGH_MAX = 2 ** 20;
 
 /**
- * Writes doubles with few decimals, as most measured values are, by their digits as whole numbers.
- * If `scaled / power` gives the value, these are its digits, because the division rounds correctly.
- * No other digits are as short, because all numbers of up to 15 digits are different doubles.
+ * Writes a double, with a fast path for values with few decimals, which most measurements are. If
+ * `scaled / power` equals the value, then `scaled` has its digits, because division rounds
+ * correctly. No other representation is as short, because all numbers of up to 15 digits map to
+ * distinct doubles.
  */
 export function putDouble(out: PageBuffer, value: number): void {
   if (Math.abs(value) < PLAIN_MAX && !Object.is(value, -0)) {
@@ -272,7 +273,7 @@ export function wholePageBytes(bytesMax: number): number {
   return bytesMax + OVERHANG_BYTES;
 }
 
-/** All spare memory has the same size, so that any of it can be used. */
+/** All pooled buffers have the same size, so they are interchangeable. */
 const SPARE_BYTES = wholePageBytes(QUERY_PAGE_BYTES_MAX);
 
 export function isSparePage(memory: ArrayBufferLike): memory is ArrayBuffer {

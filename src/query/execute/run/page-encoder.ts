@@ -70,8 +70,8 @@ export function rowWriter(chunk: ResultChunk, types: readonly SqlType[]): DatumW
 }
 
 /**
- * Makes a writer for each column. Neighbouring columns of texts share one, and so do neighbouring
- * columns of doubles. Most values are written by these two.
+ * Creates the column writers. Adjacent varchar columns share one writer, as do adjacent double
+ * columns. These two writers handle most values.
  */
 function columnWriters(chunk: ResultChunk, types: readonly SqlType[]): readonly DatumWriter[] {
   const writers: DatumWriter[] = [];
@@ -82,7 +82,7 @@ function columnWriters(chunk: ResultChunk, types: readonly SqlType[]): readonly 
     while (types[at]?.kind === type.kind && (type.kind === 'varchar' || type.kind === 'double'));
     const views = Array.from({ length: at - from }, (_, i) => chunk.column(from + i));
     if (type.kind === 'varchar')
-      writers.push(textsWriter(views.map((view) => viewOf(view, 'varchar'))));
+      writers.push(stringsWriter(views.map((view) => viewOf(view, 'varchar'))));
     else if (type.kind === 'double')
       writers.push(doublesWriter(views.map((view) => viewOf(view, 'double'))));
     else writers.push(datumWriter(assertDefined(views[0], 'a column'), type));
@@ -211,10 +211,10 @@ function putTextDatum(out: PageBuffer, text: string): void {
 }
 
 /**
- * Writes neighbouring columns of texts. Successive rows of a series have the same texts, which are
- * copied from the row before if that is in the same page.
+ * Writes adjacent varchar columns. Consecutive rows of a series have the same strings, which are
+ * copied from the previous row if it is in the same page.
  */
-function textsWriter(views: readonly ViewOf<'varchar'>[]): DatumWriter {
+function stringsWriter(views: readonly ViewOf<'varchar'>[]): DatumWriter {
   const last = views.map((): string | null | undefined => undefined);
   let written:
     | { readonly page: PageBuffer; readonly from: number; readonly length: number }
@@ -294,7 +294,7 @@ interface Position {
   row: number;
 }
 
-/** A time with what is around it; other values have fewer bytes or are texts. */
+/** Size of a timestamp with its JSON wrapper. Other values, except strings, are smaller. */
 const CELL_BYTES = 50;
 
 const ROW_TOO_LARGE =
@@ -365,13 +365,13 @@ export type WireType =
   | { readonly RowColumnInfo: readonly { readonly Name: string; readonly Type: WireType }[] }
   | { readonly TimeSeriesMeasureValueColumnInfo: { readonly Type: WireType } };
 
-/** The JSON texts by columns, which statements of one form share (statement-forms.ts). */
+/** Caches the JSON by column list, which statements with the same cached plan share. */
 const texts = new WeakMap<readonly ResultColumn[], string>();
 
 /** Returns the JSON text of the `ColumnInfo` array, which is made once for all pages of a query. */
 export function columnInfoJson(columns: readonly ResultColumn[]): string {
-  const assertDefined = texts.get(columns);
-  if (assertDefined !== undefined) return assertDefined;
+  const cached = texts.get(columns);
+  if (cached !== undefined) return cached;
   const text = JSON.stringify(
     columns.map(({ name, type }) => ({ Name: name, Type: wireType(type) })),
   );

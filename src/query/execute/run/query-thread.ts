@@ -1,9 +1,9 @@
 /**
- * The module that a query worker runs. It opens the engine, and then runs statements and writes the
- * pages of their results as the main thread requests (room-protocol.ts).
+ * Entry point of a query worker. It opens the engine, then runs statements and encodes result pages
+ * at the main thread's request (worker-protocol.ts).
  *
- * The thread ends only after all runs have been interrupted and closed. If it ended while a
- * statement runs, the whole process would abort.
+ * The thread exits only after all runs have been interrupted and closed. Exiting while a statement
+ * runs would abort the whole process.
  */
 import { setFlagsFromString } from 'node:v8';
 import { parentPort, workerData } from 'node:worker_threads';
@@ -95,19 +95,19 @@ async function makePage(
   threadRun: ThreadRun,
   request: Parameters<ThreadRun['page']>[0],
 ): Promise<void> {
-  const answer = await threadRun.page(request);
-  if (answer.kind === 'failed') {
-    send({ kind: 'failed', run, failure: answer.failure, text: answer.text });
+  const result = await threadRun.page(request);
+  if (result.kind === 'failed') {
+    send({ kind: 'failed', run, failure: result.failure, text: result.text });
     await end(run);
     return;
   }
-  const { rows, read } = answer.page;
+  const { rows, read } = result.page;
   const images = read?.tiles.flatMap(({ image }) => image?.slabs ?? []) ?? [];
-  send({ kind: 'page', run, page: answer.page }, [rows, ...(read?.groups ?? []), ...images]);
-  if (answer.page.last) await end(run);
+  send({ kind: 'page', run, page: result.page }, [rows, ...(read?.groups ?? []), ...images]);
+  if (result.page.last) await end(run);
 }
 
-/** Closes a run only once, even if a cancel and the last page cross. */
+/** Closes a run only once, even if a cancel races with the last page. */
 async function end(run: number): Promise<void> {
   const threadRun = runs.get(run);
   if (!threadRun) return;

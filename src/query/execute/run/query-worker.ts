@@ -1,17 +1,17 @@
 /**
- * Represents one query worker in the main thread: it starts the thread, numbers its runs, and
- * matches answers to requests.
+ * The main thread's handle to one query worker: it starts the thread, numbers its runs, and matches
+ * responses to requests.
  *
  *   starting ──► running ──────────────────────────────────────────► ended
  *                   └── a cancelled run does not end ──► retired ──►──┘
  *
- * If a worker dies, all its runs fail and `onExit` is called. The engine room then starts another
- * one. If a cancelled run does not end in time, `onLate` is called, and the worker may be retired:
- * it gets no more runs, and its thread ends with the last one. The thread cannot be terminated,
- * because that would abort the process while DuckDB computes in it. If the thread does not even
- * answer, all its runs fail.
+ * If a worker dies, all its runs fail, `onExit` is called, and the worker pool starts a
+ * replacement. If a cancelled run does not end in time, `onLate` is called and the worker may be
+ * retired: it gets no new runs, and its thread exits after the last one. The thread cannot be
+ * terminated, because that would abort the process while DuckDB is running in it. If the thread
+ * does not respond to a ping, all its runs fail.
  *
- * Memory that a run reads is kept until the worker says that the run has ended, or has died.
+ * The memory that a run reads is retained until the worker reports the end of the run, or dies.
  */
 import { Worker } from 'node:worker_threads';
 import { assertDefined } from '../../../base/assert.ts';
@@ -104,7 +104,7 @@ export class QueryWorker {
         options.onExit(error, died);
       });
     });
-    // The engine room awaits this promise. A later exit must not be an unhandled rejection.
+    // The worker pool awaits this promise. A later exit must not be an unhandled rejection.
     this.#started.catch(() => {});
   }
 
@@ -127,9 +127,7 @@ export class QueryWorker {
     return this.#making().length;
   }
 
-  /**
-   * Begins a statement or a part. `release` is called when the run no longer reads shared memory.
-   */
+  /** Starts a statement or fragment. `release` is called when it no longer reads shared memory. */
   start(work: Work, release: () => void): number {
     const run = ++this.#lastRun;
     if (this.#state === 'ended') {
@@ -158,7 +156,7 @@ export class QueryWorker {
     this.#end(run, 'cancelled');
   }
 
-  /** Ends all runs that are making a page, and tells their clients `why`. Returns their number. */
+  /** Fails all runs that have a page in progress with the reason `why`. Returns their count. */
   stopMaking(why: RunFailureKind): number {
     const making = this.#making();
     for (const run of making) this.#end(run, why);
@@ -217,14 +215,14 @@ export class QueryWorker {
     const { rows } = page;
     if (!isSparePage(rows.buffer)) return page;
     const free = (): void => {
-      // Memory that was given back before has no bytes any more.
+      // A buffer that was already transferred back is detached and has length 0.
       if (this.#state !== 'running' || !isSparePage(rows.buffer)) return;
       this.#send({ kind: 'memory', memory: rows.buffer }, [movable(rows)]);
     };
     return { ...page, free };
   }
 
-  /** Answers the client of a cancelled run, and checks whether the thread still responds. */
+  /** Fails the pending page of a cancelled run, and checks whether the thread still responds. */
   #late(run: OpenRun): void {
     const why = run.ended ?? 'cancelled';
     run.pending?.reject(new RunFailure(why, 'the query did not react to its interruption'));

@@ -1,8 +1,8 @@
 /**
  * The messages between the main thread and a query worker.
  *
- *   main ── run ──►  worker        begins a statement or a part, with the slabs that it may need
- *   main ── page ─►  worker ── page | failed ──► main      one answer for each requested page
+ *   main ── run ──►  worker        starts a statement or fragment, with the slabs it may need
+ *   main ── page ─►  worker ── page | failed ──► main      one response for each requested page
  *   main ── cancel ► worker        fails the page that is being made; `ended` is the last message
  *                    worker ── ended ──► main              the run no longer reads shared memory
  *   main ── memory ► worker        returns the memory of a page that is not needed any more
@@ -42,11 +42,11 @@ export interface EncodedPage {
   readonly last: boolean;
   /** The share of the rows that has been read, 0 … 1. It is 0 if no table is read. */
   readonly progress: number;
-  /** The result of a part, which has only one page; absent if there were too many groups. */
+  /** The result of a fragment, which has only one page; absent if there were too many groups. */
   readonly read?: FragmentResult;
   /** Files of an UNLOAD that have been finished since the page before (result-files.ts). */
   readonly files?: { readonly finished: readonly ResultFile[]; readonly isComplete: boolean };
-  /** What an UNLOAD has written, on the page that answers it. */
+  /** The size of an UNLOAD's output. Set on its result page. */
   readonly unloaded?: UnloadedSize;
   /**
    * Gives back the memory of the rows, which must not be read afterwards. It exists only in the
@@ -80,17 +80,17 @@ export type FromWorker =
 
 export interface WorkerSettings {
   readonly memoryBytesMax: number;
-  /** Memory for the summaries of objects that the thread keeps. */
+  /** Size of the thread's summary cache. */
   readonly summaryBytesMax: number;
   /** How many threads DuckDB has for small statements, and for large ones. */
   readonly threads: number;
   readonly threadsMax: number;
-  /** The folders with the objects of the magnetic store. */
+  /** The directories that hold the objects of the magnetic store. */
   readonly allowedDirectories: readonly string[];
   /** One double: the bytes that the whole process may hold (memory-watch.ts). */
   readonly memoryCeiling: SharedArrayBuffer;
-  /** One double: the bytes that each worker may write to disk at present. */
+  /** One double: the number of bytes that each worker may currently spill to disk. */
   readonly spillLimit: SharedArrayBuffer;
-  /** A folder that only this worker uses. */
+  /** A directory that only this worker uses. */
   readonly tempDir: string;
 }

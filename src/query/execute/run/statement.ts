@@ -1,6 +1,6 @@
 /**
- * The work that a thread can get: a statement of one of three kinds, a part of one (scan/fragment/fragment.ts),
- * or an object to be decoded.
+ * The work that a thread can be given: one of three kinds of statement, a fragment
+ * (scan/fragment/fragment.ts), or an object to decode.
  */
 
 import type {
@@ -30,7 +30,7 @@ export interface SqlStatement extends Typed {
   /** SQL that refers to the scans as `tile_scan(<scanId>)`. */
   readonly sql: string;
   readonly scans: readonly Fragment[];
-  /** Whether SQL reads so many rows that it should use all processors. */
+  /** Whether SQL reads enough rows to use all cores. */
   readonly isLarge?: boolean;
 }
 
@@ -41,7 +41,7 @@ export interface GroupsStatement extends Typed {
   readonly result: DirectResult;
 }
 
-/** A statement without SQL. Its result is rows of tiles as they are. */
+/** A statement without SQL. Its result is the stored rows of tiles. */
 export interface RowsStatement extends Typed {
   readonly kind: 'rows';
   readonly scan: RowsFragment;
@@ -49,22 +49,25 @@ export interface RowsStatement extends Typed {
 }
 
 /**
- * Adds what others have read to the scans, given by their numbers: groups that they have made, or
- * the tiles in which they have found rows.
+ * Adds the results of fragments, keyed by scan id, to the statement's scans: aggregated groups, or
+ * the tiles in which matching rows were found.
  */
 export function withRead<S extends Statement>(
   statement: S,
   read: ReadonlyMap<number, readonly FragmentResult[]>,
 ): S {
-  const joined = <P extends Fragment>(part: P): P => {
-    const more = read.get(part.scanId);
-    if (more === undefined) return part;
-    if ('kernel' in part) {
-      return { ...part, groups: [...(part.groups ?? []), ...more.flatMap(({ groups }) => groups)] };
+  const joined = <P extends Fragment>(fragment: P): P => {
+    const more = read.get(fragment.scanId);
+    if (more === undefined) return fragment;
+    if ('kernel' in fragment) {
+      return {
+        ...fragment,
+        groups: [...(fragment.groups ?? []), ...more.flatMap(({ groups }) => groups)],
+      };
     }
     const found = more.flatMap(({ tiles }) => tiles.flatMap((tile) => tile.found ?? []));
     const tiles = found.map((tile, place) => ({ kind: 'tile', tile, place }) as const);
-    return { ...part, sources: [...part.sources, ...tiles] };
+    return { ...fragment, sources: [...fragment.sources, ...tiles] };
   };
   return statement.kind === 'sql'
     ? { ...statement, scans: statement.scans.map(joined) }

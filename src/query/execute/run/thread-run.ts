@@ -1,6 +1,6 @@
 /**
- * Runs a statement, or a part of one, inside a thread. The run is opened with its first page, makes
- * one page after the other, and is closed once.
+ * Runs a statement or fragment inside a thread. The run opens on the first page request, produces
+ * its pages sequentially, and is closed once.
  *
  *   sql      the engine reads tiles, and the groups of kernels, as tables ──┐
  *   groups   the groups of a kernel, in order ──────────────────────────────┼─► pages
@@ -41,7 +41,7 @@ export type PageAnswer =
   | { readonly kind: 'page'; readonly page: EncodedPage }
   | { readonly kind: 'failed'; readonly failure: RunFailureKind; readonly text: string };
 
-/** What all runs of a thread have in common. */
+/** Resources shared by all runs of a thread. */
 export interface RunningThread extends ReadingThread {
   /** Memory of large pages for reuse; absent if all pages are small. */
   readonly pages?: SparePages;
@@ -175,13 +175,13 @@ export class ThreadRun {
   get #progress(): number {
     let read = 0;
     for (const { rowsRead } of this.#sources) read += rowsRead;
-    // What others have read was read before the first page.
+    // Fragments were read completely before the first page.
     if (this.#rows === 0) return this.#sources.length === 0 ? 0 : 1;
     return Math.min(1, read / this.#rows);
   }
 }
 
-/** Ends what a run reads: with the next turn, or at once where the engine does the work. */
+/** Interrupts a run: at its next yield to the event loop, or immediately inside the engine. */
 class Interruption implements Reading {
   #isOver = false;
   #controller: AbortController | undefined;
@@ -191,7 +191,7 @@ class Interruption implements Reading {
     if (this.#isOver) throw new RunFailure('cancelled', 'cancelled');
   }
 
-  /** The signal is made when it is first asked for, as most runs in the main thread need none. */
+  /** Created lazily, because most runs in the main thread need no signal. */
   get signal(): AbortSignal {
     this.#controller ??= new AbortController();
     return this.#controller.signal;
@@ -217,7 +217,7 @@ function failed(error: EngineError): PageAnswer {
   }
 }
 
-/** Runs a small statement in the main thread (who-reads.ts). */
+/** Runs a small statement in the main thread (scan-placement.ts). */
 export class InPlaceRun implements PageSource {
   readonly isImmediate = true;
   readonly #run: ThreadRun;

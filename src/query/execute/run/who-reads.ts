@@ -1,14 +1,14 @@
 /**
- * Decides which threads of this process read for a statement, by what each way costs. Pure.
+ * Decides, by estimated cost, which threads of this process execute a statement. All functions are
+ * pure.
  *
- *     little, all in memory, no SQL ──────► the main thread: a millisecond at most, no worker
+ *     small, all in memory, no SQL ───────► the main thread: a millisecond at most, no worker
  *     kernel over large tiles or many
- *     objects; rows that a condition on
- *     measures chooses ───────────────────► parts, read first, by all query workers
- *     all else ───────────────────────────► one query worker, which begins with what others found
+ *     objects; rows filtered by measures ─► fragments, read first by all query workers
+ *     everything else ────────────────────► one query worker, starting from the fragment results
  *
- * The queries that dashboards ask most are little. They never wait for a free worker, so long
- * queries do not delay them.
+ * Most dashboard queries are small. They never wait for a free worker, so long queries do not delay
+ * them.
  */
 
 import { floorDiv, sumOf } from '../../../base/arithmetic.ts';
@@ -41,9 +41,9 @@ import {
 import type { DirectResult } from '../../plan/api.ts';
 import type { GroupsStatement, RowsStatement, Statement } from './statement.ts';
 
-/** Bytes that a column of a group takes, if the group was made elsewhere. */
+/** Approximate encoded size of one column of a group in a fragment result. */
 const MERGED_BYTES = 10;
-/** Cells that take as long to read as merging a column of a group takes. */
+/** Cost of merging one column of a group, in cell reads. */
 const MERGED_CELLS = 20;
 /** Cells of summaries that have the same series or the same span, in objects of some hours. */
 const CELLS_PER_GROUP = 8;
@@ -79,7 +79,7 @@ export function fitsInPlace(statement: Statement): statement is GroupsStatement 
   }
 }
 
-/** Returns about how many cells a kernel will read. */
+/** Estimates the number of cells that a kernel will read. */
 function readCells(scan: GroupsFragment, result: DirectResult): number {
   const { kernel, sources } = scan;
   const cells = kernelCells(kernel, sources);
@@ -91,12 +91,12 @@ function readCells(scan: GroupsFragment, result: DirectResult): number {
   return overlapCells(near.part.sources) + (cells - overlapCells(sources)) * near.share;
 }
 
-/** Returns about how many columns there are in all groups that were made elsewhere. */
+/** Estimates the total number of columns in the groups from fragment results. */
 function mergedColumns({ groups = [] }: GroupsFragment): number {
   return sumOf(groups, ({ length }) => length) / MERGED_BYTES;
 }
 
-/** Returns about how many groups a kernel makes in this thread. */
+/** Estimates the number of groups that a kernel produces in this thread. */
 function groupsIn({ kernel, sources }: GroupsFragment): number {
   const made = groupsMax(kernel, extentsOf(sources.filter(isInMemory)));
   const summed = sumOf(sources.filter(isSummed), summedCells);
@@ -111,15 +111,15 @@ function isSummed(source: Source): source is ObjectSource {
 export interface OwnReaders {
   /** How many query workers there are. */
   readonly threads: number;
-  /** The most bytes of encoded groups of one part. With more, SQL has to be able to spill. */
+  /** Maximum size of one fragment's encoded groups. Larger results need SQL, which can spill. */
   readonly groupsBytesMax: number;
-  /** Cells from which a second worker reads a share. */
+  /** Minimum number of cells for which a second worker is used. */
   readonly cellsMin: number;
 }
 
 /**
- * Takes out of a statement what its kernels have to read in this process, if several query workers
- * read it sooner than one.
+ * Splits a statement's local scans into fragments if several query workers would read them faster
+ * than one.
  */
 export function takeLocalFragments(
   statement: Statement,
@@ -127,19 +127,19 @@ export function takeLocalFragments(
 ): { readonly statement: Statement; readonly own: readonly Fragment[] } {
   const own: Fragment[] = [];
   const rest = <P extends Fragment>(part: P): P => {
-    const parts =
+    const fragments =
       'kernel' in part
-        ? groupParts(part, readers)
+        ? groupFragments(part, readers)
         : searchFragments(part, readers.threads, readers.cellsMin);
-    if (parts.length < 2) return part;
-    own.push(...parts);
+    if (fragments.length < 2) return part;
+    own.push(...fragments);
     return { ...part, sources: [], ...('kernel' in part && { groups: part.groups ?? [] }) };
   };
   switch (statement.kind) {
     case 'sql':
       return { statement: { ...statement, scans: statement.scans.map(rest) }, own };
     case 'rows':
-      // One thread reads until it has enough rows, which it mostly finds soon.
+      // With a LIMIT, one thread usually finds enough rows quickly.
       if (statement.result.limit !== undefined) return { statement, own };
       return { statement: { ...statement, scan: rest(statement.scan) }, own };
     case 'groups': {
@@ -151,9 +151,7 @@ export function takeLocalFragments(
   }
 }
 
-/**
- * Returns the parts in which query workers search for rows that a condition on measures chooses.
- */
+/** Splits a scan that filters on measures into fragments that query workers search in parallel. */
 export function searchFragments(
   part: RowsFragment,
   threads: number,
@@ -167,28 +165,28 @@ export function searchFragments(
 }
 
 /**
- * Returns the parts of which query workers make the groups, if merging these takes less time than
- * is saved. All points of a time series would have to be copied, which takes as long as reading
- * them.
+ * Splits an aggregation into fragments if merging their groups costs less than the parallelism
+ * saves. Time series aggregates are not split, because copying their points takes as long as
+ * reading them.
  */
-function groupParts(
+function groupFragments(
   part: GroupsFragment,
   { threads, groupsBytesMax, cellsMin }: OwnReaders,
 ): readonly GroupsFragment[] {
   const { kernel, sources } = part;
   const { keys, aggregates } = kernel;
-  // One thread reads this so soon that nothing more has to be known.
+  // The scan is small enough for one thread, so no further estimate is needed.
   if (kernelCells(kernel, sources) < cellsMin) return [];
   if (aggregates.some(({ kind }) => kind === 'time-series')) return [];
   if (!isDivisible(kernel)) return [];
   const { groups: _, ...read } = part;
-  const parts = splitFragment({ ...read, groupsBytesMax }, threads, cellsMin);
+  const fragments = splitFragment({ ...read, groupsBytesMax }, threads, cellsMin);
   const tiles = sources.filter(isInMemory);
   const cells = kernelCells(kernel, tiles);
-  // Tiles are cut between series, so parts share few groups if these have a series and a bin.
-  const times = isBySeriesAndTime(kernel) ? 1 : parts.length;
+  // Tiles are split between series, so fragments share few groups keyed by series and bin.
+  const times = isBySeriesAndTime(kernel) ? 1 : fragments.length;
   const merged = groupsMax(kernel, extentsOf(tiles)) * times * (keys.length + aggregates.length);
-  return cells === 0 || merged * MERGED_CELLS < cells / 2 ? parts : [];
+  return cells === 0 || merged * MERGED_CELLS < cells / 2 ? fragments : [];
 }
 
 /**
@@ -224,9 +222,9 @@ export function* nearBins(part: GroupsFragment, direct: DirectResult): Generator
   const [first] = order;
   const key = first && kernel.keys[first.column];
   if (!mayReadTopBins || limit === undefined || key?.kind !== 'bin') return;
-  // Other threads and processes have read their parts completely already.
+  // The fragments have already been read completely by other threads and processes.
   if (groups !== undefined || !sources.every(isInMemory)) return;
-  // The first rows of a window would lack those before them.
+  // The first rows of a time window would be missing their predecessors.
   if (!isDivisible(kernel)) return;
   const times = timesOf(extentsOf(sources));
   if (times === undefined) return;

@@ -1,16 +1,16 @@
 /**
- * The engine room: a fixed number of worker threads in which statements run, so that a heavy query
- * never delays the acknowledgement of writes in the main thread.
+ * A fixed-size pool of worker threads that run statements, so that a heavy query never delays write
+ * acknowledgements in the main thread.
  *
- *   run(statement) ──► the worker with the least work ──► Run: page(), page(), … or cancel()
- *   read(part) ───────►              "                ──► groups or rows
+ *   run(statement) ──► the least loaded worker ──► Run: page(), page(), … or cancel()
+ *   read(fragment) ──►            "            ──► groups or rows
  *
- * If a worker dies, its runs fail and another one is started. A worker that does not react to a
- * cancel is replaced, too, and may finish its runs. Every snapshot is released exactly once, when
- * nothing reads it any more. If the process holds too much memory (memory-watch.ts), the runs that
- * are making a page are stopped.
+ * If a worker dies, its runs fail and a replacement is started. A worker that ignores a cancel is
+ * also replaced, but may finish its runs. Every snapshot is released exactly once, after its last
+ * reader. If the process uses too much memory (memory-watch.ts), the runs with a page in progress
+ * are stopped.
  *
- * statement-pages.ts limits how many statements run at once.
+ * statement-pages.ts limits how many statements run concurrently.
  */
 import { sumOf } from '../../../base/arithmetic.ts';
 import { assertDefined } from '../../../base/assert.ts';
@@ -28,7 +28,7 @@ import type { Statement, Work } from './statement.ts';
 
 export interface WorkerPoolSettings extends Omit<WorkerSettings, 'tempDir' | 'memoryCeiling'> {
   /**
-   * An existing folder. Each worker has a folder of its own in it, because engines would overwrite
+   * An existing directory. Each worker has its own subdirectory, because engines would overwrite
    * each other's files.
    */
   readonly spillDir: string;
@@ -47,10 +47,10 @@ export interface WorkerPoolOptions {
 }
 
 const RESTART_MS = 5000;
-/** The size of a part's only page, which has no limit. */
+/** A fragment returns one page of unlimited size. */
 const WHOLE = { rowsMax: Number.POSITIVE_INFINITY, bytesMax: Number.POSITIVE_INFINITY };
 
-/** What runs statements: an WorkerPool, or something like it in tests. */
+/** The subset of WorkerPool that runs statements, so that tests can substitute it. */
 export type QueryPool = Pick<WorkerPool, 'workers' | 'summaryBytesMax' | 'run'>;
 
 export class WorkerPool {
@@ -60,7 +60,7 @@ export class WorkerPool {
   /** Workers that were replaced and have not ended yet. */
   readonly #retired = new Set<QueryWorker>();
   /** Numbers of the pages that are being made, in the order in which they began. */
-  readonly #making = new Set<number>();
+  readonly #pagesInProgress = new Set<number>();
   #lastPage = 0;
   #started = 0;
   #stopping = false;
@@ -75,12 +75,12 @@ export class WorkerPool {
     return this.#workers.length;
   }
 
-  /** Whether a worker makes no page and reads no part. */
+  /** Whether at least one worker has no page or fragment in progress. */
   get isIdle(): boolean {
     return this.#workers.some((worker) => worker.isAlive && worker.making === 0);
   }
 
-  /** Memory for the summaries of objects that each thread keeps. */
+  /** Size of each thread's summary cache. */
   get summaryBytesMax(): number {
     return this.#options.settings.summaryBytesMax;
   }
@@ -90,25 +90,25 @@ export class WorkerPool {
     await Promise.all(this.#workers.map((worker) => worker.started()));
   }
 
-  /** `release` is called once, when nothing reads what the statement reads any more. */
+  /** `release` is called once, when the statement's sources are no longer being read. */
   run(statement: Statement, release: () => void): PageSource {
     return this.#start(this.#leastLoaded(), statement, release);
   }
 
   /**
-   * Reads a part whose sources are open, or decodes an object. Resolves with undefined if there are
-   * too many groups. Rejects with RunFailure. Either happens only when nothing reads the sources
-   * any more.
+   * Reads a fragment whose sources are open, or decodes an object. Resolves with undefined if there
+   * are too many groups. Rejects with RunFailure. Settles only after the worker has stopped reading
+   * the sources.
    */
   async read(
-    part: Fragment | DecodeOrder,
+    fragment: Fragment | DecodeOrder,
     signal?: AbortSignal,
   ): Promise<FragmentResult | undefined> {
     const worker = this.#leastLoaded();
     const readers = [`query worker ${this.#workers.indexOf(worker) + 1}`];
     let run: PageSource | undefined;
     const ended = new Promise<void>((resolve) => {
-      run = this.#start(worker, part, resolve);
+      run = this.#start(worker, fragment, resolve);
     });
     const cancel = (): void => run?.cancel();
     signal?.addEventListener('abort', cancel, { once: true });
@@ -158,18 +158,17 @@ export class WorkerPool {
 
   async #counted(page: Promise<EncodedPage>): Promise<EncodedPage> {
     const number = ++this.#lastPage;
-    this.#making.add(number);
+    this.#pagesInProgress.add(number);
     try {
       return await page;
     } finally {
-      this.#making.delete(number);
+      this.#pagesInProgress.delete(number);
     }
   }
 
   /**
-   * Returns the worker that makes the fewest pages, and of several the one with the fewest results
-   * that are not read to their end. It is a dead worker only if all are dead, so that the run fails
-   * at once.
+   * Returns the worker with the fewest pages in progress, breaking ties by the fewest open runs.
+   * Returns a dead worker only if all are dead, so that the run fails immediately.
    */
   #leastLoaded(): QueryWorker {
     const alive = this.#workers.filter((worker) => worker.isAlive);
@@ -187,7 +186,7 @@ export class WorkerPool {
       queryBytesMax: workers * settings.memoryBytesMax,
       accountedBytes: () => memory.usage().reservedBytes,
       pages: {
-        oldest: () => this.#making.values().next().value,
+        oldest: () => this.#pagesInProgress.values().next().value,
         newest: () => this.#lastPage,
       },
       onChecked: (bytes) => metrics.memory.set(bytes),
@@ -226,11 +225,11 @@ export class WorkerPool {
 
   /** Replaces a worker that hangs, unless too many hang already. Then it continues to get runs. */
   #retire(worker: QueryWorker): void {
-    const place = this.#workers.indexOf(worker);
-    if (this.#stopping || place < 0 || this.#retired.size >= WORKERS_RETIRED_MAX) return;
+    const index = this.#workers.indexOf(worker);
+    if (this.#stopping || index < 0 || this.#retired.size >= WORKERS_RETIRED_MAX) return;
     this.#options.logger.error('query worker does not react to a cancel; starting another');
     this.#retired.add(worker);
-    this.#workers[place] = this.#newWorker();
+    this.#workers[index] = this.#newWorker();
     worker.retire();
   }
 

@@ -1,13 +1,13 @@
 /**
- * What carries out statements that change rows or tables. `tasks` does it, as rows change by which
- * objects a tile has; the query workers find the rows in each object.
+ * The interface through which statements mutate rows or alter tables. The maintenance layer
+ * implements it, because a mutation replaces the objects of tiles; query workers find the affected
+ * rows in each object.
  */
 import type { Caller } from '../../../base/caller.ts';
 import type { AlterTable } from '../../../catalog/api.ts';
 import type { Mutation } from '../prepare/plan-mutation.ts';
 
 export interface RowsChange extends Mutation {
-  /** Who has sent the statement. */
   readonly caller: Pick<Caller, 'accountId' | 'accessKeyId'>;
   /** Where the statement came from, for the log. */
   readonly sentBy?: { readonly address: string; readonly requestId?: string };
@@ -21,7 +21,7 @@ export interface RowsChange extends Mutation {
   ) => Promise<readonly (readonly (string | null)[])[]>;
   /** Identifies this run of the statement. Without `id`, the mutation id is derived from it. */
   readonly queryId: string;
-  /** A statement with an id that was carried out before is not carried out again. */
+  /** Idempotency key: a statement whose id was already applied is not applied again. */
   readonly id?: string | undefined;
 }
 
@@ -33,12 +33,12 @@ export interface MutationResult {
 }
 
 /**
- * Resolves when all members show the change and no crash can undo it. After
- * a rejection nothing has changed, unless the metadata could not say whether it is recorded.
+ * Resolves when the change is durable and visible on all members. A rejection means that nothing
+ * changed, unless the outcome of the metadata commit is unknown.
  */
 export type ChangeRows = (change: RowsChange, signal: AbortSignal) => Promise<MutationResult>;
 
-/** Resolves when all members know of the change, and no crash can undo it. */
+/** Resolves when the change is durable and visible on all members. */
 export type ChangeTable = (
   request: AlterTable,
   by: Pick<RowsChange, 'caller' | 'sentBy'>,

@@ -1,9 +1,9 @@
 /**
- * Makes calls of Query idempotent by their ClientToken. Within five minutes, the same token with
- * the same request means the same query. With another request the token is refused, and so is it
- * after five minutes, until it is forgotten after four hours.
+ * Makes Query calls idempotent by ClientToken. For five minutes, the same token with the same
+ * request refers to the same query. The token is rejected with a different request, or after five
+ * minutes, until it is forgotten after four hours.
  *
- * SDKs make a new token for every call, and send the same one again when they retry the call.
+ * SDKs generate a new token for every call and reuse it when they retry the call.
  */
 import { createHmac, randomBytes, timingSafeEqual } from 'node:crypto';
 import { LRUCache } from 'lru-cache';
@@ -78,7 +78,7 @@ export class ClientTokens {
   }
 }
 
-/** The same token of another access key is another token. */
+/** Tokens are scoped to the access key. */
 function keyOf({ caller, clientToken }: TokenRequest): string {
   return `${caller.accessKeyId} ${clientToken}`;
 }

@@ -1,6 +1,4 @@
-/**
- * Pages that are made of those of another source: when that has begun, or when it has ended.
- */
+/** Page sources that wrap another source: to defer its start, or to report on its execution. */
 import { ServiceError } from '../../../base/errors.ts';
 import type { Clock } from '../../../host/clock.ts';
 import { RunFailure } from '../../../scan/api.ts';
@@ -16,8 +14,8 @@ import type { EncodedPage, PageRequest, PageSource } from '../run/room-protocol.
 export type BeginPages = (signal: AbortSignal) => Promise<PageSource>;
 
 /**
- * Pages of a statement that has to wait for objects to be fetched, or for other processes to read
- * parts of it. The statement begins only after that. A cancel does not wait for it.
+ * Pages of a statement that starts only after its objects have been fetched or its fragments have
+ * been read. A cancel does not wait for that.
  */
 export class FetchedPages implements PageSource {
   readonly #begin: BeginPages;
@@ -58,9 +56,9 @@ export class FetchedPages implements PageSource {
   }
 }
 
-/** What is known of the statement that was run in the end. */
+/** The plan and timings of the attempt that finally ran. */
 type Analyzed = NonNullable<PreparedQuery['analyzed']> & {
-  /** A line for each scan of which parts were read. */
+  /** One line for each scan that was split into fragments. */
   readonly readers: readonly string[];
 };
 

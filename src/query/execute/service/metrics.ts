@@ -13,7 +13,7 @@ export interface QueryMetrics {
   readonly bytesScanned: Counter;
 }
 
-/** Metrics of the engine room as a whole. */
+/** Metrics of the worker pool as a whole. */
 export interface WorkerPoolMetrics {
   readonly memory: Gauge;
   readonly memoryStops: Counter;
@@ -24,7 +24,7 @@ export function workerPoolMetrics(registry: Registry): WorkerPoolMetrics {
   return {
     memory: new Gauge({
       name: 'tessera_query_memory_bytes',
-      help: 'Memory of the process that no store or cache accounts for, beyond what it has at rest.',
+      help: 'Process memory above the idle baseline that no store or cache accounts for.',
       registers,
     }),
     memoryStops: new Counter({
@@ -42,7 +42,7 @@ export function queryMetrics(registry: Registry): QueryMetrics {
   return {
     queries: new Counter({
       name: 'tessera_query_statements_total',
-      help: 'Statements by how they ended; refused ones never began.',
+      help: 'Statements by outcome; refused means rejected before execution.',
       labelNames: ['outcome'],
       registers,
     }),
@@ -66,12 +66,12 @@ export function queryMetrics(registry: Registry): QueryMetrics {
     }),
     active: new Gauge({
       name: 'tessera_query_active',
-      help: 'Queries whose pages have not all been made.',
+      help: 'Queries that have not yet produced their last page.',
       registers,
     }),
     waiting: new Gauge({
       name: 'tessera_query_waiting',
-      help: 'Pages that wait for a free place in the engine room.',
+      help: 'Page requests queued for the query worker pool.',
       registers,
     }),
     rows: new Counter({

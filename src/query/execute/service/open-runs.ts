@@ -1,18 +1,18 @@
 /**
- * Keeps the queries that clients may still ask for: those that run or have more pages, and those
- * that ended lately, for repeated calls.
+ * Tracks the queries that clients can still request pages of: those that are running or have unread
+ * pages, and recently ended ones, for retried calls.
  *
  *   add ──► open ── enter, leave, enter, leave … ──► ended ──► forgotten
  *                                            └─ client has no token ─┘
  *
- * A query that a call waits for never expires in favour of another one. If too many queries are
- * open, one of the account that has the most expires: the one that has been idle longest. If calls
- * wait for all of them, a new query is refused, unless its account has less than its share
- * (shares.ts). The last pages of ended queries are kept up to a number of bytes.
+ * A query with a waiting call is never evicted. If too many queries are open, the longest-idle
+ * query of the account with the most open queries expires. If all have waiting calls, a new query
+ * is throttled, unless its account is below its fair share (shares.ts). The last pages of ended
+ * queries are cached up to a size limit.
  *
- * An open query keeps the rows that it began with in the memory store, even if they have been
- * replaced or sealed since. When writes are about to need that memory, idle queries expire, too.
- * Their clients get the same error as for any expired token.
+ * An open query pins its snapshot in the memory store, even if the rows have since been replaced or
+ * sealed. When writes are about to need that memory, idle queries expire too. Their clients get the
+ * usual error for an expired token.
  */
 import { LRUCache } from 'lru-cache';
 import { ServiceError } from '../../../base/errors.ts';
@@ -130,7 +130,7 @@ export class OpenRuns {
     else giveUp();
   }
 
-  /** What those of the open queries do that may be seen. */
+  /** Reports the open queries that `isSeen` accepts. */
   running(isSeen: (facts: RunFacts) => boolean, now: bigint): readonly RunningQuery[] {
     const nowMs = this.#options.clock.elapsedMs();
     const runs = [...this.#open.values()].filter(({ facts }) => isSeen(facts));
@@ -151,8 +151,8 @@ export class OpenRuns {
   }
 
   /**
-   * Ends results that keep memory from writes. Their memory is free only some milliseconds later,
-   * so few are ended at a time.
+   * Expires results that pin memory needed for writes. The memory is freed only a few milliseconds
+   * later, so few results are expired per check.
    */
   #watch(): void {
     if (this.#open.size === 0) {
@@ -172,8 +172,8 @@ export class OpenRuns {
   }
 
   /**
-   * Ends a query that was idle for at least this time: of the account with the most open queries,
-   * which has to have `openMin`, the one that has been idle longest.
+   * Expires the longest-idle query of the account with the most open queries. The query must have
+   * been idle for `unreadMs`, and the account must have at least `openMin` open queries.
    */
   #expireOldest(unreadMs: number, openMin = 0): boolean {
     const nowMs = this.#options.clock.elapsedMs();

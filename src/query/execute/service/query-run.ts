@@ -1,16 +1,15 @@
 /**
- * A query as its client sees it: a result in pages, which can be read once and only forwards.
+ * A query as its client sees it: a forward-only, paginated result.
  *
  *   page 0 ──token 1──► page 1 ──token 2──► page 2 … last page: no token
  *
- * As in Timestream, the newest token may be used any number of times and always gives the same
- * rows. Its first use makes all older tokens invalid. So only the page that was made last is kept.
+ * As in Timestream, the newest token can be used any number of times and always returns the same
+ * rows. Its first use invalidates all older tokens, so only the latest page is retained.
  *
- * The memory of a page is given back when the next page has been made and no answer with the page
- * is still being sent.
+ * A page's memory is released once the next page exists and no response is still sending it.
  *
- * If a page takes longer than a call may wait, the client gets a page without rows and a token for
- * the same page. The next call then gets the page that is being made.
+ * If a page takes longer than a call may wait, the client gets an empty page and a token for the
+ * same page. The next call then receives the page that was in progress.
  */
 import { assertDefined } from '../../../base/assert.ts';
 import { ServiceError, validation } from '../../../base/errors.ts';
@@ -36,7 +35,7 @@ export interface QueryPage {
 }
 
 /** The page that was made last. */
-interface MadePage {
+interface LatestPage {
   readonly number: number;
   readonly page: EncodedPage;
   /** Number of answers with this page that have not been released. */
@@ -52,18 +51,18 @@ const NO_ROWS = new Uint8Array(0);
 export interface RunFacts {
   readonly queryId: string;
   readonly columnInfo: string;
-  /** The statement, which a client has to send again with a token. So has the principal. */
+  /** The statement. A call with a token must have the same statement and principal. */
   readonly sql: string;
   readonly principal: string;
   readonly accountId: string;
-  /** What the caller has to be allowed for each page. */
+  /** The permissions that are checked for each page. */
   readonly uses?: readonly Use[];
   readonly bytesScanned: number;
   /** Present if the client has asked for QueryInsights. */
   readonly insights?: ScanInsights;
 }
 
-/** What limits and counts the time of a run. */
+/** Dependencies for timing a run and enforcing its timeout. */
 export interface RunMeasures {
   readonly metrics: QueryMetrics;
   readonly clock: Pick<Clock, 'elapsedMs'>;
@@ -88,14 +87,14 @@ export class QueryRun {
    * repeated calls, and with their sources they would fill the heap.
    */
   #source: PageSource | undefined;
-  /** Whether the client has a token to ask again with: a ClientToken or a NextToken. */
-  #canBeAskedFor: boolean;
+  /** Whether the client has a token to retry with: a ClientToken or a NextToken. */
+  #clientHasToken: boolean;
   #state: State = 'running';
-  #made: MadePage | undefined;
-  #making: { readonly number: number; readonly page: Promise<MadePage> } | undefined;
+  #latest: LatestPage | undefined;
+  #inProgress: { readonly number: number; readonly page: Promise<LatestPage> } | undefined;
   #failure: unknown;
   readonly #measures: RunMeasures | undefined;
-  /** Ends the time limit, which runs that are answered at once do not have. */
+  /** Cancels the timeout. Runs that complete immediately have none. */
   #stopLimit: (() => void) | undefined;
   #isTimedOut = false;
 
@@ -113,7 +112,7 @@ export class QueryRun {
   }) {
     this.facts = facts;
     this.#source = source;
-    this.#canBeAskedFor = isRepeatable;
+    this.#clientHasToken = isRepeatable;
     this.#measures = measures;
     if (measures && !this.isImmediate) this.#limitTime(measures);
   }
@@ -130,7 +129,9 @@ export class QueryRun {
     };
   }
 
-  /** Asks again for what the query uses, as the caller may have lost a permission since it began. */
+  /**
+   * Checks the query's permissions again, because the caller may have lost one since it started.
+   */
   allowedTo(caller: Reader): this {
     for (const [action, resource] of this.facts.uses ?? []) caller.require(action, resource);
     return this;
@@ -142,10 +143,12 @@ export class QueryRun {
 
   /** Whether a client may still ask for the query after it has ended. */
   get isWorthKeeping(): boolean {
-    return this.#canBeAskedFor || this.#state === 'cancelled';
+    return this.#clientHasToken || this.#state === 'cancelled';
   }
 
-  /** Whether the same call runs the query again: it was cancelled, or failed as SDKs retry. */
+  /**
+   * Whether a retried call reruns the query: it was cancelled, or failed with a retryable error.
+   */
   get beginsAnew(): boolean {
     const failure = this.#failure;
     if (failure instanceof RunFailure) return failure.kind === 'internal';
@@ -159,12 +162,12 @@ export class QueryRun {
 
   /** Bytes of the page that is kept for repeated calls. */
   get bytesHeld(): number {
-    return this.#made?.page.rows.length ?? 0;
+    return this.#latest?.page.rows.length ?? 0;
   }
 
   /** Number of pages that have been made. */
   get pagesMade(): number {
-    return this.#made === undefined ? 0 : this.#made.number + 1;
+    return this.#latest === undefined ? 0 : this.#latest.number + 1;
   }
 
   /**
@@ -178,18 +181,18 @@ export class QueryRun {
     timeUp: Promise<void> | undefined,
   ): Promise<QueryPage> {
     if (this.#state === 'cancelled') throw cancelledError();
-    if (this.#made?.number === number) return this.#handedOut(this.#made);
+    if (this.#latest?.number === number) return this.#handedOut(this.#latest);
     if (this.#state === 'failed') throw this.#failure;
     if (number !== this.pagesMade) throw invalidToken();
-    this.#making ??= this.#begin(number, request);
-    const { page: made } = this.#making;
+    this.#inProgress ??= this.#begin(number, request);
+    const { page: made } = this.#inProgress;
     const page = await (timeUp === undefined ? made : Promise.race([made, timeUp]));
     return page === undefined ? this.notYet(number) : this.#handedOut(page);
   }
 
-  /** Lets the client ask for the page later. */
+  /** Returns an empty page with a token for the same page number. */
   notYet(number: number): QueryPage {
-    this.#canBeAskedFor = true;
+    this.#clientHasToken = true;
     const progress = this.#source?.progress?.() ?? 0;
     return { rows: NO_ROWS, nextPage: number, progress };
   }
@@ -199,16 +202,16 @@ export class QueryRun {
     if (this.#state === 'cancelled') return true;
     if (this.#state !== 'running') return false;
     this.#state = 'cancelled';
-    this.#made = undefined;
+    this.#latest = undefined;
     this.#stopLimit?.();
     this.#source?.cancel();
     this.#source = undefined;
     return true;
   }
 
-  #handedOut(made: MadePage): QueryPage {
+  #handedOut(made: LatestPage): QueryPage {
     const { number, page } = made;
-    if (!page.last) this.#canBeAskedFor = true;
+    if (!page.last) this.#clientHasToken = true;
     let isReleased = false;
     made.readers += 1;
     return {
@@ -232,13 +235,13 @@ export class QueryRun {
     return { number, page };
   }
 
-  async #make(number: number, request: PageRequest): Promise<MadePage> {
+  async #make(number: number, request: PageRequest): Promise<LatestPage> {
     const { metrics, clock } = this.#measures ?? {};
     const startMs = clock?.elapsedMs() ?? 0;
     try {
       const page = await assertDefined(this.#source, 'a source of pages').page(request);
-      const overtaken = this.#made;
-      this.#made = { number, page, readers: 0, isOvertaken: false };
+      const overtaken = this.#latest;
+      this.#latest = { number, page, readers: 0, isOvertaken: false };
       this.output.rows += page.rowCount;
       this.output.bytes += page.rows.length;
       this.unloaded = page.unloaded;
@@ -246,7 +249,7 @@ export class QueryRun {
       if (page.last) metrics?.queries.inc({ outcome: 'finished' });
       if (page.last && this.#state === 'running') this.#end('finished');
       if (overtaken !== undefined) overtake(overtaken);
-      return this.#made;
+      return this.#latest;
     } catch (error) {
       metrics?.queries.inc({ outcome: 'failed' });
       if (this.#state === 'cancelled') throw cancelledError();
@@ -254,7 +257,7 @@ export class QueryRun {
       this.#failure = this.#isTimedOut ? timeoutError() : error;
       throw this.#failure;
     } finally {
-      this.#making = undefined;
+      this.#inProgress = undefined;
       if (clock) metrics?.duration.observe({ stage: 'page' }, (clock.elapsedMs() - startMs) / 1000);
     }
   }
@@ -266,12 +269,12 @@ export class QueryRun {
   }
 }
 
-function overtake(made: MadePage): void {
+function overtake(made: LatestPage): void {
   made.isOvertaken = true;
   freeIfUnread(made);
 }
 
-function freeIfUnread({ isOvertaken, readers, page }: MadePage): void {
+function freeIfUnread({ isOvertaken, readers, page }: LatestPage): void {
   if (isOvertaken && readers === 0) page.free?.();
 }
 

@@ -48,7 +48,7 @@ import {
  * key can fetch pages of the query or cancel it.
  */
 export interface QueryRequest extends StatementRequest {
-  /** What the log tells of a request that changes something, besides its caller. */
+  /** Request details that are logged for a mutation, in addition to the caller. */
   readonly sentBy?: { readonly address: string; readonly requestId?: string };
   readonly maxRows: number | undefined;
   readonly nextToken: string | undefined;
@@ -56,8 +56,9 @@ export interface QueryRequest extends StatementRequest {
   /** Whether the last page has QueryInsights. Only the value of the first call counts. */
   readonly insights: boolean;
   /**
-   * Gives what is aborted when the client closes the connection. The query then ends: at once, or
-   * with a ClientToken after some time. Only calls that wait ask for it, as it takes long to make.
+   * Returns a signal that aborts when the client disconnects. The query then ends immediately or,
+   * with a ClientToken, after a delay. Signals are expensive to create, so only calls that wait
+   * request one.
    */
   readonly signal: () => AbortSignal;
   /** The longest time to wait for a page. With 0 the statement is planned, and gets a token. */
@@ -92,11 +93,11 @@ export interface QueryServiceOptions extends PreparerOptions {
   readonly buckets?: BucketsOf;
   readonly changeRows?: ChangeRows;
   readonly changeTable?: ChangeTable;
-  /** Tells what SHOW MEMBERS answers. */
+  /** Returns the rows of SHOW MEMBERS. */
   readonly members?: () => readonly MemberReport[];
   /** Returns the rows of SHOW BACKUPS. */
   readonly backups?: (caller: Caller) => readonly BackupReport[];
-  /** The beginning of all query ids, by which other members know that the queries are here. */
+  /** Prefix of all query ids, which lets other members identify this one as the query's owner. */
   readonly idPrefix?: string;
 }
 
@@ -123,7 +124,7 @@ class Queries implements QueryService {
 
   async query(request: QueryRequest): Promise<QueryAnswer> {
     const { run, page } = this.#earlier(request) ?? (await this.#begin(request));
-    if (request.waitMs === 0) return this.#answer(run, run.notYet(page));
+    if (request.waitMs === 0) return this.#result(run, run.notYet(page));
     const wait = run.isImmediate
       ? undefined
       : this.#wait(Math.min(run.waitMs, request.waitMs ?? Infinity), request.signal());
@@ -133,7 +134,7 @@ class Queries implements QueryService {
         rowsMax: request.maxRows ?? QUERY_ROWS_PER_PAGE_DEFAULT,
         bytesMax: QUERY_PAGE_BYTES_MAX,
       };
-      return this.#answer(run, await run.page(page, limits, wait?.over));
+      return this.#result(run, await run.page(page, limits, wait?.over));
     } catch (error) {
       throw this.#clientError(error, run.facts.queryId);
     } finally {
@@ -174,7 +175,7 @@ class Queries implements QueryService {
     }
     if (run.state === 'cancelled') return `Query ${queryId} was already cancelled.`;
     if (run.cancel()) {
-      // If no call waits for it, nobody else would end it.
+      // Without a waiting call, nothing else would close the run.
       this.#runs.abandon(run, false);
       this.#options.metrics.queries.inc({ outcome: 'cancelled' });
       return `Query ${queryId} has been cancelled.`;
@@ -205,10 +206,10 @@ class Queries implements QueryService {
     }
     if (request.clientToken === undefined) return undefined;
     const earlier = this.#clientTokens.earlier(request);
-    const known = earlier === undefined ? undefined : this.#runs.get(earlier);
+    const earlierRun = earlier === undefined ? undefined : this.#runs.get(earlier);
     // Only the page that was made last is kept. If that is not the first one, the query runs again.
-    const isKept = known && known.pagesMade <= 1 && !known.beginsAnew;
-    return isKept ? { run: known.allowedTo(request.caller), page: 0 } : undefined;
+    const isKept = earlierRun && earlierRun.pagesMade <= 1 && !earlierRun.beginsAnew;
+    return isKept ? { run: earlierRun.allowedTo(request.caller), page: 0 } : undefined;
   }
 
   async #begin(request: QueryRequest): Promise<RunPage> {
@@ -218,7 +219,7 @@ class Queries implements QueryService {
       const prepared =
         shared &&
         (await this.#preparer.prepareShared(request, request.signal(), this.#runs.isBusy));
-      // The client may have repeated the call while rows were being brought.
+      // The client may have retried the call while remote rows were being fetched.
       const earlier = prepared && this.#earlier(request);
       if (earlier !== undefined) {
         if (prepared?.kind === 'query') prepared.release();
@@ -279,7 +280,7 @@ class Queries implements QueryService {
     return { ...fixed, result: withPresentRows(fixed.result, now, { members, backups, queries }) };
   }
 
-  #answer(run: QueryRun, page: QueryPage): QueryAnswer {
+  #result(run: QueryRun, page: QueryPage): QueryAnswer {
     const { nextPage } = page;
     const { facts, output, unloaded } = run;
     const { queryId, columnInfo, bytesScanned, insights } = facts;

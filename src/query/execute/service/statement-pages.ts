@@ -2,16 +2,16 @@
  * Decides where a prepared statement runs:
  *
  *     its rows are known ────────────────────────────────────► in this thread
- *     it changes rows or a table ────────────────────────────► in `tasks` (change-rows.ts)
- *     it reads little and needs no SQL ──────────────────────► in this thread, at once
- *     all others ─► objects are fetched, and parts are read ─► admitted ─► in a query worker
+ *     it changes rows or a table ────────────────────────────► in maintenance (change-rows.ts)
+ *     it reads little and needs no SQL ──────────────────────► in this thread, immediately
+ *     all others ─► objects fetched, fragments read ─► admitted ─► in a query worker
  *
- * Parts are read by other processes, or by several query workers of this one. What is left of the
- * statement begins with their groups, or with the tiles in which they have found rows.
+ * Fragments are read by other processes or by several local query workers. The rest of the
+ * statement starts from their groups, or from the tiles in which they found rows.
  *
- * A page that is being made holds a thread of the process's pool. More pages than cores would only
- * slow each other down, and leave no threads for access to files. So their number is limited, and
- * accounts take turns (semaphore.ts).
+ * A page in progress occupies a thread of the process's thread pool. More concurrent pages than
+ * cores would only slow each other down and leave no threads for file I/O, so concurrency is
+ * limited and accounts are served in turn (semaphore.ts).
  */
 import { crc32 } from 'node:zlib';
 import { assert, assertDefined } from '../../../base/assert.ts';
@@ -64,13 +64,13 @@ export interface StatementPagesOptions {
   readonly preparer: StatementPreparer;
 }
 
-/** What has been read of parts, and by whom, by the numbers of their scans. */
+/** Fragment results by scan id. */
 type ReadScans = ReadonlyMap<number, readonly FragmentResult[]>;
 
-/** What all attempts to run a statement have in common. */
+/** State shared by all attempts to run a statement. */
 interface Attempts {
   readonly accountId: string;
-  /** Opens the scans of a planned statement again, for one thread that reads all. */
+  /** Reopens the scans of a planned statement for single-threaded execution. */
   readonly openAlone: (
     planned: PreparedQuery['planned'],
     signal: AbortSignal,
@@ -78,8 +78,8 @@ interface Attempts {
   readonly onRead: (scans: ReadScans) => void;
 }
 
-/** What UNLOAD has to know: its files go to buckets of the account, named after the query. */
-interface Asked {
+/** The request and its query id. UNLOAD names its files after the query id. */
+interface QueryContext {
   readonly queryId: string;
   readonly request: StatementRequest & {
     readonly clientToken: string | undefined;
@@ -89,33 +89,33 @@ interface Asked {
 
 export class StatementPages {
   readonly #options: StatementPagesOptions;
-  readonly #places: Semaphore;
-  readonly #here: ReadingThread;
+  readonly #permits: Semaphore;
+  readonly #mainThread: ReadingThread;
 
   constructor(options: StatementPagesOptions) {
     this.#options = options;
-    this.#here = {
+    this.#mainThread = {
       engine: undefined,
       slabs: options.slabs,
       dictionaries: new TileDictionaries(),
       summaries: new KeptSummaries(nodeDisk, options.room.summaryBytesMax),
     };
-    this.#places = new Semaphore(options.room.workers * QUERIES_RUNNING_PER_WORKER, {
+    this.#permits = new Semaphore(options.room.workers * QUERIES_RUNNING_PER_WORKER, {
       lineMax: QUERIES_WAITING_MAX,
       maxOf: (accountId) =>
         queryConcurrencyOf(options.catalog.forAccount(accountId).state.settings),
     });
   }
 
-  of(prepared: PreparedStatement, asked: Asked): PageSource {
-    const { request } = asked;
+  of(prepared: PreparedStatement, context: QueryContext): PageSource {
+    const { request } = context;
     const { accountId } = request.caller;
-    if (prepared.kind === 'change') return this.#changing(prepared, asked);
+    if (prepared.kind === 'change') return this.#changing(prepared, context);
     if (prepared.kind === 'alter') return this.#altering(prepared, request);
     const openAlone: Attempts['openAlone'] = (planned, signal) =>
       this.#options.preparer.openAlone(planned, request, signal);
     if (prepared.kind === 'fixed' || prepared.analyzed === undefined) {
-      return this.#answerOf(prepared, { accountId, openAlone, onRead: () => {} }, asked);
+      return this.#resultOf(prepared, { accountId, openAlone, onRead: () => {} }, context);
     }
     let { analyzed } = prepared;
     let readers: readonly string[] = [];
@@ -131,11 +131,14 @@ export class StatementPages {
         readers = [...scans].map(readersLine);
       },
     };
-    const source = this.#answerOf(prepared, attempts, asked);
+    const source = this.#resultOf(prepared, attempts, context);
     return new AnalyzePages(source, () => ({ ...analyzed, readers }), this.#options.clock);
   }
 
-  #changing({ mutation, columns }: ChangeStatement, { queryId, request }: Asked): PageSource {
+  #changing(
+    { mutation, columns }: ChangeStatement,
+    { queryId, request }: QueryContext,
+  ): PageSource {
     const { sql, caller, clientToken, sentBy } = request;
     const changeRows = assertDefined(this.#options.changeRows, 'what changes rows');
     const id = clientToken && `${caller.accessKeyId} ${clientToken} ${crc32(sql)}`;
@@ -161,7 +164,7 @@ export class StatementPages {
     });
   }
 
-  #altering({ request }: AlterStatement, { caller, sentBy }: Asked['request']): PageSource {
+  #altering({ request }: AlterStatement, { caller, sentBy }: QueryContext['request']): PageSource {
     const changeTable = assertDefined(this.#options.changeTable, 'what changes tables');
     return new FetchedPages(async () => {
       await changeTable(request, { caller, ...(sentBy && { sentBy }) });
@@ -175,7 +178,7 @@ export class StatementPages {
     accountId: string,
     signal: AbortSignal,
   ): ReturnType<RowsChange['execute']> {
-    const run = this.#inRoom(statement, () => {}, accountId);
+    const run = this.#inWorkerPool(statement, () => {}, accountId);
     const cancel = (): void => run.cancel();
     signal.addEventListener('abort', cancel, { once: true });
     try {
@@ -194,10 +197,10 @@ export class StatementPages {
     }
   }
 
-  #answerOf(
+  #resultOf(
     prepared: PreparedStatement,
     attempts: Attempts,
-    { queryId, request }: Asked,
+    { queryId, request }: QueryContext,
   ): PageSource {
     const source = this.#rowsOf(prepared, attempts);
     const unloaded = prepared.kind === 'query' ? prepared.unloaded : undefined;
@@ -212,21 +215,21 @@ export class StatementPages {
     const { parts, localFragments, fetch } = prepared;
     return fetch === undefined && parts.length + localFragments.length === 0
       ? this.#run(prepared, attempts)
-      : this.#brought(prepared, attempts);
+      : this.#runAfterFetch(prepared, attempts);
   }
 
-  /** Runs a statement for which everything has been read that others read. */
+  /** Runs a statement whose fragments have all been read. */
   #run(
     { statement, release }: Pick<PreparedQuery, 'statement' | 'release'>,
     { accountId }: Attempts,
   ): PageSource {
-    const inWorker = () => this.#inRoom(statement, release, accountId);
+    const inWorker = () => this.#inWorkerPool(statement, release, accountId);
     return fitsInPlace(statement)
-      ? new InPlaceRun(this.#here, statement, { release, inWorker })
+      ? new InPlaceRun(this.#mainThread, statement, { release, inWorker })
       : inWorker();
   }
 
-  #brought(prepared: PreparedQuery, attempts: Attempts): PageSource {
+  #runAfterFetch(prepared: PreparedQuery, attempts: Attempts): PageSource {
     const { statement, planned, release } = prepared;
     return new FetchedPages(async (signal) => {
       try {
@@ -258,14 +261,14 @@ export class StatementPages {
     const both = AbortSignal.any([signal, ending.signal]);
     const fetched = fetch?.();
     const all = [...parts, ...localFragments];
-    const readOwn = async () => {
-      // They may have objects that are being fetched.
+    const readLocal = async () => {
+      // Local fragments may need the objects that are being fetched.
       await fetched;
       return await preparer.read({ parts: localFragments, account }, both);
     };
     const work = [
       parts.length === 0 ? [] : preparer.send({ parts, account }, both),
-      localFragments.length === 0 ? [] : readOwn(),
+      localFragments.length === 0 ? [] : readLocal(),
     ] as const;
     try {
       const [sent, own] = await Promise.all([...work, fetched]);
@@ -280,15 +283,15 @@ export class StatementPages {
     }
   }
 
-  /** Each page has to be admitted anew. The first one does not wait for long. */
-  #inRoom(statement: Statement, release: () => void, accountId: string): PageSource {
+  /** Each page is admitted separately. The queueing time of the first page is limited. */
+  #inWorkerPool(statement: Statement, release: () => void, accountId: string): PageSource {
     const { room, metrics, timers } = this.#options;
     const run = room.run(statement, release);
     let hasBegun = false;
     let leave: LeaveLine = () => {};
     const onWait = (leaveLine: LeaveLine): void => {
       leave = leaveLine;
-      if (!hasBegun) timers.after(QUERY_LINE_MS_MAX, () => leaveLine(crowded()));
+      if (!hasBegun) timers.after(QUERY_LINE_MS_MAX, () => leaveLine(overloadedError()));
     };
     return {
       page: async (request) => {
@@ -296,15 +299,15 @@ export class StatementPages {
           hasBegun = true;
           return run.page(request);
         };
-        const page = this.#places.run(begin, accountId, onWait);
-        metrics.waiting.set(this.#places.waiting);
+        const page = this.#permits.run(begin, accountId, onWait);
+        metrics.waiting.set(this.#permits.waiting);
         try {
           return await page;
         } catch (error) {
           if (!hasBegun) run.cancel();
           throw error;
         } finally {
-          metrics.waiting.set(this.#places.waiting);
+          metrics.waiting.set(this.#permits.waiting);
         }
       },
       cancel: () => {
@@ -315,14 +318,14 @@ export class StatementPages {
   }
 }
 
-function crowded(): ServiceError {
+function overloadedError(): ServiceError {
   return new ServiceError(
     'ThrottlingException',
     'More queries are sent than can begin in time. Retry with back-off, or run fewer at once.',
   );
 }
 
-/** Says for EXPLAIN ANALYZE who has read the parts of a scan. */
+/** Returns the EXPLAIN ANALYZE line that lists the readers of a scan's fragments. */
 function readersLine([scan, parts]: readonly [number, readonly FragmentResult[]]): string {
   const counts = new Map<string, number>();
   for (const reader of parts.flatMap(({ readers = [] }) => readers)) {

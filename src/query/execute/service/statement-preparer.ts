@@ -1,8 +1,8 @@
 /**
- * Prepares the statements of a service, and has parts of them read:
+ * Prepares the statements of a query service and dispatches their fragments:
  *
- *     one process       prepareStatement()                           parts: query workers
- *     in a cluster      prepareShared(), which brings hot rows       parts: all processes
+ *     single server     prepareStatement()                           fragments: query workers
+ *     cluster           prepareShared(), which fetches hot rows      fragments: all processes
  */
 import { assertDefined } from '../../../base/assert.ts';
 import type { Caller } from '../../../base/caller.ts';
@@ -42,20 +42,20 @@ export interface PreparerOptions {
   readonly catalog: Catalog;
   readonly memory: MemoryStore;
   readonly magnetic: MagneticStore;
-  /** Decoded objects. Without them SQL reads all objects. */
+  /** Without an object cache, SQL reads all objects from their files. */
   readonly objectCache?: ObjectCache;
-  /** Tells hot rows apart from those of objects that share times with them. */
+  /** Rules out duplicates between hot rows and objects whose time ranges overlap. */
   readonly rivals?: Overlaps;
   readonly room: QueryPool;
   readonly clock: Clock;
   readonly timers: Timers;
   readonly logger: Logger;
   readonly metrics: QueryMetrics;
-  /** Reads parts in this process. Without it SQL reads the objects that a range of times cuts. */
+  /** Reads fragments locally. Without it, SQL reads objects that a time range covers partly. */
   readonly readFragments?: Others['readHere'];
   /**
-   * The most bytes of groups that query workers make of parts of a statement. Without it one worker
-   * reads all that a kernel has to read here.
+   * Maximum size of the groups that a query worker produces for a fragment. If absent, one worker
+   * reads all local input of a kernel.
    */
   readonly groupsBytesMax?: number;
   /** The default is SIZE_THRESHOLDS. */
@@ -71,27 +71,27 @@ export interface PreparerOptions {
 export interface StatementRequest {
   readonly sql: string;
   readonly caller: Caller;
-  /** The database of tables that are named without one. */
+  /** Default database for unqualified table names. */
   readonly schema?: string | undefined;
 }
 
 export type LocalFragmentsRequest = Pick<FragmentsRequest, 'parts' | 'account'>;
 
 /**
- * What was read of each part; undefined if there are too many groups. A promise of it settles when
- * nothing in this process reads the parts any more.
+ * The result of each fragment; undefined if there are too many groups. A promise of this type
+ * settles only after all local reads of the fragments have stopped.
  */
-type ReadParts = readonly FragmentResult[] | undefined;
+type FragmentResults = readonly FragmentResult[] | undefined;
 
 export class StatementPreparer {
   readonly #options: PreparerOptions;
-  readonly #parts: Omit<StatementDeps, 'catalog' | 'caller'>;
+  readonly #deps: Omit<StatementDeps, 'catalog' | 'caller'>;
 
   constructor(options: PreparerOptions) {
     this.#options = options;
     const { shared, room, groupsBytesMax, thresholds = SIZE_THRESHOLDS } = options;
     const cellsMin = thresholds.parallelCellsMin;
-    this.#parts = {
+    this.#deps = {
       ...options,
       forms: new StatementForms(),
       plans: options.metrics.plans,
@@ -102,37 +102,37 @@ export class StatementPreparer {
   }
 
   /**
-   * Prepares a statement with the rows of this process. Beside other queries one thread reads each
-   * statement. To divide it would take more processor time, and make the others wait.
+   * Prepares a statement over local rows. While other queries are running, each statement uses one
+   * thread: splitting it would cost more CPU time and delay the others.
    */
   prepare(request: StatementRequest, isBusy: boolean): PreparedStatement {
-    return prepareStatement(request.sql, this.#partsFor(request, isBusy));
+    return prepareStatement(request.sql, this.#depsFor(request, isBusy));
   }
 
-  /** Prepares a statement in a cluster, with hot rows that are as new as it has to see. */
+  /** Prepares a statement in a cluster, with hot rows that are sufficiently up to date. */
   prepareShared(
     request: StatementRequest,
     signal: AbortSignal,
     isBusy: boolean,
   ): Promise<PreparedStatement> {
-    return this.#shared(request, signal, this.#partsFor(request, isBusy));
+    return this.#shared(request, signal, this.#depsFor(request, isBusy));
   }
 
-  /** Opens the scans of a planned statement again, for one thread that reads all. */
+  /** Reopens the scans of a planned statement for single-threaded execution. */
   async openAlone(
     planned: PlannedQuery,
     request: StatementRequest,
     signal: AbortSignal,
   ): Promise<PreparedStatement> {
-    const { sharing: _, ...alone } = this.#partsFor(request, true);
+    const { sharing: _, ...alone } = this.#depsFor(request, true);
     if (this.#options.shared === undefined) return prepareStatement(request.sql, alone, planned);
     return await this.#shared(request, signal, alone, planned);
   }
 
-  #partsFor({ caller, schema }: StatementRequest, isBusy: boolean): StatementDeps {
+  #depsFor({ caller, schema }: StatementRequest, isBusy: boolean): StatementDeps {
     const catalog = this.#options.catalog.forAccount(caller.accountId);
-    if (!isBusy) return { ...this.#parts, catalog, caller, schema };
-    const { readers: _, ...undivided } = this.#parts;
+    if (!isBusy) return { ...this.#deps, catalog, caller, schema };
+    const { readers: _, ...undivided } = this.#deps;
     return { ...undivided, catalog, caller, schema };
   }
 
@@ -151,14 +151,14 @@ export class StatementPreparer {
     } catch (error) {
       if (!signal.aborted) throw error;
     }
-    // If the client has gone, the statement ends here, because no run exists yet that would.
+    // If the client has disconnected, release the statement here: no run exists yet to do so.
     if (prepared !== undefined && !signal.aborted) return prepared;
     if (prepared?.kind === 'query') prepared.release();
     throw errorOfFailure(new RunFailure('cancelled', ''), '');
   }
 
-  /** Has other processes read parts, or query workers if there are none. */
-  async send(request: LocalFragmentsRequest, signal: AbortSignal): Promise<ReadParts> {
+  /** Sends fragments to other processes or, on a single server, to the query workers. */
+  async send(request: LocalFragmentsRequest, signal: AbortSignal): Promise<FragmentResults> {
     const { shared } = this.#options;
     if (shared === undefined) return await this.read(request, signal);
     const deps = { ...this.#options, ...shared, due: new Map(), account: request.account };
@@ -166,11 +166,11 @@ export class StatementPreparer {
     return sent.kind === 'read' ? sent.rows : undefined;
   }
 
-  /** Has query workers of this process read parts whose sources are open. */
-  async read(request: LocalFragmentsRequest, signal: AbortSignal): Promise<ReadParts> {
+  /** Reads fragments whose sources are open in the local query workers. */
+  async read(request: LocalFragmentsRequest, signal: AbortSignal): Promise<FragmentResults> {
     const read = assertDefined(this.#options.readFragments, 'a reader of parts');
-    const answer = await read({ ...request, due: new Map() }, signal);
-    if (answer.kind === 'refused') throw new RunFailure('user', answer.text);
-    return answer.kind === 'read' ? answer.parts : undefined;
+    const response = await read({ ...request, due: new Map() }, signal);
+    if (response.kind === 'refused') throw new RunFailure('user', response.text);
+    return response.kind === 'read' ? response.parts : undefined;
   }
 }

@@ -15,7 +15,7 @@ import type { FileEncoder, FileFormat } from './files-task.ts';
 import { GzipMember } from './gzip-member.ts';
 import { valueText } from './value-text.ts';
 
-/** Writes a value, with the delimiter behind it. */
+/** Writes a value followed by the delimiter. */
 type Put = (out: PageBuffer, row: number) => void;
 
 export type CsvOptions = Pick<Unload, 'delimiter' | 'escapedBy' | 'hasHeader' | 'isCompressed'>;
@@ -31,12 +31,12 @@ const IN_SCALARS = /[0-9A-Za-z+\-.: ]/;
 export class CsvFormat implements FileFormat<readonly Put[]> {
   readonly #columns: readonly ResultColumn[];
   readonly #options: CsvOptions;
-  readonly #texts: CsvTexts;
+  readonly #texts: CsvStringWriter;
 
   constructor(columns: readonly ResultColumn[], options: CsvOptions) {
     this.#columns = columns;
     this.#options = options;
-    this.#texts = new CsvTexts(options);
+    this.#texts = new CsvStringWriter(options);
   }
 
   bind(chunk: ResultChunk): readonly Put[] {
@@ -80,8 +80,8 @@ export class CsvFormat implements FileFormat<readonly Put[]> {
   }
 }
 
-/** Writes texts, and quotes and escapes them where they need it. */
-class CsvTexts {
+/** Writes strings, quoting and escaping them where necessary. */
+class CsvStringWriter {
   readonly #delimiter: string;
   /** For each ASCII character whether a text with it has to be quoted. */
   readonly #isSpecial = new Uint8Array(ASCII_MAX + 1);

@@ -1,6 +1,6 @@
 /**
- * What the parts of UNLOAD tell each other: a thread writes a result into files instead of pages
- * (result-files.ts), and the main thread brings them into a bucket (unload-pages.ts).
+ * Types shared by the two stages of UNLOAD: a worker writes the result to files instead of pages
+ * (result-files.ts), and the main thread uploads them to a bucket (unload-pages.ts).
  */
 
 import type { ResultChunk } from '../../../engine/api.ts';
@@ -30,16 +30,16 @@ export interface FilesTask {
 /** A finished file on the local disk, which the thread removes after the next page but one. */
 export interface ResultFile {
   readonly path: string;
-  /** The folder of its partition, with a slash at its end; empty if there are no partitions. */
+  /** The partition's directory, with a trailing slash; empty if there are no partitions. */
   readonly folder: string;
   readonly rows: number;
   readonly bytes: number;
 }
 
-/** Where a thread may keep files for a while. */
+/** Where a thread stores temporary files. */
 export interface FilesLocation {
   readonly disk: Disk;
-  /** A folder that is created when it is needed. */
+  /** A directory that is created on demand. */
   readonly folder: string;
   /** Bytes that one statement may have in it at present. */
   readonly bytesMax: () => number;
@@ -61,13 +61,13 @@ export interface FileFormat<Bound> {
 
 /** Encodes one file. */
 export interface FileEncoder<Bound> {
-  /** Memory that the rows take which take() has not returned yet. */
+  /** Memory used by the rows that take() has not returned yet. */
   readonly heldBytes: number;
   /** Adds the rows from `from` up to, not including, `until`. */
   add(bound: Bound, from: number, until: number): void;
   /** Encodes all rows that are held, so that take() returns them. */
   flush(): void;
-  /** Returns the bytes that follow those of the call before. */
+  /** Returns the bytes encoded since the previous call. */
   take(): readonly Uint8Array[];
   /** To be called once, after the last row. take() then returns the rest of the file. */
   end(): void;

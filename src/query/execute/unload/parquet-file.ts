@@ -131,7 +131,7 @@ class ParquetFile implements FileEncoder<Bound> {
     return assertDefined(this.#leaves[first ?? -1], 'a leaf');
   }
 
-  /** `definition` is the level of what is around the value. Each part that exists adds one. */
+  /** `definition` is the definition level of the parent. Each non-null path element adds one. */
   #addNested(
     node: SchemaNode,
     at: {

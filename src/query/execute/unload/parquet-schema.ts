@@ -55,7 +55,7 @@ export interface ParquetSchema {
   readonly columns: readonly SchemaNode[];
 }
 
-interface Place {
+interface SchemaPosition {
   readonly path: string[];
   readonly definition: number;
   readonly repetition: number;
@@ -64,7 +64,7 @@ interface Place {
 export function parquetSchema(columns: readonly ResultColumn[]): ParquetSchema {
   const builder = new SchemaBuilder();
   builder.elements.push({ name: 'schema', num_children: columns.length });
-  const top: Place = { path: [], definition: 0, repetition: 0 };
+  const top: SchemaPosition = { path: [], definition: 0, repetition: 0 };
   const nodes = columns.map(({ name, type }) => builder.add(name, type, top));
   return { elements: builder.elements, leaves: builder.leaves, columns: nodes };
 }
@@ -73,28 +73,28 @@ class SchemaBuilder {
   readonly elements: SchemaElement[] = [];
   readonly leaves: Leaf[] = [];
 
-  add(name: string, type: SqlType, deps: Place): SchemaNode {
-    const place = {
-      path: [...deps.path, name],
-      definition: deps.definition + 1,
-      repetition: deps.repetition,
+  add(name: string, type: SqlType, parent: SchemaPosition): SchemaNode {
+    const position = {
+      path: [...parent.path, name],
+      definition: parent.definition + 1,
+      repetition: parent.repetition,
     };
     switch (type.kind) {
       case 'array':
-        return this.#list(type.element, place);
+        return this.#list(type.element, position);
       case 'timeseries': {
         const time = { name: 'time', type: { kind: 'timestamp' } as const };
         const fields = [time, { name: 'value', type: type.value }];
-        return this.#list({ kind: 'row', fields }, place);
+        return this.#list({ kind: 'row', fields }, position);
       }
       case 'row':
-        return this.#group(type, place);
+        return this.#group(type, position);
       default:
-        return this.#leaf(type, place);
+        return this.#leaf(type, position);
     }
   }
 
-  #leaf(type: SqlType, { path, definition, repetition }: Place): SchemaNode {
+  #leaf(type: SqlType, { path, definition, repetition }: SchemaPosition): SchemaNode {
     const { physical, converted } = leafType(type);
     this.elements.push({
       name: path.at(-1) ?? '',
@@ -108,7 +108,7 @@ class SchemaBuilder {
   }
 
   /** The names of the inner groups are those that the format prescribes. */
-  #list(element: SqlType, { path, definition, repetition }: Place): SchemaNode {
+  #list(element: SqlType, { path, definition, repetition }: SchemaPosition): SchemaNode {
     this.elements.push(
       {
         name: path.at(-1) ?? '',
@@ -127,14 +127,14 @@ class SchemaBuilder {
     return { kind: 'list', element: node, leaves: node.leaves, repetition: inner.repetition };
   }
 
-  #group({ fields }: Extract<SqlType, { kind: 'row' }>, place: Place): SchemaNode {
+  #group({ fields }: Extract<SqlType, { kind: 'row' }>, position: SchemaPosition): SchemaNode {
     this.elements.push({
-      name: place.path.at(-1) ?? '',
+      name: position.path.at(-1) ?? '',
       repetition_type: 'OPTIONAL',
       num_children: fields.length,
     });
     const names = uniqueNames(fields.map(({ name }, at) => name ?? `field${at}`));
-    const nodes = fields.map(({ type }, at) => this.add(names[at] ?? '', type, place));
+    const nodes = fields.map(({ type }, at) => this.add(names[at] ?? '', type, position));
     return { kind: 'group', fields: nodes, leaves: nodes.flatMap((node) => node.leaves) };
   }
 }

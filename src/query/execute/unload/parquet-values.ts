@@ -1,6 +1,6 @@
 /**
- * Collects the values of a leaf column for one page, in the encoding PLAIN: one value behind the
- * other, without those that are NULL. Texts have a dictionary (TextValues).
+ * Collects one page of a leaf column's values in PLAIN encoding: back to back, omitting NULLs.
+ * Strings are dictionary-encoded (TextValues).
  *
  *     INT32, INT64, DOUBLE   little-endian          BOOLEAN   one bit each
  *     INT96                  nanoseconds of the day in 8 bytes, Julian day in 4
@@ -114,12 +114,11 @@ const DICTIONARY_TEXTS_MAX = 64 * 1024;
 const ENTRY_BYTES = 64;
 
 /**
- * Collects the texts of a leaf column. Each text is stored once, in a dictionary for all pages of a
- * row group, and the pages refer to it by numbers. When the dictionary gets too large, the texts of
- * all further pages are stored as they are.
+ * Dictionary-encodes the strings of a leaf column, with one dictionary per row group. Once the
+ * dictionary is too large, the remaining pages fall back to PLAIN encoding.
  *
- *     page with numbers:  bits of a number │ numbers, as runs and packed bits
- *     page with texts:    length │ bytes │ length │ bytes …     so is the dictionary
+ *     RLE_DICTIONARY page:      bit width │ indexes, run-length encoded and bit-packed
+ *     PLAIN page, dictionary:   length │ bytes │ length │ bytes …
  */
 export class TextValues implements PageValues {
   readonly #type: SqlType;
@@ -190,8 +189,8 @@ export class TextValues implements PageValues {
   }
 
   #numberOf(text: string): number {
-    const known = this.#numbers.get(text);
-    if (known !== undefined) return known;
+    const cached = this.#numbers.get(text);
+    if (cached !== undefined) return cached;
     const number = this.#numbers.size;
     this.#numbers.set(text, number);
     putText(this.#dictionary, text);

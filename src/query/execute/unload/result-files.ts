@@ -1,17 +1,17 @@
 /**
- * Writes a result into files on the local disk, and returns them page by page as they are finished.
- * unload-pages.ts brings them into the bucket.
+ * Writes a result to files on the local disk, and returns the finished files page by page.
+ * unload-pages.ts uploads them to the bucket.
  *
  *     chunk ─► runs of rows by partition ─► one open file each ─┬─ large enough ─┐
- *                                                               ├─ no room left ─┼─► ResultFile
+ *                                                               ├─ disk budget ──┼─► ResultFile
  *                                                               └─ last row ─────┘
  *
  *     page 1: files a, b    page 2: file c          page n: isComplete    page n + 1: last
  *                           page 3 removes a, b
  *
- * So a page's files exist until the page after the next one is requested, and at most half of the
- * room on the disk is for files that are being written. Memory is limited likewise: the file that
- * holds most rows in memory writes them when all files together hold too much.
+ * A page's files therefore exist until the page after the next one is requested, and files being
+ * written may use at most half of the disk budget. Memory is limited similarly: when all files
+ * together buffer too much, the one with the largest buffer is flushed.
  */
 
 import { sumOf } from '../../../base/arithmetic.ts';
@@ -43,11 +43,11 @@ interface OpenFile {
 
 /** Rows after which a page is returned without files, so that the client learns of the progress. */
 const ROWS_PER_PAGE = 256 * 1024;
-/** Less room on the disk would make very many files. */
+/** A smaller disk budget would produce too many files. */
 const DISK_BYTES_MIN = 16 * 1024 * 1024;
 const NO_ROWS = new Uint8Array();
 
-/** Files have names of their own in the folder, which all statements of a thread share. */
+/** Makes file names unique in the directory, which all statements of a thread share. */
 let lastFile = 0;
 
 export class ResultFiles {
@@ -55,7 +55,7 @@ export class ResultFiles {
   readonly #format: FileFormat<unknown>;
   readonly #partitionColumns: Parameters<typeof partitionRuns>[1];
   readonly #fileBytesMax: number;
-  readonly #place: FilesLocation;
+  readonly #location: FilesLocation;
   readonly #turn: () => Promise<void>;
   readonly #open = new Map<string, OpenFile>();
   readonly #folders = new Set<string>();
@@ -83,7 +83,7 @@ export class ResultFiles {
         : new ParquetFormat(stored, unload.isCompressed);
     this.#partitionColumns = columns.map((column, at) => ({ at, column })).slice(stored.length);
     this.#fileBytesMax = unload.fileBytesMax;
-    this.#place = deps.place;
+    this.#location = deps.place;
     this.#turn = deps.turn;
   }
 
@@ -131,8 +131,8 @@ export class ResultFiles {
   }
 
   async #remove({ path, bytes }: Pick<ResultFile, 'path' | 'bytes'>): Promise<void> {
-    await this.#place.disk.remove(path);
-    this.#place.takenBytes -= bytes;
+    await this.#location.disk.remove(path);
+    this.#location.takenBytes -= bytes;
   }
 
   async #add(bound: unknown, runs: readonly PartitionRun[]): Promise<void> {
@@ -155,10 +155,11 @@ export class ResultFiles {
         await this.#write(most);
       },
     );
-    const room = this.#place.bytesMax();
-    if (room < DISK_BYTES_MIN) throw new RunFailure('out-of-disk', 'no room for files of UNLOAD');
+    const diskBudget = this.#location.bytesMax();
+    if (diskBudget < DISK_BYTES_MIN)
+      throw new RunFailure('out-of-disk', 'no room for files of UNLOAD');
     await this.#keepWithin(
-      room / 2,
+      diskBudget / 2,
       ({ bytes }) => bytes,
       (most) => this.#end(most),
     );
@@ -187,7 +188,7 @@ export class ResultFiles {
       const text = `Exceeded limit of ${UNLOAD_PARTITIONS_MAX} open writers for partitions`;
       throw new RunFailure('user', text);
     }
-    const { disk, folder: place } = this.#place;
+    const { disk, folder: place } = this.#location;
     await disk.makeDirectory(place);
     const file = await disk.open(`${place}/unload-${++lastFile}`, 'create');
     const open = { file, folder, encoder: this.#format.open(), rows: 0, bytes: 0 };
@@ -206,7 +207,7 @@ export class ResultFiles {
     }
     const written = sumOf(bytes, ({ length }) => length);
     open.bytes += written;
-    this.#place.takenBytes += written;
+    this.#location.takenBytes += written;
   }
 
   async #end(open: OpenFile): Promise<void> {
@@ -219,7 +220,9 @@ export class ResultFiles {
     await file.close();
   }
 
-  /** A result without rows still has a file that tells its columns, if the format has room for it. */
+  /**
+   * An empty, unpartitioned result still gets one file, with its columns if the format has them.
+   */
   async #complete(): Promise<void> {
     const isEmpty = this.#folders.size === 0 && this.#partitionColumns.length === 0;
     if (isEmpty) await this.#begin('');

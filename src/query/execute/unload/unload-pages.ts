@@ -1,12 +1,12 @@
 /**
- * The answer to UNLOAD: runs the statement to its end, brings its files into the bucket while the
- * next ones are written, and answers with one row that says where they are.
+ * Executes UNLOAD: runs the statement to completion, uploads finished files while the next ones are
+ * written, and returns one row with their location.
  *
  *     s3://bucket/folder/results/region=eu/<query>_<uuid>.parquet     one or more for each partition
  *     s3://bucket/folder/<query>_<uuid>_metadata.json                 the columns
  *     s3://bucket/folder/<query>_<uuid>_manifest.json                 the files; written last
  *
- * If the statement fails, the files that are in the bucket stay there, as in the service.
+ * If the statement fails, files that were already uploaded stay in the bucket, as in Timestream.
  */
 
 import { sumOf } from '../../../base/arithmetic.ts';
@@ -37,7 +37,7 @@ export class UnloadPages implements PageSource {
   readonly #files: ManifestFile[] = [];
   #progress = 0;
   #isCancelled = false;
-  #answer: FixedPages | undefined;
+  #result: FixedPages | undefined;
 
   constructor(source: PageSource, options: UnloadPagesOptions) {
     this.#source = source;
@@ -46,13 +46,13 @@ export class UnloadPages implements PageSource {
 
   async page(request: PageRequest): Promise<EncodedPage> {
     try {
-      this.#answer ??= await this.#run(request);
+      this.#result ??= await this.#run(request);
     } catch (error) {
       this.#source.cancel();
       // A cancelled thread removes its files, so uploads fail then with errors of their own.
       throw this.#isCancelled ? new RunFailure('cancelled', 'cancelled') : error;
     }
-    return { ...(await this.#answer.page(request)), unloaded: this.#size() };
+    return { ...(await this.#result.page(request)), unloaded: this.#size() };
   }
 
   /** The share of the rows that has been read, 0 … 1. */
@@ -68,7 +68,7 @@ export class UnloadPages implements PageSource {
   async #run(request: PageRequest): Promise<FixedPages> {
     const { buckets, unload, columns } = this.#options;
     const metadata = this.#key('', '_metadata.json');
-    // Looking for any file fails if there is no such bucket, before the query takes time.
+    // Listing fails if the bucket does not exist, before any time is spent on the query.
     for await (const _ of buckets.list(unload.bucket, metadata)) break;
     let uploads = Promise.resolve();
     for (let isComplete = false; !isComplete; ) {

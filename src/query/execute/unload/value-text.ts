@@ -1,6 +1,6 @@
 /**
- * Values as texts, for CSV, for partitions, and for types that Parquet lacks. Scalars have the same
- * text as in the answer to a query. Arrays, rows and time series are JSON:
+ * Formats values as strings, for CSV, partition names and types that Parquet lacks. Scalars are
+ * formatted as in a query result. Arrays, rows and time series are JSON:
  *
  *     [1,2]    {"x":23.0,"y":"hello"}    [{"time":"1970-01-01 00:00:00.000000010Z","value":100.0}]
  */
