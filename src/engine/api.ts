@@ -1,16 +1,16 @@
 /**
- * Runs SQL with DuckDB. No other folder uses DuckDB.
+ * Runs SQL with DuckDB. No other module uses DuckDB directly.
  *
  *   SQL the lowering wrote ──► Engine.run ──► ResultStream ──► ResultChunk ──► VectorView (columns)
  *                                │  ▲
  *              ScanSource ◄──────┘  └──────► ScalarFunction
  *          FROM ${tableOf(id)}              name(arg, …)
  *
- * This folder handles SQL text, columns and functions. It knows nothing of tiles, of Timestream's
- * dialect or of the API. An engine can run in a worker thread as well as in the main thread. It
+ * This module deals only with SQL text, columns and functions. It knows nothing about tiles,
+ * Timestream's dialect or the API. An engine can run in a worker thread or in the main thread, and
  * calls scans and functions on the thread that opened it.
  *
- * Other folders import this file alone. The types are explained where they are declared.
+ * Other modules import only this file. The types are documented where they are declared.
  */
 
 export { type Engine, openEngine, type RunOptions } from './engine.ts';

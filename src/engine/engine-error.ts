@@ -1,5 +1,5 @@
 /**
- * Turns the errors of DuckDB into errors with a kind, by which callers decide what to do:
+ * Classifies DuckDB's errors, so that callers can handle them by kind:
  *
  *   user           The statement or its data caused it: error('…') in SQL, an error thrown by a
  *                  function or a scan, an overflow, a failed cast.
@@ -7,12 +7,11 @@
  *   out-of-disk    There is no disk space for data that does not fit the memory.
  *   interrupted    interrupt() was called, the signal was aborted, or the engine closes.
  *   internal       Everything else: an error in generated SQL, a failed assertion, a file that
- *                  cannot be read, a fault of DuckDB.
+ *                  cannot be read, a bug in DuckDB.
  *
- * DuckDB reports errors as text. The engine sets `errors_as_json`, so that the text contains the
- * type of the exception. Of an error that is thrown in TypeScript, DuckDB passes on the message
- * alone. The message therefore begins with a number, by which ThrownErrors finds the thrown
- * object again.
+ * DuckDB reports errors as strings. The engine sets `errors_as_json` so that the string includes
+ * the exception type. When a TypeScript callback throws, DuckDB propagates only the message. The
+ * message is therefore prefixed with an id, which ThrownErrors uses to recover the original error.
  */
 import { AssertionError } from '../base/assert.ts';
 
@@ -39,8 +38,8 @@ export class EngineError extends Error {
 }
 
 /**
- * The number of thrown errors that are kept until DuckDB reports them. Inside of TRY() it never
- * does.
+ * Maximum number of thrown errors retained until DuckDB reports them. It never reports those thrown
+ * inside TRY().
  */
 const THROWN_REMEMBERED_MAX = 256;
 const MARK = '\uE0F1';
@@ -51,7 +50,7 @@ export class ThrownErrors {
   readonly #errors = new Map<number, unknown>();
   #next = 1;
 
-  /** Returns the error that is to be thrown to DuckDB in place of `error`. */
+  /** Returns the tagged error to throw to DuckDB instead of `error`. */
   mark(error: unknown): Error {
     const number = this.#next++;
     this.#errors.set(number, error);
@@ -74,18 +73,15 @@ export class ThrownErrors {
 /** DuckDB reports a damaged object as "Invalid Input" with its path, which clients must not see. */
 const IS_ABOUT_A_FILE = /\bfile '[^']*\.parquet'/i;
 
-/** The messages of DuckDB for its own limit, and of the system for a full disk and a quota. */
+/** Matches DuckDB's spill limit error, and the OS errors for a full disk or an exceeded quota. */
 const IS_ABOUT_SPACE = /max_temp_directory_size|No space left on device|Disk quota exceeded/;
 
-/**
- * Tells whether the file system or the network has failed. The message may then contain a path,
- * too.
- */
+/** Whether this is a file system or network error, whose message may also contain a path. */
 function isSystemError(error: unknown): boolean {
   return error instanceof Error && 'syscall' in error;
 }
 
-/** DuckDB cannot plan some sub-queries that refer to columns outside, such as with a FULL JOIN. */
+/** DuckDB cannot plan some correlated subqueries, such as those with a FULL JOIN. */
 const IS_ABOUT_CORRELATION = /flattening correlated subquery|join on correlated columns/;
 
 /** Turns an error of DuckDB's binding into an EngineError. */
@@ -103,7 +99,7 @@ export function toEngineError(error: unknown, thrown: ThrownErrors): EngineError
   const isOurs = cause instanceof AssertionError || isSystemError(cause);
   const kind = isOurs ? 'internal' : 'user';
   const message = text.slice(marked.index + marked[0].length);
-  // A callback asks DuckDB itself for room, and what it throws then is DuckDB's own error again.
+  // If an allocation in DuckDB fails inside a callback, the callback rethrows DuckDB's own error.
   if (readDuckdbJson(message) !== undefined) {
     return toEngineError(new Error(message, { cause }), thrown);
   }

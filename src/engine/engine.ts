@@ -1,9 +1,9 @@
 /**
- * Runs statements in an instance of DuckDB that stores nothing.
+ * Runs statements in an in-memory DuckDB instance.
  *
- * Every statement runs on a connection of its own, which is then kept for the next one. Closing an
- * instance while a statement runs would block the thread for good, so close() interrupts all
- * statements and waits for them first. A worker thread must not end before close() has.
+ * Each statement has its own connection, which is pooled afterwards. Closing the instance while a
+ * statement runs would block the thread forever, so close() first interrupts all statements and
+ * waits for them. A worker thread must not exit before close() has completed.
  */
 
 import duckdb from '@duckdb/node-bindings';
@@ -37,10 +37,7 @@ export interface Engine {
   registerFunction(fn: ScalarFunction): void;
   /** Makes a source readable as `tile_scan(<id>)` until dropScan(id). */
   addScan(source: ScanSource): number;
-  /**
-   * Returns what a FROM has to name in order to read the source in the quickest way. The order of
-   * the rows is the same in each.
-   */
+  /** Returns the FROM item that reads the source fastest. The row order does not depend on it. */
   tableOf(id: number): string;
   /** Removes a source. All streams that read it must have ended or been closed before. */
   dropScan(id: number): void;
@@ -78,7 +75,7 @@ class DuckdbEngine implements Engine {
   #starting = 0;
   #closing: Promise<void> | undefined;
 
-  constructor(parts: {
+  constructor(deps: {
     readonly database: duckdb.Database;
     readonly control: duckdb.Connection;
     readonly spilling: SpillLimit | undefined;
@@ -86,13 +83,13 @@ class DuckdbEngine implements Engine {
     readonly thrown: ThrownErrors;
     readonly scans: TileScans;
   }) {
-    this.#database = parts.database;
-    this.#control = parts.control;
-    this.#spilling = parts.spilling;
-    this.#threads = parts.threads;
-    this.#thrown = parts.thrown;
-    this.#scans = parts.scans;
-    this.#scans.register(parts.control);
+    this.#database = deps.database;
+    this.#control = deps.control;
+    this.#spilling = deps.spilling;
+    this.#threads = deps.threads;
+    this.#thrown = deps.thrown;
+    this.#scans = deps.scans;
+    this.#scans.register(deps.control);
   }
 
   async run(sql: string, options: RunOptions = {}): Promise<ResultStream> {
@@ -163,7 +160,7 @@ class DuckdbEngine implements Engine {
   async #close(): Promise<void> {
     while (this.#running.size > 0 || this.#starting > 0) {
       await Promise.all([...this.#running].map((stream) => stream.close()));
-      // A statement that was just getting its connection is then among the running ones.
+      // Lets statements that were still acquiring a connection join the running set.
       await new Promise<void>((resolve) => setImmediate(resolve));
     }
     await this.#spilling?.stop();
@@ -179,9 +176,9 @@ class DuckdbEngine implements Engine {
 }
 
 /**
- * Limits the disk space that one engine uses for data beyond its memory. The limit depends on the
- * free space, and changes in shared memory. This tells DuckDB within 100 ms, which checks it before
- * it writes a block.
+ * Limits the disk space that one engine may spill to. The limit depends on the free space and is
+ * updated in shared memory. It is passed to DuckDB within 100 ms, and DuckDB checks it before
+ * writing each block.
  */
 const APPLY_MS = 100;
 
@@ -224,8 +221,8 @@ export class SpillLimit {
       await duckdb.query(this.#connection, `SET GLOBAL max_temp_directory_size = '${bytes} B'`);
       this.#applied = bytes;
     } catch {
-      // DuckDB refuses a limit below what it has written already. The next attempt succeeds once
-      // that statement has ended.
+      // DuckDB rejects a limit below what it has already spilled. A retry succeeds once that
+      // statement has ended.
     }
   }
 }
@@ -271,7 +268,7 @@ function callback(fn: ScalarFunction, thrown: ThrownErrors): duckdb.ScalarFuncti
   };
 }
 
-/** Tells whether V8 has thrown the error because a text is longer than a string can be. */
+/** Whether V8 threw the error because a string exceeded the maximum length. */
 function isTooLong(error: unknown): boolean {
   return error instanceof RangeError && error.message === 'Invalid string length';
 }

@@ -1,6 +1,6 @@
 /**
- * Opens an instance of DuckDB whose SQL cannot access files or the network beyond what is allowed,
- * with settings for a process that runs for months. The reasons for each:
+ * Opens a sandboxed DuckDB instance, with settings for a process that runs for months. The reason
+ * for each setting:
  *
  *   wal_autocheckpoint            Checkpoints of an instance in memory only make writers wait.
  *   allocator_background_threads  Memory of finished statements is returned to the system.
@@ -26,18 +26,18 @@ export interface EngineOptions {
   readonly threads: number;
   /** How many threads there are while a large statement runs; `threads` when absent. */
   readonly threadsMax?: number;
-  /**
-   * The folder for data that does not fit the memory limit. It is created when it is first needed.
-   */
+  /** The spill directory for data that exceeds the memory limit. It is created on first use. */
   readonly tempDirectory: string;
   /**
-   * A double in shared memory: how many bytes this folder may hold at present. Without it, the
-   * folder may take nearly all free space of the disk.
+   * A double in shared memory: the current size limit of the spill directory, in bytes. Without it,
+   * spilling may use nearly all free disk space.
    */
   readonly spillLimit?: SharedArrayBuffer;
-  /** Bytes of this limit that other files of the same thread take at present. */
+  /** Bytes of the spill limit that other files of the same thread currently use. */
   readonly spillTaken?: () => number;
-  /** The folders in which SQL may read and write files. No file in them may ever be overwritten. */
+  /**
+   * The directories in which SQL may read and write files. Their files must never be overwritten.
+   */
   readonly allowedDirectories: readonly string[];
 }
 
@@ -86,20 +86,21 @@ export interface ThreadCounts {
 }
 
 /**
- * Gives large statements more threads than small ones. DuckDB has one number of threads for the
- * whole instance, and starts or ends them with the next statement:
+ * Gives large statements more threads than small ones. DuckDB has one thread count for the whole
+ * instance, and applies a change with the next statement:
  *
- *     small statements alone ──► few: each further thread costs them a quarter more processor time
- *     a large one among them ──► as many as there are processors
+ *     only small statements ──► few: each additional thread adds 25 % to their CPU time
+ *     at least one large one ─► one per core
  *
- * To start and end threads costs a large statement as much, so they stay until a small one begins.
+ * Starting and stopping threads costs a large statement as much, so the threads stay until a small
+ * statement starts.
  */
 export class ThreadCount {
   readonly #connection: duckdb.Connection;
   readonly #counts: ThreadCounts;
   /** Number of large statements that run. */
   #running = 0;
-  #wanted: number;
+  #target: number;
   #applied: number;
   #applying: Promise<void> | undefined;
 
@@ -107,14 +108,14 @@ export class ThreadCount {
   constructor(connection: duckdb.Connection, counts: ThreadCounts) {
     this.#connection = connection;
     this.#counts = counts;
-    this.#wanted = counts.small;
+    this.#target = counts.small;
     this.#applied = counts.small;
   }
 
-  /** To be called before each statement is planned, and as often as end(). */
+  /** Call before each statement is planned, and pair each call with end(). */
   async begin(isLarge: boolean): Promise<void> {
     if (isLarge) this.#running += 1;
-    this.#wanted = this.#running > 0 ? this.#counts.large : this.#counts.small;
+    this.#target = this.#running > 0 ? this.#counts.large : this.#counts.small;
     const applied = this.#apply();
     if (isLarge) await applied;
   }
@@ -129,12 +130,12 @@ export class ThreadCount {
   }
 
   async #apply(): Promise<void> {
-    if (this.#wanted !== this.#applied) this.#applying ??= this.#change();
+    if (this.#target !== this.#applied) this.#applying ??= this.#change();
     await this.#applying;
   }
 
   async #change(): Promise<void> {
-    for (let count = this.#wanted; count !== this.#applied; count = this.#wanted) {
+    for (let count = this.#target; count !== this.#applied; count = this.#target) {
       await duckdb.query(this.#connection, `SET GLOBAL threads = ${count}`);
       this.#applied = count;
     }

@@ -1,7 +1,7 @@
 /**
- * Reads and writes vectors as single values. So a function of single values can be made a
- * ScalarFunction, which works on vectors. This is fast enough for texts. Functions of numbers are
- * several times faster if they read the vectors themselves.
+ * Row-at-a-time access to vectors, which adapts a function on single values to a vectorized
+ * ScalarFunction. This is fast enough for strings. Numeric functions are several times faster if
+ * they read the vectors directly.
  */
 import { assert, assertNever } from '../base/assert.ts';
 import type { Engine, RunOptions } from './engine.ts';
@@ -36,7 +36,7 @@ export function perRow<Args extends readonly VectorValue[]>(fn: RowFunction<Args
   };
 }
 
-/** Reads a whole result as arrays of values, which serves tests and small results. */
+/** Reads a whole result as arrays of values. Intended for tests and small results. */
 export async function readRows(
   engine: Pick<Engine, 'run'>,
   sql: string,

@@ -1,12 +1,12 @@
 /**
- * Runs a statement on a connection of its own, and returns its rows chunk by chunk.
+ * Runs a statement on its own connection and streams its rows in chunks.
  *
  *   prepare ─► ready ──next──► running ──(last chunk, error or close)──► released
  *   (planned)      (executing)             (the connection is given back)
  *
- * DuckDB begins to run the statement with the first next(), and returns when it has the first
- * chunk. A result that is closed before its end is interrupted and read to its end, because the
- * next statement of the connection would otherwise end it without an error.
+ * DuckDB starts executing on the first next(), and returns when it has the first chunk. A result
+ * that is closed early is interrupted and drained, because the connection's next statement would
+ * otherwise end it silently.
  */
 
 import duckdb from '@duckdb/node-bindings';
@@ -174,10 +174,10 @@ class Chunk implements ResultChunk {
 }
 
 /**
- * Interrupts the operation of a connection, and remembers that it did.
+ * Interrupts a connection's current operation, and records that it did.
  *
- * DuckDB ignores an interrupt that comes before the statement has begun to run, and does not tell
- * when it begins. So the interrupt is repeated until the operation has ended.
+ * DuckDB ignores an interrupt that arrives before execution starts, and does not report when it
+ * starts. The interrupt is therefore repeated until the operation ends.
  */
 const REPEAT_MS = 5;
 
@@ -195,7 +195,7 @@ export class Interruption {
 
   interrupt(): void {
     this.#state = 'interrupted';
-    if (this.#pending !== undefined) this.#insist();
+    if (this.#pending !== undefined) this.#interruptRepeatedly();
   }
 
   /**
@@ -210,14 +210,14 @@ export class Interruption {
   }
 
   /**
-   * Interrupts the current operation and waits for it. Then runs `operation`, which is interrupted
-   * all the time.
+   * Interrupts the current operation and waits for it. Then runs `operation` while interrupting it
+   * repeatedly.
    */
   async abandon(operation: () => Promise<unknown>): Promise<void> {
     this.interrupt();
     await this.#pending?.catch(() => undefined);
     const pending = this.#attempt(operation);
-    this.#insist();
+    this.#interruptRepeatedly();
     // The operation only has to end, whether it fails or not.
     await pending.catch(() => undefined);
   }
@@ -240,7 +240,7 @@ export class Interruption {
     if (this.#state === 'interrupted') throw interruptedError();
   }
 
-  #insist(): void {
+  #interruptRepeatedly(): void {
     duckdb.interrupt(this.#connection);
     this.#timer ??= setInterval(() => duckdb.interrupt(this.#connection), REPEAT_MS);
   }

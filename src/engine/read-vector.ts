@@ -1,23 +1,23 @@
 /**
- * Reads a vector of DuckDB into a VectorView. The binding returns copies of the cells, so a view
- * stays valid when DuckDB goes on. Long texts are not copied, so their view keeps the chunk that
+ * Reads a DuckDB vector into a VectorView. The binding copies the cells, so a view stays valid as
+ * DuckDB continues. Long strings are not copied, so their view holds a reference to the chunk that
  * owns them (text-view.ts).
  *
- * The cell of a list has 16 bytes: the first 8 are its offset in the child, and the others its
- * length. Both are below 2^32 here.
+ * A list cell has 16 bytes: 8 for its offset in the child vector and 8 for its length. Both are
+ * below 2^32 here.
  */
 import duckdb from '@duckdb/node-bindings';
 import { assert } from '../base/assert.ts';
 import { TextView } from './text-view.ts';
 import { cellBytes, Validity, type VectorType, type VectorView } from './vector.ts';
 
-interface Source {
+interface VectorSource {
   readonly vector: duckdb.Vector;
   readonly type: VectorType;
   readonly rows: number;
-  /** The object that owns the memory to which the pointers of long texts lead. */
+  /** The object that owns the memory of long strings. */
   readonly owner: object;
-  /** The validity of the structs around this vector, or null if all are valid. */
+  /** The validity mask of the enclosing structs, or null if all are valid. */
   readonly outer: Uint8Array | null;
 }
 
@@ -28,7 +28,7 @@ export function readVector(
   return read({ vector, ...options, outer: null });
 }
 
-function read(source: Source): VectorView {
+function read(source: VectorSource): VectorView {
   const { vector, type, rows } = source;
   const validity = intersect(readValidity(vector, rows), source.outer);
   const base = new Validity(rows, validity);
@@ -83,7 +83,7 @@ function intersect(a: Uint8Array | null, b: Uint8Array | null): Uint8Array | nul
   return a.map((bits, i) => bits & b[i]!);
 }
 
-function readList(source: Source, childType: VectorType, base: Validity): VectorView {
+function readList(source: VectorSource, childType: VectorType, base: Validity): VectorView {
   const cells = new Int32Array(readCells(source.vector, source.rows * 16));
   if (!base.allValid) {
     for (let row = 0; row < source.rows; row++)
@@ -99,7 +99,7 @@ function readList(source: Source, childType: VectorType, base: Validity): Vector
   return new ListView(base, cells, child);
 }
 
-function readStruct(source: Source, base: Validity): VectorView {
+function readStruct(source: VectorSource, base: Validity): VectorView {
   const { type } = source;
   assert(typeof type === 'object' && 'struct' in type, 'a struct has a struct type');
   const fields = type.struct.map(([, fieldType], k) =>

@@ -9,7 +9,7 @@
  */
 import type { ResultVector, VectorType, VectorView } from './vector.ts';
 
-/** A parameter of the type 'any' accepts every type. The view then tells which it is. */
+/** A parameter of type 'any' accepts every type. The view has the actual type. */
 export type ArgumentType = VectorType | 'any';
 
 export interface ScalarFunction {
@@ -19,7 +19,8 @@ export interface ScalarFunction {
   readonly result: VectorType;
   readonly nulls: 'propagate' | 'called';
   /**
-   * Computes so many rows. The views are valid only during the call, as DuckDB owns their texts.
+   * Computes `rows` rows. The views are valid only during the call, because DuckDB owns their
+   * strings.
    */
   run(args: readonly VectorView[], rows: number, out: ResultVector): void;
 }

@@ -20,7 +20,7 @@ export class ScanBuffer extends VectorWriter implements ScanColumn {
     this.#scanCells = scanCells;
   }
 
-  /** A column of lists is filled through this alone. */
+  /** List columns are filled only through this property. */
   get lists(): ResultVector {
     return this;
   }
@@ -87,26 +87,26 @@ export class ScanBuffer extends VectorWriter implements ScanColumn {
 }
 
 /**
- * The number of texts in one kept vector. It is small, because reading one cell back copies all
+ * Number of strings per retained vector. It is small, because reading one cell back copies all
  * cells before it.
  */
 const HEAP_TEXTS = 128;
-/** A dictionary of more texts would need cells beyond 2 GB. */
+/** A larger dictionary would need more than 2 GB of cells. */
 const CODES_MAX = 1 << 26;
 
 /**
- * Converts the texts of ScanDictionaries to the 16-byte cells of DuckDB, each of them once.
+ * Converts each string of a ScanDictionary to DuckDB's 16-byte cell format, once.
  *
- *   code ──► cells32[4·code …]   texts ≤ 12 bytes: the cell is all
- *                                longer: its cell points into a kept vector (HEAP_TEXTS each)
+ *   code ──► cells32[4·code …]   up to 12 bytes: inlined in the cell
+ *                                longer: the cell points into a retained vector (HEAP_TEXTS each)
  *
- * DuckDB never moves the heap of a vector. So a cell that has been read back may be copied into any
- * other vector, as long as the vector with the text is referenced. DictionaryCells must therefore
- * outlive the statement.
+ * DuckDB never moves a vector's string heap, so a cell that has been read back can be copied into
+ * any other vector as long as the vector that owns the string is referenced. DictionaryCells must
+ * therefore outlive the statement.
  */
 export class DictionaryCells {
   cells32 = new Int32Array(0);
-  /** A code is 1 once its cell is written. */
+  /** For each code, 1 if its cell has been written. */
   known = new Uint8Array(0);
   #bytes = new Uint8Array(0);
   readonly #heap: duckdb.Vector[] = [];

@@ -1,16 +1,16 @@
 /**
- * The two forms in which a table function gives DuckDB the rows of a cursor.
+ * The two layouts in which a table function passes a cursor's rows to DuckDB.
  *
- *   rows   2,048 at a time, as they are           host  time  value
+ *   rows   2,048 per call, flat                   host  time  value
  *                                                 a     1     5.0
  *                                                 a     2     5.5
- *   runs   tens of thousands at a time, as        host  time    value
- *          lists, from which SQL takes them       a     [1, 2]  [5.0, 5.5]
+ *   runs   tens of thousands per call, as         host  time    value
+ *          lists that SQL unnests                 a     [1, 2]  [5.0, 5.5]
  *
- * Each time, a thread of DuckDB waits for the JavaScript thread to wake up and fill the rows, which
- * then waits for the next call. On an idle machine this takes ten times as long as the rows need.
- * So runs are quicker for many rows. Their texts are also hashed and compared once for a run. For
- * few rows, the operator that takes the lists apart costs more than it saves.
+ * On each call, a DuckDB thread waits for the JavaScript thread to wake up and fill the rows. On an
+ * idle machine this handoff takes ten times as long as filling the rows, so runs are faster for
+ * large scans. Their strings are also hashed and compared only once per run. For small scans,
+ * unnesting costs more than it saves.
  */
 
 import duckdb from '@duckdb/node-bindings';
@@ -35,21 +35,21 @@ export interface ScanOutput {
   fill(chunk: duckdb.DataChunk): number;
 }
 
-/** How a table function gives the rows of a source. */
+/** A table function and the layout in which it returns the rows of a source. */
 export interface ScanForm {
   readonly function: string;
   columns(source: ScanSource): readonly { readonly name: string; readonly type: VectorType }[];
   open(source: ScanSource, projected: readonly number[], cells: ScanCells): ScanOutput;
 }
 
-/** The SQL that reads a source by the form that suits its size. */
+/** Returns the SQL that reads a source in the layout that suits its size. */
 export function tableText(id: number, { columns, rowsEstimated = 0 }: ScanSource): string {
   if (rowsEstimated < SCAN_RUN_ROWS_MIN) return `${ROWS.function}(${id})`;
   const names = columns.map(({ name }) => quotedName(name));
   const taken = columns.map((column, at) =>
     column.isOfRun ? names[at] : `unnest(${names[at]}) AS ${names[at]}`,
   );
-  // Without a list, nothing would tell how many rows a run has.
+  // At least one list is needed to carry the number of rows in a run.
   if (columns.every(({ isOfRun }) => isOfRun)) taken.push(`unnest(${LENGTH})`);
   return `(SELECT ${names.join(', ')} FROM (SELECT ${taken.join(', ')} FROM ${RUNS.function}(${id})))`;
 }
@@ -73,7 +73,7 @@ export const ROWS: ScanForm = {
   },
 };
 
-/** The name of a list in each run, whose values mean nothing. */
+/** Name of a dummy list column that only carries the length of each run. */
 const LENGTH = 'tile_runs_length';
 
 export const RUNS: ScanForm = {
@@ -92,7 +92,7 @@ class RunOutput implements ScanOutput {
   readonly #rowsMax: number;
   /** The position of the column of lengths, or -1. */
   readonly #lengthAt: number;
-  /** The place of each run's rows in the lists, as cells of DuckDB. */
+  /** Offset and length of each run in the lists, as DuckDB list entries. */
   readonly #entries = new Int32Array(4 * SCAN_RUNS_MAX);
 
   constructor(source: ScanSource, projected: readonly number[], cells: ScanCells) {
@@ -154,7 +154,7 @@ class RunOutput implements ScanOutput {
   }
 }
 
-/** A column with one text for each run. */
+/** A column with one string per run. */
 class RunBuffer extends ScanBuffer {
   runs = 0;
   /** The row at which each run ends, exclusive. */
@@ -177,7 +177,7 @@ class RunBuffer extends ScanBuffer {
 
   #next(until: number): number {
     const run = this.runs;
-    assert(run < SCAN_RUNS_MAX, 'there is place for the run');
+    assert(run < SCAN_RUNS_MAX, 'the buffer has capacity for the run');
     this.ends[run] = until;
     this.runs += 1;
     return run;

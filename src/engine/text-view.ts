@@ -1,32 +1,31 @@
 /**
- * Decodes the texts of a varchar vector when they are read. Each has a cell of 16 bytes:
+ * Lazily decodes the strings of a varchar vector. Each string has a 16-byte cell:
  *
  *   0..4 length │ 4..16 bytes of the text, zero padded           length ≤ 12
  *   0..4 length │ 4..8 first bytes │ 8..16 pointer to all bytes  longer
  *
- * Reading memory through a pointer needs a call of the binding. As DuckDB mostly writes the long
- * texts of a chunk one behind the other, all are read when the first is needed, with one call for
- * each run of neighbours. A text that equals one of those read lately, as in dimensions, is not
- * decoded again.
+ * Following a pointer requires a call into the binding. DuckDB usually stores a chunk's long
+ * strings contiguously, so all are fetched on first use, with one call per contiguous run. Recently
+ * decoded strings are cached, which helps with repeated dimension values.
  *
- * Texts that fit into their cell are written here, too. Longer ones need memory that DuckDB owns.
+ * This file also writes inline strings. Longer ones need memory that DuckDB owns.
  */
 import duckdb from '@duckdb/node-bindings';
 import { type TextAccess, Validity } from './vector.ts';
 
 /**
- * DuckDB aligns texts to 8 bytes. Texts with a smaller gap between them lie in one allocation, as
- * separate ones are further apart, so the memory between them can be read.
+ * DuckDB aligns strings to 8 bytes. Strings with a smaller gap are in the same allocation, because
+ * separate allocations are further apart, so the gap is safe to read.
  */
 const GAP_MAX = 7;
-/** Texts that are remembered, each in the slot that its cell leads to: those of some hosts. */
+/** Size of the direct-mapped cache of decoded strings, which is indexed by a hash of the cell. */
 const SLOTS = 256;
-/** Rows of lists may have larger numbers than a slot holds. They are decoded each time. */
+/** A slot stores a 16-bit row number. Higher rows, which occur in lists, are not cached. */
 const ROWS_MAX = 0xffff;
 
 export class TextView extends Validity implements TextAccess {
   readonly kind = 'varchar';
-  /** This is never read. It keeps the memory allocated to which the pointers lead. */
+  /** Never read. It keeps the memory of long strings alive. */
   readonly owner: object;
   readonly #data: ArrayBuffer;
   readonly #cells: Int32Array;
@@ -47,8 +46,8 @@ export class TextView extends Validity implements TextAccess {
   text(row: number): string {
     if (this.isNull(row)) return '';
     const slot = this.#slotOf(row);
-    const known = this.#slotRows[slot]! - 1;
-    if (known >= 0 && this.#same(row, known)) return this.#slotTexts[slot]!;
+    const cachedRow = this.#slotRows[slot]! - 1;
+    if (cachedRow >= 0 && this.#same(row, cachedRow)) return this.#slotTexts[slot]!;
     const length = this.#cells[4 * row]!;
     const isInline = length <= INLINE_BYTES_MAX;
     const bytes = isInline ? this.#inline : this.#longTexts().bytes;
@@ -80,7 +79,7 @@ export class TextView extends Validity implements TextAccess {
     const { bytes, starts } = this.#longTexts();
     const from = starts[a]!;
     const other = starts[b]!;
-    // Names of hosts mostly differ at their end, so that is compared first.
+    // Host names usually differ at the end, so compare backwards.
     for (let k = length - 1; k >= 0; k--) if (bytes[from + k] !== bytes[other + k]) return false;
     return true;
   }
@@ -99,7 +98,7 @@ interface LongTexts {
   readonly starts: Int32Array;
 }
 
-/** Reads all long texts, with one call for each run of neighbours. */
+/** Reads all long strings, with one call per contiguous run. */
 function fetchLongTexts(validity: Validity, data: ArrayBuffer, cells: Int32Array): LongTexts {
   const starts = new Int32Array(validity.rows);
   const byAddress = new Map<number, number>();
@@ -147,7 +146,7 @@ function toBuffer(runs: readonly Uint8Array[]): Buffer {
   return Buffer.from(only.buffer, only.byteOffset, only.byteLength);
 }
 
-/** The longest text that lies in its cell, in bytes of UTF-8. */
+/** Maximum length of an inline string, in UTF-8 bytes. */
 export const INLINE_BYTES_MAX = 12;
 export const TEXT_CELL_BYTES = 16;
 

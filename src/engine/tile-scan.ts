@@ -1,15 +1,15 @@
 /**
- * Registers the table functions by which SQL reads a ScanSource with its id: `tile_scan(BIGINT)`
- * and `tile_runs(BIGINT)`, one for each form of scan-output.ts.
+ * Registers the table functions through which SQL reads a ScanSource by id: `tile_scan(BIGINT)` and
+ * `tile_runs(BIGINT)`, one for each layout in scan-output.ts.
  *
  *   bind  ─► the source's columns and row estimate      (while the statement is planned)
  *   init  ─► a cursor and its buffers                   (once for each scan in the running plan)
  *   main  ─► cursor.next() and one memcpy a column      (until it says 0)
  *
- * DuckDB calls these functions on the thread that opened the engine, and its own threads wait for
- * them. They take turns at reading one cursor, so the rest of the plan runs in parallel. Other
- * operators of the plan may still refer to texts of the scan, so ScanCells keeps them until the
- * scan is dropped.
+ * DuckDB calls these functions on the thread that opened the engine, while its own threads wait.
+ * Its threads take turns reading one cursor, so the rest of the plan runs in parallel. Other
+ * operators may still refer to the scan's strings, so ScanCells retains them until the scan is
+ * dropped.
  */
 import duckdb from '@duckdb/node-bindings';
 import { assertDefined } from '../base/assert.ts';
@@ -49,7 +49,7 @@ export class TileScans {
   }
 
   tableOf(id: number): string {
-    return tableText(id, this.#known(id).source);
+    return tableText(id, this.#scanOf(id).source);
   }
 
   drop(id: number): void {
@@ -57,16 +57,16 @@ export class TileScans {
   }
 
   register(connection: duckdb.Connection): void {
-    for (const form of [ROWS, RUNS]) this.#register(connection, form);
+    for (const layout of [ROWS, RUNS]) this.#register(connection, layout);
   }
 
-  #register(connection: duckdb.Connection, form: ScanForm): void {
+  #register(connection: duckdb.Connection, layout: ScanForm): void {
     const handle = duckdb.create_table_function();
-    duckdb.table_function_set_name(handle, form.function);
+    duckdb.table_function_set_name(handle, layout.function);
     duckdb.table_function_add_parameter(handle, toLogicalType('bigint'));
     duckdb.table_function_supports_projection_pushdown(handle, true);
-    duckdb.table_function_set_bind(handle, (info) => this.#marked(() => this.#bind(info, form)));
-    duckdb.table_function_set_init(handle, (info) => this.#marked(() => this.#init(info, form)));
+    duckdb.table_function_set_bind(handle, (info) => this.#marked(() => this.#bind(info, layout)));
+    duckdb.table_function_set_init(handle, (info) => this.#marked(() => this.#init(info, layout)));
     duckdb.table_function_set_function(handle, (info, output) =>
       this.#marked(() => fill(duckdb.function_get_init_data(info) as OpenScan, output)),
     );
@@ -74,30 +74,30 @@ export class TileScans {
     duckdb.destroy_table_function_sync(handle);
   }
 
-  #known(id: number): Scan {
+  #scanOf(id: number): Scan {
     return assertDefined(this.#scans.get(id), `scan ${id}`);
   }
 
-  #bind(info: duckdb.TableFunctionBindInfo, form: ScanForm): void {
+  #bind(info: duckdb.TableFunctionBindInfo, layout: ScanForm): void {
     const id = Number(duckdb.get_int64(duckdb.bind_get_parameter(info, 0)));
-    const scan = this.#known(id);
-    for (const { name, type } of form.columns(scan.source)) {
+    const scan = this.#scanOf(id);
+    for (const { name, type } of layout.columns(scan.source)) {
       duckdb.bind_add_result_column(info, name, toLogicalType(type));
     }
     const { rowsEstimated } = scan.source;
     if (rowsEstimated !== undefined) {
-      // DuckDB expects as many rows from lists as there are lists.
+      // DuckDB estimates that unnesting yields one row per list.
       duckdb.bind_set_cardinality(info, Math.max(0, Math.round(rowsEstimated)), false);
     }
     duckdb.bind_set_bind_data(info, scan);
   }
 
-  #init(info: duckdb.TableFunctionInitInfo, form: ScanForm): void {
+  #init(info: duckdb.TableFunctionInitInfo, layout: ScanForm): void {
     const scan = duckdb.init_get_bind_data(info) as Scan;
     const projected = Array.from({ length: duckdb.init_get_column_count(info) }, (_, k) =>
       duckdb.init_get_column_index(info, k),
     );
-    const output = form.open(scan.source, projected, scan.cells);
+    const output = layout.open(scan.source, projected, scan.cells);
     const open: OpenScan = { scan, output, ended: false };
     duckdb.init_set_init_data(info, open);
     duckdb.init_set_max_threads(info, this.#threads);

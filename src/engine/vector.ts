@@ -17,8 +17,8 @@ interface ViewBase {
 }
 
 /**
- * Tells which rows of a view are NULL, by the mask of DuckDB. It has one bit for each row, which is
- * 1 if the row is valid. The mask is null if all rows are valid.
+ * DuckDB's validity mask: one bit per row, which is 1 if the row is not NULL. The mask is null if
+ * all rows are valid.
  */
 export class Validity {
   readonly rows: number;
@@ -93,7 +93,7 @@ export interface ResultVector {
   readonly bytes: Uint8Array;
   setNull(row: number): void;
   setText(row: number, text: string): void;
-  /** Allocates memory for so many entries of lists at once, instead of step by step. */
+  /** Preallocates `count` list entries. */
   expectEntries(count: number): void;
   /** Gives the row a list of `length` entries. Returns the row of `child` where they begin. */
   startList(row: number, length: number): number;

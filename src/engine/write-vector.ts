@@ -1,11 +1,10 @@
 /**
- * Collects the values that a function returns, and copies them into a vector of DuckDB at once.
+ * Buffers the values that a function returns, and copies them into a DuckDB vector in bulk.
  *
  *   begin(rows) ─► the function writes cells, NULLs, texts, lists ─► flush(vector, rows)
  *
- * All calls of a function use one writer, so its buffers are reused. Short texts are written as the
- * cells of DuckDB. Longer ones wait until flush(), because their bytes must lie in memory of
- * DuckDB.
+ * All calls of a function share one writer, so its buffers are reused. Short strings are inlined in
+ * their cells. Longer ones are deferred until flush(), because DuckDB must own their memory.
  */
 import duckdb from '@duckdb/node-bindings';
 import { assert, assertDefined } from '../base/assert.ts';
@@ -57,8 +56,8 @@ export class VectorWriter implements ResultVector, TextCells {
   }
 
   /**
-   * Makes so many rows valid, with empty texts and lists, so that a row that is not written has no
-   * pointer of an earlier call.
+   * Resets `rows` rows to valid, with empty strings and lists, so that an unwritten row has no
+   * stale pointer from an earlier call.
    */
   begin(rows: number): void {
     this.#reserve(rows);
