@@ -1,7 +1,7 @@
 /**
- * Tiles, as other folders may use them: rectangles of a table's plane, the index that finds the
- * tiles for a point or a predicate, and a test whether an object can have a row for a predicate.
- * All of this is pure and immutable.
+ * Public interface of tiles: the rectangles that partition a table's plane of space and time, the
+ * index that finds the tiles for a point or a predicate, and object pruning. Everything here is
+ * pure and immutable.
  */
 export { canHold, type ObjectPredicate, type SpaceRange, spaceRangesOf } from './pruning.ts';
 export { shardOf } from './shard.ts';

@@ -1,7 +1,6 @@
 /**
- * Finds out what a query need not read: parts of the space that a partition key cannot have, and
- * objects that cannot have a row for a predicate. Nothing is left out that has such a row, but some
- * things are kept that have none.
+ * Pruning: determines the space ranges and objects that a query can skip. Pruning is conservative:
+ * it never skips a matching row, but may keep ranges and objects that have none.
  */
 import type { Nanos } from '../base/brand.ts';
 import { hash32 } from '../base/hash.ts';
@@ -10,7 +9,7 @@ import type { TileObject } from './tile-object.ts';
 
 export interface ObjectPredicate {
   readonly fromTime: Nanos;
-  /** The end of the wanted times, which is not wanted itself. */
+  /** Exclusive end of the requested time range. */
   readonly untilTime: Nanos;
   /** If given, a row has one of these measure names. */
   readonly measureNames?: readonly string[];
@@ -22,21 +21,18 @@ export interface ObjectPredicate {
 export function canHold(object: TileObject, predicate: ObjectPredicate): boolean {
   if (object.maxTime < predicate.fromTime || object.minTime >= predicate.untilTime) return false;
   const { measureNames, dimensions } = predicate;
-  if (measureNames !== undefined && !mayMeet(object.measureNames, measureNames)) return false;
+  if (measureNames !== undefined && !mayContain(object.measureNames, measureNames)) return false;
   for (const [id, values] of dimensions ?? []) {
     if (!object.dimensions.includes(id)) return false;
-    if (!mayMeet(object.dimensionValues.get(id), values)) return false;
+    if (!mayContain(object.dimensionValues.get(id), values)) return false;
   }
   return true;
 }
 
-/** A range of the space axis. `spaceHi` does not belong to it. */
+/** A range of the space axis. `spaceHi` is exclusive. */
 export type SpaceRange = Pick<Rectangle, 'spaceLo' | 'spaceHi'>;
 
-/**
- * Returns the ranges in which the series of these partition keys lie. They ascend, and no two share
- * a point.
- */
+/** Returns the sorted, disjoint ranges that hold the series of these partition key values. */
 export function spaceRangesOf(partitionKeyValues: readonly string[]): readonly SpaceRange[] {
   const hashes = new Set(partitionKeyValues.map((value) => hash32(value)));
   return [...hashes]
@@ -44,7 +40,9 @@ export function spaceRangesOf(partitionKeyValues: readonly string[]): readonly S
     .map((hash) => ({ spaceLo: BigInt(hash) << 32n, spaceHi: BigInt(hash + 1) << 32n }));
 }
 
-/** Whether an object may have a wanted value. Undefined means that any value may be there. */
-function mayMeet(present: readonly string[] | undefined, wanted: readonly string[]): boolean {
-  return present === undefined ? wanted.length > 0 : present.some((one) => wanted.includes(one));
+/** Whether an object may contain a requested value. Undefined means that its values are unknown. */
+function mayContain(present: readonly string[] | undefined, requested: readonly string[]): boolean {
+  return present === undefined
+    ? requested.length > 0
+    : present.some((one) => requested.includes(one));
 }

@@ -1,7 +1,6 @@
 /**
- * Says which shard has the hot rows of a tile. The rows of all its generations share one log and
- * one owner. The number of shards is fixed when an installation is made, as rows never change their
- * shard.
+ * Returns the shard that holds a tile's hot rows. All generations of a tile share one WAL and one
+ * owner. The number of shards is fixed at installation, because rows never move between shards.
  */
 import type { ShardId, TileId } from '../base/brand.ts';
 

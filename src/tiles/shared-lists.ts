@@ -1,8 +1,8 @@
 /**
- * A table of lists that keeps each list once, however many objects have it; equal lists get one
- * number. Objects that were read from a snapshot have the very lists of its table, which are found
- * without comparing their values. Other lists that equal one of the table are not remembered, as
- * there may be millions.
+ * Interns lists, so that each is stored once however many objects have it; equal lists get the same
+ * number. Objects that were read from a snapshot share its list instances, which are found by
+ * identity. Other instances that equal an interned list are not remembered, because there may be
+ * millions.
  */
 import { assertDefined } from '../base/assert.ts';
 import type { ListReader } from './tile-object-json.ts';

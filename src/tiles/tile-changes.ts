@@ -1,17 +1,17 @@
 /**
- * The changes of tiles, and what each makes of its tile. The catalog's records are these changes
- * with a version and a kind; their times and coordinates are decimal text, and bigint here.
+ * The changes that can be applied to a tile. The catalog's records are these changes plus a version
+ * and a kind; times and coordinates are decimal strings there and bigints here.
  *
- *     generation opened   the next writes go to a new generation; the one before is frozen
- *     generation frozen   the same, but the next write has to open a generation first
- *     sealed              generations and objects give way to other objects; deleted rows are kept
- *                         apart, or forgotten
- *     cut                 above every row in time, and what is above again in space
+ *     generation opened   new writes go to a new generation; the previous one is frozen
+ *     generation frozen   the same, but the next write must open a generation first
+ *     sealed              generations and objects are replaced by other objects; deleted rows are
+ *                         kept separately, or dropped
+ *     cut                 in time, above every row; the upper part is then split in space
  *     divided             in time, between objects
- *     merged              two neighbours become one
+ *     merged              two adjacent tiles become one
  *
- * No change moves a row to another tile. A change that breaks a rule throws, and is never
- * committed. tile-index.ts knows which tiles there are.
+ * No change moves a row to another tile. A change that violates an invariant throws, and is never
+ * committed. tile-index.ts tracks which tiles exist.
  */
 import { assert } from '../base/assert.ts';
 import type { GenerationId, Nanos, TileId } from '../base/brand.ts';
@@ -39,8 +39,8 @@ export interface GenerationFrozen {
 export interface TileCut {
   readonly tile: TileId;
   /**
-   * The time of the cut, which is later than every row of the tile. What is below keeps the id, the
-   * generations and the objects.
+   * The time of the cut, which is later than every row of the tile. The lower part keeps the id,
+   * the generations and the objects.
    */
   readonly at: Nanos;
   /** Coordinates at which the part above is divided in space, in ascending order. */
@@ -61,7 +61,9 @@ export interface TileSealed {
   /** Keys of objects that leave the tile, those of deleted rows among them. */
   readonly removed: readonly string[];
   readonly added: readonly TileObject[];
-  /** Rows that are deleted from now on. An object that has no others may have been the tile's. */
+  /**
+   * Newly deleted rows. If all rows of an object are deleted, this may be the tile's former object.
+   */
   readonly deleted?: readonly DeletedRows[];
   /**
    * Maps keys in `deleted` to keys in `removed`. What is left of earlier deleted rows keeps their

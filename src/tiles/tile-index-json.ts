@@ -151,10 +151,10 @@ function treeFromNodes(
   const rectangles = [WHOLE_PLANE];
   const parsed = nodes.map((node) => {
     const rectangle = rectangles.pop();
-    assert(rectangle !== undefined, 'a tree of tiles goes on after its end');
+    assert(rectangle !== undefined, 'a tile tree has trailing nodes');
     if (typeof node !== 'string') return toLeaf(node, rectangle);
     const cut: Cut = { axis: node[0] === 's' ? 'space' : 'time', at: BigInt(node.slice(1)) };
-    assert(divides(rectangle, cut), 'a cut lies outside its place');
+    assert(divides(rectangle, cut), 'a cut lies outside its rectangle');
     rectangles.push(above(rectangle, cut), below(rectangle, cut));
     return cut;
   });
