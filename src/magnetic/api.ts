@@ -1,12 +1,11 @@
 /**
- * The magnetic store, as the layers above may use it: sealed rows as Parquet objects.
+ * Public interface of the magnetic store, which holds sealed rows as Parquet objects.
  *
  *   seal     objectLayout ─► mergedRelation ─► writeObject (in a worker) ─► MagneticStore.put
  *   scan     MagneticStore.pin ─► objectsRelation (in a worker's statement) ─► release
  *   replace  rejectedRelation ─► rejected reports;  MagneticStore.retire ─► set aside for days
  *
- * The tile index knows which objects exist; this folder knows how they are written, read and
- * deleted.
+ * The tile index records which objects exist; this module writes, reads and deletes them.
  */
 export { writeChangedGroups } from './changed-groups.ts';
 export { ALL_TIMES_NANOS, type SummaryDetail } from './coarse-summary.ts';

@@ -1,14 +1,14 @@
 /**
- * Writes an object anew of which only some row groups have rows that change. The others are copied
- * as they are:
+ * Rewrites only the row groups of an object that contain changed rows, and copies the others byte
+ * for byte:
  *
  *     the object    │ group 1 │ group 2 │ group 3 │ footer │
  *                        │         └► as a file of its own ─► engine ─┐
  *                        ▼                                            ▼
  *     the new one   │ group 1 │ what is left of group 2 │ group 3 │ footer of both │
  *
- * So a statement about a few series costs little more than to write the groups that have them.
- * Groups keep their order, and so do the rows.
+ * A mutation of a few series therefore costs little more than writing their row groups. The order
+ * of row groups and rows is preserved.
  */
 import type { ColumnChunk, FileMetaData } from 'hyparquet';
 import { assertDefined } from '../base/assert.ts';
@@ -26,7 +26,7 @@ export interface ChangedObject {
   readonly layout: ObjectLayout;
   readonly named: NamedRows;
   readonly sortFirst: SortKey | undefined;
-  /** The path of the new file, and the beginning of the names of others that are removed again. */
+  /** Path of the new file. It is also the prefix of the temporary files. */
   readonly draft: string;
 }
 
@@ -44,7 +44,7 @@ interface Piece {
   readonly group: Group;
 }
 
-/** Resolves with undefined if it is better to write all of the object. */
+/** Resolves with undefined if the whole object should be rewritten instead. */
 export async function writeChangedGroups(
   engine: Engine,
   disk: Disk,
@@ -58,25 +58,25 @@ export async function writeChangedGroups(
   const hits = await hitsIn(engine, named.path, groups);
   if (hits.every((rows) => rows > 0)) return undefined;
   const pieces: Piece[] = [];
-  const parts: string[] = [];
+  const tempFiles: string[] = [];
   let from = 0;
   try {
     for (const [at, group] of groups.entries()) {
       const rows = Number(group.num_rows);
       if (hits[at] === 0) pieces.push({ path, group });
       else if (named.wanted === 'all' || assertDefined(hits[at], 'hits') < rows) {
-        const part = `${draft}.${at}`;
-        parts.push(part);
+        const tempFile = `${draft}.${at}`;
+        tempFiles.push(tempFile);
         const file = { path, footer, group, rows, from };
-        const written = await writeGroup(engine, disk, { ...change, layout }, file, part);
+        const written = await writeGroup(engine, disk, { ...change, layout }, file, tempFile);
         if (written === undefined) return undefined;
-        pieces.push(...written.map((own) => ({ path: part, group: own })));
+        pieces.push(...written.map((own) => ({ path: tempFile, group: own })));
       }
       from += rows;
     }
     await join(disk, draft, footer, pieces);
   } finally {
-    for (const part of parts) await removeIfThere(disk, part);
+    for (const tempFile of tempFiles) await removeIfThere(disk, tempFile);
   }
   const rows = pieces.reduce((sum, { group }) => sum + Number(group.num_rows), 0);
   return { rows, layout };
@@ -97,7 +97,7 @@ function storedLayout(
   return stored.length === columns.length && changed.every(has) ? stored : undefined;
 }
 
-/** Resolves with the number of named rows in each group. */
+/** Resolves with the number of selected rows in each row group. */
 async function hitsIn(
   engine: Engine,
   named: string,
@@ -123,17 +123,17 @@ interface GroupOfFile extends Piece {
 }
 
 /**
- * Has the engine write what becomes of one group, which it gets as a file of its own, so that it
- * reads no other. Resolves with undefined if the columns are not in the same form.
+ * Rewrites one row group with the engine. The group is first extracted to its own file, so that the
+ * engine reads no other. Resolves with undefined if the resulting schema differs.
  */
 async function writeGroup(
   engine: Engine,
   disk: Disk,
   { layout, named, sortFirst }: Pick<ChangedObject, 'layout' | 'named' | 'sortFirst'>,
   { path, footer, group, rows, from }: GroupOfFile,
-  part: string,
+  tempFile: string,
 ): Promise<readonly Group[] | undefined> {
-  const [own, ownNames] = [`${part}.own`, `${part}.named`];
+  const [own, ownNames] = [`${tempFile}.own`, `${tempFile}.named`];
   try {
     await join(disk, own, footer, [{ path, group }]);
     await readRows(
@@ -151,8 +151,8 @@ async function writeGroup(
       }),
       'a relation',
     );
-    await copyRows(engine, { layout, relation, path: part, sortFirst });
-    const written = await footerOf(disk, part);
+    await copyRows(engine, { layout, relation, path: tempFile, sortFirst });
+    const written = await footerOf(disk, tempFile);
     const isAlike = JSON.stringify(written.schema) === JSON.stringify(footer.schema);
     return isAlike ? written.row_groups : undefined;
   } finally {
@@ -190,11 +190,11 @@ async function join(
         const columns = piece.group.columns.map((column) => movedBy(shift, column));
         groups.push({ ...piece.group, columns });
       }
-      // Filters lie behind all groups.
+      // Bloom filters follow all row groups.
       for (const [index, piece] of pieces.entries()) {
         const columns: ColumnChunk[] = [];
-        for (const [place, column] of piece.group.columns.entries()) {
-          const moved = assertDefined(groups[index]?.columns[place], 'a column');
+        for (const [ordinal, column] of piece.group.columns.entries()) {
+          const moved = assertDefined(groups[index]?.columns[ordinal], 'a column');
           const filter = filterOf(column);
           columns.push(withFilter(moved, filter && at));
           if (filter) await add(await bytesOf(piece, filter.from, filter.length));
@@ -224,7 +224,7 @@ function extentOf({ columns }: Group): { readonly from: number; readonly until: 
   };
 }
 
-/** Undefined if the column has no filter, or one of an unknown length. */
+/** Returns undefined if the column has no Bloom filter, or its length is unknown. */
 function filterOf({ meta_data: column }: ColumnChunk) {
   const { bloom_filter_offset: from, bloom_filter_length: length } = column ?? {};
   if (from === undefined || length === undefined) return undefined;

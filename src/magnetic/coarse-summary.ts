@@ -1,26 +1,26 @@
 /**
- * Makes a summary with fewer cells for questions that need less detail. Each of its cells adds up
- * cells of the summary: those of a series in a longer span of time, or those of all series.
+ * Rolls a summary up into fewer cells, for queries that need less detail. Each coarse cell
+ * aggregates the fine cells of one series over a longer time span, or those of all series.
  *
  *     series a   ├ 01:00 ┤├ 02:00 ┤├ 03:00 ┤         a   ├──── day ────┤
  *     series b   ├ 01:00 ┤├ 02:00 ┤            ──►   b   ├──── day ────┤   ──►   ├──── day ────┤
  *
- * Columns are added up when they are first looked at. Doubles are added in the order of the cells,
- * so sums are the same every time. What has been added up is of use without the fine summary, which
- * takes much more memory.
+ * Columns are aggregated lazily, on first access. Doubles are added in cell order, so sums are
+ * deterministic. Aggregated columns remain usable without the fine summary, which takes much more
+ * memory.
  */
 import { floorDiv } from '../base/arithmetic.ts';
 import { assertDefined } from '../base/assert.ts';
 import { bytesOfTexts, type ObjectSummary, type SeriesTexts } from './read-summary.ts';
 import type { MeasureStatistics } from './summary-cells.ts';
 
-/** The length of a span that has all times since 1970. */
+/** A span length that covers all times since 1970. */
 export const ALL_TIMES_NANOS = 2n ** 63n;
 
 export interface SummaryDetail {
-  /** The length of the spans, of which the summary's own is a divisor. */
+  /** The span length, a multiple of the fine summary's. */
   readonly spanNanos: bigint;
-  /** Whether each series has cells of its own. Without them nobody can tell what a series has. */
+  /** Whether each series keeps its own cells. Otherwise per-series values are lost. */
   readonly isBySeries: boolean;
 }
 
@@ -30,7 +30,7 @@ type Cells = Int32Array | Float64Array | BigInt64Array;
 const NO_TEXTS: SeriesTexts = { codes: Int32Array.of(-1), texts: [] };
 
 /** Thrown inside of `use` when the fine summary is needed. */
-class NotAddedUp extends Error {}
+class NotAggregated extends Error {}
 
 export class CoarseSummary implements ObjectSummary {
   readonly spanNanos: bigint;
@@ -43,7 +43,7 @@ export class CoarseSummary implements ObjectSummary {
   readonly #textBytes: number;
   readonly #columns = new Map<string, Cells>();
   /** Ids of the measure columns that are known here, whether or not the fine summary has them. */
-  readonly #known = new Set<number>();
+  readonly #resolvedColumns = new Set<number>();
   #fine: ObjectSummary | undefined;
   /** For each cell of the fine summary the position of the cell that it is added to, while needed. */
   #cellOf = new Int32Array(0);
@@ -78,23 +78,23 @@ export class CoarseSummary implements ObjectSummary {
   }
 
   /**
-   * Passes the summary to `use`. Returns undefined if that looks at something that has not been
-   * added up yet.
+   * Calls `use` with the summary. Returns undefined if it reads a column that has not been
+   * aggregated yet.
    */
   use<T>(
     columns: readonly number[],
     use: (summary: ObjectSummary) => T,
   ): { readonly result: T } | undefined {
-    if (!columns.every((id) => this.#known.has(id))) return undefined;
+    if (!columns.every((id) => this.#resolvedColumns.has(id))) return undefined;
     try {
       return { result: use(this) };
     } catch (error) {
-      if (error instanceof NotAddedUp) return undefined;
+      if (error instanceof NotAggregated) return undefined;
       throw error;
     }
   }
 
-  /** Passes the summary to `use`, and adds up what that looks at. */
+  /** Calls `use` with the summary, aggregating the columns that it reads from `fine`. */
   useWith<T>(
     fine: ObjectSummary,
     columns: readonly number[],
@@ -102,7 +102,7 @@ export class CoarseSummary implements ObjectSummary {
   ): T {
     for (const id of columns) {
       if (fine.measures.has(id)) this.measures.set(id, this.#measure(id));
-      this.#known.add(id);
+      this.#resolvedColumns.add(id);
     }
     this.#fine = fine;
     if (this.#cellOf.length === 0) this.#cellOf = coarseCells(fine, this.#detail).cellOf;
@@ -245,7 +245,7 @@ export class CoarseSummary implements ObjectSummary {
   #column<A extends Cells>(name: string, make: (fine: ObjectSummary) => A): A {
     let column = this.#columns.get(name);
     if (column === undefined) {
-      if (this.#fine === undefined) throw new NotAddedUp();
+      if (this.#fine === undefined) throw new NotAggregated();
       column = make(this.#fine);
       this.#columns.set(name, column);
     }

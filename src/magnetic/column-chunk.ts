@@ -1,12 +1,12 @@
 /**
- * Decodes the values that one column has in one row group of an object:
+ * Decodes a Parquet column chunk: the values of one column in one row group.
  *
- *     dictionary page   the different values, unless there are too many
- *     data pages        which rows have a value, then the values: numbers of the dictionary, or the
- *                       values themselves in one of several encodings
+ *     dictionary page   the distinct values, unless there are too many
+ *     data pages        definition levels, then the values: dictionary indexes, or the values
+ *                       themselves in one of several encodings
  *
- * DuckDB writes the objects, and could read them, too. But then their values would be copied
- * several times on the way to shared memory, and much memory would wait for the collector. Pure.
+ * DuckDB writes the objects and could read them too, but the values would be copied several times
+ * on their way to shared memory and create a lot of garbage. Pure.
  */
 import type { ColumnMetaData, Encoding } from 'hyparquet';
 import { assert } from '../base/assert.ts';
@@ -23,7 +23,7 @@ import { type PageHeader, readPageHeader } from './page-header.ts';
 
 export type Decompress = (bytes: Uint8Array, length: number) => Uint8Array;
 
-/** Memory for the values of a row, whatever the column holds. */
+/** Buffer bytes per row, for any column type. */
 export const ROW_BYTES = 8;
 
 /** The pages of a column, from its first one on. */
@@ -31,7 +31,7 @@ interface Pages {
   readonly bytes: Uint8Array;
   /** The number of rows that the row group has. */
   readonly rows: number;
-  /** Gets the values, so the view is valid as long as nothing else is written there. */
+  /** The output buffer. The returned view is valid until it is overwritten. */
   readonly memory: ArrayBuffer;
 }
 
@@ -181,7 +181,7 @@ class BooleanChunk extends Chunk<Int32Array<ArrayBuffer>> {
   }
 }
 
-/** Its cells are positions in a list of texts, which begins with those of the dictionary. */
+/** Its cells index a list of strings that starts with the dictionary's. */
 class TextChunk extends Chunk<Int32Array<ArrayBuffer>> {
   readonly #texts: string[] = [];
 

@@ -1,4 +1,4 @@
-/** Size and CRC-32 of a file, as the tile index keeps them of an object. */
+/** Computes the size and CRC-32 of a file, which the tile index records for each object. */
 import { crc32 } from 'node:zlib';
 import type { Disk } from '../host/disk.ts';
 

@@ -1,10 +1,10 @@
 /** Reads the end of a Parquet file, where its footer is, with few accesses to the disk. */
 import type { DiskFile } from '../host/disk.ts';
 
-/** Bytes that are read first. Mostly they have all that is wanted. */
+/** Size of the initial read, which usually covers everything that is needed. */
 const TAIL_BYTES = 64 * 1024;
 
-/** Reads bytes at positions of the file, from what was read of its end where that has them. */
+/** Reads byte ranges of the file, from the buffered tail where possible. */
 export interface Tail {
   readonly footerAt: number;
   readonly bytes: (position: number, length: number) => Promise<Uint8Array>;
@@ -17,7 +17,7 @@ export async function readTail(file: DiskFile): Promise<Tail> {
   await file.read(tail, start);
   const view = new DataView(tail.buffer);
   return {
-    // The footer ends with its length and four letters.
+    // The footer ends with its length and the magic bytes PAR1.
     footerAt: size - 8 - view.getUint32(tail.length - 8, true),
     async bytes(position, length) {
       if (position >= start) return tail.subarray(position - start, position - start + length);

@@ -8,8 +8,8 @@
  *   a reader           here it has no pin; readers elsewhere have had its grace period, or have
  *                      reported to an erasure that they are done
  *
- * During the grace period objects are set aside. Local files are moved, so that other programs do
- * not read them as rows of the table; in a bucket they stay in their place. Records say since when,
+ * During the grace period, objects are set aside. Local files are moved, so that other programs do
+ * not read them as rows of the table; objects in a bucket stay where they are. Records store when
  * and why:
  *
  *   set-aside/tiles/<table id>/<name>.parquet      the object tiles/<table id>/<name>.parquet
@@ -19,9 +19,9 @@
  *   add() ─► moved ─► recorded within minutes ─► deleted when its time is over
  *                 └─► reinstate(), when a tile has it again, as restored metadata says
  *
- * The next start sets aside what a dying process had not moved or recorded. Where several processes
- * share the objects each does all of this, and deleting an object twice does no harm. Without
- * timers nothing is kept, and objects are deleted as soon as they are added.
+ * Objects that a crashed process had not moved or recorded are set aside at the next start.
+ * Processes that share the objects each run a collector; deletion is idempotent. Without timers
+ * there is no grace period, and objects are deleted as soon as they are added.
  */
 import type { TableId } from '../base/brand.ts';
 import {
@@ -53,13 +53,13 @@ const PASS_MS = 60_000;
 const RECORD_MS = 10 * PASS_MS;
 
 /**
- * Reasons why no tile has an object. For each the time that the object stays, and the shorter one
- * when its disk is full.
+ * The reasons why an object is unreferenced, each with its grace period and the shorter one that
+ * applies when the disk is full.
  */
 const REASONS = {
   /**
-   * The object was found by listing the store. A crash has left it, the metadata that named it are
-   * lost, or another process is about to commit it.
+   * The object was found by listing the store. Either a crash left it behind, the metadata that
+   * referenced it are lost, or another process is about to commit it.
    */
   orphan: { keptMs: UNIQUE_OBJECT_KEPT_MS, whenFullMs: UNIQUE_OBJECT_KEPT_WHEN_FULL_MS },
   /** The object's rows have expired by the clock, which may have been wrong. */
@@ -89,20 +89,20 @@ interface Entry {
 
 /** What may refer to objects, across all processes. */
 export interface ObjectReferences {
-  /** Resolves with the keys that the newest metadata name. */
+  /** Resolves with the keys that the latest metadata refer to. */
   readonly live: () => Promise<ReadonlySet<string>>;
   /**
    * Makes all running commits of the table fail. Resolves with false if that is not possible yet,
    * because some member would ignore it.
    */
   readonly fenceCommits?: (table: TableId) => Promise<boolean>;
-  /** Returns a function that tells whether the backup has copied all that is recorded by now. */
+  /** Returns a predicate for whether the backup has copied everything committed up to this call. */
   readonly watchBackup?: () => () => boolean;
 }
 
 export interface GarbageCollectorOptions {
   readonly objects: Objects;
-  /** A clock that is believed, as what is deleted by it is gone for good. */
+  /** Must provide trusted time, because deletion is irreversible. */
   readonly clock: Clock;
   readonly timers: Timers | undefined;
   readonly disk: Disk;
@@ -118,7 +118,7 @@ export class GarbageCollector {
    * were loaded later.
    */
   readonly #entries = new Map<string, Entry>();
-  readonly #places = new Semaphore(OBJECT_DELETIONS_AT_ONCE_MAX);
+  readonly #permits = new Semaphore(OBJECT_DELETIONS_AT_ONCE_MAX);
   #work: Promise<void> = Promise.resolve();
   #references: ObjectReferences = { live: async () => new Set() };
   #recordedMs = Number.NEGATIVE_INFINITY;
@@ -135,11 +135,11 @@ export class GarbageCollector {
   add(keys: readonly string[], reason: SetAsideReason): void {
     const { clock, timers } = this.#options;
     if (keys.length === 0) return;
-    // The time that is believed may leap to that of the clock, which must not make them older.
+    // Trusted time may jump forward to the system clock, which must not shorten the grace period.
     const sinceMs = clock.nowMs() + Math.min(clock.skewMs?.() ?? 0, UNIQUE_OBJECT_KEPT_MS);
     const state = { reason, sinceMs, record: undefined, isBackedUp: this.#watchBackup() };
     const added = keys.map((key) => {
-      // What seemed an orphan may have been committed since. Its grace period then begins now.
+      // An apparent orphan may have been committed since. Its grace period then starts now.
       const earlier = this.#entries.get(key);
       const isKept = earlier !== undefined && (reason === 'orphan' || earlier.reason !== 'orphan');
       return isKept ? earlier : { key, ...state };
@@ -152,7 +152,7 @@ export class GarbageCollector {
     });
   }
 
-  /** Reads which objects any process has set aside, without those that tiles have again. */
+  /** Loads the objects that any process has set aside, except those that are live again. */
   async load(references: ObjectReferences, live: ReadonlySet<string>): Promise<void> {
     this.#references = references;
     const { objects, clock } = this.#options;
@@ -162,7 +162,7 @@ export class GarbageCollector {
       if (key.endsWith('.json')) records.push(key);
       else moved.push(key.slice(PREFIX.length));
     }
-    await Promise.all(records.map((key) => this.#places.run(() => this.#read(key))));
+    await Promise.all(records.map((key) => this.#permits.run(() => this.#read(key))));
     const since = { reason: 'orphan', sinceMs: clock.nowMs(), record: undefined } as const;
     const isBackedUp = this.#watchBackup();
     for (const key of moved)
@@ -171,9 +171,7 @@ export class GarbageCollector {
     this.#count();
   }
 
-  /**
-   * Brings back objects that tiles have again. Returns the keys of those that are not to be found.
-   */
+  /** Restores objects that are live again. Returns the keys of those that cannot be found. */
   async reinstate(missing: Iterable<string>): Promise<readonly string[]> {
     const lost: string[] = [];
     for (const key of missing) if (!(await this.#move(asideOf(key), key))) lost.push(key);
@@ -187,9 +185,9 @@ export class GarbageCollector {
   }
 
   /**
-   * Finds all stored objects under a prefix that the metadata do not name, whichever process has
-   * left them. Resolves with a function that deletes them without a grace period, as far as that is
-   * safe yet, and tells whether all of them are gone.
+   * Finds all unreferenced objects under a prefix, whichever process left them. Resolves with a
+   * function that deletes those that are safe to delete, without a grace period, and reports
+   * whether all are gone.
    */
   async beginErasure(prefix: string): Promise<() => Promise<boolean>> {
     const { objects, clock } = this.#options;
@@ -221,7 +219,7 @@ export class GarbageCollector {
     const { metrics, logger } = this.#options;
     this.#work = this.#work.then(work).catch((err: unknown) => {
       metrics.deletionsFailed.inc();
-      logger.warn({ err }, 'objects that no tile has could not be looked after');
+      logger.warn({ err }, 'garbage collection of unreferenced objects failed');
     });
   }
 
@@ -237,14 +235,14 @@ export class GarbageCollector {
     const { objects, disk } = this.#options;
     const [source, target] = [objects.localPath(from), objects.localPath(to)];
     if (source === undefined || target === undefined) return false;
-    // Mostly the folder exists, and one attempt is enough.
-    for (const isFolderThere of [false, true]) {
+    // The directory usually exists, so one attempt is enough.
+    for (const hasDirectory of [false, true]) {
       try {
         await disk.rename(source, target);
         return true;
       } catch (error) {
         if (!isMissing(error)) throw error;
-        if (!isFolderThere) await disk.makeDirectory(parentDirectory(target));
+        if (!hasDirectory) await disk.makeDirectory(parentDirectory(target));
       }
     }
     return false;
@@ -258,11 +256,12 @@ export class GarbageCollector {
     const entries = entriesOf(record, body);
     const isBackedUp = this.#watchBackup();
     for (const entry of entries ?? []) {
-      // A tile may have had the object again in between.
+      // The object may have been live again in between.
       const other = this.#entries.get(entry.key)?.sinceMs ?? Number.NEGATIVE_INFINITY;
       if (entry.sinceMs > other) this.#entries.set(entry.key, { ...entry, isBackedUp });
     }
-    if (entries === undefined) logger.warn({ record }, 'a damaged record of objects set aside');
+    if (entries === undefined)
+      logger.warn({ record }, 'ignoring a damaged record of objects set aside');
   }
 
   async #pass(): Promise<void> {
@@ -271,11 +270,11 @@ export class GarbageCollector {
     const due = [...this.#entries.values()].filter(
       (entry) => this.#ageMs(entry) >= REASONS[entry.reason].keptMs,
     );
-    const chosen = due.length > 0 ? due : await this.#inTheWay();
+    const chosen = due.length > 0 ? due : await this.#evictableOnFullDisk();
     await this.#collect(chosen);
   }
 
-  /** Deletes those of the objects that provably nothing refers to. */
+  /** Deletes the candidates that are provably unreferenced. */
   async #collect(candidates: readonly Entry[]): Promise<void> {
     const { live, fenceCommits = async () => true } = this.#references;
     let entries = candidates.filter((entry) => entry.isBackedUp());
@@ -309,7 +308,8 @@ export class GarbageCollector {
     this.#recordedMs = clock.elapsedMs();
     const entries = [...this.#entries.values()].filter(({ record }) => record === undefined);
     if (entries.length === 0) return;
-    // Hours lie between them if earlier records could not be written, and none may go too soon.
+    // Use the latest time, so that no object is deleted early. The times can be hours apart if
+    // earlier records could not be written.
     const lastMs = entries.reduce((last, { sinceMs }) => Math.max(last, sinceMs), 0);
     const since = new Date(lastMs).toISOString();
     const lists = REASON_NAMES.map((reason) => [
@@ -323,35 +323,33 @@ export class GarbageCollector {
     for (const entry of entries) entry.record = record;
   }
 
-  /**
-   * Returns the objects that give way on a full disk: the oldest ones, as many as make enough room.
-   */
-  async #inTheWay(): Promise<readonly Entry[]> {
+  /** Selects objects to delete early on a nearly full disk: oldest first, until enough is free. */
+  async #evictableOnFullDisk(): Promise<readonly Entry[]> {
     const { objects, logger } = this.#options;
-    const folder = objects.localPath(PREFIX.slice(0, -1));
-    if (folder === undefined || this.#entries.size === 0) return [];
-    const { freeBytes, totalBytes } = await freeSpace(parentDirectory(folder));
-    const wanted = Math.min(SET_ASIDE_FREE_BYTES_MIN, totalBytes * SET_ASIDE_FREE_SHARE_MIN);
+    const directory = objects.localPath(PREFIX.slice(0, -1));
+    if (directory === undefined || this.#entries.size === 0) return [];
+    const { freeBytes, totalBytes } = await freeSpace(parentDirectory(directory));
+    const freeBytesMin = Math.min(SET_ASIDE_FREE_BYTES_MIN, totalBytes * SET_ASIDE_FREE_SHARE_MIN);
     const chosen: Entry[] = [];
     let bytes = freeBytes;
     for (const entry of this.#entries.values()) {
-      if (bytes >= wanted) break;
+      if (bytes >= freeBytesMin) break;
       if (this.#ageMs(entry) < REASONS[entry.reason].whenFullMs) continue;
       bytes += fileStamp(objects.localPath(asideOf(entry.key)) ?? '')?.bytes ?? 0;
       chosen.push(entry);
     }
     if (chosen.length > 0) {
-      const what = 'the disk is nearly full: deleting objects that no tile has before their time';
+      const what = 'the disk is nearly full: deleting unreferenced objects early';
       logger.warn({ objects: chosen.length, freeBytes }, what);
     }
     return chosen;
   }
 
-  /** Deletes the objects, except those that a tile has again. The next pass repeats what fails. */
+  /** Deletes the objects, except those that are live again. The next pass retries failures. */
   async #deleteAll(entries: readonly Entry[], live: ReadonlySet<string>): Promise<void> {
     const deletions = entries.map(async (entry) => {
       if (live.has(entry.key)) this.#entries.delete(entry.key);
-      else await this.#places.run(() => this.#delete(entry));
+      else await this.#permits.run(() => this.#delete(entry));
     });
     await Promise.all(deletions);
     this.#count();
@@ -365,8 +363,8 @@ export class GarbageCollector {
   async #delete({ key }: Entry): Promise<void> {
     const { objects, metrics, logger } = this.#options;
     try {
-      // The object may still be at its old place, if it was not moved or a power cut has undone
-      // that.
+      // The object may still be at its original path, if it was not moved or a power failure undid
+      // the move.
       if (objects.localPath(key) !== undefined) await objects.delete(asideOf(key));
       await objects.delete(key);
       this.#entries.delete(key);
@@ -383,12 +381,12 @@ export function tableOfKey(key: string): TableId {
   return Number(key.split('/')[1]) as TableId;
 }
 
-/** Returns the key under which an object is kept that no tile has any more. */
+/** Returns the key under which an unreferenced object is set aside. */
 export function asideOf(key: string): string {
   return `${PREFIX}${key}`;
 }
 
-/** Reads a record. Returns undefined when it is damaged; its objects are then set aside anew. */
+/** Parses a record. Returns undefined if it is corrupt; its objects are then set aside again. */
 function entriesOf(
   record: string,
   body: Uint8Array,

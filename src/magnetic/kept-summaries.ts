@@ -1,13 +1,13 @@
 /**
- * Keeps the summaries of objects that a thread reads from statement to statement, in three forms:
+ * A per-thread cache of object summaries, in three representations:
  *
- *     packed     as the file has them, which takes least and saves opening it
- *     arrays     unpacked ones
- *     coarse     what they add up to in longer spans, or without the series
+ *     packed     as stored in the file; the smallest, and saves opening the file
+ *     arrays     unpacked
+ *     coarse     rolled up into longer spans, or across series
  *
- * Objects never change, so neither do their summaries. If there is not enough memory, arrays leave
- * first, and of each form those that were not used for longest. So what takes little memory stays
- * when a statement reads the summaries of very many objects.
+ * Objects are immutable, so entries never become stale. Under memory pressure, arrays are evicted
+ * first, and each representation is evicted in LRU order. The compact representations therefore
+ * survive a statement that reads the summaries of very many objects.
  */
 
 import { LRUCache } from 'lru-cache';
@@ -17,7 +17,7 @@ import { CoarseSummary, type SummaryDetail } from './coarse-summary.ts';
 import { type ObjectSummary, readSummary } from './read-summary.ts';
 import type { SummaryArray } from './summary-format.ts';
 
-interface Kept {
+interface CachedSummary {
   readonly columns: readonly number[];
   readonly summary: ObjectSummary;
 }
@@ -28,7 +28,7 @@ export interface SummaryWanted {
   readonly detail?: SummaryDetail;
 }
 
-/** The three forms share their memory, so #trim() drops what does not fit. */
+/** The three caches share one memory budget, which #trim() enforces. */
 const SHARED = { maxSize: Number.MAX_SAFE_INTEGER };
 /** The largest share of the memory that coarse summaries take. */
 const COARSE_SHARE_MAX = 1 / 2;
@@ -36,7 +36,7 @@ const COARSE_SHARE_MAX = 1 / 2;
 export class KeptSummaries {
   readonly #disk: Disk;
   readonly #bytesMax: number;
-  readonly #packed = new LRUCache<string, Kept>({
+  readonly #packed = new LRUCache<string, CachedSummary>({
     ...SHARED,
     sizeCalculation: ({ summary }) => Math.max(1, summary.memoryBytes),
   });
@@ -78,7 +78,7 @@ export class KeptSummaries {
     } else {
       const own = coarse ?? new CoarseSummary(summary, detail);
       result = own.useWith(summary, columns, use);
-      // Its size is only known anew when it is not there any more.
+      // The cache recomputes an entry's size only if it is removed and inserted again.
       this.#coarse.delete(name);
       this.#coarse.set(name, own);
     }
@@ -94,9 +94,10 @@ export class KeptSummaries {
   }
 
   async #whole(path: string, columns: readonly number[]): Promise<ObjectSummary | undefined> {
-    const kept = this.#packed.get(path);
-    if (kept !== undefined && columns.every((id) => kept.columns.includes(id))) return kept.summary;
-    const all = [...new Set([...(kept?.columns ?? []), ...columns])];
+    const cached = this.#packed.get(path);
+    if (cached !== undefined && columns.every((id) => cached.columns.includes(id)))
+      return cached.summary;
+    const all = [...new Set([...(cached?.columns ?? []), ...columns])];
     const arrays = {
       get: (name: string) => this.#arrays.get(`${path} ${name}`),
       set: (name: string, array: SummaryArray) => this.#arrays.set(`${path} ${name}`, array),

@@ -1,18 +1,18 @@
 /**
- * Keeps the objects of the magnetic store as files: where the engine writes and reads them, and how
- * long they stay.
+ * Manages the files of the magnetic store's objects: where the engine writes and reads them, and
+ * their lifetime.
  *
  *   newStagingPath() ─► the engine writes it ─► put() ─► a record names it ─► retire() ─► set aside
  *                        └► discard()         └► or retire(), when the record was not written
  *
- *   <folder>/drafts/<random>.parquet    what is being written; emptied at open()
- *   <folder>/files/                     of objects that are no local files (object-files.ts)
- *   tiles/<table id>/<random>.parquet   key of an object, whose name is never used again
+ *   <directory>/drafts/<random>.parquet   staging files; emptied at open()
+ *   <directory>/files/                    local copies of remote objects (object-files.ts)
+ *   tiles/<table id>/<random>.parquet     key of an object; names are never reused
  *
- * An object is durable when put() resolves. It then belongs to the caller, who has a record name it
- * or retires it. After a crash in between it is an orphan, which collectGarbage() finds at the next
- * start. A retired object is set aside (garbage-collector.ts) when its last pin is released; it
- * must not be pinned again.
+ * An object is durable when put() resolves. The caller must then either commit a record that refers
+ * to it, or retire it. A crash in between leaves an orphan, which collectGarbage() finds at the
+ * next start. A retired object is set aside (garbage-collector.ts) when its last pin is released,
+ * and must not be pinned again.
  */
 import { assert } from '../base/assert.ts';
 import type { TableId } from '../base/brand.ts';
@@ -45,7 +45,9 @@ const NAME_BYTES = 12;
 
 export interface MagneticStoreOptions {
   readonly objects: Objects;
-  /** A folder for this store alone. It exists, and lies on the file system of the objects. */
+  /**
+   * An existing directory for this store's exclusive use, on the same file system as the objects.
+   */
   readonly folder: string;
   /**
    * The most bytes that local copies of objects take. It has no effect where the objects are local
@@ -53,11 +55,10 @@ export interface MagneticStoreOptions {
    */
   readonly fileBytesMax: number;
   /**
-   * With timers, objects that no tile has any more stay for some days. Without them they are
-   * deleted at once.
+   * With timers, unreferenced objects are kept for some days. Without, they are deleted at once.
    */
   readonly timers?: Timers;
-  /** The clock that says how long objects are set aside; by default this is the system's clock. */
+  /** The clock for the grace period of unreferenced objects. Defaults to the system clock. */
   readonly clock?: Clock;
   readonly disk: Disk;
   readonly random: Random;
@@ -67,11 +68,11 @@ export interface MagneticStoreOptions {
   readonly tableName?: (id: TableId) => string | undefined;
 }
 
-/** What a start finds out about the stored objects. */
+/** The result of reconciling the stored objects with the metadata at startup. */
 export interface FoundObjects {
-  /** The number of objects that no tile has and that were not set aside before. */
+  /** The number of unreferenced objects that were not set aside before. */
   readonly orphans: number;
-  /** Keys of objects that tiles have, but that do not exist. */
+  /** Keys of referenced objects that do not exist. */
   readonly lost: readonly string[];
 }
 
@@ -81,11 +82,11 @@ export class MagneticStore {
   readonly #disk: Disk;
   readonly #random: Random;
   readonly #metrics: MagneticMetrics;
-  readonly #drafts: string;
+  readonly #stagingDir: string;
   /** This is undefined when the objects are local files themselves. */
   readonly #files: ObjectFiles | undefined;
   readonly #checks: ObjectChecks;
-  #patrol: ObjectPatrol | undefined;
+  #scrubber: ObjectPatrol | undefined;
   readonly #collector: GarbageCollector;
   readonly #pins = new Map<string, number>();
   /** Why each retired object was retired, by key. They wait for their last pin to be released. */
@@ -107,7 +108,7 @@ export class MagneticStore {
     this.#disk = options.disk;
     this.#random = options.random;
     this.#metrics = options.metrics;
-    this.#drafts = `${options.folder}/drafts`;
+    this.#stagingDir = `${options.folder}/drafts`;
     this.#files = files;
     this.#checks = checks;
     const { clock = systemClock, timers } = options;
@@ -131,38 +132,37 @@ export class MagneticStore {
     return new MagneticStore(options, checks, files);
   }
 
-  /** An engine must be allowed to read and write in these folders. */
+  /** The directories that an engine must be allowed to read and write. */
   get engineDirs(): readonly string[] {
-    return [this.#drafts, this.#files?.folder ?? this.#localPath(PREFIX.slice(0, -1))];
+    return [this.#stagingDir, this.#files?.folder ?? this.#localPath(PREFIX.slice(0, -1))];
   }
 
   /** Returns a path where no file exists yet, for the engine to write to. */
   newStagingPath(): string {
-    return `${this.#drafts}/${this.#newName()}`;
+    return `${this.#stagingDir}/${this.#newName()}`;
   }
 
-  /** Removes a draft that does not become an object. The file need not exist. */
-  async discard(draft: string): Promise<void> {
-    await removeIfThere(this.#disk, draft);
+  /** Removes a staging file that will not become an object. The file need not exist. */
+  async discard(stagingPath: string): Promise<void> {
+    await removeIfThere(this.#disk, stagingPath);
   }
 
-  /**
-   * Makes an object of the draft file, which moves away. The summary comes from summariseObject().
-   */
+  /** Moves a staging file into the store as an object. The summary comes from summariseObject(). */
   async put(
     table: TableId,
-    draft: string,
+    stagingPath: string,
     summary?: Uint8Array,
   ): Promise<Omit<StoredFile, 'base'> & { readonly summarySpanNanos: bigint }> {
     const summarySpanNanos = summary === undefined ? 0n : spanOfSummary(summary);
-    if (summary !== undefined) await addSummary(this.#disk, draft, summary);
-    const sum = await fileChecksum(this.#disk, draft);
+    if (summary !== undefined) await addSummary(this.#disk, stagingPath, summary);
+    const sum = await fileChecksum(this.#disk, stagingPath);
     const key = `${PREFIX}${table}/${this.#newName()}`;
     this.#put.add(key);
-    await this.#files?.add({ key, ...sum }, draft);
+    await this.#files?.add({ key, ...sum }, stagingPath);
     try {
-      // The name is random. If it exists, an attempt whose answer was lost has stored this file.
-      await this.#objects.putFileIfAbsent(key, draft);
+      // The name is random, so if it exists, an earlier attempt stored it and the response was
+      // lost.
+      await this.#objects.putFileIfAbsent(key, stagingPath);
     } catch (error) {
       // The upload may have landed, or may still land, but no record will ever name it.
       this.retire([key]);
@@ -185,23 +185,23 @@ export class MagneticStore {
   }
 
   /**
-   * Keeps the objects until the pin is released. Throws ServiceError when there is no room for
-   * them, and so does fetch() when an object is not what was stored. With `isDoubted` each file is
-   * read to check that, which is needed before its rows are written anew. Otherwise only files are
-   * read that were never found whole, or have changed since.
+   * Protects the objects from deletion until the pin is released. Throws ServiceError if the local
+   * file cache cannot hold them; fetch() throws it if an object is corrupt or missing. With
+   * `forceVerify`, every file's checksum is verified, which is required before its rows are
+   * rewritten. Otherwise only files that were never verified, or have changed since, are checked.
    */
   pin(pinned: readonly StoredFile[], { isDoubted = false } = {}): ObjectPin {
     const objects = pinned.flatMap(withBase);
     const files = this.#files?.pin(objects, { isDoubted });
-    const doubted =
+    const unverified =
       files === undefined ? objects.filter((one) => isDoubted || !this.isAtHand(one)) : [];
     for (const { key } of objects) {
-      assert(!this.#retired.has(key), 'a retired object is not pinned anew');
+      assert(!this.#retired.has(key), 'a retired object is not pinned again');
       this.#pins.set(key, (this.#pins.get(key) ?? 0) + 1);
     }
     let isHeld = true;
     return {
-      fetch: doubted.length === 0 ? files?.fetch : () => this.#check(doubted),
+      fetch: unverified.length === 0 ? files?.fetch : () => this.#check(unverified),
       release: () => {
         assert(isHeld, 'a pin is released once');
         isHeld = false;
@@ -232,34 +232,32 @@ export class MagneticStore {
     );
   }
 
-  /**
-   * Takes objects that no tile has any more, nor any snapshot of tiles that is still to be taken.
-   */
+  /** Retires objects that no tile refers to, and that no future snapshot will refer to. */
   retire(keys: readonly string[], reason: SetAsideReason = 'replaced'): void {
     for (const key of keys) {
       this.#put.delete(key);
       this.#metrics.objectsRetired.inc();
       this.#retired.set(key, reason);
     }
-    this.#letGo(keys);
+    this.#setAsideUnpinned(keys);
   }
 
   /**
-   * Sets aside what a former process has left: objects that no tile has and that this process has
-   * not put. Objects that are set aside but belong to a tile again are restored. The
-   * references are consulted again whenever an object is about to be deleted.
+   * Sets aside orphans left by an earlier process: unreferenced objects that this process did not
+   * put. Restores objects that were set aside but are live again. The references are checked again
+   * before each deletion.
    */
   async collectGarbage(references: ObjectReferences): Promise<FoundObjects> {
     const { live } = references;
     const orphans: string[] = [];
-    const known = await live();
-    const missing = new Set(known);
-    await this.#files?.dropStrays(() => [...known, ...this.#put]);
+    const liveKeys = await live();
+    const missing = new Set(liveKeys);
+    await this.#files?.dropStrays(() => [...liveKeys, ...this.#put]);
     const liveOrPinned = async () => new Set([...(await live()), ...this.#pins.keys()]);
-    await this.#collector.load({ ...references, live: liveOrPinned }, known);
+    await this.#collector.load({ ...references, live: liveOrPinned }, liveKeys);
     for await (const key of this.#objects.list(PREFIX)) {
       missing.delete(key);
-      if (!known.has(key) && !this.#put.has(key) && !this.#pins.has(key)) orphans.push(key);
+      if (!liveKeys.has(key) && !this.#put.has(key) && !this.#pins.has(key)) orphans.push(key);
     }
     const lost = await this.#collector.reinstate(missing);
     for (const key of lost) this.#checks.note({ key }, 'missing');
@@ -281,8 +279,8 @@ export class MagneticStore {
   }
 
   /**
-   * Returns a function that tells whether the table's present readers in this process are done with
-   * rows that the table no longer has.
+   * Returns a predicate for whether the table's current local readers have released all rows that
+   * the table no longer contains.
    */
   watchReaders(table: TableId): () => boolean {
     const keys = [...this.#retired.keys()].filter((key) => tableOfKey(key) === table);
@@ -302,28 +300,29 @@ export class MagneticStore {
     return this.#collector.beginErasure(`${PREFIX}${table}/`);
   }
 
-  /** Removes the copies of deleted objects, in a process that no metadata tell of them. */
+  /**
+   * Removes the local copies of deleted objects, in a process that does not follow the metadata.
+   */
   async dropStrayCopies(): Promise<void> {
     await this.#files?.dropStrays(() => this.#objects.list(PREFIX));
   }
 
   /**
-   * Begins to check the objects again and again, where they are local files. `live` returns those
-   * that tiles have.
+   * Starts background scrubbing if the objects are local files. `live` returns the referenced ones.
    */
   patrol(live: () => readonly StoredFile[]): void {
     const { clock = systemClock, timers } = this.#options;
     if (this.#files !== undefined || timers === undefined) return;
     const pathOf = (key: string) => this.#localPath(key);
-    this.#patrol = new ObjectPatrol({ checks: this.#checks, pathOf, live, clock, timers });
-    this.#patrol.start();
+    this.#scrubber = new ObjectPatrol({ checks: this.#checks, pathOf, live, clock, timers });
+    this.#scrubber.start();
   }
 
   /** Resolves when all retired objects are set aside, so that the next process knows of them. */
   async settled(): Promise<void> {
     await this.#collector.settled();
     await this.#files?.settled();
-    await this.#patrol?.settled();
+    await this.#scrubber?.settled();
   }
 
   #unpin(objects: readonly StoredFile[]): void {
@@ -332,11 +331,11 @@ export class MagneticStore {
       if (left > 0) this.#pins.set(key, left);
       else this.#pins.delete(key);
     }
-    this.#letGo(objects.map(({ key }) => key));
+    this.#setAsideUnpinned(objects.map(({ key }) => key));
   }
 
   /** Sets aside those of the objects that are retired and not pinned. */
-  #letGo(keys: readonly string[]): void {
+  #setAsideUnpinned(keys: readonly string[]): void {
     for (const key of keys) {
       const reason = this.#retired.get(key);
       if (reason === undefined || this.#pins.has(key)) continue;

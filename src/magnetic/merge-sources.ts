@@ -1,30 +1,29 @@
 /**
- * Merges the rows that several sources have of the same series, measure name and time.
+ * Deduplicates rows with the same series, measure name and time across several sources.
  *
  *   source 0 (objects)   source 1 (older generation)   source 2 (newer generation)
  *        t1  v1               t1  v3                        t1  v2
  *                             ▲ stays: highest version      ▲ came later with a lower one: rejected
  *        ▲ replaced by an upsert
  *
- * The highest version stays; of equal versions the one of the earliest source. As in the
- * documentation of WriteRecords, a row is rejected when a higher version was there at its arrival,
- * or the same version with other values. Rows arrive in the order of the sources. A row that stood
- * until a later one replaced it was not rejected, nor was a repeat. A source has at most one row
- * for a key.
+ * The highest version wins; among equal versions, the earliest source wins. As documented for
+ * WriteRecords, a row is rejected if, on arrival, a higher version exists, or the same version with
+ * different values. Rows arrive in source order. A row that was replaced later does not count as
+ * rejected, and neither does an identical retry. A source has at most one row per key.
  *
- * A row of version 0 amends those that came before it (memory/version-rule.ts): measures that it
- * lacks stay as they are, and so does the version. A row that only such rows have made competes
- * with others as version 1. An amended row no longer belongs to the load that stored it.
+ * A row with version 0 amends the preceding ones (memory/version-rule.ts): the version and the
+ * measures that it lacks are unchanged. A row built only from such rows competes as version 1. An
+ * amended row no longer belongs to the load that stored it.
  *
- * Sources are joined one after the other, which takes about five times as long as reading their
- * rows, so callers read sources apart that have no row in common. Rejected rows are looked for only
- * among those whose key another source has, which are few; that costs ten times as much as reading.
+ * Sources are joined one by one, which takes about five times as long as reading them, so callers
+ * read disjoint sources separately. Rejected rows are searched for only among the few rows whose
+ * key exists in another source; that costs ten times as much as reading.
  */
 import { assert } from '../base/assert.ts';
 import { LOAD_COLUMN_ID, REPLACED_COLUMN_ID } from '../base/load-column.ts';
 import { objectColumn } from './object-layout.ts';
 
-/** Two rows have the same values whichever load has stored them. */
+/** The load column is ignored when the values of two rows are compared. */
 const LOAD_COLUMN = textColumn(LOAD_COLUMN_ID);
 const REPLACED_COLUMN = textColumn(REPLACED_COLUMN_ID);
 
@@ -91,7 +90,10 @@ export function rejectedRelation(merge: MergedSources): string {
   const key = keyOf(merge).join(', ');
   const measures = merge.measures.filter((name) => name !== LOAD_COLUMN);
   const values = `row(${['NULL', ...measures].join(', ')})`;
-  const meeting = { ...merge, sources: merge.sources.map((_, at) => meetingRows(merge, at)) };
+  const overlapping = {
+    ...merge,
+    sources: merge.sources.map((_, at) => overlappingRows(merge, at)),
+  };
   return (
     `SELECT ${columns}, existing_version FROM (SELECT *, ` +
     `max(greatest(ts_version, 1)) OVER (PARTITION BY ${key} ORDER BY source ` +
@@ -99,7 +101,7 @@ export function rejectedRelation(merge: MergedSources): string {
     `${values} AS own_values, ` +
     `first_value(${values}) OVER (PARTITION BY ${key}, greatest(ts_version, 1) ` +
     'ORDER BY source) AS first_values ' +
-    `FROM (${ranked(meeting)})) WHERE ts_version <> 0 AND (existing_version > ts_version OR ` +
+    `FROM (${ranked(overlapping)})) WHERE ts_version <> 0 AND (existing_version > ts_version OR ` +
     '(existing_version = ts_version AND own_values IS DISTINCT FROM first_values))'
   );
 }
@@ -123,7 +125,7 @@ export function replacedRelation(merge: MergedSources, at: number): string {
 }
 
 /** A SELECT of the rows of one source whose key another source has too. */
-function meetingRows(merge: MergedSources, at: number): string {
+function overlappingRows(merge: MergedSources, at: number): string {
   const key = keyOf(merge);
   const others = merge.sources
     .filter((_, other) => other !== at)

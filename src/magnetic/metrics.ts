@@ -44,13 +44,13 @@ export function magneticMetrics(registry: Registry, usage: () => MagneticUsage):
     bytesWritten: counter('written_bytes', 'Bytes of the objects put into the magnetic store.'),
     objectsFetched: counter(
       'objects_fetched',
-      'Objects copied to this machine to be read; none where they are kept on it.',
+      'Objects downloaded for reading; 0 if objects are stored locally.',
     ),
     bytesFetched: counter('fetched_bytes', 'Bytes of the objects copied to be read.'),
-    objectsRetired: counter('objects_retired', 'Objects that no tile has any more.'),
+    objectsRetired: counter('objects_retired', 'Objects that became unreferenced.'),
     objectsDeleted: counter(
       'objects_deleted',
-      'Objects deleted, some time after no tile had them any more.',
+      'Unreferenced objects deleted by the garbage collector.',
     ),
     objectsLost: new Gauge({
       name: 'tessera_magnetic_objects_lost',
@@ -61,13 +61,10 @@ export function magneticMetrics(registry: Registry, usage: () => MagneticUsage):
     }),
     objectsSetAside: new Gauge({
       name: 'tessera_magnetic_objects_set_aside',
-      help: 'Objects that no tile has any more, and that stay for some days before they are deleted.',
+      help: 'Unreferenced objects that are kept for a grace period of some days before deletion.',
       registers,
     }),
-    deletionsFailed: counter(
-      'deletions_failed',
-      'Objects that could not be deleted; that is tried again.',
-    ),
+    deletionsFailed: counter('deletions_failed', 'Failed object deletions; they are retried.'),
     recordsRejected: counter(
       'records_rejected',
       'Late records dropped for a version that is too low, after they had been acknowledged.',

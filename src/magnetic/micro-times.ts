@@ -1,14 +1,14 @@
 /**
- * Makes an object readable for engines that know times in microseconds, without a copy of its rows.
- * Iceberg's older formats have no others, and Spark takes nanoseconds for microseconds.
+ * Makes an object readable by engines with microsecond timestamps, without copying its rows. Older
+ * Iceberg format versions have only microseconds, and Spark misreads nanoseconds as microseconds.
  *
  *     ┌ the object, as it is ──────┬ a file of its own ──────────────────────────┐
  *     │ PAR1 │ row groups │ footer │ times of each group │ footer of both │ PAR1 │
  *     └────────────────────────────┴─────────────────────────────────────────────┘
  *
- * Read one after the other, the two are one Parquet file. Its footer has the object's columns where
- * they are, but for the times, of which the second file has others. What a time has beyond its
- * microsecond, 0 to 999, is in a column of its own if that is not 0 in all rows.
+ * Concatenated, the two are one Parquet file. Its footer points to the object's existing columns,
+ * except for the timestamps, which the second file replaces. The nanosecond remainder of a
+ * timestamp, 0 to 999, gets its own column unless it is 0 in all rows.
  */
 import type { ColumnChunk, FileMetaData, SchemaElement } from 'hyparquet';
 import { assertDefined } from '../base/assert.ts';
@@ -21,10 +21,10 @@ import { type Footer, footerBytes, footerOf, movedBy } from './parquet-footer.ts
 import { listedRows, objectSource, objectsRelation, type ReadableObject } from './read-objects.ts';
 import { identifier, plainLiteral, timeLiteral } from './sql-text.ts';
 
-/** The column with the rest of a time has the id and the name of the time with these before it. */
+/** The remainder column has the timestamp column's id and name, with this offset and prefix. */
 const REST_FIELD_FIRST = 1_000_000;
 const REST_NAME = 'ts_nanoseconds_';
-/** Longer texts are no bounds, as readers keep those of all files in memory. */
+/** Longer strings are not used as bounds, because readers keep all files' bounds in memory. */
 const BOUND_BYTES_MAX = 64;
 
 export function restOfTime({ fieldId, nameInFile }: NamedColumn): {
@@ -44,7 +44,7 @@ function timesStatement(
   const relation = objectsRelation({ objects: [object], columns: held, hasPositions: true });
   const items = columns.flatMap((column) => {
     const rest = `((r.${column.name} % 1000 + 1000) % 1000)`;
-    // Whole numbers are divided towards zero, and the earliest times leave no room to subtract.
+    // Integer division truncates towards zero, and subtracting first could underflow.
     const isCut = `CAST(r.${column.name} % 1000 < 0 AS BIGINT)`;
     const micros = `make_timestamp(r.${column.name} // 1000 - ${isCut})`;
     return [
@@ -63,13 +63,13 @@ function timesStatement(
   );
 }
 
-/** The ids that Iceberg gives to the columns of a file that names deleted rows. */
+/** Iceberg's reserved field ids for the columns of a position delete file. */
 const DELETED_IN = 2_147_483_546;
 const DELETED_AT = 2_147_483_545;
 
 /**
- * Writes a file that names the rows before a time and those of the object's deletion list, as
- * Iceberg has it for deleted ones.
+ * Returns SQL that writes an Iceberg position delete file for the rows before a time and those in
+ * the object's deletion list.
  */
 export function omittedRowsStatement(
   object: ReadableObject,
@@ -85,7 +85,7 @@ export function omittedRowsStatement(
   );
 }
 
-/** What readers are told of a column, so that they can leave out files. */
+/** Column statistics that let readers skip files. */
 export interface ColumnFacts {
   readonly values: number;
   readonly nulls: number;
@@ -96,7 +96,7 @@ export interface ColumnFacts {
 export interface JoinedFile {
   /** The length of both files. */
   readonly bytes: number;
-  /** Facts by field id, but not of measures: tables can have many, and few questions need them. */
+  /** Statistics by field id. Measures are omitted: there can be many, and few queries need them. */
   readonly columns: ReadonlyMap<number, ColumnFacts>;
 }
 
@@ -107,8 +107,8 @@ export interface TimesWriter {
 }
 
 /**
- * Writes the second file for an object. Its row groups have the rows of the object's, whose numbers
- * differ, so the engine writes each as a file of its own.
+ * Writes the second file for an object. Its row groups must match the object's, which vary in size,
+ * so the engine writes each one as a separate file.
  */
 export async function writeMicroTimes(
   { disk, run }: TimesWriter,
@@ -116,22 +116,22 @@ export async function writeMicroTimes(
   { columns, path }: { readonly columns: readonly NamedColumn[]; readonly path: string },
 ): Promise<JoinedFile> {
   const stored = await footerOf(disk, object.path);
-  const part = `${path}.part`;
+  const tempFile = `${path}.part`;
   return await createWhole(disk, path, async (file) => {
     const added: AddedGroup[] = [];
     let [at, from] = [0, 0];
     for (const { num_rows: rows } of stored.row_groups) {
       const until = from + Number(rows);
       try {
-        await run(timesStatement(object, columns, { from, until, path: part }));
-        const { footerAt, schema, row_groups: groups } = await footerOf(disk, part);
+        await run(timesStatement(object, columns, { from, until, path: tempFile }));
+        const { footerAt, schema, row_groups: groups } = await footerOf(disk, tempFile);
         const { columns: chunks } = assertDefined(groups[0], 'a row group');
-        await file.write([(await readWhole(disk, part)).subarray(0, footerAt)], at);
+        await file.write([(await readWhole(disk, tempFile)).subarray(0, footerAt)], at);
         const shift = BigInt(stored.bytes + at);
         added.push({ schema, columns: chunks.map((column) => movedBy(shift, column)) });
         at += footerAt;
       } finally {
-        await removeIfThere(disk, part);
+        await removeIfThere(disk, tempFile);
       }
       from = until;
     }
@@ -146,7 +146,7 @@ export async function writeMicroTimes(
 /** The times of one row group. */
 type AddedGroup = Pick<FileMetaData, 'schema'> & Pick<FileMetaData['row_groups'][0], 'columns'>;
 
-/** The object's columns, with others in the place of its times, then what is left of these. */
+/** The object's columns with the timestamps replaced, followed by the remainder columns. */
 function joined(stored: Footer, added: readonly AddedGroup[]): FileMetaData {
   const [root, ...own] = stored.schema;
   const others = added[0]?.schema.slice(1) ?? [];
@@ -200,7 +200,7 @@ function factsOf({ schema, row_groups: groups }: FileMetaData): JoinedFile['colu
 
 type Chunk = NonNullable<ColumnChunk['meta_data']>;
 
-/** Of times, whole numbers and texts. NaN has no place in an order. */
+/** Returns bounds for timestamps, integers and strings. Doubles have none, as NaN is unordered. */
 function boundsOf({ type }: SchemaElement, chunks: readonly Chunk[]): ColumnFacts['bounds'] {
   if (type !== 'INT64' && type !== 'BYTE_ARRAY') return undefined;
   const filled = chunks.filter(

@@ -1,17 +1,17 @@
 /**
- * Checks whether the files of objects are still what was stored. Neither the engine nor most disks
- * notice a changed byte in a Parquet file.
+ * Verifies the checksums of object files. Neither the engine nor most disks detect a corrupted byte
+ * in a Parquet file.
  *
- *   isTrusted()   a look at size, times and inode: was it found whole, and not changed since?
+ *   isTrusted()   compares size, times and inode: was it verified, and is it unchanged since?
  *   check()       reads the whole file and compares its size and CRC-32 with the tile index
  *
- * So a file is read once, and again when something has changed it. Callers that want the same file
- * wait for one check. The trusted files are written down for the next process, which would
- * otherwise read every object that its first queries need from end to end:
+ * A file is therefore read once, and again only after it changes. Concurrent callers share one
+ * check. The list of verified files is persisted; otherwise the next process would read in full
+ * every object that its first queries need:
  *
- *   <folder>/trusted.json    { "v": 1, "files": [[path from the folder, stamp, time in ms], …] }
+ *   <directory>/trusted.json    { "v": 1, "files": [[relative path, stamp, time in ms], …] }
  *
- * Without this file, or with a damaged one, all objects are read once more.
+ * If this file is missing or corrupt, all objects are verified again.
  */
 import { join, normalize, relative } from 'node:path';
 import { ServiceError } from '../base/errors.ts';
@@ -24,7 +24,7 @@ import type { Logger } from '../host/logger.ts';
 import { fileChecksum } from './file-checksum.ts';
 import type { MagneticMetrics } from './metrics.ts';
 
-/** What the tile index has to know of an object's file. */
+/** What the tile index records about an object's file. */
 export interface StoredFile {
   readonly key: string;
   readonly bytes: number;
@@ -36,7 +36,7 @@ export interface StoredFile {
 export type ObjectState = 'whole' | 'damaged' | 'missing' | 'unreadable';
 
 export interface ObjectChecksOptions {
-  /** The folder of the file that tells the next process which objects are whole. */
+  /** The directory in which the list of verified files is persisted. */
   readonly folder: string;
   readonly disk: Disk;
   readonly clock: Clock;
@@ -61,11 +61,11 @@ interface Trust {
 
 export class ObjectChecks {
   readonly #options: ObjectChecksOptions;
-  /** Files that were whole when they were checked, by normalized path. */
+  /** Verified files, by normalized path. */
   readonly #trusted = new Map<string, Trust>();
   readonly #checking = new Map<string, Promise<ObjectState>>();
-  readonly #places = new Semaphore(OBJECT_CHECKS_AT_ONCE_MAX);
-  /** Keys of objects that were not whole when they were last needed. */
+  readonly #permits = new Semaphore(OBJECT_CHECKS_AT_ONCE_MAX);
+  /** Keys of objects that failed verification when they were last needed. */
   readonly #lost = new Set<string>();
 
   #isSaved = true;
@@ -85,14 +85,15 @@ export class ObjectChecks {
         checks.#trusted.set(join(folder, path), { stamp, checkedMs });
       }
     } catch (err) {
-      if (!isMissing(err)) logger.warn({ err }, 'all objects are read anew before they are used');
+      if (!isMissing(err))
+        logger.warn({ err }, 'cannot read trusted.json; verifying all objects again');
     }
     return checks;
   }
 
   /**
-   * Writes down which files are whole, for the next process. Never fails: without it the next
-   * process only reads more files.
+   * Persists the list of verified files. Never fails: without the list, the next process only
+   * verifies more files.
    */
   save(): Promise<void> {
     this.#saving = this.#saving.then(async () => {
@@ -101,7 +102,7 @@ export class ObjectChecks {
       try {
         await this.#write();
       } catch (err) {
-        this.#options.logger.warn({ err }, 'it was not saved which objects are whole');
+        this.#options.logger.warn({ err }, 'failed to save the list of verified objects');
       }
     });
     return this.#saving;
@@ -116,19 +117,19 @@ export class ObjectChecks {
     await replaceWhole(disk, `${folder}/${TRUSTED}`, Buffer.from(JSON.stringify(json)));
   }
 
-  /** Whether the file was found whole and has not changed since. */
+  /** Whether the file was verified and has not changed since. */
   isTrusted(path: string): boolean {
     const trusted = this.#trusted.get(normalize(path));
     return trusted !== undefined && trusted.stamp === fileStamp(path)?.text;
   }
 
-  /** Marks a file as whole. Its checksum was computed while it was written. */
+  /** Marks a file as verified, because its checksum was computed while it was written. */
   trust(path: string): void {
     const stamp = fileStamp(path);
     if (stamp !== undefined) this.#remember(path, stamp);
   }
 
-  /** Returns when the file was last found whole, or minus infinity when it never was. */
+  /** Returns when the file was last verified, or -Infinity if it never was. */
   checkedMs(path: string): number {
     return this.#trusted.get(normalize(path))?.checkedMs ?? Number.NEGATIVE_INFINITY;
   }
@@ -143,7 +144,7 @@ export class ObjectChecks {
   check(path: string, object: StoredFile): Promise<ObjectState> {
     let checking = this.#checking.get(path);
     if (checking === undefined) {
-      checking = this.#places
+      checking = this.#permits
         .run(() => this.#read(path, object))
         .finally(() => this.#checking.delete(path));
       this.#checking.set(path, checking);
@@ -151,7 +152,7 @@ export class ObjectChecks {
     return checking;
   }
 
-  /** Throws ServiceError unless the object is whole. */
+  /** Records the state, and throws ServiceError unless the object is intact. */
   settle(object: StoredFile, state: ObjectState): void {
     this.note(object, state);
     if (state === 'whole') return;
@@ -159,8 +160,8 @@ export class ObjectChecks {
     const whose = table === undefined ? '' : ` of ${table}`;
     throw new ServiceError(
       'QueryExecutionException',
-      `Stored rows${whose} are ${state}, and without them the answer would be wrong. Queries that ` +
-        'do not need them go on. The log of the server names the object that has to be restored.',
+      `Stored rows${whose} are ${state}, and without them the result would be wrong. Queries that ` +
+        'do not need them are unaffected. The server log names the object to restore.',
     );
   }
 

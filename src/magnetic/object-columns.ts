@@ -21,8 +21,8 @@ export interface RowGroup {
 }
 
 /**
- * Memory for the values of a column that no object uses now. It is used again, because touching new
- * memory takes as long as decoding.
+ * A decode buffer that no open object is using. It is reused because touching fresh memory takes as
+ * long as decoding.
  */
 let spare = new ArrayBuffer(0);
 

@@ -1,9 +1,9 @@
 /**
- * Finds out what a written object holds, for the tile index: all of TileObject except the file's
- * key, size and checksum.
+ * Collects the statistics of a written object for the tile index: all of TileObject except the
+ * file's key, size and checksum.
  *
- * Most of this is in the file's footer: NULLs, the first and last time, and how many values a row
- * group has in its dictionaries. Only columns with few values are read, to learn the values.
+ * Most come from the footer: NULL counts, the time range, and each row group's distinct counts.
+ * Only low-cardinality columns are read, to list their values.
  */
 import { assert } from '../base/assert.ts';
 import type { Nanos } from '../base/brand.ts';
@@ -108,7 +108,7 @@ async function readValues(
   if (columns.length === 0) return [];
   const lists = columns.map((holds) => {
     const relation = objectsRelation({ objects: [file], columns: [holds] });
-    // The query asks for one value more than may be listed, which tells when there are too many.
+    // Fetch one value more than the limit, to detect that it is exceeded.
     return `(SELECT list(v) FROM (SELECT DISTINCT v FROM (${relation}) AS r(v)
              WHERE v IS NOT NULL LIMIT ${OBJECT_VALUES_LISTED_MAX + 1}))`;
   });

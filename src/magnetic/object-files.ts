@@ -1,15 +1,14 @@
 /**
- * Keeps local copies of objects that lie in a bucket or in memory, for the engine to read. The
- * copies are a cache with a limit.
+ * A size-limited disk cache of objects that are stored in a bucket or in memory, for the engine to
+ * read.
  *
  *   pin() ─► fetch() ─► the engine reads at path() ─► release()
- *               └ done by one, for all who wait          └ idle; beyond the limit those go that
- *                                                          have been idle for longest
+ *               └ one download for all waiters         └ idle; evicted in LRU order
  *
- * Pinned files stay, and never take more than the limit: a query that would need more is refused.
- * Files that a former process has left are used again. They are checked before they are read, and
- * so are fetched files and those that something has changed, as a crash may have left half of a
- * file, and nothing is forced to disk here. A damaged file is fetched anew.
+ * Pinned files are never evicted and never exceed the limit: a query that would need more is
+ * rejected. Files left by an earlier process are reused. Nothing is fsynced here, so a crash may
+ * leave a partial file. Such files are therefore verified before they are read, as are fetched
+ * files and files that have changed. A corrupt file is fetched again.
  */
 import { ServiceError } from '../base/errors.ts';
 import { OBJECT_FETCHES_AT_ONCE_MAX } from '../base/limits/store.ts';
@@ -23,13 +22,13 @@ import type { ObjectChecks, ObjectState, StoredFile } from './object-checks.ts';
 export interface ObjectPin {
   /** Resolves when the engine can read the objects. It is undefined when it can already. */
   readonly fetch: (() => Promise<void>) | undefined;
-  /** Lets the objects go. It must be called exactly once. */
+  /** Releases the pin. Must be called exactly once. */
   readonly release: () => void;
 }
 
 export interface ObjectFilesOptions {
   readonly objects: Objects;
-  /** A folder for these files alone, which exists. */
+  /** An existing directory for the exclusive use of this cache. */
   readonly folder: string;
   readonly bytesMax: number;
   readonly checks: ObjectChecks;
@@ -44,7 +43,7 @@ interface LocalFile {
   readonly bytes: number;
   state: 'absent' | 'unchecked' | 'whole';
   pins: number;
-  /** Resolves when the file has arrived; it is undefined when nobody fetches it. */
+  /** Resolves when the file has been fetched; undefined if no fetch is in progress. */
   arrival: Promise<void> | undefined;
 }
 
@@ -53,7 +52,7 @@ const FETCHES_MAX = 2;
 
 export class ObjectFiles {
   readonly #options: ObjectFilesOptions;
-  /** The files by name. Those that became idle last are last. */
+  /** The files by name, in LRU order. */
   readonly #files = new Map<string, LocalFile>();
   /** Removals under way, by file name. A new file of the same name waits for them. */
   readonly #removals = new Map<string, Promise<unknown>>();
@@ -85,15 +84,15 @@ export class ObjectFiles {
   }
 
   /**
-   * Pins the files of the objects. Throws ServiceError when all pinned files would take more than
-   * the limit. With `isDoubted` each file is read before it counts as whole.
+   * Pins the files of the objects. Throws ServiceError if the pinned files would exceed the limit.
+   * With `forceVerify`, every file is verified again.
    */
   pin(objects: Iterable<StoredFile>, { isDoubted = false } = {}): ObjectPin {
-    const wanted = new Map([...objects].map((object) => [nameOf(object.key), object]));
-    this.#checkRoom([...wanted.values()]);
-    const pinned = [...wanted.values()].map((object) => {
+    const requested = new Map([...objects].map((object) => [nameOf(object.key), object]));
+    this.#checkCapacity([...requested.values()]);
+    const pinned = [...requested.values()].map((object) => {
       const file = this.#pinned(object);
-      if (isDoubted || !this.isHere(object.key)) doubt(file);
+      if (isDoubted || !this.isHere(object.key)) markUnchecked(file);
       return { object, file };
     });
     this.#makeSpace();
@@ -113,8 +112,8 @@ export class ObjectFiles {
   }
 
   /**
-   * Whether one statement may keep the files of all these objects at once: there has to be as much
-   * room for files that its parts read one after the other.
+   * Whether one statement may pin all these objects at once. As much space must remain for the
+   * files that its fragments read sequentially.
    */
   mayKeep(objects: readonly StoredFile[]): boolean {
     const all = objects.reduce((sum, { bytes }) => sum + bytes, 0);
@@ -127,20 +126,23 @@ export class ObjectFiles {
     return isWhole && this.#options.checks.isTrusted(this.path(key));
   }
 
-  /** Adds a local file for an object that is about to be put, as a second name of its draft. */
+  /** Caches an object that is about to be put, by hard-linking its staging file. */
   async add({ key, bytes }: StoredFile, path: string): Promise<void> {
     await this.#options.disk.link(path, this.path(key));
     this.#add({ name: nameOf(key), bytes, state: 'whole' });
     this.#makeSpace();
   }
 
-  /** Removes the file of an object that nobody will pin again. */
+  /** Removes the file of an object that will never be pinned again. */
   drop(key: string): void {
     const file = this.#files.get(nameOf(key));
     if (file !== undefined && isIdle(file)) this.#remove(file);
   }
 
-  /** Removes the idle files of all objects but the stored ones, which are listed if there are any. */
+  /**
+   * Removes the idle files of objects that are not in `stored`, which is called only if there are
+   * idle files.
+   */
   async dropStrays(stored: () => AsyncIterable<string> | Iterable<string>): Promise<void> {
     const strays = new Map([...this.#files].filter(([, file]) => isIdle(file)));
     if (strays.size === 0) return;
@@ -156,7 +158,7 @@ export class ObjectFiles {
     await Promise.all(this.#removals.values());
   }
 
-  #checkRoom(objects: readonly StoredFile[]): void {
+  #checkCapacity(objects: readonly StoredFile[]): void {
     const { bytesMax } = this.#options;
     const all = objects.reduce((sum, { bytes }) => sum + bytes, 0);
     if (all > bytesMax) {
@@ -204,8 +206,8 @@ export class ObjectFiles {
   async #arrive(file: LocalFile, object: StoredFile): Promise<void> {
     try {
       await this.#removals.get(file.name);
-      // Those who wanted the file may have released it while it waited for its turn.
-      if (file.pins > 0) await this.#bring(file, object);
+      // All pins may have been released while the fetch was queued.
+      if (file.pins > 0) await this.#fetchAndVerify(file, object);
     } finally {
       file.arrival = undefined;
       if (file.state === 'absent' && isIdle(file)) this.#remove(file);
@@ -213,14 +215,15 @@ export class ObjectFiles {
     }
   }
 
-  async #bring(file: LocalFile, object: StoredFile): Promise<void> {
+  async #fetchAndVerify(file: LocalFile, object: StoredFile): Promise<void> {
     const { objects, checks, disk, metrics } = this.#options;
     const path = this.path(object.key);
     let found: ObjectState = 'missing';
     for (let fetches = 0; ; fetches++) {
       if (file.state === 'unchecked') found = await checks.check(path, object);
       if (found === 'whole') {
-        // Nobody else writes what was fetched, so there is no need to wait for another tick.
+        // Nothing else writes a fetched file, so it can be trusted without waiting for a clock
+        // tick.
         if (fetches > 0) checks.trust(path);
         file.state = 'whole';
         break;
@@ -272,7 +275,7 @@ function nameOf(key: string): string {
   return key.replaceAll('/', '-');
 }
 
-function doubt(file: LocalFile): void {
+function markUnchecked(file: LocalFile): void {
   if (file.state === 'whole') file.state = 'unchecked';
 }
 

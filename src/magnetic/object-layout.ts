@@ -1,5 +1,5 @@
 /**
- * The columns of an object, a Parquet file with rows of one table:
+ * The columns of an object, which is a Parquet file with rows of one table:
  *
  *   holds                field id       name in the file           in relations    type
  *   time                 1              time                       time            TIMESTAMP_NS
@@ -11,15 +11,15 @@
  *   import or load       900000         ts_load                    c800000         VARCHAR
  *   replacing load       900001         ts_replaced_by             c800001         VARCHAR
  *
- * Tessera finds columns by their field id alone, which never changes. The names are for other
- * programs. Some of these, DuckDB among them, do not tell names apart that differ only in ASCII
- * case, so only the first of such names is kept. The order is fixed columns, dimensions by id,
- * attributes by id. The other columns, and those whose names a file cannot have, are
- * `ts_dimension_<id>` and `ts_measure_<id>`. No user's name can be one of these, as names that
- * begin with `ts_` are replaced too.
+ * Tessera finds columns only by field id, which never changes. The names are for other programs.
+ * Some of them, including DuckDB, ignore ASCII case, so only the first of several names that differ
+ * only in case is kept. The order of precedence is fixed columns, dimensions by id, attributes by
+ * id. The other columns, and those whose names are invalid in a file, are named `ts_dimension_<id>`
+ * and `ts_measure_<id>`. These cannot collide with user names, because names that start with `ts_`
+ * are replaced too.
  *
- * Relations are SQL texts whose columns have the names above: those that this folder gives to
- * readers, and those that it is given to write. In them all times are BIGINT nanoseconds.
+ * A relation is a SQL query whose columns have the names above. This module returns relations to
+ * readers and accepts them for writing. All their timestamps are BIGINT nanoseconds.
  *
  * Pure.
  */

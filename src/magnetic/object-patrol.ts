@@ -1,17 +1,16 @@
 /**
- * Reads the objects on this machine again and again, as disks may lose bytes without an error and
- * without changing a file's times. Objects that were never read come first, so that queries seldom
- * wait for a check after a restore or a copy of the data folder.
+ * Scrubs local objects: verifies their checksums periodically, because disks can corrupt data
+ * without an error and without changing a file's timestamps. Objects that were never verified come
+ * first, so that queries rarely wait for a check after a restore or a copy of the data directory.
  *
- * The patrol takes a fiftieth of the time at most, and never reads an object that was read within a
- * week.
+ * The scrubber runs at most 2 % of the time, and skips objects verified within the last week.
  */
 import { OBJECT_RECHECK_MS } from '../base/limits/store.ts';
 import type { Clock } from '../host/clock.ts';
 import type { Timers } from '../host/timers.ts';
 import type { ObjectChecks, StoredFile } from './object-checks.ts';
 
-/** The time between two looks at which objects there are. */
+/** Interval at which an idle scrubber polls for objects that are due. */
 const ROUND_MS = 10 * 60_000;
 const REST_MS_MIN = 100;
 const REST_PER_WORK = 49;
@@ -38,7 +37,7 @@ export class ObjectPatrol {
     this.#after(REST_MS_MIN);
   }
 
-  /** Waits until what was found is written down for the next process. */
+  /** Waits until the list of verified files has been persisted. */
   async settled(): Promise<void> {
     await this.#options.checks.save();
   }

@@ -1,26 +1,29 @@
 /**
- * Unpacks integers as Parquet packs them:
+ * Decodes Parquet's integer encodings:
  *
- *     runs     2n, value            the value n times
- *              2n + 1, 8n values    each in the same number of bits
- *     deltas   the first value, then blocks of differences in as few bits as their largest needs
- *     planes   the first bytes of all values, then the second ones, and so on
+ *     runs     RLE/bit-packed hybrid: 2n, value            the value n times
+ *                                     2n + 1, 8n values    each with the same bit width
+ *     deltas   DELTA_BINARY_PACKED: the first value, then blocks of bit-packed differences
+ *     planes   BYTE_STREAM_SPLIT: the first bytes of all values, then the second bytes, and so on
  *
- * Numbers are little-endian. Damage of a file is found by its checksum, so bytes that make no sense
- * only have to end the loops. Pure.
+ * Numbers are little-endian. Corruption is detected by the file's checksum, so on invalid input the
+ * loops only need to terminate. Pure.
  */
 import { assert } from '../base/assert.ts';
 
-/** With so many bits, a value lies in three bytes. Row groups have fewer different values. */
+/**
+ * Up to this bit width, a value spans at most three bytes. Row groups have fewer than 2^17 distinct
+ * values.
+ */
 const RUN_BITS_MAX = 17;
 /**
- * Bytes that have to follow packed integers, because whole words are read. Reading behind the end
- * of an array makes the whole loop take longer.
+ * Padding required after packed integers, because whole words are read. An out-of-bounds read slows
+ * down the whole loop.
  */
 export const BYTES_BEHIND = 4;
 const HIGH = 2 ** 32;
 
-/** Whether the runs that begin at byte `from` are one that has a value at least so many times. */
+/** Whether the data at byte `from` starts with one run of at least `count` times `value`. */
 export function isOneRun(
   bytes: Uint8Array,
   run: { readonly from: number; readonly value: number; readonly count: number },
@@ -74,8 +77,8 @@ export function unpackNumbered(
 }
 
 /**
- * Takes eight values at a time. They fill whole bytes, so each of them lies at the same place in
- * every eight. This takes a third of the time of finding the place of each value.
+ * Unpacks eight values at a time. Eight values fill whole bytes, so their offsets are the same in
+ * every group. This takes a third of the time of computing each value's offset.
  */
 function unpackEights(
   view: DataView,
@@ -108,7 +111,7 @@ function unpackEights(
   }
 }
 
-/** The value of a run that has others than one. */
+/** Marks a bit-packed run, which has no single value. */
 const PACKED = -1;
 
 /** Walks through runs until `rows` values are read. */
@@ -237,7 +240,7 @@ class VarintReader {
   }
 }
 
-/** Puts values of 4 or 8 bytes together whose bytes lie in planes. */
+/** Reassembles 4- or 8-byte values from byte planes (BYTE_STREAM_SPLIT). */
 export function uniteBytes(planes: Uint8Array, width: 4 | 8, into: Int32Array): void {
   const words = width / 4;
   const count = into.length / words;

@@ -1,13 +1,13 @@
 /**
- * Reads the header of a Parquet page, which is a structure in the compact protocol of Thrift:
- * fields with numbers, of which most are of no interest here and are skipped.
+ * Parses a Parquet page header, which is a struct in Thrift's compact protocol. Most of its fields
+ * are not needed here and are skipped.
  *
- *     field    steps since the last field's number (4 bits) │ type (4 bits) │ value
- *              0 │ type │ number │ value            for larger steps
+ *     field    field id delta (4 bits) │ type (4 bits) │ value
+ *              0 │ type │ field id │ value            for larger deltas
  *     end      0
  *
- * Numbers are varints, in which negative ones are odd. A damaged header throws, after work that is
- * linear in the length of the input. Pure.
+ * Integers are zigzag varints. A corrupt header throws, after time linear in the input length.
+ * Pure.
  */
 import type { Encoding } from 'hyparquet';
 import { assert, assertDefined } from '../base/assert.ts';
@@ -20,7 +20,7 @@ export interface PageHeader {
   readonly kind: 'data' | 'dictionary';
   readonly values: number;
   readonly encoding: Encoding;
-  /** Where the page begins, behind the header. */
+  /** Offset of the page body, after the header. */
   readonly end: number;
 }
 
@@ -167,7 +167,7 @@ class ThriftReader {
     }
   }
 
-  /** Throws behind the end, so that damaged headers end every loop. */
+  /** Throws past the end of the input, so that every loop terminates on a corrupt header. */
   #byte(): number {
     return assertDefined(this.#bytes[this.at++], 'a byte of a page header');
   }

@@ -1,6 +1,6 @@
 /**
- * Footers of Parquet files, which say where each column of each row group is. So row groups can go
- * from one file into another as they are, and get a footer there that finds them.
+ * Reads and writes Parquet footers, which hold the offset of every column chunk. This allows row
+ * groups to be copied unchanged into another file with an adjusted footer.
  */
 import { type ColumnChunk, type FileMetaData, parquetMetadata } from 'hyparquet';
 import { ByteWriter } from 'hyparquet-writer';
@@ -33,16 +33,16 @@ export async function footerOf(disk: Disk, path: string): Promise<Footer> {
   }
 }
 
-/** Returns the last bytes of a file: the footer, its length and four letters. */
+/** Returns the last bytes of a file: the footer, its length and the magic bytes. */
 export function footerBytes(metadata: FileMetaData): readonly Uint8Array[] {
   const writer = new ByteWriter();
-  // The writer has types of its own for the same.
+  // The writer declares its own types for the same structure.
   const written = metadata as Parameters<typeof writeMetadata>[1];
   writeMetadata(writer, written, Number.POSITIVE_INFINITY);
   return [new Uint8Array(writer.getBuffer()), Buffer.from('PAR1')];
 }
 
-/** Returns the column as it is found when all of its bytes lie so much further. */
+/** Returns the column chunk's metadata with all offsets moved by `shift` bytes. */
 export function movedBy(shift: bigint, column: ColumnChunk): ColumnChunk {
   const { meta_data: about } = column;
   if (about === undefined) return column;

@@ -1,19 +1,19 @@
 /**
- * The relation of the rows that a set of objects holds.
+ * Generates the SQL relation for the rows of a set of objects.
  *
  *     SELECT d0, epoch_ns(raw_time) AS time, c4
  *     FROM read_parquet(['…', '…'], schema = MAP {1: {name: 'raw_time', …}, …})
  *     WHERE raw_time >= make_timestamp_ns(…) AND d0 IN ('…')
  *
- * Columns are found by field id, so objects of different columns are read together; a column that
- * an object lacks is NULL in its rows. Predicates are on the columns as stored, where DuckDB skips
- * row groups by them. Objects that cannot have a wanted row are better left out by the caller, who
- * knows their statistics: opening one costs about 0.1 ms.
+ * Columns are resolved by field id, so objects with different columns can be read together; a
+ * missing column is NULL. Predicates apply to the stored columns, so that DuckDB can skip row
+ * groups. The caller should prune objects by their statistics, because opening one costs about 0.1
+ * ms.
  *
- * Rows of one object can be named by their positions in it, which are in a file. A relation then
- * has these rows, or all others, or all rows with the new values that the file has for these. A
- * deletion list is such a file that is kept. Its object is read as the other rows of its base, and
- * positions are those in the base.
+ * A position file selects rows of one object by position. A relation can then return the selected
+ * rows, all other rows, or all rows with the file's new values applied. A deletion list is a
+ * persistent position file: it is read as the remaining rows of its base object, and its positions
+ * refer to the base.
  */
 import { assert } from '../base/assert.ts';
 import type { ObjectPredicate } from '../tiles/api.ts';
@@ -21,7 +21,7 @@ import { INT64_MAX, INT64_MIN } from './int64-range.ts';
 import { type Held, type ObjectColumn, objectColumn } from './object-layout.ts';
 import { plainLiteral, textLiterals, timeLiteral } from './sql-text.ts';
 
-/** An object whose files are at hand. */
+/** An object whose files are available locally. */
 export interface ReadableObject {
   readonly path: string;
   readonly rows: number;
@@ -39,11 +39,11 @@ export interface ObjectsRead {
   readonly expectsAll?: boolean;
   /** A further column, `position`, says where each row is in its object. */
   readonly hasPositions?: true;
-  /** For a single object: what a file says about some of its rows. */
+  /** A position file to apply; only for a single object. */
   readonly named?: NamedRows;
 }
 
-/** Names rows by a file that positionsStatement() has written. */
+/** Selects rows by a position file that positionsStatement() has written. */
 export interface NamedRows {
   readonly path: string;
   /**
@@ -55,7 +55,7 @@ export interface NamedRows {
   readonly changed?: readonly number[];
 }
 
-/** DuckDB expects that of all rows a fifth satisfies a condition. */
+/** DuckDB estimates that a condition selects a fifth of the rows. */
 const EXPECTED_SHARE = 5;
 
 /** A SELECT with the columns named as object-layout.ts says; undefined when there are no objects. */
@@ -110,9 +110,9 @@ function valueText(column: ObjectColumn, named: NamedRows | undefined): string {
 }
 
 /**
- * Writes the result of a SELECT into a file that names rows, and answers with their number. Its
- * columns are the positions, and the new values of measures. The rows of a deletion list are added,
- * if its path is given.
+ * Returns SQL that writes the result of a SELECT to a position file and returns the row count. The
+ * columns are the positions and the new measure values. If `list` is given, the positions in that
+ * deletion list are added.
  */
 export function positionsStatement(
   select: string,
@@ -122,9 +122,9 @@ export function positionsStatement(
   const names = ['position', ...changed.map((id) => `new_c${id}`)];
   const rows = `SELECT * FROM (${select}) AS n(${names.join(', ')})`;
   const listed = list === undefined ? '' : ` UNION ALL ${listedRows(list)}`;
-  // Positions that ascend are stored as their differences, which take a byte or less.
-  const form = 'FORMAT parquet, PARQUET_VERSION v2, CODEC zstd';
-  return `COPY (${rows}${listed} ORDER BY position) TO ${plainLiteral(path)} (${form})`;
+  // Ascending positions are delta-encoded, and take at most a byte each.
+  const format = 'FORMAT parquet, PARQUET_VERSION v2, CODEC zstd';
+  return `COPY (${rows}${listed} ORDER BY position) TO ${plainLiteral(path)} (${format})`;
 }
 
 /** A SELECT of the positions in a deletion list. */
@@ -142,7 +142,7 @@ export function objectSource(
   const rows = objects.reduce((sum, object) => sum + object.rows, 0);
   const parameters = [
     `schema = ${schemaText(columns)}`,
-    // Otherwise a folder named `a=b` above the objects would become a column.
+    // Otherwise a parent directory named `a=b` would become a column.
     'hive_partitioning = false',
     `explicit_cardinality = ${rows}`,
     ...options,

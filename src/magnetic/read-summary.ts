@@ -1,18 +1,18 @@
 /**
- * Reads the summary of an object: what its rows add up to, without reading them.
+ * Reads the summary of an object: precomputed aggregates that can replace reading its rows.
  *
  *     readSummary(disk, path, { fromTime, untilTime, columns })  ─►  cells, typed arrays
  *
- * A reader may take rows from a summary when both are true:
+ * A reader may use a summary instead of rows if both conditions hold:
  *
- *   - Their span lies within the wanted times as a whole. Cells of spans that the range cuts are
- *     left out of the answer, and the rows of these spans have to be read.
- *   - No hot row can replace them. No row is in two objects of a tile, but a generation of the tile
- *     may have a newer version of a row. `tileSources()` says which objects are in such a contest;
- *     of these objects only spans count in which the generation has no time.
+ *   - The span is entirely within the requested time range. Cells of partly covered spans are
+ *     omitted from the result, and their rows must be read.
+ *   - No hot row can replace the rows. No row is in two objects of a tile, but a generation of the
+ *     tile may have a newer version of a row. `tileSources()` reports the objects in such an
+ *     overlap; for these, only spans in which the generation has no rows are usable.
  *
- * A cell holds the rows of this object alone. Other objects may have rows of the same series and
- * span. A reader adds them in the order of the tile index, so that sums are always the same.
+ * A cell covers only this object's rows. Other objects may have rows of the same series and span. A
+ * reader adds them in tile index order, so that sums are deterministic.
  */
 import { floorDiv } from '../base/arithmetic.ts';
 import { assertDefined } from '../base/assert.ts';
@@ -32,13 +32,13 @@ import {
 
 export interface SummaryRequest {
   readonly fromTime: Nanos;
-  /** The end of the wanted times, which is not wanted itself. */
+  /** Exclusive end of the requested time range. */
   readonly untilTime: Nanos;
-  /** Ids of the measure columns wanted. */
+  /** Ids of the requested measure columns. */
   readonly columns: readonly number[];
 }
 
-/** The texts that series have in a column of their key. */
+/** The dictionary-encoded values of one column of the series key. */
 export interface SeriesTexts {
   /** For each series the position of its text; -1 where it has none. */
   readonly codes: Int32Array;
@@ -55,24 +55,24 @@ export interface ObjectSummary extends SummaryCells {
   readonly measureNames: SeriesTexts;
 }
 
-/** What a text takes besides its characters, and its place in a list. */
+/** Memory overhead of a string, and of its slot in an array. */
 const TEXT_BYTES = 16;
-const PLACE_BYTES = 8;
-/** The most characters of texts that JSON.parse() has only once. */
+const SLOT_BYTES = 8;
+/** JSON.parse() interns strings up to this length. */
 const SHARED_LENGTH_MAX = 10;
 const MEASURE_NAME = objectColumn({ kind: 'measure-name' }).fieldId;
 const DIMENSION_FIRST = objectColumn({ kind: 'dimension', dimensionId: 0 }).fieldId;
 
-/** Keeps arrays by their names for as long as there is room. */
+/** A cache of unpacked arrays by name, which may evict them. */
 export interface SummaryArrays {
   get(name: string): SummaryArray | undefined;
   set(name: string, array: SummaryArray): unknown;
 }
 
 /**
- * Returns undefined when the object has no summary. A wanted column is missing from `measures` when
- * no row has a value of it, and when it has a value that cannot be added exactly, such as NaN.
- * Readers then have to use the rows. Arrays are unpacked when they are first looked at.
+ * Returns undefined if the object has no summary. A requested column is missing from `measures` if
+ * no row has a value for it, or if a value cannot be summed exactly, such as NaN. Readers must then
+ * use the rows. Arrays are unpacked on first access.
  */
 export async function readSummary(
   disk: Disk,
@@ -90,9 +90,9 @@ export async function readSummary(
     const directory = decodeDirectory(await tail.bytes(directoryAt, trailer.directoryBytes));
     const start = directoryAt - trailer.arrayBytes;
     const groups = ['', ...request.columns.map(String)].map(async (group) => {
-      const [from, until] = placeOf(directory, group);
+      const [from, until] = byteRangeOf(directory, group);
       const bytes = await tail.bytes(start + from, until - from);
-      // Summaries are kept, and the rest of the tail need not be.
+      // Copy the bytes, so that a cached summary does not retain the whole tail.
       return [group, { from, bytes: bytes.slice() }] as const;
     });
     return new PackedSummary(directory, new Map(await Promise.all(groups)), request, arrays);
@@ -127,8 +127,8 @@ class PackedSummary implements ObjectSummary {
   readonly #directory: SummaryDirectory;
   readonly #groups: ReadonlyMap<string, PackedArrays>;
   readonly #arrays: SummaryArrays;
-  /** The positions of the wanted cells; undefined when all are wanted. */
-  readonly #wanted: Int32Array | undefined;
+  /** Positions of the requested cells; undefined if all are requested. */
+  readonly #requested: Int32Array | undefined;
 
   constructor(
     directory: SummaryDirectory,
@@ -140,7 +140,7 @@ class PackedSummary implements ObjectSummary {
     this.#directory = directory;
     this.#groups = groups;
     this.spanNanos = BigInt(directory.span);
-    this.#wanted = cellsWithin(this.#unpacked('', 'spans'), this.spanNanos, request);
+    this.#requested = cellsWithin(this.#unpacked('', 'spans'), this.spanNanos, request);
     const keys = new Map(directory.keys.map(([id, texts]) => [id, this.#texts(id, texts)]));
     this.measureNames = assertDefined(keys.get(MEASURE_NAME), 'the measure names of a summary');
     keys.delete(MEASURE_NAME);
@@ -220,11 +220,13 @@ class PackedSummary implements ObjectSummary {
     });
   }
 
-  /** Returns an array that has a value for each wanted cell. */
+  /** Returns an array with one value per requested cell. */
   #cells<A extends SummaryArray>(group: string, name: string): A {
-    const wanted = this.#wanted;
+    const requested = this.#requested;
     const array = this.#unpacked<A>(group, name);
-    return wanted === undefined ? array : this.#made(`wanted ${name}`, () => picked(array, wanted));
+    return requested === undefined
+      ? array
+      : this.#made(`wanted ${name}`, () => picked(array, requested));
   }
 
   #unpacked<A extends SummaryArray>(group: string, name: string): A {
@@ -245,13 +247,13 @@ class PackedSummary implements ObjectSummary {
   }
 }
 
-/** Returns about how much memory texts take. V8 has each short one only once. */
+/** Estimates the memory that strings use. V8 interns short ones. */
 export function bytesOfTexts(texts: readonly string[]): number {
   const own = texts.filter(({ length }) => length > SHARED_LENGTH_MAX);
-  return own.reduce((sum, { length }) => sum + length + TEXT_BYTES, texts.length * PLACE_BYTES);
+  return own.reduce((sum, { length }) => sum + length + TEXT_BYTES, texts.length * SLOT_BYTES);
 }
 
-/** Returns the positions of the cells whose whole span is wanted; undefined when all are. */
+/** Returns the positions of the cells whose span is fully requested; undefined if all are. */
 function cellsWithin(
   spans: Int32Array,
   spanNanos: bigint,
@@ -274,7 +276,7 @@ function picked<A extends SummaryArray>(array: A, positions: Int32Array): A {
 }
 
 /** The arrays of a group lie side by side: first those of the cells, then those of each measure. */
-function placeOf(
+function byteRangeOf(
   { arrays }: SummaryDirectory,
   group: string,
 ): readonly [from: number, until: number] {

@@ -1,10 +1,9 @@
 /**
- * Writes reports of late records that were acknowledged and rejected later. They go to the place
- * that the table names as its MagneticStoreRejectedDataLocation.
+ * Writes reports of late records that were acknowledged and later rejected, to the table's
+ * MagneticStoreRejectedDataLocation.
  *
- * Timestream does not document the keys and the form of these reports. They have the form of its
- * error reports for scheduled queries here, which list rejected records too, with the version
- * given:
+ * Timestream does not document the keys or the format of these reports. They use the format of its
+ * error reports for scheduled queries, which also list rejected records, plus the version:
  *
  *   { "reportId": "8A72…", "errors": [ { "reason": "…", "records": [ {
  *       "dimensions": [ { "name": "host", "value": "a", "dimensionValueType": null } ],
@@ -17,7 +16,7 @@
  *
  *   <ObjectKeyPrefix>/<database>/<table>/<time of the report>_<reportId>.json
  *
- * A report that cannot be stored is lost. It is logged and counted.
+ * A report that cannot be stored is lost. The failure is logged and counted.
  */
 import { REPORT_RECORDS_MAX } from '../base/limits/store.ts';
 import type { RejectedDataLocation, TableEntry } from '../catalog/api.ts';
@@ -42,7 +41,7 @@ export interface RejectedOf {
   readonly account: TableEntry['account'];
   readonly database: string;
   readonly table: string;
-  /** The place that the table names for reports. Without one the records are only counted. */
+  /** The table's report location. Without one, the records are only counted. */
   readonly location: RejectedDataLocation | undefined;
   readonly records: readonly RejectedRecord[];
 }

@@ -1,12 +1,12 @@
 /**
- * Gathers rejected records for a moment, so that a client that writes the same late records again
- * and again does not make a report for each request:
+ * Batches rejected records briefly, so that a client that keeps writing the same late records does
+ * not cause one report per request:
  *
  *     add() ─► by table and location ─► after a second, or enough for a report ─► RejectedReports
  *
- * Reports are written one after the other. Waiting records are lost with the process. When more
- * come than can be written, they are counted and not reported, as reports must not take the memory
- * of rows.
+ * Reports are written sequentially. Queued records are lost if the process exits. Records that
+ * arrive faster than they can be written are counted but not reported, so that reports do not take
+ * memory needed for rows.
  */
 import { REPORT_RECORDS_MAX, REPORT_RECORDS_WAITING_MAX } from '../base/limits/store.ts';
 import type { Timers } from '../host/timers.ts';

@@ -9,7 +9,7 @@
  *     reports/my-bucket/late=20rows/=2E=2E/x.json      key `late rows/../x.json`
  *
  * An empty segment is written as `=`. Different names stay different. Where a name gets too long
- * for a key or a file name, the folders below the bucket become one, `=` and their SHA-256.
+ * for a key or a file name, the directories below the bucket become `=` and their SHA-256.
  */
 import { createHash } from 'node:crypto';
 import { REPORT_SEGMENT_BYTES_MAX } from '../base/limits/store.ts';
@@ -27,7 +27,7 @@ export interface ReportLocation {
 
 export interface ReportSink {
   /** Stores a report under a key that is new. Resolves when it is durable. */
-  put(place: ReportLocation, body: Uint8Array): Promise<void>;
+  put(location: ReportLocation, body: Uint8Array): Promise<void>;
 }
 
 /** The key of a report below the prefix that a user gives, which may end with a slash. */
@@ -50,10 +50,10 @@ export function objectReports(objects: ReportLocations['objects']): ReportSink {
 }
 
 export function bucketReports({ buckets, objects, logger }: ReportLocations): ReportSink {
-  const otherwise = objectReports(objects);
+  const fallback = objectReports(objects);
   return {
-    async put(place, body) {
-      const { account, bucket, key } = place;
+    async put(location, body) {
+      const { account, bucket, key } = location;
       try {
         await buckets(account).put(bucket, key, body);
       } catch (error) {
@@ -63,13 +63,13 @@ export function bucketReports({ buckets, objects, logger }: ReportLocations): Re
           { bucket, reason },
           'a report cannot be put into its bucket; storing an object',
         );
-        await otherwise.put(place, body);
+        await fallback.put(location, body);
       }
     },
   };
 }
 
-const FOLDER = 'reports';
+const DIRECTORY = 'reports';
 
 export interface StoredReport {
   readonly bucket: string;
@@ -82,14 +82,14 @@ export interface StoredReport {
 export async function* storedReports(
   objects: Pick<Objects, 'list' | 'localPath'>,
 ): AsyncGenerator<StoredReport> {
-  for await (const object of objects.list(`${FOLDER}/`)) {
+  for await (const object of objects.list(`${DIRECTORY}/`)) {
     const path = objects.localPath(object);
     const [, bucket = '', ...segments] = object.split('/').map(decoded);
     if (path !== undefined) yield { bucket, key: segments.join('/'), path };
   }
 }
 
-/** Returns a name that was shortened as it is. */
+/** Decodes a key segment. A segment that was shortened to a hash is returned unchanged. */
 function decoded(segment: string): string {
   if (segment === '=') return '';
   if (/^=[0-9a-f]{64}$/.test(segment)) return segment;
@@ -101,19 +101,19 @@ function decoded(segment: string): string {
 
 export function reportKey(bucket: string, key: string): string {
   const segments = key.split('/').map(encoded);
-  const plain = [FOLDER, encoded(bucket), ...segments];
+  const plain = [DIRECTORY, encoded(bucket), ...segments];
   const isShort = plain.every((segment) => segment.length <= REPORT_SEGMENT_BYTES_MAX);
   const whole = plain.join('/');
   if (isShort && whole.length <= OBJECT_KEY_BYTES_MAX) return checked(whole);
-  const folders = segments.slice(0, -1).join('/');
-  const folded = [FOLDER, shortened(encoded(bucket)), `=${sha256(folders)}`];
+  const directories = segments.slice(0, -1).join('/');
+  const folded = [DIRECTORY, shortened(encoded(bucket)), `=${sha256(directories)}`];
   return checked([...folded, shortened(segments.at(-1) ?? '=')].join('/'));
 }
 
 function encoded(segment: string): string {
   if (segment === '') return '=';
   const text = segment.replace(/[^A-Za-z0-9._-]/gu, hex);
-  // A name that begins with a dot is hidden, or leads out of its folder.
+  // A name that starts with a dot is hidden, or escapes its directory.
   return text.replace(/^\.+/, hex);
 }
 

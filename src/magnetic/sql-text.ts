@@ -1,7 +1,7 @@
 /**
- * Writes names and values as SQL text. Users' texts get into the statements of this folder only by
- * these functions and textLiteral(). DuckDB's parser ends a statement at a NUL, so names must not
- * have one.
+ * Quotes names and values for SQL. User-supplied strings enter this module's statements only
+ * through these functions and textLiteral(). DuckDB's parser ends a statement at a NUL, so names
+ * must not contain one.
  */
 
 import { assert } from '../base/assert.ts';

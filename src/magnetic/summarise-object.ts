@@ -1,9 +1,9 @@
 /**
- * Makes the summary of an object that has just been written: its rows are read once more, in their
- * order, and added up by series and aligned span of time (summary-cells.ts).
+ * Builds the summary of a newly written object: rereads its rows in order, and aggregates them by
+ * series and aligned time span (summary-cells.ts).
  *
  * The span is the shortest one whose cells have enough rows on average, so that a summary takes a
- * few per cent of the object. An object whose series have few rows gets none.
+ * few percent of the object's size. An object whose series have few rows gets no summary.
  */
 import { assertDefined } from '../base/assert.ts';
 import {
@@ -31,7 +31,7 @@ export const SUMMARY_SPANS_NANOS = [HOUR / 12n, HOUR, 6n * HOUR, 24n * HOUR] as 
  */
 export const SUMMARY_ROWS_PER_CELL_MIN = 200;
 
-/** Gets all rows of the object while they are summed up, so that they are read only once. */
+/** Receives all rows of the object during aggregation, so that they are read only once. */
 export interface RowSink {
   readonly columns: readonly Held[];
   /** Gets the series in the order of their rows, in the form of objectSeriesQuery(). */
@@ -48,7 +48,7 @@ export interface SummarisedObject {
   readonly sink?: RowSink | undefined;
 }
 
-/** Measure columns of numbers that some row has a value of. */
+/** Returns the numeric measure columns that have at least one value. */
 function measuresOf({ layout, contents }: SummarisedObject): readonly SummaryMeasure[] {
   return layout.flatMap(({ holds }) => {
     if (holds.kind !== 'measure' || !contents.columns.includes(holds.columnId)) return [];
@@ -76,7 +76,7 @@ export async function summariseObject(
   );
   if (spanNanos === undefined) return undefined;
   object.sink?.begin(series);
-  const cells = await addUp(engine, { ...object, counts, spanNanos }, options);
+  const cells = await aggregateCells(engine, { ...object, counts, spanNanos }, options);
   const fields: readonly Held[] = [
     ...dimensions.map((dimensionId): Held => ({ kind: 'dimension', dimensionId })),
     { kind: 'measure-name' },
@@ -98,7 +98,7 @@ export async function summariseObject(
   );
 }
 
-/** The most cells that there can be: a series has one for each span, and no more than rows. */
+/** Upper bound on the number of cells: a series has at most one per span and one per row. */
 function cellsMax(
   { minTime, maxTime }: ObjectContents,
   counts: readonly number[],
@@ -108,7 +108,7 @@ function cellsMax(
   return counts.reduce((sum, rows) => sum + Math.min(rows, spans), 0);
 }
 
-async function addUp(
+async function aggregateCells(
   engine: Engine,
   object: SummarisedObject & { readonly counts: readonly number[]; readonly spanNanos: bigint },
   options: RunOptions | undefined,
@@ -123,7 +123,7 @@ async function addUp(
   const fieldOf = (holds: Held): number => objectColumn(holds).fieldId;
   const summed = new Set(columns.map(fieldOf));
   const all = [...columns, ...(sink?.columns ?? []).filter((one) => !summed.has(fieldOf(one)))];
-  const places = new Map(all.map((holds, at) => [fieldOf(holds), at]));
+  const ordinals = new Map(all.map((holds, at) => [fieldOf(holds), at]));
   const relation = objectsRelation({ objects: [{ path, rows: contents.rows }], columns: all });
   const stream = await engine.run(assertDefined(relation, 'a relation'), options);
   try {
@@ -133,7 +133,7 @@ async function addUp(
       const vectors = all.map((_, at) => assertDefined(chunk, 'a chunk').column(at));
       sink?.add(
         chunk.rows,
-        sink.columns.map((holds) => vectors[places.get(fieldOf(holds))!]!),
+        sink.columns.map((holds) => vectors[ordinals.get(fieldOf(holds))!]!),
       );
       for (let from = 0; from < chunk.rows; ) {
         if (left === 0) left = assertDefined(counts[++series], 'rows belong to a series');
@@ -165,7 +165,7 @@ function codesOf(values: readonly VectorValue[]): {
   return { codes, texts: [...numbers.keys()] };
 }
 
-/** Times are written as distances from the start of their span: those repeat. */
+/** Times are stored as offsets from the start of their span, because offsets repeat. */
 function* arraysOf(
   cells: SummaryCells,
   spanNanos: bigint,

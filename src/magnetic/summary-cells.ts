@@ -1,12 +1,12 @@
 /**
- * Adds up the rows of an object in cells: one for each series and aligned span of time.
+ * Aggregates the rows of an object into cells, one per series and aligned time span.
  *
  *     series a   ├ 01:00 ─ 02:00 ┤├ 02:00 ─ 03:00 ┤          rows, first and last time
  *     series b   ├ 01:00 ─ 02:00 ┤                           for each measure: count, sum,
  *                                                            minimum, maximum, first, last
  *
- * Rows come in the order of the object, series by series and ascending in time. Values are added in
- * that order, so an object has the same sums whenever it is read. Pure.
+ * Rows arrive in object order: by series, then by ascending time. Values are added in that order,
+ * so sums are deterministic. Pure.
  */
 import { floorDiv } from '../base/arithmetic.ts';
 import { assert, assertDefined } from '../base/assert.ts';
@@ -18,8 +18,8 @@ export interface SummaryMeasure {
 }
 
 /**
- * What is known of a measure in each cell. Where a cell has rows without a value, `counts` is lower
- * than the cell's rows, and `firsts` and `lasts` mean nothing. Where it is 0, the rest means nothing.
+ * The statistics of a measure in each cell. If a cell has NULLs, `counts` is lower than its row
+ * count, and `firsts` and `lasts` are undefined. If the count is 0, all other fields are undefined.
  */
 export interface MeasureStatistics {
   readonly counts: Int32Array;
@@ -49,13 +49,13 @@ const SUM_MAX = 2 ** 62;
 export class CellBuilder {
   readonly #spanNanos: bigint;
   readonly #measures: readonly MeasureBuilder[];
-  #room = 1024;
+  #capacity = 1024;
   #cells = 0;
-  #series = new Int32Array(this.#room);
-  #spans = new Int32Array(this.#room);
-  #rows = new Int32Array(this.#room);
-  #firstTimes = new BigInt64Array(this.#room);
-  #lastTimes = new BigInt64Array(this.#room);
+  #series = new Int32Array(this.#capacity);
+  #spans = new Int32Array(this.#capacity);
+  #rows = new Int32Array(this.#capacity);
+  #firstTimes = new BigInt64Array(this.#capacity);
+  #lastTimes = new BigInt64Array(this.#capacity);
   /** The cell that rows are being added to ends before this time. */
   #untilTime = 0n;
 
@@ -109,7 +109,7 @@ export class CellBuilder {
   }
 
   #begin(series: number, time: bigint): void {
-    if (this.#cells === this.#room) this.#grow();
+    if (this.#cells === this.#capacity) this.#grow();
     const span = floorDiv(time, this.#spanNanos);
     this.#untilTime = (span + 1n) * this.#spanNanos;
     this.#series[this.#cells] = series;
@@ -119,13 +119,13 @@ export class CellBuilder {
   }
 
   #grow(): void {
-    this.#room *= 2;
-    this.#series = grown(this.#series, new Int32Array(this.#room));
-    this.#spans = grown(this.#spans, new Int32Array(this.#room));
-    this.#rows = grown(this.#rows, new Int32Array(this.#room));
-    this.#firstTimes = grown(this.#firstTimes, new BigInt64Array(this.#room));
-    this.#lastTimes = grown(this.#lastTimes, new BigInt64Array(this.#room));
-    for (const measure of this.#measures) measure.grow(this.#room);
+    this.#capacity *= 2;
+    this.#series = grown(this.#series, new Int32Array(this.#capacity));
+    this.#spans = grown(this.#spans, new Int32Array(this.#capacity));
+    this.#rows = grown(this.#rows, new Int32Array(this.#capacity));
+    this.#firstTimes = grown(this.#firstTimes, new BigInt64Array(this.#capacity));
+    this.#lastTimes = grown(this.#lastTimes, new BigInt64Array(this.#capacity));
+    for (const measure of this.#measures) measure.grow(this.#capacity);
   }
 }
 
@@ -137,7 +137,7 @@ interface RowRange {
 interface MeasureBuilder {
   readonly columnId: number;
   add(cell: number, rows: RowRange, values: VectorView): void;
-  grow(room: number): void;
+  grow(capacity: number): void;
   /** Returns undefined when a sum is not exact. */
   finish(cells: number): MeasureStatistics | undefined;
 }
@@ -185,9 +185,9 @@ class DoubleBuilder implements MeasureBuilder {
     cells[at + 4] = last;
   }
 
-  grow(room: number): void {
-    this.#counts = grown(this.#counts, new Int32Array(room));
-    this.#cells = grown(this.#cells, new Float64Array(room * WIDTH));
+  grow(capacity: number): void {
+    this.#counts = grown(this.#counts, new Int32Array(capacity));
+    this.#cells = grown(this.#cells, new Float64Array(capacity * WIDTH));
   }
 
   finish(cells: number): MeasureStatistics | undefined {
@@ -212,7 +212,7 @@ class IntegerBuilder implements MeasureBuilder {
   readonly columnId: number;
   #counts = new Int32Array(1024);
   #cells = new BigInt64Array(1024 * WIDTH);
-  /** The sum of absolute values, in doubles: it tells when an exact sum may have left 64 bits. */
+  /** The sum of absolute values as a double, to detect that the exact sum may have overflowed. */
   #size = 0;
 
   constructor({ columnId }: SummaryMeasure) {
@@ -248,9 +248,9 @@ class IntegerBuilder implements MeasureBuilder {
     this.#cells[at + 2] = max;
   }
 
-  grow(room: number): void {
-    this.#counts = grown(this.#counts, new Int32Array(room));
-    this.#cells = grown(this.#cells, new BigInt64Array(room * WIDTH));
+  grow(capacity: number): void {
+    this.#counts = grown(this.#counts, new Int32Array(capacity));
+    this.#cells = grown(this.#cells, new BigInt64Array(capacity * WIDTH));
   }
 
   finish(cells: number): MeasureStatistics | undefined {

@@ -1,6 +1,6 @@
 /**
- * The summary of an object as bytes, between the rows and the footer of its Parquet file. Readers
- * of Parquet find everything by offsets in the footer, and so never come across it.
+ * The binary format of an object's summary, which is stored between the row groups and the footer
+ * of its Parquet file. Parquet readers follow the offsets in the footer, so they never see it.
  *
  *     PAR1 │ row groups │ arrays │ directory │ trailer │ Parquet footer │ its length │ PAR1
  *                       └────────── summary ──────────┘
@@ -11,8 +11,8 @@
  *     directory   JSON, deflated: SummaryDirectory
  *     array       the first bytes of all values, then the second ones, and so on; deflated
  *
- * All numbers are little-endian. A reader that does not know the version takes the object for one
- * without a summary. Damage is found by the checksum of the whole file.
+ * All numbers are little-endian. A reader that does not know the version treats the object as
+ * having no summary. Corruption is detected by the checksum of the whole file.
  */
 import { deflateRawSync, inflateRawSync } from 'node:zlib';
 import { assert, assertDefined } from '../base/assert.ts';
@@ -34,7 +34,7 @@ export interface SummaryDirectory {
 }
 
 export const TRAILER_BYTES = 16;
-/** Node takes no smaller ones. */
+/** The smallest chunk size that Node accepts. */
 const CHUNK_BYTES_MIN = 64;
 const MAGIC = [0x54, 0x53, 0x53, 0x55, 0x4d, 0, 0, 1];
 
@@ -43,15 +43,15 @@ export function encodeSummary(
   arrays: ReadonlyMap<string, SummaryArray>,
 ): Uint8Array {
   const parts: Uint8Array[] = [];
-  const places: Record<string, SummaryDirectory['arrays'][string]> = {};
+  const entries: Record<string, SummaryDirectory['arrays'][string]> = {};
   let offset = 0;
   for (const [name, array] of arrays) {
     const bytes = deflateRawSync(planesOf(array));
-    places[name] = [typeOf(array), array.length, offset, bytes.length];
+    entries[name] = [typeOf(array), array.length, offset, bytes.length];
     offset += bytes.length;
     parts.push(bytes);
   }
-  const directory: SummaryDirectory = { ...head, arrays: places };
+  const directory: SummaryDirectory = { ...head, arrays: entries };
   const packed = deflateRawSync(JSON.stringify(directory));
   const trailer = new Uint8Array(TRAILER_BYTES);
   const view = new DataView(trailer.buffer);
@@ -85,7 +85,7 @@ export function decodeDirectory(bytes: Uint8Array): SummaryDirectory {
 
 export function decodeArray(type: ArrayType, length: number, packed: Uint8Array): SummaryArray {
   const width = type === 'i32' ? 4 : 8;
-  // With room for all bytes they are unpacked in one step.
+  // A chunk that fits the whole output is inflated in one step.
   const planes = inflateRawSync(packed, { chunkSize: Math.max(CHUNK_BYTES_MIN, length * width) });
   assert(planes.length === length * width, 'an array of a summary has its length');
   const words = new Int32Array((length * width) / 4);

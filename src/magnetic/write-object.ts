@@ -1,17 +1,17 @@
 /**
- * Writes a relation to a Parquet file, and says what is in it.
+ * Writes a relation to a Parquet file and returns its statistics.
  *
  *     COPY (SELECT … FROM (relation) ORDER BY partition key, dimensions, measure name, time)
- *     TO 'draft' (FORMAT parquet, …)
+ *     TO 'staging file' (FORMAT parquet, …)
  *
- * In this order a series is one run of rows, which compresses best and lets queries for few series
- * skip most. Only the compression level differs from DuckDB's default: level 6 takes 15 % less room
- * than 3 for integers, whole row groups included, and costs nothing to read. Without dictionaries
- * another 15 % would go, but scans would take three times as long (docs/internals/magnetic-store.md
- * has the numbers).
+ * In this order each series is one run of rows, which compresses best and lets queries for few
+ * series skip the most. Only the compression level differs from DuckDB's default: for integers,
+ * level 6 is 15 % smaller than level 3, whole row groups included, and is no slower to read.
+ * Disabling dictionaries would save another 15 %, but scans would take three times as long
+ * (docs/internals/magnetic-store.md has the numbers).
  *
- * This runs in the worker thread that has the engine, so a WritePlan is plain data. The file is a
- * draft: it is not durable, and no object before MagneticStore.put().
+ * This runs in the worker thread that owns the engine, so a WritePlan is plain data. The output is
+ * a staging file: it is neither durable nor an object until MagneticStore.put().
  */
 import { assert } from '../base/assert.ts';
 import type { Engine, RunOptions } from '../engine/api.ts';

@@ -1,6 +1,6 @@
 /**
- * Decompresses pages of objects. Node has Zstandard since versions 22.15 and 24. For older ones the
- * program brings it as WebAssembly, whose package is only loaded there.
+ * Decompresses object pages. Node has built-in Zstandard since versions 22.15 and 24. Older
+ * versions use a WebAssembly package, which is loaded only when needed.
  */
 import * as zlib from 'node:zlib';
 import type { Decompress } from './column-chunk.ts';
@@ -11,7 +11,7 @@ const { zstdDecompressSync: native } = zlib as {
     options: { readonly chunkSize: number; readonly maxOutputLength: number },
   ) => Uint8Array;
 };
-/** Node takes no smaller chunks. */
+/** The smallest chunk size that Node accepts. */
 const CHUNK_BYTES_MIN = 64;
 
 let loaded: Promise<Decompress> | undefined;
