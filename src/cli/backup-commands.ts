@@ -1,4 +1,4 @@
-/** The commands for backups: their flags, and what `--help` says of them. */
+/** Defines the `tessera backup` commands, with their flags and help texts. */
 import { type Command, Option } from 'commander';
 import { environmentName, groupedOptions } from '../host/config/options.ts';
 import { defaultDirectory, withEndpoint } from './endpoint-flags.ts';
@@ -6,8 +6,8 @@ import type { BackupFlags, CreateBackupFlags, RestoreFlags } from './flags.ts';
 import { examples } from './help.ts';
 import { flagOf } from './setting-flags.ts';
 
-const AT = 'point in time, such as 2026-12-18T08:00:00Z [default: the newest one]';
-const TIMELINE = 'timeline, as backup list shows it [default: the one that has all changes]';
+const AT = 'point in time, such as 2026-12-18T08:00:00Z [default: latest]';
+const TIMELINE = 'timeline ID from backup list [default: the one that contains all changes]';
 
 export function addBackup(program: Command): void {
   const backup = program
@@ -35,16 +35,18 @@ export function addBackup(program: Command): void {
         'tessera backup create s3://backups/before-the-update --nats 10.0.1.1:4222 --zone a …',
       ),
     )
-    .addOption(new Option('--data <folder>', 'data folder').default(undefined, defaultDirectory()))
+    .addOption(
+      new Option('--data <folder>', 'data directory').default(undefined, defaultDirectory()),
+    )
     .action(async (target: string, flags: CreateBackupFlags) => {
       const { createBackup } = await import('./backup/create.ts');
       await createBackup(target, flags);
     });
   takeSettings(create);
   ofTarget(backup.command('list <target>'))
-    .description('show the timelines, and the times that can be restored')
+    .description('list timelines and their restorable time ranges')
     .addHelpText('before', examples('tessera backup list /mnt/other-disk/tessera'))
-    .option('--json', 'one JSON object a line')
+    .option('--json', 'print one JSON object per line')
     .action(async (target: string, flags: BackupFlags) => {
       const { listBackups } = await import('./backup/list.ts');
       await listBackups(target, flags);
@@ -65,12 +67,12 @@ export function addBackup(program: Command): void {
 function addMaintenance(backup: Command): void {
   ofTarget(backup.command('rekey <target>'))
     .description(
-      'add, change or remove the passphrase: TESSERA_BACKUP_KEY has the current one, and ' +
+      'add, change or remove the passphrase: TESSERA_BACKUP_KEY holds the current one, and ' +
         'TESSERA_BACKUP_NEW_KEY the new one',
     )
     .addHelpText('before', examples('tessera backup rekey s3://backups/tessera'))
     .option('--remove', 'decrypt the backup')
-    .option('--reencrypt', 'replace the data key as well, which rewrites every file')
+    .option('--reencrypt', 'also rotate the data key, which rewrites every file')
     .action(async (target: string, flags: BackupFlags) => {
       const { rekeyBackup } = await import('./backup/rekey.ts');
       await rekeyBackup(target, flags);
@@ -105,12 +107,12 @@ function addRestore(backup: Command): void {
     .option('--into <directory>', 'new data directory, for tessera serve --data')
     .option(
       '--into-cluster',
-      'fill a new cluster, before its members start; with the flags of any member',
+      'restore into a new cluster before its members start; takes the flags of any member',
     )
-    .option('--table <database.table>', 'only this table, into the running server')
-    .option('--database <name>', 'only the tables of this database, into the running server')
-    .option('--as <name>', 'name that the table or database gets there [default: its own]')
-    .option('--account <id>', 'account that had the table or database, if several had one')
+    .option('--table <database.table>', 'restore only this table, into a running server')
+    .option('--database <name>', 'restore only this database, into a running server')
+    .option('--as <name>', 'new name for the table or database [default: the original name]')
+    .option('--account <id>', 'account that owned the table or database, if ambiguous')
     .action(async (target: string, flags: RestoreFlags) => {
       const { restoreBackup } = await import('./backup/restore.ts');
       await restoreBackup(target, flags);
@@ -118,7 +120,7 @@ function addRestore(backup: Command): void {
   takeSettings(restore);
 }
 
-/** Takes the flags of a member of a cluster, which `tessera serve --help` describes. */
+/** Adds the cluster member flags, hidden because `tessera serve --help` documents them. */
 function takeSettings(command: Command): void {
   const taken = new Set(command.options.map(({ long }) => long));
   for (const { option } of groupedOptions()) {
@@ -129,6 +131,6 @@ function takeSettings(command: Command): void {
 
 /** Keys are not flags, because other users of the machine could read them. */
 function ofTarget(command: Command): Command {
-  const text = `S3-compatible store of the backup [env: ${environmentName('backup-endpoint')}]`;
+  const text = `S3-compatible endpoint of the backup target [env: ${environmentName('backup-endpoint')}]`;
   return command.addOption(new Option('--backup-endpoint <url>', text));
 }

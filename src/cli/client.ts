@@ -1,20 +1,20 @@
 /**
- * Finds the server for `query`, `demo` and `clock`, and makes clients of the AWS SDK for it, so
- * that these commands do the same as any other program.
+ * Resolves the server that a command connects to and creates AWS SDK clients for it, so that
+ * commands behave like any other client.
  *
  *   address                                  access key
- *   --endpoint                               what the SDK finds in the environment or a profile,
- *                                            else the first one in the data folder
- *   the server that runs on --data           its own
+ *   --endpoint                               from the environment or an AWS profile,
+ *                                            else the first key in the data directory
+ *   the server running on --data             that server's key
  *   AWS_ENDPOINT_URL_TIMESTREAM_QUERY, …     as for --endpoint
- *   the server of the default data folder    its own
- *   AWS_ENDPOINT_URL                         as above
- *   port 8453 of this machine                as above
+ *   the server on the default directory      that server's key
+ *   AWS_ENDPOINT_URL                         as for --endpoint
+ *   localhost, port 8453                     as for --endpoint
  *
- * The first address that is found counts. A folder that was named with `--data` must have a running
- * server: rows meant for it never go to another one. Settings for AWS in general come after a
- * running server, because they are mostly meant for other services. If an address is that of the
- * running server, its key is used as well. `--endpoint aws` means the real service.
+ * The first match wins. An explicit `--data` requires a running server, so that its rows never go
+ * to another one. Generic AWS settings rank below a running server, because they usually target
+ * other services. If an address matches the running server, that server's key is used. `--endpoint
+ * aws` selects Amazon Timestream.
  */
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
@@ -80,25 +80,25 @@ export function tellTarget({ url, namedBy }: ServerAddress): void {
   process.stderr.write(`Writing to ${address}${why}\n`);
 }
 
-export function queryClient(place: ServerAddress): TimestreamQueryClient {
-  const client = new TimestreamQueryClient(settings(place));
-  signAnyway(client.config, place);
+export function queryClient(server: ServerAddress): TimestreamQueryClient {
+  const client = new TimestreamQueryClient(settings(server));
+  signAnyway(client.config, server);
   return client;
 }
 
 export function writeClient(
-  place: ServerAddress,
+  server: ServerAddress,
   retries: { readonly maxAttempts?: number } = {},
 ): TimestreamWriteClient {
-  const client = new TimestreamWriteClient({ ...settings(place), ...retries });
-  signAnyway(client.config, place);
+  const client = new TimestreamWriteClient({ ...settings(server), ...retries });
+  signAnyway(client.config, server);
   return client;
 }
 
 /** A client for the server's users, who are at the same address as everything else. */
-export function iamClient(place: ServerAddress): IAMClient {
-  const client = new IAMClient({ ...settings(place), endpoint: place.url });
-  signAnyway(client.config, place);
+export function iamClient(server: ServerAddress): IAMClient {
+  const client = new IAMClient({ ...settings(server), endpoint: server.url });
+  signAnyway(client.config, server);
   return client;
 }
 
@@ -125,19 +125,17 @@ export function regionInUse(): string {
 }
 
 /** Throws InvalidCredentials. */
-function settings(place: ServerAddress) {
-  const { url, isDiscovered, running, dataDir } = place;
+function settings(server: ServerAddress) {
+  const { url, isDiscovered, running, dataDir } = server;
   const region = regionInUse();
   if (url === REAL_SERVICE) return { region };
-  // Only the real service knows keys of a machine in AWS. Elsewhere it takes seconds to find that
-  // there are none.
+  // Instance credentials are only valid for AWS, and looking them up elsewhere takes seconds.
   process.env['AWS_EC2_METADATA_DISABLED'] = 'true';
-  const httpsAgent = agentFor(place);
+  const httpsAgent = agentFor(server);
   const key = running ? (running.accessKey ?? NO_KEY) : keyInFolder(dataDir);
   return {
     region,
-    // The real service has special addresses of these kinds, and the SDK refuses any other address
-    // with them.
+    // The SDK rejects a custom endpoint if FIPS or dual-stack endpoints are enabled.
     useFipsEndpoint: false,
     useDualstackEndpoint: false,
     ...(!isDiscovered && { endpoint: url }),

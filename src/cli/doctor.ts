@@ -1,11 +1,11 @@
 /**
- * `tessera doctor`: says what is wrong with a server or a cluster, and what to do.
+ * `tessera doctor`: diagnoses a server or cluster and suggests fixes.
  *
  *   the server that is named ──► /ready, with its findings ─────────────┐
  *                            └─► SHOW MEMBERS ──► /ready of each member ─┴─► sentences, exit code
  *
- * Each process finds out by itself what is wrong with it (api/admin/findings.ts). Here is added only
- * what it cannot know: that it does not answer, and how its clock differs from the one here.
+ * Each process checks its own health (api/admin/findings.ts). This command adds only what a process
+ * cannot know: that it is unreachable, and its clock skew relative to this machine.
  */
 import { get as getPlainly, type IncomingMessage } from 'node:http';
 import { get as getSecurely } from 'node:https';
@@ -20,11 +20,11 @@ import type { EndpointFlags } from './flags.ts';
 import { agentFor } from './secure-agent.ts';
 import { writeOut } from './write-out.ts';
 
-/** A difference that is no reason to worry: time passes until an answer is there. */
+/** Tolerated clock skew, which allows for response latency. */
 const CLOCK_SECONDS_MAX = 60;
 const RUNBOOKS = 'docs/guides/runbooks.md';
 
-type Fault = Pick<Finding, 'text' | 'advice'> & Partial<Finding>;
+type Problem = Pick<Finding, 'text' | 'advice'> & Partial<Finding>;
 
 interface ReadyPage {
   readonly status: string;
@@ -41,7 +41,7 @@ interface Member {
 
 export async function doctor(flags: EndpointFlags): Promise<void> {
   const server = findServer(flags, 'QUERY');
-  const found = new Map<string, readonly Fault[]>();
+  const found = new Map<string, readonly Problem[]>();
   const own = await examine(server).catch((error) => exitWith(explainFailure(error, server)));
   try {
     const members = await membersOf(server);
@@ -56,11 +56,11 @@ export async function doctor(flags: EndpointFlags): Promise<void> {
     found.set(server.url, [...own, { text, advice: '' }]);
   }
   const all = [...found.values()].flat();
-  const shared = new Map(all.filter(isShared).map((fault) => [fault.text, fault]));
-  const parts = [...found].sort().map(([who, faults]) => {
+  const shared = new Map(all.filter(isShared).map((problem) => [problem.text, problem]));
+  const parts = [...found].sort().map(([who, problems]) => {
     return textAbout(
       who,
-      faults.filter((fault) => !isShared(fault)),
+      problems.filter((problem) => !isShared(problem)),
     );
   });
   if (shared.size > 0) parts.unshift(textAbout('The cluster', [...shared.values()]));
@@ -68,19 +68,19 @@ export async function doctor(flags: EndpointFlags): Promise<void> {
   if (all.length > 0) process.exitCode = EXIT.failed;
 }
 
-function isShared(fault: Fault): boolean {
-  return fault.isShared === true;
+function isShared(problem: Problem): boolean {
+  return problem.isShared === true;
 }
 
 /** Asks a process what is wrong with it. */
-async function examine(place: Pick<ServerAddress, 'url' | 'running'>): Promise<readonly Fault[]> {
+async function examine(place: Pick<ServerAddress, 'url' | 'running'>): Promise<readonly Problem[]> {
   const response = await get(place);
   const page = JSON.parse(await textOf(response)) as ReadyPage;
   const { findings = [] } = page;
   return [...statusFaults(page), ...clockFaults(response), ...findings];
 }
 
-function statusFaults({ status, step, reason, findings = [] }: ReadyPage): readonly Fault[] {
+function statusFaults({ status, step, reason, findings = [] }: ReadyPage): readonly Problem[] {
   if (status === 'starting') {
     return [{ text: `It is starting: ${step}.`, advice: 'Wait until that is done.' }];
   }
@@ -92,7 +92,7 @@ function statusFaults({ status, step, reason, findings = [] }: ReadyPage): reado
   return [{ text: `It gets no requests: ${reason}.`, advice: 'Its log has more about that.' }];
 }
 
-function clockFaults({ headers }: IncomingMessage): readonly Fault[] {
+function clockFaults({ headers }: IncomingMessage): readonly Problem[] {
   const seconds = Math.round((Date.parse(headers.date ?? '') - Date.now()) / 1000);
   if (!(Math.abs(seconds) > CLOCK_SECONDS_MAX)) return [];
   const where = seconds > 0 ? 'ahead of' : 'behind';
@@ -115,7 +115,7 @@ async function membersOf(server: ServerAddress): Promise<readonly Member[]> {
   });
 }
 
-async function examineMember({ url, state }: Member): Promise<readonly Fault[]> {
+async function examineMember({ url, state }: Member): Promise<readonly Problem[]> {
   try {
     return await examine({ url, running: undefined });
   } catch (error) {
@@ -139,9 +139,9 @@ function get(place: Pick<ServerAddress, 'url' | 'running'>): Promise<IncomingMes
   });
 }
 
-function textAbout(who: string, faults: readonly Fault[]): string {
-  if (faults.length === 0) return `${who}: nothing is wrong\n`;
-  const lines = faults.map(({ text, advice, runbook }) => {
+function textAbout(who: string, problems: readonly Problem[]): string {
+  if (problems.length === 0) return `${who}: nothing is wrong\n`;
+  const lines = problems.map(({ text, advice, runbook }) => {
     const more = runbook === undefined ? '' : ` (${RUNBOOKS}#${runbook})`;
     return `  * ${`${text} ${advice}`.trim()}${more}\n`;
   });

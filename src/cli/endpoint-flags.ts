@@ -1,20 +1,20 @@
-/** The flags by which commands find a server. */
+/** The flags that select the server a command connects to. */
 import { type Command, Option } from 'commander';
 import { environmentName } from '../host/config/options.ts';
 
 export function withEndpoint(command: Command): Command {
   return command
-    .option('--endpoint <url>', 'server to talk to [default: the one that runs on --data]')
+    .option('--endpoint <url>', 'server URL [default: the server running on --data]')
     .addOption(dataFlag());
 }
 
 export function dataFlag(): Option {
-  const text = 'data folder of a server on this machine: tells its address and access key';
-  // The flag has no value of its own, so that a folder that was given can be told from the default.
+  const text = 'data directory of a local server, used to find its address and access key';
+  // The default is only displayed, so that an explicit `--data` can be distinguished from it.
   return new Option('--data <folder>', text).default(undefined, defaultDirectory());
 }
 
-/** The folder of commands that are given none. */
+/** The data directory to use when `--data` is absent. */
 export function defaultDirectory(): string {
   return process.env[environmentName('data')] ?? './tessera-data';
 }

@@ -3,8 +3,8 @@ import { OWN_COMMAND } from '../host/own-command.ts';
 import type { ServerAddress } from './client.ts';
 import { CommandError, EXIT } from './exit.ts';
 
-/** Codes with which systems report that nobody answers at an address. */
-const SILENCE = [
+/** System error codes that mean that the server is unreachable. */
+const CONNECTION_ERRORS = [
   'ECONNREFUSED',
   'ECONNRESET',
   'EAI_AGAIN',
@@ -24,28 +24,28 @@ interface Failure {
   readonly reason?: unknown;
 }
 
-/** Whether nobody has answered, instead of refusing the request. */
+/** Whether the server was unreachable, as opposed to rejecting the request. */
 export function isSilence(error: unknown): boolean {
-  return silenceOf(error as Failure) !== undefined;
+  return connectionErrorOf(error as Failure) !== undefined;
 }
 
-function silenceOf({ code, cause }: Failure): string | undefined {
-  return SILENCE.find((known) => known === (code ?? cause?.code));
+function connectionErrorOf({ code, cause }: Failure): string | undefined {
+  return CONNECTION_ERRORS.find((known) => known === (code ?? cause?.code));
 }
 
-export function explainFailure(error: unknown, place: ServerAddress): CommandError {
+export function explainFailure(error: unknown, server: ServerAddress): CommandError {
   if (error instanceof CommandError) return error;
   const { name, message, code, reason } = error as Failure;
-  if (reason instanceof Error) return explainFailure(reason, place);
+  if (reason instanceof Error) return explainFailure(reason, server);
   // The message about a file of the user names it.
   if (name === 'FileFault') return new CommandError(EXIT.failed, message);
-  const { url, namedBy } = place;
+  const { url, namedBy } = server;
   const where = namedBy === undefined ? url : `${url} (from ${namedBy})`;
-  const silence = silenceOf(error as Failure);
-  if (silence !== undefined) {
+  const connectionError = connectionErrorOf(error as Failure);
+  if (connectionError !== undefined) {
     return new CommandError(
       EXIT.cannotConnect,
-      `no server answers at ${where}: ${silence}. ${whatToDo(place)}`,
+      `no server answers at ${where}: ${connectionError}. ${whatToDo(server)}`,
     );
   }
   if (/CERT|ISSUER|SIGNATURE/.test(code ?? '')) {

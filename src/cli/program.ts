@@ -28,10 +28,10 @@ import { addCompare, addExport, addImport } from './transfer-commands.ts';
 import { addGive, addUser } from './user-commands.ts';
 
 export async function runProgram(argv: readonly string[]): Promise<void> {
-  const [, , command, ...asked] = argv;
+  const [, , command, ...args] = argv;
   if (command === ASK) {
     const { answer } = await import('./completion/answer.ts');
-    return await answer(createProgram(), asked);
+    return await answer(createProgram(), args);
   }
   // A statement may begin with a comment, which must not be taken for a flag.
   const words = argv.map((word) => (/^--\s/.test(word) ? ` ${word}` : word));
@@ -59,8 +59,7 @@ export function createProgram(): Command {
     .enablePositionalOptions()
     .configureOutput({ outputError: (text, write) => write(oneLine(text)) })
     .hook('preAction', (_, command) => warnOfUnknownSettings(command.name()))
-    // commander ends with 1 after a wrong command line, which here is the code of a failed
-    // statement.
+    // commander exits with 1 on a usage error, but here 1 means that a statement failed.
     .exitOverride(({ exitCode }) => process.exit(exitCode === 0 ? EXIT.ok : EXIT.usage));
 
   const serve = program
@@ -98,7 +97,7 @@ export function createProgram(): Command {
 
 function addTables(program: Command): void {
   withEndpoint(program.command('create <name>'))
-    .description('make a database, or a table and its database: DATABASE[.TABLE]')
+    .description('create a database, or a table and its database: DATABASE[.TABLE]')
     .addHelpText('before', examples('tessera create plant', 'tessera create plant.sensors'))
     .action(async (name: string, flags: EndpointFlags) => {
       const { create } = await import('./create.ts');
@@ -106,11 +105,11 @@ function addTables(program: Command): void {
     });
 
   withEndpoint(program.command('demo'))
-    .description("load AWS's sample tables and a sample of this host")
+    .description("load AWS's sample tables and one sample of this host's metrics")
     .addHelpText('before', examples('tessera demo', 'tessera demo --hours 2 --live'))
-    .option('--hours <hours>', 'hours of sample data to load, up to now', '3')
-    .option('--live', 'then go on sampling this host every second, until stopped')
-    .option('--no-live', 'return when all is loaded, which is the default')
+    .option('--hours <hours>', 'hours of sample data to load, ending now', '3')
+    .option('--live', 'keep sampling this host every second until stopped')
+    .option('--no-live', 'exit after loading (the default)')
     .action(async (flags: DemoFlags) => {
       const { demo } = await import('./demo/demo.ts');
       await demo(flags);
@@ -120,7 +119,7 @@ function addTables(program: Command): void {
 function addEnvironment(program: Command): void {
   program
     .command('env')
-    .description('print the lines that point AWS SDKs to the running server, and its console')
+    .description('print the AWS SDK environment variables and console URL of the running server')
     .addHelpText('before', examples('eval "$(tessera env)"', 'tessera env --data ./tessera-data'))
     .addOption(dataFlag())
     .action(async (flags: EndpointFlags) => {
@@ -131,7 +130,7 @@ function addEnvironment(program: Command): void {
 
 function addDoctor(program: Command): void {
   withEndpoint(program.command('doctor'))
-    .description('look at a running server or cluster: what is wrong, and what to do')
+    .description('diagnose a running server or cluster and suggest fixes')
     .addHelpText('before', examples('tessera doctor', 'tessera doctor --endpoint 10.0.1.1:8453'))
     .action(async (flags: EndpointFlags) => {
       const { doctor } = await import('./doctor.ts');
@@ -142,7 +141,7 @@ function addDoctor(program: Command): void {
 function addQueries(program: Command): void {
   withEndpoint(program.command('query <sql>'))
     .description(
-      'run one statement, or with - that of the standard input: a table on a terminal, CSV in a pipe',
+      'run one statement (- reads it from stdin); prints a table on a terminal, CSV in a pipe',
     )
     .addHelpText(
       'before',
@@ -153,7 +152,7 @@ function addQueries(program: Command): void {
       ),
     )
     .addOption(
-      choice('--format <format>', 'how the rows are printed; parquet only into a file', [
+      choice('--format <format>', 'output format; parquet must be redirected to a file', [
         ...ROW_FORMATS,
         'parquet',
       ]),
@@ -164,9 +163,9 @@ function addQueries(program: Command): void {
     });
 
   withEndpoint(program.command('sql'))
-    .description('run statements one after the other, from a terminal or a pipe')
+    .description('start an interactive SQL shell, or run statements from stdin')
     .addHelpText('before', examples('tessera sql', 'tessera sql < report.sql'))
-    .addOption(choice('--format <format>', 'how rows are printed', ROW_FORMATS))
+    .addOption(choice('--format <format>', 'output format', ROW_FORMATS))
     .action(async (flags: ShellFlags) => {
       const { sqlShell } = await import('./shell/shell.ts');
       await sqlShell(flags);
@@ -182,9 +181,9 @@ function warnOfUnknownSettings(command: string): void {
 function addClock(program: Command): void {
   const clock = program
     .command('clock')
-    .description('the clock of a server that runs with --clock manual, for tests');
+    .description('control the clock of a server started with --clock manual, for tests');
   withEndpoint(clock.command('advance <duration>'))
-    .description('move the clock forward by a time in ms, s, m, h or d, and print the new time')
+    .description('advance the clock by a duration in ms, s, m, h or d, and print the new time')
     .addHelpText('before', examples('tessera clock advance 6h', 'tessera clock advance 30d'))
     .action(async (by: string, flags: EndpointFlags) => {
       const { advanceClock } = await import('./clock.ts');
@@ -195,17 +194,17 @@ function addClock(program: Command): void {
 function addCluster(program: Command): void {
   program
     .command('cluster')
-    .description('a cluster of three zones to try out')
+    .description('run a local development cluster')
     .command('dev')
-    .description('run a cluster of three zones on this machine; needs nats-server')
+    .description('run a three-zone cluster on this machine; requires nats-server')
     .addHelpText(
       'before',
       examples('tessera cluster dev', 'tessera cluster dev --data ./trial --port 0'),
     )
-    .option('--data <folder>', 'folder of everything that the cluster keeps', './tessera-cluster')
+    .option('--data <folder>', 'directory for all cluster data', './tessera-cluster')
     .option(
       '--port <port>',
-      'port of the first gateway; the others have the next ones; 0 picks free ones',
+      'port of the first gateway; other processes use the following ports; 0 picks free ports',
       '8453',
     )
     .action(async (flags: ClusterDevFlags) => {
@@ -217,7 +216,7 @@ function addCluster(program: Command): void {
 function addInspect(program: Command): void {
   const inspect = program
     .command('inspect')
-    .description('look into a data folder, whether or not a server uses it; changes nothing')
+    .description('inspect a data directory read-only, even while a server is using it')
     .addHelpText(
       'before',
       examples(
@@ -228,42 +227,42 @@ function addInspect(program: Command): void {
       ),
     );
   const folder = process.env[environmentName('data')] ?? './tessera-data';
-  const look = (name: string, description: string, ...lines: readonly string[]) =>
+  const subcommand = (name: string, description: string, ...lines: readonly string[]) =>
     inspect
       .command(name)
       .description(description)
       .addHelpText('before', examples(`tessera inspect ${name}`, ...lines))
-      .argument('[folder]', 'data folder', folder)
-      .option('--json', 'one JSON object a line');
+      .argument('[folder]', 'data directory', folder)
+      .option('--json', 'print one JSON object per line');
 
-  const logs = 'segments and entries of the logs; fails when one is damaged';
-  look('log', logs, 'tessera inspect log ./tessera-data --log shard-0 --entries 1')
+  const logs = 'show segments and entries of the WAL and metadata log; fails on corruption';
+  subcommand('log', logs, 'tessera inspect log ./tessera-data --log shard-0 --entries 1')
     .option('--log <name>', 'only this log: metadata or shard-0')
-    .option('--entries <count>', 'most entries to show of each log', '10')
-    .option('--from <index>', 'number of the first entry to show [default: the last ones]')
+    .option('--entries <count>', 'maximum number of entries to show per log', '10')
+    .option('--from <index>', 'index of the first entry to show [default: show the last entries]')
     .action(async (path: string, flags: InspectLogFlags) => {
       const { inspectLog } = await import('./inspect/log.ts');
       await inspectLog(path, flags);
     });
-  const catalog = 'databases and tables with retention, schema and tiles';
-  look('catalog', catalog, 'tessera inspect catalog --database sampleDB --json')
+  const catalog = 'show databases and tables with their retention, schema and tiles';
+  subcommand('catalog', catalog, 'tessera inspect catalog --database sampleDB --json')
     .option('--database <name>', 'only this database')
-    .option('--table <name>', 'only tables of this name')
+    .option('--table <name>', 'only tables with this name')
     .action(async (path: string, flags: InspectCatalogFlags) => {
       const { inspectCatalog } = await import('./inspect/catalog.ts');
       await inspectCatalog(path, flags);
     });
-  const tiles = 'tiles with their place, their rows in the log and their objects';
-  look('tile', tiles, 'tessera inspect tile --table sampleDB.DevOps')
+  const tiles = 'show tiles with their bounds, WAL rows and objects';
+  subcommand('tile', tiles, 'tessera inspect tile --table sampleDB.DevOps')
     .option('--table <database.table>', 'only tiles of this table')
     .option('--tile <id>', 'only this tile')
     .action(async (path: string, flags: InspectTileFlags) => {
       const { inspectTile } = await import('./inspect/tile.ts');
       await inspectTile(path, flags);
     });
-  const objects = 'objects with sizes and ages; fails when one of a tile is missing or damaged';
-  look('objects', objects, 'tessera inspect objects ./tessera-data --verify')
-    .option('--verify', 'also read the objects of tiles, and check their checksums and contents')
+  const objects = 'list objects with size and age; fails if a tile object is missing or corrupt';
+  subcommand('objects', objects, 'tessera inspect objects ./tessera-data --verify')
+    .option('--verify', 'also read tile objects and verify their checksums and contents')
     .action(async (path: string, flags: InspectObjectsFlags) => {
       const { inspectObjects } = await import('./inspect/objects.ts');
       await inspectObjects(path, flags);
@@ -273,22 +272,21 @@ function addInspect(program: Command): void {
 function addCompletion(program: Command): void {
   program
     .command('completion')
-    .description('print a script with which the Tab key completes commands, flags and names')
+    .description('print a shell completion script for commands, flags and names')
     .addHelpText(
       'before',
       examples(
         'source <(tessera completion bash)      at the end of ~/.bashrc',
-        'source <(tessera completion zsh)       at the end of ~/.zshrc, behind compinit',
+        'source <(tessera completion zsh)       at the end of ~/.zshrc, after compinit',
         'tessera completion fish | source       in ~/.config/fish/config.fish',
       ),
     )
-    .addArgument(new Argument('<shell>', 'the shell that reads it').choices(Object.keys(SCRIPTS)))
+    .addArgument(new Argument('<shell>', 'target shell').choices(Object.keys(SCRIPTS)))
     .action((shell: Shell) => void process.stdout.write(SCRIPTS[shell]));
 }
 
 /**
- * Shortens commander's message about a wrong command line to one line, with its suggestion or a
- * hint where to look.
+ * Shortens commander's usage error to one line, followed by a suggestion or a pointer to `--help`.
  */
 function oneLine(text: string): string {
   const [, what = text, suggestion] =

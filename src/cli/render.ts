@@ -1,7 +1,6 @@
 /**
- * Rows as a boxed table, with the type of a column under its name, unless it is ''. A terminal breaks
- * lines that are too long for it, so that nobody can read a table any more. There long texts take
- * several lines, and if that is not enough, each row stands from top to bottom:
+ * Renders rows as a boxed table, with each column's type (unless it is '') under its name. To fit
+ * the terminal, long values are wrapped. If that is not enough, rows are printed vertically:
  *
  *   ┌─────────┬────────┐       row 1
  *   │ host    │    cpu │         host  a
@@ -10,8 +9,8 @@
  *   │ a       │    1.5 │
  *   └─────────┴────────┘
  *
- * Rows are written as they come, a page at a time. When a page needs wider columns than those
- * before, another table begins, with its heads.
+ * Rows are streamed a page at a time. If a page needs wider columns, a new table with a new header
+ * begins.
  */
 import { styleText } from 'node:util';
 import widthOfAny from 'string-width';
@@ -60,7 +59,7 @@ export class TableText {
     const isShort = isPlain && widths?.every((width, at) => width === this.#needed[at]);
     for (const row of rows) {
       this.#count++;
-      if (widths === undefined) text += this.#standing(row);
+      if (widths === undefined) text += this.#vertical(row);
       else text += isShort ? this.#shortLine(row, widths) : this.#line(row, widths);
     }
     return text;
@@ -143,7 +142,7 @@ export class TableText {
     return text;
   }
 
-  #standing(row: TextRow): string {
+  #vertical(row: TextRow): string {
     const longest = Math.max(...this.#heads.map(({ name }) => name.length));
     const lines = this.#heads.map(({ name }, at) => {
       const text = row[at] ?? null;

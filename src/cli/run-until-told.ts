@@ -1,10 +1,9 @@
 /**
- * Runs a server until a signal ends it.
+ * Runs a server until it receives a signal.
  *
- * After SIGTERM or SIGINT, running requests are still answered and no new ones are accepted. A
- * second signal ends the process at once. A server that was started by another process sends it
- * `ready`, and stops when that process has ended. A server that was started by npm stops when npm
- * has ended.
+ * SIGTERM or SIGINT starts a graceful shutdown: in-flight requests complete and no new ones are
+ * accepted. A second signal exits immediately. A forked server sends `ready` to its parent and
+ * stops when the parent exits. A server started by npm stops when npm exits.
  */
 import { tuneForServing } from '../host/compiler.ts';
 import { endProcess } from '../host/end-process.ts';
@@ -25,7 +24,7 @@ export async function runUntilTold(start: () => Promise<Started>, logger: Logger
     const started = await start();
     tuneForServing();
     // Whoever has seen the banner may send a signal, and expects an orderly stop.
-    const stopOnce = stopWhenTold(started);
+    const stopOnce = stopOnSignal(started);
     process.stdout.write(`${started.banner.join('\n')}\n`);
     void npmIsGone.then(stopOnce);
   } catch (error) {
@@ -35,7 +34,7 @@ export async function runUntilTold(start: () => Promise<Started>, logger: Logger
 }
 
 /** Returns a function that ends the server in order, unless that has begun. */
-function stopWhenTold(started: Started): () => void {
+function stopOnSignal(started: Started): () => void {
   let stopping = false;
   const stop = (): void => {
     if (stopping) endProcess(EXIT.interrupted);

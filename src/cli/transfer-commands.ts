@@ -1,17 +1,17 @@
-/** The commands that bring rows in and out as files: their flags, and what `--help` says of them. */
+/** Defines the import, export and compare commands, with their flags and help texts. */
 import type { Command } from 'commander';
 import { CLOCK_FORMATS, FILE_KINDS, TIME_FORMATS } from '../formats/api.ts';
 import { withEndpoint } from './endpoint-flags.ts';
 import type { CompareFlags, ExportFlags, ImportFlags, TimestreamFlags } from './flags.ts';
 import { choice, examples } from './help.ts';
 
-/** The default of flags for what a file says itself, in most cases. */
-const TOLD = 'told by the content';
+/** The displayed default of flags whose value is detected from the file's content. */
+const DETECTED = 'auto-detected';
 
 export function addImport(program: Command): void {
   const files = program.command('import [files...]').enablePositionalOptions();
   withEndpoint(files)
-    .description('store the rows of CSV, JSON, Parquet or line protocol files in a table')
+    .description('import CSV, JSON, Parquet or line protocol files into a table')
     .addHelpText(
       'before',
       examples(
@@ -25,10 +25,10 @@ export function addImport(program: Command): void {
         'tessera import --undo K3JQ7WZ2MA5T --table plant.sensors',
       ),
     )
-    .option('--database <name>', 'database of the table; the folder of an export names it itself')
-    .option('--table <name>', 'table to store in, also as database.table; an export names its own')
-    .option('--create', 'make the database and the table if they are missing')
-    .option('--dry-run', 'show what would be sent, and send nothing');
+    .option('--database <name>', 'target database; optional when importing an export directory')
+    .option('--table <name>', 'target table, or database.table; optional for an export directory')
+    .option('--create', 'create the database and table if they do not exist')
+    .option('--dry-run', 'preview the records without writing them');
   addReading(files);
   addStoring(files).action(async (paths: string[], flags: ImportFlags) => {
     if (flags.undo !== undefined) {
@@ -42,7 +42,7 @@ export function addImport(program: Command): void {
   addTimestream(files);
 }
 
-/** Takes `--table plant.sensors` for `--database plant --table sensors`, as in SQL. */
+/** Expands `--table plant.sensors` to `--database plant --table sensors`. */
 function withDatabase<F extends Pick<ImportFlags, 'database' | 'table'>>(flags: F): F {
   const [, database, table] = /^([^.]+)\.(.+)$/s.exec(flags.table ?? '') ?? [];
   return flags.database !== undefined || table === undefined
@@ -50,64 +50,65 @@ function withDatabase<F extends Pick<ImportFlags, 'database' | 'table'>>(flags: 
     : { ...flags, database, table };
 }
 
-/** Flags for what the files do not say by themselves. */
+/** Adds the flags that control parsing and column mapping. */
 function addReading(files: Command): void {
   files
+    .addOption(choice('--format <format>', 'file format', FILE_KINDS).default(undefined, DETECTED))
+    .option('--encoding <name>', `character encoding, e.g. windows-1252 [default: ${DETECTED}]`)
+    .option('--separator <text>', `CSV field delimiter: a character, or tab [default: ${DETECTED}]`)
+    .option('--columns <names>', 'column names, for CSV without a header row')
+    .addOption(choice('--decimal <mark>', 'decimal separator', ['.', ',']))
+    .option('--time <column>', 'timestamp column')
+    .addOption(choice('--time-format <format>', 'date order or epoch unit', TIME_FORMATS))
     .addOption(
-      choice('--format <format>', 'form of the files', FILE_KINDS).default(undefined, TOLD),
+      choice('--clock-format <format>', 'format of a separate time-of-day column', CLOCK_FORMATS),
     )
-    .option('--encoding <name>', `encoding of texts, e.g. windows-1252 [default: ${TOLD}]`)
-    .option(
-      '--separator <text>',
-      `between the fields of CSV: a character, or tab [default: ${TOLD}]`,
-    )
-    .option('--columns <names>', 'names of the columns, for CSV without names in its first row')
-    .addOption(choice('--decimal <mark>', 'mark before the decimals of numbers', ['.', ',']))
-    .option('--time <column>', 'column with the time of the row')
-    .addOption(choice('--time-format <format>', 'order of dates, or unit of numbers', TIME_FORMATS))
+    .option('--zone <timezone>', 'time zone of local times, e.g. Europe/Berlin [default: UTC]')
     .addOption(
-      choice('--clock-format <format>', 'form of times of the day beside dates', CLOCK_FORMATS),
-    )
-    .option('--zone <timezone>', 'zone of times that name none, e.g. Europe/Berlin [default: UTC]')
-    .addOption(
-      choice('--repeated-hour <which>', 'one of two equal times when clocks were put back', [
+      choice('--repeated-hour <which>', 'how to resolve ambiguous times when DST ends', [
         'first',
         'second',
       ]),
     )
-    .option('--missing <texts>', 'texts that stand for no value, e.g. -999,unavailable')
-    .option('--dimensions <names>', 'columns that name the series; name=value for all rows')
+    .option('--missing <texts>', 'strings to treat as NULL, e.g. -999,unavailable')
+    .option('--dimensions <names>', 'dimension columns; name=value adds a constant dimension')
+    .option('--file-dimension <name>', 'add a dimension that holds the name of the source file')
+    .option('--measures <names>', 'measure columns; name:type sets the type')
+    .option('--skip <names>', 'columns to ignore')
     .option(
-      '--file-dimension <name>',
-      'a dimension with the name of the file that a row comes from',
+      '--measure-name <name>',
+      'measure name for all rows [default: the one the table uses, or its name]',
     )
-    .option('--measures <names>', 'columns with measured values; name:type to give a type')
-    .option('--skip <names>', 'columns to leave out')
-    .option('--measure-name <name>', 'measure name of all rows [default: that of the table]')
-    .option('--mapping <file>', 'file with all of this as JSON, as --save-mapping writes it')
-    .option('--save-mapping <file>', 'write into this file what becomes of each column');
+    .option(
+      '--mapping <file>',
+      'read the column mapping from a JSON file written by --save-mapping',
+    )
+    .option('--save-mapping <file>', 'write the column mapping to a JSON file');
 }
 
-/** Flags for how rows get into the table, and what becomes of those that do not. */
+/** Adds the flags that control how rows are written and where rejected rows go. */
 function addStoring(files: Command): Command {
   return files
-    .option('--replace', 'store the rows over those that are there for the same series and times')
-    .option('--record-version <number>', 'version of all rows; a higher one replaces stored rows')
-    .option('--undo <id>', 'delete the rows that an import or a batch load task has stored')
-    .option('--connections <count>', 'requests at the same time', '8')
+    .option('--replace', 'overwrite existing rows with the same series and time')
+    .option(
+      '--record-version <number>',
+      'version for all rows; a higher version replaces stored rows',
+    )
+    .option('--undo <id>', 'undo an import or batch load task, deleting the rows it wrote')
+    .option('--connections <count>', 'number of concurrent requests', '8')
     .option(
       '--progress <file>',
-      'where an interrupted import goes on [default: <database>.<table>.import.json]',
+      'progress file for resuming an import [default: <database>.<table>.import.json]',
     )
     .option(
       '--rejected <file>',
-      'where rows go that are not stored [default: <database>.<table>.rejected.csv]',
+      'output file for rejected rows [default: <database>.<table>.rejected.csv]',
     );
 }
 
 function addTimestream(files: Command): void {
   withEndpoint(files.command('timestream'))
-    .description('copy databases and tables from an account of Amazon Timestream')
+    .description('copy databases and tables from an Amazon Timestream account')
     .addHelpText(
       'before',
       examples(
@@ -115,15 +116,15 @@ function addTimestream(files: Command): void {
         'AWS_PROFILE=work AWS_REGION=eu-west-1 tessera import timestream --only plant,sales.orders',
       ),
     )
-    .option('--source <url>', 'where to copy from: aws, or a server that speaks its API', 'aws')
-    .option('--only <names>', 'databases, and tables as database.table [default: all]')
-    .option('--from <time>', 'only rows from this time on, e.g. 2026-12-18')
+    .option('--source <url>', 'source: aws, or the URL of a Timestream-compatible server', 'aws')
+    .option('--only <names>', 'databases or database.table names to copy [default: all]')
+    .option('--from <time>', 'only rows at or after this time, e.g. 2026-12-18')
     .option(
       '--work <folder>',
-      'folder for rows on their way and for what is done, so that it can go on',
+      'directory for staging files and progress, used to resume',
       './timestream-import',
     )
-    .option('--connections <count>', 'queries at the same time', '4')
+    .option('--connections <count>', 'number of concurrent queries', '4')
     .action(async (flags: TimestreamFlags) => {
       const { importTimestream } = await import('./transfer/timestream.ts');
       await importTimestream(flags);
@@ -132,7 +133,7 @@ function addTimestream(files: Command): void {
 
 export function addExport(program: Command): void {
   withEndpoint(program.command('export [sql]'))
-    .description('write the rows of a table or of a query into the files of a folder')
+    .description('export a table or query result to files in a directory')
     .addHelpText(
       'before',
       examples(
@@ -142,14 +143,14 @@ export function addExport(program: Command): void {
         'tessera export "SELECT site, avg(celsius) FROM plant.sensors GROUP BY site" --to ./means',
       ),
     )
-    .requiredOption('--to <folder>', 'new folder, or that of an interrupted export, which goes on')
+    .requiredOption('--to <folder>', 'output directory; an interrupted export in it is resumed')
     .option('--database <name>', 'database of the table')
     .option('--table <name>', 'table to export, instead of a query; also as database.table')
-    .addOption(choice('--format <format>', 'form of the files', FILE_KINDS).default('csv'))
-    .option('--gzip', 'compress the files; Parquet always is')
-    .option('--from <time>', 'only rows from this time on, e.g. 2026-12-18T08:00:00Z')
+    .addOption(choice('--format <format>', 'file format', FILE_KINDS).default('csv'))
+    .option('--gzip', 'gzip the files; Parquet is always compressed')
+    .option('--from <time>', 'only rows at or after this time, e.g. 2026-12-18T08:00:00Z')
     .option('--until <time>', 'only rows before this time')
-    .option('--connections <count>', 'queries at the same time', '4')
+    .option('--connections <count>', 'number of concurrent queries', '4')
     .action(async (sql: string | undefined, flags: ExportFlags) => {
       const { exportRows } = await import('./transfer/export.ts');
       await exportRows(sql, withDatabase(flags));
@@ -158,7 +159,7 @@ export function addExport(program: Command): void {
 
 export function addCompare(program: Command): void {
   withEndpoint(program.command('compare'))
-    .description('run a proxy that asks two servers, and prints where their answers differ')
+    .description('run a proxy that mirrors requests to two servers and reports differing results')
     .addHelpText(
       'before',
       examples(
@@ -166,8 +167,8 @@ export function addCompare(program: Command): void {
         'tessera compare --source http://127.0.0.1:8453 --endpoint http://127.0.0.1:8553',
       ),
     )
-    .option('--source <url>', 'the server whose answers programs get; aws is Timestream', 'aws')
-    .option('--port <port>', 'port of the proxy; 0 picks a free one', '8454')
+    .option('--source <url>', 'server whose responses clients receive; aws is Timestream', 'aws')
+    .option('--port <port>', 'port to listen on; 0 picks a free port', '8454')
     .action(async (flags: CompareFlags) => {
       const { compare } = await import('./compare/compare.ts');
       await compare(flags);

@@ -1,15 +1,16 @@
-/** The commands for users and accounts: their flags, and what `--help` says of them. */
+/** Defines the user and account commands, with their flags and help texts. */
 import type { Command } from 'commander';
 import { withEndpoint } from './endpoint-flags.ts';
 import type { EndpointFlags, UserFlags } from './flags.ts';
 import { examples } from './help.ts';
 
-const POLICY = 'a name of AWS such as AmazonTimestreamReadOnlyAccess, a JSON file, or - for stdin';
+const POLICY =
+  'a managed policy such as AmazonTimestreamReadOnlyAccess, a JSON file, or - for stdin';
 
 export function addUser(program: Command): void {
   const user = program
     .command('user')
-    .description('users, their access keys, and what they may do')
+    .description('manage users, access keys and policies')
     .addHelpText(
       'before',
       examples(
@@ -20,7 +21,7 @@ export function addUser(program: Command): void {
       ),
     );
   withEndpoint(user.command('create <name>'))
-    .description('make a user with an access key, and print the key')
+    .description('create a user and print its access key')
     .addHelpText(
       'before',
       examples(
@@ -28,16 +29,19 @@ export function addUser(program: Command): void {
         'tessera user create telegraf --policy write-metrics.json',
       ),
     )
-    .option('--policy <policy>', `what it may do: ${POLICY}; without one it may do nothing`)
+    .option(
+      '--policy <policy>',
+      `policy to attach: ${POLICY}; without one, all requests are denied`,
+    )
     .option('--json', 'print the key as JSON')
     .action(async (name: string, flags: UserFlags) => {
       const { createUser } = await import('./user/change-users.ts');
       await createUser(name, flags);
     });
   withEndpoint(user.command('list'))
-    .description('show all users with their keys and policies')
+    .description('list users with their keys and policies')
     .addHelpText('before', examples('tessera user list', 'tessera user list --json'))
-    .option('--json', 'one JSON object a line')
+    .option('--json', 'print one JSON object per line')
     .action(async (flags: UserFlags) => {
       const { listUsers } = await import('./user/list-users.ts');
       await listUsers(flags);
@@ -45,7 +49,7 @@ export function addUser(program: Command): void {
   addPolicies(user);
   addKeys(user);
   withEndpoint(user.command('delete <name>'))
-    .description('remove a user with its access keys and policies')
+    .description('delete a user with its access keys and policies')
     .addHelpText('before', examples('tessera user delete grafana'))
     .action(async (name: string, flags: EndpointFlags) => {
       const { deleteUser } = await import('./user/change-users.ts');
@@ -55,7 +59,7 @@ export function addUser(program: Command): void {
 
 export function addGive(program: Command): void {
   withEndpoint(program.command('give <database> <account>'))
-    .description('hand a database with its tables over to another account of the server')
+    .description('transfer a database and its tables to another account on the server')
     .addHelpText('before', examples('tessera give iot 123456789012'))
     .action(async (database: string, account: string, flags: EndpointFlags) => {
       const { giveDatabase } = await import('./give-database.ts');
@@ -65,7 +69,7 @@ export function addGive(program: Command): void {
 
 function addPolicies(user: Command): void {
   withEndpoint(user.command('attach <name> <policy>'))
-    .description(`give a user one more policy: ${POLICY}`)
+    .description(`attach a policy to a user: ${POLICY}`)
     .addHelpText(
       'before',
       examples(
@@ -78,7 +82,7 @@ function addPolicies(user: Command): void {
       await attachPolicy(name, policy, flags);
     });
   withEndpoint(user.command('detach <name> <policy>'))
-    .description('take a policy away, by the name that `tessera user list` shows')
+    .description('detach a policy, by the name shown in `tessera user list`')
     .addHelpText('before', examples('tessera user detach telegraf write-metrics'))
     .action(async (name: string, policy: string, flags: EndpointFlags) => {
       const { detachPolicy } = await import('./user/change-users.ts');
@@ -88,7 +92,7 @@ function addPolicies(user: Command): void {
 
 function addKeys(user: Command): void {
   withEndpoint(user.command('rotate <name>'))
-    .description('make a second access key; the first one works until it is disabled')
+    .description('create a second access key; the old key stays valid until it is disabled')
     .addHelpText('before', examples('tessera user rotate grafana'))
     .option('--json', 'print the key as JSON')
     .action(async (name: string, flags: UserFlags) => {
@@ -110,6 +114,6 @@ function addKeys(user: Command): void {
         await switchKeys({ name, key, isActive }, flags);
       });
   };
-  switching('disable', 'stop one access key of a user, or all of them', false);
-  switching('enable', 'let one disabled access key of a user work again, or all of them', true);
+  switching('disable', 'disable one or all access keys of a user', false);
+  switching('enable', 're-enable one or all access keys of a user', true);
 }

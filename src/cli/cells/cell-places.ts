@@ -1,11 +1,11 @@
 /**
- * Where the cells of one machine listen. Each has an address of its own and all have the port of
- * the discovery, because the SDK for JavaScript changes only the host when it goes to a cell:
+ * Assigns listen addresses to the cells on one machine. Each cell gets its own IP address and the
+ * discovery port, because the JavaScript SDK changes only the host when it connects to a cell:
  *
  *     discovery  127.0.0.1:8453      cell1  127.0.0.2:8453      cell2  127.0.0.3:8453
  *
- * Where the system has one loopback address only (macOS, as it comes), the cells get the ports
- * after that of the discovery; clients in JavaScript then need the address of their cell itself.
+ * On systems with a single loopback address (macOS by default), the cells use the ports after the
+ * discovery port. JavaScript clients must then be given their cell's address directly.
  */
 import { portAt } from '../processes/free-ports.ts';
 

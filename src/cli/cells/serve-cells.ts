@@ -1,10 +1,10 @@
 /**
- * `tessera serve --cells N`: N cells on this machine, each a process with a data folder of its own,
- * and their discovery in this process. To try cells out, and for tests; on several machines each
- * cell is started by itself, with a cells file (docs/guides/cells.md).
+ * `tessera serve --cells N`: runs N cells as child processes, each with its own data directory, and
+ * endpoint discovery in this process. It is meant for evaluation and tests. Across machines, each
+ * cell is started separately with a cells file (docs/guides/cells.md).
  *
- * The memory that the settings allow is divided among the cells. The processor and the disk are
- * not: a busy cell slows its neighbours down as any process does.
+ * The memory limits are split among the cells. CPU and disk are shared, so a busy cell slows the
+ * others down.
  */
 import { resolve } from 'node:path';
 import type { Config } from '../../host/config/config.ts';
@@ -23,12 +23,12 @@ import type { ServeFlags, StartDeps, Started } from '../started.ts';
 import { type CellPlace, DISCOVERY_HOST, findPlaces } from './cell-places.ts';
 import { type CellsDirectory, firstAccountOf, openCellsDirectory } from './cells-directory.ts';
 
-/** Without a pause, a cell that cannot start would take the processor from its neighbours. */
+/** Keeps a crash-looping cell from starving the others of CPU. */
 const RESTART_PAUSE_MS = 1000;
 
 /** Throws StartFailure. */
-export async function serveCells(parts: StartDeps): Promise<Started> {
-  const { config, logger } = parts;
+export async function serveCells(deps: StartDeps): Promise<Started> {
+  const { config, logger } = deps;
   const startedMs = performance.now();
   const folder = await holdCells(config, logger);
   const running: { stop(): Promise<void> }[] = [];
@@ -45,7 +45,7 @@ export async function serveCells(parts: StartDeps): Promise<Started> {
     running.push(discovery);
     const starts = places.map(async (place, at) => {
       const flags = {
-        ...parts.flags,
+        ...deps.flags,
         ...cellFlags(config, { folder: folder.path, files, place, at }),
       };
       running.push(

@@ -1,13 +1,14 @@
 /**
- * `tessera cluster dev`: a cluster of three zones on this machine, to try out what it does when
- * parts of it are lost. Real clusters are started part by part (docs/guides/cluster.md).
+ * `tessera cluster dev`: runs a three-zone cluster on this machine, for experimenting with
+ * failover. Production clusters are started process by process (docs/guides/cluster.md).
  *
  *   <data>/credentials.json      one access key for all members
- *   <data>/store/                the objects; their store is in this process
- *   <data>/a/  b/  c/            folders, logs and process ids of the zone's NATS server, member and,
- *                                in two of them each, worker and gateway
+ *   <data>/store/                the object store, which runs in this process
+ *   <data>/a/  b/  c/            data, logs and PID files of the zone's NATS server and member;
+ *                                two zones also have a worker, and two a gateway
  *
- * A part that ends or is killed is started again after a pause, in which the others can be watched.
+ * A process that exits or is killed is restarted after a delay, so that the failover can be
+ * observed.
  */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join, relative, resolve } from 'node:path';
@@ -47,7 +48,7 @@ const HOST = '127.0.0.1';
 const REGION = 'us-east-1';
 /** The bucket of the cluster's own objects. */
 const BUCKET = 'tessera';
-/** The pause is long enough to see how the others do without the part. */
+/** Long enough to observe how the cluster copes without the process. */
 const RESTART_PAUSE_MS = 20_000;
 /** Memory of each member: a third of what a single server would take of this machine. */
 const MEMORY = {
@@ -84,7 +85,7 @@ async function startZones(folder: string, port: number, logger: Logger): Promise
   if (program === undefined) {
     throw new StartFailure('nats-server is missing; on Debian: apt-get install nats-server');
   }
-  // Until all parts run, there is nothing that would have to be stopped in order.
+  // No graceful shutdown is needed until all processes are running.
   const giveUp = (): never => process.exit(EXIT.interrupted);
   process.on('SIGINT', giveUp).on('SIGTERM', giveUp);
   try {
@@ -100,10 +101,10 @@ async function startZones(folder: string, port: number, logger: Logger): Promise
     const servers = await Promise.all(ZONES.map((zone) => startNats(plan, zone, program)));
     const { endpoint } = store;
     const [gateways, members] = await Promise.all([
-      Promise.all(GATEWAY_ZONES.map((zone) => startPart(plan, zone, 'gateway', endpoint))),
+      Promise.all(GATEWAY_ZONES.map((zone) => startRole(plan, zone, 'gateway', endpoint))),
       Promise.all([
-        ...ZONES.map((zone) => startPart(plan, zone, 'member', endpoint)),
-        ...WORKER_ZONES.map((zone) => startPart(plan, zone, 'worker', endpoint)),
+        ...ZONES.map((zone) => startRole(plan, zone, 'member', endpoint)),
+        ...WORKER_ZONES.map((zone) => startRole(plan, zone, 'worker', endpoint)),
       ]),
     ]);
     const readyMs = performance.now() - startedMs;
@@ -127,13 +128,15 @@ async function startZones(folder: string, port: number, logger: Logger): Promise
 }
 
 async function choosePorts(port: number): Promise<Pick<Plan, 'nats' | 'gateways' | 'members'>> {
-  const doors = GATEWAY_ZONES.length + ZONES.length;
-  const free = [...(await freePorts(doors + 3 * ZONES.length))];
-  const ofDoors = free.splice(0, doors).map((chosen, at) => (port === 0 ? chosen : port + at));
+  const listeners = GATEWAY_ZONES.length + ZONES.length;
+  const free = [...(await freePorts(listeners + 3 * ZONES.length))];
+  const listenerPorts = free
+    .splice(0, listeners)
+    .map((chosen, at) => (port === 0 ? chosen : port + at));
   const take = (ports: number[]): number => assertDefined(ports.shift(), 'a port');
   return {
-    gateways: new Map(GATEWAY_ZONES.map((zone) => [zone, take(ofDoors)])),
-    members: new Map(ZONES.map((zone) => [zone, take(ofDoors)])),
+    gateways: new Map(GATEWAY_ZONES.map((zone) => [zone, take(listenerPorts)])),
+    members: new Map(ZONES.map((zone) => [zone, take(listenerPorts)])),
     nats: new Map(
       ZONES.map((zone) => [zone, { client: take(free), cluster: take(free), monitor: take(free) }]),
     ),
@@ -153,7 +156,7 @@ async function startNats(plan: Plan, zone: Zone, program: string): Promise<KeptP
 }
 
 /** Starts a worker, gateway or member. `store` is the address of the object store. */
-async function startPart(
+async function startRole(
   plan: Plan,
   zone: Zone,
   role: ClusterConfig['role'],
@@ -203,8 +206,8 @@ function clusterBanner(
   key: AccessKey,
   { endpoint, readyMs }: { readonly endpoint: string; readonly readyMs: number },
 ): readonly string[] {
-  const listed = (doors: ReadonlyMap<Zone, number>) =>
-    [...doors]
+  const listed = (listeners: ReadonlyMap<Zone, number>) =>
+    [...listeners]
       .map(([zone, port]) => `http://${HOST}:${port}   in zone ${zone}`)
       .join(`\n${MARGIN}`);
   const url = `http://${HOST}:${plan.gateways.get('a')}`;

@@ -1,6 +1,6 @@
 /**
- * Passes calls of the API on to two servers. Clients get the answer of the first one. Records are
- * written to both; what queries answer is compared once their last page has been fetched.
+ * Mirrors API calls to two servers. Clients receive the first server's response. Writes go to both
+ * servers, and query results are compared once the client has fetched the last page.
  *
  *   client ─► Query ─┬─► first server ──► client
  *                    └─► second server ─► compared, afterwards
@@ -28,17 +28,21 @@ const OPEN_MAX = 1000;
 export class BothSides {
   readonly #first: Send;
   readonly #second: Send;
-  readonly #told: (comparison: Comparison) => void;
+  readonly #onCompared: (comparison: Comparison) => void;
   /** Rows that clients have got, by query. */
   readonly #results = new Map<string, queries.Row[]>();
   readonly #comparing = new Set<Promise<void>>();
   /** Resolves when the second server has the records that the first one has. */
   #written = Promise.resolve();
 
-  constructor(first: ServerAddress, second: ServerAddress, told: (comparison: Comparison) => void) {
+  constructor(
+    first: ServerAddress,
+    second: ServerAddress,
+    onCompared: (comparison: Comparison) => void,
+  ) {
     this.#first = sender(first);
     this.#second = sender(second);
-    this.#told = told;
+    this.#onCompared = onCompared;
   }
 
   /** Takes the input as JSON. Throws what the SDK throws. */
@@ -46,11 +50,11 @@ export class BothSides {
     const input = JSON.parse(written) as object;
     const isWrite = operation === 'WriteRecords';
     // JavaScript would round the versions of records that are counts of nanoseconds.
-    const answer = await this.#first(operation, input, isWrite ? written : undefined);
+    const response = await this.#first(operation, input, isWrite ? written : undefined);
     if (isWrite) this.#written = this.#write(input, written);
     if (operation === 'Query')
-      this.#take(input as queries.QueryCommandInput, answer as queries.QueryResponse);
-    return answer;
+      this.#take(input as queries.QueryCommandInput, response as queries.QueryResponse);
+    return response;
   }
 
   /** Resolves when everything has been compared. */
@@ -64,13 +68,16 @@ export class BothSides {
     try {
       await this.#second('WriteRecords', input, written);
     } catch (error) {
-      this.#told({ statement: 'WriteRecords', differences: [failureText(error)] });
+      this.#onCompared({ statement: 'WriteRecords', differences: [failureText(error)] });
     }
     await earlier;
   }
 
-  #take({ QueryString: sql = '' }: queries.QueryCommandInput, answer: queries.QueryResponse): void {
-    const { QueryId = '', Rows = [], NextToken, ColumnInfo = [] } = answer;
+  #take(
+    { QueryString: sql = '' }: queries.QueryCommandInput,
+    response: queries.QueryResponse,
+  ): void {
+    const { QueryId = '', Rows = [], NextToken, ColumnInfo = [] } = response;
     const rows = [...(this.#results.get(QueryId) ?? []), ...Rows].slice(0, ROWS_MAX);
     this.#results.delete(QueryId);
     if (NextToken === undefined) this.#later(this.#compare(sql, { columns: ColumnInfo, rows }));
@@ -83,9 +90,9 @@ export class BothSides {
     try {
       await this.#written;
       const found = await this.#whole(statement);
-      this.#told({ statement, differences: differencesOf(statement, expected, found) });
+      this.#onCompared({ statement, differences: differencesOf(statement, expected, found) });
     } catch (error) {
-      this.#told({ statement, differences: [failureText(error)] });
+      this.#onCompared({ statement, differences: [failureText(error)] });
     }
   }
 
@@ -118,10 +125,10 @@ interface AnyClient {
 }
 
 /** Sends an operation by its name with the SDK, which signs it for the server. */
-function sender(place: ServerAddress): Send {
+function sender(server: ServerAddress): Send {
   const sides: readonly (readonly [AnyClient, object])[] = [
-    [queryClient(place) as unknown as AnyClient, queries],
-    [writeClient(place) as unknown as AnyClient, writes],
+    [queryClient(server) as unknown as AnyClient, queries],
+    [writeClient(server) as unknown as AnyClient, writes],
   ];
   return async (operation, input, written) => {
     const name = `${operation}Command`;
@@ -131,7 +138,9 @@ function sender(place: ServerAddress): Send {
     const Command = (commands as Record<string, new (input: object) => AnyCommand>)[name]!;
     const command = new Command(input);
     if (written !== undefined) replaceBody(command, Buffer.from(written));
-    const answer = await client.send(command);
-    return Object.fromEntries(Object.entries(answer).filter(([member]) => member !== '$metadata'));
+    const response = await client.send(command);
+    return Object.fromEntries(
+      Object.entries(response).filter(([member]) => member !== '$metadata'),
+    );
   };
 }

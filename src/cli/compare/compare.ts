@@ -1,6 +1,6 @@
 /**
- * `tessera compare`: a proxy for programs that are about to move. They talk to it as to Timestream,
- * and it says where the answers of two servers differ.
+ * `tessera compare`: a proxy for validating a migration. Applications use it as their Timestream
+ * endpoint, and it reports where the results of two servers differ.
  */
 import { once } from 'node:events';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
@@ -23,8 +23,8 @@ export async function compare(flags: CompareFlags): Promise<void> {
     exitWith(new CommandError(EXIT.usage, message));
   }
   const counts = { equal: 0, different: 0 };
-  const sides = new BothSides(first, second, (comparison) => tell(comparison, counts));
-  const server = createServer((request, response) => void answer(request, response, sides));
+  const sides = new BothSides(first, second, (comparison) => report(comparison, counts));
+  const server = createServer((request, response) => void handleRequest(request, response, sides));
   server.listen(Number(flags.port), '127.0.0.1');
   await once(server, 'listening');
   const address = server.address();
@@ -42,7 +42,7 @@ export async function compare(flags: CompareFlags): Promise<void> {
   process.exit(counts.different === 0 ? EXIT.ok : EXIT.failed);
 }
 
-function tell(
+function report(
   { statement, differences }: Comparison,
   counts: { equal: number; different: number },
 ) {
@@ -55,7 +55,7 @@ function tell(
   process.stdout.write(`different: ${text}\n${differences.map((one) => `  ${one}\n`).join('')}`);
 }
 
-async function answer(
+async function handleRequest(
   request: IncomingMessage,
   response: ServerResponse,
   sides: BothSides,

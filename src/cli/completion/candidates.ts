@@ -1,5 +1,5 @@
 /**
- * Finds what can follow on a command line, from the same table that parses it and makes `--help`:
+ * Computes completion candidates from the command table that also drives parsing and `--help`:
  *
  *   commands, flags      those that `--help` shows
  *   values with choices  the choices
@@ -41,13 +41,13 @@ const KINDS: Readonly<Record<string, Values>> = {
 
 /** `words` are those behind the name of the program. The last one is at the cursor. */
 export function candidatesFor(program: Command, words: readonly string[]): Candidates {
-  const place = new Place(program);
-  for (const word of words.slice(0, -1)) place.pass(word);
-  return place.candidates(words.at(-1) ?? '');
+  const state = new ParserState(program);
+  for (const word of words.slice(0, -1)) state.pass(word);
+  return state.candidates(words.at(-1) ?? '');
 }
 
-/** How far the words that were passed have led. */
-class Place {
+/** The parser state after the words that precede the cursor. */
+class ParserState {
   #command: Command;
   /** The flag that the next word is the value of. */
   #open: Option | undefined;

@@ -1,7 +1,7 @@
 /**
- * Looks up names, for which more has to be loaded than for other candidates. Databases and tables
- * are those of the server that other commands would talk to. Finds nothing when there is none, when
- * it refuses, or when it takes too long.
+ * Looks up database, table and policy names for completion. It is loaded on demand. Databases and
+ * tables come from the server that the command would use. Returns nothing if there is no server, or
+ * if the request fails or times out.
  */
 
 import { homedir } from 'node:os';
@@ -13,7 +13,7 @@ import { findServer, queryClient, type ServerAddress } from '../client.ts';
 import { findRunningServer } from '../running-server.ts';
 import type { Candidates, Values } from './candidates.ts';
 
-/** Time for all answers. Somebody has pressed a key, and cannot type meanwhile. */
+/** Total lookup timeout. The user's shell is blocked in the meantime. */
 const WAIT_MS_MAX = 1000;
 
 export async function namesFrom(
@@ -51,19 +51,19 @@ async function namesOf(
   const server = serverFor(given);
   if (server === undefined) return [];
   const client = queryClient(server);
-  const ask = async (sql: string) => {
+  const query = async (sql: string) => {
     const found: string[] = [];
     for await (const { Rows = [] } of paginateQuery({ client }, { QueryString: sql })) {
       found.push(...Rows.map(({ Data }) => Data?.[0]?.ScalarValue ?? ''));
     }
     return found;
   };
-  if (names === 'databases') return await ask('SHOW DATABASES');
+  if (names === 'databases') return await query('SHOW DATABASES');
   const database = given('database');
-  const databases = database === undefined ? await ask('SHOW DATABASES') : [database];
+  const databases = database === undefined ? await query('SHOW DATABASES') : [database];
   const tables = await Promise.all(
     databases.map(async (each) => {
-      const found = await ask(`SHOW TABLES FROM ${quotedName(each)}`);
+      const found = await query(`SHOW TABLES FROM ${quotedName(each)}`);
       return names === 'tables' ? found : found.map((table) => `${each}.${table}`);
     }),
   );

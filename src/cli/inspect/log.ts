@@ -1,10 +1,10 @@
 /**
- * `tessera inspect log`: the segments of the logs, what is wrong with them and what a start would
- * do about it, and what their entries hold.
+ * `tessera inspect log`: shows the segments and entries of the WAL and the metadata log, any
+ * corruption, and how recovery would handle it.
  *
- * Ends with a failure when a log is damaged, so that scripts can check a backup. A torn tail is
- * not damage: a start cuts it off. Without --log it also fails when objects of tiles are missing or
- * have another size, as a copy of sound logs alone has lost all older rows.
+ * Exits with an error if a log is corrupt, so that scripts can check a backup. A torn tail is not
+ * corruption: recovery truncates it. Without --log it also fails if tile objects are missing or
+ * have the wrong size, because intact logs alone lack all older rows.
  */
 import { basename } from 'node:path';
 import type { LogIndex } from '../../base/brand.ts';
@@ -25,19 +25,26 @@ export async function inspectLog(path: string, flags: InspectLogFlags): Promise<
 async function* logItems(path: string, flags: InspectLogFlags): AsyncGenerator<Item> {
   const entriesMax = count('--entries', flags.entries);
   const from = flags.from === undefined ? undefined : count('--from', flags.from);
-  const folder = await StoredDirectory.open(path);
+  const directory = await StoredDirectory.open(path);
   const failures: string[] = [];
-  for (const name of flags.log === undefined ? folder.logNames : [flags.log]) {
-    const log = await folder.log(name);
-    yield* segmentItems(name, log, folder.inUse);
+  for (const name of flags.log === undefined ? directory.logNames : [flags.log]) {
+    const log = await directory.log(name);
+    yield* segmentItems(name, log, directory.inUse);
     const start = from ?? Math.max(log.first, endOf(log) - entriesMax);
-    yield* entryItems({ folder, name, log, from: start as LogIndex, entriesMax, failures });
+    yield* entryItems({
+      folder: directory,
+      name,
+      log,
+      from: start as LogIndex,
+      entriesMax,
+      failures,
+    });
     const { damage } = log;
     if (damage !== undefined) failures.push(new LogCorruption(damage, damage.why).message);
   }
-  for (const { message } of await folder.missing()) failures.push(message);
+  for (const { message } of await directory.missing()) failures.push(message);
   if (flags.log === undefined && failures.length === 0) {
-    const loss = await lostObjects(folder);
+    const loss = await lostObjects(directory);
     if (loss !== undefined) failures.push(`${loss}: tessera inspect objects names them`);
   }
   if (failures.length > 0) throw new CommandError(EXIT.failed, failures.join('\ntessera: '));
@@ -102,11 +109,11 @@ interface EntriesOptions {
 }
 
 async function* entryItems(options: EntriesOptions): AsyncGenerator<Item> {
-  const { folder, name, log, from, entriesMax, failures } = options;
+  const { folder: directory, name, log, from, entriesMax, failures } = options;
   if (entriesMax === 0) return;
   let left = entriesMax;
-  const describe = name === METADATA_LOG ? describeRecord : describeBatch(await names(folder));
-  for await (const { index, payload } of folder.entries(log, from)) {
+  const describe = name === METADATA_LOG ? describeRecord : describeBatch(await names(directory));
+  for await (const { index, payload } of directory.entries(log, from)) {
     const content = describe(payload, index);
     if (content.kind === 'unreadable') {
       failures.push(`entry ${index} of the log ${name} makes no sense: ${content.text}`);
@@ -128,9 +135,9 @@ function entryItem(
 }
 
 /** The names of tables, if the catalog can be read. The log can be shown without them. */
-async function names(folder: StoredDirectory): Promise<NameBook> {
+async function names(directory: StoredDirectory): Promise<NameBook> {
   try {
-    return new NameBook((await folder.catalog()).state);
+    return new NameBook((await directory.catalog()).state);
   } catch (error) {
     const { message } = explain(error);
     remark(`tables are shown by their ids, as the catalog cannot be read: ${message}`);

@@ -1,16 +1,16 @@
 /**
- * `tessera inspect objects`: the objects of a data folder, with sizes and ages, and whether they
- * are what the tiles say.
+ * `tessera inspect objects`: lists the objects of a data directory with size and age, and checks
+ * them against the tile index.
  *
- *   live      a tile has it, and it is as the tile says, as far as was looked
- *   damaged   a tile has it, and its size, checksum or footer is another
- *   missing   a tile has it, and it is not there
- *   orphan    under tiles/, and no tile has it: a crash left it, and the next start sets it aside
- *   aside     set aside: no tile has it any more, and it is deleted some days later
- *   other     snapshots of the metadata, reports
+ *   live      referenced by a tile, and passed the checks that were run
+ *   damaged   referenced by a tile, but its size, checksum or footer differs
+ *   missing   referenced by a tile, but the file does not exist
+ *   orphan    under tiles/ but unreferenced: left by a crash, and set aside at the next start
+ *   aside     no longer referenced; deleted a few days later
+ *   other     metadata snapshots and reports
  *
- * Ends with a failure when rows are lost: something is damaged or missing. With --verify the
- * objects of tiles are read; otherwise only their sizes are compared.
+ * Exits with an error if an object is damaged or missing. With --verify, tile objects are read;
+ * otherwise only their sizes are compared.
  */
 import type { Stats } from 'node:fs';
 import { stat } from 'node:fs/promises';
@@ -134,7 +134,7 @@ async function* foundObjects(look: {
     seen.add(key);
     const isOfTile = key.startsWith(TILE_OBJECTS);
     const checked = isOfTile ? await ifThere(async () => checker?.check(path)) : undefined;
-    yield judged({ key, file, known: known?.get(key), checked }, known !== undefined);
+    yield classify({ key, file, known: known?.get(key), checked }, known !== undefined);
   }
   const unseen = [...(known?.values() ?? [])].filter(({ key }) => !seen.has(key));
   if (unseen.length === 0) return;
@@ -147,7 +147,7 @@ async function* foundObjects(look: {
   }
 }
 
-function judged(
+function classify(
   found: Pick<FoundObject, 'key' | 'known' | 'checked'> & { readonly file: Stats },
   isCompared: boolean,
 ): FoundObject {
@@ -156,11 +156,11 @@ function judged(
   if (!key.startsWith(TILE_OBJECTS)) return { ...found, state: 'other', why: undefined };
   if (!isCompared) return { ...found, state: 'unknown', why: undefined };
   if (known === undefined) return { ...found, state: 'orphan', why: undefined };
-  const why = faultOf(known, found);
+  const why = mismatchOf(known, found);
   return { ...found, state: why === undefined ? 'live' : 'damaged', why };
 }
 
-function faultOf(
+function mismatchOf(
   known: TileObject,
   { file, checked }: { readonly file: Stats; readonly checked: CheckedObject | undefined },
 ): string | undefined {

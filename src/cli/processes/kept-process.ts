@@ -1,11 +1,10 @@
 /**
- * A process beside this one, kept running: when it ends without having been told to, it is started
- * again after a pause, and nothing else is touched.
+ * Supervises a child process: if it exits unexpectedly, it alone is restarted after a delay.
  *
- *   start ──► ready ──► ended ──► pause ──► start …          stop(): SIGTERM, and that is the end
+ *   start ──► ready ──► exit ──► delay ──► start …          stop(): SIGTERM, no restart
  *
- * It is in no group with this process, so that Ctrl-C reaches only this one, which then stops the
- * others in order. It is killed when this one exits without waiting.
+ * The child has its own process group, so that Ctrl-C reaches only the parent, which then stops its
+ * children in order. The child is killed if the parent exits without waiting for it.
  */
 import type { ChildProcess } from 'node:child_process';
 import { closeSync, openSync, readFileSync, writeFileSync } from 'node:fs';
@@ -45,16 +44,16 @@ const STOP_MS_MAX = 30_000;
 
 export class KeptProcess {
   readonly #options: KeptProcessOptions;
-  readonly #told: Promise<void>;
-  #tell: () => void = () => {};
+  readonly #stopRequested: Promise<void>;
+  #requestStop: () => void = () => {};
   #child: ChildProcess;
   #ended: Promise<void> = Promise.resolve();
   #isStopping = false;
 
   private constructor(options: KeptProcessOptions) {
     this.#options = options;
-    this.#told = new Promise((resolve) => {
-      this.#tell = resolve;
+    this.#stopRequested = new Promise((resolve) => {
+      this.#requestStop = resolve;
     });
     this.#child = this.#begin();
     process.on('exit', () => this.#child.kill('SIGKILL'));
@@ -74,7 +73,7 @@ export class KeptProcess {
 
   async stop(): Promise<void> {
     this.#isStopping = true;
-    this.#tell();
+    this.#requestStop();
     this.#child.kill('SIGTERM');
     const cancel = systemTimers.after(STOP_MS_MAX, () => this.#child.kill('SIGKILL'));
     await this.#ended;
@@ -97,7 +96,7 @@ export class KeptProcess {
       const [code, signal] = await endOf(this.#child);
       if (this.#isStopping) return;
       logger.error({ process: name, code, signal }, 'a process has ended; it is started again');
-      await Promise.race([systemTimers.sleep(restartPauseMs), this.#told]);
+      await Promise.race([systemTimers.sleep(restartPauseMs), this.#stopRequested]);
       if (this.#isStopping) return;
       this.#child = this.#begin();
     }

@@ -1,12 +1,12 @@
 /**
- * Tells a server that was started by npm (`npm start`, `npx tessera serve`) when npm has ended.
+ * Notifies a server started by npm (`npm start`, `npx tessera serve`) when npm exits.
  *
- *   npm ──► sh -c '…' ──► this process        or, where the shell makes way:   npm ──► this process
+ *   npm ──► sh -c '…' ──► this process        or, if the shell execs:   npm ──► this process
  *
- * A user who ends npm wants to end the server. But the shell in between does not pass signals on,
- * and SIGKILL reaches npm alone. The server would then go on unnoticed, and keep the port and the
- * folder. npm may also end before this process can look, while `npm start` builds or this process
- * loads. Then the system has given this process another parent, which takes all orphans.
+ * Stopping npm should stop the server. But the intermediate shell does not forward signals, and
+ * SIGKILL reaches only npm, so the server would keep holding its port and data directory. npm may
+ * also exit before the first poll, while `npm start` builds or this process loads. This process has
+ * then been reparented to init or a subreaper.
  */
 import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
@@ -19,7 +19,7 @@ import type { Timers } from '../../host/timers.ts';
  * go on.
  */
 const SCRIPTS = new Set(['start', 'npx']);
-const LOOK_MS = 500;
+const POLL_MS = 500;
 
 export function onceNpmIsGone(timers: Timers, callback: () => void): void {
   if (!SCRIPTS.has(process.env['npm_lifecycle_event'] ?? '')) return;
@@ -29,9 +29,9 @@ export function onceNpmIsGone(timers: Timers, callback: () => void): void {
     return;
   }
   const npm = systemProcesses.identify(above);
-  const stopLooking = timers.every(LOOK_MS, () => {
+  const stopPolling = timers.every(POLL_MS, () => {
     if (systemProcesses.verdict(npm) !== 'dead') return;
-    stopLooking();
+    stopPolling();
     callback();
   });
 }

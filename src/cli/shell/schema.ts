@@ -1,6 +1,5 @@
 /**
- * What commands know of databases and tables, for proposals and for advice about wrong names. They
- * ask the server for each when it is first needed.
+ * A lazily loaded cache of databases, tables and columns, for completion and for name suggestions.
  */
 import type { TextRow } from '../../formats/api.ts';
 import type { ColumnRef } from '../../query/analyse/api.ts';
@@ -11,15 +10,15 @@ import {
   type SchemaLookup,
 } from '../../query/edit/api.ts';
 
-type Ask = (sql: string) => Promise<readonly TextRow[]>;
+type RunQuery = (sql: string) => Promise<readonly TextRow[]>;
 
 export class ShellSchema implements KnownSchema {
-  readonly #ask: Ask;
-  readonly #answers = new Map<string, readonly TextRow[] | undefined>();
-  readonly #asked: Promise<void>[] = [];
+  readonly #query: RunQuery;
+  readonly #results = new Map<string, readonly TextRow[] | undefined>();
+  readonly #lookups: Promise<void>[] = [];
 
-  constructor(ask: Ask) {
-    this.#ask = ask;
+  constructor(query: RunQuery) {
+    this.#query = query;
   }
 
   databases(): readonly string[] | undefined {
@@ -48,29 +47,32 @@ export class ShellSchema implements KnownSchema {
     };
   }
 
-  /** What `look` finds once everything that it needs has been answered. */
-  async known<T>(look: () => T): Promise<T> {
+  /**
+   * Re-runs `compute` until all the schema lookups it triggers have completed, and returns its
+   * result.
+   */
+  async known<T>(compute: () => T): Promise<T> {
     for (;;) {
-      const before = this.#asked.length;
-      look();
-      await Promise.all(this.#asked);
-      if (this.#asked.length === before) return look();
+      const before = this.#lookups.length;
+      compute();
+      await Promise.all(this.#lookups);
+      if (this.#lookups.length === before) return compute();
     }
   }
 
-  /** Asks again from now on. */
+  /** Clears the cache. */
   forget(): void {
-    this.#answers.clear();
-    this.#asked.length = 0;
+    this.#results.clear();
+    this.#lookups.length = 0;
   }
 
   #rows(sql: string): readonly TextRow[] | undefined {
-    if (!this.#answers.has(sql)) {
-      this.#answers.set(sql, undefined);
-      const keep = (rows: readonly TextRow[]) => void this.#answers.set(sql, rows);
+    if (!this.#results.has(sql)) {
+      this.#results.set(sql, undefined);
+      const keep = (rows: readonly TextRow[]) => void this.#results.set(sql, rows);
       // A table that does not exist has no proposals.
-      this.#asked.push(this.#ask(sql).then(keep, () => keep([])));
+      this.#lookups.push(this.#query(sql).then(keep, () => keep([])));
     }
-    return this.#answers.get(sql);
+    return this.#results.get(sql);
   }
 }

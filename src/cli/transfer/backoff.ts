@@ -1,22 +1,25 @@
-/** Waits for a server that is full, or that is being restarted, but not for ever. */
+/** Exponential backoff, with a time limit, for a server that is overloaded or restarting. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isSilence } from '../explain-failure.ts';
 
-/** Errors that pass by themselves. */
-const PASSING = /^(?:Throttling|InternalServer|ServiceUnavailable|Timeout|RequestTimeout)/;
+/** Transient errors. */
+const TRANSIENT = /^(?:Throttling|InternalServer|ServiceUnavailable|Timeout|RequestTimeout)/;
 const WAIT_MS_MIN = 200;
 const WAIT_MS_MAX = 10_000;
-/** Time without an answer after which a server is taken for gone. It can be restarted within it. */
+/** Retries stop after this long without a success. It is long enough for a server restart. */
 const SILENT_MS_MAX = 120_000;
 
 export class Backoff {
   #waitMs = WAIT_MS_MIN;
   #answeredMs = performance.now();
 
-  /** Waits longer each time. Throws an error that does not pass, or when nothing worked for long. */
+  /**
+   * Sleeps for the next delay. Rethrows the error if it is not transient or the time limit has
+   * passed.
+   */
   async wait(error: Error): Promise<void> {
-    const isPassing = PASSING.test(error.name) || isSilence(error);
-    if (!isPassing || performance.now() - this.#answeredMs > SILENT_MS_MAX) {
+    const isTransient = TRANSIENT.test(error.name) || isSilence(error);
+    if (!isTransient || performance.now() - this.#answeredMs > SILENT_MS_MAX) {
       this.renew();
       throw error;
     }
@@ -24,7 +27,7 @@ export class Backoff {
     this.#waitMs = Math.min(2 * this.#waitMs, WAIT_MS_MAX);
   }
 
-  /** Something has worked. */
+  /** Resets the backoff after a success. */
   renew(): void {
     this.#waitMs = WAIT_MS_MIN;
     this.#answeredMs = performance.now();

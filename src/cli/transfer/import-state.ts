@@ -1,10 +1,10 @@
 /**
- * The progress file of an import: how the files are read, and how far their rows are stored. A run
- * that finds it goes on there. Rows that were stored and not noted any more are sent again, which
- * changes nothing.
+ * The progress file of an import: how the files are parsed, and the position up to which rows are
+ * stored. A later run resumes from there. Rows stored after the last save are sent again, which is
+ * idempotent.
  *
- * It counts only for the same files, table and flags. A table that was made anew has another time
- * of creation, so that its rows are not missed.
+ * The file is valid only for the same files, table and flags. A recreated table has a different
+ * creation time, so its import starts over.
  */
 import { readFileSync, rmSync } from 'node:fs';
 import type { Mapping } from '../../formats/api.ts';

@@ -1,6 +1,6 @@
 /**
- * Brings the records of an import to a server: as rows to Tessera, which tells what becomes of
- * each, and in requests of WriteRecords to Amazon's service and to earlier servers.
+ * Sends the records of an import. Tessera receives them through LoadRows, which reports an outcome
+ * per row. Amazon Timestream and older servers receive WriteRecords requests.
  */
 import { type TimestreamWriteClient, WriteRecordsCommand } from '@aws-sdk/client-timestream-write';
 import { type PartOutcome, RowSender } from '../../formats/import/api.ts';

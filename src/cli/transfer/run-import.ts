@@ -1,6 +1,6 @@
 /**
- * Sends the rows of an import from the place where it is to its end, and says what came of them.
- * Ctrl+C ends it at a place from which the next run goes on.
+ * Runs an import from its saved position to the end and prints a summary. Ctrl+C stops it at a
+ * position from which the next run resumes.
  */
 
 import type { TimestreamWriteClient } from '@aws-sdk/client-timestream-write';
@@ -28,7 +28,7 @@ import { tellErrors } from './show-records.ts';
 import { finishTable } from './target-table.ts';
 
 const SAVE_EVERY_MS = 1000;
-const FAULTS_TOLD_MAX = 5;
+const ERRORS_SHOWN_MAX = 5;
 const LATE = /time range .* of the memory store/;
 /** What the server says of rows that lose to one of the same series and time. */
 const LOST = /record already exists|record version .* is lower/;
@@ -56,7 +56,7 @@ export async function runImport(begun: ImportState, options: RunOptions): Promis
     process.stderr.write(`Going on behind ${rowsText(doneIn(begun))}.\n`);
     progress.begin({ bytes: sizeBefore(begun) });
   }
-  const done = new DoneRowsKept(begun, options, progress);
+  const done = new ProgressTracker(begun, options, progress);
   const { signal, release } = stopSignal();
   const onBytes = (bytes: number) => progress.add({ bytes });
   try {
@@ -72,7 +72,7 @@ export async function runImport(begun: ImportState, options: RunOptions): Promis
       }),
     });
   } catch (error) {
-    tellUndo(done.state, options);
+    printUndoHint(done.state, options);
     process.stderr.write('tessera: stopped; the same command goes on from here.\n');
     throw error;
   } finally {
@@ -82,7 +82,7 @@ export async function runImport(begun: ImportState, options: RunOptions): Promis
   }
   const { rejected } = done.state;
   if (signal.aborted) {
-    tellUndo(done.state, options);
+    printUndoHint(done.state, options);
     const message = `stopped behind ${rowsText(doneIn(done.state))}; the same command goes on.`;
     throw new CommandError(EXIT.interrupted, message);
   }
@@ -90,10 +90,10 @@ export async function runImport(begun: ImportState, options: RunOptions): Promis
     await finishTable(client, target, options.settings);
   }
   removeImportState(progressFile);
-  tellUndo(done.state, { target });
+  printUndoHint(done.state, { target });
   summarise(done.state, { seconds: progress.seconds, begun, target });
   tellErrors(done.faults, rejected, rejectedFile);
-  if (done.faults.some(({ reason }) => LATE.test(reason))) tellOfLateRows(target);
+  if (done.faults.some(({ reason }) => LATE.test(reason))) printLateRowsHint(target);
   explainTypeConflict(done.faults, target);
   if (done.faults.some(({ reason }) => LOST.test(reason))) {
     process.stderr.write(files.some(({ kind }) => kind === 'lines') ? LOST_POINTS : LOST_ROWS);
@@ -102,7 +102,7 @@ export async function runImport(begun: ImportState, options: RunOptions): Promis
 }
 
 /** Counts the rows that are done, and notes them in the progress file every second. */
-class DoneRowsKept {
+class ProgressTracker {
   state: ImportState;
   /** The first rows that were rejected. */
   readonly faults: Fault[] = [];
@@ -121,7 +121,7 @@ class DoneRowsKept {
 
   add({ place, stored, repeated, rejected, empty }: DoneRows): void {
     this.#rejected.add(rejected);
-    this.faults.push(...rejected.slice(0, FAULTS_TOLD_MAX - this.faults.length));
+    this.faults.push(...rejected.slice(0, ERRORS_SHOWN_MAX - this.faults.length));
     this.state = {
       ...this.state,
       place,
@@ -162,7 +162,7 @@ function doneIn({ stored, repeated = 0, rejected, empty = 0 }: ImportState): num
 }
 
 /** An import that has not ended is taken back together with its progress file. */
-function tellUndo(
+function printUndoHint(
   { load, stored }: ImportState,
   { target, progressFile }: { readonly target: TableName; readonly progressFile?: string },
 ): void {
@@ -229,7 +229,7 @@ const LOST_POINTS =
   "are far apart, or in several files, write these to the server's door for line protocol, which\n" +
   'puts them together. Only if whole points are corrected, --replace stores them over the old ones.\n';
 
-function tellOfLateRows({ database, table }: TableName): void {
+function printLateRowsHint({ database, table }: TableName): void {
   process.stderr.write(
     `The table takes no older rows until its magnetic store writes are enabled:\n` +
       `  aws timestream-write update-table --database-name ${database} --table-name ${table} \\\n` +
