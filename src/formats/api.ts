@@ -1,4 +1,4 @@
-/** Formats of files as other folders use them. All of them read bytes, wherever these come from. */
+/** The public API of the file format readers and writers. Readers accept bytes from any source. */
 
 export { encodingNamed } from './code-page.ts';
 export type { SourceColumn } from './column-profile.ts';

@@ -1,6 +1,6 @@
 /**
- * Turns the text of a cell into the text that WriteRecords takes for a value of some type. Times
- * are counts of nanoseconds.
+ * Converts a cell's text to the string that WriteRecords expects for a given type. Timestamps
+ * become nanoseconds.
  */
 import { assertNever } from '../base/assert.ts';
 import type { StoredType } from '../base/types.ts';
@@ -11,7 +11,10 @@ import { type DecimalMark, mayLackDigits, readNumber, toInteger } from './number
 import { inZone, type ReadTime, type RowTime, readShownTime, type Shown } from './time-text.ts';
 import type { TimeZone } from './time-zone.ts';
 
-/** The value; null for a cell without one; or why the text is none, to follow after it. */
+/**
+ * The value, null for a missing value, or an error phrase that follows the quoted text in a
+ * message.
+ */
 export type CellValue = string | null | { readonly fault: string };
 export type CellReader = (text: string) => CellValue;
 
@@ -19,7 +22,7 @@ export interface CellStyle {
   readonly decimal: DecimalMark;
   readonly zone: TimeZone;
   readonly isExact: boolean;
-  /** Texts and numbers that stand for no value, beside those that do so in all files. */
+  /** Extra strings and numbers to treat as missing, in addition to the built-in ones. */
   readonly missing?: readonly string[] | undefined;
 }
 
@@ -32,7 +35,7 @@ const WORDS: ReadonlyMap<string, string> = new Map([
 const UNIT_DIGITS = { s: 0, ms: 3, us: 6, ns: 9 } as const;
 
 const PLAIN_UNITS = /^[1-9]\d*$/;
-/** What turns a count of a unit into nanoseconds, by the digits that the unit has. */
+/** The zeros to append to convert a unit to nanoseconds, by the unit's fractional digits. */
 const ZEROS: Readonly<Record<number, string>> = {
   0: '000000000',
   3: '000000',
@@ -92,7 +95,7 @@ function valueReader(
   }
 }
 
-/** Reads a time in any format, and the earlier one of two that a zone shows alike. */
+/** Parses a timestamp in any format. An ambiguous local time resolves to the earlier instant. */
 function timeReader(format: TimeFormat, style: CellStyle): CellReader {
   const read = shownReader(format, style);
   return (text) => {
@@ -101,7 +104,7 @@ function timeReader(format: TimeFormat, style: CellStyle): CellReader {
   };
 }
 
-/** Reads a time as it is shown, whatever its zone is. */
+/** Parses a wall-clock time without applying a time zone. */
 export function shownReader(
   format: TimeFormat,
   { decimal }: Pick<CellStyle, 'decimal'>,
@@ -126,8 +129,7 @@ function readText(written: string): CellValue {
   // Exports of columns with a fixed width leave spaces or zeros behind texts.
   const text = PADDED.test(written) ? written.replace(PADDING, '') : written;
   if (isMissing(text)) return null;
-  // What only looks the same would be another value: no-break spaces, and accents that are
-  // characters of their own.
+  // Normalises no-break spaces and combining accents, so that identical-looking values are equal.
   if (!LOOKALIKES.test(text)) return text;
   return text.normalize('NFC').replace(NO_BREAK_SPACES, ' ');
 }

@@ -1,15 +1,15 @@
 /**
- * Reads the time of the day from a column of its own, in all the ways in which programs write it:
+ * Parses a separate time-of-day column in its common formats:
  *
  *   text      14:30  2:30 PM  14h30  12:30a      hours     14  14.5
- *   hhmm      1430  0054  54                     ending    1 to 24: the hour that ends then
- *   hhmmss    143000                             minutes, seconds    of the day
- *   dotted    14.30                              days      0.604167, as spreadsheets do it
- *   counted   1 to 25: the hours of a day one after the other, also where clocks are put back
- *   half-hours, quarter-hours   1 to 50, 1 to 100: the same in the market for electricity
+ *   hhmm      1430  0054  54                     ending    1 to 24: hour-ending
+ *   hhmmss    143000                             minutes, seconds    since midnight
+ *   dotted    14.30                              days      0.604167, as in spreadsheets
+ *   counted   1 to 25: consecutive hours of the day, including across a DST change
+ *   half-hours, quarter-hours   1 to 50, 1 to 100: the same, as in electricity markets
  *
- * Numbers mean something else in most columns. So the name of their column has to speak of time,
- * and all of them have to allow the format. Where they allow several, that is a question.
+ * Most numeric columns are not times, so the column name must suggest a time and every value must
+ * fit the format. If several formats fit, the user is asked.
  */
 import type { ColumnProfile } from './column-profile.ts';
 import type { ClockFormat } from './mapping.ts';
@@ -38,7 +38,7 @@ const COUNTED: Partial<Readonly<Record<ClockFormat, number>>> = {
   'quarter-hours': 900,
 };
 
-/** Whether the numbers of a format go on through an hour that comes twice, or is left out. */
+/** Whether the format counts consecutively through a repeated or skipped DST hour. */
 export function isCounted(format: ClockFormat | undefined): boolean {
   return format !== undefined && COUNTED[format] !== undefined;
 }
@@ -76,7 +76,7 @@ export function clockFormats(name: string, profile: ColumnProfile): readonly Clo
   return largest >= 1440 ? ['seconds'] : ['minutes', 'seconds'];
 }
 
-/** What is counted by numbers that all come, from 1 to as many as a day has of it. */
+/** Detects half-hour or quarter-hour periods: every number from 1 to a day's count occurs. */
 function partOfDay({ smallest, largest, distinct }: ColumnProfile): ClockFormat | undefined {
   if (smallest !== 1 || distinct !== largest) return undefined;
   if ([46, 48, 50].includes(largest)) return 'half-hours';
@@ -92,7 +92,7 @@ function withFraction(profile: ColumnProfile, all: number): readonly ClockFormat
 }
 
 function hours(name: string, { smallest, largest, distinct }: ColumnProfile) {
-  // Whether the first hour of a day is called 1 for its begin or its end, only people know.
+  // Only the user knows whether hour 1 is labelled by its start or its end.
   if (largest === 24 && smallest >= 1) return ['ending', 'hours'] as const;
   const isSure = HOUR_NAME.test(name) || (largest >= 20 && distinct >= 20);
   return isSure ? (['hours'] as const) : (['hours', 'hhmm'] as const);
@@ -130,8 +130,8 @@ export function readClockCell(text: string, format: ClockFormat, decimal: Decima
 }
 
 /**
- * Spreadsheets often save only the five decimals of a day that they show. The number then stands
- * for the whole minute or second that it would be cut from.
+ * Spreadsheets often save only the five decimals of a day that they display. Such a value is
+ * snapped to the whole minute or second that it was rounded from.
  */
 export function wholeTime(exactMs: number, decimals: number): number {
   const ms = Math.round(exactMs);

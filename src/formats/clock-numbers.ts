@@ -1,6 +1,6 @@
 /**
- * Collects what the numbers of a column can be as times of a day: 1430, 143000, 14.30, or a part of
- * the day. What they are is decided later, by the name of the column and by all of its numbers.
+ * Tracks which time-of-day formats a column's numbers fit: 1430, 143000, 14.30, or a fraction of a
+ * day. The format is chosen later, from the column name and all its values.
  */
 const DAY_SECONDS = 86_400;
 
@@ -10,7 +10,7 @@ export class ClockNumbers {
   triples = 0;
   dotted = 0;
   fractions = 0;
-  /** Digits of numbers with zeros before them. */
+  /** The width of zero-padded numbers. */
   padded = 0;
   /** Whether the digits behind a point can only be minutes. */
   hasMinutes = false;

@@ -1,12 +1,12 @@
 /**
- * The encodings that were usual before Unicode: reads them, and guesses which one a text is in.
+ * Decodes legacy code pages and detects which one a text uses.
  *
- * The bytes beyond ASCII are letters in one code page, and in others signs that make no words:
+ * A non-ASCII byte is a letter in one code page and a stray symbol in others:
  *
  *   M FC n c h e n     windows-1252 München   macintosh M¸nchen   cp850 M³nchen
  *
- * The guess is the code page in which most of them stand as letters among letters do. Code pages
- * that say the same of a text are not distinguished; the first of the list is named.
+ * Detection picks the code page in which most such bytes form plausible words. Ties go to the first
+ * code page in the list.
  */
 const DOS_WESTERN =
   'ÇüéâäàåçêëèïîìÄÅÉæÆôöòûùÿÖÜø£Ø×ƒáíóúñÑªº¿®¬½¼¡«»░▒▓│┤ÁÂÀ©╣║╗╝¢¥┐└┴┬├─┼ãÃ╚╔╩╦╠═╬¤' +
@@ -125,8 +125,8 @@ function isWholly(
   return runs >= words.length / 40;
 }
 
-/** What speaks for a code page in a text that it gives, and what speaks against it. */
-const SIGNS_OF_SENSE: readonly (readonly [number, RegExp])[] = [
+/** Weighted patterns that make a decoded text more or less plausible. */
+const PLAUSIBILITY_RULES: readonly (readonly [number, RegExp])[] = [
   // Letters that continue a word in its own alphabet.
   [
     1,
@@ -145,7 +145,7 @@ const SIGNS_OF_SENSE: readonly (readonly [number, RegExp])[] = [
 ];
 
 function likelihood(text: string): number {
-  return SIGNS_OF_SENSE.reduce(
+  return PLAUSIBILITY_RULES.reduce(
     (sum, [weight, pattern]) => sum + weight * (text.match(pattern)?.length ?? 0),
     0,
   );

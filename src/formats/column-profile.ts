@@ -1,8 +1,8 @@
 /**
- * Collects what the values of a column can be, cell by cell. The decisions are made later
- * (guess-types.ts), when all columns of the file are known.
+ * Collects statistics about a column's values, cell by cell. Types are inferred later
+ * (guess-types.ts), once all columns are known.
  *
- * Of everything that a decision or a message may depend on, the first cell is remembered.
+ * For each kind of evidence, the first matching cell is kept for decisions and messages.
  */
 import { ClockNumbers } from './clock-numbers.ts';
 import { DateOrders, DigitDates } from './date-order.ts';
@@ -14,9 +14,11 @@ import { readPlainTime, readShownTime, type ShownTime } from './time-text.ts';
 /** Texts that stand for a missing value in any column. */
 const MISSING =
   /^(?:|null|\\N|\(null\)|#N\/A|#NV|#(?:DIV\/0|VALUE|REF|NUM|NULL|WERT|BEZUG|ZAHL)!|#NAME\?)$/i;
-/** Texts that do so in columns of numbers, times and booleans. */
+/** Strings that mean a missing value in numeric, timestamp and boolean columns. */
 const MISSING_NUMBER = /^(?:n\/?a|nan|none|nil|undefined|missing|-{1,3}|\?|\.|\*+)$/i;
-/** Words that do so where most values are numbers, and are texts like others elsewhere. */
+/**
+ * Words that mean a missing value in a mostly numeric column, but are ordinary strings elsewhere.
+ */
 const MISSING_WORD =
   /^(?:unavailable|unknown|no[ _]?data|not available|no reading|n\.a\.|k\.a\.|keine daten|bad(?: input)?|i\/o timeout|mm?)$/i;
 /** A number that many programs write for a missing value. */
@@ -27,7 +29,7 @@ const NAN = /^nan$/i;
 const QUANTITY = /^[-+(−]?(?:[€$£¥]\s?\d[\d.,'’\s]*|\d[\d.,'’\s]*(?:%|‰|°\s?[CFK]?|[€$£¥]))\)?$/;
 const INFINITE = /^[-+]?inf(?:inity)?$/i;
 const DIGITS = /^[0-9]+$/;
-/** A number with a point that no other decimal mark makes another one. */
+/** A number whose point can only be a decimal point. */
 const DECIMAL = /^-?(?:0\.[0-9]{1,15}|[1-9][0-9]*\.(?:[0-9]{1,2}|[0-9]{4,15}))$/;
 /** A number with a point that would separate thousands if the decimal mark was a comma. */
 const EITHER = /^-?[1-9][0-9]{0,2}\.[0-9]{3}$/;
@@ -52,7 +54,10 @@ const DAY_SECONDS = 86_400;
 /** Days as spreadsheets count them, from 1970 to 2100. */
 export const SHEET_DAYS = { from: 25_569, until: 73_051 } as const;
 
-/** Different texts that are not many, however few rows there are. */
+/**
+ * A column with at most this many distinct values counts as low-cardinality, whatever its row
+ * count.
+ */
 const REPEATED_MIN = 50;
 
 export function isMissing(text: string): boolean {
@@ -81,11 +86,11 @@ export class ColumnProfile {
   first: Place | undefined;
   /** Cells that have a value. */
   filled = 0;
-  /** Cells that have none if the column consists of numbers. */
+  /** Cells that count as missing if the column is numeric. */
   doubtful = 0;
   /** How many of the doubtful cells are `NaN`, which columns of texts do not contain. */
   nans = 0;
-  /** How many of them are words that say something if the column has texts. */
+  /** How many of the doubtful cells are words that are valid values in a string column. */
   words = 0;
   /** Numbers like -999, by their first spelling. They do not count for `smallest`. */
   readonly missingMarks = new Map<number, string>();
@@ -119,7 +124,7 @@ export class ColumnProfile {
   readonly clockNumbers = new ClockNumbers();
   /** The first time that names no zone. */
   zoneless: Place | undefined;
-  /** Different texts, but for numbers with a fraction, which name nothing. */
+  /** Counts distinct values, except fractional numbers, which are never identifiers. */
   readonly #distinct = new DistinctCount();
   longest = 0;
   /** Numbers with a sign for their unit, which makes texts of them. */
@@ -128,7 +133,7 @@ export class ColumnProfile {
   text: Place | undefined;
   /** How often each such text comes, as long as there are few. */
   readonly texts = new Map<string, number>();
-  /** Texts that are nothing else, and whether they are quantities. They come again and again. */
+  /** A cache of values known to be plain strings, and whether each is a number with a unit. */
   readonly #plainTexts = new Map<string, boolean>();
   #last = Number.NaN;
   /**
@@ -137,22 +142,22 @@ export class ColumnProfile {
    */
   shown: number | undefined;
 
-  /** Whether the same texts come again and again. */
+  /** Whether the column has low cardinality. */
   get repeats(): boolean {
     return this.#distinct.count <= Math.max(REPEATED_MIN, this.filled / 2);
   }
 
-  /** About how many different texts there are. */
+  /** The approximate number of distinct values. */
   get distinct(): number {
     return this.#distinct.count;
   }
 
-  /** Cells with something like a time, of a column that has the times of the rows. */
+  /** The number of timestamp-like cells, if this is the time column. */
   get moments(): number {
     return Math.max(this.times, this.numbers['.']);
   }
 
-  /** Whether hardly any text comes twice. */
+  /** Whether almost all values are distinct. */
   get differs(): boolean {
     return this.#distinct.count > 0.9 * this.filled;
   }
@@ -198,12 +203,12 @@ export class ColumnProfile {
     if (isQuantity) this.quantities++;
   }
 
-  #addEither(place: Place): void {
+  #addEither(cell: Place): void {
     this.numbers['.']++;
     this.numbers[',']++;
     this.integers[',']++;
-    this.marks.any ??= place;
-    this.#widen(Number(place.text), place.text);
+    this.marks.any ??= cell;
+    this.#widen(Number(cell.text), cell.text);
   }
 
   #addInteger(text: string): void {
@@ -286,11 +291,11 @@ export class ColumnProfile {
     return true;
   }
 
-  #takeTime({ isDay, offset, seconds }: ShownTime, place: Place): void {
+  #takeTime({ isDay, offset, seconds }: ShownTime, cell: Place): void {
     this.times++;
     if (isDay) this.days++;
     if (offset !== undefined) return;
     this.shown = seconds;
-    this.zoneless ??= place;
+    this.zoneless ??= cell;
   }
 }

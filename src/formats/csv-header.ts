@@ -1,14 +1,14 @@
 /**
- * Finds the names of the columns among the first rows of a file:
+ * Finds the header among the first rows of a file:
  *
  *   Export of plant 7;;                     a title
- *   Logger;CR1000;40213                     what a logger says about itself
- *   time;place;temperature                  the names
+ *   Logger;CR1000;40213                     data logger metadata
+ *   time;place;temperature                  the header
  *   ;;°C                                    units
- *   2026-12-18 08:00;München;21,5           the first row
+ *   2026-12-18 08:00;München;21,5           the first data row
  *
- * The rows below show what each column holds: numbers, times or texts. The first row is the first
- * one that has the same, and the names stand above it in as many cells.
+ * Later rows show whether each column holds numbers, timestamps or strings. The first row with
+ * those types starts the data, and the header is a row of the same width above it.
  */
 import { ColumnProfile } from './column-profile.ts';
 
@@ -21,7 +21,7 @@ export interface FoundHeader {
   readonly header: SampleRow | undefined;
   /** The first row below the names that is more than units. */
   readonly first: SampleRow | undefined;
-  /** The place of the first column with dates. */
+  /** The index of the first date column. */
   readonly timeAt: number | undefined;
 }
 
@@ -59,7 +59,7 @@ export function findHeader(rows: readonly SampleRow[], width: number): FoundHead
   return { header, first, timeAt: found < 0 ? undefined : found };
 }
 
-/** What the columns hold, by the last of the rows. */
+/** Infers the column types from the last sample rows. */
 function typicalKinds(rows: readonly SampleRow[]): readonly Kind[] {
   const last = rows.slice(Math.floor(rows.length / 2)).slice(-ROWS_TYPICAL);
   const width = Math.min(last[0]?.cells.length ?? 0, COLUMNS_TYPICAL);
@@ -100,7 +100,9 @@ function kindOf(cell: string): Kind {
   return profile.text === undefined ? 'number' : 'text';
 }
 
-/** The row with the most names; below equal ones, which say something about the file, the last. */
+/**
+ * Picks the row with the most names. Ties go to the last row, since earlier ones are file metadata.
+ */
 function namesIn(
   rows: readonly SampleRow[],
   kinds: readonly Kind[],

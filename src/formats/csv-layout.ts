@@ -1,6 +1,6 @@
 /**
- * Finds out how a CSV file is laid out, from its first rows: what separates the fields, where the
- * names of the columns are, and where the rows begin (csv-header.ts).
+ * Detects the layout of a CSV file from its first rows: the delimiter, the header, and the first
+ * data row (csv-header.ts).
  */
 import { isMissing } from './column-profile.ts';
 import { findHeader, type SampleRow } from './csv-header.ts';
@@ -12,19 +12,19 @@ import { zoneIn } from './zone-name.ts';
 export interface CsvLayout {
   readonly separator: string;
   readonly quote: string;
-  /** Takes the meaning from a quote; without it, two quotes stand for one. */
+  /** Escapes a quote. Without it, quotes are escaped by doubling. */
   readonly escape?: string;
   /** Empty names are those of columns that are left out. */
   readonly columns: readonly string[];
-  /** The line of the names, behind which the rows begin; 0 if there is none. */
+  /** The line number of the header, or 0 if there is none. */
   readonly headerLine: number;
   /** The line of the first row, if lines with units and the like stand above it. */
   readonly firstLine?: number;
-  /** The place of the first column with dates, by which totals below the table are recognised. */
+  /** The index of the first date column, used to recognise total rows below the table. */
   readonly timeAt?: number;
-  /** The zone that the lines above the names say. */
+  /** The time zone stated in the lines above the header. */
   readonly zone?: string;
-  /** Whether a program wrote the file, for programs: spaces and empty texts are kept. */
+  /** Whether the file is machine-written, so that whitespace and empty strings are preserved. */
   readonly isExact?: boolean;
 }
 
@@ -35,7 +35,7 @@ export interface CsvHints {
   readonly columns?: readonly string[] | undefined;
 }
 
-/** Blanks are the last resort, as texts have them, too. */
+/** Whitespace is tried last, because values contain it too. */
 const BLANKS = ' ';
 const SEPARATORS = [',', ';', '\t', '|', BLANKS] as const;
 const SAMPLE_ROWS_MAX = 500;
@@ -62,8 +62,8 @@ export function findCsvLayout(
   isWhole: boolean,
   hints: CsvHints = {},
 ): CsvLayout | undefined {
-  const told = toldSeparator(sample);
-  const separators = hints.separator ?? told;
+  const declared = declaredSeparator(sample);
+  const separators = hints.separator ?? declared;
   const escaping = { escape: hints.escape ?? '' };
   const quote = usesSingleQuotes(sample) ? "'" : '"';
   let best: { separator: string; rows: readonly SampleRow[]; width: number } | undefined;
@@ -71,7 +71,7 @@ export function findCsvLayout(
   for (const separator of separators === undefined ? SEPARATORS : [separators]) {
     const rows = sampleRows(sample, isWhole, { separator, quote, ...escaping });
     const { width, count } = commonWidth(rows);
-    // One column is what any separator makes of a file that does not have it.
+    // A separator that does not occur in the file yields a single column.
     const score = width > 1 ? count + width / 1000 : 0.5;
     if (score <= most || (separator === BLANKS && most > 0.5)) continue;
     best = { separator, rows, width };
@@ -79,13 +79,13 @@ export function findCsvLayout(
   }
   if (best === undefined || best.rows.length === 0) return undefined;
   const { separator, width } = best;
-  const rows = told === undefined ? best.rows : best.rows.slice(1);
+  const rows = declared === undefined ? best.rows : best.rows.slice(1);
   const format = { separator, quote, ...escaping };
   if (hints.columns === undefined) return { ...format, ...layoutOf(rows, width) };
-  return { ...format, columns: hints.columns, headerLine: told === undefined ? 0 : 1 };
+  return { ...format, columns: hints.columns, headerLine: declared === undefined ? 0 : 1 };
 }
 
-function toldSeparator(sample: Uint8Array): string | undefined {
+function declaredSeparator(sample: Uint8Array): string | undefined {
   const [line = ''] = new TextDecoder().decode(sample.subarray(0, 16)).split(/[\r\n]/);
   return SEPARATOR_LINE.exec(line)?.[1];
 }
@@ -166,10 +166,10 @@ function columnNames(
 ): readonly string[] {
   // A few rows with more values than names have a separator within a value.
   const width = Math.max(cells.length, commonWidth);
-  const wanted = Array.from({ length: width }, (_, at) => {
+  const names = Array.from({ length: width }, (_, at) => {
     const name = (cells[at] ?? '').replace(/\s+/g, ' ').normalize('NFC');
     const isUsed = rows.some(({ cells: values }) => !isMissing(values[at] ?? ''));
     return name === '' && isUsed ? `column_${at + 1}` : name;
   });
-  return distinctNames(wanted).map((name, at) => (wanted[at] === '' ? '' : name));
+  return distinctNames(names).map((name, at) => (names[at] === '' ? '' : name));
 }

@@ -1,5 +1,5 @@
 /**
- * Reads a CSV file from chunks of UTF-8 into rows, without an object for a row or a field:
+ * A streaming CSV parser for UTF-8 chunks that allocates no object per row or field:
  *
  *   bytes    … 7,"a ""b""",0.5⏎ …       the fields of the row are ranges of bytes
  *              ↑  ↑        ↑
@@ -9,24 +9,24 @@
  *   while (reader.next()) …              reader.fields, reader.text(0), reader.line
  *   reader.end();                        after the last chunk, and then next() again
  *
- * Lines end with LF, CR LF or CR, and fields in quotes can hold line breaks. Empty lines are no
- * rows, but are counted. A byte-order mark at the beginning is passed over. A row that cannot be
- * read has a `fault`, and reading goes on in the next line: a quote may be missing there, so that the
- * row seems to go on for the rest of the file.
+ * Lines end with LF, CR LF or CR, and quoted fields may contain line breaks. Empty lines are
+ * counted but yield no row. A leading byte-order mark is skipped. A malformed row sets `fault`, and
+ * parsing resumes on the next line, because a missing quote could otherwise swallow the rest of the
+ * file.
  *
- * Each byte is looked at once: an unfinished row is only read again when twice as much of it has
- * come. Escaped characters are removed in the reader's own copy of the bytes.
+ * Parsing is linear: an incomplete row is rescanned only once its buffered size has doubled. Fields
+ * are unescaped in place, in the reader's own copy of the bytes.
  */
 
 import { assert } from '../base/assert.ts';
 import { CSV_COLUMNS_MAX, CSV_ROW_BYTES_MAX } from '../base/limits/formats.ts';
 
-/** The special texts of a file. Separator, quote and escape are one character each. */
+/** The CSV dialect. Separator, quote and escape are one character each. */
 export interface CsvFormat {
   readonly separator: string;
   /** Begins and ends fields that hold special characters. Two of them stand for one. */
   readonly quote?: string;
-  /** Takes the special meaning from the next character, in quotes and outside. */
+  /** Escapes the next character, inside and outside quotes. */
   readonly escape?: string;
   /** A field with this text has no value. */
   readonly nullMarker?: string;
@@ -48,7 +48,7 @@ const NOT_CLOSED = 'A quoted value is not closed until the end of the file.';
 const TEXT_AFTER_QUOTE = 'There is text between a closing quote and the next separator.';
 const NO_TEXT = 'The row is not UTF-8 text.';
 
-/** The result of reading when the row goes on in the next chunk. */
+/** Returned when the row continues in the next chunk. */
 const UNFINISHED = -1;
 
 const encoder = new TextEncoder();
@@ -75,21 +75,21 @@ export class CsvReader {
   /** 1 for each byte at which a field without quotes may end, or has to be looked at closely. */
   readonly #plainStops: Uint8Array;
   readonly #quotedStops: Uint8Array;
-  /** 1 for each byte with which a field can begin that is more than its bytes. */
+  /** 1 for each byte that needs special handling at the start of a field. */
   readonly #openings = new Uint8Array(256);
 
-  /** The first byte that has not been read, and the end of those that have come. */
+  /** The read position, and the end of the buffered bytes. */
   #at = 0;
   #until = 0;
   /** Bytes from #at on that are needed before reading is tried again. */
-  #wanted = BYTE_ORDER_MARK.length;
+  #bytesNeeded = BYTE_ORDER_MARK.length;
   #bytesBefore = 0;
   #hasEnded = false;
   #isSkipping = false;
   /** Line breaks within the row. */
   #breaks = 0;
   #isAscii = true;
-  /** Where the row begins, and its text if somebody has asked for some of it. */
+  /** The row's start offset, and its lazily decoded text. */
   #start = 0;
   #text: string | undefined;
   /** Numbers of the fields with escaped characters; those in quotes as their complements. */
@@ -124,7 +124,7 @@ export class CsvReader {
     this.#until += chunk.length;
   }
 
-  /** Tells that no more bytes will come. */
+  /** Signals the end of the input. */
   end(): void {
     this.#hasEnded = true;
   }
@@ -134,7 +134,7 @@ export class CsvReader {
     this.fault = undefined;
     for (;;) {
       const has = this.#until - this.#at;
-      if (this.#hasEnded ? has === 0 && !this.#isSkipping : has < this.#wanted) return false;
+      if (this.#hasEnded ? has === 0 && !this.#isSkipping : has < this.#bytesNeeded) return false;
       if (this.position === 0 && this.lastLine === 0) this.#passByteOrderMark();
       const start = this.#at;
       this.#start = start;
@@ -146,7 +146,7 @@ export class CsvReader {
       }
       if (this.fault !== undefined && this.#breaks > 0) end = this.#endOfFirstLine();
       this.#at = end;
-      this.#wanted = 1;
+      this.#bytesNeeded = 1;
       this.line = this.lastLine + 1;
       this.lastLine = this.line + this.#breaks;
       if (this.fields > 0 || this.fault !== undefined) {
@@ -166,7 +166,7 @@ export class CsvReader {
     const end = this.ends[field]!;
     if (end <= start) return '';
     if (!this.#isAscii) return decoder.decode(this.bytes.subarray(start, end));
-    // One call for all fields, of which each character is a byte, is several times as quick.
+    // Decoding an ASCII row once and slicing it is several times faster than decoding each field.
     this.#text ??= decoder.decode(this.bytes.subarray(this.#start, this.#at));
     return this.#text.slice(start - this.#start, end - this.#start);
   }
@@ -190,7 +190,7 @@ export class CsvReader {
   /** Waits for more of an unfinished row, or gives it up if it is too long. */
   #waitOrSkip(): void {
     const has = this.#until - this.#at;
-    this.#wanted = Math.min(2 * has, CSV_ROW_BYTES_MAX) + 1;
+    this.#bytesNeeded = Math.min(2 * has, CSV_ROW_BYTES_MAX) + 1;
     this.fault = undefined;
     if (has <= CSV_ROW_BYTES_MAX) return;
     if (this.#breaks > 0) {
@@ -199,10 +199,10 @@ export class CsvReader {
     }
     this.#isSkipping = true;
     this.#at = this.#until;
-    this.#wanted = 1;
+    this.#bytesNeeded = 1;
   }
 
-  /** Takes back all lines of the row but its first one. */
+  /** Discards all but the first line of the row, so that the other lines are parsed again. */
   #endOfFirstLine(): number {
     this.#breaks = 0;
     let at = this.#at;
@@ -210,21 +210,21 @@ export class CsvReader {
     return this.#endOfLine(at);
   }
 
-  /** Passes over the rest of a row that is too long, up to the next line break. */
+  /** Skips the rest of an oversized row, up to the next line break. */
   #skip(): number {
     const { bytes } = this;
     bytes[this.#until] = NEWLINE;
     while (!isBreak(bytes[this.#at]!)) this.#at++;
     const end = this.#endOfLine(this.#at);
     // A CR is kept until it is known whether a LF follows.
-    this.#wanted = this.#until - this.#at + 1;
+    this.#bytesNeeded = this.#until - this.#at + 1;
     if (end === UNFINISHED) return UNFINISHED;
     this.#isSkipping = false;
     this.fault = TOO_LONG;
     return end;
   }
 
-  /** Returns the end of the row, behind its line break. A row without fields is an empty line. */
+  /** Returns the offset after the row's line break. A row without fields is an empty line. */
   #readRow(): number {
     const { bytes } = this;
     let { starts, ends } = this;
@@ -268,7 +268,7 @@ export class CsvReader {
     this.bytes[this.#until] = NEWLINE;
   }
 
-  /** Reads a field that may be in quotes, and returns the place of what ends it. */
+  /** Reads a possibly quoted field and returns the offset of its terminator. */
   #special(field: number, start: number): number {
     const { bytes } = this;
     let at = start;
@@ -285,7 +285,7 @@ export class CsvReader {
     return at;
   }
 
-  /** Reads a field without quotes from any place in it, and returns the place of what ends it. */
+  /** Reads the rest of an unquoted field and returns the offset of its terminator. */
   #plain(field: number, from: number): number {
     const { bytes } = this;
     const stops = this.#plainStops;
@@ -304,7 +304,10 @@ export class CsvReader {
     return at;
   }
 
-  /** Reads a field from behind its opening quote, and returns the place behind the closing one. */
+  /**
+   * Reads a quoted field from after its opening quote, and returns the offset after the closing
+   * one.
+   */
   #quoted(field: number, from: number): number {
     const { bytes } = this;
     const stops = this.#quotedStops;
@@ -342,7 +345,7 @@ export class CsvReader {
     return hasTwo ? next + 1 : next;
   }
 
-  /** The place behind a line break, of which the end of the file is one, too. */
+  /** Returns the offset after a line break. The end of the file counts as one. */
   #endOfLine(at: number): number {
     const next = at + 1;
     if (next < this.#until) {
@@ -359,7 +362,7 @@ export class CsvReader {
     return true;
   }
 
-  /** Makes room for more fields. Returns false when the row has too many. */
+  /** Grows the field arrays. Returns false if the row has too many fields. */
   #growFields(): boolean {
     const { starts, ends } = this;
     if (starts.length >= CSV_COLUMNS_MAX) {

@@ -1,12 +1,12 @@
 /**
- * Gives the rows of a CSV file whose layout is known. Rows without any value are passed over, and
- * so is the header where it comes again, as in files that were joined.
+ * Reads the rows of a CSV file with a known layout. It skips empty rows and repeated headers, which
+ * occur in concatenated files.
  *
- * A row with fewer or more values than there are columns has a fault: a value with a separator that
- * stands in no quotes would otherwise move all others by one column.
+ * A row with too few or too many values is an error, because an unquoted separator would otherwise
+ * shift the remaining values by one column.
  *
- * InfluxDB 2 answers with several tables in one file (influx-tables.ts). Columns that only later
- * ones have are added behind the others.
+ * InfluxDB 2 puts several tables in one file (influx-tables.ts). Columns that first appear in a
+ * later table are appended.
  */
 import { type CsvLayout, isAnnotation, plainCell, RULE } from './csv-layout.ts';
 import { CsvReader } from './csv-reader.ts';
@@ -65,7 +65,7 @@ export class CsvRows implements RowReader {
       if (this.#influx.isAbout(cells) || isAbove) continue;
       if (cells.every((cell) => cell === null) || this.#isNoRow(cells)) continue;
       const placed = this.#influx.placed(cells);
-      return { line, cells: placed, fault: this.#widthFault(placed) };
+      return { line, cells: placed, fault: this.#widthError(placed) };
     }
     return undefined;
   }
@@ -111,7 +111,7 @@ export class CsvRows implements RowReader {
     return (date === '' || date === first) && TOTAL.test(first);
   }
 
-  #widthFault(cells: readonly (string | null)[]): string | undefined {
+  #widthError(cells: readonly (string | null)[]): string | undefined {
     const { columns } = this;
     const needed = columns.findLastIndex((name) => name !== '') + 1;
     const filled = cells.findLastIndex((cell) => cell !== null) + 1;

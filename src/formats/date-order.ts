@@ -1,10 +1,10 @@
 /**
- * Finds out which part of dates like 01/02/03 is the day, the month and the year, by all dates of a
- * column. An order is excluded by a single date that it does not allow. Of years with two digits it
- * also counts which part has the fewest different values: that is the year.
+ * Infers the order of day, month and year in dates like 01/02/03 from all the dates in a column.
+ * One invalid date rules an order out. With two-digit years, the component with the fewest distinct
+ * values is taken as the year.
  *
- * Dates without anything between their parts are looked at in the same way, as 2026110113 can also
- * be seconds since 1970.
+ * Dates without separators are checked the same way, because 2026110113 could also be epoch
+ * seconds.
  */
 import type { Place } from './rows.ts';
 import { type DateOrder, readShownTime } from './time-text.ts';

@@ -1,10 +1,9 @@
 /**
- * Counts different texts with little memory, however many there are.
+ * Estimates the number of distinct strings in bounded memory, by adaptive sampling.
  *
- * It keeps the hashes of all texts until there are too many. From then on it keeps only those that
- * end with a zero bit, then with two zero bits, and so on. With one bit each kept hash stands for
- * two texts, with two bits for four. The count is exact up to KEPT_MAX texts, and about 2 % wrong
- * with more.
+ * It keeps all hashes until there are too many, then only those with one trailing zero bit, then
+ * two, and so on. Each bit doubles the number of strings that a kept hash represents. The count is
+ * exact up to KEPT_MAX strings, with an error of about 2 % above that.
  */
 
 const KEPT_MAX = 4096;

@@ -1,10 +1,8 @@
-/**
- * Tells what a file is by its first bytes, and by its name where these leave it open.
- */
+/** Detects a file's type from its first bytes, falling back to its name. */
 export const FILE_KINDS = ['csv', 'json', 'lines', 'parquet'] as const;
 export type FileKind = (typeof FILE_KINDS)[number];
 
-/** Beginnings of files that people try, with what to do instead. */
+/** Magic bytes of unsupported formats, with advice for the user. */
 const OTHER_FILES: readonly (readonly [string, string])[] = [
   ['PK\x03\x04', 'an Excel workbook or a ZIP archive; save the sheet as CSV, or unpack it'],
   ['\xd0\xcf\x11\xe0', 'an old Excel workbook; save the sheet as CSV'],
@@ -31,7 +29,7 @@ const JSON_START = /^(?:\{\s*(?:"|$|\})|\[\s*(?:[{[]|$))/;
 const COMMENT = /^(?:#|\/\/|```|CREATE DATABASE )/;
 const LOOKED_AT_MAX = 64 * 1024;
 
-/** What a file is that cannot be read here, and what to do with it. */
+/** Describes an unsupported file type and how to convert it, or returns undefined. */
 export function otherFile(head: Uint8Array): string | undefined {
   const start = startOf(head);
   if (MARKUP.test(start))

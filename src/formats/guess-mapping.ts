@@ -1,13 +1,13 @@
 /**
- * Guesses what the columns of a file become in a table, by their names and values. What a user or
- * an existing table says of a column comes first.
+ * Infers the mapping from file columns to table columns, using their names and values. User hints
+ * and an existing table's schema take precedence.
  *
- *   texts that come again and again, numbers that are called `id`     dimensions
- *   other numbers, booleans, times; texts that hardly repeat          measures
+ *   low-cardinality strings, numbers with names like `id`              dimensions
+ *   other numbers, booleans, timestamps; high-cardinality strings      measures
  *
- * If no text repeats and several rows have the same time, texts are dimensions all the same.
+ * If no string repeats but several rows share a timestamp, strings become dimensions anyway.
  *
- * The result is a mapping, or the questions that have to be answered before there is one.
+ * The result is a mapping, or the questions that the user must answer first.
  */
 import { DIMENSIONS_PER_RECORD_MAX, MEASURES_PER_RECORD_MAX } from '../base/limits/write.ts';
 import type { StoredType } from '../base/types.ts';
@@ -99,7 +99,7 @@ export function guessMapping(from: GuessedFrom): Guess {
   const { hints, separator } = from;
   const skipped = [...hints.skipped, ...(isInflux(from.columns) ? INFLUX_OWN : [])];
   const columns = from.columns.filter(({ name }) => name !== '' && !isIn(skipped, name));
-  const order = toldOrder(hints) ?? shownOrder(columns.map(({ profile }) => profile));
+  const order = hintedOrder(hints) ?? shownOrder(columns.map(({ profile }) => profile));
   const settled = [...Object.keys(hints.dimensions), ...Object.keys(hints.measures)];
   const open = columns.filter(({ name }) => !isIn(settled, name));
   const time = guessTime(open, { hints: hints.time, order, zone: from.zone });
@@ -120,10 +120,10 @@ export function guessMapping(from: GuessedFrom): Guess {
   if ('why' in time || decimal === undefined || questions.length > 0) return { questions };
   const times = columns.find(({ name }) => name === time.column)?.profile;
   const context = { ...from, count: times?.moments ?? 0, decimal, order, time };
-  let { dimensions, measures } = placesOf(others, context);
+  let { dimensions, measures } = assignRoles(others, context);
   // Only names tell rows of the same time apart, even if each comes once.
   if (dimensions.size === 0 && time.clock === undefined && times?.differs === false) {
-    ({ dimensions, measures } = placesOf(others, { ...context, isOnce: true }));
+    ({ dimensions, measures } = assignRoles(others, { ...context, isOnce: true }));
   }
   const cut = [...shortenedNames(others, dimensions, from), ...tooMany(dimensions, measures)];
   if (cut.length > 0) return { questions: cut };
@@ -148,7 +148,7 @@ export function guessMapping(from: GuessedFrom): Guess {
 }
 
 /** The order of dates that somebody has said, which holds for all columns. */
-function toldOrder({ time: { format } }: MappingHints): DateOrder | undefined {
+function hintedOrder({ time: { format } }: MappingHints): DateOrder | undefined {
   return format === 'dmy' || format === 'mdy' || format === 'ymd' ? format : undefined;
 }
 
@@ -163,8 +163,8 @@ function measureLastText(
   { hints, table }: GuessedFrom,
 ): void {
   const guessed = [...dimensions].filter(([name, column]) => {
-    const isTold = typeof column !== 'string' || isIn(Object.keys(hints.dimensions), column);
-    return !isTold && !table.some((known) => known.name === name);
+    const isHinted = typeof column !== 'string' || isIn(Object.keys(hints.dimensions), column);
+    return !isHinted && !table.some((known) => known.name === name);
   });
   const [name, column] = guessed.at(-1) ?? [];
   if (name === undefined || typeof column !== 'string') return;
@@ -172,7 +172,7 @@ function measureLastText(
   measures.set(name, { column, type: 'varchar' });
 }
 
-interface PlacedBy extends GuessedFrom {
+interface RoleContext extends GuessedFrom {
   /** How many rows there are. */
   readonly count: number;
   readonly decimal: DecimalMark;
@@ -182,11 +182,11 @@ interface PlacedBy extends GuessedFrom {
   readonly isOnce?: boolean;
 }
 
-function placesOf(columns: readonly SourceColumn[], by: PlacedBy) {
+function assignRoles(columns: readonly SourceColumn[], by: RoleContext) {
   const dimensions = new Map<string, DimensionColumn>();
   const measures = new Map<string, MeasureColumn>();
   for (const { name, profile } of columns) {
-    const place = placeOf({ name, profile }, by);
+    const place = roleOf({ name, profile }, by);
     if (place === undefined) continue;
     const { type } = place;
     const own = uniqueName(place.name, [...dimensions.keys(), ...measures.keys()]);
@@ -213,18 +213,18 @@ function placesOf(columns: readonly SourceColumn[], by: PlacedBy) {
   return { dimensions, measures };
 }
 
-/** Names that the hints have and the file does not. */
+/** Reports a column that the hints name but the file lacks. */
 function missingColumns({ columns, hints }: GuessedFrom): readonly Question[] {
   const names = columns.map(({ name }) => name);
   const dimensions = Object.entries(hints.dimensions).filter(
     ([, from]) => typeof from === 'string',
   );
-  const told = [
+  const hinted = [
     ...dimensions.map(([name]) => name),
     ...Object.keys(hints.measures),
     ...hints.skipped,
   ];
-  const missing = told.find((name) => !isIn(names, name));
+  const missing = hinted.find((name) => !isIn(names, name));
   if (missing === undefined) return [];
   const why = `There is no column ${missing}, but ${names.join(', ')}.`;
   return [{ about: 'columns', column: missing, place: undefined, why, choices: [] }];
@@ -236,20 +236,20 @@ function uniqueName(name: string, taken: readonly string[]): string {
   return unique;
 }
 
-/** What becomes of a column; undefined when it is left out. */
-function placeOf(
+/** Returns a column's stored name and role, or undefined if it is skipped. */
+function roleOf(
   { name, profile }: SourceColumn,
-  by: PlacedBy,
+  by: RoleContext,
 ): { readonly name: string; readonly type: StoredType | 'dimension' } | undefined {
   const { table, hints, decimal } = by;
   const lower = name.toLowerCase();
   if (isMeasureName(name, by)) return undefined;
   const known = table.find((column) => column.name.toLowerCase() === lower);
   const stored = known?.name ?? storableName(name);
-  const told = Object.entries(hints.measures).find(([each]) => each.toLowerCase() === lower);
+  const hinted = Object.entries(hints.measures).find(([each]) => each.toLowerCase() === lower);
   if (isInfluxTag(lower, by)) return { name: stored, type: 'dimension' };
   const { type } = guessType(profile, decimalMarkOf(profile, decimal), by.order);
-  if (told !== undefined) return { name: stored, type: told[1] ?? known?.type ?? type };
+  if (hinted !== undefined) return { name: stored, type: hinted[1] ?? known?.type ?? type };
   if (isBeforeMeasureName(name, by)) return { name: stored, type: 'dimension' };
   if (isIn(Object.keys(hints.dimensions), name)) return { name: stored, type: 'dimension' };
   if (known !== undefined)
@@ -266,7 +266,7 @@ function placeOf(
   if (type === 'timestamp' && isUnclear && lacksZone({ format: 'iso' }, profile)) {
     return { name: stored, type: 'varchar' };
   }
-  // Another dimension would make other series of those that the table has.
+  // A new dimension would split the table's existing series.
   if (table.length > 0) return { name: stored, type };
   return { name: stored, type: isDimension(name, type, profile, by) ? 'dimension' : type };
 }
@@ -275,7 +275,7 @@ function isDimension(
   name: string,
   type: StoredType,
   profile: ColumnProfile,
-  { count, isOnce = false }: PlacedBy,
+  { count, isOnce = false }: RoleContext,
 ): boolean {
   const { filled, repeats, longest } = profile;
   const isText = type === 'varchar' && !REMARK.test(name);
@@ -307,7 +307,7 @@ function isRowNumber(name: string, profile: ColumnProfile): boolean {
 function timeStyle(
   { name, profile }: SourceColumn,
   type: StoredType,
-  { order, time }: PlacedBy,
+  { order, time }: RoleContext,
 ): Pick<MeasureColumn, 'format' | 'zone'> {
   if (type !== 'timestamp') return {};
   const format = guessTimeFormat(profile, order);
@@ -322,7 +322,7 @@ function timeStyle(
  * `SELECT *` gives the dimensions, then `measure_name` and `time`, then the measures. So a column
  * before these is a dimension, even if few series have it.
  */
-function isBeforeMeasureName(name: string, { columns }: PlacedBy): boolean {
+function isBeforeMeasureName(name: string, { columns }: RoleContext): boolean {
   const names = columns.map((column) => column.name.toLowerCase());
   const at = names.indexOf(MEASURE_NAME);
   return names[at + 1] === 'time' && names.indexOf(name.toLowerCase()) < at;
@@ -373,7 +373,9 @@ function orderQuestions(
   return [{ about: 'dates', column: name, place: profile.orders.first, why, choices }];
 }
 
-/** Rows that cannot be records, which would only be known after a table was made. */
+/**
+ * Checks the per-record column limits, which would otherwise fail only after the table is created.
+ */
 function tooMany(
   dimensions: ReadonlyMap<string, unknown>,
   measures: ReadonlyMap<string, unknown>,
@@ -390,7 +392,9 @@ function tooMany(
   return [{ about: 'columns', column: '', place: undefined, why, choices: [] }];
 }
 
-/** Dimensions whose numbers a spreadsheet has cut, so that several series would become one. */
+/**
+ * Detects dimensions whose digits a spreadsheet has truncated, which would merge distinct series.
+ */
 function shortenedNames(
   columns: readonly SourceColumn[],
   dimensions: ReadonlyMap<string, DimensionColumn>,

@@ -1,12 +1,11 @@
 /**
- * Finds the times of the rows of a file, by the values and the names of its columns:
+ * Finds a file's timestamp columns from their values and names:
  *
  *   one column                  2026-12-18 08:00, 1797580800, 2026121808, 46374.333
  *   a date beside a clock       2026-12-18 and 08:00, 0800, 8 (clock-column.ts)
  *   parts in several columns    year, month, day, hour, minute
  *
- * The zone is the one that the user says, else the one in the name of a column, as in `time
- * (UTC+2)`.
+ * The time zone comes from the user, or else from a column name such as `time (UTC+2)`.
  */
 import { clockFormats, isClockName, isCounted } from './clock-column.ts';
 import type { ColumnProfile, SourceColumn } from './column-profile.ts';
@@ -55,9 +54,9 @@ export function guessTime(
   context: TimeContext,
 ): TimeColumn | Question {
   const { hints } = context;
-  const told = hints.column === undefined ? undefined : named(columns, context);
-  const chosen = told ?? best(columns, context);
-  const parts = told === undefined && 'why' in chosen ? findDateParts(columns) : undefined;
+  const hinted = hints.column === undefined ? undefined : named(columns, context);
+  const chosen = hinted ?? best(columns, context);
+  const parts = hinted === undefined && 'why' in chosen ? findDateParts(columns) : undefined;
   if ('why' in chosen && parts === undefined) return chosen;
   const { column, format } =
     'why' in chosen ? { column: parts!.year, format: 'iso' as const } : chosen;
@@ -80,7 +79,7 @@ export function guessTime(
   };
 }
 
-/** Whether the times of a column do not say their zone, so that somebody else has to. */
+/** Whether a column's timestamps lack a time zone, so that one must be supplied. */
 export function lacksZone(
   { format }: Pick<TimeColumn, 'format'>,
   { times, zoneless }: ColumnProfile,

@@ -1,9 +1,9 @@
 /**
- * Decides what the columns of a file hold, by what has been collected of their cells.
+ * Infers column types from the collected column profiles.
  *
- * A column has the type of most of its cells, so that one wrong cell among many is refused instead
- * of making all the others a text. What nobody can know from the file is a question: whether 1.234
- * has a decimal point, or which part of 01/02/2026 is the day.
+ * A column takes the type of most of its cells, so one bad cell is rejected instead of turning the
+ * column into strings. Ambiguities become questions for the user: whether 1.234 has a decimal
+ * point, or which part of 01/02/2026 is the day.
  */
 import type { StoredType } from '../base/types.ts';
 import { type ColumnProfile, SHEET_DAYS } from './column-profile.ts';
@@ -12,7 +12,7 @@ import type { DecimalMark } from './number-text.ts';
 import type { Place } from './rows.ts';
 import type { DateOrder } from './time-text.ts';
 
-/** Something that the file leaves open, with an example and the ways to settle it. */
+/** An ambiguity in the file, with an example and the choices that resolve it. */
 export interface Question {
   /**
    * `place` is what a column becomes, `clock` how the time of the day is written, and `repeated`
@@ -41,7 +41,7 @@ export interface GuessedType {
   readonly format: TimeFormat | 'open';
 }
 
-/** Whether so many cells of a column are enough to give it their type. */
+/** Whether `count` cells are a large enough majority to decide the column's type. */
 function isMost(count: number, { filled, doubtful }: ColumnProfile): boolean {
   return count > 0 && count >= 2 * (filled - doubtful - count);
 }
@@ -82,9 +82,8 @@ export function mayHaveThousands({ marks, largestPlain }: ColumnProfile): boolea
 }
 
 /**
- * Marks that stand for no value in a column of numbers: a word that comes again and is the only
- * one, or -999 and the like, if all other numbers are so far away that it cannot have been
- * measured.
+ * Detects missing-value markers in a numeric column: a repeated word that is the only non-number,
+ * or a sentinel like -999 that is far from all other values.
  */
 export function missingMarksOf(profile: ColumnProfile): readonly string[] {
   const { missingMarks, smallest, texts } = profile;

@@ -1,5 +1,5 @@
 /**
- * Puts the tables of an answer of InfluxDB 2 together, which one file holds:
+ * Merges the tables of an InfluxDB 2 query result, which share one file:
  *
  *   #datatype,string,long,dateTime:RFC3339,double,string,string
  *   ,result,table,_time,_value,_field,host            the columns of the first table
@@ -8,9 +8,8 @@
  *   #datatype,string,long,dateTime:RFC3339,string,string,string
  *   ,result,table,_time,_value,_field,zone            those of the next one
  *
- * Each table has its cells in the places of the first one's columns of the same name. Others are
- * added behind them. Values of another type than the first ones get a column of their own,
- * `_value_string`.
+ * Cells are aligned by name with the first table's columns, and new columns are appended. Values of
+ * a different type than the first table's get their own column, such as `_value_string`.
  */
 type Cells = readonly (string | null)[];
 
@@ -23,7 +22,7 @@ export class InfluxTables {
   #types: Cells = [];
   #firstKind: string | undefined;
   /** The places of the cells of this table; undefined as long as there is only one. */
-  #places: readonly number[] | undefined;
+  #indexes: readonly number[] | undefined;
 
   /** Adds to `columns` those that later tables have. */
   constructor(columns: string[]) {
@@ -39,17 +38,17 @@ export class InfluxTables {
     if (cells[0] !== null || cells[1] !== 'result' || cells[2] !== 'table') return false;
     const names = cells.map((name, at) => this.#nameOf(name ?? '', at));
     const isSame = names.every((name, at) => name === this.#columns[at]);
-    this.#places = isSame ? undefined : names.map((name) => this.#placeOf(name));
+    this.#indexes = isSame ? undefined : names.map((name) => this.#indexOf(name));
     return true;
   }
 
   placed(cells: Cells): Cells {
-    const places = this.#places;
-    if (places === undefined) return cells;
+    const indexes = this.#indexes;
+    if (indexes === undefined) return cells;
     const placed = new Array<string | null>(this.#columns.length).fill(null);
     for (const [at, cell] of cells.entries()) {
-      const place = places[at];
-      if (place !== undefined && place >= 0) placed[place] = cell;
+      const index = indexes[at];
+      if (index !== undefined && index >= 0) placed[index] = cell;
     }
     return placed;
   }
@@ -62,9 +61,9 @@ export class InfluxTables {
     return kind === this.#firstKind ? name : `${name}_${kind}`;
   }
 
-  #placeOf(name: string): number {
+  #indexOf(name: string): number {
     if (name === '') return -1;
-    const place = this.#columns.indexOf(name);
-    return place < 0 ? this.#columns.push(name) - 1 : place;
+    const index = this.#columns.indexOf(name);
+    return index < 0 ? this.#columns.push(name) - 1 : index;
   }
 }

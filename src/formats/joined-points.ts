@@ -1,14 +1,13 @@
 /**
- * Puts the fields of a point together that stand on several lines. Exports of InfluxDB have all
- * values of one field of a series, then those of its next field, and then other series:
+ * Merges the fields of a point that are spread over several lines. An InfluxDB export lists all
+ * values of one field of a series, then its next field, then the next series:
  *
  *   cpu,host=a idle=98.5 1797580800000000000
  *   cpu,host=a idle=97 1797580810000000000
  *   cpu,host=a user=1 1797580800000000000        belongs to the first line
  *
- * What InfluxDB had not sorted yet comes at the end of an export, as it was written: the fields of
- * a point are then on lines between those of other series. So points are kept while their series
- * goes on, and for some time after it.
+ * Data that InfluxDB had not yet sorted comes last, in write order, with series interleaved. So
+ * points are buffered while their series continues, and for a while afterwards.
  */
 import { NEAR_POINTS_MAX, SERIES_POINTS_MAX } from '../base/limits/formats.ts';
 import type { BuildResult, BuiltRecord } from './record-builder.ts';
@@ -25,10 +24,7 @@ type Values = NonNullable<BuiltRecord['MeasureValues']>;
 export class JoinedPoints {
   /** Points by series and time, the oldest ones first. */
   readonly #points = new Map<string, LinePoint & { readonly values: Values }>();
-  /**
-   * Goes on from where it was. A new iterator would pass all places of the map whose points have
-   * been deleted, each time.
-   */
+  /** A persistent iterator. A new one would rescan the map's deleted slots every time. */
   readonly #oldest = this.#points.entries();
   /** The series of the last line, and what the keys of its points begin with. */
   #series: BuiltRecord['Dimensions'] | undefined;

@@ -1,14 +1,13 @@
 /**
- * Gives the objects of a JSON file as rows: one object a line, one array of objects, or objects
- * that are spread over several lines.
+ * Reads JSON objects as rows. It accepts one object per line, an array of objects, or multi-line
+ * objects.
  *
  *   {"time": 1766044800, "place": {"city": "Köln"}, "tags": ["a"]}
  *
- *   time        place.city   tags           columns; those of objects within have both names
+ *   time        place.city   tags           columns; nested keys are joined with a dot
  *   1766044800  Köln         ["a"]
  *
- * Whatever stands between the objects may be commas, brackets of an array and comments. Numbers
- * keep all digits.
+ * Commas, array brackets and comments between objects are ignored. Numbers keep all their digits.
  */
 import { type JsonForm, readJsonAs } from '../base/json-reader.ts';
 import { JSON_OBJECT_CHARS_MAX, JSON_ROW_DEPTH_MAX } from '../base/limits/formats.ts';
@@ -35,11 +34,9 @@ class JsonNumber {
 
 export class JsonRows implements RowReader {
   readonly columns: string[];
-  readonly #places: Map<string, number>;
+  readonly #indexes: Map<string, number>;
   readonly #chunks = new Utf8Chunks();
-  /**
-   * Text that has come and is not read yet, the place in it where reading goes on, and its line.
-   */
+  /** The buffered text, the read position in it, and that position's line number. */
   #text = '';
   #at = 0;
   #line = 1;
@@ -52,7 +49,7 @@ export class JsonRows implements RowReader {
   /** `columns` are those that are known; others are added behind them. */
   constructor(columns: readonly string[] = []) {
     this.columns = [...columns];
-    this.#places = new Map(columns.map((name, at) => [name, at]));
+    this.#indexes = new Map(columns.map((name, at) => [name, at]));
   }
 
   add(chunk: Uint8Array): void {
@@ -97,7 +94,7 @@ export class JsonRows implements RowReader {
     this.#pass(BETWEEN.lastIndex);
   }
 
-  /** Goes on from here, and counts the lines up to it. */
+  /** Advances to the given offset, counting lines. */
   #pass(until: number): void {
     for (let end = this.#endOfLine(); end < until; end = this.#endOfLine()) {
       this.#line++;
@@ -148,18 +145,18 @@ export class JsonRows implements RowReader {
     for (const [name, value] of members as Iterable<readonly [string, unknown]>) {
       const path = prefix + name;
       if (isObject(value)) this.#fill(cells, `${path}.`, value);
-      else if (value !== null) cells[this.#placeOf(path, cells)] = textOf(value);
+      else if (value !== null) cells[this.#indexOf(path, cells)] = textOf(value);
     }
   }
 
-  #placeOf(name: string, cells: (string | null)[]): number {
-    let place = this.#places.get(name);
-    if (place === undefined) {
-      place = this.columns.push(name) - 1;
-      this.#places.set(name, place);
+  #indexOf(name: string, cells: (string | null)[]): number {
+    let index = this.#indexes.get(name);
+    if (index === undefined) {
+      index = this.columns.push(name) - 1;
+      this.#indexes.set(name, index);
     }
-    while (cells.length <= place) cells.push(null);
-    return place;
+    while (cells.length <= index) cells.push(null);
+    return index;
   }
 }
 
@@ -208,7 +205,7 @@ function nestedText(value: unknown): string {
   return `{${members.map(([name, item]) => `${JSON.stringify(name)}:${nestedText(item)}`).join(',')}}`;
 }
 
-/** The place behind the bracket that closes the object which begins here. */
+/** Returns the offset after the brace that closes the object at `start`. */
 function endOfObject(text: string, start: number): number | undefined {
   const marks = /["{}]/g;
   marks.lastIndex = start;

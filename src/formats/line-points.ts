@@ -1,14 +1,14 @@
 /**
- * Reads line protocol into records, as the server itself does for clients of InfluxDB:
+ * Parses line protocol into records, the same way as the server's InfluxDB endpoint:
  *
  *   measurement[,tag=value …] field=value[,field=value …] [timestamp]
  *   measure name  dimensions  values of a multi-measure record
  *
- * A field named `measure_value::double` or the like is the value of a record with a single measure.
- * The unit of timestamps is told by their size, unless it is given.
+ * A field named like `measure_value::double` is the value of a single-measure record. Unless it is
+ * given, the timestamp precision is inferred from the magnitude.
  *
- * A point is the union of its lines. Whether a file has points on several lines is known when it
- * has been read once. Their fields are put together in a second reading (joined-points.ts).
+ * A point is the union of its lines. The first pass detects whether points span several lines, and
+ * the second pass merges their fields (joined-points.ts).
  */
 import { POINT_CHARS_MAX } from '../base/limits/formats.ts';
 import { JoinedPoints, type LinePoint } from './joined-points.ts';

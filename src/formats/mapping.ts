@@ -1,5 +1,5 @@
 /**
- * Says what the columns of a file become in a table of Timestream.
+ * The mapping from a file's columns to a Timestream table.
  *
  *   { "time": { "column": "Datum", "format": "dmy", "zone": "Europe/Berlin" },
  *     "dimensions": { "site": "Standort", "plant": { "value": "7" } },
@@ -7,9 +7,8 @@
  *     "measures": { "temperature": { "column": "Temp", "type": "double" } },
  *     "decimal": "," }
  *
- * Dimensions and measures are named as in the table, and name their column. Measures named
- * `measure_value::double` and the like are those of records with a single measure, as they are
- * in the results of queries.
+ * Dimensions and measures are keyed by their name in the table and refer to their source column.
+ * Names like `measure_value::double` denote single-measure records, as in query results.
  */
 import { STORED_TYPES, type StoredType } from '../base/types.ts';
 import type { DecimalMark } from './number-text.ts';
@@ -35,8 +34,8 @@ export const DATE_PARTS = ['month', 'day', 'dayOfYear', 'minute', 'second'] as c
 export type DatePart = (typeof DATE_PARTS)[number];
 
 /**
- * Which of two equal times is meant when clocks were put back: what the order of the rows tells, in
- * files that begin with the oldest or with the newest row, or always one of both.
+ * How to resolve an ambiguous time when DST ends: from the row order (oldest or newest row first),
+ * or always as the first or the second occurrence.
  */
 export const REPEATED_HOURS = ['rising', 'falling', 'first', 'second'] as const;
 export type RepeatedHour = (typeof REPEATED_HOURS)[number];
@@ -107,15 +106,15 @@ export function mappedColumns({ time, dimensions, measureName, measures }: Mappi
   ];
 }
 
-/** Returns a sentence that says what is wrong with a mapping somebody has written. */
+/** Validates a user-written mapping and returns an error message, or undefined. */
 export function mappingError(value: unknown): string | undefined {
   const { time, dimensions, measureName, measures, decimal } = (value ?? {}) as Partial<Mapping>;
   if (typeof time?.column !== 'string') return 'time.column has to name a column.';
   if (!TIME_FORMATS.includes(time.format)) {
     return `time.format is '${time.format}'; expected one of ${TIME_FORMATS.join(', ')}.`;
   }
-  const timeFault = timeColumnFault(time);
-  if (timeFault !== undefined) return timeFault;
+  const timeError = timeColumnError(time);
+  if (timeError !== undefined) return timeError;
   const isDimension = (from: unknown) => isNamedOrFixed(from) || isNumberColumn(from);
   if (!isRecord(dimensions) || !Object.values(dimensions).every(isDimension)) {
     return 'dimensions has to give each dimension a column, or { "value": … }.';
@@ -129,13 +128,13 @@ export function mappingError(value: unknown): string | undefined {
     if (!STORED_TYPES.includes(measure.type)) {
       return `measures.${name}.type is '${measure.type}'; expected one of ${STORED_TYPES.join(', ')}.`;
     }
-    const fault = markFault(`measures.${name}.decimal`, measure.decimal);
-    if (fault !== undefined) return fault;
+    const error = markError(`measures.${name}.decimal`, measure.decimal);
+    if (error !== undefined) return error;
   }
-  return markFault('decimal', decimal);
+  return markError('decimal', decimal);
 }
 
-function timeColumnFault({ clockFormat, repeated, zone }: TimeColumn): string | undefined {
+function timeColumnError({ clockFormat, repeated, zone }: TimeColumn): string | undefined {
   const choices = [
     ['clockFormat', clockFormat, CLOCK_FORMATS],
     ['repeated', repeated, REPEATED_HOURS],
@@ -148,7 +147,7 @@ function timeColumnFault({ clockFormat, repeated, zone }: TimeColumn): string | 
   return `time.zone is '${zone}'; expected a name like Europe/Berlin, or an offset like +01:00.`;
 }
 
-function markFault(name: string, mark: unknown): string | undefined {
+function markError(name: string, mark: unknown): string | undefined {
   const isMark = mark === undefined || mark === '.' || mark === ',';
   return isMark ? undefined : `${name} is '${mark}'; expected a point or a comma.`;
 }
@@ -160,7 +159,7 @@ function isRecord(value: unknown): value is Record<string, unknown> {
 function isNumberColumn(value: unknown): value is NumberColumn {
   if (!isRecord(value)) return false;
   const { column, type, decimal } = value;
-  return typeof column === 'string' && type === 'bigint' && markFault('', decimal) === undefined;
+  return typeof column === 'string' && type === 'bigint' && markError('', decimal) === undefined;
 }
 
 function isNamedOrFixed(value: unknown): value is NamedOrFixed {

@@ -1,7 +1,6 @@
 /**
- * Files that hold tables as other files: a ZIP archive, an Excel workbook, or one that is
- * compressed with Zstandard. What reads them is loaded when the first one comes, as the console
- * needs it rarely.
+ * Container files: ZIP archives, Excel workbooks and Zstandard files. Their readers are loaded on
+ * demand, because the console rarely needs them.
  */
 import type { InnerFile, StoredFile } from './rows.ts';
 

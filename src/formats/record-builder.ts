@@ -1,8 +1,8 @@
 /**
- * Makes records for WriteRecords from the rows of a file, by a mapping. Times are in nanoseconds.
+ * Builds WriteRecords records from a file's rows according to a mapping. Times are in nanoseconds.
  *
- * Everything that a row cannot say is a fault of the row, with the column and its text. Nothing is
- * left out but cells without a value.
+ * An invalid cell rejects its row, with a message that names the column and the text. Only empty
+ * cells are omitted.
  */
 import { assert } from '../base/assert.ts';
 import { type CellReader, type CellStyle, cellReader } from './cell-value.ts';
@@ -66,7 +66,7 @@ export class RecordBuilder {
   readonly #fields: Field[] = [];
   /** How many columns there were when the places of the fields were looked up. */
   #width: number;
-  #fault = '';
+  #error = '';
 
   constructor(mapping: Mapping, columns: readonly string[]) {
     const { time, dimensions, measureName, measures, decimal = '.', isExact = false } = mapping;
@@ -112,10 +112,10 @@ export class RecordBuilder {
   }
 
   build(cells: Cells): BuildResult {
-    this.#fault = '';
+    this.#error = '';
     if (this.#columns.length !== this.#width) this.#findFields();
     const time = this.#time.times.shown(cells);
-    if ('fault' in time) return this.#timeFault(cells, time.fault);
+    if ('fault' in time) return this.#timeError(cells, time.fault);
     const Dimensions = this.#dimensionsOf(cells);
     const MeasureName =
       typeof this.#measureName === 'string'
@@ -125,9 +125,9 @@ export class RecordBuilder {
     const utc = toUtc(time, this.#style, (shown) =>
       this.#hours.isSecond(JSON.stringify([MeasureName, Dimensions]), shown),
     );
-    if ('fault' in utc) return this.#timeFault(cells, utc.fault);
+    if ('fault' in utc) return this.#timeError(cells, utc.fault);
     const measured = this.#single(cells) ?? this.#multi(cells);
-    if (this.#fault !== '') return this.#fault;
+    if (this.#error !== '') return this.#error;
     if (measured === undefined) return null;
     return { Dimensions, MeasureName, ...measured, Time: utc.nanos };
   }
@@ -147,7 +147,9 @@ export class RecordBuilder {
     return dimensions;
   }
 
-  /** The cells that make the series, each behind a mark that tells it from a cell that is not there. */
+  /**
+   * Builds the series cache key. Each cell has a prefix that distinguishes it from a missing cell.
+   */
   #seriesKey(cells: Cells): string {
     let key = '';
     for (const { at } of this.#dimensions) {
@@ -165,12 +167,12 @@ export class RecordBuilder {
     }
   }
 
-  #timeFault(cells: Cells, fault: string): string {
+  #timeError(cells: Cells, fault: string): string {
     const { column, times } = this.#time;
     const text = times.textOf(cells);
     return isMissing(text) || text === ''
       ? `The row has no time in column ${column}.`
-      : told(column, text, fault);
+      : cellError(column, text, fault);
   }
 
   #single(cells: Cells): Pick<BuiltRecord, 'MeasureValue' | 'MeasureValueType'> | undefined {
@@ -199,7 +201,7 @@ export class RecordBuilder {
     if (text === null || text === undefined) return undefined;
     const value = read(text);
     if (typeof value === 'string') return value === '' ? undefined : value;
-    if (value !== null) this.#fault ||= told(column, text, value.fault);
+    if (value !== null) this.#error ||= cellError(column, text, value.fault);
     return undefined;
   }
 }
@@ -222,7 +224,7 @@ function nameField(from: NamedOrFixed, field: (column: string) => Field): Field 
   return typeof from === 'string' ? field(from) : from.value;
 }
 
-function told(column: string, text: string, fault: string): string {
+function cellError(column: string, text: string, fault: string): string {
   const shown = text.length > 60 ? `${text.slice(0, 60)}…` : text;
   return `Column ${column}: '${shown}' ${fault}.`;
 }

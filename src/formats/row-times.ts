@@ -1,10 +1,10 @@
 /**
- * Reads the times of rows by a mapping: from one column, from a date and a clock, or from the parts
- * of a date in columns of their own.
+ * Parses row timestamps according to a mapping: from one column, from date and time-of-day columns,
+ * or from separate date components.
  *
- * When clocks are put back, an hour comes twice. Which of two equal times is meant, the order of
- * the rows tells: in a series whose times rise, it is the first until its clock has gone back, and
- * the second from then on. So rows have to be read in their order.
+ * When DST ends, an hour repeats. The row order resolves the ambiguity: in an ascending series, a
+ * time is the first occurrence until the clock jumps back, and the second after that. Rows must
+ * therefore be read in order.
  */
 import { type CellStyle, shownReader } from './cell-value.ts';
 import { isCounted, readClockCell } from './clock-column.ts';
@@ -93,7 +93,7 @@ interface SeriesHour {
 const APART_SECONDS = 12 * 3600;
 const SERIES_MAX = 1_000_000;
 
-/** Tells which of two equal times is meant, by the rows of the same series before it. */
+/** Resolves ambiguous local times from the preceding rows of the same series. */
 export class RepeatedHours {
   readonly #order: RepeatedHour;
   readonly #series = new Map<string, SeriesHour>();

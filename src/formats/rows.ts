@@ -1,5 +1,5 @@
 /**
- * Rows as all readers of this folder give them: cells in the order of the columns, as text.
+ * The row type shared by all readers in this directory: string cells in column order.
  *
  *   const rows = new CsvRows(layout);
  *   rows.add(chunk);                      for each chunk of the file, in UTF-8
@@ -15,7 +15,7 @@ export interface SourceRow {
   readonly fault?: string | undefined;
 }
 
-/** A cell that something was decided by. */
+/** A cell that is cited as evidence for a decision. */
 export interface Place {
   readonly line: number;
   readonly text: string;

@@ -1,10 +1,11 @@
 /**
- * Looks at the times of whole series before a mapping is used, and asks where these would be wrong:
+ * Checks the timestamps of whole series before a mapping is used, and asks the user about
+ * ambiguities:
  *
- *   several rows of a series on one day      if the times are dates alone, the clock is missing
- *   an hour that comes twice                 if the order of the rows does not tell which one it is
+ *   several rows of a series on one day      with date-only times, the time of day is missing
+ *   a repeated DST hour                      if the row order does not resolve it
  *
- * The order tells it if a series goes through the hour, back by up to an hour, and through it
+ * The order resolves it if a series passes through the hour, jumps back, and passes through it
  * again:
  *
  *   01:45  02:00  02:15  02:30  02:45  02:00  02:15  …      its times rise, and turn once
@@ -119,7 +120,7 @@ function orderOf(all: readonly Series[]): 'rising' | 'falling' {
   return sum < 0 ? 'falling' : 'rising';
 }
 
-/** The first row of a series of which nobody can know which of two equal times it has. */
+/** Returns the first row of a series whose ambiguous time cannot be resolved. */
 function openHour(
   series: Series,
   order: 'rising' | 'falling',

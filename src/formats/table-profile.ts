@@ -1,7 +1,6 @@
 /**
- * Collects what the rows of one or more files say about their columns. It keeps some whole rows,
- * too, as questions about the times of a series need them (series-times.ts): the first ones, and
- * those around an hour that comes twice when clocks are put back.
+ * Collects column profiles from the rows of one or more files. It also keeps sample rows for
+ * series-times.ts: the first rows, and those near the repeated hour when DST ends.
  */
 import { ColumnProfile, type SourceColumn } from './column-profile.ts';
 import type { SourceRow } from './rows.ts';

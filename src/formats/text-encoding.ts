@@ -1,17 +1,17 @@
 /**
- * Tells in which encoding a text is, and turns it into UTF-8 chunk by chunk.
+ * Detects a text's encoding and transcodes it to UTF-8, chunk by chunk.
  *
- *   byte-order mark            UTF-8, or UTF-16 of either kind
- *   every second byte is 0     UTF-16 without a mark
+ *   byte-order mark            UTF-8, UTF-16LE or UTF-16BE
+ *   every second byte is 0     UTF-16 without a byte-order mark
  *   valid UTF-8                UTF-8
- *   some of it is              UTF-8 with damage, whose rows are refused when they are read
- *   none of it is              a code page, guessed by what its letters would be (code-page.ts)
+ *   partly valid UTF-8         corrupt UTF-8; the affected rows are rejected when read
+ *   otherwise                  a code page, detected heuristically (code-page.ts)
  *
- * A text in ASCII is the same in all but UTF-16. So the decision waits for the first chunk that
- * goes beyond it.
+ * ASCII is the same in all of these except UTF-16, so detection waits for the first non-ASCII
+ * chunk.
  *
- * Zeros and the end mark of DOS behind the text are left out: files have them after a power cut, or
- * from old programs.
+ * Trailing zero bytes and DOS end-of-file markers, left by power failures or old programs, are
+ * dropped.
  */
 import { decoderOf, guessCodePage } from './code-page.ts';
 
@@ -25,7 +25,7 @@ const LOOKED_AT_MAX = 64 * 1024;
 
 export interface FoundEncoding {
   readonly name: string;
-  /** Whether something else than the file says so would be read as another text. */
+  /** Whether the encoding is a heuristic guess. */
   readonly isGuessed: boolean;
 }
 

@@ -1,13 +1,12 @@
 /**
- * Reads times as people and programs write them, into nanoseconds since 1970 as decimal digits,
- * which is what WriteRecords takes.
+ * Parses timestamps in common formats into decimal epoch nanoseconds, as WriteRecords expects.
  *
  *   2026-12-18T08:00:00.5Z   2026-12-18 08:00   20261218T080000   2026/12/18 08:00:00 +0100
  *   18.12.2026 08:00         12/18/2026 8:00 AM       Fri, 18 Dec 2026 08:00:00 GMT
  *   Fri Dec 18 08:00:00 UTC 2026      18-DEC-26 08.00.00.5 AM
  *
- * The order of day and month is a parameter wherever only numbers and slashes or dashes stand; with
- * points the day is always first. Times that name no zone are in the one that is given.
+ * For numeric dates with slashes or dashes, the order of day and month is a parameter; with dots,
+ * the day comes first. Times without a zone are interpreted in the given zone.
  */
 import { assert } from '../base/assert.ts';
 import { type TimeZone, UTC } from './time-zone.ts';
@@ -21,7 +20,7 @@ export interface TimeStyle {
   readonly zone: TimeZone;
 }
 
-/** The time, or why the text is none, as the rest of a sentence that begins with it. */
+/** The timestamp, or an error phrase that follows the quoted text in a message. */
 export type ReadTime = { readonly nanos: string } | { readonly fault: string };
 
 interface DateParts {
@@ -68,7 +67,7 @@ function numbered(name: string, at: number): readonly [string, number] {
   return [name, at + 1];
 }
 
-/** What a clock shows, or a date and a clock: seconds since 1970, or of the day. */
+/** A wall-clock time: seconds since 1970, or since midnight if there is no date. */
 export interface ShownTime {
   readonly seconds: number;
   /** Digits of the fraction of a second. */
@@ -277,7 +276,10 @@ function offsetOf(text: string): number | undefined {
   return (sign === '-' ? -1 : 1) * (Number(hours) * 3600 + Number(minutes) * 60);
 }
 
-/** Reads a time in a zone. `isSecond` chooses the later of two times that the zone shows alike. */
+/**
+ * Converts a wall-clock time in a zone to UTC. `isSecond` picks the later instant if it is
+ * ambiguous.
+ */
 export function inZone(shown: Shown, zone: TimeZone, isSecond = false): ReadTime {
   if ('fault' in shown) return shown;
   const { seconds: local, fraction, offset } = shown;

@@ -1,6 +1,6 @@
 /**
- * The import of files, as the command line and the console share it: what the files are, which
- * records their rows become, and what the server says of each.
+ * File import, shared by the CLI and the console: detects formats, converts rows to records, and
+ * reports each row's outcome.
  */
 export { type Batch, type Fault, type ImportPosition, importBatches } from './batches.ts';
 export { FileFault, type FileStore, type OpenFile } from './file-store.ts';

@@ -1,4 +1,7 @@
-/** Reads the files of an import from some place on, as batches that are sent and settled together. */
+/**
+ * Reads an import's files from a given position, as batches that are sent and acknowledged as a
+ * unit.
+ */
 import type { Mapping } from '../mapping.ts';
 import type { BuiltRecord } from '../record-builder.ts';
 import type { FileStore } from './file-store.ts';
@@ -10,7 +13,7 @@ export interface Fault {
   readonly reason: string;
 }
 
-/** A place between two rows: the file that is read, and how many of its rows are done. */
+/** A position between rows: the file index, and the number of its rows that are done. */
 export interface ImportPosition {
   readonly file: number;
   readonly rows: number;
@@ -24,7 +27,7 @@ export interface Batch {
   readonly faults: Fault[];
   /** How many rows have no measured value, so that there is nothing to store. */
   empty: number;
-  /** Rows up to here are done when the batch is. */
+  /** The position that the import has reached once this batch is done. */
   place: ImportPosition;
 }
 

@@ -1,4 +1,4 @@
-/** Where the files of an import are: on a disk, or with a page that somebody has dropped them on. */
+/** Access to an import's files, which are on disk or were dropped onto the console page. */
 import type { StoredFile } from '../rows.ts';
 
 export interface FileStore {
@@ -12,7 +12,7 @@ export interface OpenFile extends StoredFile {
   readonly modifiedMs: number;
 }
 
-/** A file cannot be read as what it is. The message is a sentence that begins with its name. */
+/** A file cannot be read or parsed. The message is a sentence that starts with the file's name. */
 export class FileFault extends Error {
   override readonly name = 'FileFault';
 }

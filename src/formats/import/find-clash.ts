@@ -1,10 +1,10 @@
 /**
- * Finds out whether several files have rows of the same series and time with different values, as
- * those of loggers do that do not name themselves. Only one of such rows could be stored, so this
- * is a question, with the names of the files as the proposed dimension.
+ * Detects files that have different values for the same series and time, as happens with data
+ * loggers that write no ID column. Only one such row could be stored, so the user is asked whether
+ * to add the file name as a dimension.
  *
- * Files whose rows are the same where they overlap, such as exports of overlapping months, are
- * none. The first rows of each file are compared.
+ * Files that overlap with identical rows do not conflict. Only the first rows of each file are
+ * compared.
  */
 import type { Mapping } from '../mapping.ts';
 import type { FileStore } from './file-store.ts';

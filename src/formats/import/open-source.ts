@@ -1,11 +1,11 @@
 /**
- * A file to import: tells what it is by its first bytes.
+ * Opens a file for import and detects its format from the first bytes.
  *
  *   file ─► unpack ─► UTF-8 (text-encoding.ts) ─► rows of CSV, JSON    or points of line protocol
  *   Parquet ────────────────────────────────────► rows
  *
- * Archives and workbooks hold several tables, each of which is a file here. `archive.zip/may.csv`
- * names one of them.
+ * Archives and workbooks hold several tables, each treated as a file. `archive.zip/may.csv` selects
+ * one of them.
  */
 import { type CsvHints, findCsvLayout } from '../csv-layout.ts';
 import { type FileKind, isParquet, otherFile, textKind } from '../file-kind.ts';
@@ -22,25 +22,25 @@ export interface SourceHints extends CsvHints {
   readonly unit?: TimeFormat | undefined;
 }
 
-type Place = Pick<SourceFile, 'path' | 'inner'>;
+type FileLocation = Pick<SourceFile, 'path' | 'inner'>;
 
 const SAMPLE_BYTES = 256 * 1024;
 
 /** The tables of a file: one, unless it is packed. `inner` names one of several. */
 export async function openSources(
   store: FileStore,
-  { path, inner }: Place,
+  { path, inner }: FileLocation,
   hints: SourceHints,
 ): Promise<readonly SourceFile[]> {
   const head = await firstBytes(store, { path, isCompressed: false }, 1);
   if (!isPacked(head)) return [await openTable(store, { path }, hints)];
   const all = await tablesIn(store, path);
-  const wanted = all.filter(({ name }) => inner === undefined || name === inner);
+  const selected = all.filter(({ name }) => inner === undefined || name === inner);
   const names = all.map(({ name }) => name).join(', ');
-  if (wanted.length === 0)
+  if (selected.length === 0)
     throw new FileFault(`${path} has no table ${inner ?? ''}, but ${names}.`);
   const files: SourceFile[] = [];
-  for (const { name } of wanted) files.push(await openTable(store, { path, inner: name }, hints));
+  for (const { name } of selected) files.push(await openTable(store, { path, inner: name }, hints));
   const columns = new Set(files.map(({ layout }) => layout?.columns.join('\n')));
   if (columns.size === 1) return files;
   throw new FileFault(
@@ -50,16 +50,16 @@ export async function openSources(
 
 export async function openTable(
   store: FileStore,
-  place: Place,
+  location: FileLocation,
   hints: SourceHints,
 ): Promise<SourceFile> {
-  const name = locationOf(place);
-  const { size: bytes, modifiedMs } = await store.open(place.path);
-  const head = await firstBytes(store, { ...place, isCompressed: false }, 1);
+  const name = locationOf(location);
+  const { size: bytes, modifiedMs } = await store.open(location.path);
+  const head = await firstBytes(store, { ...location, isCompressed: false }, 1);
   const isCompressed = head[0] === 0x1f && head[1] === 0x8b;
   const other = otherFile(head);
   if (other !== undefined) throw new FileFault(`${name} is ${other}.`);
-  const file = { ...place, bytes, modifiedMs, isCompressed };
+  const file = { ...location, bytes, modifiedMs, isCompressed };
   if (isParquet(head)) return { ...file, kind: 'parquet' };
   const decoding = new TextDecoding(hints.encoding);
   const begin = await firstBytes(store, file, SAMPLE_BYTES);
@@ -84,7 +84,7 @@ export function encodingOf({ found }: TextDecoding) {
 
 async function firstBytes(
   store: FileStore,
-  file: Place & Pick<SourceFile, 'isCompressed'>,
+  file: FileLocation & Pick<SourceFile, 'isCompressed'>,
   bytesMin: number,
 ): Promise<Uint8Array> {
   const chunks: Uint8Array[] = [];

@@ -1,4 +1,6 @@
-/** Divides records into parts of a LoadRows request, each with rows of the same columns. */
+/**
+ * Splits records into the batches of a LoadRows request. All rows of a batch have the same columns.
+ */
 import type { BuiltRecord } from '../record-builder.ts';
 import { RowColumns } from './row-columns.ts';
 

@@ -1,13 +1,13 @@
 /**
- * Sends records to a server as rows, and stays at it: what is refused for a while is sent again,
- * and of what is refused for good each record is told with its reason.
+ * Sends records to a server as rows. Transient failures are retried, and each permanently rejected
+ * record is reported with its reason.
  */
 import type { BuiltRecord } from '../record-builder.ts';
 import { type RowPart, RowParts } from './row-parts.ts';
 
-/** What became of records that were sent. All others are new rows. */
+/** The outcome of a send. Records that are neither duplicates nor rejected are new rows. */
 export interface Sent {
-  /** How many are equal to stored ones; 0 from servers that do not tell it. */
+  /** The number of duplicates of stored rows; 0 if the server does not report it. */
   readonly repeated: number;
   readonly refused: readonly Refusal[];
 }
@@ -37,7 +37,7 @@ export interface SenderOptions {
   readonly isLines: boolean;
   /** Carries out a request of LoadRows, and returns an outcome for each part. */
   readonly post: (body: string) => Promise<readonly PartOutcome[]>;
-  /** Waits before rows are sent again that a failure has kept out, or throws what does not pass. */
+  /** Waits before a retry, or throws if the error is permanent. */
   readonly pause: (error: Error) => Promise<void>;
 }
 
@@ -59,7 +59,7 @@ export class RowSender {
     this.#target = JSON.stringify(target).slice(0, -1);
   }
 
-  /** Resolves when all records are stored, but for the refused ones. */
+  /** Resolves when every record is stored or rejected. */
   async send(records: readonly BuiltRecord[]): Promise<Sent> {
     const sent: Sent[] = [];
     for (const parts of posted(this.#parts.of(records))) sent.push(await this.#sendParts(parts));
@@ -70,7 +70,7 @@ export class RowSender {
   async #sendParts(parts: readonly RowPart[]): Promise<Sent> {
     const refused: Refusal[] = [];
     let repeated = 0;
-    let isAgain = false;
+    let isRetry = false;
     for (let open = parts; open.length > 0; ) {
       const outcomes = await this.#post(open);
       const again: RowPart[] = [];
@@ -79,8 +79,9 @@ export class RowSender {
         const outcome = outcomes instanceof Error ? NO_OUTCOME : (outcomes[at] ?? NO_OUTCOME);
         const error = errorOf(outcome);
         if (error === undefined) {
-          // If the part was sent before, its rows may have been stored then without an answer.
-          if (!isAgain) repeated += outcome.Repeated ?? 0;
+          // On a retry, duplicates may be this import's own rows, stored by an attempt whose
+          // response was lost.
+          if (!isRetry) repeated += outcome.Repeated ?? 0;
           for (const { Line, Reason } of outcome.Rejected ?? []) {
             refused.push({ index: part.lines[Line - 1] ?? 0, reason: Reason });
           }
@@ -94,7 +95,7 @@ export class RowSender {
       }
       if (failure !== undefined) await this.#options.pause(failure);
       open = again;
-      isAgain = true;
+      isRetry = true;
     }
     return { repeated, refused };
   }

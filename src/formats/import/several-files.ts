@@ -1,4 +1,6 @@
-/** Tells the series of several files apart that have no column for it, as those of many loggers. */
+/**
+ * Distinguishes the series of files that have no identifying column, such as those of data loggers.
+ */
 import { hash32 } from '../../base/hash.ts';
 import type { BuiltRecord } from '../record-builder.ts';
 import { locationOf, type SourceFile } from './source-file.ts';
@@ -28,8 +30,8 @@ export function fileNames(paths: readonly string[]): readonly string[] {
   const parts = paths.map((path) => path.split(/[/\\]/));
   const names = parts.map((path) => path.at(-1)?.replace(/(.)(?:\.[a-z]\w{1,7})+$/i, '$1') ?? '');
   const folders = parts.map((path) => path.at(-2) ?? '');
-  const isTold = new Set(names).size === paths.length;
-  return isTold || new Set(folders).size < paths.length ? names : folders;
+  const isUnique = new Set(names).size === paths.length;
+  return isUnique || new Set(folders).size < paths.length ? names : folders;
 }
 
 /** Gives the rows of each file a column with its name. */

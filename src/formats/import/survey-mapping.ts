@@ -1,4 +1,4 @@
-/** Guesses what the columns of surveyed files become, or asks what the files leave open. */
+/** Infers the mapping for surveyed files, or returns the questions that the user must answer. */
 import { type Guess, guessMapping, type MappingHints, type TableColumn } from '../guess-mapping.ts';
 import type { Survey } from './survey.ts';
 

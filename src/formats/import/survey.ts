@@ -1,7 +1,4 @@
-/**
- * Reads all files once before anything is written. So the guess of their types knows every value,
- * and the first row is not stored before the last one has been seen.
- */
+/** Scans all files before anything is written, so that type inference sees every value. */
 import { LinePoints } from '../line-points.ts';
 import type { SourceRow } from '../rows.ts';
 import { TableProfile } from '../table-profile.ts';

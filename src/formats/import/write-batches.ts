@@ -1,8 +1,8 @@
 /**
- * Stores the batches of an import over several connections, and notes how far all of them are done.
+ * Writes an import's batches over several connections and tracks the contiguous completed prefix.
  *
  *   batches    1 ✓   2 ✓   3 …   4 ✓   5 …
- *                      ↑ the place that is noted: everything before it is stored or rejected
+ *                      ↑ the reported position: everything before it is stored or rejected
  */
 import type { Batch, Fault, ImportPosition } from './batches.ts';
 import type { RowSender } from './row-sender.ts';

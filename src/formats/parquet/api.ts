@@ -1,9 +1,8 @@
 /**
- * Reads the rows of a Parquet file as text, in the spelling that the other readers give, with all
- * digits of its times. It is apart from the other formats, so that the console loads it only when
- * somebody drops such a file.
+ * Reads Parquet rows as strings in the same notation as the other readers, with full timestamp
+ * precision. It is a separate module so that the console loads it only for Parquet files.
  *
- * All columns of a row group are decoded at once: files of some million rows have several groups.
+ * All columns of a row group are decoded at once. Files with millions of rows have several groups.
  */
 import { parquetMetadataAsync, parquetScan, parquetSchema } from 'hyparquet';
 import {
