@@ -1,7 +1,4 @@
-/**
- * What batch loads and scheduled queries have in common: rules by which the columns of a row become
- * the measures of records.
- */
+/** The rules that map a row's columns to measures, shared by batch loads and scheduled queries. */
 import type { LoadMapping, TableEntry } from '../catalog/api.ts';
 
 interface MeasureMappings<Mapping extends LoadMapping> {
@@ -24,7 +21,7 @@ export function mappingsOf<Mapping extends LoadMapping>(
   const { multiMeasureMappings: multi, mixedMeasureMappings: mixed = [] } = model;
   if (multi === undefined) return mixed;
   const { targetMultiMeasureName: name, multiMeasureAttributeMappings } = multi;
-  // The measure name in a row goes before the one for all rows.
+  // The row's measure name takes precedence over the fixed one.
   const isNamed = name !== undefined && model.measureNameColumn === undefined;
   const mapping: LoadMapping = {
     measureValueType: 'MULTI',
@@ -42,7 +39,7 @@ export function attributeName(attribute: {
   return attribute.targetMultiMeasureAttributeName ?? attribute.sourceColumn;
 }
 
-/** Says which dimension the table needs and does not get; undefined if there is none. */
+/** Returns an error message if the table's required partition key is not mapped. */
 export function partitionKeyError(
   { partitionKey: key }: Pick<TableEntry, 'partitionKey'>,
   dimensions: readonly string[],

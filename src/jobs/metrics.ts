@@ -18,7 +18,7 @@ export type NotificationCounter = Counter<'receiver' | 'outcome'>;
 export function notificationCounter(registry: Registry): NotificationCounter {
   return new Counter({
     name: 'tessera_notifications_total',
-    help: 'Notifications of scheduled queries, by receiver and by outcome: sent, refused by the receiver, or dropped after an hour, for want of room, or at a stop',
+    help: 'Notifications of scheduled queries, by receiver and by outcome: sent, refused by the receiver, or dropped (after an hour of retries, on a full queue, or at shutdown)',
     labelNames: ['receiver', 'outcome'],
     registers: [registry],
   });

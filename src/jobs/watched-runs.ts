@@ -1,32 +1,32 @@
 /**
- * The runs of a kind of background work. It looks every second for those that should begin, and
- * ends those that are under way when the process stops. Accounts take turns (base/shares.ts).
+ * Tracks the runs of one kind of background job. It polls every second for due work and aborts
+ * running work at shutdown. Accounts are served round-robin (base/shares.ts).
  */
 import { Shares } from '../base/shares.ts';
 import type { Timers } from '../host/timers.ts';
 
-const LOOK_MS = 1000;
+const POLL_MS = 1000;
 
 export class WatchedRuns {
-  readonly #look: () => void;
-  /** The last run of each thing that has one, by the id of the thing. */
+  readonly #poll: () => void;
+  /** The latest run of each active job, by job ID. */
   readonly #running = new Map<string, Promise<void>>();
   readonly #shares: Shares;
-  /** The accounts that have had a run. The one whose last run began the longest ago comes first. */
+  /** Accounts that have had a run, least recently served first. */
   readonly #served = new Set<string>();
   #ending = new AbortController();
   #isStopped = false;
-  #stopLooking = (): void => {};
+  #stopPolling = (): void => {};
 
-  /** `look` begins what is due, by add(). `atOnceMax` things should have a run at a time. */
-  constructor(look: () => void, atOnceMax: number) {
+  /** `poll` starts due work by calling add(). `atOnceMax` limits the number of concurrent jobs. */
+  constructor(poll: () => void, atOnceMax: number) {
     this.#shares = new Shares(atOnceMax);
-    this.#look = () => {
-      if (!this.#isStopped) look();
+    this.#poll = () => {
+      if (!this.#isStopped) poll();
     };
   }
 
-  /** Aborted when runs that begin now have to end. */
+  /** The abort signal for runs that start now. */
   get signal(): AbortSignal {
     return this.#ending.signal;
   }
@@ -47,7 +47,7 @@ export class WatchedRuns {
     return this.#shares.isOpenFor(accountId);
   }
 
-  /** Makes a run after the last one of the same thing. `run` must not fail. */
+  /** Queues a run after the job's previous one. `run` must not throw. */
   add(id: string, accountId: string, run: () => Promise<void>): Promise<void> {
     const before = this.#running.get(id);
     if (before === undefined) this.#shares.take(accountId);
@@ -63,10 +63,10 @@ export class WatchedRuns {
   }
 
   start(timers: Timers): void {
-    this.#stopLooking = timers.every(LOOK_MS, this.#look);
+    this.#stopPolling = timers.every(POLL_MS, this.#poll);
   }
 
-  /** Ends what is under way, for another process that has taken over. */
+  /** Aborts all running work, because another process has taken over. */
   giveUp(): void {
     if (this.#running.size === 0 || this.#isStopped) return;
     this.#ending.abort();
@@ -75,14 +75,14 @@ export class WatchedRuns {
 
   async stop(): Promise<void> {
     this.#isStopped = true;
-    this.#stopLooking();
+    this.#stopPolling();
     this.#ending.abort();
     await Promise.all(this.#running.values());
   }
 
-  /** Makes all runs that are due now, for callers who have just moved the clock. */
+  /** Completes all runs that are due. Used after the clock is advanced manually. */
   async settle(): Promise<void> {
-    for (this.#look(); this.#running.size > 0; this.#look()) {
+    for (this.#poll(); this.#running.size > 0; this.#poll()) {
       await Promise.race(this.#running.values());
     }
   }

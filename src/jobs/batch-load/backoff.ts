@@ -1,4 +1,4 @@
-/** Waits for what is full or cannot be reached, but not for ever: then the task stops. */
+/** Retry delays for a full or unreachable dependency. After a time limit, the task stops. */
 import { BATCH_LOAD_WAIT_MS_MAX } from '../../base/limits/batch-load.ts';
 import type { Clock } from '../../host/clock.ts';
 import type { Timers } from '../../host/timers.ts';
@@ -26,7 +26,7 @@ export class Backoff {
     this.#signal = options.signal;
   }
 
-  /** Pauses for a moment. Throws LoadStopped when nothing has worked for too long. */
+  /** Sleeps briefly. Throws LoadStopped if nothing has succeeded for too long. */
   async wait(reason: string): Promise<void> {
     this.#signal.throwIfAborted();
     const nowMs = this.#clock.elapsedMs();
@@ -36,7 +36,7 @@ export class Backoff {
     this.#signal.throwIfAborted();
   }
 
-  /** Tells that something has worked. */
+  /** Resets the time limit after a success. */
   renew(): void {
     this.#sinceMs = undefined;
   }

@@ -1,11 +1,10 @@
 /**
- * Runs batch load tasks: those that are new, that were resumed, and that a stopped process has left
- * unfinished.
+ * Runs batch load tasks that are new, resumed, or left unfinished by a stopped process.
  *
- *   every second: a task to run, and a place free? ──► run ──► ended | stopped | to be repeated
+ *   every second: a waiting task and a free slot? ──► run ──► finished | stopped | retry
  *
- * Where several processes share the catalog, one of them runs the tasks. When another one takes
- * over, it goes on from the places that were recorded last.
+ * If several processes share the catalog, only one runs the tasks. After a failover, its successor
+ * resumes from the last recorded positions.
  */
 import { BATCH_LOADS_AT_ONCE_MAX } from '../../base/limits/batch-load.ts';
 import type { AccountCatalog, BatchLoadEntry, Catalog } from '../../catalog/api.ts';
@@ -16,7 +15,7 @@ import { type BatchLoadCounter, batchLoadCounter } from '../metrics.ts';
 import { WatchedRuns } from '../watched-runs.ts';
 import { type LoadDeps, LoadRun } from './load-run.ts';
 
-/** After this time a run is repeated that broke off. */
+/** Delay before an aborted run is retried. */
 const RETRY_MS = 10_000;
 const WAITING: ReadonlySet<string> = new Set(['CREATED', 'IN_PROGRESS', 'PENDING_RESUME']);
 
@@ -32,8 +31,8 @@ export interface BatchLoadSchedulerOptions extends Omit<LoadDeps, 'catalog' | 'b
 export class BatchLoadScheduler {
   readonly #options: BatchLoadSchedulerOptions;
   readonly #ended: BatchLoadCounter;
-  readonly #running = new WatchedRuns(() => this.#look(), BATCH_LOADS_AT_ONCE_MAX);
-  /** When to try again, by a clock that never jumps. */
+  readonly #running = new WatchedRuns(() => this.#poll(), BATCH_LOADS_AT_ONCE_MAX);
+  /** When to retry each task, on the monotonic clock. */
   readonly #retryMs = new Map<string, number>();
 
   constructor(options: BatchLoadSchedulerOptions) {
@@ -45,17 +44,17 @@ export class BatchLoadScheduler {
     this.#running.start(this.#options.timers);
   }
 
-  /** Stops. Tasks that are under way go on when a server runs again. */
+  /** Stops the scheduler. Running tasks resume after the next start. */
   stop(): Promise<void> {
     return this.#running.stop();
   }
 
-  /** Carries out all tasks that there are, for callers who have just moved the clock. */
+  /** Runs all pending tasks to completion. Used after the clock is advanced manually. */
   settle(): Promise<void> {
     return this.#running.settle();
   }
 
-  #look(): void {
+  #poll(): void {
     const { catalog, clock, isOurs } = this.#options;
     if (!isOurs()) {
       this.#running.giveUp();
@@ -75,16 +74,16 @@ export class BatchLoadScheduler {
     }
   }
 
-  /** Makes one run. Never fails: a run that broke off is repeated. */
+  /** Runs the task once. Never throws: an aborted run is retried. */
   async #run(task: BatchLoadEntry, account: AccountCatalog): Promise<void> {
     const { clock, logger } = this.#options;
     const { signal } = this.#running;
     const { id } = task;
     const buckets = this.#options.buckets(account.accountId);
-    const parts = { ...this.#options, catalog: account, buckets };
+    const deps = { ...this.#options, catalog: account, buckets };
     logger.info({ task: id }, 'batch load task begins');
     try {
-      const { status, progress, message } = await new LoadRun(task, parts, signal).run();
+      const { status, progress, message } = await new LoadRun(task, deps, signal).run();
       this.#retryMs.delete(id);
       this.#ended.inc({ status });
       const fields = { task: id, status, ...progress, ...(message && { message }) };

@@ -1,12 +1,12 @@
 /**
- * Fills records from rows of a CSV file, straight from the bytes into the columns of a batch:
+ * Decodes CSV rows into records, directly from the bytes into the columns of a batch:
  *
- *   row  ─┬─ dimensions, measure name   looked up by their bytes: decoded once for each series
+ *   row  ─┬─ dimensions, measure name   cached by their bytes: decoded once per series
  *         ├─ time                       as nanoseconds
- *         └─ values                     cells; which of them there are is a path in a tree
+ *         └─ values                     cells; the set of present values is a path in a trie
  *
- * Empty fields and null markers are values that the record does not have. A row that cannot become
- * a record is refused with a reason that quotes the first such value.
+ * Empty fields and null markers are absent values. An invalid row is rejected with a reason that
+ * quotes the first such value.
  */
 
 import { BytesCache } from '../../base/bytes-cache.ts';
@@ -57,14 +57,16 @@ export interface CsvRecordsOptions {
   /** Columns that are not in the file, with the value that all its rows have; undefined for none. */
   readonly fixed?: ReadonlyMap<string, string | undefined> | undefined;
   readonly version: bigint;
-  /** Whether quotes without a text are a dimension that is empty, and not one that is missing. */
+  /** Whether a quoted empty string is an empty dimension rather than a missing one. */
   readonly hasEmptyTexts?: boolean;
   readonly writer: RecordWriter;
-  /** Learns of rows that cannot be read. */
+  /** Called for each row that cannot be parsed. */
   readonly onFault: (reason: string, lines: readonly [number, number]) => void;
 }
 
-/** A part of what requests may use, as several loads can run at once beside them. */
+/**
+ * The fraction of the series cache limits that one load gets, since loads run alongside requests.
+ */
 const CACHE_SHARE = 1 / 8;
 const ABSENT_LENGTH = 0xffff;
 const QUOTE = 0x22;
@@ -75,7 +77,7 @@ export class CsvRecords {
   readonly #options: CsvRecordsOptions;
   readonly #time: number;
   readonly #seriesColumns: Int32Array;
-  /** The columns that make a series: their places, or their values if the file does not have them. */
+  /** The series columns: their positions, or their constant values if they are not in the file. */
   readonly #seriesSources: readonly (number | string)[];
   readonly #dimensionNames: readonly string[];
   readonly #measures: readonly BoundMeasure[];
@@ -84,24 +86,24 @@ export class CsvRecords {
   readonly #hasEmptyTexts: boolean;
   readonly #key = new Uint8Array(4 * SERIES_BYTES_MAX);
   readonly #keyView = new DataView(this.#key.buffer);
-  /** Reasons by what they are about, so that one text stands for all such rows. */
+  /** Error messages by cause, so that all rows with the same error share one message. */
   readonly #reasons = new Map<string, string>();
-  #fault: string | undefined;
+  #error: string | undefined;
   #textBytes = 0;
 
   constructor(options: CsvRecordsOptions) {
     const { plan, header, version } = options;
-    const place = (source: string): number => header.indexOf(source);
+    const indexOf = (source: string): number => header.indexOf(source);
     const { entriesMax, bytesMax } = seriesCacheLimits();
     this.#options = options;
     this.#hasEmptyTexts = options.hasEmptyTexts ?? false;
     this.#version = fromBigInt(version);
-    this.#time = place(plan.timeColumn);
+    this.#time = indexOf(plan.timeColumn);
     this.#dimensionNames = plan.dimensions.map(({ name }) => name);
     const named = plan.measureNameColumn === undefined ? [] : [plan.measureNameColumn];
     const sources = [...plan.dimensions.map(({ source }) => source), ...named];
     this.#seriesSources = sources.map((source) =>
-      options.fixed?.has(source) ? (options.fixed.get(source) ?? '') : place(source),
+      options.fixed?.has(source) ? (options.fixed.get(source) ?? '') : indexOf(source),
     );
     this.#seriesColumns = Int32Array.from(
       this.#seriesSources.filter((source) => typeof source === 'number'),
@@ -113,7 +115,7 @@ export class CsvRecords {
     this.#measures = plan.measures.map(({ values, ...measure }) => ({
       ...measure,
       sources: values.map(({ source }) => source),
-      columns: Int32Array.from(values, ({ source }) => place(source)),
+      columns: Int32Array.from(values, ({ source }) => indexOf(source)),
       types: Uint8Array.from(values, ({ type }) => type),
       shapes: new MeasureShapes(values),
     }));
@@ -121,20 +123,20 @@ export class CsvRecords {
 
   /** Adds the records of the reader's row to the writer. Returns how many there are. */
   read(reader: CsvReader): number {
-    const fault = reader.fault ?? this.#widthFault(reader);
-    if (fault !== undefined) return this.#refuse(reader, fault);
+    const fault = reader.fault ?? this.#widthError(reader);
+    if (fault !== undefined) return this.#reject(reader, fault);
     const series = this.#seriesOf(reader);
-    if (series.fault !== undefined) return this.#refuse(reader, series.fault);
+    if (series.fault !== undefined) return this.#reject(reader, series.fault);
     let records = 0;
-    let refused = 0;
+    let rejected = 0;
     for (let i = 0; i < this.#measures.length; i++) {
       const measure = this.#measures[i]!;
       if (measure.selects !== undefined && measure.selects !== series.measureName) continue;
       if (this.#readRecord(reader, series, measure)) records++;
-      else if (this.#fault !== undefined) refused += this.#refuse(reader, this.#fault);
+      else if (this.#error !== undefined) rejected += this.#reject(reader, this.#error);
     }
-    if (records + refused > 0) return records + refused;
-    return this.#refuse(reader, this.#missing(series));
+    if (records + rejected > 0) return records + rejected;
+    return this.#reject(reader, this.#missing(series));
   }
 
   /** Says why a row has no record at all. */
@@ -143,16 +145,18 @@ export class CsvRecords {
     return isMeant ? NOTHING_MEASURED : `No mapping has the measure name '${measureName}'.`;
   }
 
-  /** Counts a refused row; none if the row has no value at all, as spreadsheets add them. */
-  #refuse(reader: CsvReader, reason: string): number {
-    this.#fault = undefined;
+  /**
+   * Reports a rejected row and returns 1. Returns 0 for a blank row, which spreadsheets often add.
+   */
+  #reject(reader: CsvReader, reason: string): number {
+    this.#error = undefined;
     if (reader.fault === undefined && isEmpty(reader)) return 0;
     this.#options.onFault(reason, [reader.line, reader.lastLine]);
     return 1;
   }
 
   /** A separator too many is common at the end of lines; other differences shift the values. */
-  #widthFault(reader: CsvReader): string | undefined {
+  #widthError(reader: CsvReader): string | undefined {
     const { header } = this.#options;
     const { fields, starts, ends } = reader;
     if (fields === header.length) return undefined;
@@ -175,7 +179,7 @@ export class CsvRecords {
     return series;
   }
 
-  /** Writes length and bytes of each field, so that no key is the beginning of another one. */
+  /** Writes each field with a length prefix, so that no key is a prefix of another. */
   #writeKey(reader: CsvReader): number {
     const { bytes, starts, ends } = reader;
     const key = this.#key;
@@ -184,7 +188,7 @@ export class CsvRecords {
     for (let i = 0; i < columns.length; i++) {
       const start = starts[columns[i]!]!;
       const end = ends[columns[i]!]!;
-      const length = this.#isThere(reader, columns[i]!) ? end - start : ABSENT_LENGTH;
+      const length = this.#isPresent(reader, columns[i]!) ? end - start : ABSENT_LENGTH;
       if (length !== ABSENT_LENGTH && to + length + 2 > key.length) return -1;
       key[to++] = length & 0xff;
       key[to++] = length >>> 8;
@@ -193,7 +197,7 @@ export class CsvRecords {
     return to;
   }
 
-  #isThere({ bytes, starts, ends }: CsvReader, column: number): boolean {
+  #isPresent({ bytes, starts, ends }: CsvReader, column: number): boolean {
     const start = starts[column]!;
     const end = ends[column]!;
     return end > start || (end === start && this.#hasEmptyTexts && bytes[start - 1] === QUOTE);
@@ -207,7 +211,7 @@ export class CsvRecords {
     const all = this.#dimensionNames;
     const isPresent = (_: string, at: number): boolean => {
       const source = sources[at]!;
-      return typeof source === 'number' ? this.#isThere(reader, source) : source !== '';
+      return typeof source === 'number' ? this.#isPresent(reader, source) : source !== '';
     };
     const names = all.every(isPresent) ? all : all.filter(isPresent);
     const values = texts.slice(0, all.length).filter(isPresent);
@@ -261,7 +265,7 @@ export class CsvRecords {
       return true;
     }
     if (readTimeText(bytes, start, end, decoded.time, row)) return true;
-    this.#fault = this.#reason('time', () => {
+    this.#error = this.#reason('time', () => {
       const found = end > start ? `is ${quoted(bytes, start, end)}` : 'is empty';
       const unit = plan.timeUnit.toLowerCase();
       return `Invalid time for record: '${plan.timeColumn}' ${found}, not a whole number of ${unit}.`;
@@ -269,7 +273,7 @@ export class CsvRecords {
     return false;
   }
 
-  /** Returns the shape of the values that there are; undefined if one of them is invalid. */
+  /** Returns the shape of the present values, or undefined if one of them is invalid. */
   #readValues(
     reader: CsvReader,
     decoded: DecodedWrite,
@@ -293,7 +297,7 @@ export class CsvRecords {
             parseDouble(bytes, start, end, decoded.cells.f64, cell)
           : this.#readOther(reader, column, { decoded, cell, type: types[i]! });
       if (isRead) continue;
-      this.#fault = this.#reason(`value ${column} ${types[i]}`, () => {
+      this.#error = this.#reason(`value ${column} ${types[i]}`, () => {
         const value = quoted(bytes, start, end);
         const isComma = types[i] === DOUBLE && /^"[-+]?\d+,\d+"$/.test(value);
         return (
@@ -345,7 +349,7 @@ const YEAR_DIGITS = 4;
 /** Length of a date with hours, minutes and seconds. Times without them may be meant otherwise. */
 const TIME_LENGTH_MIN = 19;
 
-/** Reads a time as answers to queries and files of UNLOAD have it: 2026-12-18 08:00:00.000000000. */
+/** Parses a timestamp in the format of query results and UNLOAD: 2026-12-18 08:00:00.000000000. */
 function readTimeText(
   bytes: Uint8Array,
   start: number,

@@ -1,13 +1,13 @@
 /**
- * Finds out how a file is to be read, from its first bytes and the columns that it has to have:
+ * Detects a file's format from its first bytes and the required columns:
  *
- *   packing     gzip, or none
- *   encoding    UTF-8, or UTF-16 by its byte-order mark or its zeros
- *   separator   the configured one; if there is none, the first that makes the columns appear
+ *   compression   gzip or none
+ *   encoding      UTF-8, or UTF-16 (detected by its byte-order mark or zero bytes)
+ *   separator     the configured one, else the first that yields the required columns
  *
- * Files that UNLOAD has written need no header, as their columns are known (unloaded-file.ts).
+ * Files written by UNLOAD need no header, because their columns are known (unloaded-file.ts).
  *
- * Other formats that people put into buckets are named instead of being taken for text.
+ * Other common file formats are reported by name instead of being parsed as text.
  */
 import type { CsvConfiguration } from '../../catalog/api.ts';
 import {
@@ -27,7 +27,7 @@ export interface FileHead {
   readonly encoding: string;
   readonly format: CsvFormat;
   readonly columns: readonly string[];
-  /** The place behind the header: bytes, as UTF-8, and lines. */
+  /** The position after the header, in UTF-8 bytes and in lines. */
   readonly bytes: number;
   readonly lines: number;
 }
@@ -45,7 +45,7 @@ export interface HeadOptions {
   readonly known?: readonly string[] | undefined;
 }
 
-/** Returns what is wrong with the file, in words for the client, instead of its head. */
+/** Returns the file's head, or an error message for the client. */
 export async function readHead(
   read: ReadFile,
   configuration: CsvConfiguration,
@@ -92,7 +92,9 @@ function otherKind(begin: Uint8Array): string | undefined {
   return otherFile(begin);
 }
 
-/** A code page could only be guessed, so that its rows are refused when they are read. */
+/**
+ * A guessed code page is not trusted: the file is read as UTF-8, which rejects the affected rows.
+ */
 function encodingOf(begin: Uint8Array): string {
   const decoding = new TextDecoding();
   decoding.add(begin);
@@ -134,8 +136,9 @@ async function readHeaders(
 function readHeader(reader: CsvReader): boolean {
   const has = reader.next();
   // Excel takes the separator from a line before the header, and does not show it.
-  const isTold = has && reader.line === 1 && reader.fields <= 2 && /^sep=.?$/i.test(reader.text(0));
-  return isTold ? reader.next() : has;
+  const isSeparatorLine =
+    has && reader.line === 1 && reader.fields <= 2 && /^sep=.?$/i.test(reader.text(0));
+  return isSeparatorLine ? reader.next() : has;
 }
 
 function chosen(

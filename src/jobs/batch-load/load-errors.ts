@@ -1,6 +1,6 @@
 /**
- * Collects what a task's error report will tell: reasons, with the lines of each file that they
- * concern. The collection is limited; failures beyond it are only counted.
+ * Collects the errors for a task's error report: each reason with the affected lines of each file.
+ * The size is bounded; further failures are only counted.
  */
 import { BATCH_LOAD_REPORT_CHARS_MAX } from '../../base/limits/batch-load.ts';
 import { joinedLines, type LoadError } from '../../catalog/api.ts';
@@ -9,7 +9,7 @@ const RANGE_CHARS = 20;
 const NOT_ALL = 'There are more errors than the report has room for.';
 
 export class LoadErrors {
-  #room: number;
+  #charsLeft: number;
   #isFull = false;
   readonly #new = new Map<
     string,
@@ -20,7 +20,7 @@ export class LoadErrors {
     const chars = earlier.reduce((sum, { reason, lines }) => {
       return sum + reason.length + lines.length * RANGE_CHARS;
     }, 0);
-    this.#room = BATCH_LOAD_REPORT_CHARS_MAX - chars;
+    this.#charsLeft = BATCH_LOAD_REPORT_CHARS_MAX - chars;
     this.#isFull = earlier.some(({ reason }) => reason === NOT_ALL);
   }
 
@@ -33,7 +33,7 @@ export class LoadErrors {
       last[1] = lines[1];
       return;
     }
-    if (this.#room <= 0) {
+    if (this.#charsLeft <= 0) {
       if (!this.#isFull) this.#new.set('', { fault: { reason: NOT_ALL, lines: [] }, lines: [] });
       this.#isFull = true;
       return;
@@ -41,13 +41,13 @@ export class LoadErrors {
     if (found === undefined) {
       found = { fault: { reason, lines: [], ...(file !== undefined && { file }) }, lines: [] };
       this.#new.set(key, found);
-      this.#room -= reason.length;
+      this.#charsLeft -= reason.length;
     }
     if (lines !== undefined) found.lines.push([...lines]);
-    this.#room -= RANGE_CHARS;
+    this.#charsLeft -= RANGE_CHARS;
   }
 
-  /** Gives those that have been added since the last call. */
+  /** Returns the errors added since the last call. */
   take(): readonly LoadError[] {
     const taken = [...this.#new.values()].map(({ fault, lines }) => {
       return { ...fault, lines: joinedLines(lines) };

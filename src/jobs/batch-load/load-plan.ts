@@ -1,7 +1,6 @@
 /**
- * Checks a data model against its table, and turns it into a plan: which columns of a file give the
- * time, the dimensions and the measures of the records. One row of a file gives a record for each
- * measure of the plan that is for it.
+ * Validates a data model against its table and turns it into a plan: which columns supply the time,
+ * dimensions and measures. A row yields one record for each planned measure that applies to it.
  */
 import { MEASURES_PER_RECORD_MAX } from '../../base/limits/write.ts';
 import {
@@ -50,7 +49,7 @@ export interface LoadPlan {
 
 type Target = Pick<TableEntry, 'partitionKey' | 'schema'>;
 
-/** Returns what is wrong with the model, in words for the client, or undefined. */
+/** Returns a validation error message for the client, or undefined if the model is valid. */
 export function modelError(model: LoadModel, table: Target): string | undefined {
   const { multiMeasureMappings: multi, mixedMeasureMappings: mixed, timeColumn } = model;
   if ((multi === undefined) === (mixed === undefined)) {
@@ -61,16 +60,16 @@ export function modelError(model: LoadModel, table: Target): string | undefined 
   const names = dimensions.map(({ name }) => name);
   return (
     mappingsOf(model)
-      .map((mapping) => mappingFault(mapping, model))
+      .map((mapping) => mappingError(mapping, model))
       .find(Boolean) ??
     names.map(dimensionNameError).find(Boolean) ??
     repeated(names, 'dimension') ??
-    measures.map((measure) => measureFault(measure, names)).find(Boolean) ??
+    measures.map((measure) => measureError(measure, names)).find(Boolean) ??
     partitionKeyError(table, names)
   );
 }
 
-/** The plan for a model without a fault. */
+/** Builds the plan for a valid model. */
 export function planOf(model: LoadModel, { schema }: Pick<Target, 'schema'>): LoadPlan {
   const { timeColumn = '', timeUnit = 'MILLISECONDS', measureNameColumn } = model;
   const typeOf = ({ measureValueType: type, ...attribute }: LoadAttribute): number => {
@@ -117,7 +116,7 @@ export function sourcesOf(plan: LoadPlan): readonly string[] {
   return [...new Set(measureNameColumn === undefined ? names : [...names, measureNameColumn])];
 }
 
-function mappingFault(mapping: LoadMapping, model: LoadModel): string | undefined {
+function mappingError(mapping: LoadMapping, model: LoadModel): string | undefined {
   const { measureValueType: type, measureName, targetMeasureName, sourceColumn } = mapping;
   if (type === 'TIMESTAMP') return 'TIMESTAMP is an invalid measure value type.';
   if (type !== 'MULTI') {
@@ -148,12 +147,12 @@ function needsMeasureName({ measureName }: LoadMapping, model: LoadModel): strin
   return CHOICE_ERROR;
 }
 
-function measureFault(
+function measureError(
   { name, type, values }: PlannedMeasure,
   dimensions: readonly string[],
 ): string | undefined {
-  const fault = name === undefined ? undefined : measureNameError(name);
-  if (fault !== undefined || type !== MULTI) return fault;
+  const error = name === undefined ? undefined : measureNameError(name);
+  if (error !== undefined || type !== MULTI) return error;
   const names = values.map((value) => value.name);
   return (
     names.map(attributeNameError).find(Boolean) ??

@@ -1,6 +1,6 @@
 /**
- * Loads CSV rows that came with a request in the way of a batch load task, and tells what became of
- * each. The rules for their times are those of WriteRecords.
+ * Loads CSV rows from a request body the way a batch load task does, and reports each row's
+ * outcome. Timestamps follow the rules of WriteRecords.
  */
 import { assertDefined } from '../../base/assert.ts';
 import { ServiceError, validation } from '../../base/errors.ts';
@@ -43,12 +43,12 @@ export interface LoadedRows {
   readonly rejected: readonly { readonly line: number; readonly reason: string }[];
 }
 
-/** Loaders that nobody uses are kept for the next request: as many as clients commonly use at once. */
+/** Maximum number of idle loaders kept for reuse. It matches typical client concurrency. */
 const SPARE_MAX = 16;
 
 export class RowLoads {
   readonly #ingest: Pick<Ingest, 'write'>;
-  /** Loaders that are not in use, by all that they depend on. The first one is the oldest. */
+  /** Idle loaders with their configuration keys, oldest first. */
   readonly #spare = new Map<RowLoader, string>();
 
   constructor(ingest: Pick<Ingest, 'write'>) {
@@ -56,12 +56,12 @@ export class RowLoads {
   }
 
   /**
-   * Throws ValidationException if the model does not fit, and what a write throws that may succeed
-   * later. Some rows can be stored then.
+   * Throws ValidationException if the model does not fit, or the error of a retryable write
+   * failure. In the latter case some rows may already be stored.
    */
   async load({ rows, model, ...given }: GivenRows, target: LoadTarget): Promise<LoadedRows> {
-    const fault = modelError(model, target.table);
-    if (fault !== undefined) throw validation(fault);
+    const error = modelError(model, target.table);
+    if (error !== undefined) throw validation(error);
     const plan = planOf(model, target.table);
     const missing = sourcesOf(plan).find((name) => !given.columns.includes(name));
     if (missing !== undefined) throw validation(`The rows have no column '${missing}'.`);
@@ -72,7 +72,7 @@ export class RowLoads {
       this.#takeSpare(key) ??
       new RowLoader({ ...given, plan }, { ...target, ingest: this.#ingest });
     const loaded = await loader.load(rows);
-    // One whose write has failed is not used again.
+    // A loader whose write failed never gets here, so it is not reused.
     this.#spare.set(loader, key);
     if (this.#spare.size > SPARE_MAX)
       this.#spare.delete(assertDefined(this.#spare.keys().next().value, 'a spare loader'));
@@ -89,7 +89,7 @@ export class RowLoads {
   }
 }
 
-/** Knows the series of earlier rows, and has the memory that they were decoded into. */
+/** Keeps the series cache and the decode buffers between requests. */
 class RowLoader {
   readonly #writer: RecordWriter;
   readonly #records: CsvRecords;
@@ -114,7 +114,7 @@ class RowLoader {
     this.#writer = new RecordWriter({
       ...target,
       table: table.name,
-      backoff: NO_PATIENCE,
+      backoff: FAIL_FAST,
       isTask: false,
       load,
       hasCapacity: () => true,
@@ -124,8 +124,8 @@ class RowLoader {
       },
       onRefused: (reason, _, lines) => reject(reason, lines),
     });
-    const parts = { plan, header: columns, writer: this.#writer, onFault: reject };
-    this.#records = new CsvRecords({ ...own, ...parts });
+    const options = { plan, header: columns, writer: this.#writer, onFault: reject };
+    this.#records = new CsvRecords({ ...own, ...options });
   }
 
   async load(rows: Uint8Array): Promise<LoadedRows> {
@@ -155,8 +155,8 @@ function nothing() {
   return { stored: 0, repeated: 0, empty: 0, rejected };
 }
 
-/** A client repeats the request, instead of waiting for its answer. */
-const NO_PATIENCE = {
+/** Throttles instead of waiting, so that the client retries. */
+const FAIL_FAST = {
   wait(reason: string): never {
     throw new ServiceError('ThrottlingException', reason);
   },

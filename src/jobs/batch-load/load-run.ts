@@ -1,11 +1,11 @@
 /**
- * Carries out a batch load task, from where it has come so far:
+ * Runs a batch load task from its last checkpoint:
  *
- *   files ─► head ─► rows ─► records ─► ingest        every two seconds: all of it settled, and the
- *                      └─ faults ─► report            place and the figures recorded in the catalog
+ *   files ─► head ─► rows ─► records ─► ingest        every two seconds: await pending writes, then
+ *                      └─ errors ─► report            record position and counters in the catalog
  *
- * After a crash the rows behind the recorded place are written again. They are the same records, so
- * the version rule accepts them without storing them twice, and they are counted once.
+ * After a crash, the rows after the recorded position are written again. The records are identical,
+ * so the version rule accepts them without duplicates, and they are counted once.
  */
 import { type Action, type CreatorOf, tableResource } from '../../base/caller.ts';
 import { ServiceError } from '../../base/errors.ts';
@@ -54,42 +54,42 @@ export interface LoadDeps {
   readonly clock: Clock;
   readonly timers: Timers;
   readonly creatorOf: CreatorOf;
-  /** Whether the memory store has room that clients do not need. */
+  /** Whether the memory store has capacity beyond the share reserved for clients. */
   readonly hasCapacity: () => boolean;
 }
 
-/** Rows between two pauses in which requests are served, and the clock is looked at: about 1 ms. */
+/** Rows to process before yielding to the event loop and checking the clock: about 1 ms of work. */
 export const ROWS_PER_TURN = 250;
 const REPLACED = 'The file was replaced while it was being loaded.';
-/** Stands for the lines of a file that is done with. */
+/** The line position of a finished file. */
 const ALL_LINES = Number.MAX_SAFE_INTEGER;
 
 type Counts = { -readonly [Name in keyof LoadProgress]: LoadProgress[Name] };
 
 export class LoadRun {
   readonly #task: BatchLoadEntry;
-  readonly #parts: LoadDeps;
+  readonly #deps: LoadDeps;
   readonly #signal: AbortSignal;
   readonly #backoff: Backoff;
   readonly #writer: RecordWriter;
   readonly #counts: Counts;
-  readonly #faults: LoadErrors;
-  #place: LoadPosition | undefined;
+  readonly #errors: LoadErrors;
+  #position: LoadPosition | undefined;
   #steppedMs: number;
 
-  constructor(task: BatchLoadEntry, parts: LoadDeps, signal: AbortSignal) {
+  constructor(task: BatchLoadEntry, deps: LoadDeps, signal: AbortSignal) {
     const { definition, progress, faults, place } = task;
     this.#task = task;
-    this.#parts = parts;
+    this.#deps = deps;
     this.#signal = signal;
-    this.#backoff = new Backoff({ ...parts, signal });
+    this.#backoff = new Backoff({ ...deps, signal });
     this.#counts = { ...progress };
-    this.#faults = new LoadErrors(faults);
-    this.#place = place;
-    this.#steppedMs = parts.clock.elapsedMs();
+    this.#errors = new LoadErrors(faults);
+    this.#position = place;
+    this.#steppedMs = deps.clock.elapsedMs();
     this.#writer = new RecordWriter({
-      ...parts,
-      accountId: parts.catalog.accountId,
+      ...deps,
+      accountId: deps.catalog.accountId,
       database: definition.targetDatabaseName,
       table: definition.targetTableName,
       backoff: this.#backoff,
@@ -100,23 +100,23 @@ export class LoadRun {
       },
       onRefused: (reason, file, lines) => {
         this.#counts.recordIngestionFailures++;
-        this.#faults.add(reason, file, lines);
+        this.#errors.add(reason, file, lines);
       },
     });
   }
 
-  /** Resolves when the task has ended or stopped. Throws when the run has to be repeated. */
+  /** Resolves when the task has finished or stopped. Throws if the run must be retried. */
   async run(): Promise<BatchLoadStep> {
     try {
-      await this.#record();
+      await this.#checkpoint();
       for (const file of await this.#filesLeft()) await this.#load(file);
-      await this.#record();
+      await this.#checkpoint();
       return await this.#end();
     } catch (error) {
       this.#signal.throwIfAborted();
       if (error instanceof LoadStopped || isDenied(error)) return await this.#stop(error.message);
       if (!isFinal(error)) throw error;
-      this.#faults.add(error.message);
+      this.#errors.add(error.message);
       return await this.#end(error.message);
     } finally {
       await this.#writer.close();
@@ -127,17 +127,17 @@ export class LoadRun {
   async #filesLeft(): Promise<readonly BucketFile[]> {
     const { bucketName, objectKeyPrefix = '' } = this.#source.dataSourceS3Configuration;
     this.#require('s3:ListBucket', bucketName);
-    const files = await this.#patiently(async () => {
+    const files = await this.#withRetries(async () => {
       const found: BucketFile[] = [];
-      for await (const file of this.#parts.buckets.list(bucketName, objectKeyPrefix)) {
+      for await (const file of this.#deps.buckets.list(bucketName, objectKeyPrefix)) {
         if (file.bytes > 0) found.push(file);
         if (found.length > BATCH_LOAD_FILES_MAX) break;
       }
       return found;
     });
-    const fault = filesFault(files, `s3://${bucketName}/${objectKeyPrefix}`);
+    const fault = filesError(files, `s3://${bucketName}/${objectKeyPrefix}`);
     if (fault !== undefined) throw new BucketError('refused', fault);
-    const { key } = this.#place ?? { key: '' };
+    const { key } = this.#position ?? { key: '' };
     return files.filter((file) => Buffer.compare(Buffer.from(file.key), Buffer.from(key)) >= 0);
   }
 
@@ -146,25 +146,25 @@ export class LoadRun {
     const { key, etag } = file;
     const { bucketName } = this.#source.dataSourceS3Configuration;
     this.#require('s3:GetObject', `${bucketName}/${key}`);
-    const before = this.#place?.key === key ? this.#place : undefined;
+    const before = this.#position?.key === key ? this.#position : undefined;
     if (before?.lines === ALL_LINES) return;
     if (before !== undefined && before.etag !== etag) {
       return this.#giveUp(file, REPLACED);
     }
-    const plan = planOf(this.#task.model, this.#parts.catalog.table(this.#target));
+    const plan = planOf(this.#task.model, this.#deps.catalog.table(this.#target));
     try {
-      const unloaded = await this.#patiently(() =>
-        unloadedFile(this.#parts.buckets, bucketName, key),
+      const unloaded = await this.#withRetries(() =>
+        unloadedFile(this.#deps.buckets, bucketName, key),
       );
-      const head = await this.#within(file, () => this.#head(key, plan, unloaded));
+      const head = await this.#readUnchanged(file, () => this.#head(key, plan, unloaded));
       if (typeof head === 'string') return this.#giveUp(file, head);
-      this.#place = before ?? { key, etag, bytes: head.bytes, lines: head.lines };
+      this.#position = before ?? { key, etag, bytes: head.bytes, lines: head.lines };
       if (before === undefined) this.#counts.bytesMetered += head.bytes;
       const records = this.#recordsOf(key, plan, { head, unloaded });
-      // If the bucket fails, reading begins again behind the last row.
-      const fault = await this.#within(file, () => this.#readFrom(file, head, records));
+      // After a bucket failure, reading resumes after the last row.
+      const fault = await this.#readUnchanged(file, () => this.#readFrom(file, head, records));
       if (fault !== undefined) return this.#giveUp(file, fault);
-      this.#place = { ...this.#place, lines: ALL_LINES };
+      this.#position = { ...this.#position, lines: ALL_LINES };
     } catch (error) {
       if (error instanceof UnpackFault) return this.#giveUp(file, error.message);
       if (!(error instanceof BucketError) || error.kind !== 'no-file') throw error;
@@ -172,11 +172,13 @@ export class LoadRun {
     }
   }
 
-  /** Reads from a file, again if its bucket fails, but nothing of one that has taken its place. */
-  async #within<T>({ key, etag }: BucketFile, act: () => Promise<T>): Promise<T | string> {
+  /**
+   * Runs a read of the file with retries. Returns an error message if the file has been replaced.
+   */
+  async #readUnchanged<T>({ key, etag }: BucketFile, act: () => Promise<T>): Promise<T | string> {
     const { bucketName } = this.#source.dataSourceS3Configuration;
-    return await this.#patiently(async () => {
-      const now = await this.#parts.buckets.find(bucketName, key);
+    return await this.#withRetries(async () => {
+      const now = await this.#deps.buckets.find(bucketName, key);
       return now === undefined || now.etag === etag ? await act() : REPLACED;
     });
   }
@@ -187,7 +189,7 @@ export class LoadRun {
     unloaded: UnloadedFile | undefined,
   ): Promise<FileHead | string> {
     const { dataSourceS3Configuration: source, csvConfiguration: csv = {} } = this.#source;
-    const read = (range?: ByteRange) => this.#parts.buckets.read(source.bucketName, key, range);
+    const read = (range?: ByteRange) => this.#deps.buckets.read(source.bucketName, key, range);
     const needed = sourcesOf(plan).filter((name) => !unloaded?.fixed.has(name));
     const isOpen = unloaded !== undefined && csv.escapeChar === undefined;
     const isEscaped = isOpen && (await escapesByBackslash(await plainContent(read)));
@@ -209,7 +211,7 @@ export class LoadRun {
       version: BigInt(this.#task.definition.recordVersion),
       onFault: (reason, lines) => {
         this.#counts.parseFailures++;
-        this.#faults.add(reason, key, lines);
+        this.#errors.add(reason, key, lines);
       },
     });
   }
@@ -220,12 +222,12 @@ export class LoadRun {
     records: CsvRecords,
   ): Promise<undefined> {
     const { bucketName } = this.#source.dataSourceS3Configuration;
-    const place = this.#place!;
-    // A place in another encoding, or in a packed file, can only be found by its line.
+    const place = this.#position!;
+    // Byte offsets are only valid in uncompressed UTF-8. Other files resume by line number.
     const isPlain = head.encoding === UTF_8 && !head.isPacked;
     const from = isPlain ? place.bytes : 0;
     if (isPlain && from >= size) return undefined;
-    const stored = this.#parts.buckets.read(bucketName, key, { from, until: size });
+    const stored = this.#deps.buckets.read(bucketName, key, { from, until: size });
     const content = head.isPacked ? unpacked(stored) : stored;
     const reader = new CsvReader(head.format, isPlain ? place.lines : 0);
     const take = () => this.#takeRows(reader, records, from);
@@ -239,7 +241,7 @@ export class LoadRun {
   }
 
   async #takeRows(reader: CsvReader, records: CsvRecords, from: number): Promise<void> {
-    const linesBefore = this.#place!.lines;
+    const linesBefore = this.#position!.lines;
     const writer = this.#writer;
     let rows = 0;
     while (reader.next()) {
@@ -248,51 +250,55 @@ export class LoadRun {
       if (writer.isBusy) await writer.room();
       if (++rows % ROWS_PER_TURN > 0) continue;
       await nextTurn();
-      this.#goOn(reader, from);
-      await this.#recordSometimes();
+      this.#advance(reader, from);
+      await this.#checkpointIfDue();
     }
-    this.#goOn(reader, from);
+    this.#advance(reader, from);
   }
 
-  /** Everything up to the reader's row is with the writer, or has failed. */
-  #goOn(reader: CsvReader, from: number): void {
-    const { key, etag, bytes, lines } = this.#place!;
+  /**
+   * Advances the position: all rows up to the reader's have been passed to the writer or have
+   * failed.
+   */
+  #advance(reader: CsvReader, from: number): void {
+    const { key, etag, bytes, lines } = this.#position!;
     if (reader.lastLine <= lines) return;
     const end = from + reader.position;
     this.#counts.bytesMetered += end - bytes;
-    this.#place = { key, etag, bytes: end, lines: reader.lastLine };
+    this.#position = { key, etag, bytes: end, lines: reader.lastLine };
   }
 
   #giveUp({ key, etag, bytes }: BucketFile, reason: string): void {
     this.#counts.fileFailures++;
-    this.#faults.add(reason, key, [1, 1]);
-    this.#place = { key, etag, bytes, lines: ALL_LINES };
+    this.#errors.add(reason, key, [1, 1]);
+    this.#position = { key, etag, bytes, lines: ALL_LINES };
   }
 
-  async #recordSometimes(): Promise<void> {
+  async #checkpointIfDue(): Promise<void> {
     this.#signal.throwIfAborted();
-    if (this.#parts.clock.elapsedMs() - this.#steppedMs >= BATCH_LOAD_STEP_MS) await this.#record();
+    if (this.#deps.clock.elapsedMs() - this.#steppedMs >= BATCH_LOAD_STEP_MS)
+      await this.#checkpoint();
   }
 
-  /** Records how far the task is, once everything before that place is settled. */
-  async #record(): Promise<void> {
+  /** Records a checkpoint, after all writes before the current position have completed. */
+  async #checkpoint(): Promise<void> {
     await this.#writer.settled();
     this.#signal.throwIfAborted();
     this.#require('timestream:WriteRecords', tableResource(this.#target));
-    await this.#move({ status: 'IN_PROGRESS', faults: this.#faults.take() });
-    this.#steppedMs = this.#parts.clock.elapsedMs();
+    await this.#move({ status: 'IN_PROGRESS', faults: this.#errors.take() });
+    this.#steppedMs = this.#deps.clock.elapsedMs();
   }
 
   async #move(change: Omit<BatchLoadStep, 'progress' | 'place'>): Promise<BatchLoadStep> {
-    const place = this.#place && { place: this.#place };
+    const place = this.#position && { place: this.#position };
     const step = { progress: { ...this.#counts }, ...place, ...change };
-    await this.#parts.catalog.moveBatchLoad(this.#task.id, step);
+    await this.#deps.catalog.moveBatchLoad(this.#task.id, step);
     return step;
   }
 
-  /** Leaves the task at the place that was recorded last. */
+  /** Stops the task at its last checkpoint. */
   async #stop(reason: string): Promise<BatchLoadStep> {
-    const { catalog, clock } = this.#parts;
+    const { catalog, clock } = this.#deps;
     const { progress, place } = catalog.batchLoad(this.#task.id);
     const step: BatchLoadStep = {
       status: 'PROGRESS_STOPPED',
@@ -306,15 +312,15 @@ export class LoadRun {
     return step;
   }
 
-  /** Ends the task. If there is anything to tell, it writes the report first. */
+  /** Finishes the task, first writing the error report if there are errors. */
   async #end(cause?: string): Promise<BatchLoadStep> {
-    const { catalog, buckets } = this.#parts;
+    const { catalog, buckets } = this.#deps;
     const task = catalog.batchLoad(this.#task.id);
-    const faults = joinedErrors(task.faults, this.#faults.take());
+    const faults = joinedErrors(task.faults, this.#errors.take());
     if (faults.length === 0) return await this.#move({ status: 'SUCCEEDED', faults });
     let message = cause ?? lossOf(this.#counts);
     try {
-      const report = await this.#patiently(() => putLoadReport(buckets, task, faults));
+      const report = await this.#withRetries(() => putLoadReport(buckets, task, faults));
       if (report !== undefined) message += ` The error report is ${report}.`;
     } catch (error) {
       if (!(error instanceof BucketError) && !(error instanceof LoadStopped)) throw error;
@@ -323,8 +329,8 @@ export class LoadRun {
     return await this.#move({ status: 'FAILED', message, faults: [] });
   }
 
-  /** Repeats what a bucket cannot do at the moment. */
-  async #patiently<T>(act: () => Promise<T>): Promise<T> {
+  /** Retries with backoff while the bucket is unavailable. */
+  async #withRetries<T>(act: () => Promise<T>): Promise<T> {
     for (;;) {
       try {
         const result = await act();
@@ -337,10 +343,10 @@ export class LoadRun {
     }
   }
 
-  /** A task may do what its creator may do at this moment. */
+  /** A task has its creator's current permissions. */
   #require(action: Action, resource: string): void {
     const { id, creator } = this.#task;
-    const { creatorOf, catalog } = this.#parts;
+    const { creatorOf, catalog } = this.#deps;
     creatorOf(catalog.accountId, creator, `batch load ${id}`).require(action, resource);
   }
 
@@ -354,7 +360,7 @@ export class LoadRun {
   }
 }
 
-/** The content of a file, unpacked if need be. */
+/** The content of a file, decompressed if necessary. */
 async function plainContent(
   read: (range?: ByteRange) => AsyncIterable<Uint8Array>,
 ): Promise<AsyncIterable<Uint8Array>> {
@@ -376,7 +382,7 @@ function isDenied(error: unknown): error is ServiceError {
   return error instanceof ServiceError && error.name === 'AccessDeniedException';
 }
 
-/** Whether repeating the task would end in the same way: the table or the bucket is gone. */
+/** Whether the error is permanent, such as a deleted table or bucket. */
 function isFinal(error: unknown): error is BucketError | ServiceError {
   if (error instanceof BucketError) return true;
   return error instanceof ServiceError && FINAL.has(error.name);
@@ -384,7 +390,7 @@ function isFinal(error: unknown): error is BucketError | ServiceError {
 
 const FINAL: ReadonlySet<string> = new Set(['ResourceNotFoundException', 'ValidationException']);
 
-function filesFault(files: readonly BucketFile[], prefix: string): string | undefined {
+function filesError(files: readonly BucketFile[], prefix: string): string | undefined {
   const bytes = files.reduce((sum, file) => sum + file.bytes, 0);
   const large = files.find((file) => file.bytes > BATCH_LOAD_FILE_BYTES_MAX);
   if (files.length === 0) return `There is no file with content at ${prefix}.`;

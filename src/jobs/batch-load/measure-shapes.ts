@@ -1,6 +1,6 @@
 /**
- * The shapes that records of one mapping can have, depending on which values there are: a tree in
- * which each value is on the path or not. Most rows take the same path, and share its shape.
+ * A binary trie of the record shapes of one mapping, branching on whether each value is present.
+ * Most rows follow the same path and share its shape.
  */
 import { MEASURE_TRIE_NODES_MAX } from '../../base/limits/write.ts';
 import { MeasureShape, NO_MEASURES, VARCHAR, valueBytes } from '../../ingest/api.ts';

@@ -1,10 +1,11 @@
 /**
- * Sends the records of a task to ingest, a hundred at a time and several batches at once, so that
- * one sync of the disk covers them:
+ * Writes a task's records to ingest in batches of 100, with several in flight so that one fsync
+ * covers them:
  *
- *   batch (being filled) ──► in flight, at most BATCH_LOAD_BATCHES_MAX ──► stored | refused
+ *   batch (being filled) ──► in flight, at most BATCH_LOAD_BATCHES_MAX ──► stored | rejected
  *
- * While the store is full, batches wait. Clients go first: a load leaves them a part of the memory.
+ * Batches wait while the memory store is full. Clients have priority: a load leaves part of the
+ * memory to them.
  */
 import { ServiceError } from '../../base/errors.ts';
 import { BATCH_LOAD_BATCHES_MAX } from '../../base/limits/batch-load.ts';
@@ -27,24 +28,26 @@ export interface RecordWriterOptions {
   readonly backoff: Pick<Backoff, 'wait' | 'renew'>;
   /** The id of the import or the task, by which its rows can be found again; empty if there is none. */
   readonly load: string;
-  /** Whether times may lie outside the memory store also where late writes are off. */
+  /**
+   * Whether times outside the memory store are accepted even if magnetic store writes are disabled.
+   */
   readonly isTask: boolean;
-  /** Whether the memory store has room that clients do not need. */
+  /** Whether the memory store has capacity beyond the share reserved for clients. */
   readonly hasCapacity: () => boolean;
-  /** Learns of each batch how many records are stored, and how many of these were there before. */
+  /** Called per batch with the number of stored records, and how many of them were duplicates. */
   readonly onStored: (records: number, repeated: number) => void;
   readonly onRefused: (reason: string, file: string, lines: readonly [number, number]) => void;
 }
 
 const NO_SOURCE = new Uint8Array(0);
-const PASSING: ReadonlySet<string> = new Set([
+const TRANSIENT: ReadonlySet<string> = new Set([
   'ThrottlingException',
   'ServiceUnavailableException',
   'InternalServerException',
 ]);
 
 export class RecordWriter {
-  /** Has room for one more record. */
+  /** The current batch. It always has space for one more record. */
   batch: RecordBatch;
   /** The file that records come from. */
   file = '';
@@ -58,7 +61,7 @@ export class RecordWriter {
     this.batch = this.#newBatch();
   }
 
-  /** Takes the record that has been filled in behind the others of the batch. */
+  /** Commits the record that the caller has just decoded at the end of the batch. */
   add(line: number, lastLine: number): void {
     const { decoded, lines } = this.batch;
     const row = decoded.records++;
@@ -71,20 +74,20 @@ export class RecordWriter {
     return this.#inFlight.size >= BATCH_LOAD_BATCHES_MAX;
   }
 
-  /** Resolves when there is room for another batch. Throws what a write has thrown. */
+  /** Resolves when another batch can be sent. Rethrows a write failure. */
   async room(): Promise<void> {
     while (this.isBusy && this.#failure === undefined) await Promise.race(this.#inFlight);
     this.#check();
   }
 
-  /** Resolves when all records are stored or refused. */
+  /** Resolves when all records are stored or rejected. */
   async settled(): Promise<void> {
     if (this.batch.decoded.records > 0) this.#send();
     await Promise.all(this.#inFlight);
     this.#check();
   }
 
-  /** Waits for writes that are under way, whatever becomes of them. */
+  /** Waits for in-flight writes, ignoring their outcome. */
   async close(): Promise<void> {
     await Promise.all(this.#inFlight);
   }
@@ -125,7 +128,7 @@ export class RecordWriter {
         backoff.renew();
         return;
       } catch (error) {
-        if (!(error instanceof ServiceError) || !PASSING.has(error.name)) throw error;
+        if (!(error instanceof ServiceError) || !TRANSIENT.has(error.name)) throw error;
         await backoff.wait(error.message);
       }
     }

@@ -1,7 +1,7 @@
 /**
- * Recognises files that UNLOAD has written, and finds out what they do not say themselves:
+ * Recognises files written by UNLOAD and recovers their column metadata:
  *
- *   climate/results/room=north/<query id>_<uuid>.gz     columns of partitions are names of folders
+ *   climate/results/room=north/<query id>_<uuid>.gz     partition columns are in the directory names
  *   climate/<query id>_<uuid>_metadata.json             the names of all columns
  */
 import type { Buckets } from '../../substrate/buckets/api.ts';
@@ -17,7 +17,7 @@ type ReadingBuckets = Pick<Buckets, 'list' | 'read'>;
 
 const RESULT = /^(.*?)results\/((?:[^/]+=[^/]*\/)*)([^/]+)_[0-9a-f-]{36}\.(?:csv|gz)$/;
 const METADATA = '_metadata.json';
-/** What Hive calls a partition of no value. */
+/** Hive's name for the NULL partition. */
 const NO_VALUE = '__HIVE_DEFAULT_PARTITION__';
 const BACKSLASH = 0x5c;
 const QUOTE = 0x22;

@@ -1,8 +1,8 @@
-/** Unpacks files that are compressed with gzip, while they are read. */
+/** Streaming gzip decompression. */
 import { Readable } from 'node:stream';
 import { createGunzip } from 'node:zlib';
 
-/** A file is damaged or cut off. The message is a sentence for the client. */
+/** The file is corrupt or truncated. The message is shown to the client. */
 export class UnpackFault extends Error {
   override readonly name = 'UnpackFault';
 }

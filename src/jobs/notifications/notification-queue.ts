@@ -1,13 +1,13 @@
 /**
- * Brings notifications to one receiver, however slow it is or long it is away. Nobody waits for it.
+ * Delivers notifications to one receiver asynchronously, so that a slow or unavailable receiver
+ * blocks nothing.
  *
- *   add ──► waiting ──► attempt ──► taken
- *              ▲           ├──────► refused: dropped
- *              └── pause ◄─┴ failed
+ *   add ──► queued ──► attempt ──► delivered
+ *             ▲           ├──────► rejected: dropped
+ *             └─ backoff ◄┴ failed
  *
- * The notifications of one query are sent in their order, those of several queries a few at a time.
- * What waits is in memory only. It is lost when the process crashes, or when the receiver does not
- * take it while the process stops.
+ * Notifications of one query are sent in order; several queries are served concurrently. The queue
+ * is in memory only. It is lost in a crash, or if the receiver does not accept it during shutdown.
  */
 import {
   NOTIFICATION_ATTEMPT_MS_MAX,
@@ -38,17 +38,17 @@ interface Waiting {
 }
 
 const PAUSE_MS_MIN = 1000;
-/** Failures are logged at most this often; what has happened in between is summed up. */
+/** Minimum interval between failure log lines. Failures in between are aggregated. */
 const LOG_MS = 60_000;
 
 export class NotificationQueue {
   readonly #options: NotificationQueueOptions;
   readonly #waiting: Waiting[] = [];
-  /** Queries with a notification that is being sent, or has failed a moment ago. */
+  /** Queries with a notification that is in flight or waiting for a retry. */
   readonly #held = new Set<string>();
-  /** Attempts that are under way, by what ends them. */
+  /** In-flight attempts, keyed by their abort controllers. */
   readonly #attempts = new Map<AbortController, Promise<void>>();
-  readonly #untold = { failures: 0, dropped: 0, reason: '' };
+  readonly #unlogged = { failures: 0, dropped: 0, reason: '' };
   #isStopping = false;
   #isQuiet = false;
 
@@ -67,7 +67,7 @@ export class NotificationQueue {
     this.#begin();
   }
 
-  /** Makes a last attempt for what is waiting, within a short time. */
+  /** Makes one last, time-limited attempt to deliver the queued notifications. */
   async stop(): Promise<void> {
     this.#isStopping = true;
     this.#isQuiet = true;
@@ -79,7 +79,7 @@ export class NotificationQueue {
     });
     while (this.#attempts.size > 0) await Promise.race(this.#attempts.values());
     cancel();
-    if (this.#untold.dropped > 0) this.#tell();
+    if (this.#unlogged.dropped > 0) this.#log();
   }
 
   #begin(): void {
@@ -105,7 +105,7 @@ export class NotificationQueue {
     const delivery = await this.#send(notification, end);
     const isOver = clock.elapsedMs() - sinceMs > NOTIFICATION_RETRY_MS_MAX;
     if (delivery.kind === 'failed' && !isOver && !this.#isStopping) {
-      this.#untold.failures++;
+      this.#unlogged.failures++;
       this.#report(delivery.reason);
       this.#pause(waiting);
       return;
@@ -115,7 +115,7 @@ export class NotificationQueue {
     this.#held.delete(notification.queryArn);
   }
 
-  /** Never fails, and ends in time even if the receiver does not heed the signal. */
+  /** Never throws, and times out even if the receiver ignores the abort signal. */
   async #send(notification: Notification, end: AbortController): Promise<Delivery> {
     const { receiver, timers } = this.#options;
     const cancel = timers.after(NOTIFICATION_ATTEMPT_MS_MAX, () => end.abort());
@@ -126,7 +126,7 @@ export class NotificationQueue {
     try {
       return await Promise.race([ended, receiver.send(notification, end.signal)]);
     } catch (error) {
-      // An address with several hosts has an error without a text.
+      // A connection error for a host with several addresses has an empty message.
       const { message, code } = error as NodeJS.ErrnoException;
       return { kind: 'failed', reason: message || String(code) };
     } finally {
@@ -145,25 +145,25 @@ export class NotificationQueue {
 
   #drop(outcome: 'refused' | 'dropped', reason: string): void {
     this.#options.counter.inc({ receiver: this.#options.receiver.name, outcome });
-    this.#untold.dropped++;
+    this.#unlogged.dropped++;
     this.#report(reason);
   }
 
   #report(reason: string): void {
-    this.#untold.reason = reason;
+    this.#unlogged.reason = reason;
     if (this.#isQuiet) return;
     this.#isQuiet = true;
-    this.#tell();
+    this.#log();
     this.#options.timers.after(LOG_MS, () => {
       this.#isQuiet = false;
-      if (this.#untold.failures + this.#untold.dropped > 0) this.#report(this.#untold.reason);
+      if (this.#unlogged.failures + this.#unlogged.dropped > 0) this.#report(this.#unlogged.reason);
     });
   }
 
-  #tell(): void {
+  #log(): void {
     const { receiver, logger } = this.#options;
-    const fields = { receiver: receiver.name, ...this.#untold };
+    const fields = { receiver: receiver.name, ...this.#unlogged };
     logger.warn(fields, 'notifications of scheduled queries do not arrive');
-    Object.assign(this.#untold, { failures: 0, dropped: 0 });
+    Object.assign(this.#unlogged, { failures: 0, dropped: 0 });
   }
 }

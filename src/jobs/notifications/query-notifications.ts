@@ -1,8 +1,8 @@
 /**
- * Tells others what becomes of scheduled queries, in the words of Timestream: a JSON text, whose
- * type and ARN are attributes of the message, too.
+ * Publishes scheduled query events in Timestream's format: a JSON body whose type and ARN are also
+ * message attributes.
  *
- * Whichever process changes or runs a query tells it, so that it is told once in a cluster.
+ * The process that changes or runs a query publishes the event, so a cluster sends it once.
  */
 import {
   type ArnScope,
@@ -14,7 +14,7 @@ import {
 import { type Random, randomHex } from '../../host/random.ts';
 import type { Notification } from '../../substrate/notifications/api.ts';
 
-/** What has happened: the members of the JSON text, but for the ARN. */
+/** An event: the fields of the JSON body, except for the ARN. */
 export type QueryNews =
   | { readonly type: 'SCHEDULED_QUERY_CREATING' | 'SCHEDULED_QUERY_DELETED' }
   | { readonly type: 'SCHEDULED_QUERY_UPDATED'; readonly state: 'ENABLED' | 'DISABLED' }
@@ -27,7 +27,7 @@ export type QueryNews =
 export interface QueryNotificationsOptions {
   readonly queues: readonly { add(notification: Notification): void }[];
   readonly random: Random;
-  /** For ARNs in what no request has caused, if a query's topic names no region. */
+  /** The fallback region for ARNs, if there is no request and the topic ARN has no region. */
   readonly region: string;
 }
 
@@ -47,7 +47,7 @@ export class QueryNotifications {
    */
   tell(
     { id, definition }: ScheduledQueryEntry,
-    news: QueryNews,
+    event: QueryNews,
     { accountId, region }: Pick<ArnScope, 'accountId'> & Partial<ArnScope>,
   ): void {
     const { queues, random } = this.#options;
@@ -55,7 +55,7 @@ export class QueryNotifications {
     const { topicArn } = definition.notificationConfiguration.snsConfiguration;
     const scope = { accountId, region: region ?? this.#regionOf(topicArn) };
     const queryArn = scheduledQueryArn(scope, id);
-    const { type, ...rest } = news;
+    const { type, ...rest } = event;
     const notification = {
       id: randomHex(random, ID_BYTES),
       topicArn,
@@ -67,15 +67,15 @@ export class QueryNotifications {
   }
 
   /**
-   * A query belongs to no region, and clients see it in the one they ask. That is most likely where
-   * its topic is.
+   * A query has no region of its own; clients see it in the region they call. That is most likely
+   * the region of its topic.
    */
   #regionOf(topicArn: string): string {
     return TOPIC_REGION.exec(topicArn)?.[1] ?? this.#options.region;
   }
 }
 
-/** `nextMs` is when the schedule runs the query again; undefined after a run by hand. */
+/** `nextMs` is the time of the next scheduled run, or undefined after a manual run. */
 export function newsOfRun(run: ScheduledRun, nextMs: number | undefined): QueryNews {
   const { invocationMs, triggerMs, runStatus, executionStats, errorReport, failureReason } = run;
   return {

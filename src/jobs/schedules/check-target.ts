@@ -8,7 +8,7 @@ import {
 } from '../measure-mappings.ts';
 import type { SourceColumn } from './target-records.ts';
 
-/** For each type of measure the types of columns that it takes. */
+/** The column types that each measure type accepts. */
 const FITTING: Readonly<Record<string, readonly string[]>> = {
   BIGINT: ['BIGINT', 'INTEGER'],
   DOUBLE: ['DOUBLE', 'BIGINT', 'INTEGER'],
@@ -17,7 +17,7 @@ const FITTING: Readonly<Record<string, readonly string[]>> = {
   TIMESTAMP: ['TIMESTAMP'],
 };
 
-/** Returns what is wrong, in words for the client, or undefined. */
+/** Returns a validation error message for the client, or undefined. */
 export function targetError(
   target: ScheduledTarget,
   columns: readonly SourceColumn[],
@@ -43,7 +43,7 @@ export function targetError(
   return (
     partitionKeyError(table, dimensions) ??
     mappingsOf(target)
-      .map((mapping) => nameFault(mapping, target))
+      .map((mapping) => nameError(mapping, target))
       .find(Boolean)
   );
 }
@@ -54,7 +54,7 @@ function columnsOf({ measureValueType: type, ...mapping }: MixedMapping) {
   return attributes.map((each) => ({ column: each.sourceColumn, type: each.measureValueType }));
 }
 
-function nameFault(mapping: MixedMapping, target: ScheduledTarget): string | undefined {
+function nameError(mapping: MixedMapping, target: ScheduledTarget): string | undefined {
   if (target.measureNameColumn !== undefined) {
     const isFound = target.multiMeasureMappings !== undefined || mapping.measureName !== undefined;
     return isFound ? undefined : CHOICE_ERROR;

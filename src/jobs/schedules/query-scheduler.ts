@@ -1,17 +1,15 @@
 /**
- * Runs scheduled queries when they are due, a few at a time, but never two runs of one query. Runs
- * that were missed while no server was there are made up for, or the last of them when they are
- * many.
+ * Runs scheduled queries when they are due, with bounded concurrency and never two runs of one
+ * query at once. Runs missed during downtime are caught up; if there are many, only the most recent
+ * ones.
  *
  *   every second: due and not running? ──► run ──► recorded in the catalog ──► due again?
  *
- * After a clock was ahead, runs are recorded for times that are still to come. The schedule does
- * not wait for these times, but goes on by the clock when that has stayed behind them for some
- * minutes.
+ * A clock that ran ahead leaves runs recorded at future times. The schedule does not wait for those
+ * times: once the clock has stayed behind them for a few minutes, it follows the clock again.
  *
- * Where several processes share the catalog, one of them runs the queries. When another one takes
- * over, a run may be made twice. The second one replaces the records of the first, but only one of
- * them is recorded and told.
+ * If several processes share the catalog, only one runs the queries. A failover may execute a run
+ * twice. The second run overwrites the records of the first, and only one is recorded and notified.
  */
 import { assertDefined } from '../../base/assert.ts';
 import { ServiceError } from '../../base/errors.ts';
@@ -39,12 +37,12 @@ import {
 } from './scheduled-run.ts';
 
 const MINUTE_MS = 60_000;
-/** After this time a run is repeated that could not be made or recorded. */
+/** Delay before retrying a run that could not be executed or recorded. */
 const RETRY_MS = 30_000;
 
 export interface QuerySchedulerOptions extends ScheduledRunDeps {
   readonly catalog: Catalog;
-  /** Whether this process runs what is due. */
+  /** Whether this process is the one that runs scheduled queries. */
   readonly isOurs: () => boolean;
   readonly notifications: QueryNotifications;
   readonly timers: Timers;
@@ -55,16 +53,19 @@ export interface QuerySchedulerOptions extends ScheduledRunDeps {
 export class QueryScheduler {
   readonly #options: QuerySchedulerOptions;
   readonly #runs: ScheduledRunCounter;
-  readonly #running = new WatchedRuns(() => this.#look(), SCHEDULED_RUNS_AT_ONCE_MAX);
-  /** When each query is due next. Each change of a query makes another entry of the catalog. */
+  readonly #running = new WatchedRuns(() => this.#poll(), SCHEDULED_RUNS_AT_ONCE_MAX);
+  /**
+   * The next due time of each query. Changing a query creates a new catalog entry, and so a new
+   * key.
+   */
   readonly #due = new WeakMap<ScheduledQueryEntry, { afterMs: number; dueMs: number }>();
   /** When a query was first seen whose last run is in the future, by both clocks. */
   readonly #ahead = new WeakMap<ScheduledQueryEntry, { elapsedMs: number; clockMs: number }>();
-  /** When to try again, by a clock that never jumps. */
+  /** When to retry each query, on the monotonic clock. */
   readonly #retryMs = new WeakMap<ScheduledQueryEntry, number>();
   /** How often the next run of a query has failed because of the server. */
   readonly #tries = new WeakMap<ScheduledQueryEntry, number>();
-  /** Runs that clients have asked for and that have not ended. */
+  /** Manual runs that are queued or running. */
   readonly #manualRuns = new Shares(SCHEDULED_RUNS_WAITING_MAX);
 
   constructor(options: QuerySchedulerOptions) {
@@ -76,17 +77,17 @@ export class QueryScheduler {
     this.#running.start(this.#options.timers);
   }
 
-  /** Stops. Runs that are under way are given up, and repeated by the process that comes next. */
+  /** Stops the scheduler. Running queries are aborted, and the next process retries them. */
   stop(): Promise<void> {
     return this.#running.stop();
   }
 
-  /** Makes all runs that are due now, for callers who have just moved the clock. */
+  /** Completes all runs that are due. Used after the clock is advanced manually. */
   settle(): Promise<void> {
     return this.#running.settle();
   }
 
-  /** Begins a run that a client has asked for. Throws ThrottlingException. */
+  /** Starts a manual run. Throws ThrottlingException. */
   execute(accountId: string, query: ScheduledQueryEntry, invocationMs: number): void {
     if (!this.#manualRuns.isOpenFor(accountId)) {
       const message = 'Too many runs of scheduled queries are waiting. Retry the request later.';
@@ -97,7 +98,7 @@ export class QueryScheduler {
     void this.#run(query, occasion).finally(() => this.#manualRuns.giveBack(accountId));
   }
 
-  #look(): void {
+  #poll(): void {
     const { catalog, clock, isOurs } = this.#options;
     if (!isOurs()) return;
     const queries = this.#running
@@ -111,7 +112,7 @@ export class QueryScheduler {
       const afterMs = this.#doneUntil(query);
       if (this.#nextOf(query, afterMs) > clock.nowMs()) continue;
       if ((this.#retryMs.get(query) ?? 0) > clock.elapsedMs()) continue;
-      const invocationMs = oldestToMake(query, afterMs, clock.nowMs());
+      const invocationMs = oldestDueRun(query, afterMs, clock.nowMs());
       void this.#run(query, { trigger: 'AUTO', invocationMs, accountId });
     }
   }
@@ -145,7 +146,7 @@ export class QueryScheduler {
     return this.#running.add(query.id, occasion.accountId, () => this.#runNow(query, occasion));
   }
 
-  /** Makes one run. Never fails: the run itself says what went wrong. */
+  /** Executes one run. Never throws: failures are recorded or logged. */
   async #runNow({ id }: ScheduledQueryEntry, occasion: Omit<RunOccasion, 'signal'>): Promise<void> {
     const { clock, logger } = this.#options;
     const catalog = this.#options.catalog.forAccount(occasion.accountId);
@@ -177,7 +178,10 @@ export class QueryScheduler {
     }
   }
 
-  /** A run that is left out would be missing in the results for ever. */
+  /**
+   * Schedules a retry if attempts remain, because a skipped run leaves a permanent gap in the
+   * results.
+   */
   #isTriedAgain(query: ScheduledQueryEntry): boolean {
     const tries = (this.#tries.get(query) ?? 0) + 1;
     this.#tries.set(query, tries);
@@ -197,8 +201,8 @@ export class QueryScheduler {
     const nextMs = hasNext ? nextRun(scheduleOf(query), { afterMs, createdMs }) : undefined;
     notifications.tell(query, newsOfRun(run, nextMs), { accountId });
     if (!disables) return;
-    const news = { type: 'SCHEDULED_QUERY_UPDATED', state: 'DISABLED' } as const;
-    notifications.tell(query, news, { accountId });
+    const event = { type: 'SCHEDULED_QUERY_UPDATED', state: 'DISABLED' } as const;
+    notifications.tell(query, event, { accountId });
   }
 }
 
@@ -210,10 +214,10 @@ function scheduleOf({ definition }: ScheduledQueryEntry): Schedule {
 }
 
 /**
- * Returns the time of the oldest run that is still to be made. Very many may be due, so they are
- * counted from the newest one on.
+ * Returns the time of the oldest run to catch up on. Very many may be due, so the search goes
+ * backwards from now.
  */
-function oldestToMake(query: ScheduledQueryEntry, afterMs: number, nowMs: number): number {
+function oldestDueRun(query: ScheduledQueryEntry, afterMs: number, nowMs: number): number {
   for (let agoMs = SCHEDULED_RUNS_MISSED_MAX * MINUTE_MS; ; agoMs *= 2) {
     const fromMs = Math.max(afterMs, nowMs - agoMs);
     const missed = runsBetween(query, fromMs, nowMs);

@@ -1,13 +1,13 @@
 /**
- * Makes one run of a scheduled query:
+ * Executes one run of a scheduled query:
  *
  *   statement, @scheduled_runtime bound ──► pages ──► records ──► WriteRecords, 100 at a time
- *                                             └─ what cannot be one, or is rejected ──► report
+ *                                             └─ invalid rows and rejected records ──► error report
  *
- * Records have the time of the run as their version, so that a later run replaces what an earlier
- * one has computed for the same time.
+ * The run's trigger time is the record version, so a later run overwrites an earlier run's results
+ * for the same timestamp.
  *
- * A run that was stopped does not count, and is repeated.
+ * An aborted run is not recorded and is retried.
  */
 import type { Caller, CreatorOf } from '../../base/caller.ts';
 import { ServiceError } from '../../base/errors.ts';
@@ -42,21 +42,21 @@ export interface RunOccasion {
 
 export interface RunOutcome {
   readonly run: ScheduledRun;
-  /** Whether the query is disabled: it failed for a reason of its own, and would do so again. */
+  /** Whether to disable the query, because its failure is permanent. */
   readonly disables: boolean;
-  /** Whether the server could not make the run now, and may do so soon. */
+  /** Whether the failure was a transient server error. */
   readonly mayPass: boolean;
 }
 
-/** Errors of a server that is busy, or cannot reach others. Soon it may be able to make the run. */
-const SHORT: ReadonlySet<string> = new Set([
+/** Errors of an overloaded or partitioned server. The run is retried. */
+const RETRYABLE: ReadonlySet<string> = new Set([
   'ThrottlingException',
   'ServiceUnavailableException',
   'InternalServerException',
 ]);
-/** After these errors a schedule goes on, as they pass. */
-const PASSING: ReadonlySet<string> = new Set([
-  ...SHORT,
+/** Errors that do not disable the schedule. */
+const TRANSIENT: ReadonlySet<string> = new Set([
+  ...RETRYABLE,
   'QueryExecutionException',
   // The creator may get the permission back.
   'AccessDeniedException',
@@ -65,7 +65,7 @@ const INCOMPLETE =
   'Schedule encountered some errors and is incomplete. Please take a look at error report for ' +
   'further details';
 
-/** Makes a run, and returns its outcome, or undefined when it was stopped. */
+/** Executes a run and returns its outcome, or undefined if it was aborted. */
 export async function runScheduledQuery(
   query: ScheduledQueryEntry,
   occasion: RunOccasion,
@@ -78,8 +78,8 @@ export async function runScheduledQuery(
     if (occasion.signal.aborted) return undefined;
     if (!(error instanceof ServiceError)) throw error;
     const run = work.summary({ failureReason: error.message });
-    const disables = occasion.trigger === 'AUTO' && !PASSING.has(error.name);
-    return { run, disables, mayPass: SHORT.has(error.name) };
+    const disables = occasion.trigger === 'AUTO' && !TRANSIENT.has(error.name);
+    return { run, disables, mayPass: RETRYABLE.has(error.name) };
   }
   return { run: await work.reported(), disables: false, mayPass: false };
 }
@@ -101,8 +101,7 @@ class RunWork {
     this.#query = query;
     this.#occasion = occasion;
     this.#deps = deps;
-    // Runs that make up for missed ones may begin in the same millisecond, but each needs a version
-    // of its own.
+    // Catch-up runs may start in the same millisecond, but each needs a distinct version.
     const before = query.lastRun?.triggerMs ?? 0;
     this.#triggerMs = Math.max(Math.floor(deps.clock.nowMs()), before + 1);
     this.#startMs = deps.clock.elapsedMs();
@@ -118,7 +117,7 @@ class RunWork {
     let nextToken: string | undefined;
     do {
       signal.throwIfAborted();
-      const answer = await this.#deps.queries.query({
+      const result = await this.#deps.queries.query({
         sql,
         caller,
         nextToken,
@@ -127,12 +126,12 @@ class RunWork {
         clientToken: undefined,
         signal: () => signal,
       });
-      const rows = JSON.parse(`[${Buffer.from(answer.rows)}]`) as readonly ResultPage[];
-      answer.release?.();
-      nextToken = answer.nextToken;
-      this.#stats.cumulativeBytesScanned = answer.bytesScanned;
+      const rows = JSON.parse(`[${Buffer.from(result.rows)}]`) as readonly ResultPage[];
+      result.release?.();
+      nextToken = result.nextToken;
+      this.#stats.cumulativeBytesScanned = result.bytesScanned;
       this.#stats.queryResultRows += rows.length;
-      records.push(...this.#recordsOf(answer.columnInfo, rows));
+      records.push(...this.#recordsOf(result.columnInfo, rows));
       while (records.length >= RECORDS_PER_WRITE_MAX) {
         await this.#write(records.splice(0, RECORDS_PER_WRITE_MAX));
       }
@@ -140,7 +139,7 @@ class RunWork {
     if (records.length > 0) await this.#write(records);
   }
 
-  /** Returns the outcome. If records were refused, it writes a report first. */
+  /** Returns the outcome, first writing an error report if records were rejected. */
   async reported(): Promise<ScheduledRun> {
     if (this.#errors.length === 0) return this.summary({});
     const { reports, random } = this.#deps;
@@ -182,7 +181,7 @@ class RunWork {
     });
   }
 
-  /** A run may do what the creator of the query may do at this moment. */
+  /** A run has the current permissions of the query's creator. */
   #caller(): Caller {
     const { id, creator } = this.#query;
     return this.#deps.creatorOf(this.#occasion.accountId, creator, `scheduled query ${id}`);
@@ -202,7 +201,7 @@ class RunWork {
     } catch (error) {
       if (!(error instanceof ServiceError)) throw error;
       if (error.name === 'ValidationException') {
-        await this.#refused(records, error.message);
+        await this.#bisect(records, error.message);
         return;
       }
       if (error.name !== 'RejectedRecordsException') throw error;
@@ -215,10 +214,10 @@ class RunWork {
   }
 
   /**
-   * The API refuses a whole request when one of its records is not valid. The request is halved
-   * until that record is alone, so that all others are written.
+   * The API rejects a whole request if one record is invalid. Bisecting the request isolates that
+   * record, so that the others are written.
    */
-  async #refused(records: readonly TargetRecord[], reason: string): Promise<void> {
+  async #bisect(records: readonly TargetRecord[], reason: string): Promise<void> {
     if (records.length === 1) {
       this.#fail({ reason, records });
       return;

@@ -19,10 +19,7 @@ export interface SourceColumn {
   readonly type: string | undefined;
 }
 
-/**
- * The values of a row as texts, as the API has them. NULL and values that are not scalar are
- * undefined.
- */
+/** A row's values as API strings. NULL and non-scalar values are undefined. */
 export type SourceRow = readonly (string | undefined)[];
 
 /** A record as WriteRecords takes it. */
@@ -46,11 +43,11 @@ export class RowFault extends Error {
 
 export class TargetRecords {
   readonly #target: ScheduledTarget;
-  readonly #places: ReadonlyMap<string, number>;
+  readonly #columnIndexes: ReadonlyMap<string, number>;
 
   constructor(target: ScheduledTarget, columns: readonly SourceColumn[]) {
     this.#target = target;
-    this.#places = new Map(columns.map(({ name }, at) => [name, at]));
+    this.#columnIndexes = new Map(columns.map(({ name }, at) => [name, at]));
   }
 
   /** Returns the records of a row, of which there is at least one. Throws RowFault. */
@@ -111,6 +108,6 @@ export class TargetRecords {
   }
 
   #value(row: SourceRow, column: string): string | undefined {
-    return row[this.#places.get(column) ?? -1];
+    return row[this.#columnIndexes.get(column) ?? -1];
   }
 }
