@@ -79,7 +79,7 @@ function durationMs(body: Uint8Array): number {
 
 export interface ResettableServer {
   readonly catalog: Catalog;
-  /** Cancels all queries, and forgets their results. */
+  /** Cancels all queries and discards their results. */
   forgetQueries(): void;
   /** Performs all tasks that are due, and waits until they have ended. */
   settle(): Promise<void>;
@@ -106,13 +106,14 @@ export async function resetServer(server: ResettableServer): Promise<void> {
 
 async function clearAccount(account: AccountCatalog): Promise<void> {
   const { scheduledQueries, batchLoads, databases, users, settings } = account.state;
-  for (const id of scheduledQueries.keys()) await gone(account.deleteScheduledQuery(id));
+  for (const id of scheduledQueries.keys()) await ignoreNotFound(account.deleteScheduledQuery(id));
   for (const id of batchLoads.keys()) await account.forgetBatchLoad(id);
   for (const view of settings.views ?? []) await account.deleteView(view);
   for (const name of users.keys()) await account.changeUser(name, () => 'deleted');
   for (const [database, { tables }] of databases) {
-    for (const table of tables.keys()) await gone(account.deleteTable({ database, table }));
-    await gone(account.deleteDatabase(database));
+    for (const table of tables.keys())
+      await ignoreNotFound(account.deleteTable({ database, table }));
+    await ignoreNotFound(account.deleteDatabase(database));
   }
   const initial = { maxQueryTcu: QUERY_TCU_DEFAULT, computeMode: 'ON_DEMAND' } as const;
   // The region only affects which other compute modes are allowed.
@@ -120,7 +121,7 @@ async function clearAccount(account: AccountCatalog): Promise<void> {
 }
 
 /** Ignores that another request may have deleted the same resource just before. */
-async function gone(deleted: Promise<void>): Promise<void> {
+async function ignoreNotFound(deleted: Promise<void>): Promise<void> {
   try {
     await deleted;
   } catch (error) {

@@ -1,11 +1,11 @@
 /**
- * Serves the console, an application that was built into dist/console/. `/` leads to it.
+ * Serves the web console from dist/console/. `/` redirects to it.
  *
- *   /console          the page, with another number for each request
- *   /console/FILE     program and style, whose names change with their content
+ *   /console          the page, with a fresh CSP nonce for each request
+ *   /console/FILE     scripts and styles, with content hashes in their names
  *
- * All addresses in the page are relative, so a proxy can serve the console below a prefix. The page
- * may run and load nothing but what comes from this server.
+ * All URLs in the page are relative, so a proxy can serve the console under a path prefix. The page
+ * may only load and run content from this server.
  */
 import { gzipSync } from 'node:zlib';
 import type { HttpPage, HttpRoute, RequestHead } from '../../host/http-route.ts';
@@ -26,8 +26,8 @@ const SAFE = {
 };
 
 /**
- * What the page suggests to type on the server's machine. Nobody has signed in yet, so it tells no
- * folder of this machine.
+ * The command that the page suggests running on the server. The page is unauthenticated, so it must
+ * not reveal a local path.
  */
 const SHOWN_COMMAND = /[/\\]/.test(OWN_COMMAND) ? '' : OWN_COMMAND;
 
@@ -81,7 +81,7 @@ function page(): HttpPage {
   const policy = [
     "default-src 'none'",
     "script-src 'self'",
-    // The editor adds its style by a program, with this number.
+    // The editor injects its styles from a script, using this nonce.
     `style-src 'self' 'nonce-${nonce}'`,
     "connect-src 'self'",
     'img-src data:',
@@ -95,16 +95,16 @@ function page(): HttpPage {
 
 function asset(name: string, { headers }: RequestHead): HttpPage {
   const { plain, gzip } = assetOf(name);
-  const isPacked = /\bgzip\b/.test(headers['accept-encoding'] ?? '');
+  const acceptsGzip = /\bgzip\b/.test(headers['accept-encoding'] ?? '');
   return {
     status: 200,
     contentType: typeOf(name) ?? '',
-    body: isPacked ? gzip : plain,
+    body: acceptsGzip ? gzip : plain,
     headers: {
       ...SAFE,
       Vary: 'Accept-Encoding',
       'Cache-Control': `public, max-age=${YEAR_SECONDS}, immutable`,
-      ...(isPacked && { 'Content-Encoding': 'gzip' }),
+      ...(acceptsGzip && { 'Content-Encoding': 'gzip' }),
     },
   };
 }

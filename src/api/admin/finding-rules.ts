@@ -1,6 +1,6 @@
 /**
- * What can be wrong with a process, by what its metrics say. Each rule gives a sentence for each
- * thing that is wrong, and one with what to do.
+ * Rules that detect problems from a process's metrics. For each problem, a rule returns one
+ * sentence that describes it and one with the remedy.
  */
 import { NATS_VERSION_SAFE } from '../../base/limits/substrate.ts';
 import { nodeWarning } from '../../host/node-support.ts';
@@ -9,39 +9,39 @@ import type { Values } from './metric-values.ts';
 interface Rule {
   readonly name: string;
   readonly runbook?: string;
-  /** Whether it is about the cluster, so that several processes may say the same. */
+  /** Whether it concerns the whole cluster, so that several processes may report it. */
   readonly isShared?: true;
   find(values: Values): readonly (readonly [text: string, advice: string])[];
 }
 
 const NOTHING = [] as const;
-/** Free space of a disk, memory and the like from which on it is worth a word. */
+/** Utilization of disk or memory above which a finding is reported. */
 const FULL_SHARE = 0.9;
 const STORE_SHARE = 0.8;
 const CLOCK_SECONDS_MAX = 10;
 const FSYNC_SECONDS_MAX = 0.05;
-/** Syncs in ten minutes from which on their mean says something. */
+/** Minimum number of fsyncs in ten minutes for their mean to be meaningful. */
 const FSYNCS_MIN = 100;
 const FAILURES_MAX = 3;
 const WEEK_SECONDS = 7 * 86_400;
 const BACKUP_LAG_SECONDS_MAX = 60;
 const DAY_SECONDS = 86_400;
 
-const SCARCE: readonly (readonly [reason: string, text: string, advice: string])[] = [
-  ['disk', 'its disk is almost full', 'Make room on the disk; writes then go on by themselves.'],
-  ['memory', 'there is no memory for new rows', 'See in the log whether rows cannot be sealed.'],
-  ['requests', 'too many were under way', 'Send larger batches, or see whether the disk is slow.'],
-  ['nats', 'NATS is almost full', 'Raise the limit of its servers, or that of the stream.'],
+const THROTTLE_REASONS: readonly (readonly [reason: string, text: string, advice: string])[] = [
+  ['disk', 'its disk is almost full', 'Free up disk space; writes resume automatically.'],
+  ['memory', 'there is no memory for new rows', 'Check the log for failures to seal rows.'],
+  ['requests', 'too many were in flight', 'Send larger batches, or check for a slow disk.'],
+  ['nats', 'NATS is almost full', 'Raise the storage limit of the NATS servers or the stream.'],
 ];
 
-const OF_SERVERS: readonly Rule[] = [
+const SERVER_RULES: readonly Rule[] = [
   {
     name: 'writes-refused',
     runbook: 'disk-full',
     find: (values) =>
-      SCARCE.flatMap(([reason, text, advice]) =>
+      THROTTLE_REASONS.flatMap(([reason, text, advice]) =>
         values.growth('tessera_ingest_requests_throttled_total', { reason }) > 0
-          ? [[`Writes were refused in the last ten minutes, because ${text}.`, advice]]
+          ? [[`Writes were throttled in the last ten minutes, because ${text}.`, advice]]
           : [],
       ),
   },
@@ -52,9 +52,7 @@ const OF_SERVERS: readonly Rule[] = [
       const size = values.of('tessera_disk_size_bytes');
       const used = 1 - values.of('tessera_disk_free_bytes') / size;
       if (!(size > 0 && used > FULL_SHARE)) return NOTHING;
-      return [
-        [`The disk is ${percent(used)} full.`, 'Enlarge it, or delete what is not Tessera’s.'],
-      ];
+      return [[`The disk is ${percent(used)} full.`, 'Enlarge it, or delete unrelated files.']];
     },
   },
   {
@@ -64,7 +62,7 @@ const OF_SERVERS: readonly Rule[] = [
       const used = values.of('tessera_memory_used_bytes') / values.of('tessera_memory_limit_bytes');
       if (!(used > FULL_SHARE)) return NOTHING;
       const text = `The memory for new rows is ${percent(used)} full.`;
-      return [[text, 'Give the process more, or shorten the memory retention of large tables.']];
+      return [[text, 'Add memory, or shorten the memory store retention of large tables.']];
     },
   },
   {
@@ -75,7 +73,7 @@ const OF_SERVERS: readonly Rule[] = [
       const seconds = values.growth('tessera_log_fsync_duration_seconds_sum') / syncs;
       if (!(syncs > FSYNCS_MIN && seconds > FSYNC_SECONDS_MAX)) return NOTHING;
       const text = `Every write waits ${Math.round(seconds * 1000)} ms for the disk.`;
-      return [[text, 'Move the data folder to a quicker disk, or find what else uses it.']];
+      return [[text, 'Move the data directory to a faster disk, or check for competing I/O.']];
     },
   },
   {
@@ -83,7 +81,7 @@ const OF_SERVERS: readonly Rule[] = [
     runbook: 'memory-short',
     find: (values) =>
       values.growth('tessera_tile_work_failed_total') > FAILURES_MAX
-        ? [['Rows cannot leave memory.', 'The log says why, at “tile work”.']]
+        ? [['Rows cannot be flushed from memory.', 'Search the log for “tile work”.']]
         : NOTHING,
   },
   {
@@ -93,7 +91,7 @@ const OF_SERVERS: readonly Rule[] = [
       const lost = values.of('tessera_magnetic_objects_lost');
       if (lost === 0) return NOTHING;
       const text = `${lost} stored objects are missing or damaged; queries that need them fail.`;
-      return [[text, 'Put them back from a backup.']];
+      return [[text, 'Restore them from a backup.']];
     },
   },
   {
@@ -105,7 +103,7 @@ const OF_SERVERS: readonly Rule[] = [
       if (Math.abs(ahead) <= CLOCK_SECONDS_MAX && leap === 0) return NOTHING;
       const where = ahead < 0 ? 'behind' : 'ahead';
       const by = `${Math.round(Math.abs(ahead) || leap)} s ${where}`;
-      return [[`The clock of its machine is ${by}.`, 'Set it right, and let NTP keep it so.']];
+      return [[`The clock of its machine is ${by}.`, 'Correct it, and enable NTP.']];
     },
   },
   {
@@ -116,8 +114,8 @@ const OF_SERVERS: readonly Rule[] = [
       const isNew = values.nowMs / 1000 - startedSeconds < DAY_SECONDS;
       const isMissing = values.of('tessera_backup_missing') > 0;
       if (isNew || !isMissing || values.of('tessera_magnetic_objects') === 0) return NOTHING;
-      const text = 'It has rows of more than a day, and no backup.';
-      return [[text, 'Start it with --backup, or copy its folder regularly.']];
+      const text = 'The server has run for more than a day and has data, but no backup.';
+      return [[text, 'Start it with --backup, or copy its data directory regularly.']];
     },
   },
   {
@@ -146,7 +144,9 @@ const OF_SERVERS: readonly Rule[] = [
       const until = values.of('tessera_tls_certificate_expiry_timestamp_seconds');
       if (until === 0 || until - values.nowMs / 1000 > WEEK_SECONDS) return NOTHING;
       const day = new Date(until * 1000).toISOString().slice(0, 10);
-      return [[`Its certificate ends on ${day}.`, 'Put a new one into the same files.']];
+      return [
+        [`The TLS certificate expires on ${day}.`, 'Replace the certificate files in place.'],
+      ];
     },
   },
   {
@@ -158,7 +158,7 @@ const OF_SERVERS: readonly Rule[] = [
   },
 ];
 
-const OF_CLUSTERS: readonly Rule[] = [
+const CLUSTER_RULES: readonly Rule[] = [
   {
     name: 'nats-server-out',
     runbook: 'one-server-out',
@@ -167,8 +167,8 @@ const OF_CLUSTERS: readonly Rule[] = [
       values
         .labelled('tessera_cluster_nats_server_ready', 'server', (ready) => ready === 0)
         .map((server) => [
-          `The NATS server ${server} is away, or lacks rows.`,
-          'Start it again, also when it runs: after its disk was full it stays out.',
+          `The NATS server ${server} is down or behind.`,
+          'Restart it, even if it is running: it does not rejoin after a full disk.',
         ]),
   },
   {
@@ -180,7 +180,7 @@ const OF_CLUSTERS: readonly Rule[] = [
         .labelled('tessera_cluster_nats_server_outdated', 'server', (old) => old === 1)
         .map((server) => [
           `The version of the NATS server ${server} can lose rows, and hang on a full disk.`,
-          `Replace it by nats-server ${NATS_VERSION_SAFE.join('.')} or newer.`,
+          `Upgrade to nats-server ${NATS_VERSION_SAFE.join('.')} or newer.`,
         ]),
   },
   {
@@ -192,7 +192,7 @@ const OF_CLUSTERS: readonly Rule[] = [
         .labelled('tessera_cluster_nats_store_used_ratio', 'server', (used) => used > STORE_SHARE)
         .map((server) => [
           `The store of the NATS server ${server} is almost full.`,
-          'Raise max_file in its configuration, with a disk that has as much and a quarter more.',
+          'Raise max_file in its configuration, and provide a disk 25% larger than that.',
         ]),
   },
   {
@@ -204,7 +204,7 @@ const OF_CLUSTERS: readonly Rule[] = [
         .labelled('tessera_cluster_nats_stream_used_ratio', 'stream', (used) => used > STORE_SHARE)
         .map((stream) => [
           `The NATS stream ${stream} has almost reached its limit.`,
-          'Raise its max_bytes, or set it to -1: then only max_file of the servers counts.',
+          'Raise its max_bytes, or set it to -1: then only max_file of the servers applies.',
         ]),
   },
   {
@@ -215,7 +215,7 @@ const OF_CLUSTERS: readonly Rule[] = [
       values
         .labelled('tessera_cluster_members', 'zone', (members) => members === 0)
         .map((zone) => [
-          `No member of zone ${zone} is there.`,
+          `All members of zone ${zone} are down.`,
           'Start one before another zone fails.',
         ]),
   },
@@ -226,8 +226,8 @@ const OF_CLUSTERS: readonly Rule[] = [
     find(values) {
       const shards = values.of('tessera_cluster_shards_without_owner');
       if (shards === 0) return NOTHING;
-      const text = `Nobody takes the writes of ${shards} shards.`;
-      return [[text, 'See whether two of the three NATS servers are there.']];
+      const text = `${shards} shards have no owner and cannot accept writes.`;
+      return [[text, 'Check that at least two of the three NATS servers are up.']];
     },
   },
   {
@@ -236,13 +236,13 @@ const OF_CLUSTERS: readonly Rule[] = [
     find(values) {
       const copies = values.of('tessera_cluster_copies_missing');
       if (copies === 0) return NOTHING;
-      const text = `It has not read the rows of ${copies} shards that it should hold.`;
-      return [[text, 'Wait some minutes; if the number stays, the log says why.']];
+      const text = `${copies} shard replicas on this member have not caught up.`;
+      return [[text, 'Wait a few minutes; if the number does not drop, check the log.']];
     },
   },
 ];
 
-export const RULES: readonly Rule[] = [...OF_SERVERS, ...OF_CLUSTERS];
+export const RULES: readonly Rule[] = [...SERVER_RULES, ...CLUSTER_RULES];
 
 function percent(share: number): string {
   return `${Math.floor(share * 100)} %`;

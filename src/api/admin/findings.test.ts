@@ -32,10 +32,7 @@ test.each([
   ],
   [{ tessera_clock_ahead_seconds: 60 }, 'The clock of its machine is 60 s ahead.'],
   [{ tessera_cluster_clock_ahead_seconds: -90 }, 'The clock of its machine is 90 s behind.'],
-  [
-    { 'tessera_cluster_nats_server_ready{server=b}': 0 },
-    'The NATS server b is away, or lacks rows.',
-  ],
+  [{ 'tessera_cluster_nats_server_ready{server=b}': 0 }, 'The NATS server b is down or behind.'],
   [
     { 'tessera_cluster_nats_server_outdated{server=b}': 1 },
     'The version of the NATS server b can lose rows, and hang on a full disk.',
@@ -48,14 +45,14 @@ test.each([
     { 'tessera_cluster_nats_stream_used_ratio{stream=metadata}': 0.85 },
     'The NATS stream metadata has almost reached its limit.',
   ],
-  [{ 'tessera_cluster_members{zone=c}': 0 }, 'No member of zone c is there.'],
+  [{ 'tessera_cluster_members{zone=c}': 0 }, 'All members of zone c are down.'],
   [
     { tessera_tls_certificate_expiry_timestamp_seconds: DAY_MS / 1000 + 86_400 },
-    'Its certificate ends on 2027-01-02.',
+    'The TLS certificate expires on 2027-01-02.',
   ],
   [
     { tessera_backup_missing: 1, tessera_magnetic_objects: 3 },
-    'It has rows of more than a day, and no backup.',
+    'The server has run for more than a day and has data, but no backup.',
   ],
 ])('%j: %s', (metrics, text) => {
   expect(found(metrics)).toEqual([text]);

@@ -1,11 +1,12 @@
 /**
- * Says what is wrong with a process, and what to do, in sentences for people. They are on /ready,
- * from where `tessera doctor` and the console take them, and their names in `tessera_findings`.
+ * Findings describe a process's problems and their remedies in plain sentences. They are served on
+ * /ready, where `tessera doctor` and the console read them. The metric `tessera_findings` exports
+ * their names.
  *
- *   metrics ──► look(), every half minute ──► rules ──► findings
+ *   metrics ──► look(), every 30 seconds ──► rules ──► findings
  *
- * The rules know nothing but metrics, so an operator can check each finding, and alert rules can
- * ask the same (deploy/prometheus/alerts.yaml).
+ * Rules use only metrics, so an operator can verify each finding, and alerting rules can test the
+ * same conditions (deploy/prometheus/alerts.yaml).
  */
 import type { Gauge } from 'prom-client';
 import {
@@ -21,7 +22,7 @@ import { type MetricValue, type Sample, Values } from './metric-values.ts';
 
 // @format ready-finding
 export interface Finding {
-  /** A name that does not change, for programs. */
+  /** A stable, machine-readable name. */
   readonly name: string;
   /** What is wrong, as a sentence. */
   readonly text: string;
@@ -29,11 +30,11 @@ export interface Finding {
   readonly advice: string;
   /** The heading of docs/guides/runbooks.md that has more about it. */
   readonly runbook: string | undefined;
-  /** Whether it is about the cluster, so that several processes may say the same. */
+  /** Whether it concerns the whole cluster, so that several processes may report it. */
   readonly isShared?: true | undefined;
 }
 
-/** The registry changes it when the metric does. */
+/** A value that the registry mutates in place. */
 interface LiveValue extends MetricValue {
   /** The name of one of a histogram's series. */
   readonly metricName?: string;
@@ -44,19 +45,19 @@ export class Findings {
   /** The oldest one is from ten minutes ago. */
   readonly #samples: Sample[] = [];
   #current: readonly Finding[] = [];
-  #lookedMs = Number.NEGATIVE_INFINITY;
+  #evaluatedMs = Number.NEGATIVE_INFINITY;
 
   constructor(registry: Registry) {
     this.#registry = registry;
   }
 
-  /** What is wrong now, or was some seconds ago. */
+  /** The current findings, at most a few seconds old. */
   async current(): Promise<readonly Finding[]> {
-    if (systemClock.elapsedMs() - this.#lookedMs > FINDINGS_FRESH_MS) await this.look();
+    if (systemClock.elapsedMs() - this.#evaluatedMs > FINDINGS_FRESH_MS) await this.look();
     return this.#current;
   }
 
-  /** Looks now, and at intervals until the returned function is called. */
+  /** Evaluates the rules now, and periodically until the returned function is called. */
   watch(timers: Pick<Timers, 'every'>): () => void {
     const look = async (): Promise<void> => {
       this.#samples.push(await this.look());
@@ -67,7 +68,7 @@ export class Findings {
   }
 
   async look(): Promise<Sample> {
-    this.#lookedMs = systemClock.elapsedMs();
+    this.#evaluatedMs = systemClock.elapsedMs();
     const now = await sampleOf(this.#registry);
     this.#current = findIn(now, this.#samples[0] ?? now, systemClock.nowMs());
     const counts = this.#registry.getSingleMetric('tessera_findings') as Gauge | undefined;
@@ -89,7 +90,7 @@ async function sampleOf(registry: Registry): Promise<Sample> {
   return sample;
 }
 
-/** Applies the rules to what the metrics say, and what they said some time before. */
+/** Applies the rules to the current sample of metrics and an earlier one. */
 export function findIn(now: Sample, before: Sample, nowMs: number): readonly Finding[] {
   const values = new Values(now, before, nowMs);
   return RULES.flatMap(({ name, runbook, isShared, find }) =>

@@ -1,4 +1,4 @@
-/** Values of metrics as the rules for findings ask for them: now, and in comparison with earlier. */
+/** Gives finding rules access to current metric values and their recent increase. */
 
 /** Values of metrics by their names, each with its labels. */
 export type Sample = ReadonlyMap<string, readonly MetricValue[]>;
@@ -13,7 +13,7 @@ type Labels = Readonly<Record<string, string>>;
 export class Values {
   readonly #now: Sample;
   readonly #before: Sample;
-  /** The time of the machine. */
+  /** Wall-clock time. */
   readonly nowMs: number;
 
   constructor(now: Sample, before: Sample, nowMs: number) {
@@ -32,7 +32,7 @@ export class Values {
     return sumOf(this.#now, metric, labels) - sumOf(this.#before, metric, labels);
   }
 
-  /** Values of a label for which the metric fulfils the condition. */
+  /** Returns the label's values in the series that satisfy the predicate. */
   labelled(metric: string, label: string, is: (value: number) => boolean): readonly string[] {
     const values = this.#now.get(metric) ?? [];
     return values.filter(({ value }) => is(value)).map(({ labels }) => String(labels[label]));
@@ -40,10 +40,10 @@ export class Values {
 }
 
 function sumOf(sample: Sample, metric: string, labels: Labels): number {
-  const wanted = Object.entries(labels);
+  const selector = Object.entries(labels);
   let sum = 0;
   for (const { labels: its, value } of sample.get(metric) ?? []) {
-    if (wanted.every(([name, text]) => its[name] === text)) sum += value;
+    if (selector.every(([name, text]) => its[name] === text)) sum += value;
   }
   return sum;
 }

@@ -1,7 +1,6 @@
 /**
- * Pages for operators and load balancers: /health (the process runs), /ready (it can serve
- * requests), /metrics (Prometheus text). Answers are JSON with reasons, for people as well as for
- * probes.
+ * Routes for operators and load balancers: /health (liveness), /ready (readiness) and /metrics
+ * (Prometheus text format). The probes return JSON that includes reasons.
  */
 import type { Clock } from '../../host/clock.ts';
 import type { HttpPage, HttpRoute } from '../../host/http-route.ts';
@@ -26,8 +25,8 @@ export function operateRoutes(options: OperateOptions): readonly HttpRoute[] {
       path: '/health',
       handle: () =>
         json(200, {
-          // Clients of InfluxDB 2 also request this page, and accept a server as healthy if it has
-          // these members.
+          // InfluxDB 2 clients also request this route, and require these fields to consider the
+          // server healthy.
           name: 'tessera',
           message: 'alive',
           status: 'pass',
@@ -74,7 +73,7 @@ function json(status: number, body: object): HttpPage {
 export interface StartupStep {
   /** A description such as "replaying the log". */
   readonly step: string;
-  /** The part that is done, from 0 to 1, if it is known. */
+  /** Progress from 0 to 1, if known. */
   readonly done?: number;
 }
 
@@ -84,12 +83,12 @@ type Phase =
   | { readonly kind: 'draining' };
 
 /**
- * Tells whether the process can serve requests, and what it is doing until then.
+ * Tracks whether the process can serve requests, and its startup progress until then.
  *
  *   starting ──► ready ──► draining
  */
 export class Readiness {
-  /** Why requests are better sent elsewhere, in a sentence, although the process can serve. */
+  /** Why traffic should be routed elsewhere although the process can still serve it. */
   fault: string | undefined;
   #phase: Phase = { kind: 'starting', step: { step: 'starting' } };
   readonly #begin: (() => () => void)[] = [];
@@ -110,7 +109,7 @@ export class Readiness {
     this.#end = [];
   }
 
-  /** Calls `begin` when the process is ready, and what that returns when it drains. */
+  /** Calls `begin` when the process becomes ready, and the function it returns on drain. */
   whileReady(begin: () => () => void): void {
     this.#begin.push(begin);
   }

@@ -1,12 +1,12 @@
 /**
- * Who may write by protocols that have no signatures of AWS: the owners of the same access keys,
- * which these clients send as a token, or as name and password.
+ * Authentication for protocols without AWS signatures. Their clients send the same access keys as a
+ * token, or as a user name and password.
  *
  *   Authorization: Token  <access key id>:<secret>      also Bearer
  *   Authorization: Basic  base64(<access key id>:<secret>)
  *   ?u=<access key id>&p=<secret>                       InfluxDB 1
  *
- * Invariant: how long a refusal takes tells nothing about a secret.
+ * Invariant: the time taken to reject a request reveals nothing about a secret.
  */
 import { createHash, timingSafeEqual } from 'node:crypto';
 import type { CallerOf, Claim, KeyGuard } from '../../access/api.ts';
@@ -19,13 +19,13 @@ interface Presented {
 }
 
 export interface AccessOptions {
-  /** Secrets of access keys; undefined when everybody is let in (`--auth none`). */
+  /** Secrets of access keys; undefined if authentication is off (`--auth none`). */
   readonly secretOf: ((accessKeyId: string) => string | undefined) | undefined;
   readonly callerOf: CallerOf;
   readonly guard?: KeyGuard;
   /** Whether the account of a key belongs to this cell. */
   readonly serves: (accessKeyId?: string) => boolean;
-  /** The region that requests are for, as they name none. */
+  /** The region to assume, since these requests name none. */
   readonly region: string;
   /** Absent for protocols that take only secrets. */
   readonly signatures?: Signatures;
@@ -65,7 +65,7 @@ export class Access {
     const claim = claimOf(head, presented.id);
     guard?.admit(claim);
     const secret = secretOf(presented.id);
-    // The secret of an unknown id is compared, too, so that a refusal takes as long.
+    // Compare a secret even for an unknown id, so that rejection takes the same time.
     const isSame = timingSafeEqual(digestOf(presented.secret), digestOf(secret ?? ''));
     if (isSame && secret !== undefined) return true;
     guard?.refused(claim, 'unauthorized access');
@@ -78,7 +78,7 @@ export class Access {
     return secretOf !== undefined && !serves(this.#idIn(head) ?? '');
   }
 
-  /** Who makes a request that is allowed. */
+  /** Returns the caller of an authenticated request. */
   callerOf(head: RequestHead): Caller | Promise<Caller> {
     const { secretOf, callerOf, region } = this.#options;
     const accessKeyId = secretOf && this.#idIn(head);
@@ -107,7 +107,7 @@ function presentedBy({ headers, query }: RequestHead): Presented | undefined {
   return fromHeader(headers['authorization']) ?? fromQuery(query);
 }
 
-/** Digests have one length, so that comparing them tells nothing about the secret's length. */
+/** Digests have a fixed length, so comparing them does not leak the secret's length. */
 function digestOf(secret: string): Buffer {
   return createHash('sha256').update(secret).digest();
 }

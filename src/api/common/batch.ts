@@ -1,6 +1,6 @@
 /**
- * Records on their way to ingest: a DecodedWrite of one table, with the place of each row in the
- * client's request (its line or sample), for messages about it.
+ * A batch of records for ingest: a DecodedWrite for one table, plus each row's position in the
+ * client's request (its line or sample) for error messages.
  *
  *   reader ──► BatchSet.of(table) ──► full ──► taken by the writer ──► recycled
  */
@@ -14,7 +14,7 @@ export class Batch {
   readonly place = new Int32Array(RECORDS_PER_WRITE_MAX);
 }
 
-/** Batches that are kept: as many as are commonly in flight, of about 60 KB. */
+/** Size of the batch pool: the typical number in flight. Each takes about 60 KB. */
 const SPARE_MAX = 64;
 
 export class BatchPool {
@@ -44,7 +44,7 @@ export class BatchSet {
     this.#database = database;
   }
 
-  /** The batch of a table, which has room for one more record at least. */
+  /** Returns the table's batch, with capacity for at least one more record. */
   of(table: string): Batch {
     let batch = this.#open.get(table);
     if (batch === undefined) {
@@ -66,7 +66,7 @@ export class BatchSet {
     this.#open.delete(batch.decoded.tableName);
   }
 
-  /** Closes a batch that has records, and gives it; undefined when there is none. */
+  /** Closes and returns a non-empty batch; undefined if there is none. */
   takeAny(): Batch | undefined {
     for (const batch of this.#open.values()) {
       this.close(batch);

@@ -1,11 +1,11 @@
 /**
- * The tables that a request writes to, as its URL names them:
+ * The tables that a request writes to, as given by its URL:
  *
  *   database           every measurement is a table of its own (Telegraf's multi-table mapping)
  *   database/table     all measurements go into one table (its single-table mapping)
  *
- * The parameter `create` says what may be made if it is missing: by default tables, as InfluxDB
- * makes its measurements, but not the database, which InfluxDB wants to exist.
+ * The `create` parameter controls what is created if missing. As in InfluxDB, the default is to
+ * create tables (measurements) but not the database.
  */
 import { validation } from '../../base/errors.ts';
 

@@ -1,4 +1,4 @@
-/** The metrics of the protocols beside AWS's. */
+/** Metrics of the non-AWS protocols. */
 import { Counter } from 'prom-client';
 import type { Registry } from '../../host/metrics.ts';
 

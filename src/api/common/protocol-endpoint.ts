@@ -1,8 +1,8 @@
 /**
- * What the protocols beside AWS's have in common: a route that refuses requests without an access
- * key, answers 503 until the server can serve, and gives every answer in the form of its protocol.
+ * The route shared by non-AWS protocols. It rejects requests without an access key, returns 503
+ * until the server is ready, and formats every response for its protocol.
  *
- *   admit (access, readiness)  →  body  →  write  →  answer  |  refuse
+ *   admit (access, readiness)  →  body  →  write  →  response  |  error
  */
 import type { Caller } from '../../base/caller.ts';
 import { ServiceError, type ServiceErrorName } from '../../base/errors.ts';
@@ -17,10 +17,7 @@ import type { EndpointMetrics } from './metrics.ts';
 import type { BatchTarget } from './write-batches.ts';
 import { WriteReport } from './write-report.ts';
 
-/**
- * The parts of the server that writing needs, for the account of a request. They exist once the
- * server is ready.
- */
+/** The dependencies of a write, for the request's account. Available once the server is ready. */
 export interface EndpointDeps extends Omit<BatchTarget, 'caller' | 'signal' | 'isSentAgain'> {
   readonly clock: Clock;
   readonly catalog: AccountCatalog;
@@ -29,7 +26,7 @@ export interface EndpointDeps extends Omit<BatchTarget, 'caller' | 'signal' | 'i
 
 export interface RequestDeps extends EndpointDeps {
   readonly caller: Caller;
-  /** Gives what is aborted when the client goes away. */
+  /** Returns a signal that is aborted when the client disconnects. */
   readonly signal: () => AbortSignal;
   readonly isSentAgain: boolean;
 }
@@ -37,11 +34,11 @@ export interface RequestDeps extends EndpointDeps {
 export interface EndpointContext {
   readonly access: Access;
   readonly metrics: EndpointMetrics;
-  /** Gives the parts for an account; undefined while the server is starting. */
+  /** Returns the dependencies for an account; undefined while the server is starting. */
   readonly parts: (accountId: string) => EndpointDeps | undefined;
 }
 
-/** A failure as the answer to a request. */
+/** Formats a failure as a response. */
 export interface Refusal {
   readonly status: number;
   readonly message: string;
@@ -54,20 +51,20 @@ export interface ProtocolEndpoint {
   readonly ownEncoding?: string;
   /** The unit that the report counts. */
   readonly noun: 'line' | 'sample';
-  /** Refuses a request by its head, when its body could not be read. */
+  /** Rejects a request whose headers show that its body cannot be read. */
   refusesHead?(head: RequestHead): Refusal | undefined;
-  /** Writes, or answers a request that reads with a page. Throws ServiceErrors for all of it. */
+  /** Performs the write, or returns a page for a read request. Failures throw ServiceError. */
   write(body: Uint8Array, head: RequestHead, parts: RequestDeps): Promise<WriteReport | HttpPage>;
-  /** The answer when everything is stored; if absent, a status without a body. */
+  /** The response when everything is stored; by default a status without a body. */
   success?(report: WriteReport): HttpPage;
-  failure(refusal: Refusal, report?: WriteReport): HttpPage;
+  failure(rejection: Refusal, report?: WriteReport): HttpPage;
 }
 
 const STATUS: Partial<Record<ServiceErrorName, number>> = {
   AccessDeniedException: 403,
   ResourceNotFoundException: 404,
   RequestEntityTooLargeException: 413,
-  // Clients of these protocols repeat a request after 503, but some drop it after 429.
+  // Clients of these protocols retry after 503, but some drop the request after 429.
   ThrottlingException: 503,
   ServiceUnavailableException: 503,
   InternalServerException: 500,
@@ -75,7 +72,7 @@ const STATUS: Partial<Record<ServiceErrorName, number>> = {
 const NO_CONTENT: HttpPage = { status: 204, contentType: 'text/plain', body: '' };
 const UNAVAILABLE = 503;
 
-/** Refuses requests before their body is read: without a valid key, or while the server starts. */
+/** Rejects a request before its body is read, if it has no valid key or the server is starting. */
 export async function admissionError(
   head: RequestHead,
   deps: EndpointContext,
@@ -86,7 +83,7 @@ export async function admissionError(
   } catch (error) {
     return refusalOf(error);
   }
-  // These clients cannot discover another cell. After 503 they keep their data, and send it again.
+  // These clients cannot discover another cell. After 503 they keep their data and retry.
   if (access.belongsElsewhere(head)) {
     return { status: UNAVAILABLE, message: 'another cell serves this account' };
   }
@@ -95,23 +92,23 @@ export async function admissionError(
   return { status: UNAVAILABLE, message: 'the server is starting' };
 }
 
-export function endpointRoute(door: ProtocolEndpoint, deps: EndpointContext): HttpRoute {
+export function endpointRoute(endpoint: ProtocolEndpoint, deps: EndpointContext): HttpRoute {
   const { metrics } = deps;
-  const { protocol } = door;
+  const { protocol } = endpoint;
   const answered = (page: HttpPage): HttpPage => {
     metrics.requests.inc({ protocol, status: page.status });
     return page;
   };
-  const refused = (refusal: Refusal, report?: WriteReport): HttpPage =>
-    answered(withRetryAfter(door.failure(refusal, report)));
+  const refused = (rejection: Refusal, report?: WriteReport): HttpPage =>
+    answered(withRetryAfter(endpoint.failure(rejection, report)));
   return {
     method: 'POST',
-    path: door.path,
-    bodyBytesMax: door.bodyBytesMax,
-    ...(door.ownEncoding !== undefined && { ownEncoding: door.ownEncoding }),
+    path: endpoint.path,
+    bodyBytesMax: endpoint.bodyBytesMax,
+    ...(endpoint.ownEncoding !== undefined && { ownEncoding: endpoint.ownEncoding }),
     async admit(head) {
-      const refusal = (await admissionError(head, deps)) ?? door.refusesHead?.(head);
-      if (refusal !== undefined) return refused(refusal);
+      const rejection = (await admissionError(head, deps)) ?? endpoint.refusesHead?.(head);
+      if (rejection !== undefined) return refused(rejection);
       if (protocol === 'remote_read') return undefined;
       const { accountId } = await deps.access.callerOf(head);
       try {
@@ -126,15 +123,15 @@ export function endpointRoute(door: ProtocolEndpoint, deps: EndpointContext): Ht
       const parts = deps.parts(caller.accountId);
       if (parts === undefined) throw new ServiceError('ServiceUnavailableException', 'not ready');
       const request = { caller, signal, isSentAgain: isSentAgain(head.headers) };
-      const writing = door.write(body, head, { ...parts, ...request });
+      const writing = endpoint.write(body, head, { ...parts, ...request });
       const report = await writing.catch((error) => {
         parts.tables.logDenied(error, caller);
         throw error;
       });
       if (!(report instanceof WriteReport)) return answered(report);
       count(metrics, protocol, report);
-      if (report.failed === 0) return answered(door.success?.(report) ?? NO_CONTENT);
-      return refused({ status: 400, message: report.text(door.noun) }, report);
+      if (report.failed === 0) return answered(endpoint.success?.(report) ?? NO_CONTENT);
+      return refused({ status: 400, message: report.text(endpoint.noun) }, report);
     },
     refuse: (thrown) => refused(refusalOf(thrown)),
   };

@@ -1,4 +1,4 @@
-/** The routes of all protocols beside AWS's. They exist from the start, and write once opened. */
+/** The routes of all non-AWS protocols. They exist from startup, and accept writes once opened. */
 import type { AuditLog } from '../../access/api.ts';
 import { LINE_REQUESTS_BEGUN_MAX } from '../../base/limits/requests.ts';
 import type { Catalog } from '../../catalog/api.ts';
@@ -23,7 +23,7 @@ export interface OpenOptions {
   readonly ingest: Ingest;
   readonly clock: Clock;
   readonly queries: QueryService;
-  /** The region of databases that requests make. */
+  /** The region of automatically created databases. */
   readonly region: string;
   readonly auditLog: AuditLog;
 }
@@ -34,15 +34,15 @@ export class ProtocolEndpoints {
 
   constructor(options: { readonly access: Access; readonly metrics: EndpointMetrics }) {
     const deps = { ...options, parts: (id: string) => this.#parts?.(id) };
-    const doors = [...influxEndpoints(), ...prometheusEndpoints()];
+    const endpoints = [...influxEndpoints(), ...prometheusEndpoints()];
     this.routes = [
-      ...doors.map((door) => endpointRoute(door, deps)),
+      ...endpoints.map((endpoint) => endpointRoute(endpoint, deps)),
       ...questionRoutes(deps),
       ...trinoRoutes(deps),
     ];
   }
 
-  /** Lets requests write. Before, they are answered 503. */
+  /** Starts accepting writes. Until then, requests get 503. */
   open({ region, auditLog, catalog: whole, ...deps }: OpenOptions): void {
     const shared = {
       ...deps,

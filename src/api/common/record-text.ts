@@ -1,9 +1,11 @@
 /**
- * A record in a form that its sender knows, for messages: clients log nothing else about it.
+ * Formats a record for error messages so that its sender can recognize it. Clients log nothing else
+ * about it.
  *
  *     'motor,line=k1 speed=4i' at 2026-12-20T10:00:00.000Z
  *
- * The form is that of line protocol, whichever protocol the record came by. Long texts are cut.
+ * The format is always line protocol, whichever protocol the record arrived by. Long strings are
+ * truncated.
  */
 import { assertDefined } from '../../base/assert.ts';
 import { RECORD_QUOTED_CHARS_MAX } from '../../base/limits/write.ts';
@@ -52,7 +54,7 @@ function valueText({ cells, texts }: DecodedWrite, cell: number, type: number): 
   }
 }
 
-/** The record's time as a date, or as it came when no calendar has it. */
+/** The record's time as a date, or as the raw number if it is out of range. */
 function timeText({ time, timeUnit }: DecodedWrite, row: number): string {
   const ms = (Number(time.i64[row]) * nanosPerUnit(timeUnit[row]!)) / 1e6;
   const date = new Date(ms);

@@ -1,7 +1,7 @@
 /**
- * Makes databases and tables of an account because a request writes to them. Such a table takes
- * late records (magnetic store writes), as the databases that these protocols come from take points
- * of any age. Everything else about it is as CreateTable makes it by default.
+ * Creates databases and tables automatically on first write. Such tables have magnetic store writes
+ * enabled, because InfluxDB and Prometheus clients may send points of any age. All other settings
+ * are CreateTable's defaults.
  */
 import type { AuditLog } from '../../access/api.ts';
 import { type Action, type Caller, databaseResource, tableResource } from '../../base/caller.ts';
@@ -27,7 +27,7 @@ export class TableMaker {
   readonly #catalog: AccountCatalog;
   readonly #region: string;
   readonly #auditLog: AuditLog;
-  /** Tables that are being made now, so that a burst of writes asks the catalog once. */
+  /** Table creations in progress, so that a burst of writes makes only one catalog call. */
   readonly #underWay = new Map<string, Promise<void>>();
 
   constructor(catalog: AccountCatalog, region: string, auditLog: AuditLog) {
@@ -37,15 +37,15 @@ export class TableMaker {
   }
 
   /**
-   * Throws ResourceNotFoundException, or the reason why the database cannot be made. A caller who
-   * may not know whether it exists gets no error here, but one for each record.
+   * Throws ResourceNotFoundException, or the reason why the database cannot be created. A caller
+   * who may not learn whether it exists gets per-record errors instead.
    */
   async needDatabase({ database: name, creates }: Destination, caller: Caller): Promise<void> {
     if (this.#catalog.findDatabase(name) !== undefined) return;
     const resource = databaseResource(name);
     if (creates !== 'all') {
       if (!isAllowed(caller, 'timestream:DescribeDatabase', resource)) return;
-      // Telegraf knows this text: it makes the database and writes again.
+      // Telegraf recognizes this message: it creates the database and retries.
       throw notFound(`database not found: "${name}"`);
     }
     if (!isAllowed(caller, 'timestream:CreateDatabase', resource)) return;
@@ -55,7 +55,7 @@ export class TableMaker {
     });
   }
 
-  /** Makes a database that a caller asks for by its name. */
+  /** Creates a database that a caller has explicitly requested. */
   async createDatabase(database: string, caller: Caller): Promise<void> {
     caller.require('timestream:CreateDatabase', databaseResource(database));
     await this.needDatabase({ database, table: undefined, creates: 'all' }, caller);
@@ -67,7 +67,7 @@ export class TableMaker {
     return this.#catalog.state.databases.sortedKeys;
   }
 
-  /** Makes a table; undefined when it exists. Rejects with the errors that needDatabase throws. */
+  /** Creates a table; undefined if it exists. Rejects with the same errors as needDatabase. */
   needTable(name: TableName, creates: Creates, caller: Caller): Promise<void> | undefined {
     if (creates === 'none' || this.#catalog.findTable(name) !== undefined) return undefined;
     const resource = tableResource(name);
@@ -78,7 +78,7 @@ export class TableMaker {
     });
   }
 
-  /** Logs the error if policies do not let the caller write. Its text names the resource. */
+  /** Logs the error if policies deny the write. Its message names the resource. */
   logDenied(error: unknown, caller: Caller, operation = 'WriteRecords'): void {
     if (!(error instanceof ServiceError) || error.name !== 'AccessDeniedException') return;
     const resource = /on resource: (\S+)/.exec(error.message)?.[1];
@@ -95,7 +95,7 @@ export class TableMaker {
     try {
       await make();
     } catch (error) {
-      // Another request or member has made it in the meantime.
+      // Another request or member has created it concurrently.
       if (!(error instanceof ServiceError && error.name === 'ConflictException')) throw error;
     } finally {
       this.#underWay.delete(name);

@@ -1,11 +1,11 @@
 /**
- * Sends the batches of one request to ingest, several at a time, so that one fsync covers them:
+ * Sends a request's batches to ingest concurrently, so that one fsync covers several:
  *
  *   next() ──► in flight, at most BATCHES_IN_FLIGHT_MAX ──► report
  *
- * Reading waits while as many are in flight: that is the back-pressure within a request. When
- * ingest has no room, nothing more is read, and the client has to repeat the whole request. Records
- * that are stored already then count as stored.
+ * Parsing pauses at that limit, which provides backpressure within a request. If ingest is out of
+ * capacity, parsing stops and the client must retry the whole request. On the retry, records that
+ * were already stored count as stored.
  */
 import { type Caller, tableResource } from '../../base/caller.ts';
 import { ServiceError, type ServiceErrorName } from '../../base/errors.ts';
@@ -27,9 +27,9 @@ export interface BatchTarget {
   readonly tables: TableMaker;
   readonly pool: BatchPool;
   readonly order: RequestOrder;
-  /** Gives what is aborted when the client goes away. */
+  /** Returns a signal that is aborted when the client disconnects. */
   readonly signal: () => AbortSignal;
-  /** Whether the client sends the request again, as it had no answer. */
+  /** Whether this is a retry of a request that got no response. */
   readonly isSentAgain: boolean;
 }
 
@@ -40,14 +40,14 @@ export interface WrittenRequest {
   readonly report: WriteReport;
 }
 
-/** Errors that pass by themselves: the same request may be accepted later. */
+/** Transient errors: a retry of the same request may succeed. */
 const PASSING: readonly ServiceErrorName[] = [
   'ThrottlingException',
   'ServiceUnavailableException',
   'InternalServerException',
 ];
 
-/** Throws what `next` throws, and errors that are not the fault of the records. */
+/** Throws errors from `next`, and errors that are not caused by the records. */
 export async function writeBatches(
   next: () => Batch | undefined,
   request: WrittenRequest,
@@ -89,8 +89,8 @@ export async function writeBatches(
 }
 
 /**
- * Refuses the whole request if it is for one table that the caller may not write. Where each record
- * names its table, they are refused one by one.
+ * Denies the whole request if it targets a single table that the caller may not write. If each
+ * record names its table, records are denied individually.
  */
 export function requireTable(
   caller: Caller,

@@ -1,6 +1,6 @@
 /**
- * What became of one request's lines or samples: how many were stored, how many were not, and the
- * reasons for the first of those.
+ * The outcome of a request's lines or samples: how many were stored, how many failed, and the
+ * reasons for the first failures.
  */
 import { WRITE_ERRORS_LISTED_MAX } from '../../base/limits/requests.ts';
 
@@ -10,16 +10,16 @@ export interface WriteError {
   readonly reason: string;
 }
 
-/** A reason as text, or a function that makes the text only if the fault is listed. */
+/** A message, or a function that builds it only if the error is listed. */
 type Reason = string | (() => string);
 
 export class WriteReport {
   stored = 0;
   /** Lines or samples that do not follow the protocol. */
   malformed = 0;
-  /** Lines or samples that a rule of the table refuses. */
+  /** Lines or samples rejected by a rule of the table. */
   rejected = 0;
-  /** Lines or samples that are left out without telling the client, as they have no use here. */
+  /** Lines or samples that are silently skipped, because they have no use here. */
   skipped = 0;
   readonly #faults: WriteError[] = [];
 
@@ -37,12 +37,12 @@ export class WriteReport {
     return this.malformed + this.rejected;
   }
 
-  /** The faults that were found first, in the order of their places. */
+  /** The first errors found, sorted by position. */
   get faults(): readonly WriteError[] {
     return this.#faults.toSorted((a, b) => a.place - b.place);
   }
 
-  /** The faults as one line of text, for the answer. */
+  /** The errors as a single line, for the response. */
   text(noun: 'line' | 'sample'): string {
     const { faults, failed, stored } = this;
     const listed = faults.map(({ place, reason }) => `${noun} ${place}: ${reason}`);

@@ -1,8 +1,8 @@
 /**
- * The operations of AWS's IAM for users, their access keys and their policies. The policies of the
- * caller decide about them, too, before anything is looked up.
+ * The IAM operations on users, their access keys and their policies. Each is authorized against the
+ * caller's policies before anything is looked up.
  *
- * Without a UserName, an operation is about the user who calls.
+ * Without a UserName, an operation applies to the calling user.
  */
 import { IamError, type SharedPolicies, type Users, userArn } from '../../access/api.ts';
 import { ServiceError } from '../../base/errors.ts';
@@ -14,7 +14,7 @@ import { policyOperations } from './policies.ts';
 import type { QueryApi, QueryCall, QueryOperation } from './query-api-endpoint.ts';
 import { renderTags, tagsIn, tagsWithout, tagsWithThese } from './tags.ts';
 
-/** What an operation about one user gets. */
+/** The context of an operation on one user. */
 interface UserCall extends QueryCall {
   readonly users: Users;
   readonly accountId: string;
@@ -23,7 +23,7 @@ interface UserCall extends QueryCall {
 
 type UserOperation = (call: UserCall) => XmlMembers | undefined | Promise<XmlMembers | undefined>;
 
-/** What changes users and policies; undefined until the server can serve. */
+/** Manages users and policies; undefined until the server is ready. */
 interface Changing {
   readonly users: Users | undefined;
   readonly policies: SharedPolicies | undefined;
@@ -59,8 +59,8 @@ function whenOpen<Part>(part: Part | undefined): Part {
 }
 
 /**
- * What accounts and users can have in AWS, and none has here. Terraform and others ask for it
- * before they delete a user.
+ * AWS resources that accounts and users never have here. Terraform and other tools list them before
+ * they delete a user.
  */
 const NONE_OF_ACCOUNT = {
   ListVirtualMFADevices: 'VirtualMFADevices',
@@ -136,16 +136,16 @@ const ABOUT_USER: Readonly<Record<string, UserOperation>> = {
     return undefined;
   },
   GetUserPolicy({ users, accountId, name, parameters }) {
-    const wanted = parameters.required('PolicyName');
+    const requested = parameters.required('PolicyName');
     const { policies } = users.user(accountId, name);
-    const found = policies.find((policy) => policy.name === wanted);
+    const found = policies.find((policy) => policy.name === requested);
     if (found === undefined) {
-      const text = `The user policy with name ${wanted} cannot be found.`;
+      const text = `The user policy with name ${requested} cannot be found.`;
       throw new IamError('NoSuchEntity', text);
     }
-    // IAM answers with documents that are escaped as in a URL.
+    // IAM returns policy documents URL-encoded.
     const PolicyDocument = encodeURIComponent(found.document);
-    return { UserName: name, PolicyName: wanted, PolicyDocument };
+    return { UserName: name, PolicyName: requested, PolicyDocument };
   },
   ListUserPolicies({ users, accountId, name, parameters }) {
     const names = users.user(accountId, name).policies.map((policy) => policy.name);
@@ -226,7 +226,7 @@ function listUsers({ caller, parameters }: QueryCall, users: Users): XmlMembers 
   return { Users: { member }, ...rest };
 }
 
-/** The name of the user whom the call is about. */
+/** The name of the user that the call applies to. */
 function nameIn({ caller, parameters }: QueryCall, users: Users): string {
   const given = parameters.text('UserName');
   if (given !== undefined && given !== '') return given;
@@ -246,7 +246,7 @@ function askedWith({ parameters }: Pick<QueryCall, 'parameters'>) {
   return { ...(tags.length > 0 && { tags }), ...(tagKeys.length > 0 && { tagKeys }) };
 }
 
-/** A key whose secret cannot be opened any more is shown as expired. */
+/** A key whose secret can no longer be decrypted is shown as expired. */
 function statusOf(key: UserKey, users: Users): string {
   if (!users.isUsable(key)) return 'Expired';
   return key.isActive ? 'Active' : 'Inactive';

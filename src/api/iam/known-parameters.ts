@@ -1,7 +1,7 @@
 /**
- * The parameters that each operation of IAM knows. All others are refused by name (query-api-endpoint.ts):
- * one that limits what a user may do must not be dropped in silence. Members of lists are written
- * without their numbers.
+ * The parameters that each IAM operation supports. Any other is rejected by name
+ * (query-api-endpoint.ts), because one that restricts a user must not be silently ignored. List
+ * members are written without their indexes.
  */
 
 const USER = ['UserName'];

@@ -1,4 +1,4 @@
-/** What lists of IAM have in common: pages that go on after a marker, and the form of times. */
+/** Helpers for IAM's list operations: marker-based pagination and time formatting. */
 import { IamError } from '../../access/api.ts';
 import { USERS_PAGE_MAX } from '../../base/limits/access.ts';
 import type { Parameters } from './parameters.ts';
@@ -6,7 +6,7 @@ import type { Parameters } from './parameters.ts';
 interface Page<Item> {
   readonly items: readonly Item[];
   readonly IsTruncated: boolean;
-  /** The last item of this page. The next one begins after it, also if it is gone by then. */
+  /** The last item of this page. The next page starts after it, even if it has been deleted. */
   readonly Marker: string | undefined;
 }
 

@@ -37,7 +37,7 @@ export class Parameters {
     return names.map((name) => name.replace(/\.member\.\d+/g, ''));
   }
 
-  /** The members of a list of texts. */
+  /** Returns the members of a list of strings. */
   texts(name: string): readonly string[] {
     const found: string[] = [];
     for (let at = 1; ; at++) {
@@ -47,7 +47,7 @@ export class Parameters {
     }
   }
 
-  /** The members of a list whose elements are structures of these texts. */
+  /** Returns the members of a list of structures with these string fields. */
   list<Name extends string>(
     name: string,
     members: readonly Name[],

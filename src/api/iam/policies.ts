@@ -1,4 +1,4 @@
-/** The operations of IAM for policies that users share, AWS's and those of the account. */
+/** The IAM operations on managed policies, both AWS managed and customer managed. */
 import { type FoundPolicy, IamError, type SharedPolicies } from '../../access/api.ts';
 import type { PolicyVersion } from '../../catalog/api.ts';
 import type { XmlMembers } from '../s3/xml.ts';
@@ -6,7 +6,7 @@ import { isoSeconds, pageOf } from './page.ts';
 import type { QueryCall, QueryOperation } from './query-api-endpoint.ts';
 import { renderTags, tagsIn, tagsWithout, tagsWithThese } from './tags.ts';
 
-/** What an operation about one policy gets. */
+/** The context of an operation on one policy. */
 interface PolicyCall extends QueryCall {
   readonly policies: SharedPolicies;
   readonly accountId: string;
@@ -48,14 +48,14 @@ const ABOUT_POLICY: Readonly<Record<string, PolicyOperation>> = {
   },
   GetPolicyVersion({ policies, accountId, arn, parameters }) {
     const policy = policies.find(accountId, arn);
-    const wanted = parameters.required('VersionId');
-    const version = policy.versions.find(({ id }) => id === wanted);
+    const requested = parameters.required('VersionId');
+    const version = policy.versions.find(({ id }) => id === requested);
     if (version !== undefined) {
-      // IAM answers with documents that are escaped as in a URL.
+      // IAM returns policy documents URL-encoded.
       const Document = encodeURIComponent(version.document);
       return { PolicyVersion: { Document, ...renderedVersion(version, policy.inUse) } };
     }
-    throw new IamError('NoSuchEntity', `Policy ${arn} version ${wanted} does not exist.`);
+    throw new IamError('NoSuchEntity', `Policy ${arn} version ${requested} does not exist.`);
   },
   ListPolicyVersions({ policies, accountId, arn, parameters }) {
     const { versions, inUse } = policies.find(accountId, arn);

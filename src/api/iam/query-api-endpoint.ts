@@ -1,11 +1,11 @@
 /**
- * Answers clients of the services by which AWS's programs manage users and ask who they are: IAM
- * and STS. They speak the older "query" protocol. A request is a form, and an answer is XML:
+ * The endpoint for IAM (user management) and STS (caller identity). Both use AWS's older Query
+ * protocol, with form-encoded requests and XML responses:
  *
  *   Action=GetUser&UserName=ann  ──►  <GetUserResponse><GetUserResult>…
  *
- * A service is a table of operations (sts.ts, iam.ts). Its requests are known by the name of the
- * service in their signature, so that they share the port with everything else.
+ * Each service is a table of operations (sts.ts, iam.ts). Requests are recognized by the service
+ * name in their signature, so they can share the API port.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { type CallerOf, type Claim, IamError, type KeyGuard } from '../../access/api.ts';
@@ -39,19 +39,19 @@ export type QueryOperation = (
 
 export interface QueryApi {
   readonly service: SignedService;
-  /** The name space of the service's answers. */
+  /** The XML namespace of the service's responses. */
   readonly space: string;
   readonly operations: Readonly<Record<string, QueryOperation>>;
-  /** The parameters that each operation knows, if it has any. */
+  /** The parameters that each operation supports, if it has any. */
   readonly parameters: Readonly<Record<string, readonly string[]>>;
 }
 
 export interface QueryApiEndpointOptions {
-  /** Secrets of access keys; undefined when any request is taken (`--auth none`). */
+  /** Secrets of access keys; undefined if authentication is off (`--auth none`). */
   readonly secretOf: SecretLookup | undefined;
   readonly callerOf: CallerOf;
   readonly guard: KeyGuard;
-  /** The region in which callers are who sign nothing. */
+  /** The region of unsigned requests. */
   readonly region: string;
   readonly logger: Pick<Logger, 'error'>;
 }
@@ -125,24 +125,24 @@ export class QueryApiEndpoint implements ServiceEndpoint {
     }
   }
 
-  /** Carries an operation out, and logs what it has changed or why it was refused. */
+  /** Executes an operation, and records the change or denial in the audit log. */
   async #onTrail(claim: Claim, run: QueryOperation, call: QueryCall) {
     const { auditLog } = this.#options.guard;
     const { caller, parameters } = call;
     const user = parameters.text('UserName');
     const resource = user === undefined ? parameters.text('PolicyArn') : `user/${user}`;
-    const deed = { ...claim, ...caller, resource };
+    const event = { ...claim, ...caller, resource };
     try {
       const result = await run(call);
-      if (!READS.test(claim.operation)) auditLog.changed(deed);
+      if (!READS.test(claim.operation)) auditLog.changed(event);
       return result;
     } catch (error) {
-      auditLog.refused(deed, refusalOf(error).code);
+      auditLog.refused(event, refusalOf(error).code);
       throw error;
     }
   }
 
-  /** Throws ServiceError for a parameter that would be dropped in silence otherwise. */
+  /** Throws ServiceError for a parameter that would otherwise be silently ignored. */
   #requireKnown(operation: string, parameters: Parameters): void {
     const known = this.#api.parameters[operation] ?? [];
     const other = parameters.names().find((name) => !known.includes(name) && !OF_ALL.test(name));
@@ -189,7 +189,7 @@ interface Refusal {
   readonly message: string;
 }
 
-/** The same refusals have other names in this older protocol. */
+/** The Query protocol uses different codes for the same errors. */
 const CODES: Readonly<Record<string, readonly [code: string, status: number]>> = {
   AccessDeniedException: ['AccessDenied', 403],
   IncompleteSignatureException: ['IncompleteSignature', 400],

@@ -1,6 +1,6 @@
 /**
- * GetCallerIdentity of AWS's Security Token Service, by which programs find out whose access key
- * they use. No other operation of that service has a meaning here.
+ * STS GetCallerIdentity, which returns the owner of the caller's access key. No other STS operation
+ * applies to this server.
  */
 import type { QueryApi } from './query-api-endpoint.ts';
 

@@ -1,4 +1,4 @@
-/** Gives engines the files of the table for which they have credentials, as a bucket of S3. */
+/** Serves a table's files, as an S3 bucket, to engines that have credentials for that table. */
 import type { TableId } from '../../base/brand.ts';
 import type { Disk } from '../../host/disk.ts';
 import { type ByteRange, bytesOf, type OpenFile } from '../../substrate/buckets/api.ts';
@@ -25,7 +25,7 @@ export class GivenFiles {
     return this.#keys.secretOf(accessKeyId);
   }
 
-  /** Whether the key is for this file. Without signatures everybody may read all. */
+  /** Whether the key grants access to this file. Without authentication, all files are readable. */
   allows(accessKeyId: string | undefined, key: string): boolean {
     return accessKeyId === undefined || this.#keys.tableOf(accessKeyId) === key.split('/', 1)[0];
   }
@@ -37,7 +37,7 @@ export class GivenFiles {
   }
 }
 
-/** Files stay readable while they are open, whatever becomes of the snapshot. */
+/** Open files stay readable even if the snapshot is released. */
 async function opened(disk: Disk, { paths, bytes, location }: TableFile): Promise<OpenFile> {
   const files = await Promise.all(paths.map((path) => disk.open(path, 'read')));
   async function* read({ from, until }: ByteRange = { from: 0, until: bytes }) {

@@ -1,5 +1,5 @@
 /**
- * Answers engines that ask for tables by Iceberg's REST protocol. Nothing can be changed there.
+ * A read-only Iceberg REST catalog for external query engines.
  *
  *     GET  /v1/config
  *     GET  /v1/namespaces, /v1/namespaces/{database}
@@ -7,7 +7,7 @@
  *     POST /v1/oauth/tokens      for clients that have an id and a secret, and send a token
  *     POST …/tables/{table}/metrics      an engine's report of a scan, which is discarded
  *
- * A token is an access key, `id:secret`. Clients that sign their requests need none.
+ * A token is an access key, `id:secret`. Clients that sign their requests need no token.
  */
 import { databaseResource, tableResource } from '../../base/caller.ts';
 import { ServiceError, type ServiceErrorName } from '../../base/errors.ts';
@@ -32,7 +32,7 @@ export interface IcebergCatalogOptions {
 export interface IcebergCatalogDeps {
   readonly catalog: Catalog;
   readonly snapshots: TableSnapshots;
-  /** The address of this member, as other members do not have its files; absent for a server alone. */
+  /** This member's URL, because other members do not have its files; absent for a single server. */
   readonly memberUrl?: string | undefined;
 }
 
@@ -99,7 +99,7 @@ export class IcebergCatalog {
 
   constructor(options: IcebergCatalogOptions) {
     this.#options = options;
-    const admit = (head: RequestHead) => this.#refusalAtDoor(head);
+    const admit = (head: RequestHead) => this.#admissionError(head);
     const read = (path: string): HttpRoute => ({
       method: 'GET',
       path,
@@ -126,7 +126,7 @@ export class IcebergCatalog {
     ];
   }
 
-  /** Begins to answer; before, clients are told to try again. */
+  /** Starts serving. Until then, clients get a retryable error. */
   open(deps: IcebergCatalogDeps): void {
     this.#deps = deps;
   }
@@ -136,7 +136,7 @@ export class IcebergCatalog {
     throw new ServiceError('ServiceUnavailableException', 'The server is starting.');
   }
 
-  #refusalAtDoor(head: RequestHead): HttpPage | undefined {
+  #admissionError(head: RequestHead): HttpPage | undefined {
     const { access } = this.#options;
     try {
       if (!access.allows(head)) {
@@ -161,11 +161,11 @@ export class IcebergCatalog {
     }
     if (database === undefined) {
       caller.require('timestream:ListDatabases', '*');
-      // Databases have no others within them.
+      // Namespaces cannot be nested.
       const isWithin = (head.query.get('parent') ?? '') !== '';
       const listed = isWithin
         ? { items: [] }
-        : paged(head, (asked) => catalog.listDatabases(asked));
+        : paged(head, (requested) => catalog.listDatabases(requested));
       const namespaces = listed.items.map((each) => [each.name]);
       return page({ namespaces, 'next-page-token': listed.token ?? null });
     }
@@ -177,7 +177,7 @@ export class IcebergCatalog {
     if (name === undefined) {
       caller.require('timestream:ListTables', databaseResource(database));
       if (catalog.findDatabase(database) === undefined) return noDatabase(database);
-      const listed = paged(head, (asked) => catalog.listTables(database, asked));
+      const listed = paged(head, (requested) => catalog.listTables(database, requested));
       const identifiers = listed.items.map((table) => ({
         namespace: [database],
         name: table.name,
@@ -204,13 +204,13 @@ export class IcebergCatalog {
     const { keys, region, publicUrl } = this.#options;
     const metadata = tableMetadata(table, await snapshots.of(table));
     const { accessKeyId, secretAccessKey } = keys.issue(table.id);
-    const asked = `${head.scheme ?? 'http'}://${head.headers['host'] ?? ''}`;
+    const requested = `${head.scheme ?? 'http'}://${head.headers['host'] ?? ''}`;
     const config = {
-      's3.endpoint': memberUrl ?? publicUrl ?? asked,
+      's3.endpoint': memberUrl ?? publicUrl ?? requested,
       's3.path-style-access': 'true',
       's3.access-key-id': accessKeyId,
       's3.secret-access-key': secretAccessKey,
-      // The key needs none, but Trino only takes credentials that come with one.
+      // The key needs no session token, but Trino only accepts credentials that have one.
       's3.session-token': accessKeyId,
       's3.region': region,
       'client.region': region,
@@ -218,12 +218,12 @@ export class IcebergCatalog {
     return page({ 'metadata-location': `${metadata.location}/metadata.json`, metadata, config });
   }
 
-  /** Gives those who have an id and a secret the token that is made of both. */
+  /** Exchanges an id and a secret for the token that combines them. */
   #token(body: Uint8Array, head: RequestHead): HttpPage {
     const form = parseForm(body);
     const token = `${form.get('client_id')}:${form.get('client_secret')}`;
     const authorization = `Bearer ${token}`;
-    const refusal = this.#refusalAtDoor({ ...head, headers: { ...head.headers, authorization } });
+    const refusal = this.#admissionError({ ...head, headers: { ...head.headers, authorization } });
     if (refusal !== undefined) return refusal;
     return page({ access_token: token, token_type: 'bearer', issued_token_type: TOKEN_TYPE });
   }
@@ -241,8 +241,8 @@ function partsOf({ url = '/' }: RequestHead): readonly string[] {
   }
 }
 
-/** Pages are only wanted by clients that send a token, which is empty for the first one. */
-function paged<T>({ query }: RequestHead, list: (asked: PageRequest) => Page<T>): Page<T> {
+/** Paginate only if the client sends a page token, which is empty for the first page. */
+function paged<T>({ query }: RequestHead, list: (requested: PageRequest) => Page<T>): Page<T> {
   const [token, size] = [query.get('pageToken'), query.get('pageSize')];
   const max = Math.min(Number(size ?? CATALOG_PAGE_MAX), CATALOG_PAGE_MAX);
   if (!(Number.isInteger(max) && max > 0)) {

@@ -2,7 +2,7 @@
 import type { TableEntry } from '../../catalog/api.ts';
 import { type NamedColumn, objectLayout, restOfTime } from '../../magnetic/api.ts';
 
-/** The types of columns by those that objects have. */
+/** Maps the column types of objects to Iceberg types. */
 const TYPES: Readonly<Record<string, string>> = {
   BIGINT: 'long',
   BOOLEAN: 'boolean',
@@ -12,8 +12,8 @@ const TYPES: Readonly<Record<string, string>> = {
 };
 
 /**
- * The columns of `SELECT *` with the names and ids that files have for them. `fieldIds` are those
- * that there are in files: what times have beyond microseconds is a column only if it exists.
+ * The columns of `SELECT *`, with their names and field ids in the files. `fieldIds` are the ids
+ * present in files: the sub-microsecond part of times is a column only if it exists.
  */
 export function icebergSchema(table: TableEntry, fieldIds: ReadonlySet<number>) {
   const { schema } = table;
@@ -42,7 +42,7 @@ export function icebergSchema(table: TableEntry, fieldIds: ReadonlySet<number>) 
   return { type: 'struct', 'schema-id': 0, fields };
 }
 
-/** All columns with times that the table has. */
+/** All timestamp columns of the table. */
 export function timesIn({ schema }: TableEntry): readonly NamedColumn[] {
   const columns = schema.columns.flatMap((column) =>
     column.kind === 'multi' && column.type === 'timestamp' ? [column.columnId] : [],

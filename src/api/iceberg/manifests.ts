@@ -1,10 +1,10 @@
 /**
- * Writes what Iceberg has between a table's metadata and its files, as Avro:
+ * Writes Iceberg's manifest list and manifests, as Avro:
  *
  *     list ──► manifest of data files      where each file is, its rows, bytes and columns
  *         └──► manifest of deleted rows
  *
- * The numbers of fields are those of Iceberg's specification, format 2.
+ * Field ids follow the Iceberg specification, format version 2.
  */
 import { buffer } from 'node:stream/consumers';
 import avro from 'avsc';
@@ -34,7 +34,7 @@ function field(id: number, name: string, type: unknown) {
   return { name, type, 'field-id': id, ...(isOptional && { default: null }) };
 }
 
-/** Avro has only texts as keys of maps, so these are lists of pairs. */
+/** Avro map keys must be strings, so these maps are lists of pairs. */
 function byColumn(id: number, name: string, [key, value]: readonly [number, number], type: string) {
   const fields = [field(key, 'key', 'int'), field(value, 'value', type)];
   const items = { type: 'record', name: `k${key}_v${value}`, fields };

@@ -1,6 +1,6 @@
 /**
- * Brings the hot rows of a table that other members of the cluster hold, for one snapshot. They are
- * as new as for a query that begins now.
+ * Fetches a table's hot rows from other cluster members for one snapshot. They are as fresh as
+ * those of a query that starts now.
  */
 import { ServiceError } from '../../base/errors.ts';
 import type { Catalog, TableEntry } from '../../catalog/api.ts';
@@ -12,9 +12,9 @@ export interface RowsElsewhereOptions extends Omit<SendingOptions, 'due'> {
   readonly memory: MemoryStore;
 }
 
-/** All rows are brought for one scan, whose number does not matter. */
+/** All rows are fetched for a single scan, whose id is arbitrary. */
 const SCAN = 0;
-/** Times that rows are asked for again because their generation was sealed meanwhile. */
+/** Limit on refetching rows whose generation was sealed in the meantime. */
 const TRIES_MAX = 10;
 
 export class RowsElsewhere {
@@ -33,14 +33,14 @@ export class RowsElsewhere {
     return new RowsElsewhere(options, await options.others.pass());
   }
 
-  /** Returns undefined if nothing is missing at this moment; else resolves when more rows are here. */
+  /** Returns undefined if no rows are missing; otherwise resolves once more have been fetched. */
   bring(table: TableEntry, request: SnapshotRequest): Promise<void> | undefined {
     const { catalog, memory, others } = this.#options;
     const columns = table.schema.columns.flatMap((each) =>
       'columnId' in each ? [each.columnId] : [],
     );
-    const wanted = { scanId: SCAN, table, request, columns, kernel: undefined };
-    const missing = this.#brought.missing(wanted, {
+    const requested = { scanId: SCAN, table, request, columns, kernel: undefined };
+    const missing = this.#brought.missing(requested, {
       tiles: catalog.state.tiles,
       shards: others.shards,
       isHere: (shard) =>
@@ -57,7 +57,7 @@ export class RowsElsewhere {
     return this.#brought.snapshot(SCAN, generation, request);
   }
 
-  /** To be called when all snapshots are released. */
+  /** Call once all snapshots are released. */
   drop(): void {
     this.#brought.drop();
   }

@@ -1,13 +1,12 @@
 /**
- * Makes the files of one snapshot: Parquet files that together have each row of a table once, as a
- * query at this moment would see them.
+ * Builds the files of one snapshot: Parquet files that together contain each row of a table exactly
+ * once, as a query would see it now.
  *
- *     objects without hot rows of their times ──► as they are            made once, and kept
- *     hot rows, and objects that have some of the same ──► merged, as a seal would write them
+ *     objects that overlap no hot rows ──► exported unchanged, built once and cached
+ *     hot rows, and the objects they overlap ──► merged, as a seal would write them
  *
- * All of them get their times in microseconds (magnetic/micro-times.ts). Rows beyond the retention
- * that are still in a file, and those of a deletion list, are named in another one, by their
- * positions, as deleted.
+ * All times are converted to microseconds (magnetic/micro-times.ts). Rows that are past retention
+ * but still in a file, and rows on a deletion list, go into a position delete file.
  */
 
 import { assertDefined } from '../../base/assert.ts';
@@ -41,25 +40,25 @@ export interface TableFilesDeps {
   readonly disk: Disk;
   readonly clock: Clock;
   readonly objectRowsMax: number;
-  /** Absent for a server alone, which has all hot rows. */
+  /** Absent for a single server, which has all hot rows locally. */
   readonly shared?: RowsElsewhereOptions;
-  /** Objects that are kept for files of any table. */
+  /** Objects pinned for the files of any table. */
   readonly keptObjects: () => readonly TileObject[];
-  /** Returns false when the disk is too full for files that are not needed to keep rows. */
+  /** Returns false if the disk is too full for files that are not needed for durability. */
   readonly hasCapacity: () => boolean;
 }
 
-/** A file that engines read. It is made of files on this disk, one after the other. */
+/** A file served to engines: a concatenation of local files. */
 export interface TableFile extends JoinedFile {
-  /** The address under which engines find it. */
+  /** The URL at which engines read it. */
   readonly location: string;
   readonly paths: readonly string[];
   readonly rows: number;
-  /** Gives up what the file is made of. */
+  /** Releases the file's underlying resources. */
   readonly drop: () => void;
 }
 
-/** The files of a moment. Rows that a file has and the table has not are in `deleted`. */
+/** The files at one point in time. `deleted` lists rows that are in a file but not in the table. */
 export interface TakenFiles {
   readonly atMs: number;
   readonly data: readonly TableFile[];
@@ -68,10 +67,10 @@ export interface TakenFiles {
 
 interface TakenTile {
   readonly tile: Tile;
-  /** This text changes whenever the hot rows or the objects of the tile do. */
+  /** A fingerprint that changes whenever the tile's hot rows or objects do. */
   readonly state: string;
   readonly hot: readonly TileSnapshot[];
-  /** Holds the objects of which there are no files yet, by their keys. */
+  /** Pins the objects that have no exported file yet, by key. */
   readonly pins: Map<string, ObjectPin>;
 }
 
@@ -79,10 +78,10 @@ interface Written extends ReadableObject {
   readonly minTime: bigint;
 }
 
-/** A file with what made it. */
+/** A file together with its producer. */
 type MadeFile = readonly [TableFile, Written];
 
-/** What became of the hot rows of a tile, and which objects were merged with them. */
+/** The result of exporting a tile's hot rows, and the objects that were merged with them. */
 interface MergedTile {
   readonly state: string;
   readonly files: readonly MadeFile[];
@@ -102,12 +101,12 @@ const HOUR_NANOS = 3_600_000_000_000n;
 export class TableFiles {
   readonly #deps: TableFilesDeps;
   readonly #table: TableId;
-  /** Files made of objects, by the keys of these. */
+  /** Files exported from objects, by object key. */
   readonly #ofObjects = new Map<
     string,
     { readonly object: TileObject; readonly file: TableFile }
   >();
-  /** Files made of hot rows, which are used again if nothing has changed. */
+  /** Files exported from hot rows, reused while nothing changes. */
   readonly #ofTiles = new Map<TileId, MergedTile>();
   /** All files, by their locations. */
   readonly #made = new Map<string, TableFile>();
@@ -132,7 +131,7 @@ export class TableFiles {
     const { memoryHours, magneticDays } = table.retention;
     const oldest = nowNanos(clock) - BigInt(memoryHours + magneticDays * 24) * HOUR_NANOS;
     const atMs = clock.nowMs();
-    // Nothing is waited for until all sources are held, so that they are of one moment.
+    // Do not await until all sources are pinned, so that they form a consistent snapshot.
     const taken = this.#takenTiles(table, oldest as Nanos, elsewhere);
     const made: MadeFile[] = [];
     try {
@@ -154,7 +153,7 @@ export class TableFiles {
     }
   }
 
-  /** Undefined if there is no such file, or none any more. */
+  /** Undefined if the file does not exist or has been released. */
   find(location: string): TableFile | undefined {
     return this.#made.get(location);
   }
@@ -178,7 +177,7 @@ export class TableFiles {
     }
   }
 
-  /** Makes a file of bytes that are not rows. */
+  /** Creates a file with contents other than rows. */
   async write(bytes: Uint8Array): Promise<TableFile> {
     const path = this.#deps.magnetic.newStagingPath();
     await writeWhole(this.#deps.disk, path, bytes);
@@ -187,8 +186,8 @@ export class TableFiles {
   }
 
   /**
-   * `drop` gives up what the file is made of; if absent, that is all in `paths`. Some engines tell
-   * the format of a file by the end of its name.
+   * `drop` releases the file's resources; by default, everything in `paths`. Some engines infer a
+   * file's format from its extension.
    */
   #new(
     about: Omit<TableFile, 'drop' | 'location'>,
@@ -228,7 +227,7 @@ export class TableFiles {
       const generations = generationsOf(tile);
       const brought = generations.map((each) => elsewhere?.snapshot(each, ALL_TIMES));
       const hot = generations.map((each, at) => brought[at] ?? memory.snapshot(each, ALL_TIMES));
-      // Nobody tells whether rows of other members have changed, so these count as new each time.
+      // Changes to remote rows cannot be detected, so they count as new every time.
       const states = generations.map((each, at) =>
         brought[at] ? `brought ${++this.#broughtTimes}` : memory.usageOf(each)?.state,
       );
@@ -294,7 +293,7 @@ export class TableFiles {
     return file;
   }
 
-  /** `drop` gives up the file with the rows. */
+  /** `drop` releases the file with the rows. */
   async #withTimes(table: TableEntry, written: Written, drop: () => void): Promise<TableFile> {
     const { magnetic, sealer, disk } = this.#deps;
     const { path, rows } = written.base ?? written;
@@ -305,8 +304,8 @@ export class TableFiles {
     };
     try {
       const run = (statement: string) => sealer.run(statement);
-      const wanted = { columns: timesIn(table), path: times };
-      const joined = await writeMicroTimes({ disk, run }, { path, rows }, wanted);
+      const requested = { columns: timesIn(table), path: times };
+      const joined = await writeMicroTimes({ disk, run }, { path, rows }, requested);
       return this.#new({ ...joined, rows, paths: [path, times] }, { drop: dropAll });
     } catch (error) {
       dropAll();

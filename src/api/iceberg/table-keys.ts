@@ -1,9 +1,9 @@
 /**
- * Credentials with which engines read the files of one table. They are made when a table is loaded,
- * and nothing is kept of them:
+ * Temporary credentials with which engines read one table's files. They are issued when a table is
+ * loaded, and are stateless:
  *
- *     access key id   TABLE-<table>-<end of its time>
- *     secret          a hash of the id, and of a secret that this process alone knows
+ *     access key id   TABLE-<table>-<expiry time>
+ *     secret          a hash of the id and a secret private to this process
  */
 import { createHmac } from 'node:crypto';
 import type { TableId } from '../../base/brand.ts';
@@ -32,7 +32,7 @@ export class TableKeys {
     return { accessKeyId, secretAccessKey: this.#hashOf(accessKeyId) };
   }
 
-  /** Undefined for other keys, and for one whose time is over. */
+  /** Undefined for other keys, and for expired ones. */
   secretOf(accessKeyId: string): string | undefined {
     const [, , until] = ID.exec(accessKeyId) ?? [];
     if (until === undefined || Number(until) < this.#clock.nowMs()) return undefined;

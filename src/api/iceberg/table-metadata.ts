@@ -24,7 +24,7 @@ export function tableMetadata(table: TableEntry, snapshots: readonly TableSnapsh
     'sort-orders': [{ 'order-id': 0, fields: [] }],
     'default-sort-order-id': 0,
     properties: {
-      // Many versions of Spark's quicker reader do not know all encodings that files have.
+      // Many versions of Spark's vectorized reader do not support all encodings in these files.
       'read.parquet.vectorization.enabled': 'false',
       ...(newest && { 'tessera.rows-until': new Date(newest.atMs).toISOString() }),
     },
@@ -49,7 +49,7 @@ function snapshotJson({ id, datedMs, manifestList, summary }: TableSnapshot) {
   };
 }
 
-/** Returns an id that a table keeps for as long as it exists. */
+/** Returns an id that is stable for the lifetime of a table. */
 function uuidOf({ id, account, createdMs }: TableEntry): string {
   const digits = createHash('sha256').update(`${account}/${id}/${createdMs}`).digest('hex');
   const parts = [digits.slice(0, 8), digits.slice(8, 12), `8${digits.slice(13, 16)}`];

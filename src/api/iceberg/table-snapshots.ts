@@ -1,11 +1,11 @@
 /**
- * Keeps the snapshots of all tables that engines have asked for, and their files:
+ * Caches the snapshots, and their files, of the tables that engines have requested:
  *
- *     asked for ─► is the newest one young enough, and no row deleted since? ─► that one
- *                                   └ no ───► made now; whoever asks meanwhile gets the same
- *     after SNAPSHOT_TTL_MS ─► given up, with the files that no other snapshot has
+ *     request ─► is the latest fresh enough, and no row deleted since? ─► reuse it
+ *                                   └ no ───► build one; concurrent requests share it
+ *     after SNAPSHOT_TTL_MS ─► released, with the files that no other snapshot uses
  *
- * Nothing is done for tables that nobody asks for. Snapshots end with the process.
+ * Snapshots are built only on demand, and do not survive a restart.
  */
 import type { TableId } from '../../base/brand.ts';
 import { ServiceError } from '../../base/errors.ts';
@@ -23,11 +23,11 @@ import { type Manifest, manifestFile, manifestList, type StoredManifest } from '
 import { type TableFile, TableFiles, type TableFilesDeps, type TakenFiles } from './table-files.ts';
 
 export interface TableSnapshot {
-  /** The time at which it was made, or a little more, so that ids ascend also over restarts. */
+  /** The creation time, or slightly later, so that ids increase even across restarts. */
   readonly id: number;
-  /** The time for engines. Some find only snapshots from before their transaction has begun. */
+  /** The time reported to engines. Some only see snapshots older than their transaction. */
   readonly datedMs: number;
-  /** The moment by the clock of the rows. */
+  /** The snapshot's time by the data clock. */
   readonly atMs: number;
   readonly manifestList: string;
   /** Sizes, by Iceberg's names for them. */
@@ -39,18 +39,18 @@ export interface TableSnapshot {
 interface Kept {
   readonly files: TableFiles;
   readonly snapshots: Map<TableSnapshot, readonly TableFile[]>;
-  /** Ends the lease of each snapshot, for which erasures of the table wait. */
+  /** Ends each snapshot's lease. Erasures on the table wait for these leases. */
   readonly leases: Map<TableSnapshot, () => void>;
   making: Promise<void> | undefined;
-  /** Until then the newest snapshot is given to all who ask. */
+  /** Until this time, all requests get the latest snapshot. */
   isNewUntilMs: number;
 }
 
 export interface TableSnapshotsOptions extends Omit<TableFilesDeps, 'keptObjects'> {
   readonly timers: Timers;
-  /** Age up to which engines that ask for a table get the same snapshot. */
+  /** Maximum age at which a snapshot is reused. */
   readonly ageMsMax: number;
-  /** The clock by which snapshots age. That of the rows may be moved by hand. */
+  /** The clock by which snapshots age. The data clock may be a manual one. */
   readonly machineClock: Pick<Clock, 'nowMs'>;
 }
 
@@ -81,7 +81,7 @@ export class TableSnapshots {
     return [...kept.snapshots.keys()];
   }
 
-  /** Returns the file at this location; undefined if there is none, or none any more. */
+  /** Returns the file at this location; undefined if it does not exist or has been released. */
   file(table: TableId, location: string): TableFile | undefined {
     return this.#tables.get(table)?.files.find(location);
   }
@@ -150,13 +150,13 @@ export class TableSnapshots {
     const { location } = await put(await manifestList(listed, id));
     const datedMs = id - SNAPSHOT_DATED_BACK_MS;
     const snapshot = { id, datedMs, atMs: taken.atMs, manifestList: location, ...sizes };
-    // The time that it has taken does not count, or a large table would never be there.
+    // Exclude the build time, or a large table's snapshot would be stale on completion.
     kept.isNewUntilMs = machineClock.nowMs() + ageMsMax;
     kept.snapshots.set(snapshot, [...taken.data, ...taken.deleted, ...own]);
     return snapshot;
   }
 
-  /** Gives up snapshots whose time is over, and those of tables that were deleted. */
+  /** Releases expired snapshots, and those of deleted tables. */
   #check(): void {
     const { catalog, machineClock } = this.#parts;
     for (const [id, kept] of this.#tables) {

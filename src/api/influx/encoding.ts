@@ -1,12 +1,12 @@
 /**
- * Turns files as editors write them into UTF-8 with line feeds. Byte-order marks before lines, and
- * carriage returns before line feeds, are left to the reader, which passes over them.
+ * Normalizes files saved by text editors to UTF-8 with line feeds. Byte-order marks before lines
+ * and carriage returns before line feeds are left for the reader to skip.
  *
  *   ff fe 6d 00 …   little-endian       6d 00 2c 00 …   the same without a mark: no line has a NUL
  *   fe ff 00 6d …   big-endian          00 6d 00 2c …   the same without a mark
  *
- * Zeros and the end mark of DOS behind the last line are left out: files have them after a power
- * cut, or from old programs.
+ * Trailing NUL bytes and a DOS end-of-file marker are removed. They come from power failures or old
+ * programs.
  */
 import { validation } from '../../base/errors.ts';
 import { BACKSLASH, NEWLINE, QUOTE, RETURN } from './syntax.ts';
@@ -19,7 +19,7 @@ export function isByteOrderMark(bytes: Uint8Array, at: number): boolean {
   return bytes[at] === 0xef && bytes[at + 1] === 0xbb && bytes[at + 2] === 0xbf;
 }
 
-/** Throws ValidationException for a body that is compressed and does not say so. */
+/** Throws ValidationException for a compressed body that is not declared as such. */
 export function plainLines(body: Uint8Array): Uint8Array {
   if (body[0] === 0x1f && body[1] === 0x8b) {
     throw validation('The body is compressed: send it with the header Content-Encoding: gzip.');
@@ -33,7 +33,7 @@ function withoutEndMarks(body: Uint8Array): Uint8Array {
   return length === body.length ? body : body.subarray(0, length);
 }
 
-/** In a file without line feeds a carriage return ends a line, unless it is inside of a text. */
+/** In a file without line feeds, a carriage return ends a line unless it is inside a string. */
 function withLineFeeds(body: Uint8Array): Uint8Array {
   if (body.includes(NEWLINE) || !body.includes(RETURN)) return body;
   const lines = Uint8Array.from(body);

@@ -1,13 +1,12 @@
 /**
- * Line protocol over HTTP, as clients of InfluxDB send it:
+ * InfluxDB line protocol over HTTP, for each major version of InfluxDB:
  *
  *   1   POST /write?db=database&rp=table&precision=ns                  errors {"error"}
  *   2   POST /api/v2/write?bucket=database[/table]&precision=ns        errors {"code", "message", …}
  *   3   POST /api/v3/write_lp?db=database[/table]&precision=auto       errors {"error", "data"}
  *
- * `org` has no meaning here; neither has the retention policy `autogen`, which every database of
- * InfluxDB 1 has. All of them answer a partial write with 400, as InfluxDB 1 and 3 do; clients of
- * InfluxDB 2 treat that like its own 422.
+ * `org` is ignored, as is InfluxDB 1's default retention policy `autogen`. All routes return 400
+ * for a partial write, like InfluxDB 1 and 3; InfluxDB 2 clients treat that like their own 422.
  */
 import { validation } from '../../base/errors.ts';
 import { fromBigInt } from '../../base/int64.ts';
@@ -23,35 +22,35 @@ import { plainLines } from './encoding.ts';
 import { LineMemory, LineReader } from './line-reader.ts';
 import { cutTo, type Precision, precisionOf } from './precision.ts';
 
-/** The routes of all three versions, which share one memory of series. */
+/** The routes of all three versions, which share one series cache. */
 export function influxEndpoints(): readonly ProtocolEndpoint[] {
   const memory = new LineMemory();
-  const door = (
+  const endpoint = (
     path: string,
     failure: ProtocolEndpoint['failure'],
-    asked: Asks,
+    requested: Asks,
   ): ProtocolEndpoint => ({
     protocol: 'line_protocol',
     noun: 'line',
     bodyBytesMax: LINE_PROTOCOL_BODY_BYTES_MAX,
     path,
     failure,
-    write: (body, { query }, deps) => write(body, asked(query), { parts: deps, memory }),
+    write: (body, { query }, deps) => write(body, requested(query), { parts: deps, memory }),
   });
   return [
-    door('/write', failureV1, (query) => ({
+    endpoint('/write', failureV1, (query) => ({
       destination: destinationOf(placeV1(query), query),
       precision: precisionOf(query),
     })),
-    door('/api/v2/write', failureV2, (query) => ({
+    endpoint('/api/v2/write', failureV2, (query) => ({
       destination: destinationOf(needed(query, 'bucket'), query),
       precision: precisionOf(query),
     })),
-    door('/api/v3/write_lp', failureV3, askedV3),
+    endpoint('/api/v3/write_lp', failureV3, askedV3),
   ];
 }
 
-/** What the parameters of a URL say. */
+/** The parsed URL parameters. */
 interface Asked {
   readonly destination: Destination;
   readonly precision: Precision;
@@ -77,7 +76,7 @@ async function write(
   return report;
 }
 
-/** InfluxDB 3 makes missing databases, and guesses the unit of times. */
+/** InfluxDB 3 creates missing databases, and infers the precision of timestamps. */
 function askedV3(query: URLSearchParams): Asked {
   if (query.get('accept_partial') === 'false') {
     throw validation('accept_partial=false is not supported: lines are stored one by one.');

@@ -1,11 +1,11 @@
 /**
- * The fields that lines have had so far: a tree whose paths are sequences of names and types.
+ * A trie of the field lists seen so far. Each path is a sequence of names and types.
  *
  *   root ──usage_user=──► DOUBLE ──usage_system=──► DOUBLE ── …
  *
- * A node stands for the first fields of a line, and knows their MeasureShape. Clients repeat the
- * names of a measurement's fields to the byte and in one order, so that a field costs a comparison
- * of its name and the reading of its value.
+ * A node represents a prefix of a line's fields, and has their MeasureShape. Clients repeat a
+ * measurement's field names byte for byte and in the same order, so a field costs only a name
+ * comparison and parsing its value.
  */
 
 import {
@@ -17,13 +17,13 @@ import { isSame } from '../../base/same-bytes.ts';
 import { attributeNameError } from '../../catalog/api.ts';
 import { ABSENT, MeasureShape, NO_MEASURES, VARCHAR, valueBytes } from '../../ingest/api.ts';
 
-/** The spelling of a name with its equals sign, at one place of the tree. */
+/** A trie node: the raw bytes of a field name, including its equals sign. */
 export class FieldName {
   readonly name: string;
   readonly view: DataView;
   readonly offset = 0;
   readonly length: number;
-  /** The nodes that follow, by the code of the value's type. */
+  /** Child nodes, by the value's type code. */
   readonly children: (FieldNode | undefined)[] = new Array(VARCHAR + 2).fill(undefined);
 
   constructor(spelling: Uint8Array, name: string) {
@@ -39,13 +39,13 @@ export class FieldNode {
   readonly name: string;
   readonly type: number;
   readonly depth: number;
-  /** The size of all values but texts, as the service counts it for its limit of a record. */
+  /** The size of all non-string values, as Timestream counts it toward the record size limit. */
   readonly fixedBytes: number;
-  /** Position of an earlier field with this name and type, from 0: the last value counts. */
+  /** Zero-based position of an earlier field with this name and type. The last value wins. */
   readonly repeats: number | undefined;
   /** The reason why no line with these fields can be stored, if there is one. */
   readonly fault: string | undefined;
-  /** Names that have followed. The name that matched last comes first. */
+  /** Names seen after this node, most recently matched first. */
   readonly recent: FieldName[] = [];
   #next: Map<string, FieldName> | undefined;
   #shape: MeasureShape | undefined;
@@ -61,7 +61,7 @@ export class FieldNode {
     this.fault = parent && (parent.fault ?? faultOf(this));
   }
 
-  /** The name at position `at`, if it has come at this place lately. */
+  /** Returns the name at offset `at`, if it was recently seen at this node. */
   match(view: DataView, at: number): FieldName | undefined {
     const { recent } = this;
     for (let i = 0; i < recent.length; i++) {
@@ -85,7 +85,7 @@ export class FieldNode {
     this.#next.set(next.name, next);
   }
 
-  /** Puts a name first, so that it is tried first the next time. */
+  /** Moves a name to the front, so that it is tried first next time. */
   recall(next: FieldName): void {
     if (this.recent.length === ELEMENT_TEMPLATES_MAX) this.recent.pop();
     this.recent.unshift(next);
@@ -133,7 +133,7 @@ export class FieldTrie {
   #root = new FieldNode();
   #nodes = 0;
 
-  /** The node at which every line starts. A tree that has grown too large is dropped here. */
+  /** Returns the root, after resetting the trie if it has grown too large. */
   root(): FieldNode {
     if (this.#nodes > MEASURE_TRIE_NODES_MAX) {
       this.#root = new FieldNode();
@@ -142,7 +142,7 @@ export class FieldTrie {
     return this.#root;
   }
 
-  /** The name of that spelling after the node. It is made if it has not come there yet. */
+  /** Finds or creates the name with this spelling after the node. */
   name(node: FieldNode, spelling: Uint8Array, name: string): FieldName {
     let next = node.named(name);
     if (next === undefined) {

@@ -1,11 +1,12 @@
 /**
- * Reads line protocol straight from its bytes into the columns of batches: no object per line.
+ * Parses line protocol directly from bytes into batch columns, with no allocation of an object per
+ * line.
  *
  *   line  =  series (looked up by its bytes)  fields (along a trie of names)  time
  *
- * Lines that cannot be read are reported with their number, and reading goes on after the next line
- * break. Empty lines and comments are passed over. One reader serves one request; all of them share
- * a LineMemory of what clients repeat.
+ * Malformed lines are reported by number, and parsing resumes after the next line break. Empty
+ * lines and comments are skipped. Each request has its own reader; all readers share a LineMemory
+ * that caches the repeated parts of lines.
  */
 
 import { BytesCache } from '../../base/bytes-cache.ts';
@@ -34,10 +35,12 @@ import {
 } from './syntax.ts';
 import { isEnd, ValueReader } from './value-reader.ts';
 
-/** The length of a name with every byte escaped. Longer ones are not remembered. */
+/** The maximum length of a fully escaped name. Longer ones are not cached. */
 const NAME_SPELLING_BYTES_MAX = 2 * MEASURE_NAME_BYTES_MAX;
 
-/** What clients repeat. All requests share it, so that a series is decoded once. */
+/**
+ * Caches the repeated parts of lines. It is shared by all requests, so a series is decoded once.
+ */
 export class LineMemory {
   readonly series = new BytesCache<Series>(seriesCacheLimits());
   readonly fields = new FieldTrie();
@@ -71,7 +74,7 @@ export class LineReader extends ValueReader {
     this.begin(request.body);
   }
 
-  /** The next full batch; after the last line those that are not full, and then undefined. */
+  /** Returns the next full batch; after the last line, the partial ones, and then undefined. */
   next(): Batch | undefined {
     const { length } = this.bytes;
     while (this.at < length) {
@@ -112,7 +115,7 @@ export class LineReader extends ValueReader {
       this.at = this.#series.end;
       return this.#usable(known);
     }
-    // Files that were joined have byte-order marks between their lines, too.
+    // Concatenated files also have byte-order marks between lines.
     while (isByteOrderMark(this.bytes, this.at)) this.at += BYTE_ORDER_MARK.length;
     this.#skipSpace();
     const byte = this.bytes[this.at];
@@ -130,7 +133,7 @@ export class LineReader extends ValueReader {
       this.fault = 'missing fields';
       return undefined;
     }
-    // The space belongs to the bytes, so that they are not the beginning of a longer series.
+    // Include the space in the key, so that it cannot be a prefix of a longer series.
     const end = space + 1;
     let series = this.#series.lookUp(view, from, end);
     if (series === undefined) {
@@ -172,7 +175,7 @@ export class LineReader extends ValueReader {
     decoded.valueBytes[row] = fields.fixedBytes + this.textBytes;
     decoded.timeState[row] = TIME_READ;
     decoded.timeUnit[row] = NANOSECONDS;
-    // Version 0 means that the fields amend those that the point has.
+    // Version 0 means that the fields are merged into the existing point.
     decoded.versionMin = 0;
     decoded.hasVersion[row] = 1;
     decoded.version.i32[row * 2] = 0;
@@ -211,7 +214,7 @@ export class LineReader extends ValueReader {
     }
   }
 
-  /** Puts the last cell in the place of this one. */
+  /** Overwrites this cell with the last one. */
   #replaceCell(cell: number): void {
     const { cells } = this.decoded;
     const last = --this.decoded.cellCount;
@@ -265,7 +268,7 @@ export class LineReader extends ValueReader {
     return true;
   }
 
-  /** Turns the time into nanoseconds; false when it does not fit. */
+  /** Converts the time to nanoseconds; returns false on overflow. */
   #toNanos(row: number): boolean {
     const { time } = this.decoded;
     let { precision } = this.#request;
@@ -274,7 +277,7 @@ export class LineReader extends ValueReader {
     return multiplyInt64(time.i32, row, factor) && multiplyInt64(time.i32, row, secondFactor);
   }
 
-  /** Goes on to the next line, and reports this one if it has a fault. */
+  /** Advances to the next line, and reports this one if it has an error. */
   #endLine(start: number): void {
     if (this.fault !== '') {
       this.#request.report.malform(this.#line, () => this.#told(start));
@@ -285,7 +288,7 @@ export class LineReader extends ValueReader {
     this.at = this.#lineEnd() + 1;
   }
 
-  /** Passes over escaped line breaks, after which a name goes on. */
+  /** Skips escaped line breaks, which are part of a name. */
   #skipEscapedBreaks(): void {
     const { length } = this.bytes;
     for (let end = this.#lineEnd(); end < length; end = this.#lineEnd()) {

@@ -39,7 +39,7 @@ export function precisionOf(query: URLSearchParams, byDefault = 'ns'): Precision
   throw validation(`The precision must be one of ${known}, not '${name.slice(0, 20)}'.`);
 }
 
-/** Guesses as InfluxDB 3 does: each unit is that of times up to the year 2128. */
+/** Infers the unit as InfluxDB 3 does: each unit covers times up to the year 2128. */
 export function guessedPrecision(timestamp: number): Precision {
   const size = Math.abs(timestamp);
   if (size < 5e9) return SECONDS;
@@ -47,7 +47,7 @@ export function guessedPrecision(timestamp: number): Precision {
   return size < 5e15 ? MICROSECONDS : NANOSECONDS;
 }
 
-/** The time of lines that have none, which is as exact as the times of others. */
+/** The default time for lines without one, at the same precision as the others. */
 export function cutTo({ factor, secondFactor }: Precision, nanos: bigint): bigint {
   const unit = BigInt(factor) * BigInt(secondFactor);
   return nanos - (nanos % unit);

@@ -1,10 +1,10 @@
 /**
- * Answers what clients of InfluxDB 1 ask before they write:
+ * Serves the requests that InfluxDB 1 clients make before they write:
  *
- *   GET, HEAD /ping          204, and the version whose protocol is spoken; with ?verbose=true 200
+ *   GET, HEAD /ping          204 with the emulated version; 200 with ?verbose=true
  *   GET, POST /query?q=…     CREATE DATABASE "x", SHOW DATABASES; in the URL or as a form
  *
- * Nothing else of InfluxQL is served.
+ * No other InfluxQL is supported.
  */
 import type { Caller } from '../../base/caller.ts';
 import { ServiceError } from '../../base/errors.ts';
@@ -21,7 +21,7 @@ import {
 import type { TableMaker } from '../common/table-maker.ts';
 import { json } from './endpoints.ts';
 
-/** The version that clients are told. Some read its numbers. */
+/** The version reported to clients. Some of them parse it. */
 const INFLUXDB_VERSION = '1.8.10';
 
 const VERSION_HEADERS = { 'X-Influxdb-Version': INFLUXDB_VERSION, 'X-Influxdb-Build': 'Tessera' };
@@ -65,7 +65,7 @@ export function questionRoutes(deps: EndpointContext): readonly HttpRoute[] {
   return [PING, query('GET'), query('POST')];
 }
 
-/** The name of the database to be made; undefined for a statement that lists all. */
+/** The database to create; undefined for SHOW DATABASES. */
 type Statement = { readonly creates: string | undefined };
 
 /** A quote that is never closed extends to the end, so that matching takes linear time. */
@@ -73,7 +73,7 @@ const STATEMENT = /(?:"(?:[^"\\]|\\.)*"?|[^;"])+/gs;
 const CREATE =
   /^create\s+database\s+(?:if\s+not\s+exists\s+)?(?:"((?:[^"\\]|\\.)+)"|([\w.-]+))(?:\s+with\s.*)?$/is;
 
-/** Throws ValidationException for statements that are not served. */
+/** Throws ValidationException for unsupported statements. */
 function statementsOf(body: Uint8Array, { query }: RequestHead): readonly Statement[] {
   const text = query.get('q') ?? parseForm(body).get('q');
   const statements = (text ?? '').match(STATEMENT) ?? [];
@@ -109,7 +109,7 @@ async function answerOf(
     await tables.createDatabase(database, caller);
     return {};
   } catch (error) {
-    // InfluxDB answers a statement in this way that it has understood but cannot carry out.
+    // InfluxDB's response to a statement that it can parse but not execute.
     if (error instanceof ServiceError) return { error: error.message };
     throw error;
   }

@@ -7,9 +7,9 @@ import { DimensionSet } from '../../ingest/api.ts';
 import { COMMA, EQUALS, findUnescaped, SPACE, unescapeName, unescapeTag } from './syntax.ts';
 
 /**
- * The dimension of lines without tags, as a record needs one; its value is the measurement.
- * InfluxDB calls the measurement so in its own results, and keeps names with an underscore for
- * itself.
+ * The dimension given to lines without tags, because a record needs one. Its value is the
+ * measurement. InfluxDB uses this name in its own results, and reserves names with a leading
+ * underscore.
  */
 export const MEASUREMENT_DIMENSION = '_measurement';
 
@@ -52,9 +52,8 @@ export function decodeSeries(bytes: Buffer, from: number, end: number): Series {
 }
 
 /**
- * The table of a measurement. Measurements may have names that tables cannot have: each character
- * but letters, digits, `.` and `-` becomes `_`, and `_` fills up short names. Rows keep the
- * measurement as their measure name.
+ * Returns the table name for a measurement. Every character other than letters, digits, `.` and `-`
+ * becomes `_`, and short names are padded with `_`. Rows keep the original as their measure name.
  */
 export function tableOf(measurement: string): string {
   return measurement

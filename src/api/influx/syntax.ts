@@ -1,12 +1,12 @@
 /**
- * The bytes that line protocol is made of, and its escapes.
+ * The delimiters and escapes of line protocol.
  *
  *   measurement[,tag=value …] field=value[,field=value …] [timestamp]
  *
- * A backslash right before a comma, an equals sign or a space makes that a part of a name, whatever
- * stands before the backslash: two backslashes and a comma are a backslash and a comma. Before any
- * other byte a backslash stands for itself, except before a quote in the names of measurements and
- * fields. InfluxDB's own parser follows the same rules.
+ * A backslash directly before a comma, an equals sign or a space escapes it, regardless of what
+ * precedes the backslash: two backslashes and a comma mean a backslash and a comma. Before any
+ * other byte a backslash is literal, except before a quote in measurement and field names.
+ * InfluxDB's parser follows the same rules.
  */
 export const NEWLINE = 0x0a;
 export const RETURN = 0x0d;
@@ -18,7 +18,7 @@ export const COMMA = 0x2c;
 export const EQUALS = 0x3d;
 export const BACKSLASH = 0x5c;
 
-/** The position of the next of two bytes without a backslash before it; `end` if there is none. */
+/** The position of the next unescaped occurrence of either byte; `end` if there is none. */
 export function findUnescaped(
   bytes: Uint8Array,
   range: { readonly from: number; readonly end: number },
@@ -43,7 +43,7 @@ export function unescapeTag(text: string): string {
   return text.includes('\\') ? text.replace(/\\([,= ])/g, '$1') : text;
 }
 
-/** Removes the escapes of a string value, which has no quotes any more. */
+/** Unescapes a string value whose quotes have been removed. */
 export function unescapeString(text: string): string {
   return text.replace(/\\(["\\])/g, '$1');
 }

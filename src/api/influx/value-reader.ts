@@ -1,12 +1,12 @@
 /**
- * A position in the bytes of a request. Values of fields are read there, straight into cells:
+ * A cursor over a request's bytes that parses field values directly into cells:
  *
- *   1.5  -2e3      DOUBLE       common ones, of at most 15 digits, are read in one pass
- *   5i  5u         BIGINT       unsigned ones above the largest bigint are refused
+ *   1.5  -2e3      DOUBLE       common ones, of at most 15 digits, are parsed in one pass
+ *   5i  5u         BIGINT       unsigned ones above the largest bigint are rejected
  *   t  TRUE  false BOOLEAN
- *   "text"         VARCHAR      may hold line breaks
+ *   "text"         VARCHAR      may contain line breaks
  *
- * `fault` tells why a value cannot be read. Reading past the end is harmless.
+ * `fault` holds the reason if a value cannot be parsed. Reading past the end is harmless.
  */
 import { isUtf8 } from 'node:buffer';
 import { parseDouble, readShortDouble } from '../../base/double-text.ts';
@@ -25,7 +25,7 @@ const BOOLEANS: ReadonlyMap<string, number> = new Map([
   ...['f', 'F', 'false', 'False', 'FALSE'].map((word) => [word, 0] as const),
 ]);
 const BOOLEAN_BYTES_MAX = 5;
-/** The length of a text with every byte escaped, and of its closing quote. */
+/** The maximum length of a fully escaped string, including its closing quote. */
 const TEXT_SPELLING_BYTES_MAX = 2 * TEXT_BYTES_MAX + 1;
 
 export class ValueReader {
@@ -35,9 +35,9 @@ export class ValueReader {
   /** The reason why the line cannot be read; empty if there is none. */
   protected fault = '';
   protected decoded = new DecodedWrite();
-  /** Bytes of the texts of the line. */
+  /** Total bytes of the line's string values. */
   protected textBytes = 0;
-  /** Line breaks within the texts of the line. */
+  /** Line breaks within the line's string values. */
   protected breaks = 0;
   #isUtf8 = true;
 
@@ -78,7 +78,7 @@ export class ValueReader {
     return this.#isUtf8 || isUtf8(this.bytes.subarray(start, end));
   }
 
-  /** Reads a value that is no short decimal. */
+  /** Parses a value that is not a short decimal. */
   #other(cell: number): number {
     const { bytes, decoded } = this;
     const start = this.at;

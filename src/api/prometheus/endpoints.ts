@@ -25,7 +25,7 @@ import { RemoteWriteReader } from './remote-write-reader.ts';
 import { decompressSnappy } from './snappy.ts';
 
 const VERSION_2 = 'io.prometheus.write.v2.Request';
-/** Messages that senders name in the Content-Type; a type that names none is the first. */
+/** Message types that senders can name in Content-Type. The first is the default. */
 const MESSAGES = ['prometheus.WriteRequest', VERSION_2];
 
 export function prometheusEndpoints(): readonly ProtocolEndpoint[] {
@@ -70,7 +70,7 @@ async function write(
   return report;
 }
 
-/** Refuses bodies that cannot be read by the headers that describe them. */
+/** Rejects a request whose headers describe an unsupported body. */
 function refusesHead(head: RequestHead): Refusal | undefined {
   const encoding = head.headers['content-encoding'] ?? 'snappy';
   if (encoding.toLowerCase() !== 'snappy') {
@@ -78,7 +78,7 @@ function refusesHead(head: RequestHead): Refusal | undefined {
   }
   const message = messageOf(head);
   if (message === undefined || MESSAGES.includes(message)) return undefined;
-  // Senders go back to an older version when they are told so.
+  // This response makes senders fall back to an older protocol version.
   return { status: 415, message: `proto must be ${MESSAGES.join(' or ')}, not ${message}` };
 }
 
@@ -86,7 +86,7 @@ function messageOf({ headers }: RequestHead): string | undefined {
   return /;\s*proto="?([^\s;"]+)/i.exec(headers['content-type'] ?? '')?.[1];
 }
 
-/** Tells senders of 2.0 how much was stored. Samples left out on purpose count as stored. */
+/** Reports the stored counts to 2.0 senders. Deliberately skipped samples count as stored. */
 function writtenPage({ stored, skipped }: WriteReport): HttpPage {
   const headers = {
     'X-Prometheus-Remote-Write-Samples-Written': `${stored + skipped}`,

@@ -1,9 +1,9 @@
 /**
- * A position in the bytes of a protobuf message. Values are read there without making objects:
+ * A cursor over a protobuf message, which reads values without allocating objects:
  *
  *   message  =  (tag, value) …      tag  =  varint of field number × 8 + wire type
  *
- * Throws MalformedHttpRequestException when the bytes end too soon or are not protobuf.
+ * Throws MalformedHttpRequestException for truncated or malformed input.
  */
 import { ServiceError } from '../../base/errors.ts';
 
@@ -30,14 +30,14 @@ export class ProtobufCursor {
     return this.small(end);
   }
 
-  /** Reads the length of a value of wire type BYTES, and says where the value ends. */
+  /** Reads the length of a value of wire type BYTES, and returns where the value ends. */
   valueEnd(end: number): number {
     const length = this.small(end);
     if (this.at + length > end) throw malformed();
     return this.at + length;
   }
 
-  /** Reads an integer of 64 bits (two's complement) into halves. */
+  /** Reads a 64-bit two's complement integer as two halves. */
   int64(end: number, halves: Int32Array, cell: number): void {
     let low = 0;
     let high = 0;
@@ -67,7 +67,7 @@ export class ProtobufCursor {
     return value;
   }
 
-  /** Passes over the value of a field that is of no interest. */
+  /** Skips a field's value. */
   skip(tag: number, end: number): void {
     switch (tag & 7) {
       case VARINT:

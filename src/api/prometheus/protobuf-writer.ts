@@ -1,6 +1,6 @@
 /**
- * Puts protobuf messages together (protobuf-cursor.ts reads them). A message within another one has
- * its length in front, so it is written by a writer of its own first.
+ * Encodes protobuf messages (protobuf-cursor.ts decodes them). A nested message is length-prefixed,
+ * so it is first encoded by a separate writer.
  */
 import { BYTES, FIXED64, VARINT } from './protobuf-cursor.ts';
 
@@ -65,9 +65,9 @@ export class ProtobufWriter {
   }
 
   #reserve(bytes: number): void {
-    const wanted = this.#length + bytes;
-    if (wanted <= this.#bytes.length) return;
-    const grown = Buffer.allocUnsafe(Math.max(wanted, this.#bytes.length * 2));
+    const needed = this.#length + bytes;
+    if (needed <= this.#bytes.length) return;
+    const grown = Buffer.allocUnsafe(Math.max(needed, this.#bytes.length * 2));
     grown.set(this.written);
     this.#bytes = grown;
   }

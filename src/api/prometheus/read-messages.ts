@@ -1,11 +1,11 @@
 /**
- * The messages of remote read:
+ * The protobuf messages of remote read:
  *
  *   ReadRequest   { 1: Query …; 2: accepted types }    ReadResponse  { 1: QueryResult … }
  *   Query         { 1: from; 2: to; 3: Matcher … }     QueryResult   { 1: TimeSeries … }
  *   Matcher       { 1: type; 2: name; 3: value }       TimeSeries    { 1: Label …; 2: Sample … }
  *
- * Answers are samples, which every client accepts, not streamed chunks.
+ * Responses contain samples, which every client accepts, rather than streamed chunks.
  */
 import { BYTES, ProtobufCursor, VARINT } from './protobuf-cursor.ts';
 import { ProtobufWriter } from './protobuf-writer.ts';
@@ -66,7 +66,7 @@ export interface ReadSeries {
   readonly samples: (readonly [time: bigint, value: number])[];
 }
 
-/** Encodes an answer from one list of series for each query. */
+/** Encodes a response from one list of series per query. */
 export function readResponse(results: readonly (readonly ReadSeries[])[]): Uint8Array {
   const [response, result, series, part] = Array.from({ length: 4 }, () => new ProtobufWriter());
   for (const found of results) {

@@ -23,7 +23,7 @@ import { compressSnappy, decompressSnappy } from './snappy.ts';
 /** The table of samples when a URL names only a database. */
 export const TABLE_DEFAULT = 'prometheus';
 
-/** A value of a row in the JSON of a Query answer. */
+/** A value of a row in the JSON of a Query response. */
 interface Datum {
   readonly ScalarValue?: string;
 }
@@ -40,8 +40,8 @@ export async function readSamples(
   context.catalog.database(database);
   const results: (readonly ReadSeries[])[] = [];
   let room = REMOTE_READ_SAMPLES_MAX;
-  for (const wanted of readQueries(decompressSnappy(body, REMOTE_WRITE_BODY_BYTES_MAX))) {
-    const found = await seriesOf(wanted, { database, table, room }, context);
+  for (const requested of readQueries(decompressSnappy(body, REMOTE_WRITE_BODY_BYTES_MAX))) {
+    const found = await seriesOf(requested, { database, table, room }, context);
     room -= found.reduce((sum, { samples }) => sum + samples.length, 0);
     results.push(found);
   }
@@ -77,7 +77,7 @@ async function seriesOf(
   return [...series.values()];
 }
 
-/** Throws ValidationException when there are more rows than there is room for. */
+/** Throws ValidationException if the rows exceed the limit. */
 async function* rowsOf(
   sql: string,
   room: number,

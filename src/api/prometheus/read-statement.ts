@@ -1,15 +1,14 @@
 /**
- * Turns a query of Prometheus's remote read into a statement over the table that remote write
- * fills, and says which labels the statement's columns are.
+ * Translates a remote read query into SQL over the table that remote write fills, and maps the
+ * result's columns to labels.
  *
- * A label that a row does not have counts as empty, as in Prometheus. So does a label that no row
- * of the table has.
+ * As in Prometheus, a missing label counts as empty, even if no row of the table has it.
  */
 import { quotedName, quotedText } from '../../base/sql-quotes.ts';
 import type { TableSchema } from '../../catalog/api.ts';
 import { measureNameOf, NAME_LABEL, OTHER_LABELS } from './metric-series.ts';
 
-/** The ways to match a label, in the order of their numbers in the protocol. */
+/** The matcher types, in the order of their protocol numbers. */
 export const MATCHES = ['=', '!=', '=~', '!~'] as const;
 
 export interface Matcher {
@@ -20,12 +19,12 @@ export interface Matcher {
 
 export interface ReadQuery {
   readonly fromMs: bigint;
-  /** The last millisecond that the query asks for. */
+  /** The last millisecond of the query's time range. */
   readonly toMs: bigint;
   readonly matchers: readonly Matcher[];
 }
 
-/** The largest time in milliseconds. Prometheus asks for all times by numbers far beyond it. */
+/** The largest time in milliseconds. Prometheus uses far larger bounds to mean "all time". */
 const TIME_MS_MAX = (2n ** 63n - 1n) / 1_000_000n;
 
 export interface ReadStatement {

@@ -1,11 +1,12 @@
 /**
- * Turns remote write 2.0 into 1.0, so that one reader finds series by the bytes of their labels:
+ * Converts remote write 2.0 to 1.0, so that a single reader can look up series by their label
+ * bytes:
  *
  *   Request     { 4: symbol …; 5: TimeSeries … }
  *   TimeSeries  { 1: numbers of symbols, name and value in turn; 2: Sample …; 3: Histogram … }
  *
- * Samples are the same bytes in both versions, histograms have another number, and metadata and
- * exemplars, which are not stored, are left out.
+ * Samples are encoded identically in both versions, and histograms have a different field number.
+ * Metadata and exemplars are not stored, and are dropped.
  */
 import { ServiceError } from '../../base/errors.ts';
 import { REMOTE_WRITE_BODY_BYTES_MAX } from '../../base/limits/requests.ts';

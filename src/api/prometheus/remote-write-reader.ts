@@ -51,7 +51,7 @@ export class RemoteWriteReader {
     this.#known = known;
   }
 
-  /** The next full batch; after the last sample the one that is not full, and then undefined. */
+  /** Returns the next full batch; after the last sample, the partial one, and then undefined. */
   next(): Batch | undefined {
     const cursor = this.#cursor;
     const { length } = this.#request.body;

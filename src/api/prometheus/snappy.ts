@@ -1,8 +1,8 @@
 /**
- * Snappy's block format, which Prometheus's protocols use. Answers consist of literals, which the
- * format allows: they take no time to make, but save no bytes.
+ * The Snappy block format, used by Prometheus's protocols. Responses are encoded as literals only,
+ * which is valid and fast but does not compress.
  *
- *   varint length   then elements, told apart by the two low bits of their first byte:
+ *   varint length   then elements, tagged by the two low bits of their first byte:
  *     00  literal   length in the upper bits, or in 1 to 4 bytes that follow
  *     01  copy      4 to 11 bytes from up to 2 KB back
  *     10  copy      1 to 64 bytes, offset in 2 bytes

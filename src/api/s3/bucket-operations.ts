@@ -74,7 +74,7 @@ export async function getBucketLocation({ buckets, bucket, region }: S3Call): Pr
   return { body: xmlOf('LocationConstraint', location) };
 }
 
-/** The owner may do everything, and nobody else is named. */
+/** The owner has full control, and there are no other grantees. */
 export async function getAcl({ buckets, bucket, key, caller }: S3Call): Promise<S3Answer> {
   if (key === '') await buckets.requireBucket(bucket);
   else if ((await buckets.find(bucket, key)) === undefined) {

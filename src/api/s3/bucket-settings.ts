@@ -1,7 +1,7 @@
 /**
- * Settings that buckets and files of S3 can have, and those of this server do not. Tools ask for
- * them before they copy, list or delete something, so each question has the answer that S3 gives
- * where nothing is set. Changes are refused by request-rule.ts.
+ * S3 bucket and object settings that this server does not support. Tools read them before they
+ * copy, list or delete, so each returns S3's response for an unset value. Attempts to change them
+ * are rejected by request-rule.ts.
  */
 import type { S3Answer, S3Call, S3Operation } from './call.ts';
 import { type S3Code, S3Error } from './s3-error.ts';
@@ -46,7 +46,7 @@ const BLOCKED = {
   RestrictPublicBuckets: true,
 };
 
-/** The parameter, the operation, its answer, and the action of policies if it has another name. */
+/** The parameter, the operation, its response, and the policy action if it is named differently. */
 const QUESTIONS: readonly (readonly [Level, string, string, Run, string?])[] = [
   ['bucket', 'versioning', 'GetBucketVersioning', always('VersioningConfiguration', {})],
   ['bucket', 'tagging', 'GetBucketTagging', never('NoSuchTagSet', 'The TagSet does not exist')],
@@ -141,7 +141,7 @@ const QUESTIONS: readonly (readonly [Level, string, string, Run, string?])[] = [
   ['object', 'retention', 'GetObjectRetention', NO_LOCK],
 ];
 
-/** To remove what is not there is no change. */
+/** Deleting an unset value is a no-op. */
 const REMOVALS: readonly (readonly [Level, string, string, string?])[] = [
   ['bucket', 'tagging', 'DeleteBucketTagging', 'PutBucketTagging'],
   ['bucket', 'policy', 'DeleteBucketPolicy'],

@@ -1,4 +1,4 @@
-/** What an operation of S3 gets, and what it answers. */
+/** The input and output types of an S3 operation. */
 import type { Caller } from '../../base/caller.ts';
 import type { DirectoryBuckets, FileHeaders } from '../../substrate/buckets/api.ts';
 import type { Uploads } from './open-uploads.ts';
@@ -11,7 +11,7 @@ export interface S3Call extends Target {
   readonly body: ReceivedBody;
   readonly buckets: DirectoryBuckets;
   readonly uploads: Uploads;
-  /** Who asks. The caller's account is told as the owner of everything. */
+  /** The caller, whose account is reported as the owner of everything. */
   readonly caller: Caller;
   readonly region: string;
 }
@@ -22,16 +22,16 @@ export interface S3Answer {
   readonly headers?: Readonly<Record<string, string>>;
   /** XML, or the content of a file. */
   readonly body?: string | AsyncIterable<Uint8Array>;
-  /** To be called when the body has been sent, or cannot be. */
+  /** Call once the body has been sent, or sending has failed. */
   readonly release?: () => Promise<void>;
 }
 
-/** In names of parameters and headers, `*` stands for any end. */
+/** In parameter and header names, `*` matches any suffix. */
 export interface S3Operation {
   readonly name: string;
-  /** The action of policies, where it has another name. */
+  /** The policy action, if it differs from the operation's name. */
   readonly action?: string;
-  /** The method and what it is about; then the parameter or header that tells it from others. */
+  /** The method and target, then the parameter or header that distinguishes the operation. */
   readonly form: readonly [
     method: string,
     level: 'service' | 'bucket' | 'object',
@@ -58,7 +58,7 @@ export function storedHeaders(headers: S3Call['headers']): FileHeaders {
   for (const [name, value] of Object.entries(headers)) {
     if (value === undefined) continue;
     if (name === 'content-encoding') {
-      // Clients name their chunks there, which are gone.
+      // Clients list the chunk encoding there, which has been removed.
       const own = value.split(',').map((each) => each.trim());
       const rest = own.filter((each) => each !== '' && each !== 'aws-chunked');
       if (rest.length > 0) stored[name] = rest.join(', ');
@@ -67,7 +67,7 @@ export function storedHeaders(headers: S3Call['headers']): FileHeaders {
   return stored;
 }
 
-/** A count in a parameter, of at most `most`. */
+/** Parses a count parameter, limited to `most`. */
 export function countIn(
   query: URLSearchParams,
   name: string,

@@ -1,4 +1,4 @@
-/** The checksums by which clients of S3 protect what they send, as a header or a trailer. */
+/** The checksums that S3 clients send with a body, in a header or a trailer. */
 import { createHash } from 'node:crypto';
 import { crc32 } from 'node:zlib';
 import { Crc32c, Crc64Nvme } from '@aws-sdk/checksums/crc';
@@ -12,7 +12,7 @@ export interface Checksum {
 
 export const CHECKSUM_PREFIX = 'x-amz-checksum-';
 const PREFIX = CHECKSUM_PREFIX;
-/** Headers that tell about a checksum and have none. */
+/** Checksum-related headers that do not carry a checksum value. */
 const ABOUT = [`${PREFIX}algorithm`, `${PREFIX}type`, `${PREFIX}mode`];
 
 /** By the names of their headers. */
@@ -25,7 +25,7 @@ const CHECKSUMS: Readonly<Record<string, () => Checksum>> = {
   'content-md5': () => hashChecksum('md5'),
 };
 
-/** Also for one that is not known, whose value must not be ignored. */
+/** Includes unknown algorithms, whose values must not be ignored. */
 export function isChecksumHeader(name: string): boolean {
   return name.startsWith(PREFIX) && !ABOUT.includes(name);
 }
@@ -35,17 +35,17 @@ export function checksumHeader(algorithm: string): string {
   return PREFIX + algorithm.toLowerCase();
 }
 
-/** Whether it is the checksum of the checksums of parts. */
+/** Whether it is a composite checksum, computed over the parts' checksums. */
 export function isComposite(checksum: string): boolean {
   return /-\d+$/.test(checksum);
 }
 
-/** A checksum with its type, as headers of an answer. */
+/** Formats a checksum and its type as response headers. */
 export function checksumHeaders(header: string, value: string): Readonly<Record<string, string>> {
   return { [header]: value, [`${PREFIX}type`]: typeOf(value) };
 }
 
-/** Returns a checksum as members of an answer in XML. */
+/** Formats a checksum as elements of an XML response. */
 export function checksumMembers(header: string, value: string): Readonly<Record<string, string>> {
   const algorithm = header.slice(PREFIX.length).toUpperCase();
   return { [`Checksum${algorithm}`]: value, ChecksumType: typeOf(value) };

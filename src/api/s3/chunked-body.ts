@@ -1,13 +1,13 @@
 /**
- * Takes apart bodies that clients of S3 send in chunks with their lengths (`aws-chunked`), inside
- * whatever HTTP does with them. A checksum may follow as a trailer, and each part may be signed:
+ * Decodes `aws-chunked` bodies, S3's own framing inside any HTTP transfer encoding. A checksum may
+ * follow as a trailer, and each chunk may be signed:
  *
  *     10000;chunk-signature=ad80…\r\n  <65,536 bytes>\r\n
  *     0;chunk-signature=b6c6…\r\n
  *     x-amz-checksum-crc32:sOO8/Q==\r\n
  *     x-amz-trailer-signature:d81f…\r\n\r\n
  *
- * Each signature covers the one before it, beginning with that of the request.
+ * Each signature covers the previous one, starting with the request's.
  */
 import { createHash, createHmac, hash } from 'node:crypto';
 import { S3_CHUNK_LINE_BYTES_MAX } from '../../base/limits/buckets.ts';
@@ -94,7 +94,7 @@ class ChunkSignatures {
   }
 }
 
-/** Reads lines and bytes from pieces that end anywhere. */
+/** Reads lines and bytes across arbitrary buffer boundaries. */
 class ChunkInput {
   readonly #pieces: AsyncIterator<Uint8Array>;
   #piece: Uint8Array = new Uint8Array(0);

@@ -1,12 +1,12 @@
-/** The conditions of a request: what the caller believes about the file. */
+/** Evaluates the preconditions of a conditional request. */
 import type { FileNote } from '../../substrate/buckets/api.ts';
 import { S3Error } from './s3-error.ts';
 
 type Headers = Readonly<Record<string, string | undefined>>;
 
 /**
- * Returns false when a reader has the file already. Throws S3Error PreconditionFailed when the file
- * is not the expected one.
+ * Returns false if the client's copy is current. Throws S3Error PreconditionFailed if the file is
+ * not the expected one.
  */
 export function isWanted(headers: Headers, { etag, modifiedMs }: FileNote): boolean {
   const { 'if-match': match, 'if-none-match': noneMatch } = headers;
@@ -38,7 +38,7 @@ export function admitChange(headers: Headers, present: FileNote | undefined): vo
   if (size !== undefined && Number(size) !== present.bytes) throw failed('x-amz-if-match-size');
 }
 
-/** Whether a range still belongs to the file of which the reader has the beginning. */
+/** Whether the file is still the one that the client has partly read. */
 export function isSameFile(ifRange: string | undefined, { etag, modifiedMs }: FileNote): boolean {
   if (ifRange === undefined) return true;
   if (/^(W\/)?"/.test(ifRange)) return ifRange === `"${etag}"`;
@@ -52,7 +52,7 @@ function isNamed(list: string, etag: string): boolean {
     .some((each) => each === '*' || each === etag);
 }
 
-/** NaN, with which nothing compares, if there is no time. */
+/** NaN if there is no time, so that all comparisons are false. */
 function secondsOf(httpDate: string | undefined): number {
   return httpDate === undefined ? Number.NaN : Math.floor(Date.parse(httpDate) / 1000);
 }

@@ -1,15 +1,15 @@
 /**
- * The checksum of a file that comes in parts. It follows from those of the parts, so that no byte
- * has to be read again:
+ * The checksum of a multipart upload. It is computed from the parts' checksums, without rereading
+ * any data:
  *
- *     FULL_OBJECT    that of the whole file, as if it had come at once; only CRCs can be joined
- *     COMPOSITE      that of the checksums of the parts, and their number: `sOO8/Q==-3`
+ *     FULL_OBJECT    the checksum of the whole file; only CRCs can be combined this way
+ *     COMPOSITE      the checksum of the parts' checksums, plus their count: `sOO8/Q==-3`
  *
- * A CRC is the remainder of a polynomial. Bytes that follow multiply it by a power of x, so
+ * A CRC is a polynomial remainder. Appending bytes multiplies it by a power of x, so
  *
  *     crc(a and b) = crc(a) · x^(8 · length of b)  +  crc(b)
  *
- * Bits are reflected in all three CRCs: the highest one is that of x^0. Adding is XOR.
+ * All three CRCs are reflected: the highest bit is the coefficient of x^0. Addition is XOR.
  */
 import {
   CHECKSUM_PREFIX,
@@ -45,10 +45,10 @@ const POLYNOMIALS: Readonly<Record<string, Polynomial>> = {
   [`${CHECKSUM_PREFIX}crc32c`]: { bits: 32, value: 0x82_f6_3b_78n },
   [`${CHECKSUM_PREFIX}crc64nvme`]: { bits: 64, value: 0x9a_6c_93_29_ac_4b_c9_b5n },
 };
-/** The only one that is for whole files unless a client says otherwise. */
+/** The only algorithm that defaults to FULL_OBJECT. */
 const FOR_WHOLE_FILES = `${CHECKSUM_PREFIX}crc64nvme`;
 
-/** What a new upload is to have, by the headers of its request. Throws S3Error. */
+/** The checksum that a new upload requests in its headers. Throws S3Error. */
 export function checksumOfUpload(headers: Headers): JoinedChecksum | undefined {
   const { 'x-amz-checksum-algorithm': algorithm, 'x-amz-checksum-type': type } = headers;
   if (algorithm !== undefined) return joinedBy(checksumHeader(algorithm), type);
@@ -58,7 +58,10 @@ export function checksumOfUpload(headers: Headers): JoinedChecksum | undefined {
   throw new S3Error('InvalidRequest', message);
 }
 
-/** What a client compares when it completes an upload. Throws S3Error if that cannot be. */
+/**
+ * The checksum that a client verifies on completing an upload. Throws S3Error if it cannot be
+ * computed.
+ */
 export function checksumToCompare(
   headers: Headers,
   begun: JoinedChecksum | undefined,

@@ -1,6 +1,6 @@
 /**
- * ListObjects, ListObjectsV2 and ListObjectVersions: keys in pages. With a delimiter, keys that
- * continue behind one are only told by what they have in common up to there, as folders would be.
+ * ListObjects, ListObjectsV2 and ListObjectVersions: paginated key listings. With a delimiter, keys
+ * that contain it are rolled up into common prefixes, like directories.
  */
 import { BUCKET_FILES_AT_ONCE_MAX, BUCKET_KEYS_LISTED_MAX } from '../../base/limits/buckets.ts';
 import type { BucketFile, DirectoryBuckets } from '../../substrate/buckets/api.ts';
@@ -12,7 +12,7 @@ interface Wanted {
   readonly bucket: string;
   readonly prefix: string;
   readonly delimiter: string;
-  /** The page begins behind this key. */
+  /** The page starts after this key. */
   readonly after: string;
   readonly keysMax: number;
 }
@@ -20,19 +20,19 @@ interface Wanted {
 interface Page {
   readonly keys: readonly string[];
   readonly commonPrefixes: readonly string[];
-  /** What the next page has to begin behind; undefined after the last one. */
+  /** The marker after which the next page starts; undefined on the last page. */
   readonly next: string | undefined;
 }
 
-/** No key has this character behind a prefix and is not before it. */
+/** A prefix followed by this character sorts after every key with that prefix. */
 const LAST = '\u{10FFFF}';
 
 export async function listObjectsV2(call: S3Call): Promise<S3Answer> {
   const { query } = call;
   const token = query.get('continuation-token');
   const startAfter = query.get('start-after');
-  const wanted = wantedOf(call, token === null ? (startAfter ?? '') : keyOf(token));
-  const { members, page } = await listed(call, wanted);
+  const requested = wantedOf(call, token === null ? (startAfter ?? '') : keyOf(token));
+  const { members, page } = await listed(call, requested);
   return {
     body: xmlOf('ListBucketResult', {
       ...members,
@@ -61,8 +61,8 @@ export async function listObjects(call: S3Call): Promise<S3Answer> {
 export async function listVersions(call: S3Call): Promise<S3Answer> {
   const { query } = call;
   const marker = query.get('key-marker') ?? '';
-  const wanted = wantedOf(call, behindMarker(query, marker));
-  const { members, page } = await listed(call, wanted);
+  const requested = wantedOf(call, behindMarker(query, marker));
+  const { members, page } = await listed(call, requested);
   const { Contents, ...rest } = members;
   return {
     body: xmlOf('ListVersionsResult', {
@@ -76,7 +76,7 @@ export async function listVersions(call: S3Call): Promise<S3Answer> {
   };
 }
 
-/** What a page begins behind. A marker may be a common prefix of the page before. */
+/** The key after which a page starts. A marker may be a common prefix of the previous page. */
 export function behindMarker(query: URLSearchParams, marker: string): string {
   const [prefix, delimiter] = [query.get('prefix') ?? '', query.get('delimiter') || undefined];
   const isWithin = marker.startsWith(prefix) && marker.length > prefix.length;
@@ -98,18 +98,18 @@ function wantedOf({ bucket, query }: S3Call, after: string): Wanted {
   };
 }
 
-/** What both operations answer. */
-async function listed(call: S3Call, wanted: Wanted) {
+/** The response fields that both operations share. */
+async function listed(call: S3Call, requested: Wanted) {
   const { buckets, query, caller } = call;
-  const page = await pageOf(buckets, wanted);
+  const page = await pageOf(buckets, requested);
   const isOwned = !query.has('list-type') || query.get('fetch-owner') === 'true';
   const Owner = isOwned ? { ID: caller.accountId, DisplayName: caller.accountId } : undefined;
-  const files = await filesOf(buckets, wanted.bucket, page.keys);
+  const files = await filesOf(buckets, requested.bucket, page.keys);
   const members = {
-    Name: wanted.bucket,
-    Prefix: textOf(query, wanted.prefix),
-    Delimiter: wanted.delimiter === '' ? undefined : textOf(query, wanted.delimiter),
-    MaxKeys: wanted.keysMax,
+    Name: requested.bucket,
+    Prefix: textOf(query, requested.prefix),
+    Delimiter: requested.delimiter === '' ? undefined : textOf(query, requested.delimiter),
+    MaxKeys: requested.keysMax,
     EncodingType: query.get('encoding-type') ?? undefined,
     IsTruncated: page.next !== undefined,
     Contents: files.map(({ key, etag, bytes, modifiedMs }) => ({
@@ -125,11 +125,11 @@ async function listed(call: S3Call, wanted: Wanted) {
   return { members, page };
 }
 
-async function pageOf(buckets: DirectoryBuckets, wanted: Wanted): Promise<Page> {
-  const { bucket, prefix, delimiter, keysMax } = wanted;
+async function pageOf(buckets: DirectoryBuckets, requested: Wanted): Promise<Page> {
+  const { bucket, prefix, delimiter, keysMax } = requested;
   const keys: string[] = [];
   const commonPrefixes: string[] = [];
-  let after = wanted.after;
+  let after = requested.after;
   let hasMore = keysMax > 0;
   while (hasMore) {
     hasMore = false;
@@ -144,7 +144,7 @@ async function pageOf(buckets: DirectoryBuckets, wanted: Wanted): Promise<Page> 
       } else {
         const common = key.slice(0, end + delimiter.length);
         commonPrefixes.push(common);
-        // The list begins anew behind all keys that have this in common.
+        // Restart the listing after all keys with this prefix.
         after = common + LAST;
         hasMore = true;
         break;
@@ -176,7 +176,7 @@ function keyOf(token: string): string {
   throw new S3Error('InvalidArgument', 'The continuation token provided is incorrect');
 }
 
-/** Clients can ask for escaped texts, as XML cannot have every character. */
+/** Clients can request URL-encoded strings, because XML cannot represent every character. */
 export function textOf(query: URLSearchParams, text: string): string {
   if (query.get('encoding-type') !== 'url') return text;
   return text.split('/').map(encodeURIComponent).join('/');

@@ -1,6 +1,6 @@
 /**
- * ListMultipartUploads: uploads that are not complete, in the order of their keys and then of their
- * ids. Pages are made as those of files (list-objects.ts).
+ * ListMultipartUploads: incomplete uploads, sorted by key and then by id. Pagination works as for
+ * files (list-objects.ts).
  */
 import { BUCKET_KEYS_LISTED_MAX } from '../../base/limits/buckets.ts';
 import { countIn, isoTime, type S3Answer, type S3Call } from './call.ts';

@@ -1,10 +1,11 @@
 /**
- * Uploads in parts. Parts are drafts, which become one file when the client completes the upload:
+ * Multipart uploads in progress. Parts are staging files, which are joined into one file when the
+ * client completes the upload:
  *
- *   create ─► parts, in any order and at once ─► complete ─► the file
- *                                            └─► abort, or no word for a day ─► nothing
+ *   create ─► parts, concurrently and in any order ─► complete ─► the file
+ *                                                  └─► abort, or idle for a day ─► discarded
  *
- * A restart of the server ends all uploads, whose clients begin anew.
+ * A server restart aborts all uploads, and their clients must start over.
  */
 import { BUCKET_UPLOAD_MS_MAX, BUCKET_UPLOADS_MAX } from '../../base/limits/buckets.ts';
 import { systemClock } from '../../host/clock.ts';
@@ -20,12 +21,12 @@ import { S3Error } from './s3-error.ts';
 import type { Target } from './target.ts';
 
 export interface Upload {
-  /** The buckets of the account that has begun it. */
+  /** The buckets of the account that started the upload. */
   readonly buckets: DirectoryBuckets;
   readonly bucket: string;
   readonly key: string;
   readonly headers: FileHeaders;
-  /** The checksum that the file is to have, if the client has named one. */
+  /** The checksum that the client requested for the file, if any. */
   readonly checksum: JoinedChecksum | undefined;
   readonly begunMs: number;
   readonly parts: Map<number, Part>;
@@ -75,7 +76,7 @@ export class Uploads {
     );
   }
 
-  /** Takes the upload out, so that nobody else adds parts to it or completes it. */
+  /** Removes the upload, so that no other request can add parts to it or complete it. */
   take(call: UploadCall): Upload {
     const upload = this.of(call);
     this.#open.delete(call.query.get('uploadId') ?? '');

@@ -1,6 +1,6 @@
 /**
- * Every operation of S3 that is answered: how a request tells which one it means, and which query
- * parameters and headers it knows. request-rule.ts refuses all others.
+ * The table of supported S3 operations: how each is identified in a request, and which query
+ * parameters and headers it accepts. request-rule.ts rejects all others.
  */
 import type { Caller } from '../../base/caller.ts';
 import {
@@ -31,7 +31,7 @@ import { copyObject, deleteObject, deleteObjects, putObject } from './write-file
 const COPY = 'x-amz-copy-source';
 const READING = ['range', 'if-*', 'x-amz-checksum-mode'];
 const REPLACING = ['if-match', 'if-none-match'];
-/** What a new file can have. Some of it must have the value that it has anyway. */
+/** Attributes accepted for a new file. Some are accepted only with their default value. */
 const OF_NEW_FILE = [
   'x-amz-meta-*',
   'x-amz-acl',
@@ -82,7 +82,7 @@ const OPERATIONS: readonly S3Operation[] = [
     action: 'ListBucket',
     run: listObjectsV2,
     form: ['GET', 'bucket', 'list-type'],
-    // `metadata` is a wish to MinIO, which Amazon S3 does not fulfil either.
+    // `metadata` is a MinIO extension, which Amazon S3 ignores too.
     query: [...OF_LIST, 'continuation-token', 'start-after', 'fetch-owner', 'metadata'],
     headers: IN_LIST,
   },
@@ -220,8 +220,8 @@ const OPERATIONS: readonly S3Operation[] = [
 ];
 
 /**
- * Throws AccessDeniedException unless the caller may do this. What a request names besides its own
- * bucket and key, the operation asks for by itself: files to delete, and the file to copy.
+ * Throws AccessDeniedException unless the caller is authorized. Resources other than the request's
+ * own bucket and key (files to delete, a copy source) are authorized by the operation itself.
  */
 export function requireOperation(
   { name, action = name }: S3Operation,
@@ -234,7 +234,7 @@ export function requireOperation(
   caller.require(`s3:${action}`, resource, key === '' ? { prefix } : {});
 }
 
-/** Throws S3Error for methods that are not answered. */
+/** Throws S3Error for unsupported methods. */
 export function operationOf(
   method: string,
   { bucket, key, query }: Target,

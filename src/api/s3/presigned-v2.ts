@@ -1,10 +1,9 @@
 /**
- * URLs that are presigned by the older Signature Version 2. boto3 still makes them for S3 when
- * nobody has chosen a version:
+ * URLs presigned with the older Signature Version 2, which boto3 still uses for S3 by default:
  *
  *     /bucket/key?AWSAccessKeyId=<key>&Signature=<Base64>&Expires=<seconds since 1970>
  *
- * Requests that are signed by their headers in this way are not accepted.
+ * Version 2 signatures in headers are not accepted.
  */
 import { createHmac, timingSafeEqual } from 'node:crypto';
 import type { SecretLookup, SignedHead } from '../../http/sigv4/sigv4.ts';

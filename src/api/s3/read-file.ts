@@ -6,7 +6,7 @@ import { isSameFile, isWanted } from './conditions.ts';
 import { S3Error } from './s3-error.ts';
 import { type XmlMembers, xmlOf } from './xml.ts';
 
-/** Headers of the answer that a query parameter `response-…` replaces. */
+/** Response headers that a `response-…` query parameter overrides. */
 export const REPLACEABLE = [
   'cache-control',
   'content-disposition',
@@ -16,7 +16,7 @@ export const REPLACEABLE = [
   'expires',
 ];
 
-/** What reading needs of a call, and of buckets. */
+/** The parts of a call and of the buckets that a read needs. */
 export interface ReadCall extends Pick<S3Call, 'bucket' | 'key' | 'query' | 'headers'> {
   readonly buckets: Pick<DirectoryBuckets, 'openFile' | 'has'>;
 }
@@ -62,36 +62,36 @@ function answerOf(
   { headers, query }: ReadCall,
   file: OpenFile,
 ): { readonly status: number; readonly headers: Record<string, string>; range?: ByteRange } {
-  const told: Record<string, string> = {
+  const reported: Record<string, string> = {
     etag: quoted(file.etag),
     'last-modified': new Date(file.modifiedMs).toUTCString(),
     'accept-ranges': 'bytes',
   };
-  if (!isWanted(headers, file)) return { status: 304, headers: told };
-  const wanted = isSameFile(headers['if-range'], file) ? headers['range'] : undefined;
-  const range = rangeOf(wanted, file.bytes);
+  if (!isWanted(headers, file)) return { status: 304, headers: reported };
+  const requested = isSameFile(headers['if-range'], file) ? headers['range'] : undefined;
+  const range = rangeOf(requested, file.bytes);
   const wantsChecksum = headers['x-amz-checksum-mode']?.toUpperCase() === 'ENABLED' && !range;
-  told['content-type'] = 'binary/octet-stream';
+  reported['content-type'] = 'binary/octet-stream';
   for (const [name, value] of Object.entries(file.headers)) {
-    if (!isChecksumHeader(name)) told[name] = value;
-    else if (wantsChecksum) Object.assign(told, checksumHeaders(name, value));
+    if (!isChecksumHeader(name)) reported[name] = value;
+    else if (wantsChecksum) Object.assign(reported, checksumHeaders(name, value));
   }
   for (const name of REPLACEABLE) {
     const replaced = query.get(`response-${name}`);
-    if (replaced !== null) told[name] = replaced;
+    if (replaced !== null) reported[name] = replaced;
   }
   const { from, until } = range ?? { from: 0, until: file.bytes };
-  told['content-length'] = String(until - from);
-  if (range === undefined) return { status: 200, headers: told };
-  told['content-range'] = `bytes ${from}-${until - 1}/${file.bytes}`;
-  return { status: 206, headers: told, range };
+  reported['content-length'] = String(until - from);
+  if (range === undefined) return { status: 200, headers: reported };
+  reported['content-range'] = `bytes ${from}-${until - 1}/${file.bytes}`;
+  return { status: 206, headers: reported, range };
 }
 
 /** GetObjectAttributes: those that the request names. */
 export async function getAttributes(call: S3Call): Promise<S3Answer> {
   const file = await openFile(call);
   await file.close();
-  const wanted = call.headers['x-amz-object-attributes']?.split(',').map((name) => name.trim());
+  const requested = call.headers['x-amz-object-attributes']?.split(',').map((name) => name.trim());
   const [checksum] = Object.entries(file.headers).filter(([name]) => isChecksumHeader(name));
   const all: XmlMembers = {
     ETag: file.etag,
@@ -99,14 +99,14 @@ export async function getAttributes(call: S3Call): Promise<S3Answer> {
     StorageClass: 'STANDARD',
     ObjectSize: file.bytes,
   };
-  const members = Object.entries(all).filter(([name]) => wanted?.includes(name));
+  const members = Object.entries(all).filter(([name]) => requested?.includes(name));
   return {
     headers: { 'last-modified': new Date(file.modifiedMs).toUTCString() },
     body: xmlOf('GetObjectAttributesResponse', Object.fromEntries(members)),
   };
 }
 
-/** Undefined for the whole file, as for ranges that S3 does not know. */
+/** Undefined for the whole file, and for ranges that S3 does not support. */
 function rangeOf(header: string | undefined, bytes: number): ByteRange | undefined {
   const [, first = '', last = ''] = /^bytes=(\d*)-(\d*)$/.exec(header?.trim() ?? '') ?? [];
   if (first === '' && last === '') return undefined;

@@ -1,7 +1,7 @@
 /**
- * The body of a request to S3, as what the client meant to send: without chunks, and compared with
- * all hashes and checksums that came with it. The last step throws S3Error when one differs, so
- * nobody may use a body that was not read to its end.
+ * The decoded body of an S3 request: chunk framing is removed, and all supplied hashes and
+ * checksums are verified. A mismatch throws S3Error only at the end, so a partly read body must not
+ * be used.
  */
 import { createHash } from 'node:crypto';
 import { BUCKET_PUT_BYTES_MAX } from '../../base/limits/buckets.ts';
@@ -20,10 +20,7 @@ import { S3Error } from './s3-error.ts';
 type Headers = Readonly<Record<string, string | undefined>>;
 
 export class ReceivedBody {
-  /**
-   * Checksums of the body by the names of their headers, once it has been read. The client has sent
-   * them, or they were asked for.
-   */
+  /** The supplied or requested checksums by header name, available once the body has been read. */
   readonly checksums: Record<string, string> = {};
   readonly #raw: AsyncIterable<Uint8Array>;
   readonly #headers: Headers;
@@ -45,14 +42,14 @@ export class ReceivedBody {
     }
   }
 
-  /** Has this checksum computed, too. Throws S3Error if it is not known. */
+  /** Also computes this checksum. Throws S3Error for an unknown algorithm. */
   begin(header: string): void {
     const checksum = newChecksum(header);
     if (checksum !== undefined) this.#running.set(header, checksum);
     else if (header.startsWith(CHECKSUM_PREFIX)) throw unknownChecksum(header);
   }
 
-  /** For a request whose headers have the checksum of something else than its body. */
+  /** For a request whose checksum headers describe something other than its body. */
   withoutChecksums(): this {
     for (const name of this.#running.keys()) if (isChecksumHeader(name)) this.#running.delete(name);
     return this;
@@ -81,9 +78,9 @@ export class ReceivedBody {
     await this.#compare();
   }
 
-  /** Yields the bytes of a file that the request names, and computes the checksums asked for. */
+  /** Yields the bytes of a file that the request names, and computes the requested checksums. */
   async *copied(file: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
-    // This is that of the body, which is empty.
+    // This checksum describes the body, which is empty.
     this.#running.delete('content-md5');
     for await (const piece of file) {
       for (const checksum of this.#running.values()) checksum.update(piece);

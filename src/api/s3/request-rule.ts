@@ -1,20 +1,20 @@
 /**
- * Sees to it that everything a request asks for is either obeyed or refused by name. What an
- * operation does not know (operations.ts) could change what is stored, deleted or returned, so
- * nothing of it may be dropped in silence:
+ * Ensures that every option in a request is either honoured or rejected by name. An option that the
+ * operation does not support (operations.ts) could affect what is stored, deleted or returned, so
+ * none may be silently ignored:
  *
- *     query parameters                        known to the operation, or refused
- *     headers If-…, x-amz-…, Content-Range    the same
+ *     query parameters                        supported by the operation, or rejected
+ *     headers If-…, x-amz-…, Content-Range    likewise
  *     other headers                           have no meaning for S3
  *
- * Some headers are known, and yet only one value of them describes what this server does.
+ * Some headers are accepted only with the one value that matches this server's behaviour.
  */
 import type { Caller } from '../../base/caller.ts';
 import type { S3Call, S3Operation } from './call.ts';
 import { type S3Code, S3Error } from './s3-error.ts';
 import type { Target } from './target.ts';
 
-/** Parts of signatures, and what SDKs and proxies tell about themselves, which changes nothing. */
+/** Signature fields and SDK or proxy metadata, which do not affect the operation. */
 const HARMLESS = [
   'x-amz-date',
   'x-amz-content-sha256',
@@ -108,8 +108,8 @@ const ONLY: Readonly<Record<string, OnlyValue>> = {
 };
 
 /**
- * The headers of a request together with those that are in its URL instead, as in presigned ones.
- * S3 ignores checksums there, which SDKs have made of nothing.
+ * Merges a request's headers with those moved into its URL, as in presigned requests. S3 ignores
+ * checksums in the URL, which SDKs compute over an empty body.
  */
 export function allHeaders({ query }: Target, headers: S3Call['headers']): S3Call['headers'] {
   const moved = [...query]
@@ -119,7 +119,7 @@ export function allHeaders({ query }: Target, headers: S3Call['headers']): S3Cal
   return moved.length === 0 ? headers : { ...Object.fromEntries(moved), ...headers };
 }
 
-/** Throws S3Error for what the operation does not obey. */
+/** Throws S3Error for any option that the operation does not support. */
 export function requireObeyed(
   { form: [, , marks = ''], query: parameters = [], headers: known = [] }: S3Operation,
   { query, headers }: Pick<S3Call, 'query' | 'headers'>,
@@ -131,9 +131,9 @@ export function requireObeyed(
       throw new S3Error('AccessDenied', `Access Denied: the owner is not that of ${name}`);
     }
   }
-  const asked = [...marks.split(' '), ...parameters, ...SIGNING_2, 'x-*'];
+  const requested = [...marks.split(' '), ...parameters, ...SIGNING_2, 'x-*'];
   for (const [name, value] of query) {
-    if (!isAmong(asked, name)) throw refusal('parameter', name);
+    if (!isAmong(requested, name)) throw refusal('parameter', name);
     requireValue(name, value);
   }
   const heard = [...HARMLESS, ...known];

@@ -1,14 +1,14 @@
 /**
- * Answers clients of S3, so that they can put files where the server finds them, and get those that
- * it has written. It shares the port, and the access keys, with everything else:
+ * The S3 endpoint, through which clients upload files for the server and download files that it has
+ * written. It shares the API's port and access keys:
  *
- *   signed for s3, by header or URL ──► S3Door ──► operation ──► DirectoryBuckets
- *   anything else                   ──► as if there were no buckets
+ *   signed for s3, by header or URL ──► this endpoint ──► operation ──► DirectoryBuckets
+ *   anything else                   ──► handled as if there were no buckets
  *
- * Without signatures (`--auth none`) it also takes requests that nobody else answers.
+ * With `--auth none`, it is also the fallback for requests that nothing else handles.
  *
- * What users have stored must not act in the name of the server when a browser shows it. So every
- * answer tells browsers to run no scripts in it.
+ * Uploaded content must not run in the server's origin when a browser displays it, so every
+ * response disables scripts.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { Readable } from 'node:stream';
@@ -44,7 +44,7 @@ import { targetOf } from './target.ts';
 import { xmlOf } from './xml.ts';
 
 export interface S3EndpointOptions {
-  /** Secrets of access keys; undefined when any request is taken (`--auth none`). */
+  /** Secrets of access keys; undefined if authentication is off (`--auth none`). */
   readonly secretOf: SecretLookup | undefined;
   readonly callerOf: CallerOf;
   /** Absent where no signatures are verified. */
@@ -53,13 +53,13 @@ export interface S3EndpointOptions {
   readonly serves: (accessKeyId?: string) => boolean;
   /** The region in which the buckets are. */
   readonly region: string;
-  /** Names of this server in front of which there may be the name of a bucket. */
+  /** Host names of this server that may be prefixed with a bucket name. */
   readonly hosts: readonly string[];
   readonly logger: Pick<Logger, 'error'>;
   readonly given?: GivenBucket;
 }
 
-/** A bucket of the server's own, which can only be read, with keys that are for nothing else. */
+/** A read-only internal bucket with its own dedicated keys. */
 export interface GivenBucket {
   readonly bucket: string;
   secretOf(accessKeyId: string): string | undefined;
@@ -68,7 +68,7 @@ export interface GivenBucket {
   openFile(key: string): Promise<OpenFile | undefined>;
 }
 
-/** Operations that change a bucket. Those that change its files are too many to be logged. */
+/** Audited operations, which change a bucket. Changes to files are too frequent to log. */
 const BUCKET_CHANGES = new Set(['CreateBucket', 'DeleteBucket']);
 const REQUEST_ID_LENGTH = 16;
 /** A match cannot extend over the start of the next one, so that the search takes linear time. */
@@ -101,14 +101,14 @@ export class S3Endpoint implements ServiceEndpoint {
   }
 
   /**
-   * Begins to answer; before, clients are told to try again. Without buckets of the server's own,
-   * they are told that the buckets are elsewhere.
+   * Starts serving. Until then, clients get a retryable error. If the server has no buckets of its
+   * own, clients get an error saying that the buckets are elsewhere.
    */
   open(buckets: DirectoryBucketsOf | undefined): void {
     this.#buckets = buckets ?? 'elsewhere';
   }
 
-  /** Whether a request is for S3 by its signature, or is a form, which nothing else takes. */
+  /** Whether a request is signed for S3, or is a form upload, which no other endpoint handles. */
   takes(request: IncomingMessage): boolean {
     const { headers, url = '' } = request;
     if (isForm(request)) return true;
@@ -117,7 +117,7 @@ export class S3Endpoint implements ServiceEndpoint {
     return PRESIGNED_FOR_S3.test(url) || signedByVersion2(url);
   }
 
-  /** Whether a request that nobody else answers is for a bucket. */
+  /** Whether an otherwise unhandled request is for a bucket. */
   takesRest({ method, url = '/' }: IncomingMessage): boolean {
     const isPlain = ['GET', 'HEAD', 'PUT', 'DELETE'].includes(method ?? '');
     return this.#verifier === undefined && isPlain && /^\/[^/?]/.test(url);
@@ -126,7 +126,7 @@ export class S3Endpoint implements ServiceEndpoint {
   async serve(request: IncomingMessage, response: ServerResponse): Promise<Served> {
     const requestId = randomId(REQUEST_ID_LENGTH);
     const served = { operation: 's3' };
-    // The server may then take its time with what has come.
+    // Processing the received body may then take any amount of time.
     closeWhenSilent(request.socket, BUCKET_SILENCE_MS_MAX);
     request.once('end', () => closeWhenSilent(request.socket, 0));
     response.setHeader('x-amz-request-id', requestId);
@@ -177,12 +177,12 @@ export class S3Endpoint implements ServiceEndpoint {
     served.operation = `s3:${operation.name}`;
     const origin = originOf(request, signing?.principal.region ?? region);
     const caller = await callerOf(accessKeyId, origin);
-    const deed = { ...claim, ...caller, operation: served.operation, resource: target.bucket };
+    const event = { ...claim, ...caller, operation: served.operation, resource: target.bucket };
     const isAllowed = () => requireOperation(operation, target, caller);
     if (guard === undefined) isAllowed();
-    else guard.auditLog.watch(deed, isAllowed);
+    else guard.auditLog.watch(event, isAllowed);
     requireObeyed(operation, { query: target.query, headers }, caller);
-    // The connection stays, so that the client can read why its file was refused.
+    // Keep the connection open, so that the client can read why its file was rejected.
     const raw = request.iterator({ destroyOnReturn: false }) as AsyncIterable<Uint8Array>;
     const answer = await operation.run({
       ...target,
@@ -193,7 +193,7 @@ export class S3Endpoint implements ServiceEndpoint {
       caller,
       region,
     });
-    if (BUCKET_CHANGES.has(operation.name)) guard?.auditLog.changed(deed);
+    if (BUCKET_CHANGES.has(operation.name)) guard?.auditLog.changed(event);
     return answer;
   }
 
@@ -225,8 +225,8 @@ export class S3Endpoint implements ServiceEndpoint {
   }
 
   /**
-   * An unsigned request gets here only because no route has its path, so it may not be meant for S3
-   * at all. Unless it creates a bucket or names one that exists, it is answered with 404.
+   * An unsigned request gets here only because no route matches its path, so it may not be meant
+   * for S3. Return 404 unless it creates a bucket or names an existing one.
    */
   async #requireBucketIfUnsigned(request: IncomingMessage): Promise<void> {
     if (this.takes(request)) return;
@@ -305,7 +305,7 @@ async function send(
       await pipeline(Readable.from(body), response);
     }
   } catch (error) {
-    // The client has hung up, or the disk has failed: it sees that the file is not complete.
+    // The client disconnected or the disk failed. The client sees a truncated file.
     response.destroy();
     if (!isHangUp(error)) throw error;
   } finally {

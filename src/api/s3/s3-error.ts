@@ -1,4 +1,4 @@
-/** Errors as S3 answers them, by S3's own codes. */
+/** Errors with S3's error codes and response format. */
 import { ServiceError } from '../../base/errors.ts';
 import { RETRY_AFTER_SECONDS } from '../../base/limits/requests.ts';
 import { BucketError, type BucketErrorKind } from '../../substrate/buckets/api.ts';
@@ -70,7 +70,7 @@ const CODE_OF_BUCKET_ERROR: Readonly<Record<BucketErrorKind, S3Code>> = {
   unavailable: 'ServiceUnavailable',
 };
 
-/** The answer for anything that was thrown; undefined for what is a fault of this server. */
+/** Maps a thrown value to an S3 error; undefined for internal server errors. */
 export function s3ErrorOf(thrown: unknown): S3Error | undefined {
   if (thrown instanceof S3Error) return thrown;
   if (thrown instanceof BucketError) {

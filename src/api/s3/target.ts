@@ -1,11 +1,10 @@
 /**
- * What a request to S3 is about. The bucket is the first segment of the path, or the beginning of
- * the host's name:
+ * Finds the bucket and key of an S3 request, in path style or virtual-hosted style:
  *
  *     http://localhost:8453/my-bucket/a/b.csv     http://my-bucket.localhost:8453/a/b.csv
  *
- * A host's name says nothing by itself about where a bucket's name ends. So buckets are looked for
- * only in front of hosts that are known: `localhost`, and that of --public-url.
+ * A host name alone does not show where the bucket name ends, so virtual-hosted style works only
+ * under known hosts: `localhost`, and the host of --public-url.
  */
 import { S3Error } from './s3-error.ts';
 

@@ -1,4 +1,4 @@
-/** The operations of uploads in parts (open-uploads.ts). */
+/** The multipart upload operations (open-uploads.ts). */
 import { BUCKET_KEYS_LISTED_MAX, BUCKET_PARTS_MAX } from '../../base/limits/buckets.ts';
 import { REQUEST_BODY_BYTES_MAX } from '../../base/limits/requests.ts';
 import type { ByteRange } from '../../substrate/buckets/api.ts';
@@ -14,7 +14,7 @@ import { listOf, readXml, xmlOf } from './xml.ts';
 
 type Checksums = Readonly<Record<string, string>>;
 
-/** With this begin the names of checksums in XML. */
+/** The prefix of checksum element names in XML. */
 const MEMBER = 'Checksum';
 
 export async function createUpload(call: S3Call): Promise<S3Answer> {
@@ -52,7 +52,7 @@ export async function copyPart(call: S3Call): Promise<S3Answer> {
   }
 }
 
-/** Unlike ranges to read, one that is not valid does not mean the whole file. */
+/** Unlike a read range, an invalid copy range does not fall back to the whole file. */
 function copiedRange(header: string | undefined, bytes: number): ByteRange | undefined {
   if (header === undefined) return undefined;
   const [, first, last] = /^bytes=(\d+)-(\d+)$/.exec(header.trim()) ?? [];
@@ -120,7 +120,7 @@ function requireSize(given: string | undefined, parts: readonly Part[]): void {
   throw new S3Error('InvalidRequest', message);
 }
 
-/** The checksum of the whole file, if the client has asked for one. Throws S3Error if it differs. */
+/** The checksum of the whole file, if the client requested one. Throws S3Error on a mismatch. */
 async function checksumOf(
   { headers }: S3Call,
   upload: Upload,

@@ -47,14 +47,14 @@ export async function copyObject(call: S3Call): Promise<S3Answer> {
 function headersOfCopy({ headers, body }: S3Call, source: OpenFile): FileHeaders {
   const replaces = headers['x-amz-metadata-directive']?.toUpperCase() === 'REPLACE';
   const hasNew = Object.keys(body.checksums).length > 0;
-  // The checksum of a file that came in parts does not belong to a copy in one piece.
+  // A multipart checksum does not apply to a single-part copy.
   const isKept = ([name, value]: readonly [string, string]) =>
     isChecksumHeader(name) ? !hasNew && !isComposite(value) : !replaces;
   const kept = Object.fromEntries(Object.entries(source.headers).filter(isKept));
   return { ...kept, ...(replaces && storedHeaders(headers)), ...body.checksums };
 }
 
-/** Opens the file that the request names as the one to copy. */
+/** Opens the request's copy source. */
 export async function openSource({ buckets, headers, caller }: S3Call): Promise<OpenFile> {
   const [path = '', version = ''] = (headers['x-amz-copy-source'] ?? '').split('?');
   const [, bucket = '', key = ''] = /^\/?([^/]+)\/(.+)$/s.exec(decoded(path)) ?? [];
@@ -118,7 +118,7 @@ export async function deleteObjects(call: S3Call): Promise<S3Answer> {
   return { body: xmlOf('DeleteResult', { Deleted: told, Error: refused }) };
 }
 
-/** The conditions of a file in a list have the names of the headers for a single one. */
+/** Per-file conditions in a list are named like the headers of a single-file request. */
 const CONDITIONS: Readonly<Record<string, string>> = {
   ETag: 'if-match',
   LastModifiedTime: 'x-amz-if-match-last-modified-time',

@@ -1,12 +1,12 @@
 /**
- * XML as S3 and STS have it: elements without attributes, apart from the name space.
+ * The XML subset of S3 and STS: elements without attributes, apart from the namespace.
  *
  *     xmlOf('Tagging', { TagSet: '' }) → <?xml …?><Tagging xmlns="…"><TagSet></TagSet></Tagging>
  */
 import { parseXML } from '@aws-sdk/xml-builder';
 import { S3Error } from './s3-error.ts';
 
-/** A list is an element for each member, and undefined is none. */
+/** An array yields one element per item; undefined yields none. */
 export interface XmlMembers {
   readonly [name: string]: XmlValue | readonly XmlValue[] | undefined;
 }
@@ -50,7 +50,7 @@ export function readXml(body: Uint8Array, root: string): Readonly<Record<string,
   return members as Readonly<Record<string, unknown>>;
 }
 
-/** Elements of one name: the parser makes a list only of several. */
+/** Returns repeated elements as an array. The parser only creates one for two or more. */
 export function listOf(value: unknown): readonly Readonly<Record<string, unknown>>[] {
   const all: readonly unknown[] = Array.isArray(value) ? value : value === undefined ? [] : [value];
   if (!all.every((each) => typeof each === 'object' && each !== null)) throw malformed();

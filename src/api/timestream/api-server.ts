@@ -1,15 +1,15 @@
 /**
- * The server for clients of AWS: the protocol AWS JSON 1.0 over HTTP (http-server.ts).
+ * The API server for AWS clients: the AWS JSON 1.0 protocol over HTTP (http-server.ts).
  *
- *   POST /  + X-Amz-Target  → check key → read body → verify signature → operation → answer
- *   anything else           → the routes it was given (health, metrics, console), or 404
+ *   POST /  + X-Amz-Target  → check key → read body → verify signature → operation → response
+ *   anything else           → the configured routes (health, metrics, console), or 404
  *
- * At a gateway all but the routes goes to a member of the cluster (gateway.ts).
+ * A gateway forwards everything except the routes to a cluster member (gateway.ts).
  *
- * Invariants: every request gets exactly one answer with a request id; nothing a client sends can
- * end the process; a drained server answers what it has begun and takes nothing new.
+ * Invariants: every request gets exactly one response with a request id; no client input can crash
+ * the process; a draining server finishes in-flight requests and accepts no new ones.
  *
- * The server does not know what operations mean, nor which routes there are.
+ * Operations and routes are supplied by the caller; the server knows nothing about them.
  */
 
 import type { IncomingMessage, ServerResponse } from 'node:http';
@@ -54,11 +54,11 @@ import type { CheckedWrite } from './write-threads/write-threads.ts';
 
 export interface ApiServerOptions extends HttpServerOptions {
   readonly routes: readonly HttpRoute[];
-  /** Answers all requests that are not for the routes; without one, this server answers them. */
+  /** Handles all requests that match no route. If absent, this server handles them. */
   readonly gateway?: Gateway;
-  /** Answer requests for other services. */
+  /** Endpoints of other services. */
   readonly serviceEndpoints?: readonly ServiceEndpoint[];
-  /** Verifies signatures; undefined when any request is taken (`--auth none`). */
+  /** Verifies signatures; undefined if authentication is off (`--auth none`). */
   readonly verifier: SignatureVerifier | undefined;
   /** Absent at a gateway, which verifies no signatures. */
   readonly guard?: KeyGuard;
@@ -70,7 +70,7 @@ export interface ApiServerOptions extends HttpServerOptions {
 
 const TARGET_PREFIX = 'Timestream_20181101.';
 const OWN_SCOPE = '/timestream/aws4_request';
-/** A client of WriteRecords that sends the one header is answered with the other as well. */
+/** A WriteRecords client that sends the first header gets the second in the response. */
 const OUTCOMES_WANTED = 'x-tessera-outcomes';
 const REPEATED_RECORDS = 'x-tessera-repeated-records';
 
@@ -82,12 +82,12 @@ export class ApiServer {
   readonly #server: HttpServer;
   readonly #cancellable = new Set<Cancellation>();
   readonly #bodies = new BodyBuffers();
-  /** WriteRecords requests do not make all others wait. */
+  /** Keep WriteRecords requests from delaying all others. */
   readonly #writes = newOrder(WRITES_BEGUN_MAX);
   readonly #others = newOrder();
-  /** Operations that have begun and are not answered. */
+  /** Operations in flight. */
   #running = 0;
-  /** Operations that have come in this turn of the event loop. Short ones may be answered by now. */
+  /** Operations that arrived in this event-loop turn. Short ones may have finished already. */
   #comeNow = 0;
 
   constructor(options: ApiServerOptions) {
@@ -101,17 +101,17 @@ export class ApiServer {
     return this.#options.certificate;
   }
 
-  /** Listens; resolves with the port, which matters when 0 was asked for. */
+  /** Listens, and resolves with the actual port (useful when `port` is 0). */
   listen(port: number, host: string): Promise<number> {
     return this.#server.listen(port, host);
   }
 
-  /** Begins to serve operations, which are answered 503 before. */
+  /** Starts serving operations. Until then, they get 503. */
   open(operations: readonly Operation[]): void {
     this.#operations = new Map(operations.map((operation) => [operation.name, operation]));
   }
 
-  /** Takes no new connections and waits for running requests, until `deadline` aborts them. */
+  /** Stops accepting connections and waits for in-flight requests, until `deadline` aborts them. */
   async drain(deadline: AbortSignal): Promise<void> {
     const giveUp = () => {
       for (const running of this.#cancellable) running.cancel();
@@ -126,7 +126,7 @@ export class ApiServer {
     response.on('error', destroyIt);
     const { gateway } = this.#options;
     if (!this.#operations && !gateway) {
-      // SDKs that are refused would try again at once, three times, and give up.
+      // A rejected SDK would retry immediately, three times, and then give up.
       response.setHeader('x-amz-retry-after', STARTING_RETRY_AFTER_MS);
     }
     // This check protects every parser of the query string, in all protocols.
@@ -201,15 +201,15 @@ export class ApiServer {
         const { response } = call;
         const isGone = () => response.destroyed || response.writableEnded;
         begun = await order.enter({ account, bytes: body.raw.length, isGone });
-        // One request begins in each turn of the event loop, so that answers are sent between.
+        // Start one request per event-loop turn, so that responses are sent in between.
         void nextTurn().then(begun.next);
       }
       const signed = signedRequest(request, body.raw);
       const encoding = encodingOf(request);
-      // A request that comes alone is answered sooner by this thread.
+      // A lone request has lower latency on this thread.
       const mayHelp = this.#running > 1 && encoding === undefined;
       const checking = mayHelp ? operation?.threads?.check(signed, account) : undefined;
-      // What a thread refuses is verified again here, where it is counted.
+      // A request that a thread rejects is verified again here, where failures are counted.
       checked = checking && (await checking.catch(() => undefined));
       const principal = checked === undefined ? this.#verify(signed, claim) : checked.principal;
       if (!operation) throw unknownOperation();
@@ -236,7 +236,7 @@ export class ApiServer {
     } finally {
       checked?.release();
       cancellation?.end();
-      // Bodies that have waited are old by now, and only a collection of everything would free them.
+      // Queued bodies have reached the old generation, where only a full GC would free them.
       body.release({ isFreed: begun !== undefined && order === this.#writes });
       begun?.leave();
     }
@@ -282,7 +282,7 @@ export class ApiServer {
     else guard.watch(claim, check);
   }
 
-  /** Signatures are judged by the machine's clock: a manual clock moves data, not credentials. */
+  /** Signatures are checked against the system clock. A manual clock only affects data. */
   #verify(signed: SignedRequest, claim: Claim): Principal | undefined {
     const { verifier, guard } = this.#options;
     const verify = () => verifier?.verify(signed, systemClock.nowMs());
@@ -339,15 +339,15 @@ export class ApiServer {
     const { headers, url } = request;
     // Nearly all requests are for operations of the API, which are signed for it.
     if (headers['x-amz-target'] && headers.authorization?.includes(OWN_SCOPE)) return undefined;
-    return serviceEndpoints.find((door) => {
-      if (door.takes(request)) return true;
+    return serviceEndpoints.find((endpoint) => {
+      if (endpoint.takes(request)) return true;
       const isRest = headers['x-amz-target'] === undefined && !this.#router.hasPath(url);
-      return isRest && door.takesRest?.(request) === true;
+      return isRest && endpoint.takesRest?.(request) === true;
     });
   }
 
   async #serveOther(
-    door: ServiceEndpoint,
+    endpoint: ServiceEndpoint,
     request: IncomingMessage,
     response: ServerResponse,
   ): Promise<void> {
@@ -357,7 +357,7 @@ export class ApiServer {
     if (this.#isLast(response)) response.setHeader('connection', 'close');
     response.once('close', this.#server.waitFor(request));
     try {
-      const { operation, status } = await door.serve(request, response);
+      const { operation, status } = await endpoint.serve(request, response);
       metrics.requests.inc({ operation, status });
       metrics.duration.observe({ operation }, (systemClock.elapsedMs() - startMs) / 1000);
     } catch (err) {
@@ -381,7 +381,10 @@ export class ApiServer {
     }
   }
 
-  /** Answers a request that no handler gets. Its body is discarded, so that the client can read. */
+  /**
+   * Responds to a request that reaches no handler. Drains its body so the client can read the
+   * response.
+   */
   async #reject(request: IncomingMessage, response: ServerResponse, error: Error): Promise<void> {
     const [path = '/'] = (request.url ?? '/').split('?', 1);
     const requestId = randomId(REQUEST_ID_LENGTH);
@@ -421,7 +424,7 @@ export class ApiServer {
     sendReply(response, answer);
   }
 
-  /** A draining server lets go of each connection with its answer. */
+  /** A draining server closes each connection after its response. */
   #isLast({ headersSent }: ServerResponse): boolean {
     return !this.#server.isListening && !headersSent;
   }
@@ -441,7 +444,7 @@ function newOrder(underWayMax?: number): RequestOrder {
   return new RequestOrder({ ...machine, ...(underWayMax !== undefined && { underWayMax }) });
 }
 
-/** Undefined unless the client has asked how many of its records were already stored. */
+/** Undefined unless the client requested the number of records that were already stored. */
 function repeatedReporter(
   request: IncomingMessage,
   response: ServerResponse,

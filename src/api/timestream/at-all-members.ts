@@ -1,13 +1,13 @@
 /**
- * In a cluster each member runs queries and rejects records of its own. So SHOW QUERIES and
- * ListRejections ask all of them, whichever member or gateway the client talks to.
+ * Each cluster member runs its own queries and rejects its own records. SHOW QUERIES and
+ * ListRejections therefore fan out to all members, whichever member or gateway receives them.
  */
 import type { Member, Peers } from '../../cluster/api.ts';
 import type { Answer, Handler, RequestContext } from './operation.ts';
 
-/** A member that does not answer is left out, with its rows. */
+/** An unresponsive member's rows are omitted. */
 const ANSWER_MS_MAX = 2000;
-/** A statement that is longer than this is another one. */
+/** A longer statement cannot be SHOW QUERIES. */
 const BODY_BYTES_MAX = 4096;
 const SHOW_QUERIES =
   /"QueryString"\s*:\s*"(?:\s|\\[nrt])*SHOW(?:\s|\\[nrt])+QUERIES(?:[\s;]|\\[nrt])*"/i;
@@ -28,21 +28,21 @@ export function atAllMembers(operation: string, handler: Handler, peers: Peers):
   };
 }
 
-/** Other statements are answered by one member. */
+/** Other statements run on a single member. */
 function isShowQueries(body: Uint8Array): boolean {
   return body.length <= BODY_BYTES_MAX && SHOW_QUERIES.test(Buffer.from(body).toString());
 }
 
 async function askMember(
   member: Member,
-  question: {
+  request: {
     readonly operation: string;
     readonly body: Uint8Array;
     readonly context: RequestContext;
     readonly peers: Peers;
   },
 ): Promise<Page> {
-  const { operation, body, context, peers } = question;
+  const { operation, body, context, peers } = request;
   const { caller, region, address, scheme } = context;
   const client = { accessKeyId: caller.accessKeyId, region, address, scheme };
   const signal = AbortSignal.any([context.signal(), AbortSignal.timeout(ANSWER_MS_MAX)]);

@@ -1,6 +1,6 @@
 /**
- * In a cluster any member takes any request, but a query that has begun runs at one of them: calls
- * for its next page, and to cancel it, are sent on to that member.
+ * Any cluster member accepts any request, but a query runs on the member that started it. Calls to
+ * fetch its next page or to cancel it are forwarded there.
  */
 import type { Peers } from '../../cluster/api.ts';
 import { isJsonObject, parseJson } from '../../http/json.ts';
@@ -19,7 +19,7 @@ export function atItsMember(operation: string, handler: Handler, peers: Peers): 
 
 const MENTIONS = /"(?:NextToken|QueryId)"/;
 
-/** The query that a call names; undefined for a new query, and for what is no valid request. */
+/** The query that a call refers to; undefined for a new query or an invalid request. */
 function queryIdIn(body: Uint8Array): string | undefined {
   const text = Buffer.from(body).toString();
   if (!MENTIONS.test(text)) return undefined;
@@ -30,7 +30,7 @@ function queryIdIn(body: Uint8Array): string | undefined {
   return typeof NextToken === 'string' ? queryIdOf(NextToken) : undefined;
 }
 
-/** The query whose next page a token stands for. */
+/** The query that a pagination token belongs to. */
 export function queryIdOf(nextToken: string): string {
   return Buffer.from(nextToken, 'base64url').toString('latin1').split('.')[0] ?? '';
 }

@@ -1,20 +1,20 @@
 /**
- * The checks that AWS's framework makes of a request's members, with its wording: every violation
- * of a request is collected, and all are told in one ValidationException.
+ * The field constraints that AWS's service framework checks, with its wording. All violations in a
+ * request are collected and reported in one ValidationException.
  *
  *     2 validation errors detected: Value null at 'databaseName' failed to satisfy constraint:
  *     Member must not be null; Value '' at 'records.1.member.measureName' failed to …
  *
- * The service's own rules are checked later, elsewhere, and stop at the first violation.
+ * Timestream's own rules are checked later, elsewhere, and stop at the first violation.
  */
 import { validation } from '../../base/errors.ts';
 
-/** Long values are cut in messages: nobody reads them, and the request has them anyway. */
+/** Long values are truncated in messages; the client has them in its request. */
 const VALUE_CHARS_MAX = 256;
-/** Violations told at most: a request of nothing but faults would get an answer of megabytes. */
+/** Maximum number of violations reported. Without it, a response could reach megabytes. */
 const CLAUSES_MAX = 100;
 
-/** The least and the greatest value that are allowed. */
+/** The minimum and maximum allowed values. */
 export interface Bounds {
   readonly min: number;
   readonly max: number;
@@ -28,12 +28,12 @@ export class Constraints {
     this.violated(path, null, 'Member must not be null');
   }
 
-  /** Checks the length of a text, in UTF-16 units as the framework counts them. */
+  /** Checks the length of a string in UTF-16 code units, as the framework does. */
   length(path: string, value: string, bounds: Bounds): void {
     this.#size(path, value, value.length, bounds);
   }
 
-  /** Checks the length of a list. The service prints the whole list, which nobody parses. */
+  /** Checks the length of a list. Timestream prints the whole list, but no client parses that. */
   listLength(path: string, length: number, bounds: Bounds): void {
     this.#size(path, `[${length} members]`, length, bounds);
   }

@@ -1,15 +1,15 @@
 /**
- * Brings requests of clients to members that are well, and their answers back.
+ * Proxies client requests to healthy members, and their responses back.
  *
- *   choose a member ──► ask it ──► its whole answer ──────────────────────► the client
- *        ▲                 ├─ it has not got the request, or is starting ─┐
- *        │                 └─ it is gone: may the request be repeated? ───┤
+ *   choose a member ──► forward ──► complete response ────────────────────► the client
+ *        ▲                 ├─ not delivered, or the member is starting ───┐
+ *        │                 └─ member failed: is it safe to retry? ────────┤
  *        └───────────────────────────────────────────────────────── yes ──┴── no ──► an error
  *
- * A client that hangs up and repeats its call is brought to the member where its query goes on.
+ * A client that disconnects and retries is routed to the member that is still running its query.
  *
- * A gateway does not decide who may ask for what: members verify signatures, and neither the keys
- * nor the rules are known here.
+ * A gateway does no authentication or authorization. It has neither keys nor policies; members
+ * verify signatures.
  */
 import type { IncomingMessage } from 'node:http';
 import { LRUCache } from 'lru-cache';
@@ -37,28 +37,28 @@ export interface GatewayOptions {
 interface Call {
   readonly request: IncomingMessage;
   readonly body: Uint8Array;
-  /** Aborted when nobody waits for the answer any more. */
+  /** Aborted when the response is no longer needed. */
   readonly signal: AbortSignal;
 }
 
-/** The beginning of the paths that members have for each other. */
+/** The path prefix of member-to-member routes. */
 const INNER_PATHS = '/member/';
 const UNAVAILABLE = 503;
 /** The API allows 128 characters. The bound matters because tokens of any caller are remembered. */
 const CLIENT_TOKEN = /"ClientToken"\s*:\s*"([^"]{1,128})"/;
-/** Calls whose clients have hung up and which are remembered at once. */
+/** Maximum number of remembered calls whose clients have disconnected. */
 const LEFT_MAX = 10_000;
 
 export class Gateway {
   readonly #options: GatewayOptions;
-  /** Addresses of the members that had calls whose clients have hung up, by ClientToken. */
+  /** The member URL of each call whose client has disconnected, by ClientToken. */
   readonly #left = new LRUCache<string, string>({ max: LEFT_MAX, ttl: QUERY_RETURN_MS_MAX });
 
   constructor(options: GatewayOptions) {
     this.#options = options;
   }
 
-  /** Throws ServiceUnavailableException when no member answers. */
+  /** Throws ServiceUnavailableException if no member responds. */
   async forward(call: Call): Promise<MemberAnswer> {
     const { members, clock, timers } = this.#options;
     if (call.request.url?.startsWith(INNER_PATHS)) throw unknownOperation();
@@ -97,7 +97,7 @@ export class Gateway {
     if (token !== undefined) this.#left.set(token, url);
   }
 
-  /** The member that has had the same call before, if it is still there. */
+  /** The member that handled the same call before, if it is still live. */
   #earlier(call: Call): Member | undefined {
     if (this.#left.size === 0) return undefined;
     const url = this.#left.get(clientTokenOf(call) ?? '');
@@ -113,8 +113,8 @@ export class Gateway {
   async #ask(member: Member, { request, body, signal }: Call): Promise<Outcome | 'silent'> {
     const { members, timers, outgoing, metrics } = this.#options;
     const isRepeatable = mayRepeat(request, body);
-    // A connection that was kept may be closed by the member just now, and nobody would know
-    // whether it has got the request.
+    // The member may be closing a keep-alive connection right now, which would leave it unknown
+    // whether the request was received.
     const use = isRepeatable ? 'kept' : 'single';
     const { outcome, hangUp } = askMember(member.url, request, { body, outgoing, use });
     let isSilent = false;
@@ -122,7 +122,7 @@ export class Gateway {
       isSilent = true;
       hangUp();
     };
-    // A silent member may only be busy: a request that cannot be repeated is waited for.
+    // A silent member may just be busy, so keep waiting if the request cannot be retried.
     const end = members.begin(member, isRepeatable ? giveUp : () => {});
     const cancel = isRepeatable ? () => {} : timers.after(WRITE_ANSWER_MS_MAX, giveUp);
     signal.addEventListener('abort', hangUp, { once: true });

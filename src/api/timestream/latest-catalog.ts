@@ -1,16 +1,15 @@
 /**
- * What keeps the catalogs of a cluster's members together, as clients see it. Another member may
- * have made a table a moment ago: before an operation is refused because a table or database does
- * not exist, or because no policy allows it, the member takes in everything that is recorded, and
- * tries once more. Changes that the other members must not miss are told to them
- * (cluster/catalog-barrier.ts).
+ * Gives clients a consistent catalog across cluster members. Another member may have just created a
+ * table, so before an operation fails for a missing table or database or for lack of permission,
+ * this member catches up with the metadata log and retries once. Changes that other members must
+ * not miss go through a barrier (cluster/catalog-barrier.ts).
  */
 import { ServiceError } from '../../base/errors.ts';
 import type { Catalog } from '../../catalog/api.ts';
 import type { CatalogBarrier } from '../../cluster/api.ts';
 import type { Handler } from './operation.ts';
 
-/** Answers when all members know what has changed, if they hear of it in time. */
+/** Delays the response until all members have applied the change, up to a time limit. */
 export function knownToMembers(handler: Handler, barrier: CatalogBarrier): Handler {
   return async (body, context) => {
     const answer = await handler(body, context);
@@ -33,7 +32,7 @@ export function withLatestCatalog(handler: Handler, catalog: Catalog): Handler {
   };
 }
 
-/** A table that is not known here yet has no tags, by which policies may allow its use. */
+/** A table that is not in the local catalog yet lacks the tags that policies may depend on. */
 function mayBeLate({ name, message }: ServiceError): boolean {
   return name === 'AccessDeniedException' || /does not exist/.test(message);
 }

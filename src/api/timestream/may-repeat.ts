@@ -1,11 +1,11 @@
 /**
- * Which requests a gateway may send to another member when nobody knows whether the first one has
- * carried them out: those of which the second time changes nothing, and has the same answer. The
- * table of operations says it of each. A gateway leaves the others to the SDKs, which repeat every
- * request by themselves.
+ * Decides whether a gateway may retry a request on another member when the outcome of the first
+ * attempt is unknown. That is safe only for idempotent requests, whose second execution changes
+ * nothing and returns the same response. The operation table marks them. Other requests are left to
+ * the SDKs, which retry every request themselves.
  *
- * An UPDATE may add something to a value. Members carry it out once for a ClientToken, which all
- * SDKs send, so only one without a token is not repeated.
+ * An UPDATE may increment a value. Members execute it once per ClientToken, which all SDKs send, so
+ * only an UPDATE without a token is not retried.
  */
 import type { IncomingMessage } from 'node:http';
 import { OPERATIONS } from './operations/table.ts';
@@ -13,8 +13,8 @@ import { OPERATIONS } from './operations/table.ts';
 const NO_BODY = new Uint8Array();
 const TARGET = /^Timestream_\d+\.(\w+)$/;
 /**
- * The paths of InfluxDB and Prometheus: rows may come twice, and databases are made only once. That
- * of Trino only plans a statement.
+ * The InfluxDB and Prometheus paths are idempotent: duplicate rows are harmless, and a database is
+ * created only once. The Trino path only plans a statement.
  */
 const OTHER_PATHS =
   /^\/(write|query|api\/v2\/write|api\/v3\/write_lp|api\/v1(\/prom)?\/(write|read)|v1\/statement)(\?|$)/;

@@ -1,7 +1,7 @@
 /**
- * The routes for other members of the cluster (cluster/peers.ts, cluster/other-readers.ts): they send
- * rows of shards that are owned here, calls about queries that run here, and parts of their own
- * queries. Each request has to carry the token that members share.
+ * Routes for other cluster members (cluster/peers.ts, cluster/other-readers.ts). They receive rows
+ * for locally owned shards, calls about local queries, and fragments of remote queries. Every
+ * request must carry the member token.
  */
 import type { CallerOf } from '../../access/api.ts';
 import type { ShardId, TableId } from '../../base/brand.ts';
@@ -26,7 +26,7 @@ import { FRAGMENT_FORMAT } from '../../scan/api.ts';
 import type { Operation } from './operation.ts';
 import { WriteRecordsDecoder } from './write-records/decoder.ts';
 
-/** What other members may ask for. Each part is absent until the server can serve it. */
+/** Handlers for requests from other members. Each is absent until the server can serve it. */
 export interface MemberHandlers {
   readonly callerOf: CallerOf;
   ingest?: Ingest;
@@ -37,14 +37,14 @@ export interface MemberHandlers {
 const JSON_TYPE = 'application/json';
 const BYTES_TYPE = 'application/octet-stream';
 
-export function memberRoutes(doors: MemberHandlers, token: string): readonly HttpRoute[] {
+export function memberRoutes(handlers: MemberHandlers, token: string): readonly HttpRoute[] {
   const decoder = new WriteRecordsDecoder();
   return [
-    fragmentsRoute(doors, token),
+    fragmentsRoute(handlers, token),
     route(token, MEMBER_ROWS_PATH, async (body, { query }, signal) => {
       checkForm(query.get('version'), COMMON_ROWS_VERSION);
       return page(
-        await answerCommonRequest(body, signal(), opened(doors.readFragments)),
+        await answerCommonRequest(body, signal(), opened(handlers.readFragments)),
         BYTES_TYPE,
       );
     }),
@@ -56,33 +56,33 @@ export function memberRoutes(doors: MemberHandlers, token: string): readonly Htt
       decoded.isTold = query.has('told') || decoded.isLoad;
       decoded.isSentAgain = query.has('again');
       decoded.load = query.get('id') ?? '';
-      // Older members do not tell it.
+      // Older versions do not send it.
       if (query.has('taken')) decoded.takenMs = Number(query.get('taken'));
       try {
-        const outcomes = await opened(doors.ingest).writeShards(decoded, { table, shards });
+        const outcomes = await opened(handlers.ingest).writeShards(decoded, { table, shards });
         return page(JSON.stringify(outcomes.map(outcomeToJson)));
       } finally {
         decoder.recycle(decoded);
       }
     }),
     route(token, MEMBER_CALL_PATH, async (body, head, signal) =>
-      page(await call(doors, body, { ...head, signal })),
+      page(await call(handlers, body, { ...head, signal })),
     ),
   ];
 }
 
 /** The only route that a worker has (cluster/other-readers.ts). */
 export function fragmentsRoute(
-  doors: Pick<MemberHandlers, 'readFragments'>,
+  handlers: Pick<MemberHandlers, 'readFragments'>,
   token: string,
 ): HttpRoute {
   return route(token, MEMBER_FRAGMENTS_PATH, async (body, { query }, signal) => {
     checkForm(query.get('format'), String(FRAGMENT_FORMAT));
-    return page(await serveFragments(body, signal(), opened(doors.readFragments)), BYTES_TYPE);
+    return page(await serveFragments(body, signal(), opened(handlers.readFragments)), BYTES_TYPE);
   });
 }
 
-/** Refuses requests of another form, which would be misread. */
+/** Rejects requests in another format version, which would be misread. */
 function checkForm(form: string | null, known: string): void {
   if (form === known) return;
   throw new ServiceError('ServiceUnavailableException', `This process knows form ${known}.`);
@@ -127,7 +127,7 @@ async function call(
     host: headers['host'] ?? '',
     userAgent: '',
     isForwarded: true,
-    // The member that was called first hangs up when its client does.
+    // The forwarding member disconnects when its client does.
     signal,
   });
   if (typeof answer === 'string' || answer instanceof Uint8Array) return answer;

@@ -1,7 +1,7 @@
 /**
- * What an API operation is: a function from a request's body to the JSON text of its answer. It is
- * made once, from the parts of the server that it needs, and throws its failures as ServiceError,
- * which respond.ts renders. All operations stand in operations/table.ts.
+ * An API operation is a function from a request body to a JSON response. It is created once, from
+ * its dependencies, and throws failures as ServiceError, which respond.ts renders. All operations
+ * are listed in operations/table.ts.
  */
 import type { AuditLog, Origin } from '../../access/api.ts';
 import type { Caller } from '../../base/caller.ts';
@@ -16,7 +16,7 @@ import type { QueryService } from '../../query/execute/api.ts';
 import type { BucketsOf } from '../../substrate/buckets/api.ts';
 import type { WriteThreads } from './write-threads/write-threads.ts';
 
-/** The parts of a server that carry operations out. */
+/** The dependencies of operations. */
 export interface OperationDeps {
   readonly auditLog: AuditLog;
   readonly catalog: Catalog;
@@ -30,20 +30,20 @@ export interface OperationDeps {
   /** Files that users exchange with the server, by account. */
   readonly buckets: BucketsOf;
   readonly cells: CellDirectory;
-  /** The other members of a cluster; undefined for a server alone. */
+  /** The other members of a cluster; undefined for a single server. */
   readonly peers: Peers | undefined;
-  /** Tells the other members what has changed; undefined for a server alone. */
+  /** Propagates changes to the other members; undefined for a single server. */
   readonly catalogBarrier: CatalogBarrier | undefined;
 }
 
 export type Needs<Name extends keyof OperationDeps> = Pick<OperationDeps, Name>;
 
-/** The body's memory is used again as soon as the promise has settled. */
+/** The body's buffer is reused as soon as the promise settles. */
 export type Handler = (body: Uint8Array, context: RequestContext) => Promise<Answer>;
 
 export interface RequestContext extends Origin {
   readonly requestId: string;
-  /** Who makes the request, and decides what it may do. */
+  /** The caller, which also performs authorization checks. */
   readonly caller: Caller;
   /** The account of the caller. */
   readonly accountId: string;
@@ -51,28 +51,28 @@ export interface RequestContext extends Origin {
   readonly host: string;
   readonly userAgent: string;
   /**
-   * Gives what is aborted when the client goes away or the server gives up draining. It is a
-   * function because most requests never ask, and an AbortSignal takes longer to make than the rest
-   * of the context.
+   * Returns a signal that is aborted when the client disconnects or the drain times out. It is lazy
+   * because most requests never use it, and an AbortSignal costs more to create than the rest of
+   * the context.
    */
   readonly signal: () => AbortSignal;
-  /** Whether another member has passed the request on, which is not to be passed on again. */
+  /** Whether another member forwarded the request, in which case it is not forwarded again. */
   readonly isForwarded?: true;
   /**
-   * Present if the client wants to know what became of each record that it writes: tells it how
-   * many are equal to stored ones.
+   * Present if the client requested per-record outcomes. Reports how many records duplicate stored
+   * ones.
    */
   readonly tellRepeated?: ((records: number) => void) | undefined;
-  /** Whether the client sends the request again, as it had no answer. */
+  /** Whether this is a retry of a request that got no response. */
   readonly isSentAgain?: boolean;
-  /** The body as a thread for writes has read it, if one has; valid until the answer. */
+  /** The body as decoded by a write thread, if any; valid until the response is sent. */
   readonly decoded?: DecodedWrite | undefined;
 }
 
-/** An answer too large to be put together: its parts are sent one after the other. */
+/** A response too large to concatenate. Its chunks are sent in sequence. */
 export interface AnswerParts {
   readonly parts: readonly (string | Uint8Array)[];
-  /** Called when the parts are not read any more; perhaps not, if the answer is never sent. */
+  /** Called when the chunks are no longer read. May not be called if the response is never sent. */
   readonly release?: () => void;
 }
 
@@ -83,7 +83,7 @@ export interface Operation {
   /** The name in the header `X-Amz-Target: Timestream_20181101.<name>`. */
   readonly name: string;
   readonly run: Handler;
-  /** After this time the client is told to repeat the request; absent: it waits. */
+  /** After this timeout the client gets a retryable error. If absent, there is no timeout. */
   readonly answerMsMax?: number | undefined;
   /** Threads that may check the signature and read the body. */
   readonly threads?: WriteThreads | undefined;

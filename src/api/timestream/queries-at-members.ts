@@ -1,6 +1,6 @@
 /**
- * The query service of a member in a cluster: a query that has begun at another member goes on
- * there. Clients of AWS are sent on before (at-its-member.ts), those of other protocols here.
+ * A cluster member's query service, which forwards calls about a query to the member that started
+ * it. AWS clients are forwarded earlier (at-its-member.ts); this handles other protocols.
  */
 import type { Caller } from '../../base/caller.ts';
 import { ServiceError } from '../../base/errors.ts';
@@ -8,7 +8,7 @@ import type { Peers } from '../../cluster/api.ts';
 import type { QueryAnswer, QueryRequest, QueryService } from '../../query/execute/api.ts';
 import { queryIdOf } from './at-its-member.ts';
 
-/** An answer of the operation Query, which other members give. */
+/** Another member's response to the Query operation. */
 interface QueryOutput {
   readonly QueryId: string;
   readonly NextToken?: string;

@@ -1,6 +1,6 @@
 /**
- * Requests may name a place in a bucket where the server is to write reports. Whoever names it has
- * to be allowed to write there.
+ * A request may name a bucket location for the server's reports. The caller must have write
+ * permission for that location.
  */
 import type { Caller } from '../../base/caller.ts';
 

@@ -13,7 +13,7 @@ const NO_CONTENT = 204;
 export function sendReply(response: ServerResponse, answer: Reply): void {
   if (response.destroyed || response.headersSent) return;
   const { status, contentType, body, requestId, headers } = answer;
-  // The rest of a body that was refused unread must not be taken for the next request.
+  // The unread rest of a rejected body must not be parsed as the next request.
   if (!response.req.complete) response.setHeader('connection', 'close');
   const own =
     status === NO_CONTENT

@@ -1,7 +1,6 @@
 /**
- * Writes into the log who has changed which resource, and who was refused (access/audit-log.ts).
- * Operations that change nothing are only logged when the caller may not call them. What another
- * member has passed on is in the log of that one, which the client has called.
+ * Records changes and denials in the audit log (access/audit-log.ts). Read-only operations are
+ * logged only when denied. A forwarded request is logged by the member that the client called.
  */
 import type { AuditLog } from '../../access/api.ts';
 import { databaseResource, tableResource } from '../../base/caller.ts';
@@ -10,7 +9,7 @@ import { isJsonObject, parseJson } from '../../http/json.ts';
 import type { Handler, RequestContext } from './operation.ts';
 
 const CHANGES = /^(Create|Complete|Update|Delete|Give|Tag|Untag|Execute|Resume)/;
-/** A larger body has records, and its resource is not worth the time. */
+/** A larger body contains records, and is not worth parsing just to find its resource. */
 const BODY_BYTES_MAX = 512 * 1024;
 
 export function withAuditLog(operation: string, handler: Handler, auditLog: AuditLog): Handler {
@@ -30,7 +29,7 @@ export function withAuditLog(operation: string, handler: Handler, auditLog: Audi
       handler(body, context).catch((error) => refused(error, body, context));
   }
   return async (body, context) => {
-    // The body's memory may be used again when the answer is there.
+    // The body's buffer may be reused once the response is ready.
     const resource = resourceIn(body);
     const answer = await handler(body, context).catch((error) => refused(error, body, context));
     auditLog.changed({ ...deedOf(context), resource });
@@ -38,7 +37,7 @@ export function withAuditLog(operation: string, handler: Handler, auditLog: Audi
   };
 }
 
-/** What a request is about, by the members that name resources; undefined if none does. */
+/** The resource that a request's fields name, or undefined if they name none. */
 function resourceIn(body: Uint8Array): string | undefined {
   if (body.length > BODY_BYTES_MAX) return undefined;
   const request = parsed(body);

@@ -1,4 +1,4 @@
-/** Answers DESCRIBE INPUT and OUTPUT, by which clients learn about a prepared statement. */
+/** Implements DESCRIBE INPUT and DESCRIBE OUTPUT for prepared statements. */
 import type { Caller } from '../../base/caller.ts';
 import { CATALOG } from '../../query/analyse/api.ts';
 import type { QueryService } from '../../query/execute/api.ts';

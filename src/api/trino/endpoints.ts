@@ -1,13 +1,13 @@
 /**
- * The protocol of Trino's clients: the JDBC driver, the command line, and what is built on them.
+ * The Trino client protocol, used by the JDBC driver, the CLI, and tools built on them.
  *
- *   POST   /v1/statement            plans a statement, and tells the address of its first page
- *   GET    /v1/statement?page=…     that page and the address of the next one, or nothing yet
- *   DELETE /v1/statement?page=…     ends the query
- *   GET    /v1/info                 the version, which clients show
+ *   POST   /v1/statement            plans a statement, and returns the URL of its first page
+ *   GET    /v1/statement?page=…     returns that page and the next URL, or nothing yet
+ *   DELETE /v1/statement?page=…     cancels the query
+ *   GET    /v1/info                 returns the version, which clients display
  *
- * Every answer is 200, also that of a statement which fails. Statements are run by the same query
- * service as those of the AWS API.
+ * Responses have status 200 even if the statement fails. Statements run on the same query service
+ * as those of the AWS API.
  */
 import type { Caller } from '../../base/caller.ts';
 import { ServiceError } from '../../base/errors.ts';
@@ -33,7 +33,7 @@ import { type Datum, list, trinoType, type WireType } from './types.ts';
 
 const PATH = '/v1/statement';
 const UNAVAILABLE = 503;
-/** The version that clients are told. Some read its number to know what the server can do. */
+/** The version reported to clients. Some use it for feature detection. */
 const TRINO_VERSION = '479';
 const SIGN_IN =
   'Sign in with an access key as the user and its secret as the password. Clients that send no ' +
@@ -47,7 +47,7 @@ interface Call {
   readonly signal: () => AbortSignal;
 }
 
-/** What an answer is made of, beside the pages of the query service. */
+/** The inputs to a response other than the query service's pages. */
 interface Answer {
   readonly id: string;
   readonly columns?: readonly object[];
@@ -80,7 +80,7 @@ export function trinoRoutes(deps: EndpointContext): readonly HttpRoute[] {
       if (parts === undefined) throw new ServiceError('ServiceUnavailableException', 'not ready');
       const { queries, tables } = parts;
       const page = answer(body, { head, caller, queries, tables, signal }).catch((thrown) => {
-        // Clients repeat a request after 503, and tell their user of any other error.
+        // Clients retry after 503, and report any other error to the user.
         return refusalOf(thrown).status === UNAVAILABLE
           ? refused(refusalOf(thrown))
           : failed(thrown);
@@ -107,8 +107,8 @@ const INFO: HttpRoute = {
 };
 
 /**
- * Some clients do not look at the first answer, so an error comes with the second, for which its
- * address tells it.
+ * Some clients ignore the first response, so an error is encoded in the next URL and returned with
+ * the second.
  */
 async function begin(body: Uint8Array, call: Call): Promise<HttpPage> {
   try {
@@ -124,7 +124,7 @@ async function begin(body: Uint8Array, call: Call): Promise<HttpPage> {
   }
 }
 
-/** Longer addresses may be refused on the way. */
+/** Longer URLs may be rejected in transit. */
 const ERROR_ADDRESS_CHARS_MAX = 4000;
 
 async function planned(body: Uint8Array, call: Call): Promise<HttpPage> {
@@ -172,7 +172,7 @@ async function end(_body: Uint8Array, { head, caller, queries }: Call): Promise<
   try {
     queries.cancel(queryId, caller);
   } catch (error) {
-    // A query that has ended meanwhile is what the client wants.
+    // A query that has already finished needs no cancelling.
     if (!(error instanceof ServiceError)) throw error;
   }
   return { status: 204, contentType: 'text/plain', body: '' };
@@ -195,7 +195,7 @@ async function page(call: Call, { session, sql, nextToken }: Wanted): Promise<Ht
     insights: false,
     maxRows: undefined,
     ...(head.address !== undefined && { sentBy: { address: head.address } }),
-    // A client that has lost the connection asks for the same page again.
+    // A client that lost its connection requests the same page again.
     clientToken: nextToken,
     schema: session.schema,
     waitMs: nextToken === undefined ? 0 : TRINO_CALL_WAIT_MS_MAX,
@@ -258,7 +258,7 @@ function answered({ id, columns, data, ...members }: Answer): HttpPage {
     spilledBytes: 0,
   };
   const head = JSON.stringify({ id, infoUri: 'about:blank', columns }).slice(0, -1);
-  // The rows are text already, which would take long to read and write again.
+  // The rows are already serialized; parsing and reserializing them would be slow.
   const rows = data === undefined ? '' : `,"data":${data}`;
   const tail = JSON.stringify({ ...rest, stats, warnings: [] }).slice(1);
   return json(`${head}${rows},${tail}`);

@@ -1,6 +1,6 @@
 /**
- * Errors as clients of Trino know them: a number, a name and a type, beside the text. Some clients
- * act on the name, such as SQLAlchemy, for which TABLE_NOT_FOUND means that there is no such table.
+ * Errors in Trino's format: a code, a name and a type, plus the message. Some clients act on the
+ * name; SQLAlchemy, for example, uses TABLE_NOT_FOUND to detect a missing table.
  */
 import { ServiceError, type ServiceErrorName } from '../../base/errors.ts';
 
@@ -47,7 +47,7 @@ const BY_SERVICE_ERROR: Partial<Record<ServiceErrorName, TrinoErrorName>> = {
   ThrottlingException: 'QUERY_QUEUE_FULL',
 };
 
-/** The names for ValidationExceptions, which differ only in their texts. */
+/** Trino error names for ValidationExceptions, which differ only in their messages. */
 const BY_TEXT: readonly (readonly [RegExp, TrinoErrorName])[] = [
   [/^The query syntax is invalid at line \d+:\d+$/, 'SYNTAX_ERROR'],
   [/Function .* not registered$/, 'FUNCTION_NOT_FOUND'],
@@ -80,7 +80,7 @@ export function errorNamed(name: string): TrinoErrorName {
   return Object.hasOwn(CODES, name) ? (name as TrinoErrorName) : 'GENERIC_USER_ERROR';
 }
 
-/** The `error` of an answer. */
+/** The `error` field of a response. */
 export interface QueryError {
   readonly message: string;
   readonly errorName: TrinoErrorName;
@@ -90,7 +90,7 @@ export interface QueryError {
   readonly failureInfo: object;
 }
 
-/** Throws what is not an error of a statement. */
+/** Rethrows anything that is not a statement error. */
 export function queryError(thrown: unknown): QueryError {
   if (!(thrown instanceof ServiceError || thrown instanceof TrinoError)) throw thrown;
   const { message } = thrown;

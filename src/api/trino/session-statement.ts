@@ -1,12 +1,12 @@
 /**
- * Statements about the client's session, which Trino keeps at the client. Nothing of them reaches
- * the query service but the text that is to run:
+ * Session statements. Trino keeps session state on the client, so only the final SQL text reaches
+ * the query service:
  *
  *   PREPARE q FROM SELECT ? + 1     ──► header Added-Prepare: q=SELECT%20%3F%20%2B%201
  *   EXECUTE q USING 2               ──► SELECT 2 + 1
  *   EXECUTE IMMEDIATE 'SELECT 1'    ──► SELECT 1
  *   USE tessera.plant               ──► headers Set-Catalog, Set-Schema
- *   SET SESSION x = 1, SET TIME ZONE, START TRANSACTION …   accepted; they change no answer
+ *   SET SESSION x = 1, SET TIME ZONE, START TRANSACTION …   accepted; no effect on results
  */
 import { CATALOG } from '../../query/analyse/api.ts';
 import { type Token, tokenize } from '../../query/parse/api.ts';
@@ -26,7 +26,7 @@ export type Order =
 
 export interface DescribedText {
   readonly what: 'INPUT' | 'OUTPUT';
-  /** The text with the parameters @p1, @p2, … Where only digits can stand, it has a number. */
+  /** The SQL with parameters @p1, @p2, … Positions that allow only digits get a number instead. */
   readonly sql: string;
   readonly parameters: number;
 }
@@ -63,7 +63,7 @@ const FORMS: Readonly<Record<string, (reading: Reading) => Order>> = {
   ROLLBACK: () => changed('ROLLBACK', { 'Clear-Transaction-Id': 'true' }),
 };
 
-/** Throws TrinoError for a statement of the session that is wrong. */
+/** Throws TrinoError for an invalid session statement. */
 export function orderOf(text: string, session: Session): Order {
   const tokens = tokenize(text);
   const [first = '', second = ''] = tokens.map(({ word }) => word);
@@ -145,7 +145,7 @@ function textFrom(text: string, tokens: readonly Token[], at: number): string {
   return text.slice(tokens[at]?.from ?? text.length).replace(/[\s;]+$/, '');
 }
 
-/** Returns the texts of expressions that commas separate. */
+/** Splits a comma-separated list of expressions. */
 function argumentsIn(text: string, tokens: readonly Token[], from: number): readonly string[] {
   const found: string[] = [];
   let depth = 0;
@@ -163,7 +163,7 @@ function argumentsIn(text: string, tokens: readonly Token[], from: number): read
   return found;
 }
 
-/** Words before a number of rows, where only digits can stand. */
+/** Keywords that precede a row count, where only digits are allowed. */
 const COUNTING = new Set(['LIMIT', 'OFFSET', 'FIRST', 'NEXT']);
 const WHOLE_NUMBER = /^(?:(?:TINYINT|SMALLINT|INTEGER|INT|BIGINT)\s*'(\d+)'|(\d+))$/i;
 
@@ -180,7 +180,7 @@ function withValues(sql: string, values: readonly string[]): string {
   throw new TrinoError('GENERIC_USER_ERROR', message);
 }
 
-/** Replaces each question mark that is a parameter, given its number and the word before it. */
+/** Replaces each `?` placeholder, given its index and the preceding word. */
 function replaced(sql: string, by: (at: number, before: string) => string): string {
   let text = '';
   let copied = 0;

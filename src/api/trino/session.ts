@@ -1,22 +1,22 @@
 /**
- * What a client of Trino remembers for the server and sends with every statement, in headers:
+ * The session state that a Trino client keeps and sends in headers with every statement:
  *
  *   X-Trino-User: NAME                       X-Trino-Schema: DATABASE
  *   X-Trino-Client-Capabilities: A,B         X-Trino-Prepared-Statement: NAME=TEXT, …
  *
- * Clients of Presto send the same with X-Presto-. A statement that changes the session is answered
- * with headers from which the client learns the change (session-statement.ts).
+ * Presto clients use the prefix X-Presto- instead. A statement that changes the session returns the
+ * change in response headers (session-statement.ts).
  */
 import type { RequestHead } from '../../host/http-route.ts';
 
 export interface Session {
-  /** The beginning of the names of all headers: `X-Trino-` or `X-Presto-`. */
+  /** The prefix of all header names: `X-Trino-` or `X-Presto-`. */
   readonly prefix: string;
-  /** The database of tables that are named without one. */
+  /** The default database for unqualified table names. */
   readonly schema: string | undefined;
-  /** Texts of the statements that the client has prepared, by name. */
+  /** The SQL text of the client's prepared statements, by name. */
   readonly prepared: ReadonlyMap<string, string>;
-  /** Whether the client knows times with more than three digits of a second. */
+  /** Whether the client supports timestamps with more than millisecond precision. */
   readonly hasPreciseTimes: boolean;
 }
 
@@ -39,8 +39,8 @@ export function sessionOf({ headers }: RequestHead): Session {
 }
 
 /**
- * The head with credentials that stand in the name of the user, as `KEY:SECRET`. Clients of Trino
- * send no passwords by plain HTTP, which a server on the same machine mostly speaks.
+ * Takes credentials from a user name of the form `KEY:SECRET`. Trino clients do not send passwords
+ * over plain HTTP, which a local server usually uses.
  */
 export function withCredentials(head: RequestHead): RequestHead {
   const { headers } = head;
@@ -58,7 +58,7 @@ function prefixOf(headers: RequestHead['headers']): string {
   return found ?? PREFIXES[0];
 }
 
-/** Reads text that is encoded as in forms. What is not encoded right stays as it is. */
+/** Decodes a form-encoded string. Malformed input is left unchanged. */
 function decoded(text: string): string {
   return new URLSearchParams(`x=${text}`).get('x') ?? '';
 }

@@ -1,6 +1,6 @@
 /**
- * Types and values as clients of Trino read them. They come from the answers of the query service,
- * where each value is a text or NULL (page-encoder.ts).
+ * Converts types and values for Trino clients. The input comes from query service responses, in
+ * which each value is a string or NULL (page-encoder.ts).
  *
  *   {"ScalarType":"BIGINT"}      bigint                       {"ScalarValue":"7"}      7
  *   {"ScalarType":"TIMESTAMP"}   timestamp(9)                 {"ScalarValue":"2026-…"} "2026-…"
@@ -9,7 +9,7 @@
  */
 import { quotedName } from '../../base/sql-quotes.ts';
 
-/** A type as answers of the query service have it. */
+/** A type in a query service response. */
 export interface WireType {
   readonly ScalarType?: string;
   readonly ArrayColumnInfo?: { readonly Type: WireType };
@@ -17,7 +17,7 @@ export interface WireType {
   readonly TimeSeriesMeasureValueColumnInfo?: { readonly Type: WireType };
 }
 
-/** A value as answers of the query service have it. */
+/** A value in a query service response. */
 export interface Datum {
   readonly NullValue?: true;
   readonly ScalarValue?: string;
@@ -33,7 +33,7 @@ export interface TrinoType {
   readonly json: (value: Datum) => string;
 }
 
-/** The length that Trino gives a varchar without one. */
+/** The length that Trino reports for an unbounded varchar. */
 const VARCHAR_LENGTH = 2 ** 31 - 1;
 const NANOSECOND_DIGITS = 9;
 const MILLISECOND_DIGITS = 3;
@@ -59,7 +59,7 @@ const SCALARS: Readonly<Record<string, (isPrecise: boolean) => TrinoType>> = {
   UNKNOWN: () => simple('unknown', quoted),
 };
 
-/** `isPrecise` says whether the client knows times with more digits than those of milliseconds. */
+/** `isPrecise` is whether the client supports more than millisecond precision. */
 export function trinoType(type: WireType, isPrecise: boolean): TrinoType {
   const { ScalarType, ArrayColumnInfo, RowColumnInfo, TimeSeriesMeasureValueColumnInfo } = type;
   if (ArrayColumnInfo !== undefined) {
@@ -118,7 +118,7 @@ function ofClock(name: string, isPrecise: boolean): TrinoType {
   return { ...precise, name: `${name}(${NANOSECOND_DIGITS})` };
 }
 
-/** Writes a time with fewer digits of a second. */
+/** Formats a time with fewer fractional digits. */
 function shortened(digits: number): TrinoType['json'] {
   return ({ ScalarValue = '' }) => `"${ScalarValue.slice(0, digits - NANOSECOND_DIGITS)}"`;
 }

@@ -1,4 +1,7 @@
-/** CancelQuery: ends a query of the same access key, or any of the account for its administrators. */
+/**
+ * CancelQuery: cancels a query of the same access key. Administrators can cancel any query of the
+ * account.
+ */
 import { stringifyExact } from '../../../http/json.ts';
 import type { Handler, Needs } from '../operation.ts';
 import { readRequest, required, text } from '../shapes/shape.ts';

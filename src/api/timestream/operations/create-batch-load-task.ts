@@ -1,6 +1,6 @@
 /**
- * CreateBatchLoadTask: refused unless the data model fits the table and the bucket of the files
- * exists. What the files hold is found out when the task runs.
+ * CreateBatchLoadTask: rejected unless the data model matches the table and the source bucket
+ * exists. The files' contents are validated when the task runs.
  */
 
 import { type Caller, tableResource } from '../../../base/caller.ts';
@@ -51,7 +51,7 @@ export function createBatchLoadTask({
   };
 }
 
-/** Files and reports are asked for again by the task itself, when it knows their keys. */
+/** The task authorizes files and reports again once it knows their keys. */
 function requireLoad(caller: Caller, definition: BatchLoadDefinition): void {
   const { targetDatabaseName: database, targetTableName: table } = definition;
   const resource = tableResource({ database, table });
@@ -101,7 +101,7 @@ async function modelOf(buckets: Buckets, definition: BatchLoadDefinition): Promi
   throw validation(`The data model is larger than ${BATCH_LOAD_DEFINITION_CHARS_MAX} bytes.`);
 }
 
-/** Tells the client what is wrong with a bucket. */
+/** Reports a problem with a bucket to the client. */
 async function inBucket<T>(act: () => Promise<T>): Promise<T> {
   try {
     return await act();

@@ -1,4 +1,4 @@
-/** CreateDatabase: answers with the new database, as DescribeDatabase does. */
+/** CreateDatabase: returns the new database, as DescribeDatabase does. */
 import { databaseResource } from '../../../base/caller.ts';
 import { stringifyExact } from '../../../http/json.ts';
 import type { Handler, Needs } from '../operation.ts';

@@ -1,4 +1,4 @@
-/** CreateScheduledQuery: refused unless the query's result fits the table that it is for. */
+/** CreateScheduledQuery: rejected unless the query's result matches the target table. */
 
 import { tableResource } from '../../../base/caller.ts';
 import { validation } from '../../../base/errors.ts';
@@ -14,7 +14,7 @@ import { TAGS, tagsFrom } from '../shapes/tag.ts';
 
 const REQUEST = { ...DEFINITION, ClientToken: text({ min: 32, max: 128 }), Tags: TAGS };
 const RUNTIME = 'scheduled_runtime';
-/** It has the parameter's type and length, so that error messages name the right places. */
+/** It has the parameter's type and length, so that error messages report correct positions. */
 const SOME_RUNTIME = 'now()'.padEnd(`@${RUNTIME}`.length);
 
 export function createScheduledQuery({
@@ -52,7 +52,7 @@ export function createScheduledQuery({
       ...(tags && { tags }),
       ...(ClientToken !== undefined && { clientToken: ClientToken }),
     });
-    // A client may repeat its request, which makes no second query.
+    // A retry of the request does not create a second query.
     const isNew = !before.has(query.id);
     if (isNew) notifications.tell(query, { type: 'SCHEDULED_QUERY_CREATING' }, context);
     return stringifyExact({ Arn: scheduledQueryArn(context, query.id) });

@@ -1,8 +1,8 @@
 /**
- * CreateTable: answers with the new table, as DescribeTable does.
+ * CreateTable: returns the new table, as DescribeTable does.
  *
- * `tessera import` also sends the columns that the table is going to have, as rows that come over
- * several connections would bring them in any order.
+ * `tessera import` also sends the table's columns, because rows arriving over several connections
+ * would create them in arbitrary order.
  */
 
 import { tableResource } from '../../../base/caller.ts';

@@ -1,4 +1,4 @@
-/** DeleteDatabase: refused while the database has tables. */
+/** DeleteDatabase: fails while the database has tables. */
 import { databaseResource } from '../../../base/caller.ts';
 import type { Handler, Needs } from '../operation.ts';
 import { NAME } from '../shapes/names.ts';

@@ -1,6 +1,5 @@
 /**
- * DeleteSavedView, which Timestream does not have: forgets a query or dashboard of the console.
- * Does nothing if there is none.
+ * DeleteSavedView (not in Timestream): deletes a saved console query or dashboard, if it exists.
  */
 import type { Handler, Needs } from '../operation.ts';
 import { SAVED_VIEW } from '../shapes/saved-view.ts';

@@ -1,4 +1,4 @@
-/** DescribeAccountSettings: what the account has set for its queries. */
+/** DescribeAccountSettings: the account's query settings. */
 import { stringifyExact } from '../../../http/json.ts';
 import type { Handler, Needs } from '../operation.ts';
 import { renderAccountSettings } from '../shapes/account-settings.ts';

@@ -1,4 +1,4 @@
-/** DescribeBatchLoadTask: what a task is to do, and how far it is. */
+/** DescribeBatchLoadTask: a task's definition and progress. */
 import { stringifyExact } from '../../../http/json.ts';
 import type { Handler, Needs } from '../operation.ts';
 import { renderDescribed, TASK_ID } from '../shapes/batch-load.ts';

@@ -1,4 +1,6 @@
-/** DescribeEndpoints: the address of the account's cell, for which SDKs ask first. */
+/**
+ * DescribeEndpoints: the address of the account's cell. SDKs call it before any other operation.
+ */
 import { addressFor } from '../../../cells/api.ts';
 import { stringifyExact } from '../../../http/json.ts';
 import type { Handler, Needs } from '../operation.ts';

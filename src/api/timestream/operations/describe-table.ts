@@ -1,4 +1,4 @@
-/** DescribeTable: a table's settings. Its columns are told by the SQL statement DESCRIBE. */
+/** DescribeTable: a table's settings. The SQL statement DESCRIBE returns its columns. */
 import { tableResource } from '../../../base/caller.ts';
 import { stringifyExact } from '../../../http/json.ts';
 import type { Handler, Needs } from '../operation.ts';

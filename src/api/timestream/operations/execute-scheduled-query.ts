@@ -1,4 +1,4 @@
-/** ExecuteScheduledQuery: runs a scheduled query now. The answer does not wait for the run. */
+/** ExecuteScheduledQuery: starts a scheduled query now, and returns without waiting for the run. */
 import { arnResource } from '../../../base/caller.ts';
 import type { Handler, Needs } from '../operation.ts';
 import { SCHEDULED_QUERY_ARN } from '../shapes/scheduled-query.ts';

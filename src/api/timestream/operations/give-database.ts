@@ -1,6 +1,6 @@
 /**
- * GiveDatabase, which Timestream does not have: gives a database with its tables to another account
- * of the same cell. Its rows stay where they are.
+ * GiveDatabase (not in Timestream): transfers a database and its tables to another account in the
+ * same cell. No rows are moved.
  */
 import { isAdministrator } from '../../../base/caller.ts';
 import { ServiceError } from '../../../base/errors.ts';

@@ -1,6 +1,6 @@
 /**
- * ListTagsForResource, of the write and the query API. The answer has pages in the query API alone,
- * and those are larger than the number of tags that a resource can have. So one answer serves both.
+ * ListTagsForResource, for both the write and the query API. Only the query API paginates, and its
+ * pages exceed the maximum number of tags per resource, so one response serves both.
  */
 import { arnResource } from '../../../base/caller.ts';
 import { TAGS_PAGE_MAX } from '../../../base/limits/catalog.ts';

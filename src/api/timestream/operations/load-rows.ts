@@ -1,11 +1,11 @@
 /**
- * LoadRows: a batch load whose rows come with the request, in one or more parts:
+ * LoadRows: a batch load whose rows are sent inline, in one or more batches:
  *
  *   {"TargetDatabaseName":…,"TargetTableName":…,"Columns":[…],"DataModel":{…},"Bytes":28}⏎
- *   1797580800000,a,0.5⏎ …                        so many bytes of CSV without a header
+ *   1797580800000,a,0.5⏎ …                        `Bytes` bytes of CSV without a header
  *
- * The answer has an outcome for each part. Timestream does not have this operation. Whoever writes
- * a whole file with WriteRecords pays more for requests than for records.
+ * The response has one outcome per batch. Timestream does not have this operation. It exists
+ * because per-request overhead dominates when a whole file is written with WriteRecords.
  */
 import { tableResource } from '../../../base/caller.ts';
 import { ServiceError, validation } from '../../../base/errors.ts';
@@ -43,7 +43,7 @@ const PART = {
 };
 
 const LINE_FEED = 0x0a;
-/** Errors that are not those of one part, and that the server logs. */
+/** Errors that are not specific to one batch. The server logs them. */
 const WHOLE: ReadonlySet<string> = new Set(['AccessDeniedException', 'InternalServerException']);
 
 export function loadRows({ catalog, ingest }: Needs<'catalog' | 'ingest'>): Handler {

@@ -1,7 +1,7 @@
 /**
  * Query: runs a statement, or fetches the next page of its result.
  *
- * Rows come encoded as JSON, and are sent between the other members of the answer as they are.
+ * Rows arrive already encoded as JSON, and are spliced into the response unchanged.
  */
 import { LRUCache } from 'lru-cache';
 import { ServiceError } from '../../../base/errors.ts';
@@ -32,7 +32,7 @@ export function query({ queries }: Needs<'queries'>): Handler {
   return async (body, context) => {
     const request = readRequest(body, context.isForwarded ? FORWARDED : REQUEST);
     const insights = request.QueryInsights?.Mode === 'ENABLED_WITH_RATE_CONTROL';
-    // SDKs repeat the mode when they ask for further pages.
+    // SDKs resend the mode when they request further pages.
     if (insights && request.NextToken === undefined) admitInsights(context);
     const page = await queries.query({
       sql: request.QueryString,
@@ -62,7 +62,7 @@ export function query({ queries }: Needs<'queries'>): Handler {
   };
 }
 
-/** Accounts and regions remembered at once. One that is forgotten may ask again too early. */
+/** Maximum number of accounts and regions tracked. An evicted one can bypass the rate limit. */
 const RATES_MAX = 1000;
 
 /** Throws ThrottlingException for a query with insights that begins too soon after another. */

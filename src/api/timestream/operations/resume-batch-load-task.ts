@@ -1,4 +1,4 @@
-/** ResumeBatchLoadTask: a task that has stopped goes on from where it was. */
+/** ResumeBatchLoadTask: continues a stopped task from where it left off. */
 import type { Handler, Needs } from '../operation.ts';
 import { TASK_ID } from '../shapes/batch-load.ts';
 import { readRequest } from '../shapes/shape.ts';

@@ -1,6 +1,6 @@
 /**
- * Every operation of the API, with what a server or a gateway has to know before it runs one. A new
- * operation is a file beside this one and an entry here.
+ * The table of all API operations, with the properties that a server or gateway needs before it
+ * runs one. To add an operation, add a file to this directory and an entry here.
  */
 import { ServiceError } from '../../../base/errors.ts';
 import { WRITE_ANSWER_MS_MAX } from '../../../base/limits/write.ts';
@@ -57,33 +57,33 @@ import { writeRecords } from './write-records.ts';
 interface OperationEntry {
   readonly make: (deps: OperationDeps) => Handler;
   /**
-   * Whether a gateway may send the request to a second member when nobody knows whether the first
-   * one has carried it out: the second time must change nothing and have the same answer.
+   * Whether a gateway may retry the request on another member when the first attempt's outcome is
+   * unknown. A second execution must change nothing and return the same response.
    */
   readonly mayRepeat: boolean;
-  /** Any cell answers, not only that of the caller's account. */
+  /** Any cell serves it, not only the cell of the caller's account. */
   readonly inAnyCell?: true;
-  /** Calls that name a query are answered by the member of the cluster that runs it. */
+  /** Calls that refer to a query are served by the member that runs it. */
   readonly atItsMember?: true;
-  /** What it tells of one member can be asked of all at once. */
+  /** Its per-member results can be gathered from all members. */
   readonly asksAllMembers?: true;
-  /** The answer waits until all members of the cluster know what has changed. */
+  /** The response waits until all cluster members have applied the change. */
   readonly knownToMembers?: true;
-  /** Threads for writes may check the signature and read the body. */
+  /** Write threads may verify the signature and decode the body. */
   readonly inWriteThreads?: true;
-  /** After this time the client is told to repeat the request. */
+  /** After this timeout the client gets a retryable error. */
   readonly answerMsMax?: number;
 }
 
 export const OPERATIONS: Readonly<Record<string, OperationEntry>> = {
   DescribeEndpoints: { make: describeEndpoints, mayRepeat: true, inAnyCell: true },
-  // The second Create… would be told that the name is taken.
+  // A retried Create… would fail because the name is taken.
   CreateDatabase: { make: createDatabase, mayRepeat: false },
   DescribeDatabase: { make: describeDatabase, mayRepeat: true },
   UpdateDatabase: { make: updateDatabase, mayRepeat: true },
-  // The second Delete… could hit what was made anew between the two.
+  // A retried Delete… could delete a resource that was recreated in between.
   DeleteDatabase: { make: deleteDatabase, mayRepeat: false },
-  // The second time there would be no such database.
+  // A retry would not find the database.
   GiveDatabase: { make: giveDatabase, mayRepeat: false, knownToMembers: true },
   ListDatabases: { make: listDatabases, mayRepeat: true },
   CreateTable: { make: createTable, mayRepeat: false },
@@ -106,7 +106,7 @@ export const OPERATIONS: Readonly<Record<string, OperationEntry>> = {
   ListSavedViews: { make: listSavedViews, mayRepeat: true },
   UpdateSavedView: { make: updateSavedView, mayRepeat: true },
   DeleteSavedView: { make: deleteSavedView, mayRepeat: true },
-  // The version rule takes rows that are stored already for a repeat.
+  // Under the version rule, rewriting stored rows is idempotent.
   WriteRecords: {
     make: writeRecords,
     mayRepeat: true,
@@ -119,9 +119,9 @@ export const OPERATIONS: Readonly<Record<string, OperationEntry>> = {
     answerMsMax: WRITE_ANSWER_MS_MAX,
   },
   ListRejections: { make: listRejections, mayRepeat: true, asksAllMembers: true },
-  // A page of a result stays until the next one is asked for.
+  // A result page is kept until the next one is requested.
   Query: { make: query, mayRepeat: true, atItsMember: true, asksAllMembers: true },
-  // The answer says so when the query was cancelled already.
+  // The response differs if the query was already cancelled.
   CancelQuery: { make: cancelQuery, mayRepeat: true, atItsMember: true },
   PrepareQuery: { make: prepareQuery, mayRepeat: true },
   CreateScheduledQuery: { make: createScheduledQuery, mayRepeat: false },
@@ -130,15 +130,15 @@ export const OPERATIONS: Readonly<Record<string, OperationEntry>> = {
   UpdateScheduledQuery: { make: updateScheduledQuery, mayRepeat: true },
   DeleteScheduledQuery: { make: deleteScheduledQuery, mayRepeat: false },
   ListScheduledQueries: { make: listScheduledQueries, mayRepeat: true },
-  // SDKs send a token, by which a repeated request is recognised.
+  // SDKs send an idempotency token.
   CreateBatchLoadTask: { make: createBatchLoadTask, mayRepeat: true },
   DescribeBatchLoadTask: { make: describeBatchLoadTask, mayRepeat: true },
   ListBatchLoadTasks: { make: listBatchLoadTasks, mayRepeat: true },
-  // The second time it would be told that the task does not wait any more.
+  // A retry would fail because the task is no longer waiting.
   ResumeBatchLoadTask: { make: resumeBatchLoadTask, mayRepeat: false },
 };
 
-/** All operations over the parts of one server. */
+/** Builds all operations from one server's dependencies. */
 export function makeOperations(deps: OperationDeps): readonly Operation[] {
   return Object.entries(OPERATIONS).map(([name, entry]) => ({
     name,
@@ -159,14 +159,14 @@ function handlerOf(name: string, entry: OperationEntry, deps: OperationDeps): Ha
   return inOwnCell(handler, cells);
 }
 
-/** Waiting for other members takes as long as they may need. */
+/** No timeout applies while waiting for other members. */
 function answerMsMaxOf(entry: OperationEntry, { catalogBarrier }: OperationDeps) {
   return entry.knownToMembers && catalogBarrier ? WRITE_ANSWER_MS_MAX : entry.answerMsMax;
 }
 
 /**
- * Keeps accounts of other cells out: they are answered InvalidEndpointException, which tells an SDK
- * to discover the address of its account's cell again. The request is not read before.
+ * Rejects accounts of other cells, before the request is parsed, with InvalidEndpointException.
+ * That makes an SDK repeat endpoint discovery.
  */
 function inOwnCell(handler: Handler, cells: CellDirectory): Handler {
   return (body, context) =>

@@ -1,4 +1,4 @@
-/** TagResource, of the write and the query API: adds tags, or gives them other values. */
+/** TagResource, for both the write and the query API: adds tags or overwrites their values. */
 import { arnResource } from '../../../base/caller.ts';
 import type { Handler, Needs } from '../operation.ts';
 import { readRequest, required } from '../shapes/shape.ts';

@@ -1,4 +1,4 @@
-/** UntagResource, of the write and the query API. Keys that are not there are ignored. */
+/** UntagResource, for both the write and the query API. Unknown keys are ignored. */
 import { arnResource } from '../../../base/caller.ts';
 import type { Handler, Needs } from '../operation.ts';
 import { readRequest, required } from '../shapes/shape.ts';

@@ -1,4 +1,4 @@
-/** UpdateAccountSettings: answers with the new settings, as DescribeAccountSettings does. */
+/** UpdateAccountSettings: returns the new settings, as DescribeAccountSettings does. */
 import { stringifyExact } from '../../../http/json.ts';
 import type { Handler, Needs } from '../operation.ts';
 import {

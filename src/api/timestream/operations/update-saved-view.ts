@@ -1,6 +1,6 @@
 /**
- * UpdateSavedView, which Timestream does not have: keeps a query or dashboard of the console for
- * the account, in place of the one with the same name.
+ * UpdateSavedView (not in Timestream): saves a console query or dashboard for the account,
+ * replacing any with the same name.
  */
 import type { Handler, Needs } from '../operation.ts';
 import { SAVED_VIEW } from '../shapes/saved-view.ts';

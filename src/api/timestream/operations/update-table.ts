@@ -1,4 +1,4 @@
-/** UpdateTable: replaces each structure that the request has as a whole, and leaves the others. */
+/** UpdateTable: replaces each structure present in the request, and leaves the others unchanged. */
 
 import { tableResource } from '../../../base/caller.ts';
 import { stringifyExact } from '../../../http/json.ts';

@@ -3,9 +3,9 @@
  *
  *   bytes of the request ──write-records/──► columns ──ingest.write()──► counts of stored records
  *
- * Clients that send the header `X-Tessera-Outcomes` learn what became of each record: late ones
- * that lose by the version rule are among the rejected ones, and a header of the answer has the
- * number of those that are equal to stored ones. RecordsIngested then counts only new ones.
+ * Clients that send the header `X-Tessera-Outcomes` get per-record outcomes: late records that lose
+ * under the version rule are listed as rejected, and a response header counts the duplicates of
+ * stored records. RecordsIngested then counts only new records.
  */
 import { assertNever } from '../../../base/assert.ts';
 import { type Caller, tableResource } from '../../../base/caller.ts';

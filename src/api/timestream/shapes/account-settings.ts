@@ -1,4 +1,4 @@
-/** The account's settings for queries, in requests and answers. */
+/** The account's query settings, in requests and responses. */
 import type { AccountSettings, AccountSettingsUpdate, Notification } from '../../../catalog/api.ts';
 import type { JsonObject } from '../../../http/json.ts';
 import { choice, integer, required, structure, text, type ValueOf } from './shape.ts';

@@ -1,4 +1,4 @@
-/** Batch load tasks: what a request defines, and what answers tell of a task. */
+/** Batch load tasks, in requests and responses. */
 import type {
   BatchLoadDefinition,
   BatchLoadEntry,
@@ -106,7 +106,7 @@ export function modelFrom(file: Uint8Array): LoadModel {
   return keptForm(readRequest(hasMark ? file.subarray(3) : file, MODEL));
 }
 
-/** Turns what DEFINITION has read into the catalog's form. */
+/** Converts a parsed DEFINITION to the catalog's representation. */
 export function definitionFrom({
   RecordVersion = 1n,
   ...members
@@ -116,7 +116,7 @@ export function definitionFrom({
   return keptForm({ ...members, RecordVersion: String(RecordVersion) });
 }
 
-/** What is wrong with the special characters of a file, in words for the client. */
+/** Returns an error message if a file's special characters are invalid. */
 export function csvError(csv: CsvConfiguration = {}): string | undefined {
   const { columnSeparator: separator = ',', quoteChar: quote = '"', escapeChar } = csv;
   if (/[\r\n]/.test(separator + quote + (escapeChar ?? ''))) {

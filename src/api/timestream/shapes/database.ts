@@ -1,4 +1,4 @@
-/** A database, in requests and answers. */
+/** A database, in requests and responses. */
 import { type ArnScope, type DatabaseEntry, databaseArn } from '../../../catalog/api.ts';
 import type { JsonObject } from '../../../http/json.ts';
 import { epochSeconds } from './epoch-seconds.ts';

@@ -1,17 +1,17 @@
 /**
- * Structures of requests that the catalog keeps as they are, so that descriptions return them
- * unchanged: the same members, but with a small first letter.
+ * Request structures that the catalog stores as given, so that Describe operations return them
+ * unchanged. Only the keys are converted, to camelCase.
  */
 import type { JsonObject, JsonValue } from '../../../http/json.ts';
 
-/** Turns what a shape has read into the catalog's form. */
+/** Converts a parsed request shape to the catalog's representation. */
 export function keptForm<Kept>(members: object): Kept {
   return renamed(members as JsonObject, (name) =>
     name.replace(/^./, (first) => first.toLowerCase()),
   ) as Kept;
 }
 
-/** Turns the catalog's form into that of the API. */
+/** Converts the catalog's representation to the API's. */
 export function wireForm(kept: object): JsonObject {
   return renamed(kept as JsonObject, (name) =>
     name.replace(/^./, (first) => first.toUpperCase()),

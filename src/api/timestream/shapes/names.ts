@@ -4,7 +4,7 @@ import { LIST_PAGE_MAX, NAME_LENGTH_MAX, NAME_LENGTH_MIN } from '../../../base/l
 import type { PageRequest } from '../../../catalog/api.ts';
 import { integer, required, text } from './shape.ts';
 
-/** The name of a database or table that is to be made. */
+/** The name of a database or table to create. */
 export const NEW_NAME = required(
   text({ min: NAME_LENGTH_MIN, max: NAME_LENGTH_MAX, pattern: '[a-zA-Z0-9_.-]+' }),
 );

@@ -1,4 +1,4 @@
-/** QueryInsights, as requests ask for them and answers give them. */
+/** QueryInsights, in requests and responses. */
 import { type ArnScope, type TableEntry, tableArn } from '../../../catalog/api.ts';
 import type { JsonObject } from '../../../http/json.ts';
 import type { QueryInsights } from '../../../query/execute/api.ts';

@@ -1,4 +1,4 @@
-/** What names a query or dashboard that the console has saved. */
+/** The fields that identify a saved console query or dashboard. */
 import { NAME_LENGTH_MAX } from '../../../base/limits/catalog.ts';
 import { choice, required, text } from './shape.ts';
 

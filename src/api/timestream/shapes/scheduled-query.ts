@@ -1,6 +1,6 @@
 /**
- * Scheduled queries: the definition in a request, and what answers tell of one. The catalog keeps
- * the same structure, with small first letters.
+ * Scheduled queries, in requests and responses. The catalog stores the same structure with
+ * camelCase keys.
  */
 
 import { QUERY_STRING_BYTES_MAX } from '../../../base/limits/query.ts';
@@ -84,12 +84,12 @@ export const DEFINITION = {
 
 export const SCHEDULED_QUERY_ARN = required(text({ min: 1, max: 2048 }));
 
-/** Turns what DEFINITION has read into the catalog's form. */
+/** Converts a parsed DEFINITION to the catalog's representation. */
 export function definitionFrom(definition: object): ScheduledQueryDefinition {
   return keptForm(definition);
 }
 
-/** The caller's account and region, and the time of the answer. */
+/** The caller's account and region, and the time of the response. */
 export interface Telling extends ArnScope {
   readonly nowMs: number;
 }
@@ -118,7 +118,7 @@ export function renderDescribed(query: ScheduledQueryEntry, telling: Telling): J
   };
 }
 
-/** Names the default encryption, too, as the service does: Terraform compares what it reads. */
+/** Includes the default encryption, as Timestream does, because Terraform diffs the response. */
 function renderReports({
   s3Configuration,
 }: ScheduledQueryDefinition['errorReportConfiguration']): JsonObject {

@@ -1,14 +1,14 @@
 /**
- * Request shapes, declared as data and read in one pass:
+ * Request shapes, declared as data and parsed in one pass:
  *
  *     const REQUEST = { DatabaseName: required(text({ min: 3 })), Tags: list(TAG) };
  *     const { DatabaseName, Tags } = readRequest(body, REQUEST);
  *
- * A member of the wrong JSON type is a SerializationException at once; violated constraints are
- * collected over the whole request and told in one ValidationException. Unknown members are
- * ignored, null members are absent, an empty body is `{}`.
+ * A member of the wrong JSON type throws SerializationException immediately. Constraint violations
+ * are collected over the whole request and reported in one ValidationException. Unknown members are
+ * ignored, null members count as absent, and an empty body is `{}`.
  *
- * Paths in messages are the member names with a small first letter, list elements by position:
+ * Paths in messages use camelCase member names, and positions for list elements:
  * `tags.1.member.key`.
  */
 
@@ -17,8 +17,8 @@ import { Constraints } from '../constraints.ts';
 import { integerMember, listMember, objectMember, objectValue, textMember } from '../members.ts';
 
 /**
- * Reads member `name` of `object`. After a violation it returns what it has, of whatever value:
- * the request is refused before anybody sees it.
+ * Reads member `name` of `object`. After a violation the result is arbitrary, because the request
+ * is rejected before it is used.
  */
 export interface Shape<T> {
   read(object: JsonObject, name: string, place: Place): T | undefined;

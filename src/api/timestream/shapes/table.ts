@@ -1,6 +1,5 @@
 /**
- * A table: the structures of requests, read into the catalog's terms, and the structure Table of
- * every answer.
+ * Tables: converts request structures for the catalog, and builds the Table structure of responses.
  */
 import {
   MAGNETIC_RETENTION_DAYS_MAX,

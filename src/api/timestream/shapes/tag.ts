@@ -1,4 +1,4 @@
-/** Tags in requests and answers. Lengths are checked here, all other rules in the catalog. */
+/** Tags in requests and responses. Lengths are checked here, all other rules in the catalog. */
 import type { Tag } from '../../../catalog/api.ts';
 import type { JsonObject } from '../../../http/json.ts';
 import { list, required, structure, text } from './shape.ts';

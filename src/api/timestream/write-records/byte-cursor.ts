@@ -1,6 +1,6 @@
 /**
- * A position in the bytes of a JSON text, and the tokens that can be read there. Nothing is
- * decoded: strings are ranges. Reading past the end is harmless, as it finds no token.
+ * A cursor that reads JSON tokens from bytes. Nothing is decoded: strings are byte ranges. Reading
+ * past the end is harmless, and finds no token.
  */
 export const QUOTE = 0x22;
 export const BACKSLASH = 0x5c;
@@ -100,7 +100,7 @@ export class ByteCursor {
     return -1;
   }
 
-  /** Consumes a comma, and tells whether there was one: another member or element follows. */
+  /** Consumes a comma, if any, and returns whether another member or element follows. */
   protected another(): boolean {
     this.skipSpace();
     return this.take(COMMA);

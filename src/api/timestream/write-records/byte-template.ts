@@ -1,9 +1,8 @@
 /**
- * Bytes that have been seen before, to be compared with those of a request.
+ * A previously parsed byte sequence, for comparison with a new request.
  *
- * Equal bytes may be trusted because JSON tells by itself where a token ends: bytes that were once
- * parsed as some tokens are the same tokens again when the reader is in the same state, whatever
- * comes after them.
+ * A match can be trusted because JSON tokens are self-delimiting: from the same parser state, the
+ * same bytes yield the same tokens, regardless of what follows.
  */
 import { isSameBytes } from '../../../base/same-bytes.ts';
 

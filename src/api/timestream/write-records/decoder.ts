@@ -1,18 +1,20 @@
 /**
- * Decodes WriteRecords requests, from the bytes of their JSON to columns.
+ * Decodes WriteRecords requests from JSON bytes into columns.
  *
  *   body ──► FastReader ──► DecodedWrite
- *               │ when the request has another form than usual
+ *               │ if the request has an unusual form
  *               └──► readGeneral ──► the same DecodedWrite, or a ServiceError
  *
- * The decoder owns what is remembered between requests (dimensions, measure spellings, names), and
- * the columns, which are used again: `recycle` takes them back once nobody reads them any more.
+ * The decoder owns the caches shared between requests (dimensions, measure spellings, names) and a
+ * pool of columns. `recycle` returns columns to the pool once they are no longer read.
  */
 import { DecodedWrite } from '../../../ingest/api.ts';
 import { FastReader } from './fast-reader.ts';
 import { readGeneral } from './general-reader.ts';
 
-/** Sets of columns that are kept: as many as requests are commonly in flight, of about 40 KB. */
+/**
+ * Size of the column pool: the typical number of requests in flight. Each set takes about 40 KB.
+ */
 const SPARE_MAX = 64;
 
 export class WriteRecordsDecoder {

@@ -1,15 +1,15 @@
 /**
- * Reads the WriteRecords requests that clients really send straight from their bytes into columns:
- * no JSON tree, no object per record.
+ * The fast path for typical WriteRecords requests. It parses bytes directly into columns, with no
+ * JSON tree and no object per record.
  *
- * It understands one plain form: known members in any order, each at most once and of its right
- * type, hardly an escape, numbers as digits, any white space. On anything else (an unknown member,
- * null, a violated constraint, broken JSON) `read` returns false, and the general reader, which
- * gives the same result for the plain form, reads the request from the start. So this reader never
- * refuses a request.
+ * It handles one plain form: known members in any order, each at most once and of the right type,
+ * few escapes, numbers as digits, and any whitespace. For anything else (an unknown member, null, a
+ * violated constraint, malformed JSON) `read` returns false, and the general reader parses the
+ * request from the start. This reader therefore never rejects a request. Both give the same result
+ * for the plain form.
  *
- * Invariant: when `read` returns true, the body was valid UTF-8 and JSON, and within the
- * constraints that AWS's framework checks (api/timestream/constraints.ts).
+ * Invariant: if `read` returns true, the body is valid UTF-8 and JSON, and satisfies the
+ * constraints of AWS's framework (api/timestream/constraints.ts).
  */
 import { isUtf8 } from 'node:buffer';
 import { parseInt64 } from '../../../base/int64.ts';
@@ -238,7 +238,7 @@ export class FastReader extends MeasureReader {
 
   #dimensionSet(row: number): boolean {
     if (this.bytes[this.at] !== LEFT_BRACKET) return false;
-    // Each template that is tried asks for the same array, which is looked up once.
+    // Every candidate template needs the same array, so look it up once.
     if (this.at !== this.#dimensionsAt) {
       this.#dimensionsAt = this.at;
       this.#dimensionsFound = this.#dimensions.find(this.bytes, this.view, this.at);
@@ -248,7 +248,7 @@ export class FastReader extends MeasureReader {
     return this.#dimensionsFound !== undefined;
   }
 
-  /** Reads a plain string that has probably come before; '' if there is none, or a long one. */
+  /** Reads an unescaped string through the name cache; '' if there is none or it is too long. */
   #name(): string {
     const start = this.at + 1;
     const end = this.#plainString();

@@ -1,13 +1,13 @@
 /**
- * Reads any legal WriteRecords request, and words every complaint about an illegal one.
+ * The slow path: parses any valid WriteRecords request, and produces the error for an invalid one.
  *
  *   parseJson  ──►  types of members     a wrong one is a SerializationException
- *              ──►  framework rules      all violations are told in one ValidationException
- *              ──►  DecodedWrite         has the same columns as the fast reader makes
+ *              ──►  framework rules      all violations are reported in one ValidationException
+ *              ──►  DecodedWrite         the same columns as the fast reader produces
  *
- * Absent and null are the same; unknown members are ignored; of members with one name the last
- * counts. A measure value that does not fit its type is only noted here, as the service first says
- * whether the table exists.
+ * Null counts as absent, unknown members are ignored, and the last of duplicate keys wins. A
+ * measure value that does not match its type is only recorded here, because Timestream reports a
+ * missing table first.
  */
 import { parseInt64 } from '../../../base/int64.ts';
 import { DIMENSIONS_PER_RECORD_MAX, RECORDS_PER_WRITE_MAX } from '../../../base/limits/write.ts';
@@ -57,7 +57,7 @@ export function readGeneral(body: Uint8Array, decoded: DecodedWrite): void {
 class GeneralReader {
   readonly #decoded: DecodedWrite;
   readonly #constraints = new Constraints();
-  /** The texts of single values. Joined, they are what the columns refer to. */
+  /** The individual value strings. The columns refer to their concatenation. */
   readonly #scalars: Uint8Array[] = [];
   #scalarBytes = 0;
 

@@ -1,9 +1,9 @@
 /**
- * The part of the fast reader that reads MeasureValues, which most of a request consists of.
+ * The part of the fast reader that parses MeasureValues, which make up most of a request.
  *
- * Each element is first compared with the spellings seen at the same place before
- * (measure-trie.ts). When one matches, only the value is left to read. Else the element is scanned,
- * and its spelling remembered.
+ * Each element is first compared with the spellings previously seen at its position
+ * (measure-trie.ts). On a match, only the value needs parsing. Otherwise the element is scanned and
+ * its spelling cached.
  */
 import { readShortDouble } from '../../../base/double-text.ts';
 import { MEASURE_NAME_BYTES_MAX, MEASURE_VALUE_BYTES_MAX } from '../../../base/limits/write.ts';
@@ -34,7 +34,7 @@ import { RecordTemplates } from './record-template.ts';
 /** Longer spellings of a measure are not remembered: a name has at most 256 bytes. */
 const TEMPLATE_BYTES_MAX = 512;
 
-/** `Name` and `Type` have one length, and are told apart by their first letter. */
+/** `Name` and `Type` have the same length, and differ in their first letter. */
 const NAME_MEMBER = byLength(['Name']);
 const VALUE_AND_TYPE_MEMBERS = byLength(['Value', 'Type']);
 const LETTER_N = 0x4e;
@@ -82,7 +82,7 @@ export class MeasureReader extends ByteCursor {
     return true;
   }
 
-  /** The node after this element, if its spelling has been seen at this place before. */
+  /** The node after this element, if its spelling has been seen at this position before. */
   #matched(node: MeasureNode, row: number): MeasureNode | undefined {
     const { templates } = node;
     for (let i = 0; i < templates.length; i++) {
@@ -103,7 +103,7 @@ export class MeasureReader extends ByteCursor {
     return undefined;
   }
 
-  /** The same by scanning. `from` is the position after the last element, or after the bracket. */
+  /** The slow path, which scans. `from` is the position after the last element or the bracket. */
   #scanned(node: MeasureNode, from: number, row: number): MeasureNode | undefined {
     if (node.parent !== undefined && !this.take(COMMA)) return undefined;
     const element = this.#element;
@@ -148,7 +148,7 @@ export class MeasureReader extends ByteCursor {
       }
       this.at = end + 1;
     } while (this.another());
-    // take() would consume the space behind, which belongs to the next element's spelling.
+    // take() would consume trailing whitespace, which belongs to the next element's spelling.
     if (this.bytes[this.at] !== RIGHT_BRACE) return false;
     this.at++;
     return element.start !== 0 && element.name !== '' && element.type !== 0;

@@ -1,12 +1,12 @@
 /**
- * The forms that MeasureValues have had so far: a tree whose paths are sequences of (name, type).
+ * A trie of the MeasureValues lists seen so far. Each path is a sequence of (name, type).
  *
  *   root ──(usage_user, DOUBLE)──► node ──(usage_system, DOUBLE)──► node …
  *
- * A node stands for a prefix of a record's MeasureValues, and knows its MeasureShape. Beside its
- * children it keeps templates: the exact bytes around the value of an element that led from it to
- * a child (`, {"Name": "usage_user", "Value": "` and `", "Type": "DOUBLE"}`). Clients repeat them
- * to the byte, so that a record costs a comparison and its values, and no scanning.
+ * A node represents a prefix of a record's MeasureValues, and has its MeasureShape. Besides its
+ * children it holds templates: the exact bytes around the value of an element that led to a child
+ * (`, {"Name": "usage_user", "Value": "` and `", "Type": "DOUBLE"}`). Clients repeat them byte for
+ * byte, so a record costs only comparisons and value parsing.
  */
 import { ELEMENT_TEMPLATES_MAX, MEASURE_TRIE_NODES_MAX } from '../../../base/limits/write.ts';
 import { MeasureShape, NO_MEASURES } from '../../../ingest/api.ts';
@@ -61,7 +61,7 @@ export class MeasureTrie {
   #root = new MeasureNode(undefined, '', 0);
   #nodes = 0;
 
-  /** The node at which every record starts. A tree that has grown too large is dropped here. */
+  /** Returns the root, after resetting the trie if it has grown too large. */
   root(): MeasureNode {
     if (this.#nodes > MEASURE_TRIE_NODES_MAX) {
       this.#root = new MeasureNode(undefined, '', 0);

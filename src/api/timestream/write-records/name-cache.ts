@@ -1,6 +1,6 @@
 /**
- * Finds the strings of names that come in every record by their bytes. It saves decoding, and gives
- * the same string object every time, whose hash is known when it is looked up again.
+ * Interns the names that occur in every record, keyed by their bytes. This avoids decoding, and
+ * returns the same string object each time, so its hash is already computed for later lookups.
  */
 import { NAMES_CACHED_MAX } from '../../../base/limits/write.ts';
 

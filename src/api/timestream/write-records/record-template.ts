@@ -1,16 +1,16 @@
 /**
- * Spellings of whole records that have come before, with gaps in place of the values:
+ * Byte templates of previously seen records, with gaps for the values:
  *
  *   {"Dimensions":▢,"MeasureName":"cpu",…,"MeasureValues":[{"Name":"user","Value":▢,"Type":…},…],"Time":▢}
  *
- * Clients repeat everything but the values to the byte, so that a record costs comparisons and the
- * reading of its values, and no scanning. A gap is a whole JSON value, read by the same code that
- * read it the first time. Equal bytes around it may be trusted for the reason in byte-template.ts.
+ * Clients repeat everything but the values byte for byte, so a record costs only comparisons and
+ * value parsing. A gap is a whole JSON value, parsed by the same code as the first time.
+ * byte-template.ts explains why matching bytes can be trusted.
  */
 import { MEASURES_PER_RECORD_MAX, RECORD_TEMPLATES_MAX } from '../../../base/limits/write.ts';
 import type { DecodedWrite, MeasureShape } from '../../../ingest/api.ts';
 
-/** Kinds of gaps beside measure values, whose kind is the code of their type. */
+/** Gap kinds other than measure values, whose kind is their type code. */
 export const DIMENSIONS_GAP = 10;
 export const SCALAR_GAP = 11;
 export const TIME_GAP = 12;
@@ -44,7 +44,7 @@ export class RecordTemplate {
     this.#measures = decoded.measures[row]!;
   }
 
-  /** Fills in what all records of the template have in common. */
+  /** Fills in the fields that all records of the template share. */
   fill(decoded: DecodedWrite, row: number): void {
     decoded.measureName[row] = this.#measureName;
     decoded.measureType[row] = this.#measureType;
@@ -53,7 +53,7 @@ export class RecordTemplate {
   }
 }
 
-/** Notes the values of the record being scanned, and makes a template of what has come before. */
+/** Tracks the values of the record being scanned, and builds a template from the scanned bytes. */
 export class RecordTemplates {
   /** The template that matched last comes first. */
   readonly recent: RecordTemplate[] = [];
@@ -76,7 +76,7 @@ export class RecordTemplates {
     this.#gaps[at] = gap;
   }
 
-  /** To be called when the record has a value that no gap can stand for. */
+  /** Call when the record has a value that cannot be represented as a gap. */
   giveUp(): void {
     this.#count = GAPS_MAX + 1;
   }
@@ -92,7 +92,7 @@ export class RecordTemplates {
     if (count > GAPS_MAX) return;
     let length = record.end - record.start;
     for (let i = 0; i < count; i++) length -= this.#ends[i]! - this.#starts[i]!;
-    // Most forms come once and never again, so a template is made the second time.
+    // Most layouts occur only once, so a template is built on the second occurrence.
     const place = length % this.#seen.length;
     if (this.#seen[place] !== length) {
       this.#seen[place] = length;

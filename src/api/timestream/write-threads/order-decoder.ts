@@ -1,4 +1,4 @@
-/** What a decoding thread does with an order: checks the signature, then reads the body. */
+/** Runs one job on a write thread: verifies the signature, then decodes the body. */
 import { assertDefined } from '../../../base/assert.ts';
 import { ServiceError } from '../../../base/errors.ts';
 import { type Principal, SignatureVerifier } from '../../../http/sigv4/sigv4.ts';
@@ -17,7 +17,7 @@ interface Place {
   readonly body: Uint8Array;
   readonly numbers: Int32Array;
   readonly decoded: DecodedWrite;
-  /** The memory in which the main thread looks for the cells. They move when they grow. */
+  /** The memory from which the main thread reads the cells. They are reallocated as they grow. */
   cells: ArrayBufferLike;
 }
 
@@ -37,30 +37,30 @@ export class OrderDecoder {
   }
 
   decode(order: DecodeOrder, nowMs: number): DecodeResult {
-    const { place, memory, head, bodyBytes, key } = order;
+    const { place: slot, memory, head, bodyBytes, key } = order;
     this.#key = key;
-    if (memory !== undefined) this.#places[place] = placeIn(memory);
-    const at = assertDefined(this.#places[place], 'a place');
+    if (memory !== undefined) this.#places[slot] = placeIn(memory);
+    const at = assertDefined(this.#places[slot], 'a place');
     const body = at.body.subarray(0, bodyBytes);
     try {
       const principal = this.#verifier?.verify({ ...head, body }, nowMs);
       const isRead = this.#reader.read(body, at.decoded);
-      return isRead ? this.#decoded(place, principal) : { kind: 'unread', place, principal };
+      return isRead ? this.#decoded(slot, principal) : { kind: 'unread', place: slot, principal };
     } catch (error) {
       if (!(error instanceof ServiceError)) throw error;
-      return { kind: 'refused', place, name: error.name, message: error.message };
+      return { kind: 'refused', place: slot, name: error.name, message: error.message };
     }
   }
 
-  #decoded(place: number, principal: Principal | undefined): DecodeResult {
-    const at = assertDefined(this.#places[place], 'a place');
+  #decoded(slot: number, principal: Principal | undefined): DecodeResult {
+    const at = assertDefined(this.#places[slot], 'a place');
     const { databaseName, tableName, records, cellCount, texts, cells } = at.decoded;
     const { buffer } = cells.i32;
     const haveMoved = buffer !== at.cells;
     at.cells = buffer;
     return {
       kind: 'decoded',
-      place,
+      place: slot,
       principal,
       databaseName,
       tableName,

@@ -1,6 +1,6 @@
 /**
- * The main thread's end of a place: shared memory for one request, from its body to its columns.
- * A place is used again and again, and the body's memory grows with the requests.
+ * The main thread's side of a slot: shared memory that holds one request, from its body to its
+ * decoded columns. Slots are reused, and the body buffer grows as needed.
  */
 import { DecodedWrite, decodedMemory } from '../../../ingest/api.ts';
 import type { DecodedHead, PlaceMemory } from './protocol.ts';
@@ -14,7 +14,7 @@ export class Place {
   #body: Uint8Array;
   #numbers: Int32Array;
   #decoded: DecodedWrite;
-  /** Whether the thread has yet to be given the memory. */
+  /** Whether the memory has yet to be sent to the thread. */
   #isNew = true;
 
   constructor(number: number) {
@@ -43,7 +43,7 @@ export class Place {
     return memory;
   }
 
-  /** The decoded request, which is valid until the place is used again. */
+  /** The decoded request, valid until the slot is reused. */
   decoded(head: DecodedHead, words: WordReader, bodyBytes: number): DecodedWrite {
     if (head.cells !== undefined) {
       const { columns } = this.#memory.decoded;
@@ -62,7 +62,7 @@ export class Place {
     return decoded;
   }
 
-  /** Lets go of all that is not shared memory. */
+  /** Drops all references other than to shared memory. */
   clear(): void {
     this.#decoded.release();
   }

@@ -7,7 +7,7 @@ import type { NewWords } from './words.ts';
 export interface WriteThreadSettings {
   /** Whether requests need a signature. */
   readonly verifies: boolean;
-  /** Series that the thread may number at once. The main thread remembers them all. */
+  /** Maximum size of the thread's series dictionary, which the main thread mirrors. */
   readonly seriesMax: number;
 }
 
@@ -19,7 +19,7 @@ export interface PlaceMemory {
   readonly numbers: SharedArrayBuffer;
 }
 
-/** Keys of users come and go, so that only the main thread knows them all. */
+/** User keys change at run time, so only the main thread knows them all. */
 export interface ClaimedKey {
   readonly id: string;
   readonly secret: string;
@@ -27,7 +27,7 @@ export interface ClaimedKey {
 
 export interface DecodeOrder {
   readonly place: number;
-  /** The memory of the place, if it is new to the thread or has changed. */
+  /** The slot's memory, if it is new to the thread or has changed. */
   readonly memory: PlaceMemory | undefined;
   readonly bodyBytes: number;
   /** The access key that the request names; undefined when it needs none. */
@@ -37,7 +37,7 @@ export interface DecodeOrder {
 
 export type DecodeResult = { readonly place: number } & (
   | DecodedHead
-  /** The request has another form than usual, and the general reader has to read it. */
+  /** The request has an unusual form, and needs the general reader. */
   | { readonly kind: 'unread'; readonly principal: Principal | undefined }
   | {
       readonly kind: 'refused';
@@ -46,7 +46,7 @@ export type DecodeResult = { readonly place: number } & (
     }
 );
 
-/** The part of a decoded request that is not in the memory of its place. */
+/** The part of a decoded request that is not in the slot's shared memory. */
 export interface DecodedHead {
   readonly kind: 'decoded';
   readonly principal: Principal | undefined;

@@ -1,11 +1,12 @@
 /**
- * Numbers that stand for words between threads. Words are dimensions, measure names and shapes of
- * MeasureValues: they come again in request after request, so each is sent once.
+ * Dictionary encoding between threads. A word is a dimension set, a measure name or a MeasureValues
+ * shape. Words recur across requests, so each is sent once and then referred to by number.
  *
  *   decoding thread   WordWriter   rows ──► numbers, and the words that are new
  *   main thread       WordReader   numbers, and the words that are new ──► rows
  *
- * Both sides count alike: the nth word of a kind has the number n, until `isAnew` starts from 0.
+ * Both sides number words identically: the nth word of a kind has number n, until `isAnew` resets
+ * the dictionary.
  */
 import { assertDefined } from '../../../base/assert.ts';
 import { RECORDS_PER_WRITE_MAX } from '../../../base/limits/write.ts';
@@ -26,7 +27,7 @@ const NO_WORD = -1;
 
 /** New words as they arrive in the other thread, where they have lost their classes. */
 export interface NewWords {
-  /** Whether all earlier words are forgotten. */
+  /** Whether the dictionary is reset. */
   readonly isAnew: boolean;
   readonly dimensions: readonly Pick<DimensionSet, 'names' | 'values'>[];
   readonly measureNames: readonly string[];
@@ -40,7 +41,7 @@ export class WordWriter {
   readonly #wordsMax: number;
   #isAnew = false;
 
-  /** Takes the number of words of each kind to remember, at least as many as a request has rows. */
+  /** Takes the dictionary size per kind, which must be at least the number of rows in a request. */
   constructor(wordsMax: number) {
     this.#wordsMax = wordsMax;
   }
@@ -122,7 +123,7 @@ export class WordReader {
   #measureNames: string[] = [];
   #shapes: MeasureShape[] = [];
 
-  /** Takes new words in, in the order in which they were written. */
+  /** Adds new words, in the order in which they were written. */
   learn({ isAnew, dimensions, measureNames, shapes }: NewWords): void {
     if (isAnew) {
       this.#dimensions = [];
@@ -150,7 +151,7 @@ export class WordReader {
       shape === NO_WORD ? NO_MEASURES : assertDefined(this.#shapes[shape], 'a shape');
   }
 
-  /** The same array for sets of the same names, by which they are recognised. */
+  /** Sets with the same names share one array, so they can be compared by identity. */
   #shared(names: readonly string[]): readonly string[] {
     const likely = this.#dimensions.at(-1)?.names;
     if (likely?.length !== names.length) return names;

@@ -1,4 +1,4 @@
-/** The program of a thread that decodes WriteRecords. */
+/** The entry point of a thread that decodes WriteRecords. */
 import { parentPort, workerData } from 'node:worker_threads';
 import { assertDefined } from '../../../base/assert.ts';
 import { systemClock } from '../../../host/clock.ts';

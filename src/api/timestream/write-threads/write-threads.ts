@@ -1,12 +1,12 @@
 /**
- * Threads that check and decode WriteRecords requests, so that the main thread is left with what
- * only one thread can do: to give rows their place, and to log them.
+ * Threads that verify and decode WriteRecords requests. The main thread keeps only the work that
+ * must be serial: placing rows and appending them to the WAL.
  *
- *   body ──copy──► place ──► thread: signature, columns ──► the same place ──► ingest
+ *   body ──copy──► slot ──► thread: signature, columns ──► the same slot ──► ingest
  *
- * The main thread decodes a request itself when all threads are busy, or busy with other accounts,
- * when the request is small, very large or the only one, and while a thread starts. So a thread
- * that dies costs time, and nothing else.
+ * The main thread decodes a request itself if all threads are busy or serve other accounts, if the
+ * request is small, very large or the only one, and while a thread is starting. A thread crash
+ * therefore only costs time.
  */
 import { Worker } from 'node:worker_threads';
 import { assertDefined } from '../../../base/assert.ts';
@@ -35,7 +35,7 @@ export interface WriteThreadsOptions {
   readonly secretOf: SecretLookup | undefined;
   readonly logger: Logger;
   readonly requests: WriteThreadCounter;
-  /** Another program for the threads, for tests. */
+  /** An alternative thread entry point, for tests. */
   readonly module?: URL;
 }
 
@@ -44,14 +44,14 @@ export interface CheckedWrite {
   readonly principal: Principal | undefined;
   /** The decoded body; undefined when the main thread has to read it. */
   readonly decoded: DecodedWrite | undefined;
-  /** To be called when nobody reads `decoded` any more. */
+  /** Call once `decoded` is no longer read. */
   release(): void;
 }
 
 export class WriteThreads {
   readonly #threads: readonly WriteThread[];
   readonly #requests: WriteThreadCounter;
-  /** Requests of an account go on in the order in which they came. */
+  /** An account's requests proceed in arrival order. */
   readonly #turns = new Turns();
   /** Requests that are being checked, by account. */
   readonly #checking = new Shares(Number.POSITIVE_INFINITY);
@@ -65,7 +65,7 @@ export class WriteThreads {
   }
 
   /**
-   * Gives undefined, at once or later, when the main thread has to read the request. Throws the
+   * Returns or resolves with undefined if the main thread must decode the request. Throws the
    * errors of SignatureVerifier.verify().
    */
   check(request: SignedRequest, accountId: string): Promise<CheckedWrite | undefined> | undefined {
@@ -146,13 +146,13 @@ class WriteThread {
     const { secretOf } = this.#options;
     const key = secretOf && claimedKey(head.headers['authorization'], secretOf);
     if (secretOf !== undefined && key === undefined) return undefined;
-    const place = this.#spare.pop() ?? this.#newPlace();
-    if (place === undefined) return undefined;
+    const slot = this.#spare.pop() ?? this.#newPlace();
+    if (slot === undefined) return undefined;
     const bodyBytes = body.length;
-    const memory = place.fill(body);
+    const memory = slot.fill(body);
     return new Promise((resolve, reject) => {
-      this.#waiting.set(place.number, { place, bodyBytes, resolve, reject });
-      post<DecodeOrder>(worker, { place: place.number, memory, bodyBytes, head, key });
+      this.#waiting.set(slot.number, { place: slot, bodyBytes, resolve, reject });
+      post<DecodeOrder>(worker, { place: slot.number, memory, bodyBytes, head, key });
     });
   }
 
@@ -184,7 +184,7 @@ class WriteThread {
     return worker;
   }
 
-  /** Gives the thread's requests to the main thread. The next request starts another thread. */
+  /** Hands the thread's requests back to the main thread. The next request starts a new thread. */
   #forget(): void {
     const waiting = [...this.#waiting.values()];
     this.#worker = undefined;
@@ -197,15 +197,17 @@ class WriteThread {
   }
 
   #take(result: DecodeResult): void {
-    const { place, bodyBytes, resolve, reject } = assertDefined(
-      this.#waiting.get(result.place),
-      'a write',
-    );
+    const {
+      place: slot,
+      bodyBytes,
+      resolve,
+      reject,
+    } = assertDefined(this.#waiting.get(result.place), 'a write');
     this.#waiting.delete(result.place);
     const spare = this.#spare;
     const release = (): void => {
-      place.clear();
-      spare.push(place);
+      slot.clear();
+      spare.push(slot);
     };
     if (result.kind === 'refused') {
       release();
@@ -218,6 +220,6 @@ class WriteThread {
       return;
     }
     if (result.words !== undefined) this.#words.learn(result.words);
-    resolve({ principal, decoded: place.decoded(result, this.#words, bodyBytes), release });
+    resolve({ principal, decoded: slot.decoded(result, this.#words, bodyBytes), release });
   }
 }
