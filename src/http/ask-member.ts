@@ -1,7 +1,7 @@
 /**
- * One request of a client, sent on to a member of the cluster as it came: method, path, headers and
- * body, of which the signature covers most. Only what is about a single connection is left out, and
- * the scheme is added that the client has used, for its addresses of the server.
+ * Proxies one client request to a cluster member. Method, path, headers and body are unchanged,
+ * because the signature covers most of them. Hop-by-hop headers are removed, and the client's
+ * scheme is added so that the member can build URLs for it.
  */
 import type { IncomingMessage } from 'node:http';
 import { GATEWAY_CONNECT_MS_MAX } from '../base/limits/cluster.ts';
@@ -11,14 +11,14 @@ import { FORWARDED_SCHEME, schemeOf } from './claim-of.ts';
 export interface MemberAnswer {
   readonly status: number;
   readonly reason: string;
-  /** Names and values in turn, as the member has sent them. */
+  /** Alternating names and values, as sent by the member. */
   readonly headers: readonly string[];
   readonly body: Uint8Array;
 }
 
 /**
- * What became of a request: `unreached` when the member has not got it, `broken` when the member
- * may have got it and carried it out.
+ * `unreached`: the member did not receive the request. `broken`: it may have received and executed
+ * it.
  */
 export type Outcome = MemberAnswer | 'unreached' | 'broken';
 
@@ -30,11 +30,11 @@ export interface Asking {
 export interface MemberCall {
   readonly body: Uint8Array;
   readonly outgoing: Outgoing;
-  /** Whether the request may go on a connection that was used before. */
+  /** Whether the request may reuse a keep-alive connection. */
   readonly use: 'kept' | 'single';
 }
 
-const OF_ONE_CONNECTION = new Set([
+const HOP_BY_HOP_HEADERS = new Set([
   'connection',
   'keep-alive',
   'proxy-connection',
@@ -47,13 +47,13 @@ const OF_ONE_CONNECTION = new Set([
 
 export function askMember(
   url: string,
-  asked: IncomingMessage,
+  incoming: IncomingMessage,
   { body, outgoing, use }: MemberCall,
 ): Asking {
-  const { method, url: path, rawHeaders, headers: named } = asked;
+  const { method, url: path, rawHeaders, headers: named } = incoming;
   const headers = endToEnd(rawHeaders);
-  if (named[FORWARDED_SCHEME] === undefined) headers.push(FORWARDED_SCHEME, schemeOf(asked));
-  headers.push('x-forwarded-for', asked.socket.remoteAddress ?? '');
+  if (named[FORWARDED_SCHEME] === undefined) headers.push(FORWARDED_SCHEME, schemeOf(incoming));
+  headers.push('x-forwarded-for', incoming.socket.remoteAddress ?? '');
   if (named['transfer-encoding'] !== undefined) headers.push('Content-Length', `${body.length}`);
   const timeout = GATEWAY_CONNECT_MS_MAX;
   const sent = outgoing.request(url, use, { method, path, headers, timeout });
@@ -66,7 +66,7 @@ export function askMember(
       isConnected = true;
     });
   });
-  // A member that has the request may take its time: only one that was never reached is given up.
+  // Only connecting can time out. A member that has the request may take as long as it needs.
   sent.on('timeout', () => {
     if (!isConnected) sent.destroy();
   });
@@ -74,12 +74,12 @@ export function askMember(
     const fail = (): void => resolve(isConnected ? 'broken' : 'unreached');
     sent.on('error', fail).on('close', fail);
     sent.on('response', (response) => {
-      const pieces: Buffer[] = [];
+      const chunks: Buffer[] = [];
       response.on('error', fail);
-      response.on('data', (piece: Buffer) => pieces.push(piece));
+      response.on('data', (chunk: Buffer) => chunks.push(chunk));
       response.on('end', () => {
-        resolve(answerOf(response, Buffer.concat(pieces)));
-        // The member has answered before all of the request was sent, and the rest must not follow.
+        resolve(responseOf(response, Buffer.concat(chunks)));
+        // The member responded before the request was fully sent; do not send the rest.
         if (!sent.writableFinished) sent.destroy();
       });
     });
@@ -88,7 +88,7 @@ export function askMember(
   return { outcome, hangUp: () => void sent.destroy() };
 }
 
-function answerOf(response: IncomingMessage, body: Uint8Array): MemberAnswer {
+function responseOf(response: IncomingMessage, body: Uint8Array): MemberAnswer {
   const { statusCode: status = 0, statusMessage: reason = '', rawHeaders } = response;
   return { status, reason, headers: endToEnd(rawHeaders), body };
 }
@@ -96,6 +96,6 @@ function answerOf(response: IncomingMessage, body: Uint8Array): MemberAnswer {
 function endToEnd(headers: readonly string[]): string[] {
   return headers.filter((_, at) => {
     const name = headers[at - (at % 2)] ?? '';
-    return !OF_ONE_CONNECTION.has(name.toLowerCase());
+    return !HOP_BY_HOP_HEADERS.has(name.toLowerCase());
   });
 }

@@ -1,9 +1,9 @@
 /**
- * How an operation learns that nobody waits for its answer any more: its client has hung up, or the
- * server has given up draining.
+ * Signals an operation that its response is no longer needed: the client has disconnected, or the
+ * server has stopped waiting for requests to drain.
  *
- * An AbortController is made only when an operation asks for the signal, as most never do: together
- * with its listeners it takes longer than verifying the request's signature.
+ * The AbortController is created lazily. Most operations never use the signal, and creating it with
+ * its listeners takes longer than verifying the request's signature.
  */
 import type { ServerResponse } from 'node:http';
 
@@ -32,7 +32,7 @@ export class Cancellation {
     this.#controller?.abort();
   };
 
-  /** To be called when the operation has ended. */
+  /** Call when the operation has finished. */
   end(): void {
     if (this.#controller === undefined) return;
     this.#response.off('close', this.cancel);

@@ -1,6 +1,4 @@
-/**
- * What a request says about who sends it, from where, and for what. Nothing of it has been checked.
- */
+/** Extracts a request's claimed identity, origin and operation. None of it is verified yet. */
 
 import type { IncomingMessage } from 'node:http';
 import type { Claim, Origin } from '../access/api.ts';
@@ -22,12 +20,12 @@ export function claimOf(request: IncomingMessage, requestId: string, service: st
 }
 
 /**
- * Proxies and gateways that end TLS say in this header whether the client has used it. Anybody may
- * send that header, so it protects clients that tell the truth.
+ * The header in which TLS-terminating proxies and gateways report the client's scheme. Any client
+ * can send it, so it only protects honest clients.
  */
 export const FORWARDED_SCHEME = 'x-forwarded-proto';
 
-/** For conditions of policies, and addresses in answers. */
+/** Used for policy conditions, and for URLs in responses. */
 export function originOf(request: IncomingMessage, region: string): Origin {
   return { region, address: request.socket.remoteAddress ?? '', scheme: schemeOf(request) };
 }
@@ -38,7 +36,7 @@ export function schemeOf({ headers, socket }: IncomingMessage): Origin['scheme']
   return 'encrypted' in socket ? 'https' : 'http';
 }
 
-/** The operation that is asked for; a presigned URL may name it in the query string. */
+/** The requested operation. A presigned URL may name it in the query string. */
 export function targetOf({ headers, url = '/' }: IncomingMessage): string | undefined {
   const { 'x-amz-target': target } = headers;
   if (target !== undefined) return String(target);
@@ -52,7 +50,7 @@ export function isForRoot({ url = '/' }: IncomingMessage): boolean {
 export function signedRequest(request: IncomingMessage, body: Uint8Array): SignedRequest {
   const { method = 'POST', url = '/', rawHeaders } = request;
   let headers = request.headers as SignedRequest['headers'];
-  // A header came twice. Node.js keeps the first, or joins them with a blank that nobody signed.
+  // A header is repeated. Node.js keeps the first, or joins them with an unsigned space.
   if (rawHeaders.length > 2 * Object.keys(headers).length) {
     const joined = Object.entries(request.headersDistinct).map(([name, values = []]) => [
       name,

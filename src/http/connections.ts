@@ -1,14 +1,14 @@
 /**
- * The connections of an HTTP server, and who has to go when there are too many: clients must not
- * take the descriptors that the log, the objects and the engine's files need.
+ * Tracks and limits an HTTP server's connections, so that clients cannot exhaust the file
+ * descriptors needed for the WAL, objects and the engine's files.
  *
  *   one too many ──► is any idle? ──┬─ yes ──► the one that has been idle longest is closed
  *                                   └─ no ───► the new one is closed
  *
- * Clients that keep connections open expect that, and connect anew.
+ * Keep-alive clients expect this, and reconnect.
  *
- * With TLS a request comes on a socket that decrypts what the connection's own socket receives. Both
- * have the same address at the other end.
+ * With TLS, requests arrive on a TLS socket that wraps the TCP socket. The two are matched by their
+ * remote address.
  */
 import type { IncomingMessage, Server, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
@@ -23,18 +23,18 @@ export interface ConnectionsOptions {
   readonly metrics: Pick<WireMetrics, 'connections' | 'connectionsClosed'>;
 }
 
-interface Use {
-  /** Requests that have begun and are not answered. */
+interface ConnectionState {
+  /** The number of in-flight requests. */
   requests: number;
-  /** The socket on which requests come. */
+  /** The socket on which requests arrive. */
   asked: Socket;
 }
 
 export class Connections {
   readonly #options: ConnectionsOptions;
-  /** The connection whose last request ended longest ago comes first. */
-  readonly #open = new Map<Socket, Use>();
-  /** The connections by the address of the client, for those with TLS. */
+  /** Ordered by the end of the last request, oldest first. */
+  readonly #open = new Map<Socket, ConnectionState>();
+  /** TLS connections by client address. */
   readonly #byClient = new Map<string, Socket>();
   readonly #underTls = new WeakMap<Socket, Socket>();
   #isFull = false;
@@ -45,24 +45,24 @@ export class Connections {
     if (options.isSecure) this.#followTls(server);
     server.on('request', ({ socket: asked }: IncomingMessage, response: ServerResponse) => {
       const socket = this.#underTls.get(asked) ?? asked;
-      const use = this.#open.get(socket);
-      if (use === undefined) return;
-      use.requests++;
-      response.on('close', () => this.#end(socket, use));
+      const state = this.#open.get(socket);
+      if (state === undefined) return;
+      state.requests++;
+      response.on('close', () => this.#end(socket, state));
     });
   }
 
-  /** The socket of the connection, on which TLS has not begun or is spoken. */
+  /** Returns the TCP socket underneath a TLS socket, before or after the handshake. */
   under(secure: Socket): Socket | undefined {
     return this.#byClient.get(clientOf(secure));
   }
 
-  /** Closes all connections, those whose client has not finished the TLS handshake among them. */
+  /** Closes all connections, including those still in the TLS handshake. */
   closeAll(): void {
     for (const socket of this.#open.keys()) socket.destroy();
   }
 
-  /** Closes connections on which no request has ever begun to come. */
+  /** Closes connections that have never received any part of a request. */
   closeUnused(): void {
     for (const [socket, { asked, requests }] of this.#open) {
       if (requests === 0 && asked.bytesRead === 0) socket.destroy();
@@ -79,10 +79,10 @@ export class Connections {
     });
     server.on('secureConnection', (secure: Socket) => {
       const socket = this.under(secure);
-      const use = socket && this.#open.get(socket);
-      if (socket === undefined || use === undefined) return;
+      const state = socket && this.#open.get(socket);
+      if (socket === undefined || state === undefined) return;
       this.#underTls.set(secure, socket);
-      use.asked = secure;
+      state.asked = secure;
     });
   }
 
@@ -101,10 +101,10 @@ export class Connections {
     if (this.#open.size < connectionsMax / 2) this.#isFull = false;
   }
 
-  #end(socket: Socket, use: Use): void {
-    use.requests--;
-    // A connection that has been removed stays so.
-    if (this.#open.delete(socket)) this.#open.set(socket, use);
+  #end(socket: Socket, state: ConnectionState): void {
+    state.requests--;
+    // Move it to the end of the LRU order, unless it has been removed.
+    if (this.#open.delete(socket)) this.#open.set(socket, state);
   }
 
   /** Closes an idle connection. The newest is idle, too, so there always is one. */

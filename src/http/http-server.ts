@@ -1,9 +1,9 @@
 /**
- * The port of a server, on which all its doors speak HTTP or, with a certificate, HTTPS. It limits
- * connections and the time that requests take to come, and answers what is no HTTP.
+ * The listener shared by all endpoints: HTTP, or HTTPS if a certificate is given. It limits
+ * connections and the time to receive a request, and rejects malformed HTTP.
  *
- * A client that speaks plain HTTP to a port with TLS, or the other way round, is told so as far as
- * it can understand. The log tells the operator, who may have changed only one of the two sides.
+ * A client that sends plain HTTP to a TLS port, or the reverse, gets an explanation where possible.
+ * The mismatch is also logged, since the operator may have reconfigured only one side.
  */
 import {
   createServer,
@@ -40,14 +40,14 @@ export interface HttpServerOptions {
   readonly metrics: WireMetrics;
 }
 
-/** Time that clients have for their first request after a server has begun to end. */
+/** Grace period for a new connection's first request once shutdown has begun. */
 const FIRST_REQUEST_MS = 1000;
-/** The code of Node.js for a request that takes too long to come. */
+/** The Node.js error code for a request that arrives too slowly. */
 const REQUEST_TIMEOUT = 'ERR_HTTP_REQUEST_TIMEOUT';
 const HEADER_OVERFLOW = 'HPE_HEADER_OVERFLOW';
-/** The code of OpenSSL for a client that begins with a request instead of a handshake. */
+/** The OpenSSL error code for a client that sends plain HTTP instead of a handshake. */
 const PLAIN_REQUEST = 'ERR_SSL_HTTP_REQUEST';
-/** Codes of requests that are not valid or too slow; all others are about the connection. */
+/** Error codes for malformed or slow requests; all others are connection errors. */
 const OF_HTTP = /^(HPE_|ERR_HTTP_)/;
 /** The first byte of a TLS handshake. */
 const HANDSHAKE = 0x16;
@@ -69,15 +69,15 @@ const LIMITS: ServerOptions = {
 export class HttpServer {
   readonly #server: Server;
   readonly #connections: Connections;
-  /** Connections on which a client may take its time to send a large file. */
-  readonly #patient = new WeakSet<Socket>();
-  readonly #tellHint: (hint: string, client: string | undefined) => void;
+  /** Connections that are exempt from the request timeout, for large uploads. */
+  readonly #timeoutExempt = new WeakSet<Socket>();
+  readonly #logHint: (hint: string, client: string | undefined) => void;
 
   constructor(options: HttpServerOptions, serve: RequestListener) {
     const { certificate, logger } = options;
     this.#server =
       certificate === undefined ? createServer(LIMITS, serve) : secureServer(certificate, serve);
-    this.#server.on('clientError', (error, socket) => this.#refuse(error, socket as Socket));
+    this.#server.on('clientError', (error, socket) => this.#reject(error, socket as Socket));
     if (certificate !== undefined) {
       options.metrics.expiry.set(expiryOf(certificate.current()));
       certificate.onRenewal((next) => options.metrics.expiry.set(expiryOf(next)));
@@ -86,7 +86,7 @@ export class HttpServer {
       ...options,
       isSecure: certificate !== undefined,
     });
-    this.#tellHint = seldom(systemClock, (hint, client) => logger.warn({ client }, hint));
+    this.#logHint = seldom(systemClock, (hint, client) => logger.warn({ client }, hint));
   }
 
   /** False once the server is being drained. */
@@ -94,7 +94,7 @@ export class HttpServer {
     return this.#server.listening;
   }
 
-  /** Listens; resolves with the port, which matters when 0 was asked for. */
+  /** Listens, and resolves with the actual port (useful when `port` is 0). */
   async listen(port: number, host: string): Promise<number> {
     await new Promise<void>((resolve, reject) => {
       this.#server.once('error', reject);
@@ -104,9 +104,9 @@ export class HttpServer {
   }
 
   /**
-   * Takes no new connections, and resolves when all are closed. Idle ones are closed at once, and
-   * new ones have a moment to send the request for which they were made. Browsers and load
-   * balancers open some that they may never use.
+   * Stops accepting connections, and resolves when all are closed. Idle connections close
+   * immediately. New ones get a short grace period for their first request; browsers and load
+   * balancers open some that they never use.
    */
   async close(): Promise<void> {
     const closed = new Promise<void>((resolve) => this.#server.close(() => resolve()));
@@ -120,29 +120,29 @@ export class HttpServer {
     this.#connections.closeAll();
   }
 
-  /** Lets the request take any time to come, until the returned function is called. */
+  /** Exempts the request from the receive timeout until the returned function is called. */
   waitFor({ socket }: IncomingMessage): () => void {
-    this.#patient.add(socket);
-    return () => this.#patient.delete(socket);
+    this.#timeoutExempt.add(socket);
+    return () => this.#timeoutExempt.delete(socket);
   }
 
-  /** Answers in AWS's form what is not even HTTP, too slow, or has headers beyond the limit. */
-  #refuse(error: NodeJS.ErrnoException, socket: Socket): void {
+  /** Sends an AWS-style error for malformed HTTP, a slow request or oversized headers. */
+  #reject(error: NodeJS.ErrnoException, socket: Socket): void {
     const { code = '' } = error;
-    if (code === REQUEST_TIMEOUT && this.#patient.has(socket)) return;
+    if (code === REQUEST_TIMEOUT && this.#timeoutExempt.has(socket)) return;
     if (code === PLAIN_REQUEST) {
-      this.#tellHint(HINTS.plain, socket.remoteAddress);
-      // The socket of the connection still takes an answer that is not encrypted.
+      this.#logHint(HINTS.plain, socket.remoteAddress);
+      // The underlying TCP socket can still carry a plaintext response.
       const text = 'This port speaks HTTPS: the address has to begin with https://.';
-      this.#connections.under(socket)?.write(answerTo(code, text));
+      this.#connections.under(socket)?.write(errorResponseFor(code, text));
     }
     if (!OF_HTTP.test(code) || !socket.writable) {
       socket.destroy();
       return;
     }
     const { rawPacket } = error as { readonly rawPacket?: Uint8Array };
-    if (rawPacket?.[0] === HANDSHAKE) this.#tellHint(HINTS.secure, socket.remoteAddress);
-    socket.end(answerTo(code));
+    if (rawPacket?.[0] === HANDSHAKE) this.#logHint(HINTS.secure, socket.remoteAddress);
+    socket.end(errorResponseFor(code));
   }
 }
 
@@ -150,12 +150,12 @@ function secureServer(certificate: OwnCertificate, serve: RequestListener): Serv
   const { cert, key } = certificate.current();
   const handshakeTimeout = REQUEST_HEADERS_MS_MAX;
   const server = createSecureServer({ ...LIMITS, handshakeTimeout, cert, key }, serve);
-  // Connections that are open keep the certificate that they began with.
+  // Open connections keep their original certificate.
   certificate.onRenewal((next) => server.setSecureContext({ cert: next.cert, key: next.key }));
   return server;
 }
 
-function answerTo(code: string, text = 'The request is not valid HTTP.'): string {
+function errorResponseFor(code: string, text = 'The request is not valid HTTP.'): string {
   const [line, error] =
     code === HEADER_OVERFLOW
       ? [

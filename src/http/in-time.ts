@@ -1,11 +1,11 @@
 /**
- * Answers clients whose request takes too long, while the request goes on: they are told to repeat
- * it, instead of finding out by themselves that nobody answers.
+ * Sends a retryable error when a request takes too long, so that the client need not wait for its
+ * own timeout. The work itself continues.
  */
 import { ServiceError } from '../base/errors.ts';
 import { systemTimers, within } from '../host/timers.ts';
 
-/** Settles as `running` does, or throws after the time. The request has to be one to repeat. */
+/** Settles like `running`, or throws after `limitMs`. The request must be safe to retry. */
 export function inTime<T>(running: Promise<T>, limitMs: number): Promise<T> {
   return within(systemTimers, { limitMs, late: tooLate }, running);
 }

@@ -1,14 +1,14 @@
 /**
- * The JSON of requests and answers, exact for int64: integers beyond 2^53 are read as bigint, and
+ * JSON for requests and responses, exact for int64: integers beyond 2^53 are parsed as bigint, and
  * bigints are written with all their digits. `JSON.parse` and `JSON.stringify` do neither.
  *
  *   parseJson      bytes or text → JsonValue       all that is legal JSON, to JSON_DEPTH_MAX levels
  *   stringifyExact JsonValue → text                compact; undefined members are left out
  *
- * Texts without long numbers are left to `JSON.parse`, which is several times as fast.
+ * Input without long numbers goes to `JSON.parse`, which is several times faster.
  *
- * Text that cannot be read is a SerializationException. Of members with one name the last wins.
- * Which members an operation wants is checked elsewhere (shapes/shape.ts).
+ * Invalid input throws SerializationException. For duplicate keys, the last wins. An operation's
+ * fields are validated elsewhere (shapes/shape.ts).
  */
 import { ServiceError } from '../base/errors.ts';
 import { type JsonForm, readJsonAs } from '../base/json-reader.ts';
@@ -27,7 +27,7 @@ export interface JsonObject {
   readonly [member: string]: JsonValue | undefined;
 }
 
-/** Numbers of so many digits, without an exponent, lose nothing in a double. */
+/** A double represents numbers of up to this many digits (without an exponent) exactly. */
 const DIGITS_EXACT_MAX = 15;
 
 /** Longer numbers are kept as doubles: an int64 has 19 digits, so no operation accepts them. */
@@ -63,7 +63,7 @@ export function parseJson(source: Uint8Array | string): JsonValue {
   }
 }
 
-/** The integer that the text of a number stands for, if it is one and of sensible length. */
+/** Parses a number literal as an integer, if it is one and has a reasonable length. */
 function exactInteger(text: string): bigint | undefined {
   const [, whole = '', fraction = '', exponent = '0'] = PARTS.exec(text) ?? [];
   const scale = Number(exponent) - fraction.length;
@@ -97,8 +97,8 @@ function decodeUtf8(bytes: Uint8Array): string {
 }
 
 /**
- * Whether a number outside the strings has many digits or an exponent. Refuses deep nesting, in one
- * pass; on text that is not JSON it may say either, and the parser it chose will complain.
+ * Whether any number literal has many digits or an exponent. Also rejects deep nesting in the same
+ * pass. For invalid JSON the result is arbitrary; either parser then reports the error.
  */
 function needsExactParser(text: string): boolean {
   let depth = 0;
@@ -134,7 +134,7 @@ function endOfString(text: string, start: number): number {
 
 export function stringifyExact(value: JsonValue): string {
   try {
-    // This is much faster, and throws for the few answers that hold a bigint.
+    // Much faster; throws for the few responses that contain a bigint.
     return JSON.stringify(value);
   } catch {
     return stringifyBigints(value);

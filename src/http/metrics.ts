@@ -1,4 +1,4 @@
-/** The metrics of the server for clients of AWS, and of gateways. */
+/** Metrics of the API server and of gateways. */
 import { Counter, Gauge, Histogram } from 'prom-client';
 import type { Registry } from '../host/metrics.ts';
 
@@ -20,9 +20,9 @@ export function gatewayMetrics(registry: Registry): GatewayMetrics {
     asked: new Counter({
       name: 'tessera_gateway_members_asked_total',
       help:
-        'Members that a gateway has sent a request to, by what became of it: answered, ' +
+        'Requests that a gateway has forwarded to members, by outcome: answered, ' +
         'unavailable (503), unreached, broken (the connection), silent; after all but the first ' +
-        'another member may be asked',
+        'the request may be retried on another member',
       labelNames: ['outcome'],
       registers: [registry],
     }),
@@ -35,7 +35,7 @@ export function writeThreadCounter(registry: Registry): WriteThreadCounter {
   return new Counter({
     name: 'tessera_write_requests_decoded_total',
     help:
-      'WriteRecords requests that a thread for writes could have checked and decoded, by who did: ' +
+      'WriteRecords requests eligible for a write thread, by where they were verified and decoded: ' +
       'main, when all threads were busy, or thread',
     labelNames: ['by'],
     registers: [registry],
@@ -44,10 +44,10 @@ export function writeThreadCounter(registry: Registry): WriteThreadCounter {
 
 export function wireMetrics(registry: Registry): WireMetrics {
   const registers = [registry];
-  // Every process with a port says on it what is wrong (api/admin/findings.ts).
+  // Every process with a port also exports its findings (api/admin/findings.ts).
   new Gauge({
     name: 'tessera_findings',
-    help: 'What is wrong with the process, by the names on /ready; `tessera doctor` explains them',
+    help: 'Current problems of the process, by their names on /ready; `tessera doctor` explains them',
     labelNames: ['finding'],
     registers,
   });
@@ -60,7 +60,7 @@ export function wireMetrics(registry: Registry): WireMetrics {
     }),
     duration: new Histogram({
       name: 'tessera_http_request_duration_seconds',
-      help: 'Time from a request being read in full to its answer being handed to the socket',
+      help: 'Time from fully reading a request to writing its response to the socket',
       labelNames: ['operation'],
       buckets: [0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 10, 60],
       registers,
@@ -72,17 +72,17 @@ export function wireMetrics(registry: Registry): WireMetrics {
     }),
     connections: new Gauge({
       name: 'tessera_http_connections',
-      help: 'Connections of clients that are open now',
+      help: 'Open client connections',
       registers,
     }),
     connectionsClosed: new Counter({
       name: 'tessera_http_connections_closed_total',
-      help: 'Connections closed because there were too many: idle ones, or new ones if none was',
+      help: 'Connections closed at the connection limit: idle ones, or new ones if none was idle',
       registers,
     }),
     expiry: new Gauge({
       name: 'tessera_tls_certificate_expiry_timestamp_seconds',
-      help: 'Time until which the certificate of this server is valid; 0 without TLS',
+      help: 'Expiry time of the TLS certificate of this server; 0 without TLS',
       registers,
     }),
   };

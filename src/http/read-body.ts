@@ -1,8 +1,8 @@
 /**
- * Reads a request's body whole, within the limit, and undoes `Content-Encoding: gzip`.
+ * Reads a whole request body, up to a limit, and decodes `Content-Encoding: gzip`.
  *
- * The signature covers the bytes as sent, so both forms are returned. They may lie in a pooled
- * buffer: nobody may read them any more once they are released.
+ * The signature covers the bytes as sent, so both raw and decoded bytes are returned. They may be
+ * in a pooled buffer, and must not be read after release.
  */
 import type { IncomingMessage } from 'node:http';
 import { promisify } from 'node:util';
@@ -17,8 +17,8 @@ export interface RequestBody {
   /** The decoded bytes, which the operation reads. */
   readonly content: Uint8Array;
   /**
-   * Gives the memory back. To be called once, when the request has been answered or refused. With
-   * `isFreed` none is left to the garbage collector, so no socket may still be sending the bytes.
+   * Releases the memory. Call once, after the response. `isFreed` frees it immediately rather than
+   * through garbage collection, so no socket may still be sending the bytes.
    */
   release(options?: { readonly isFreed: boolean }): void;
 }
@@ -35,7 +35,7 @@ export interface BodyRules {
 const NO_RULES: BodyRules = {};
 
 /**
- * Resolves when the whole body has come. Throws RequestEntityTooLargeException,
+ * Resolves when the whole body has arrived. Throws RequestEntityTooLargeException,
  * MalformedHttpRequestException or RequestAbortedException.
  */
 export function readBody(
@@ -97,27 +97,27 @@ async function decoded(
   }
 }
 
-/** Reads a body that nobody wants, within reason, so that its sender gets to read the answer. */
+/** Drains an unneeded body, up to a limit, so that the client can read the response. */
 export async function discardBody(request: IncomingMessage): Promise<void> {
   const declared = Number(request.headers['content-length'] ?? 0);
   if (declared > REQUEST_DISCARD_BYTES_MAX || request.destroyed || request.readableEnded) return;
   let length = 0;
   await new Promise((resolve) => {
-    request.on('data', (piece: Buffer) => {
-      length += piece.length;
-      freePiece(piece);
+    request.on('data', (chunk: Buffer) => {
+      length += chunk.length;
+      freePiece(chunk);
       if (length > REQUEST_DISCARD_BYTES_MAX) request.destroy();
     });
-    // A request that breaks off has been refused already.
+    // An aborted request needs no handling: it has already been rejected.
     request.on('end', resolve).on('error', resolve).on('close', resolve);
   });
 }
 
 /**
- * Collects a body. One beyond the limit is read to its end and thrown away, within reason: a client
- * that is cut off while it sends sees a broken connection instead of the answer.
+ * Collects a body. An oversized body is drained and discarded, up to a limit, because a client that
+ * is cut off while sending sees a broken connection instead of the response.
  *
- * It uses listeners, as an async iterator takes as long as all the rest of reading.
+ * Uses event listeners, because an async iterator would double the cost of reading.
  */
 class BodyReader implements RequestBody {
   readonly #request: IncomingMessage;
@@ -127,7 +127,7 @@ class BodyReader implements RequestBody {
   readonly #declared: number;
   raw: Uint8Array = NOTHING;
   #first: Buffer | undefined;
-  /** Holds the body when it has come in more than one piece. */
+  /** Holds the body if it arrived in more than one chunk. */
   #pooled: Buffer | undefined;
   #length = 0;
 
@@ -146,7 +146,7 @@ class BodyReader implements RequestBody {
   read(): Promise<RequestBody> {
     if (this.#declared > this.#discardedMax) return Promise.reject(tooLarge(this.#bytesMax));
     return new Promise((resolve, reject) => {
-      this.#request.on('data', (piece: Buffer) => this.#add(piece));
+      this.#request.on('data', (chunk: Buffer) => this.#add(chunk));
       this.#request.on('end', () => {
         this.raw = this.#pooled?.subarray(0, this.#length) ?? this.#first ?? NOTHING;
         if (this.#length <= this.#bytesMax) resolve(this);
@@ -170,23 +170,23 @@ class BodyReader implements RequestBody {
     return Math.max(REQUEST_DISCARD_BYTES_MAX, this.#bytesMax);
   }
 
-  #add(piece: Buffer): void {
+  #add(chunk: Buffer): void {
     const at = this.#length;
-    this.#length = at + piece.length;
+    this.#length = at + chunk.length;
     if (this.#length > this.#bytesMax) {
-      freePiece(piece);
+      freePiece(chunk);
       this.release({ isFreed: true });
       if (this.#length > this.#discardedMax) this.#request.destroy(tooLarge(this.#bytesMax));
     } else if (at === 0) {
-      this.#first = piece;
+      this.#first = chunk;
     } else {
       this.#makeSpace(at);
-      piece.copy(this.#pooled as Buffer, at);
-      freePiece(piece);
+      chunk.copy(this.#pooled as Buffer, at);
+      freePiece(chunk);
     }
   }
 
-  /** Finds memory for all that has come, and moves the first `kept` bytes there. */
+  /** Grows the buffer to fit everything received, preserving the first `kept` bytes. */
   #makeSpace(kept: number): void {
     const old = this.#pooled ?? this.#first;
     if (this.#pooled !== undefined && this.#pooled.length >= this.#length) return;
@@ -219,7 +219,7 @@ function tooLarge(bytesMax: number): ServiceError {
   );
 }
 
-/** No client gets this error. It tells the log that the server has not failed. */
+/** No client receives this error. It shows in the log that the server was not at fault. */
 function aborted(): ServiceError {
   return new ServiceError('RequestAbortedException', 'The request was not sent to its end.');
 }

@@ -9,7 +9,7 @@ import { SERVICE_ERRORS, ServiceError } from '../base/errors.ts';
 import { stringifyExact } from './json.ts';
 
 export const CONTENT_TYPE = 'application/x-amz-json-1.0';
-/** Request ids of the service's cells are as long. */
+/** The length of Timestream's request ids. */
 export const REQUEST_ID_LENGTH = 26;
 
 export interface ErrorResponse {
@@ -26,7 +26,7 @@ const SCOPES = {
 const INTERNAL_MESSAGE =
   'An internal server error occurred. The server has logged the reason with the id of the request.';
 
-/** The answer to a request during which this was thrown. */
+/** Builds the error response for a thrown value. */
 export function errorResponse(thrown: unknown): ErrorResponse {
   const error =
     thrown instanceof ServiceError

@@ -1,17 +1,17 @@
-/** Answers of the API's port to clients of other services, whose protocols are unlike its own. */
+/** An endpoint that serves another AWS service's protocol on the API port. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 
-/** What was answered, for metrics. */
+/** The operation and status of a served request, for metrics. */
 export interface Served {
   readonly operation: string;
   readonly status: number;
 }
 
 export interface ServiceEndpoint {
-  /** Whether the request is for this door, by its signature. */
+  /** Whether the request is for this endpoint, based on its signature. */
   takes(request: IncomingMessage): boolean;
-  /** Whether the door takes a request for which there is neither an operation nor a route. */
+  /** Whether this endpoint is the fallback for a request that matches no operation or route. */
   takesRest?(request: IncomingMessage): boolean;
-  /** Answers the request, whatever happens. */
+  /** Always sends a response, even on failure. */
   serve(request: IncomingMessage, response: ServerResponse): Promise<Served>;
 }

@@ -1,5 +1,5 @@
 /**
- * Reads who has signed a request and how, from either place where AWS's signers put it:
+ * Parses a request's SigV4 parameters from either of their two locations:
  *
  *   the Authorization header   AWS4-HMAC-SHA256 Credential=<key>/<yyyymmdd>/<region>/<service>/
  *                              aws4_request, SignedHeaders=<a;b;c>, Signature=<64 hex digits>
@@ -17,19 +17,19 @@ export interface Authorization {
   readonly service: string;
   readonly signedHeaders: readonly string[];
   readonly signature: string;
-  /** The members that only a presigned URL has. */
+  /** Set only for presigned URLs. */
   readonly presigned?: {
     readonly stamp: string | undefined;
-    /** The time for which the URL may be used; undefined: as long as any other request. */
+    /** How long the URL is valid; undefined means as long as any other request. */
     readonly validMs: number | undefined;
   };
 }
 
-/** The key in either place, before anything has been checked; also that of a version 2 URL. */
+/** Matches the unverified access key in either location, or in a Signature Version 2 URL. */
 const CLAIMED = /(?:\bCredential=|[?&]X-Amz-Credential=|[?&]AWSAccessKeyId=)([^/%&,\s]*)/i;
 const ALGORITHM = 'AWS4-HMAC-SHA256';
 const PARAMETERS = ['Credential', 'Signature', 'SignedHeaders'] as const;
-/** A presigned URL is valid for a week at most, as AWS has it. */
+/** As in AWS, a presigned URL is valid for at most a week. */
 const EXPIRES_SECONDS_MAX = 604_800;
 
 /** The access key that a request names, whether it exists or not; empty if it names none. */
@@ -62,7 +62,7 @@ export function authorizationInHeader(header: string): Authorization {
   };
 }
 
-/** The same of a presigned URL; undefined for other URLs. Throws IncompleteSignatureException. */
+/** Parses a presigned URL; undefined for other URLs. Throws IncompleteSignatureException. */
 export function authorizationInQuery(query: QueryParameters): Authorization | undefined {
   if (query.get('X-Amz-Algorithm') === undefined && query.get('X-Amz-Signature') === undefined) {
     return undefined;

@@ -1,4 +1,4 @@
-/** The query string of a signed request: its parameters, and the form in which they are signed. */
+/** Parses and canonicalizes the query string of a signed request. */
 type Pair = readonly [name: string, value: string];
 
 const NONE: readonly Pair[] = [];
@@ -17,7 +17,7 @@ export class QueryParameters {
     return this.#pairs.find(([each]) => each === name)?.[1];
   }
 
-  /** The same for a header that the signer has moved here, under its name in either case. */
+  /** Case-insensitive lookup, for headers that the signer has moved into the query string. */
   getAnyCase(name: string): string | undefined {
     return this.#pairs.find(([each]) => each.toLowerCase() === name)?.[1];
   }
@@ -57,13 +57,13 @@ function decoded(text: string): string {
   }
 }
 
-/** Encodes all but letters, digits and - . _ ~, as RFC 3986 has it. */
+/** Percent-encodes everything but letters, digits and - . _ ~ (RFC 3986). */
 function encoded(text: string): string {
   const hex = (sign: string): string => `%${sign.charCodeAt(0).toString(16).toUpperCase()}`;
   return encodeURIComponent(text).replace(/[!'()*]/g, hex);
 }
 
-/** A path with all characters escaped that may be; S3's clients sign it so, but may send it raw. */
+/** Fully percent-encodes a path. S3 clients sign this form, but may send the path unescaped. */
 export function escapedPath(path: string): string {
   return path
     .split('/')

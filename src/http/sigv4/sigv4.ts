@@ -1,17 +1,16 @@
 /**
  * Verifies AWS Signature Version 4 on a received request.
  *
- * The signature is derived again from what arrived: the headers that the client's own SignedHeaders
- * list names, the Host header as received, the query string, and a hash of the received body, which
- * is never taken from the client's word. A client may leave its body out of what it signs: then
- * UNSIGNED-PAYLOAD stands in place of the hash. Comparison takes the same time wherever the first
- * difference is.
+ * The signature is recomputed from the headers listed in SignedHeaders, the Host header as
+ * received, the query string, and a hash of the received body; the client's claimed hash is never
+ * trusted. If the client leaves the body unsigned, UNSIGNED-PAYLOAD replaces the hash. Signatures
+ * are compared in constant time.
  *
- * The Authorization header of a client stays the same for a day but for the signature at its end.
- * So it is read, and the day's key derived, once: the verifier remembers the headers of requests
- * that it has accepted, as long as their access key has the same secret.
+ * Apart from the trailing signature, a client's Authorization header is constant for a day. The
+ * verifier therefore caches the parsed header and derived key of accepted requests, for as long as
+ * the access key keeps its secret.
  *
- * The verifier does not decide what a principal may do, nor does it keep secrets.
+ * The verifier neither authorizes requests nor stores credentials.
  */
 import { createHmac, createSecretKey, hash, type KeyObject, timingSafeEqual } from 'node:crypto';
 import { ServiceError } from '../../base/errors.ts';
@@ -41,7 +40,7 @@ export interface Principal {
   readonly region: string;
 }
 
-/** How a request is signed. Parts of a body that are signed one by one continue from there. */
+/** The signing context of a request. Chunk signatures of a streamed body chain from it. */
 export interface Signing {
   readonly principal: Principal;
   readonly key: KeyObject;
@@ -67,19 +66,19 @@ const SIGNED_ALWAYS = ['host', 'x-amz-target'] as const;
 const UNSIGNED_PAYLOAD = 'UNSIGNED-PAYLOAD';
 /** A time in the basic form of ISO 8601. */
 const STAMP = /^\d{8}T\d{6}Z$/;
-/** Blanks that a signer has replaced by one space. */
+/** Whitespace that signers collapse into one space. */
 const LONG_BLANKS = /\s\s|[^\S ]/;
 
 /** Hexadecimal digits of a signature. */
 const SIGNATURE_LENGTH = 64;
-/** Clients remembered at once; a client counts again each day, and for other signed headers. */
+/** Size of the signer cache. A client has one entry per day and set of signed headers. */
 const SIGNERS_MAX = 1000;
 
 /** What the requests of one client have in common. */
 interface Signer {
   readonly authorization: Authorization;
   readonly principal: Principal;
-  /** The secret of the access key, by which to notice that it was taken away. */
+  /** The access key's secret, kept to detect revocation. */
   readonly secret: string;
   /** The key of the day, region and service, which takes four hashes to derive. */
   readonly key: KeyObject;
@@ -96,7 +95,7 @@ export class SignatureVerifier {
     this.#service = service;
   }
 
-  /** Returns who signed the request, or throws the ServiceError that AWS answers. */
+  /** Returns the signer, or throws the ServiceError that AWS would return. */
   verify(request: SignedRequest, nowMs: number): Principal {
     return this.#verify(request, nowMs, () => {
       const bodyHash = hash('sha256', request.body);
@@ -106,8 +105,8 @@ export class SignatureVerifier {
   }
 
   /**
-   * Does the same for a request whose body is not here yet. The caller has to compare the body with
-   * the hash that the header x-amz-content-sha256 names.
+   * Verifies a request before its body arrives. The caller must check the body against the hash in
+   * x-amz-content-sha256.
    */
   verifyHead(request: SignedHead, nowMs: number): Signing {
     const claimed = new QueryParameters(request.url).getAnyCase('x-amz-content-sha256');
@@ -124,14 +123,14 @@ export class SignatureVerifier {
     this.#secretFor(authorizationOf(url, header));
   }
 
-  /** `payloadsOf` returns what may stand for the body in the text that is signed. */
+  /** `payloadsOf` returns the candidate payload hashes for the canonical request. */
   #verify(request: SignedHead, nowMs: number, payloadsOf: () => readonly string[]): Signing {
     const header = request.headers['authorization'] ?? '';
     const claim = header.slice(0, -SIGNATURE_LENGTH);
-    const known = this.#signers.get(claim);
-    if (known !== undefined && this.#secretOf(known.principal.accessKeyId) === known.secret) {
+    const cached = this.#signers.get(claim);
+    if (cached !== undefined && this.#secretOf(cached.principal.accessKeyId) === cached.secret) {
       const signature = header.slice(-SIGNATURE_LENGTH);
-      return checkSignature(request, known, { signature, nowMs, payloadsOf });
+      return checkSignature(request, cached, { signature, nowMs, payloadsOf });
     }
     const signer = this.#signerOf(authorizationOf(request.url, header));
     const { signature } = signer.authorization;
@@ -178,7 +177,7 @@ function authorizationOf(url: string, header: string): Authorization {
   );
 }
 
-/** Throws the ServiceError that AWS answers when the request is not what was signed, or too old. */
+/** Throws the same ServiceError as AWS if the signature does not match or has expired. */
 function checkSignature(
   request: SignedHead,
   { authorization, key, principal }: Signer,
@@ -204,7 +203,7 @@ function checkSignature(
   return { principal, key, stamp, scope, signature };
 }
 
-/** Compares hexadecimal digits, in the same time wherever the first difference is. */
+/** Compares hex strings in constant time. */
 export function isSame(expected: string, given: string): boolean {
   const bytes = Buffer.from(given.toLowerCase());
   return bytes.length === expected.length && timingSafeEqual(bytes, Buffer.from(expected));
