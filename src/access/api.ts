@@ -1,4 +1,4 @@
-/** What other folders may use of the part that knows who callers are and what they may do. */
+/** Public interface of the access module: authentication, authorization and the audit log. */
 
 export { AuditLog } from './audit-log.ts';
 export { accountOwner, Callers } from './callers.ts';

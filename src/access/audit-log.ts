@@ -1,13 +1,12 @@
 /**
- * Writes into the log who has changed something, and who was refused: one line for each, with the
- * same fields for all protocols.
+ * The audit log: one log line per change or denied request, with the same fields for all protocols.
  *
- *   {"trail":"change",  "operation":"DeleteTable", "resource":"database/a/table/b",
+ *   {"auditLog":"change",  "operation":"DeleteTable", "resource":"database/a/table/b",
  *    "accountId":"…", "accessKeyId":"…", "address":"…", "requestId":"…", "outcome":"done", …}
- *   {"trail":"refusal", …, "outcome":"AccessDeniedException", "repeated":41, …}
+ *   {"auditLog":"refusal", …, "outcome":"AccessDeniedException", "repeated":41, …}
  *
- * A line names things, and never has a secret, the text of a statement or values of records.
- * Refusals that repeat themselves have one line a minute, so that nobody can fill the log.
+ * Lines never contain secrets, statement text or record values. Identical denials are logged once
+ * per minute, so that a client cannot flood the log.
  */
 import { LRUCache } from 'lru-cache';
 import {
@@ -19,13 +18,13 @@ import type { Clock } from '../host/clock.ts';
 import type { Logger } from '../host/logger.ts';
 
 export interface AuditEvent {
-  /** An operation of the API, or what another protocol did that is the same. */
+  /** An API operation, or its equivalent in another protocol. */
   readonly operation: string;
-  /** The end of an ARN (base/caller.ts), or a whole one. */
+  /** The resource part of an ARN (base/caller.ts), or a full ARN. */
   readonly resource?: string | undefined;
   /** Undefined for a key that does not exist. */
   readonly accountId: string | undefined;
-  /** As the request names it, even if there is no such key. */
+  /** As given in the request, even if no such key exists. */
   readonly accessKeyId: string;
   readonly address?: string | undefined;
   readonly requestId?: string | undefined;
@@ -39,55 +38,62 @@ export interface AuditLogOptions {
   readonly logger: Pick<Logger, 'info'>;
 }
 
-/** Characters of anything that a client has made up. */
-const SHOWN_MAX = 300;
+/** Maximum logged length of client-supplied strings. */
+const LOGGED_CHARS_MAX = 300;
 
 interface Repeated {
   readonly loggedMs: number;
-  /** How often the same has happened since. */
+  /** Identical denials suppressed since then. */
   count: number;
 }
 
 export class AuditLog {
   readonly #options: AuditLogOptions;
-  readonly #lately = new LRUCache<string, Repeated>({ max: REFUSALS_REMEMBERED_MAX });
-  /** The lines about refusals since the interval began. */
+  readonly #recentDenials = new LRUCache<string, Repeated>({ max: REFUSALS_REMEMBERED_MAX });
+  /** The number of denials logged in the current interval. */
   #interval = { fromMs: 0, lines: 0 };
 
   constructor(options: AuditLogOptions) {
     this.#options = options;
   }
 
-  changed(deed: AuditEvent): void {
-    this.#options.logger.info({ auditLog: 'change', ...shown(deed), outcome: 'done' }, 'changed');
+  changed(event: AuditEvent): void {
+    this.#options.logger.info(
+      { auditLog: 'change', ...loggedFields(event), outcome: 'done' },
+      'changed',
+    );
   }
 
-  /** Calls what checks the permissions for something, and logs it as refused if that throws. */
-  watch(deed: AuditEvent, check: () => void): void {
+  /** Runs a permission check, and logs a denial if it throws. */
+  watch(event: AuditEvent, check: () => void): void {
     try {
       check();
     } catch (error) {
-      this.refused(deed, error instanceof Error ? error.name : '');
+      this.refused(event, error instanceof Error ? error.name : '');
       throw error;
     }
   }
 
-  /**
-   * `outcome` is the name of the error. `resourceOf` is only called for a refusal that gets a line.
-   */
-  refused(deed: AuditEvent, outcome: string, resourceOf?: () => string | undefined): void {
-    const { operation, accountId, accessKeyId, address } = deed;
+  /** `outcome` is the error name. `resourceOf` is called only if the denial is logged. */
+  refused(event: AuditEvent, outcome: string, resourceOf?: () => string | undefined): void {
+    const { operation, accountId, accessKeyId, address } = event;
     const repeated = this.#repeated([operation, accountId, accessKeyId, address, outcome].join());
     if (repeated === undefined) return;
-    const resource = deed.resource ?? resourceOf?.();
-    const about = { ...shown({ ...deed, resource }), outcome, ...(repeated > 0 && { repeated }) };
+    const resource = event.resource ?? resourceOf?.();
+    const about = {
+      ...loggedFields({ ...event, resource }),
+      outcome,
+      ...(repeated > 0 && { repeated }),
+    };
     this.#options.logger.info({ auditLog: 'refusal', ...about }, 'refused');
   }
 
-  /** Returns how often the same was refused without a line, or undefined if it gets none now. */
-  #repeated(what: string): number | undefined {
+  /**
+   * Returns the number of identical denials suppressed before, or undefined to suppress this one.
+   */
+  #repeated(key: string): number | undefined {
     const nowMs = this.#options.clock.elapsedMs();
-    const before = this.#lately.get(what);
+    const before = this.#recentDenials.get(key);
     if (nowMs - this.#interval.fromMs >= REFUSAL_LOG_INTERVAL_MS) {
       this.#interval = { fromMs: nowMs, lines: 0 };
     }
@@ -97,14 +103,14 @@ export class AuditLog {
       return undefined;
     }
     this.#interval.lines++;
-    this.#lately.set(what, { loggedMs: nowMs, count: 0 });
+    this.#recentDenials.set(key, { loggedMs: nowMs, count: 0 });
     return before?.count ?? 0;
   }
 }
 
-/** The fields of a line, whatever else the object has. */
-function shown({ accessKeyId, resource, ...deed }: AuditEvent): AuditEvent {
-  const { operation, accountId, address, requestId, rows, mutationId } = deed;
+/** Picks the logged fields, ignoring any other properties. */
+function loggedFields({ accessKeyId, resource, ...event }: AuditEvent): AuditEvent {
+  const { operation, accountId, address, requestId, rows, mutationId } = event;
   return {
     operation,
     accountId,
@@ -112,7 +118,7 @@ function shown({ accessKeyId, resource, ...deed }: AuditEvent): AuditEvent {
     requestId,
     ...(rows !== undefined && { rows }),
     ...(mutationId !== undefined && { mutationId }),
-    accessKeyId: accessKeyId.slice(0, SHOWN_MAX),
-    resource: resource?.slice(0, SHOWN_MAX),
+    accessKeyId: accessKeyId.slice(0, LOGGED_CHARS_MAX),
+    resource: resource?.slice(0, LOGGED_CHARS_MAX),
   };
 }

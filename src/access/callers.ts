@@ -1,12 +1,12 @@
 /**
- * Finds the caller for an access key.
+ * Resolves an access key to a caller.
  *
  *   key of credentials.json   may do everything in its account
  *   key of a user             may do what the user's policies say
  *   no signature needed       may do everything (`--auth none`)
  *
- * Users come from the catalog. A change is known as soon as its record is, so that no key or policy
- * is used any longer than it is there.
+ * Users come from the catalog. A change takes effect as soon as its record is applied, so a removed
+ * key or policy is never used afterwards.
  */
 import type { Caller, CreatorOf } from '../base/caller.ts';
 import { ServiceError } from '../base/errors.ts';
@@ -27,7 +27,7 @@ import { Users } from './users.ts';
 
 export interface CallersOptions {
   readonly keys: readonly AccessKey[];
-  /** The account of keys that name none. */
+  /** The default account for keys that specify none. */
   readonly accountId: string;
   /** Whether requests need a signature. */
   readonly areVerified: boolean;
@@ -36,29 +36,32 @@ export interface CallersOptions {
   readonly logger?: Pick<Logger, 'warn'>;
 }
 
-/** Keeps the catalogs of a cluster's members together (cluster/catalog-barrier.ts). */
+/** Synchronizes the catalogs of a cluster's members (cluster/catalog-barrier.ts). */
 export interface SharedCatalog {
-  /** Resolves when the other members know what was recorded before the call. */
+  /** Resolves when the other members have applied everything committed before the call. */
   pass(): Promise<void>;
-  /** Undefined if this member knows all that others have recorded; else resolves when it does. */
+  /** Undefined if this member is up to date; otherwise resolves once it has caught up. */
   untilCurrent(): Promise<void> | undefined;
 }
 
-const ONLY_SERVER: SharedCatalog = { pass: () => Promise.resolve(), untilCurrent: () => undefined };
+const SINGLE_SERVER: SharedCatalog = {
+  pass: () => Promise.resolve(),
+  untilCurrent: () => undefined,
+};
 
-/** What a user may do, and the policies of the account of which that follows. */
-interface KnownPermissions {
+/** A user's permissions, and the account's managed policies that they were computed from. */
+interface CachedPermissions {
   readonly permissions: Permissions;
   readonly shared: readonly SharedPolicy[] | undefined;
 }
 
-interface KnownKey {
+interface CachedKey {
   readonly account: AccountCatalog;
   readonly user: UserEntry;
   readonly key: UserKey;
-  /** Undefined if no key of credentials.json opens it any more. */
+  /** Undefined if no key in credentials.json can decrypt it any more. */
   readonly secret: string | undefined;
-  /** The caller of the last request. Most requests of a key come from one place. */
+  /** The caller of the last request. Most requests with a key come from the same origin. */
   caller?: UserCaller;
 }
 
@@ -68,17 +71,17 @@ export class Callers {
   readonly #options: CallersOptions;
   readonly #keys: ReadonlyMap<string, AccessKey>;
   readonly #owners: ReadonlyMap<string, Caller>;
-  readonly #anybody: Caller;
+  readonly #anonymous: Caller;
   readonly #box: SecretBox;
-  readonly #permissions = new WeakMap<UserEntry, KnownPermissions>();
+  readonly #permissions = new WeakMap<UserEntry, CachedPermissions>();
   readonly #secrets = new WeakMap<UserKey, string>();
   #catalog: Catalog | undefined;
-  #shared = ONLY_SERVER;
-  #changing: Users | undefined;
+  #shared = SINGLE_SERVER;
+  #userManager: Users | undefined;
   #policies: SharedPolicies | undefined;
-  /** Active keys of users by their ids, and what they were taken from. */
-  #known: ReadonlyMap<string, KnownKey> = new Map();
-  #knownOf: object | undefined;
+  /** Active user keys by id, and the catalog state that they were built from. */
+  #userKeys: ReadonlyMap<string, CachedKey> = new Map();
+  #userKeysSource: object | undefined;
   #seen: readonly object[] = [];
 
   constructor(options: CallersOptions) {
@@ -92,12 +95,12 @@ export class Callers {
         accountOwner(own, accessKeyId, storeRule),
       ]),
     );
-    this.#anybody = accountOwner(accountId, '', storeRule);
+    this.#anonymous = accountOwner(accountId, '', storeRule);
     this.#box = new SecretBox({ keys, accountId, random: systemRandom });
   }
 
-  /** Begins to know the users of the catalog. Until then only keys of credentials.json are known. */
-  async open(catalog: Catalog, shared = ONLY_SERVER): Promise<void> {
+  /** Loads the catalog's users. Until then, only keys from credentials.json are accepted. */
+  async open(catalog: Catalog, shared = SINGLE_SERVER): Promise<void> {
     this.#catalog = catalog;
     this.#shared = shared;
     const untilKnown = () => shared.pass();
@@ -110,16 +113,16 @@ export class Callers {
         'a key of a user does not work: the access keys that could open its secret are gone',
       );
     }
-    this.#changing = users;
+    this.#userManager = users;
     this.#policies = new SharedPolicies({ catalog, clock: systemClock, untilKnown });
   }
 
-  /** What changes users; undefined until the catalog is open. */
+  /** Manages users; undefined until the catalog is open. */
   get users(): Users | undefined {
-    return this.#changing;
+    return this.#userManager;
   }
 
-  /** What changes the policies that users share; undefined until the catalog is open. */
+  /** Manages shared policies; undefined until the catalog is open. */
   get policies(): SharedPolicies | undefined {
     return this.#policies;
   }
@@ -130,7 +133,7 @@ export class Callers {
     return (id) => this.#keys.get(id)?.secretAccessKey ?? this.#users().get(id)?.secret;
   }
 
-  /** The caller with a key whose signature is right. */
+  /** Returns the caller for a key whose signature has been verified. */
   readonly callerOf: CallerOf = (accessKeyId = '', origin) => {
     const owner = this.#owners.get(accessKeyId);
     if (owner !== undefined) return owner;
@@ -153,21 +156,21 @@ export class Callers {
 
   accountOf(accessKeyId = ''): string {
     const owner = this.#owners.get(accessKeyId);
-    const account = owner ?? this.#users().get(accessKeyId)?.account ?? this.#anybody;
+    const account = owner ?? this.#users().get(accessKeyId)?.account ?? this.#anonymous;
     return account.accountId;
   }
 
   #userOf(accessKeyId: string, origin: Origin): Caller {
-    const known = this.#users().get(accessKeyId);
-    if (known !== undefined) {
-      const { account, user } = known;
-      if (known.caller?.isFor(origin, this.#permissionsOf(account, user)) !== true) {
-        known.caller = this.#userCaller({ account, user, accessKeyId, origin });
+    const cached = this.#users().get(accessKeyId);
+    if (cached !== undefined) {
+      const { account, user } = cached;
+      if (cached.caller?.isFor(origin, this.#permissionsOf(account, user)) !== true) {
+        cached.caller = this.#userCaller({ account, user, accessKeyId, origin });
       }
-      return known.caller;
+      return cached.caller;
     }
-    if (!this.#options.areVerified) return this.#anybody;
-    // The key has gone since its signature was verified.
+    if (!this.#options.areVerified) return this.#anonymous;
+    // The key was removed after its signature was verified.
     const message = 'The security token included in the request is invalid.';
     throw new ServiceError('UnrecognizedClientException', message);
   }
@@ -186,8 +189,8 @@ export class Callers {
 
   #permissionsOf(account: AccountCatalog, user: UserEntry): Permissions {
     const shared = account.state.settings.policies;
-    const known = this.#permissions.get(user);
-    if (known !== undefined && known.shared === shared) return known.permissions;
+    const cached = this.#permissions.get(user);
+    if (cached !== undefined && cached.shared === shared) return cached.permissions;
     const { attached, policies, boundary } = user;
     const documents = policies.map(({ document }) => document);
     const permissions = new Permissions(
@@ -199,33 +202,33 @@ export class Callers {
   }
 
   /** The active keys of users by their ids. */
-  #users(): ReadonlyMap<string, KnownKey> {
+  #users(): ReadonlyMap<string, CachedKey> {
     const { accounts } = this.#catalog?.state ?? {};
-    if (this.#catalog === undefined || accounts === this.#knownOf) return this.#known;
-    this.#knownOf = accounts;
+    if (this.#catalog === undefined || accounts === this.#userKeysSource) return this.#userKeys;
+    this.#userKeysSource = accounts;
     const all = this.#catalog.accounts();
     const users = all.map(({ state }) => state.users);
     const isSame =
       users.length === this.#seen.length && users.every((each, at) => each === this.#seen[at]);
-    if (isSame) return this.#known;
+    if (isSame) return this.#userKeys;
     this.#seen = users;
-    this.#known = new Map(all.flatMap((account) => this.#keysOf(account)));
-    return this.#known;
+    this.#userKeys = new Map(all.flatMap((account) => this.#keysOf(account)));
+    return this.#userKeys;
   }
 
-  #keysOf(account: AccountCatalog): [string, KnownKey][] {
+  #keysOf(account: AccountCatalog): [string, CachedKey][] {
     return [...account.state.users.values()].flatMap((user) =>
       user.keys
         .filter(({ isActive }) => isActive)
-        .map((key): [string, KnownKey] => {
+        .map((key): [string, CachedKey] => {
           return [key.id, { account, user, key, secret: this.#secretOf(key) }];
         }),
     );
   }
 
   #secretOf(key: UserKey): string | undefined {
-    const known = this.#secrets.get(key);
-    if (known !== undefined) return known;
+    const cached = this.#secrets.get(key);
+    if (cached !== undefined) return cached;
     const secret = this.#box.open(key.id, key.secrets);
     if (secret !== undefined) this.#secrets.set(key, secret);
     return secret;
@@ -233,8 +236,8 @@ export class Callers {
 }
 
 /**
- * A policy that another version of the program has accepted, and this one cannot read, could be one
- * that denies. Then the user may do nothing.
+ * Fails closed: a policy that another version accepted but this one cannot parse might contain a
+ * Deny, so the user gets no permissions.
  */
 function policiesIn(
   account: AccountCatalog,
@@ -250,7 +253,7 @@ function policiesIn(
   }
 }
 
-/** One who may do everything in the account, and use the buckets that the account may use. */
+/** A caller with full access to the account and to the buckets that the account may use. */
 export function accountOwner(accountId: string, accessKeyId = '', storeRule?: StoreRule): Caller {
   const arn = `arn:aws:iam::${accountId}:user/${accessKeyId || 'anonymous'}`;
   const owner: Caller = {

@@ -1,4 +1,4 @@
-/** What IAM asks of the texts and names that callers give: policies, users and paths. */
+/** IAM's validation rules for policy documents, user names, policy names and paths. */
 import { POLICY_CHARS_MAX } from '../base/limits/access.ts';
 import { IamError } from './iam-error.ts';
 import { MalformedPolicy } from './policy/malformed-policy.ts';

@@ -1,4 +1,4 @@
-/** A refusal under the name that it has in AWS's IAM. */
+/** An error with an AWS IAM error code. */
 export class IamError extends Error {
   override readonly name = 'IamError';
   readonly code: keyof typeof IAM_ERRORS;
@@ -13,7 +13,7 @@ export class IamError extends Error {
   }
 }
 
-/** The HTTP status of each. */
+/** The HTTP status of each error code. */
 const IAM_ERRORS = {
   DeleteConflict: 409,
   EntityAlreadyExists: 409,

@@ -1,15 +1,16 @@
 /**
- * Keeps clients that send wrong signatures from costing the server more than a few checks a second.
+ * Rate-limits failed authentication, so that a client with bad signatures costs the server only a
+ * few verifications per second.
  *
- *   too many were wrong: the same key from the same address ──► refused at once, and not checked
- *   the same key from elsewhere, other keys from there      ──► checked as always
+ *   after too many failures: same key, same address ──► throttled without verification
+ *   same key from elsewhere, or other keys from there ──► verified as usual
  *
- * So nobody can lock out the owner of a key, except from the owner's own address. Keys that do not
- * exist count together, because anybody can make up any number of them.
+ * A key's owner can therefore only be locked out from the owner's own address. All unknown keys
+ * share one counter, because a client can invent any number of them.
  *
- * Behind a proxy all clients have its address. It adds theirs to X-Forwarded-For, whose last entry
- * is therefore believed if the request comes from a private address. From elsewhere it could be
- * made up, to be counted as another client each time.
+ * Behind a proxy, all clients share its address. The last X-Forwarded-For entry is therefore
+ * trusted if the connection comes from a private address. From other addresses it could be spoofed
+ * to evade the limit.
  */
 import { LRUCache } from 'lru-cache';
 import { ServiceError } from '../base/errors.ts';
@@ -41,8 +42,8 @@ export interface KeyGuardOptions {
   readonly accountOf: (accessKeyId: string) => string | undefined;
 }
 
-/** What was wrong lately; each second takes SIGNATURES_WRONG_PER_SECOND off. */
-interface Wrong {
+/** A leaky bucket of recent failures, which drains by SIGNATURES_WRONG_PER_SECOND. */
+interface Failures {
   readonly count: number;
   readonly atMs: number;
 }
@@ -50,16 +51,16 @@ interface Wrong {
 export class KeyGuard {
   readonly auditLog: AuditLog;
   readonly #options: KeyGuardOptions;
-  readonly #wrong = new LRUCache<string, Wrong>({ max: WRONG_SIGNERS_MAX });
+  readonly #failures = new LRUCache<string, Failures>({ max: WRONG_SIGNERS_MAX });
 
   constructor(options: KeyGuardOptions) {
     this.#options = options;
     this.auditLog = options.auditLog;
   }
 
-  /** Throws ThrottlingException if too many claims like this one were wrong lately. */
+  /** Throws ThrottlingException after too many recent failures for this key and address. */
   admit(claim: Claim): void {
-    if (this.#wrong.size === 0) return;
+    if (this.#failures.size === 0) return;
     if (this.#countOf(this.#idOf(claim)) < SIGNATURES_WRONG_MAX) return;
     this.#options.refusals.inc({ by: 'rate' });
     throw new ServiceError(
@@ -68,7 +69,7 @@ export class KeyGuard {
     );
   }
 
-  /** Admits the claim, calls what verifies it, and counts it as wrong if that throws. */
+  /** Admits the claim, runs `verify`, and counts a failure if it throws. */
   watch<T>(claim: Claim, verify: () => T): T {
     this.admit(claim);
     try {
@@ -83,7 +84,7 @@ export class KeyGuard {
   refused(claim: Claim, outcome: string): void {
     const id = this.#idOf(claim);
     const atMs = this.#options.clock.elapsedMs();
-    this.#wrong.set(id, { count: this.#countOf(id) + 1, atMs });
+    this.#failures.set(id, { count: this.#countOf(id) + 1, atMs });
     this.#options.refusals.inc({ by: 'signature' });
     const { accessKeyId, operation, requestId } = claim;
     const accountId = this.#options.accountOf(accessKeyId);
@@ -98,10 +99,10 @@ export class KeyGuard {
   }
 
   #countOf(id: string): number {
-    const wrong = this.#wrong.get(id);
-    if (wrong === undefined) return 0;
-    const seconds = (this.#options.clock.elapsedMs() - wrong.atMs) / 1000;
-    return Math.max(0, wrong.count - seconds * SIGNATURES_WRONG_PER_SECOND);
+    const failures = this.#failures.get(id);
+    if (failures === undefined) return 0;
+    const seconds = (this.#options.clock.elapsedMs() - failures.atMs) / 1000;
+    return Math.max(0, failures.count - seconds * SIGNATURES_WRONG_PER_SECOND);
   }
 }
 

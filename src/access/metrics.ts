@@ -1,4 +1,4 @@
-/** The metrics of who is let in. */
+/** Authentication metrics. */
 import { Counter } from 'prom-client';
 import type { Registry } from '../host/metrics.ts';
 
@@ -8,8 +8,8 @@ export function refusalCounter(registry: Registry): RefusalCounter {
   return new Counter({
     name: 'tessera_access_refused_total',
     help:
-      'Requests refused for their access key, by why: signature, when it or the secret was wrong, ' +
-      'or rate, when so many had been wrong that it was not checked',
+      'Requests that failed authentication, by reason: signature (wrong signature or secret) ' +
+      'or rate (throttled without verification after too many failures)',
     labelNames: ['by'],
     registers: [registry],
   });

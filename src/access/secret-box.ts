@@ -1,12 +1,12 @@
 /**
- * Encrypts the secrets of users' access keys. To check a signature, a server has to know the secret
- * itself, so that it cannot keep a hash of it, as it could of a password.
+ * Encrypts the secrets of users' access keys. Verifying a signature requires the secret itself, so
+ * it cannot be stored as a hash like a password.
  *
  *   key of credentials.json ──HKDF-SHA256──► key ──AES-256-GCM──► base64(nonce, text, tag)
  *
- * Each secret is sealed under several keys of credentials.json. So it can still be opened when one
- * of them is removed. The id of the user's key is authenticated with it: a sealed secret cannot be
- * moved to another key.
+ * Each secret is encrypted under several keys from credentials.json, so it survives the removal of
+ * one. The access key id is authenticated as associated data, so a ciphertext cannot be moved to
+ * another key.
  */
 import { createCipheriv, createDecipheriv, hkdfSync } from 'node:crypto';
 import { SEALS_MAX } from '../base/limits/access.ts';
@@ -30,7 +30,7 @@ interface Sealable {
 export interface SecretBoxOptions {
   /** The keys of credentials.json. */
   readonly keys: readonly AccessKey[];
-  /** The account of those that name none. */
+  /** The default account for keys that specify none. */
   readonly accountId: string;
   readonly random: Random;
 }
@@ -45,7 +45,7 @@ export class SecretBox {
     this.#keys = new Map(options.keys.map((key) => [key.accessKeyId, key]));
   }
 
-  /** Seals the secret, or adds what a secret that is sealed already lacks. */
+  /** Encrypts the secret under each current key that `present` does not cover yet. */
   seal(
     { id, accountId, secret }: Sealable,
     present: readonly SealedSecret[] = [],
@@ -55,7 +55,7 @@ export class SecretBox {
     return [...present, ...missing.map((by) => ({ by, text: this.#encrypted(by, id, secret) }))];
   }
 
-  /** Undefined if no key is left that can open it. */
+  /** Returns undefined if no remaining key can decrypt it. */
   open(id: string, sealed: readonly SealedSecret[]): string | undefined {
     for (const { by, text } of sealed) {
       const secret = this.#keys.has(by) ? this.#decrypted(by, id, text) : undefined;
@@ -64,7 +64,7 @@ export class SecretBox {
     return undefined;
   }
 
-  /** Keys of the same account go first. Newer ones come later, and will be there longer. */
+  /** Prefers keys of the same account, then later keys, which are newer and will last longer. */
   #sealers(accountId: string): readonly string[] {
     const { keys, accountId: own } = this.#options;
     const isOf = (key: AccessKey): boolean => (key.accountId ?? own) === accountId;
@@ -79,7 +79,7 @@ export class SecretBox {
     return Buffer.concat([nonce, text, cipher.getAuthTag()]).toString('base64');
   }
 
-  /** Undefined if the key has got another secret since. */
+  /** Returns undefined if the encrypting key's secret has changed since. */
   #decrypted(by: string, id: string, sealed: string): string | undefined {
     const bytes = Buffer.from(sealed, 'base64');
     const nonce = bytes.subarray(0, NONCE_BYTES);
@@ -95,8 +95,8 @@ export class SecretBox {
   }
 
   #keyOf(by: string): Buffer {
-    const known = this.#derived.get(by);
-    if (known !== undefined) return known;
+    const cached = this.#derived.get(by);
+    if (cached !== undefined) return cached;
     const secret = this.#keys.get(by)?.secretAccessKey ?? '';
     const derived = Buffer.from(hkdfSync('sha256', secret, by, PURPOSE, KEY_BYTES));
     this.#derived.set(by, derived);

@@ -1,7 +1,6 @@
 /**
- * Policies that users share. AWS has made some, which nobody can change
- * (policy/managed-policies.ts), and an account can have others of its own. A user has them by their
- * ARNs, so that a change counts for all who have the policy:
+ * Managed policies, which users share: the read-only AWS ones (policy/managed-policies.ts) and the
+ * account's own. They are attached by ARN, so a change affects every user who has the policy:
  *
  *     arn:aws:iam::aws:policy/AmazonTimestreamReadOnlyAccess
  *     arn:aws:iam::123456789012:policy/plant/writers
@@ -29,7 +28,7 @@ import { MANAGED_POLICIES } from './policy/managed-policies.ts';
 export interface SharedPoliciesOptions {
   readonly catalog: Catalog;
   readonly clock: Clock;
-  /** Resolves when the other members of a cluster know what was recorded before the call. */
+  /** Resolves when the other members have applied everything committed before the call. */
   readonly untilKnown: () => Promise<void>;
 }
 
@@ -52,7 +51,7 @@ const ID_PREFIX = 'ANPA';
 const ID_LENGTH = 17;
 const FIRST_VERSION = 'v1';
 
-const OF_AWS: readonly FoundPolicy[] = MANAGED_POLICIES.map(({ name, arn, document }) => ({
+const AWS_MANAGED: readonly FoundPolicy[] = MANAGED_POLICIES.map(({ name, arn, document }) => ({
   id: name.toUpperCase(),
   name,
   arn,
@@ -70,19 +69,19 @@ export function policiesOfAccount({ accountId, state }: Account): readonly Found
     ...policy,
     arn: `arn:aws:iam::${accountId}:policy${policy.path}${policy.name}`,
   }));
-  return [...OF_AWS, ...own];
+  return [...AWS_MANAGED, ...own];
 }
 
 export function findPolicy(account: Account, arn: string): FoundPolicy | undefined {
   return policiesOfAccount(account).find((policy) => policy.arn === arn);
 }
 
-/** The text that counts. */
+/** Returns the document of the policy's default version. */
 export function documentInUse({ versions, inUse }: SharedPolicy): string {
   return versions.find(({ id }) => id === inUse)?.document ?? '';
 }
 
-/** Users who have the policy, and those whom it bounds. */
+/** Returns the users who have the policy attached, or as their permissions boundary. */
 export function usersOfPolicy({ state }: Pick<Account, 'state'>, arn: string) {
   const users: readonly UserEntry[] = [...state.users.values()];
   return {
@@ -135,9 +134,9 @@ export class SharedPolicies {
     return this.all(accountId).find(({ id }) => id === created.id)!;
   }
 
-  /** Refused while users have the policy, or it has other versions, as AWS does it. */
+  /** As in AWS, fails while the policy is attached or has other versions. */
   async delete(accountId: string, arn: string): Promise<void> {
-    const { id } = this.#own(accountId, arn);
+    const { id } = this.#customerManaged(accountId, arn);
     await this.#record(accountId, (present, state) => {
       const { attached, bounded } = usersOfPolicy({ state }, arn);
       const versions = present.find((policy) => policy.id === id)?.versions ?? [];
@@ -187,8 +186,8 @@ export class SharedPolicies {
         return new IamError('DeleteConflict', text);
       }
       const versions = policy.versions.filter(({ id }) => id !== version);
-      const isThere = versions.length < policy.versions.length;
-      return isThere ? { ...policy, versions } : missingVersion(arn, version);
+      const exists = versions.length < policy.versions.length;
+      return exists ? { ...policy, versions } : missingVersion(arn, version);
     });
   }
 
@@ -196,10 +195,10 @@ export class SharedPolicies {
     await this.#change(accountId, arn, (policy) => ({ ...policy, tags: change(policy.tags) }));
   }
 
-  /** A policy of the account; those of AWS cannot be changed. */
-  #own(accountId: string, arn: string): FoundPolicy {
+  /** Returns a customer managed policy; throws for AWS managed ones, which are read-only. */
+  #customerManaged(accountId: string, arn: string): FoundPolicy {
     const policy = this.find(accountId, arn);
-    if (!OF_AWS.includes(policy)) return policy;
+    if (!AWS_MANAGED.includes(policy)) return policy;
     throw new IamError('InvalidInput', `Policy ${arn} is AWS's own, and cannot be changed.`);
   }
 
@@ -208,7 +207,7 @@ export class SharedPolicies {
     arn: string,
     change: (policy: SharedPolicy) => SharedPolicy | IamError,
   ): Promise<SharedPolicy> {
-    const { id } = this.#own(accountId, arn);
+    const { id } = this.#customerManaged(accountId, arn);
     let changed: SharedPolicy | undefined;
     await this.#record(accountId, (present) => {
       const before = present.find((policy) => policy.id === id);
@@ -246,13 +245,15 @@ export class SharedPolicies {
 function tooMany(policies: readonly SharedPolicy[]): IamError | undefined {
   const documents = policies.flatMap(({ versions }) => versions.map(({ document }) => document));
   const chars = documents.reduce((sum, { length }) => sum + length, 0);
-  const refusal = (what: string, most: number) =>
+  const quotaError = (what: string, most: number) =>
     new IamError('LimitExceeded', `Cannot exceed quota for ${what}: ${most}`);
   if (policies.length > SHARED_POLICIES_MAX) {
-    return refusal('PoliciesPerAccount', SHARED_POLICIES_MAX);
+    return quotaError('PoliciesPerAccount', SHARED_POLICIES_MAX);
   }
   const what = 'characters of all policies of an account';
-  return chars > SHARED_POLICIES_CHARS_MAX ? refusal(what, SHARED_POLICIES_CHARS_MAX) : undefined;
+  return chars > SHARED_POLICIES_CHARS_MAX
+    ? quotaError(what, SHARED_POLICIES_CHARS_MAX)
+    : undefined;
 }
 
 function missing(arn: string): IamError {

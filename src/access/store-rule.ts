@@ -1,11 +1,11 @@
 /**
- * Says which accounts may use which buckets of an S3 store. The server reaches the store with
- * credentials of its own, so the store cannot tell accounts apart:
+ * Decides which accounts may use which buckets of an S3 store. The server accesses the store with
+ * its own credentials, so the store cannot distinguish accounts:
  *
  *     the server's own account, or the only one with access keys    every bucket
  *     any other account                                             what `--account-buckets` gives it
  *
- * The bucket with the objects of a cluster has rows of all accounts, so it cannot be given.
+ * A cluster's object bucket holds rows of all accounts, so it cannot be granted.
  */
 import type { Action, Caller } from '../base/caller.ts';
 import { ServiceError } from '../base/errors.ts';
@@ -17,7 +17,7 @@ export interface StoreRuleOptions {
   /** The server's own account. */
   readonly accountId: string;
   readonly grants: readonly BucketGrant[];
-  /** Undefined for a server alone. */
+  /** Undefined for a single server. */
   readonly objectBucket: string | undefined;
 }
 
@@ -41,8 +41,8 @@ export class StoreRule {
   }
 
   /**
-   * Throws AccessDeniedException, with the words of S3, if the action is about a bucket that the
-   * caller's account may not use.
+   * Throws AccessDeniedException, worded as in S3, if the action targets a bucket that the caller's
+   * account may not use.
    */
   require(caller: Pick<Caller, 'accountId' | 'arn'>, action: Action, resource: string): void {
     if (!action.startsWith('s3:')) return;

@@ -1,4 +1,4 @@
-/** A user who makes a request, and whose policies say what it may do. */
+/** A caller that is an IAM user, authorized by that user's policies. */
 import type { Action, AskedWith, Caller } from '../base/caller.ts';
 import { ServiceError } from '../base/errors.ts';
 import { type AccountCatalog, resourceArn, type Tag, type UserEntry } from '../catalog/api.ts';
@@ -19,8 +19,8 @@ export interface UserCallerDeps {
   readonly clock: Clock;
 }
 
-/** What is asked of policies in one call of require(). */
-interface Question {
+/** The arguments of one call to require(). */
+interface AccessCheck {
   readonly action: Action;
   readonly resource: string;
   readonly asked: AskedWith;
@@ -41,7 +41,7 @@ export class UserCaller implements Caller {
     return userArn(this.accountId, this.#deps.user);
   }
 
-  /** Whether this is still the caller for a request from there, with these permissions. */
+  /** Whether this caller can be reused for a request with this origin and these permissions. */
   isFor({ region, address, scheme }: Origin, permissions: Permissions): boolean {
     const { origin } = this.#deps;
     if (permissions !== this.#deps.permissions) return false;
@@ -83,9 +83,9 @@ export class UserCaller implements Caller {
     return resourceArn({ region: this.#deps.origin.region, accountId }, resource);
   }
 
-  #fact(key: FactKey, question: Question): readonly string[] | undefined {
+  #fact(key: FactKey, check: AccessCheck): readonly string[] | undefined {
     const { user, origin, clock } = this.#deps;
-    const { tags = [], tagKeys = tags.map((tag) => tag.key), prefix } = question.asked;
+    const { tags = [], tagKeys = tags.map((tag) => tag.key), prefix } = check.asked;
     switch (key as string) {
       case 'aws:username':
         return [user.name];
@@ -108,20 +108,20 @@ export class UserCaller implements Caller {
       case 's3:prefix':
         return prefix === undefined ? undefined : [prefix];
       default:
-        return this.#tag(key, tags, question);
+        return this.#tag(key, tags, check);
     }
   }
 
-  #tag(key: FactKey, given: readonly Tag[], question: Question): readonly string[] | undefined {
+  #tag(key: FactKey, given: readonly Tag[], check: AccessCheck): readonly string[] | undefined {
     const ofRequest = tagIn(key, 'aws:requesttag/');
     const name = ofRequest ?? tagIn(key, 'aws:resourcetag/');
-    const tags = ofRequest === undefined ? this.#tagsOf(question) : given;
+    const tags = ofRequest === undefined ? this.#tagsOf(check) : given;
     const found = tags.filter((tag) => tag.key.toLowerCase() === name);
     return found.length === 0 ? undefined : found.map(({ value }) => value);
   }
 
   /** None for a resource that does not exist. */
-  #tagsOf({ action, resource }: Question): readonly Tag[] {
+  #tagsOf({ action, resource }: AccessCheck): readonly Tag[] {
     const { account } = this.#deps;
     if (action.startsWith('iam:')) {
       const arn = this.#arnOf(action, resource);

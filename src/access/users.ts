@@ -1,9 +1,9 @@
 /**
- * Changes the users of an account: their access keys and policies. Everything is recorded in the
- * catalog. A change is done when all members of a cluster know it, so that none of them lets in who
- * has lost a key or a permission.
+ * Manages an account's users, with their access keys and policies, in the catalog. A change
+ * completes only once all cluster members have applied it, so that none accepts a revoked key or
+ * permission.
  *
- * Who may do this is judged before, by the same policies (api/iam/).
+ * These operations are authorized beforehand, in api/iam/.
  */
 import {
   ACCESS_KEYS_PER_USER_MAX,
@@ -23,7 +23,7 @@ export interface UsersOptions {
   readonly catalog: Catalog;
   readonly box: SecretBox;
   readonly clock: Clock;
-  /** Resolves when the other members of a cluster know what was recorded before the call. */
+  /** Resolves when the other members have applied everything committed before the call. */
   readonly untilKnown: () => Promise<void>;
 }
 
@@ -35,7 +35,7 @@ export interface NewUser {
   readonly boundary?: string | undefined;
 }
 
-/** Ids of users begin like this in AWS, too. */
+/** The prefix of user ids in AWS. */
 const ID_PREFIX = 'AIDA';
 const ID_LENGTH = 17;
 
@@ -61,7 +61,7 @@ export class Users {
     return user;
   }
 
-  /** Whether the secret of a key can be opened, so that its requests are answered. */
+  /** Whether the key's secret can be decrypted, which is required to verify its requests. */
   isUsable({ id, secrets }: UserKey): boolean {
     return this.#options.box.open(id, secrets) !== undefined;
   }
@@ -92,7 +92,7 @@ export class Users {
     return user;
   }
 
-  /** Refused while the user has keys or policies, as AWS does it. */
+  /** As in AWS, fails while the user has keys or policies. */
   async delete(accountId: string, name: string): Promise<void> {
     await this.#record(accountId, name, (user) => {
       if (user === undefined) return missing('user', name);
@@ -103,7 +103,7 @@ export class Users {
     });
   }
 
-  /** Returns the new key. Its secret is told only here. */
+  /** Returns the new key. This is the only time its secret is revealed. */
   async createKey(accountId: string, name: string): Promise<AccessKey & { createdMs: number }> {
     const key = newAccessKey();
     const { accessKeyId: id, secretAccessKey } = key;
@@ -149,8 +149,8 @@ export class Users {
   async deletePolicy(accountId: string, user: string, name: string): Promise<void> {
     await this.#change(accountId, user, (present) => {
       const policies = present.policies.filter((policy) => policy.name !== name);
-      const isThere = policies.length < present.policies.length;
-      return isThere ? { ...present, policies } : missing('user policy', name);
+      const exists = policies.length < present.policies.length;
+      return exists ? { ...present, policies } : missing('user policy', name);
     });
   }
 
@@ -165,12 +165,12 @@ export class Users {
   async detach(accountId: string, user: string, arn: string): Promise<void> {
     await this.#change(accountId, user, (present) => {
       const attached = present.attached.filter((each) => each !== arn);
-      const isThere = attached.length < present.attached.length;
-      return isThere ? { ...present, attached } : missing('policy', arn);
+      const exists = attached.length < present.attached.length;
+      return exists ? { ...present, attached } : missing('policy', arn);
     });
   }
 
-  /** Bounds what the user may do by this policy; by none if it is undefined. */
+  /** Sets the user's permissions boundary, or removes it if `arn` is undefined. */
   async bound(accountId: string, name: string, arn: string | undefined): Promise<void> {
     await this.#change(accountId, name, ({ boundary: _, ...user }, state) => {
       if (arn === undefined) return user;
@@ -182,7 +182,7 @@ export class Users {
     await this.#change(accountId, name, (user) => ({ ...user, tags: change(user.tags) }));
   }
 
-  /** Seals secrets under keys of credentials.json that were added since. */
+  /** Also encrypts the secrets under any keys newly added to credentials.json. */
   async sealAgain(): Promise<void> {
     const { catalog, box } = this.#options;
     for (const { accountId, state } of catalog.accounts()) {

@@ -1,12 +1,12 @@
 /**
- * Conditions of a statement, which all have to hold:
+ * The conditions of a policy statement, all of which must hold:
  *
  *     "Condition": { "StringEquals": { "aws:ResourceTag/team": ["red", "blue"] } }
- *                     operator          key                     values, of which one has to fit
+ *                     operator          key                     values, of which one must match
  *
- * An operator with Not holds if no value fits, also for a key that the request does not have.
- * `IfExists` at its end makes others hold then, too. For a key with several values, `ForAllValues:`
- * wants each of them to fit, and `ForAnyValue:` one of them.
+ * A negated operator holds if no value matches, or if the request lacks the key. The `IfExists`
+ * suffix makes other operators hold for a missing key too. For a multi-valued key, `ForAllValues:`
+ * requires every value to match, and `ForAnyValue:` at least one.
  */
 import { LRUCache } from 'lru-cache';
 import { ADDRESSES_REMEMBERED_MAX } from '../../base/limits/access.ts';
@@ -23,16 +23,16 @@ export interface Condition {
 
 type Test = (value: string, facts: Facts) => boolean;
 
-interface Reading {
+interface ParseContext {
   readonly operator: string;
   readonly variables: boolean;
 }
 
-/** Makes a test that is true for what fits one of the values. */
+/** Builds a predicate that matches any of the given values. */
 interface Operator {
   readonly make: (
     values: readonly string[],
-    reading: Reading,
+    context: ParseContext,
   ) => Test & { keys?: readonly FactKey[] };
   readonly isNegated?: true;
 }
@@ -89,12 +89,12 @@ function isScalar(value: unknown): boolean {
   return ['string', 'number', 'boolean'].includes(typeof value);
 }
 
-function conditionOf(key: FactKey, values: readonly string[], reading: Reading): Condition {
-  const { operator: name } = reading;
+function conditionOf(key: FactKey, values: readonly string[], context: ParseContext): Condition {
+  const { operator: name } = context;
   const [, quantifier, base = '', ifExists] = NAME.exec(name) ?? [];
   if (/^null$/i.test(name)) {
-    const isWanted = flags(values, reading);
-    return { keys: [key], holds: (facts) => isWanted(String(facts(key) === undefined)) };
+    const isExpected = flags(values, context);
+    return { keys: [key], holds: (facts) => isExpected(String(facts(key) === undefined)) };
   }
   const operator = Object.hasOwn(OPERATORS, base.toLowerCase())
     ? OPERATORS[base.toLowerCase()]
@@ -103,9 +103,9 @@ function conditionOf(key: FactKey, values: readonly string[], reading: Reading):
     throw new MalformedPolicy(`The condition operator ${name} is not supported.`);
   }
   const { make, isNegated = false } = operator;
-  const test = make(values, reading);
-  const fits: Test = (value, facts) => test(value, facts) !== isNegated;
-  // Without a quantifier, "not" means that none of several values fits.
+  const test = make(values, context);
+  const matches: Test = (value, facts) => test(value, facts) !== isNegated;
+  // Without a quantifier, a negated operator requires that none of the values matches.
   const wantsAll = quantifier === undefined ? isNegated : /^ForAllValues$/i.test(quantifier);
   const ifNone = quantifier === undefined ? isNegated || ifExists !== undefined : wantsAll;
   return {
@@ -114,8 +114,8 @@ function conditionOf(key: FactKey, values: readonly string[], reading: Reading):
       const given = facts(key) ?? [];
       if (given.length === 0) return ifNone || ifExists !== undefined;
       return wantsAll
-        ? given.every((value) => fits(value, facts))
-        : given.some((value) => fits(value, facts));
+        ? given.every((value) => matches(value, facts))
+        : given.some((value) => matches(value, facts));
     },
   };
 }
@@ -131,28 +131,28 @@ function texts(rules: {
   };
 }
 
-function flags(values: readonly string[], { operator }: Reading): (value: string) => boolean {
-  const wanted: readonly string[] = values.map((value) => value.toLowerCase());
-  if (wanted.some((value) => value !== 'true' && value !== 'false')) {
+function flags(values: readonly string[], { operator }: ParseContext): (value: string) => boolean {
+  const expected: readonly string[] = values.map((value) => value.toLowerCase());
+  if (expected.some((value) => value !== 'true' && value !== 'false')) {
     throw new MalformedPolicy(`The condition ${operator} compares only with true and false.`);
   }
-  return (value) => wanted.includes(value);
+  return (value) => expected.includes(value);
 }
 
-function addresses(values: readonly string[], { operator }: Reading): Test {
+function addresses(values: readonly string[], { operator }: ParseContext): Test {
   const isWithin = addressRanges(values);
   if (isWithin === undefined) {
     throw new MalformedPolicy(
       `The condition ${operator} needs addresses such as 203.0.113.0/24, not ${values.join(', ')}.`,
     );
   }
-  // The check takes a tenth of the time of a small request, whose client mostly sends others.
-  const known = new LRUCache<string, boolean>({ max: ADDRESSES_REMEMBERED_MAX });
+  // Cached: the check costs a tenth of a small request, and clients usually send many.
+  const cache = new LRUCache<string, boolean>({ max: ADDRESSES_REMEMBERED_MAX });
   return (address) => {
-    const before = known.get(address);
+    const before = cache.get(address);
     if (before !== undefined) return before;
     const now = isWithin(address);
-    known.set(address, now);
+    cache.set(address, now);
     return now;
   };
 }
@@ -161,15 +161,15 @@ function addresses(values: readonly string[], { operator }: Reading): Test {
 const SECONDS = /^\d+(\.\d+)?$/;
 const ISO = /^\d{4}-\d{2}-\d{2}(T\d{2}:\d{2}(:\d{2}(\.\d+)?)?(Z|[+-]\d{2}:?\d{2}))?$/;
 
-function times(compare: (given: number, wanted: number) => boolean): Operator['make'] {
+function times(compare: (given: number, expected: number) => boolean): Operator['make'] {
   return (values, { operator }) => {
-    const wanted = values.map(msOf);
-    if (wanted.some(Number.isNaN)) {
+    const expected = values.map(msOf);
+    if (expected.some(Number.isNaN)) {
       throw new MalformedPolicy(
         `The condition ${operator} needs times such as 2026-01-31T12:00:00Z, not ${values.join(', ')}.`,
       );
     }
-    return (value) => wanted.some((ms) => compare(msOf(value), ms));
+    return (value) => expected.some((ms) => compare(msOf(value), ms));
   };
 }
 

@@ -1,28 +1,28 @@
 /**
- * What conditions and variables of policies can ask about a request. Names of keys are compared
- * without regard to case, and so are keys of tags.
+ * The request context keys available to policy conditions and variables. Key names and tag keys are
+ * case-insensitive.
  */
 
-/** In small letters, with the tag's key where there is one: `aws:resourcetag/team`. */
+/** A lower-case context key, including any tag key: `aws:resourcetag/team`. */
 export type FactKey = string & { readonly brand: 'FactKey' };
 
 /** The values of a key; undefined if the request has none. */
 export type Facts = (key: FactKey) => readonly string[] | undefined;
 
-/** A question to policies: whether this may be done. */
+/** An authorization request to evaluate against policies. */
 export interface Asked {
   readonly accountId: string;
   readonly action: string;
-  /** The end of an ARN, or `*` (base/caller.ts). */
+  /** The resource part of an ARN, or `*` (base/caller.ts). */
   readonly resource: string;
   readonly facts: Facts;
-  /** The account as the catalog has it: another object after each change, also one of tags. */
+  /** The account's catalog state. Its identity changes with every update, including tag updates. */
   readonly state: object;
 }
 
 /** Keys whose values are always the same for a user. */
 const OF_USER = ['aws:username', 'aws:userid', 'aws:principalarn', 'aws:principalaccount'];
-/** Keys whose values a request brings along. */
+/** Keys whose values depend on the request. */
 const OF_REQUEST = [
   'aws:currenttime',
   'aws:epochtime',
@@ -47,7 +47,7 @@ export function isOfResource(key: FactKey): boolean {
   return tagIn(key, 'aws:resourcetag/') !== undefined;
 }
 
-/** Whether the fact may be another one for the next request of the user for the same resource. */
+/** Whether the value can differ between requests by the same user for the same resource. */
 export function isOfRequest(key: FactKey): boolean {
   return !OF_USER.includes(key) && !isOfResource(key);
 }

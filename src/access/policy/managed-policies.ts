@@ -1,7 +1,7 @@
 /**
- * The policies that every account has, under the ARNs that they have in AWS. They allow what AWS
- * documents for them, as far as this server has it: keys for encryption, queries that the web site
- * of AWS remembers, and topics are not there.
+ * The AWS managed policies available in every account, under their AWS ARNs. They allow what AWS
+ * documents, except for features that this server lacks: encryption keys, the AWS console's saved
+ * queries, and topics.
  */
 const READING = [
   'CancelQuery',

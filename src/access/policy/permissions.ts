@@ -1,91 +1,91 @@
 /**
- * What the policies of one user allow. A statement that denies wins over all that allow, and what
- * no statement is about is not allowed.
+ * Evaluates one user's policies. An explicit Deny overrides every Allow, and anything not allowed
+ * is implicitly denied.
  *
- * Most of it depends on the user, the action, the resource and its tags. That part is decided once
- * and remembered; each request then takes one look-up. What only a request can tell, such as its
- * address or the time, is left open and asked each time:
+ * Most of a decision depends only on the user, the action, the resource and its tags. That part is
+ * evaluated once and cached, so a request costs one lookup. Conditions on the request itself, such
+ * as its address or time, are evaluated every time:
  *
- *     Allow Select on plant/*, if team = red          ──► decided, until the catalog changes
- *     Deny  * on *, if not from 10.0.0.0/8            ──► about this question: left open
- *     Deny  * on secret/*                             ──► about another one: left out
+ *     Allow Select on plant/*, if team = red          ──► cached until the catalog changes
+ *     Deny  * on *, if not from 10.0.0.0/8            ──► applies: evaluated per request
+ *     Deny  * on secret/*                             ──► does not apply: dropped
  */
 import { VERDICTS_REMEMBERED_MAX } from '../../base/limits/access.ts';
 import type { Condition } from './conditions.ts';
 import { type Asked, isOfRequest, isOfResource } from './facts.ts';
 import { fitsAction, type Policy, type Statement } from './policy.ts';
 
-/** `out-of-bounds`: the policies allow it, and the boundary of the user does not. */
+/** `out-of-bounds`: the policies allow it, but the user's permissions boundary does not. */
 export type Verdict = 'allowed' | 'denied' | 'not-allowed' | 'out-of-bounds';
 
-/** What is known about an action on a resource before there is a request. */
+/** The request-independent part of the decision for an action on a resource. */
 interface Decided {
   readonly verdict: Verdict;
   /** Statements that change the verdict if all their conditions hold for the request. */
   readonly open: readonly Pick<Statement, 'effect' | 'conditions'>[];
 }
 
-/** Tables are made, changed and deleted in a database, and policies name either. */
+/** Actions on a table for which a policy may name either the table or its database. */
 const IN_DATABASE = ['timestream:createtable', 'timestream:updatetable', 'timestream:deletetable'];
 
 export class Permissions {
   readonly #statements: readonly Statement[];
   readonly #boundary: Permissions | undefined;
-  readonly #asksForTags: boolean;
+  readonly #usesTags: boolean;
   /**
-   * The verdicts are found by what else they depend on: the account, if policies ask for tags.
-   * They go when nobody else has that state any more.
+   * Cached verdicts. If policies refer to tags, they are keyed weakly by the account's state, and
+   * are collected with it.
    */
   readonly #decided = new WeakMap<object, Map<string, Decided>>();
 
-  /** Beyond `boundary` nothing is allowed. */
+  /** Nothing outside `boundary` is allowed. */
   constructor(policies: readonly Policy[], boundary?: Permissions) {
     this.#boundary = boundary;
     this.#statements = policies.flatMap(({ statements }) => statements);
-    this.#asksForTags = this.#statements.some(({ resources, conditions }) =>
+    this.#usesTags = this.#statements.some(({ resources, conditions }) =>
       [...resources, ...conditions].some(({ keys }) => keys.some(isOfResource)),
     );
   }
 
-  judge(asked: Asked): Verdict {
-    const judged = this.#judge(asked);
-    if (judged !== 'allowed' || this.#boundary === undefined) return judged;
-    const within = this.#boundary.judge(asked);
+  judge(request: Asked): Verdict {
+    const result = this.#evaluate(request);
+    if (result !== 'allowed' || this.#boundary === undefined) return result;
+    const within = this.#boundary.judge(request);
     return within === 'not-allowed' ? 'out-of-bounds' : within;
   }
 
-  #judge(asked: Asked): Verdict {
-    const { verdict, open } = this.#decidedFor(asked);
-    let judged = verdict;
+  #evaluate(request: Asked): Verdict {
+    const { verdict, open } = this.#decidedFor(request);
+    let result = verdict;
     for (const { effect, conditions } of open) {
-      if (!conditions.every(({ holds }) => holds(asked.facts))) continue;
+      if (!conditions.every(({ holds }) => holds(request.facts))) continue;
       if (effect === 'Deny') return 'denied';
-      judged = 'allowed';
+      result = 'allowed';
     }
-    return judged;
+    return result;
   }
 
-  #decidedFor(asked: Asked): Decided {
-    const basis = this.#asksForTags ? asked.state : this;
+  #decidedFor(request: Asked): Decided {
+    const basis = this.#usesTags ? request.state : this;
     let decided = this.#decided.get(basis);
     if (decided === undefined) {
       decided = new Map();
       this.#decided.set(basis, decided);
     }
-    const question = `${asked.action} ${asked.resource}`;
-    const known = decided.get(question);
-    if (known !== undefined) return known;
+    const cacheKey = `${request.action} ${request.resource}`;
+    const cached = decided.get(cacheKey);
+    if (cached !== undefined) return cached;
     if (decided.size >= VERDICTS_REMEMBERED_MAX) decided.clear();
-    const now = this.#decide(asked);
-    decided.set(question, now);
+    const now = this.#decide(request);
+    decided.set(cacheKey, now);
     return now;
   }
 
-  #decide(asked: Asked): Decided {
+  #decide(request: Asked): Decided {
     let verdict: Verdict = 'not-allowed';
     const open: Decided['open'][number][] = [];
     for (const statement of this.#statements) {
-      const conditions = conditionsLeft(statement, asked);
+      const conditions = conditionsLeft(statement, request);
       if (conditions === undefined) continue;
       const { effect } = statement;
       if (conditions.length > 0) open.push({ effect, conditions });
@@ -96,21 +96,21 @@ export class Permissions {
   }
 }
 
-/** The conditions that only a request can meet; undefined if the statement is not about this. */
-function conditionsLeft(statement: Statement, asked: Asked): readonly Condition[] | undefined {
+/** Returns the per-request conditions, or undefined if the statement does not apply. */
+function conditionsLeft(statement: Statement, request: Asked): readonly Condition[] | undefined {
   const { actions, isNotAction } = statement;
-  if (actions.some((pattern) => fitsAction(pattern, asked.action)) === isNotAction)
+  if (actions.some((pattern) => fitsAction(pattern, request.action)) === isNotAction)
     return undefined;
-  const all = [withinResources(statement, asked), ...statement.conditions];
+  const all = [withinResources(statement, request), ...statement.conditions];
   const left = all.filter(({ keys }) => keys.some(isOfRequest));
-  const isMet = all.every((each) => left.includes(each) || each.holds(asked.facts));
+  const isMet = all.every((each) => left.includes(each) || each.holds(request.facts));
   return isMet ? left : undefined;
 }
 
 /** Whether the resource is one of the statement's, which may have variables in their names. */
-function withinResources({ resources, isNotResource }: Statement, asked: Asked): Condition {
-  const { accountId, action } = asked;
-  const names = namesOf(asked);
+function withinResources({ resources, isNotResource }: Statement, request: Asked): Condition {
+  const { accountId, action } = request;
+  const names = namesOf(request);
   return {
     keys: resources.flatMap(({ keys }) => keys),
     holds(facts) {

@@ -1,12 +1,12 @@
 /**
- * Reads policies in the language of AWS's IAM:
+ * Parses policies in the AWS IAM policy language:
  *
  *     { "Version": "2012-10-17",
  *       "Statement": [{ "Effect": "Allow", "Action": "timestream:Select",
  *                       "Resource": "arn:aws:timestream:*:*:database/plant/table/*" }] }
  *
- * A policy is checked when it is given to a user. Whatever this program would not understand is
- * refused with its name, because a condition that is left out would allow too much.
+ * A policy is validated when it is assigned to a user. Any unsupported element is rejected by name,
+ * because ignoring a condition would allow too much.
  */
 import { TIMESTREAM_ACTIONS } from '../../base/caller.ts';
 import { POLICY_STATEMENTS_MAX } from '../../base/limits/access.ts';
@@ -17,7 +17,7 @@ import { TextPattern } from './text-pattern.ts';
 
 export interface Statement {
   readonly effect: 'Allow' | 'Deny';
-  /** Patterns in small letters, of which one fits the action; or none does, after `NotAction`. */
+  /** Lower-case patterns. One must match the action; with `NotAction`, none may. */
   readonly actions: readonly TextPattern[];
   readonly isNotAction: boolean;
   readonly resources: readonly ResourcePattern[];
@@ -69,7 +69,7 @@ function parse(text: string): unknown {
   } catch (error) {
     throw new MalformedPolicy(`The policy is not valid JSON: ${(error as Error).message}`);
   }
-  // Parsing keeps the second of two members with one name, and would hide the first.
+  // JSON.parse() keeps the last of two duplicate keys, which would hide the first.
   const names = text.match(/"(?:[^"\\]|\\.)*"\s*:?/g) ?? [];
   if (names.filter((name) => name.endsWith(':')).length !== membersIn(document)) {
     throw new MalformedPolicy('The policy has two members with the same name in one object.');
@@ -130,7 +130,7 @@ function noFacts(): undefined {
   return undefined;
 }
 
-/** Returns the one of two members that a statement has, with its texts. */
+/** Returns whichever of two mutually exclusive keys the statement has, with its strings. */
 function eitherOf(
   statement: Readonly<Record<string, unknown>>,
   name: string,

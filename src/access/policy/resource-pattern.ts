@@ -15,7 +15,7 @@ import { TextPattern } from './text-pattern.ts';
 const PARTS = 6;
 
 export class ResourcePattern {
-  /** Undefined for `*`, which stands for all resources, and for none. */
+  /** Undefined for `*`, which matches every resource, and actions that have none. */
   readonly #parts:
     | { readonly service: TextPattern; readonly account: TextPattern; readonly end: TextPattern }
     | undefined;

@@ -1,17 +1,17 @@
 /**
- * Texts of policies that are compared with those of a request. `*` stands for any characters and
- * `?` for one, where wildcards are allowed. A variable stands for a value of the request:
+ * String patterns in policies. Where wildcards are allowed, `*` matches any sequence of characters
+ * and `?` matches one. A variable is replaced by a value from the request:
  *
- *     home/${aws:username}/*      ${aws:username, 'nobody'}  with a value for when there is none
- *     100${*}                     the sign itself; also ${?} and ${$}
+ *     home/${aws:username}/*      ${aws:username, 'nobody'}  with a default value
+ *     100${*}                     a literal asterisk; also ${?} and ${$}
  *
- * What a variable stands for is taken literally, wildcards included. Comparing takes time in
- * proportion to the lengths of both texts, whatever the pattern.
+ * A variable's value is matched literally, even if it contains wildcards. For any pattern, matching
+ * time is bounded by the product of the two lengths.
  */
 import { type FactKey, type Facts, factOf } from './facts.ts';
 import { MalformedPolicy } from './malformed-policy.ts';
 
-/** One character of a text, or one of the signs below, which are no characters. */
+/** A literal character, or one of the wildcard markers below. */
 type Piece = string;
 const ANY: Piece = 'any';
 const ONE: Piece = 'one';
@@ -45,7 +45,7 @@ export class TextPattern {
     this.keys = parts.flatMap((part) => (typeof part === 'string' ? [] : [part.key]));
   }
 
-  /** Whether the pattern is only `*`, and so matches what is no text at all. */
+  /** Whether the pattern is only `*`, and so matches even an absent value. */
   get isAny(): boolean {
     return this.#parts.length > 0 && this.#parts.every((part) => part === ANY);
   }
@@ -78,14 +78,14 @@ export class TextPattern {
 function partsOf(text: string, rules: PatternRules): readonly (Piece | Variable)[] {
   const parts: (Piece | Variable)[] = [];
   for (let at = 0; at < text.length; at++) {
-    const sign = text.charAt(at);
+    const char = text.charAt(at);
     VARIABLE.lastIndex = at;
-    const found = rules.variables && sign === '$' ? VARIABLE.exec(text) : null;
+    const found = rules.variables && char === '$' ? VARIABLE.exec(text) : null;
     if (found !== null) {
       parts.push(variableOf(found[1] ?? ''));
       at = VARIABLE.lastIndex - 1;
-    } else if (rules.wildcards && sign === '*') parts.push(ANY);
-    else parts.push(rules.wildcards && sign === '?' ? ONE : sign);
+    } else if (rules.wildcards && char === '*') parts.push(ANY);
+    else parts.push(rules.wildcards && char === '?' ? ONE : char);
   }
   return parts;
 }
@@ -103,15 +103,15 @@ function variableOf(inside: string): Piece | Variable {
 function matchesPieces(pieces: readonly Piece[], text: string): boolean {
   let piece = 0;
   let at = 0;
-  /** The last `*`, and where the text goes on after what it stands for. */
+  /** Backtracking state: the last `*`, and the position in the text where its match ends. */
   let any = -1;
   let after = 0;
   while (at < text.length) {
-    const wanted = pieces[piece];
-    if (wanted === ANY) {
+    const expected = pieces[piece];
+    if (expected === ANY) {
       any = piece++;
       after = at;
-    } else if (wanted === ONE || wanted === text[at]) {
+    } else if (expected === ONE || expected === text[at]) {
       piece++;
       at++;
     } else if (any >= 0) {
