@@ -1,6 +1,6 @@
 /**
- * Cells as other folders use them. A cell is a complete copy of the system. Each account is served
- * by one cell, and endpoint discovery tells clients the address of theirs.
+ * Public interface of the cells module. A cell is a complete, independent deployment. Each account
+ * is served by one cell, whose address clients obtain through endpoint discovery.
  */
 export { type CellDirectory, MappedCells, singleCell } from './cell-directory.ts';
 export { type CellsJson, InvalidCells, parseCells } from './cells-file.ts';

@@ -1,22 +1,19 @@
 /**
- * Tells which cell serves an account, and at which addresses.
+ * Maps an account to the cell that serves it, and to that cell's addresses.
  *
  * A single server is one cell that serves every account. Its address is the configured one, or else
- * the one that the client has used. Several cells share a file (cells-file.ts) that assigns
- * accounts to cells, and that may change while they run.
+ * the one that the client used. Multiple cells share a file (cells-file.ts) that assigns accounts
+ * to cells and may change at run time.
  */
 import { assertDefined } from '../base/assert.ts';
 
 export interface Cell {
   readonly name: string;
-  /**
-   * The form is `http[s]://host[:port]`. Without addresses, clients are told the address that their
-   * request came to.
-   */
+  /** `http[s]://host[:port]`. If absent, discovery returns the address that the client used. */
   readonly addresses?: CellAddresses;
 }
 
-/** The addresses of the two APIs. Every server answers both APIs at either address. */
+/** The addresses of the two APIs. Every server serves both APIs at either address. */
 export interface CellAddresses {
   readonly ingest: URL;
   readonly query: URL;
@@ -36,7 +33,7 @@ export interface CellDirectory {
   cellOf(accountId: string): Cell;
   /** Whether this process serves the account. */
   isHere(accountId: string): boolean;
-  /** How long a client may use the address before it asks again. */
+  /** How long a client may cache the address. */
   readonly cachePeriodMinutes: number;
 }
 
@@ -55,15 +52,15 @@ export function singleCell(publicUrl?: URL): CellDirectory {
   };
 }
 
-/** The cells of a file in its newest valid version. */
+/** A directory backed by the latest valid version of the cells file. */
 export class MappedCells implements CellDirectory {
   #map: CellMap;
-  /** The name of this process's own cell; undefined when it only answers discovery. */
-  readonly #here: string | undefined;
+  /** The name of the local cell; undefined if this process only serves discovery. */
+  readonly #localCell: string | undefined;
 
-  constructor(map: CellMap, here: string | undefined) {
+  constructor(map: CellMap, localCell: string | undefined) {
     this.#map = map;
-    this.#here = here;
+    this.#localCell = localCell;
   }
 
   replace(map: CellMap): void {
@@ -76,7 +73,7 @@ export class MappedCells implements CellDirectory {
   }
 
   isHere(accountId: string): boolean {
-    return this.#nameOf(accountId) === this.#here;
+    return this.#nameOf(accountId) === this.#localCell;
   }
 
   get cachePeriodMinutes(): number {

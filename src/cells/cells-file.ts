@@ -29,13 +29,11 @@ export interface CellsJson {
   readonly cachePeriodMinutes?: number;
 }
 
-/** The period outlasts a restart of the discovery, and is short enough to move an account. */
+/** Long enough to outlast a restart of the discovery service, short enough to move an account. */
 const CACHE_PERIOD_MINUTES_DEFAULT = 5;
 /** One day, which is the period that Timestream returns. */
 const CACHE_PERIOD_MINUTES_MAX = 1440;
-/**
- * A cell's name must be valid as a label of a host name, and also serves as the name of a folder.
- */
+/** A cell's name must be a valid DNS label, and is also used as a directory name. */
 const CELL_NAME = /^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$/;
 const ACCOUNT_ID = /^\d{12}$/;
 
@@ -55,14 +53,14 @@ export function parseCells(text: string): CellMap {
   );
   const cellNamed = (name: unknown, at: string): string => {
     if (typeof name === 'string' && cells.has(name)) return name;
-    throw unusable(at, name, `the name of a cell: ${[...cells.keys()].join(', ')}`);
+    throw invalid(at, name, `the name of a cell: ${[...cells.keys()].join(', ')}`);
   };
-  if (cells.size === 0) throw unusable('cells', file['cells'], 'at least one cell');
+  if (cells.size === 0) throw invalid('cells', file['cells'], 'at least one cell');
   return {
     cells,
     accounts: new Map(
       Object.entries(membersOf(file['accounts'] ?? {}, 'accounts')).map(([account, cell]) => {
-        if (!ACCOUNT_ID.test(account)) throw unusable('a name in accounts', account, '12 digits');
+        if (!ACCOUNT_ID.test(account)) throw invalid('a name in accounts', account, '12 digits');
         return [account, cellNamed(cell, `accounts.${account}`)];
       }),
     ),
@@ -81,7 +79,7 @@ function parseJson(text: string): unknown {
 
 function readCell(name: string, value: unknown): Cell {
   if (!CELL_NAME.test(name)) {
-    throw unusable('a name in cells', name, 'lower-case letters, digits and hyphens, 63 at most');
+    throw invalid('a name in cells', name, 'lower-case letters, digits and hyphens, 63 at most');
   }
   const cell = membersOf(value, `cells.${name}`, ['ingest', 'query']);
   const address = (api: 'ingest' | 'query') => readAddress(cell[api], `cells.${name}.${api}`);
@@ -93,7 +91,7 @@ function readAddress(value: unknown, at: string): URL {
   const url = typeof value === 'string' && URL.canParse(value) ? new URL(value) : undefined;
   const isAddress = url && /^https?:$/.test(url.protocol) && url.href === `${url.origin}/`;
   if (isAddress) return url;
-  throw unusable(at, value, 'an address without a path, such as http://10.0.0.1:8453');
+  throw invalid(at, value, 'an address without a path, such as http://10.0.0.1:8453');
 }
 
 function readCachePeriod(value: unknown): number {
@@ -101,28 +99,28 @@ function readCachePeriod(value: unknown): number {
   const isPeriod = Number.isInteger(value) && Number(value) >= 1;
   if (isPeriod && Number(value) <= CACHE_PERIOD_MINUTES_MAX) return Number(value);
   const expected = `a whole number from 1 to ${CACHE_PERIOD_MINUTES_MAX}`;
-  throw unusable('cachePeriodMinutes', value, expected);
+  throw invalid('cachePeriodMinutes', value, expected);
 }
 
-/** With `names`, other members are refused, because a misspelt one would have no effect. */
+/** If `names` is given, other keys are rejected, so that a typo is not silently ignored. */
 function membersOf(
   value: unknown,
   at: string,
   names?: readonly string[],
 ): Readonly<Record<string, unknown>> {
   if (typeof value !== 'object' || value === null || Array.isArray(value)) {
-    throw unusable(at, value, 'an object');
+    throw invalid(at, value, 'an object');
   }
-  const stranger = names && Object.keys(value).find((name) => !names.includes(name));
-  if (stranger !== undefined) {
-    throw new InvalidCells(`${at} has a member '${stranger}'; expected ${names?.join(', ')}`);
+  const unknownKey = names && Object.keys(value).find((name) => !names.includes(name));
+  if (unknownKey !== undefined) {
+    throw new InvalidCells(`${at} has a member '${unknownKey}'; expected ${names?.join(', ')}`);
   }
   return value as Readonly<Record<string, unknown>>;
 }
 
 const SHOWN_CHARS_MAX = 100;
 
-function unusable(at: string, value: unknown, expected: string): InvalidCells {
+function invalid(at: string, value: unknown, expected: string): InvalidCells {
   const is = value === undefined ? 'missing' : JSON.stringify(value).slice(0, SHOWN_CHARS_MAX);
   return new InvalidCells(`${at} is ${is}; expected ${expected}`);
 }
