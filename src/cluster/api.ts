@@ -1,6 +1,5 @@
 /**
- * The members of a cluster as other folders use them: which member owns which rows, how rows reach
- * their owner, and how a query sees all rows.
+ * Public interface of the cluster module: shard ownership, write forwarding, and consistent reads.
  */
 export { CatalogBarrier } from './catalog-barrier.ts';
 export { isOff } from './clock-differences.ts';

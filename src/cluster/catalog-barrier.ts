@@ -1,19 +1,17 @@
 /**
- * Delays the answer to some changes until all members know of them:
+ * Delays the response to certain catalog changes until every member has applied them:
  *
- *   changed ──► all other members: read all metadata that is recorded ──► answered
+ *   change ──► all other members catch up with the metadata log ──► response
  *
- *   a deleted table           Clients that create it again at once write to any member. One that
- *                             did not know of the deletion would acknowledge rows for the old
- *                             table, which are lost with it.
- *   users, policies and tags  A member that did not know of the change would still let in who has
- *                             just lost a permission.
- *   changed rows              A member that did not know of the change would show the old ones.
+ *   table deletion            A client that recreates the table may write to any member. A stale
+ *                             member would acknowledge rows for the old table and lose them.
+ *   users, policies and tags  A stale member would still honour a revoked permission.
+ *   row mutations             A stale member would return the old rows.
  *
- * A member that falls silent is not waited for. Its shards are taken over, and their logs refuse
- * what it still appends. It knows that it may have been silent when it has not heard the others for
- * nearly as long. Then it reads all that is recorded before it decides what a user may do, or
- * answers a query.
+ * The barrier does not wait for a member whose heartbeats have stopped. Its shards fail over, and
+ * their WALs reject its appends. A member that has received no heartbeats for nearly the same
+ * timeout assumes that it may have been skipped, and catches up before it authorizes a user or runs
+ * a query.
  */
 import { ServiceError } from '../base/errors.ts';
 import {
@@ -31,7 +29,7 @@ import { MEMBER_ROLE, type Members } from './members.ts';
 
 const CATALOG_ROLE = 'memory.catalog';
 const NOTHING = new Uint8Array(0);
-/** The others have heard this member one beat before it heard them, or one after. */
+/** The silence timeout, less a margin: two members can hear each other one heartbeat apart. */
 const UNHEARD_MS_MAX = MEMBER_SILENCE_MS - 2 * MEMBER_BEAT_MS;
 
 export interface CatalogBarrierOptions {
@@ -44,39 +42,39 @@ export interface CatalogBarrierOptions {
 
 export class CatalogBarrier {
   readonly #options: CatalogBarrierOptions;
-  readonly #ending: readonly (() => void)[];
-  /** The last time at which this member knew all that others had been answered for. */
+  readonly #disposers: readonly (() => void)[];
+  /** The last time this member was known to have every acknowledged change. */
   #currentMs = Number.NEGATIVE_INFINITY;
 
   constructor(options: CatalogBarrierOptions) {
     this.#options = options;
     const { bus, members, catalog, clock } = options;
-    this.#ending = [
+    this.#disposers = [
       bus.serve(CATALOG_ROLE, members.self.name, async () => {
         await catalog.catchUp();
         return NOTHING;
       }),
       bus.watch(MEMBER_ROLE, ({ member }) => {
-        // The first beat after a silence does not tell what was changed meanwhile.
+        // The first heartbeat after a gap does not prove that nothing changed during the gap.
         if (member !== members.self.name && this.#isCurrent) this.#currentMs = clock.elapsedMs();
       }),
     ];
   }
 
   stop(): void {
-    for (const end of this.#ending) end();
+    for (const end of this.#disposers) end();
   }
 
-  /** Resolves when all members know what was recorded before the call. */
+  /** Resolves when all members have applied everything committed before the call. */
   async pass(): Promise<void> {
     const { members } = this.#options;
     const others = members.present.filter(({ name }) => name !== members.self.name);
-    await Promise.all(others.map(({ name }) => this.#ask(name)));
+    await Promise.all(others.map(({ name }) => this.#requestCatchUp(name)));
   }
 
   /**
-   * Undefined if this member knows all changes for which others have waited. Else resolves when it
-   * does, or throws ServiceUnavailableException.
+   * Returns undefined if this member has every change that passed a barrier. Otherwise returns a
+   * promise that resolves once it has caught up, or rejects with ServiceUnavailableException.
    */
   untilCurrent(): Promise<void> | undefined {
     return this.#isCurrent ? undefined : this.#catchUp();
@@ -98,7 +96,7 @@ export class CatalogBarrier {
     this.#currentMs = Math.max(this.#currentMs, startMs);
   }
 
-  async #ask(member: string): Promise<void> {
+  async #requestCatchUp(member: string): Promise<void> {
     const { bus, members, timers } = this.#options;
     const request = { role: CATALOG_ROLE, member, payload: NOTHING };
     while (members.find(member) !== undefined) {

@@ -1,11 +1,11 @@
 /**
- * The form in which members of different versions send each other hot rows. It is that of the first
- * release, so all versions know it, and it never changes:
+ * The fallback protocol for exchanging hot rows between members of different versions. It dates
+ * from the first release, so every version supports it, and it must never change:
  *
  *   POST <member>/member/rows?version=0.1.0     generations, columns ──► an image of each one's rows
  *
- * Members of the same FRAGMENT_FORMAT send parts instead (other-readers.ts), which may be answered by
- * groups. Request and answer are plain data in V8's own format, and so is each image in the answer.
+ * Members with the same FRAGMENT_FORMAT send fragments instead (other-readers.ts), which can return
+ * aggregated groups. The request, the response and each image in it use V8 serialization.
  */
 import { deserialize, serialize } from 'node:v8';
 import { assertDefined } from '../base/assert.ts';
@@ -14,10 +14,10 @@ import type { SnapshotRequest, SnapshotStatistics, TileImage } from '../memory/a
 import type { Fragment, FragmentsRequest, FragmentsResponse, Others } from '../scan/api.ts';
 
 export const MEMBER_ROWS_PATH = '/member/rows';
-/** The first release only answers requests that name its own version. */
+/** The first release only accepts requests that carry its own version. */
 export const COMMON_ROWS_VERSION = '0.1.0';
 
-interface WantedRows {
+interface RequestedRows {
   readonly shard: ShardId;
   readonly generation: GenerationId;
   readonly rows: SnapshotRequest;
@@ -27,7 +27,7 @@ interface WantedRows {
 // @format rows-request
 interface RowsRequest {
   readonly due: readonly (readonly [ShardId, LogIndex])[];
-  readonly wanted: readonly WantedRows[];
+  readonly wanted: readonly RequestedRows[];
 }
 
 interface SentRows {
@@ -38,18 +38,18 @@ interface SentRows {
 }
 
 // @format rows-response
-type RowsAnswer =
-  /** `parts` has an entry for each generation that is wanted. */
+type RowsResponse =
+  /** `parts` has one entry per requested generation. */
   | { readonly kind: 'rows'; readonly parts: readonly SentRows[] }
   | Exclude<FragmentsResponse, { readonly kind: 'read' }>;
 
-/** Returns the request for all rows that the parts need, as they are. */
+/** Builds a request for the raw rows that the fragments read. */
 export function commonRequest({ due, parts }: FragmentsRequest): Uint8Array {
-  const request: RowsRequest = { due: [...due], wanted: parts.flatMap(wantedBy) };
+  const request: RowsRequest = { due: [...due], wanted: parts.flatMap(requestedBy) };
   return serialize(request);
 }
 
-function wantedBy({ sources }: Fragment): readonly WantedRows[] {
+function requestedBy({ sources }: Fragment): readonly RequestedRows[] {
   return sources.map((source) => {
     if (source.kind !== 'generation') throw new Error('only members of one version share objects');
     const { shard, generation, rows, columns } = source;
@@ -57,9 +57,9 @@ function wantedBy({ sources }: Fragment): readonly WantedRows[] {
   });
 }
 
-/** Returns the answer to the parts, of which `body` has the rows. */
+/** Converts a fallback response into the response to the original fragments. */
 export function fromCommonAnswer(body: Uint8Array, { parts }: FragmentsRequest): FragmentsResponse {
-  const answer = deserialize(body) as RowsAnswer;
+  const answer = deserialize(body) as RowsResponse;
   if (answer.kind !== 'rows') return answer;
   const tiles = answer.parts.map(({ blocks, statistics }) => {
     const image = deserialize(assertDefined(blocks[0], 'an image')) as TileImage;
@@ -76,7 +76,7 @@ export function fromCommonAnswer(body: Uint8Array, { parts }: FragmentsRequest):
   };
 }
 
-/** Answers the request of a member that may have any version. */
+/** Serves a request from a member of any version. */
 export async function answerCommonRequest(
   body: Uint8Array,
   signal: AbortSignal,
@@ -88,12 +88,12 @@ export async function answerCommonRequest(
     return { kind: 'part', scanId: 0, sources, columns: [] };
   });
   const answer = await readHere({ due: new Map(due), parts }, signal);
-  return serialize(answer.kind === 'read' ? toCommonAnswer(answer) : answer);
+  return serialize(answer.kind === 'read' ? toCommonResponse(answer) : answer);
 }
 
-function toCommonAnswer({
+function toCommonResponse({
   parts,
-}: Extract<FragmentsResponse, { readonly kind: 'read' }>): RowsAnswer {
+}: Extract<FragmentsResponse, { readonly kind: 'read' }>): RowsResponse {
   return {
     kind: 'rows',
     parts: parts.map(({ tiles }) => {

@@ -1,6 +1,6 @@
 /**
- * Makes the body of the WriteRecords request that brings records to another member, whichever
- * protocol they came by. Records that came as JSON are copied as they are written.
+ * Builds the WriteRecords body that forwards records to another member, whichever protocol they
+ * arrived by. Records that arrived as JSON are copied verbatim.
  */
 import { assertDefined } from '../base/assert.ts';
 import {
@@ -15,7 +15,7 @@ import {
 
 export interface ForwardedWrite {
   readonly body: Uint8Array;
-  /** Numbers of the records in the body, in their order. There may be more than were asked for. */
+  /** Indexes of the records in the body, in order. May include more than were requested. */
   readonly records: readonly number[];
 }
 
@@ -48,7 +48,7 @@ const RECORDS = Buffer.from(',"Records":[');
 const COMMA = Buffer.from(',');
 const END = Buffer.from(']}');
 
-/** Makes a record that came by another protocol: these have no common attributes. */
+/** Serializes a record from another protocol. Such records have no common attributes. */
 function recordText(decoded: DecodedWrite, row: number): string {
   const dimensions = assertDefined(decoded.dimensions[row], 'dimensions');
   const shape = assertDefined(decoded.measures[row], 'measures');
@@ -69,7 +69,7 @@ function recordText(decoded: DecodedWrite, row: number): string {
     Time: String(decoded.time.i64[row]),
     TimeUnit: WIRE_UNITS[decoded.timeUnit[row]!],
   });
-  // JSON.stringify() writes no integers beyond 2^53.
+  // JSON.stringify() cannot write integers beyond 2^53.
   const version = decoded.hasVersion[row] === 1 ? `,"Version":${decoded.version.i64[row]}` : '';
   return `${record.slice(0, -1)}${version}}`;
 }

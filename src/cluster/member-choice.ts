@@ -1,13 +1,13 @@
 /**
- * Chooses the member to which a gateway forwards a request (api/timestream/gateway.ts). It prefers members of
- * its own zone, and of these the one with the fewest requests in progress.
+ * Load balancing for a gateway (api/timestream/gateway.ts). It prefers members in the gateway's
+ * zone, and among those the one with the fewest in-flight requests.
  *
- * A member whose clock differs from those of most members gets no requests, as it would refuse
- * their signatures and misjudge their times.
+ * A member with a skewed clock gets no requests, because it would reject their signatures and
+ * validate their timestamps against the wrong time.
  *
- * A member that has just failed to accept a request comes last. Requests to a member that falls
- * silent are given up at once. But if the gateway hears no member at all, it has lost its own NATS
- * server and will soon find another one. Until then it continues with the members that it knew.
+ * A member that recently failed to accept a request ranks last. Requests to a member whose
+ * heartbeats stop are aborted immediately. If all heartbeats stop, however, the gateway has lost
+ * its own NATS server, and keeps using the last known members until it reconnects.
  */
 import { GATEWAY_AVOIDS_MS, SHARD_WATCH_MS } from '../base/limits/cluster.ts';
 import type { Clock } from '../host/clock.ts';
@@ -25,7 +25,7 @@ export interface MemberChoiceOptions {
   readonly zone: string;
 }
 
-interface Waiting {
+interface InFlightRequest {
   readonly onSilence: () => void;
 }
 
@@ -34,16 +34,16 @@ export class MemberChoice {
   readonly #presence: Presence;
   readonly #stopWatching: () => void;
   #known: readonly Member[] = [];
-  /** Requests in progress, by the address of the member. */
-  readonly #waiting = new Map<string, Set<Waiting>>();
-  /** The time until which a member is avoided, by its address. */
+  /** In-flight requests by member URL. */
+  readonly #inFlight = new Map<string, Set<InFlightRequest>>();
+  /** The time until which each member is avoided, by member URL. */
   readonly #avoided = new Map<string, number>();
   #turn = 0;
 
   constructor(options: MemberChoiceOptions) {
     this.#options = options;
     this.#presence = new Presence({ ...options, role: MEMBER_ROLE });
-    this.#stopWatching = options.timers.every(SHARD_WATCH_MS, () => this.#look());
+    this.#stopWatching = options.timers.every(SHARD_WATCH_MS, () => this.#refresh());
   }
 
   get isEmpty(): boolean {
@@ -53,7 +53,7 @@ export class MemberChoice {
   /** Returns undefined if there are no other members than those in `except`. */
   choose(except: ReadonlySet<string>): Member | undefined {
     const others = this.#known.filter(({ url }) => !except.has(url));
-    // Members that are equally good take turns.
+    // Round-robin among members of equal rank and load.
     const first = this.#turn++ % Math.max(1, others.length);
     return [...others.slice(first), ...others.slice(0, first)].sort(
       (a, b) => this.#rank(a) - this.#rank(b) || this.#load(a) - this.#load(b),
@@ -63,11 +63,11 @@ export class MemberChoice {
   /** Counts a request to the member as in progress until the returned function is called. */
   begin({ url }: Member, onSilence: () => void): () => void {
     const waiting = { onSilence };
-    const all = this.#waiting.get(url) ?? new Set();
-    this.#waiting.set(url, all.add(waiting));
+    const all = this.#inFlight.get(url) ?? new Set();
+    this.#inFlight.set(url, all.add(waiting));
     return () => {
       all.delete(waiting);
-      if (all.size === 0 && this.#waiting.get(url) === all) this.#waiting.delete(url);
+      if (all.size === 0 && this.#inFlight.get(url) === all) this.#inFlight.delete(url);
     };
   }
 
@@ -86,10 +86,10 @@ export class MemberChoice {
   }
 
   #load({ url }: Member): number {
-    return this.#waiting.get(url)?.size ?? 0;
+    return this.#inFlight.get(url)?.size ?? 0;
   }
 
-  #look(): void {
+  #refresh(): void {
     const nowMs = this.#options.clock.elapsedMs();
     for (const [url, untilMs] of this.#avoided) if (untilMs < nowMs) this.#avoided.delete(url);
     const heard = this.#presence.present.map(memberOf);
@@ -97,7 +97,7 @@ export class MemberChoice {
     const clocks = this.#presence.clockDifferences;
     this.#known = heard.filter(({ name }) => !isOff(clocks.get(name) ?? 0));
     const urls = new Set(heard.map(({ url }) => url));
-    for (const [url, waiting] of this.#waiting) {
+    for (const [url, waiting] of this.#inFlight) {
       if (!urls.has(url)) for (const { onSilence } of [...waiting]) onSilence();
     }
   }

@@ -1,6 +1,6 @@
 /**
- * The token by which members recognise each other. It is derived from the access keys that they
- * share. It gives access only to the routes for members, and does not reveal the keys.
+ * The token that authenticates members to each other. It is derived from their shared access keys,
+ * grants access only to the member routes, and does not reveal the keys.
  */
 import { createHmac, timingSafeEqual } from 'node:crypto';
 import type { AccessKey } from '../host/credentials.ts';

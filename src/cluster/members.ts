@@ -1,8 +1,8 @@
 /**
- * The members of a cell, which hold rows in memory, as they describe themselves in heartbeats.
+ * Cluster membership: the processes of a cell that hold rows in memory, as reported by heartbeats.
  *
- * Heartbeats only decide when a member tries to take over a shard. The log decides who owns it. So
- * a wrong guess, such as about a member that paused for a moment, costs time but no rows.
+ * Heartbeats only decide when a member attempts a failover; the WAL decides who owns a shard. A
+ * false suspicion, for example of a member that paused briefly, costs time but loses no rows.
  */
 import type { ShardId } from '../base/brand.ts';
 import { RECORDS_FORMAT } from '../catalog/api.ts';
@@ -13,7 +13,7 @@ import type { Bus, Heartbeat } from '../substrate/bus/api.ts';
 import { isOff } from './clock-differences.ts';
 import { Presence } from './presence.ts';
 
-/** The role on the bus of all members. */
+/** The bus role that all members share. */
 export const MEMBER_ROLE = 'memory';
 
 export interface Member {
@@ -22,27 +22,27 @@ export interface Member {
   readonly zone: string;
   /** The address for other members: `http://host:port`. */
   readonly url: string;
-  /** Whether the member is about to end. Then it takes over no more shards. */
+  /** Whether the member is shutting down. If so, it takes over no more shards. */
   readonly isLeaving: boolean;
   /** The shards for which it accepts rows, with the load of each (shard-loads.ts). */
   readonly owns: ReadonlyMap<ShardId, number>;
   /** The shards whose rows it has, including those that it owns. */
   readonly holds: ReadonlySet<ShardId>;
-  /** How far it has applied the logs of the shards that it owns; empty for older members. */
+  /** The applied WAL index of each shard that it owns; empty for older versions. */
   readonly applied: ReadonlyMap<ShardId, number>;
-  /** Undefined if it is older than the members that tell it. */
+  /** Undefined for older versions, which do not report it. */
   readonly version?: string | undefined;
-  /** The FRAGMENT_FORMAT that it knows (scan/fragment/fragment.ts); undefined for the first release. */
+  /** Its FRAGMENT_FORMAT (scan/fragment/fragment.ts); undefined for the first release. */
   readonly partsFormat?: number | undefined;
-  /** The RECORDS_FORMAT that it knows (catalog/records.ts). */
+  /** The RECORDS_FORMAT that it supports (catalog/records.ts). */
   readonly recordsFormat: number;
 }
 
-/** A member as this one knows it, which may be gone. */
+/** A member that has been seen at some time. It may be down now. */
 export interface KnownMember {
   readonly member: Member;
   readonly isPresent: boolean;
-  /** How long ago it was last heard. */
+  /** Time since its last heartbeat. */
   readonly silentMs: number;
 }
 
@@ -51,7 +51,7 @@ export interface MembersOptions {
   readonly clock: Clock;
   readonly timers: Timers;
   readonly self: Pick<Member, 'name' | 'zone' | 'url' | 'version'>;
-  /** Returns what `owns` of this member is now; `held` does so for `holds`. */
+  /** Returns this member's current `owns`; `held` returns its `holds`. */
   readonly owned: () => ReadonlyMap<ShardId, number>;
   readonly held: () => readonly ShardId[];
   readonly applied?: (shard: ShardId) => number;
@@ -84,12 +84,12 @@ export class Members {
     this.#presence.beat();
   }
 
-  /** All other members that have ever been heard, including those that are silent now. */
+  /** All other members ever seen, including those that are down. */
   get known(): readonly Member[] {
     return this.#presence.known.map(memberOf).filter(({ name }) => name !== this.self.name);
   }
 
-  /** All members that are not silent, including this one, in the order of their names. */
+  /** All live members, including this one, sorted by name. */
   get present(): readonly Member[] {
     const others = this.#presence.present
       .map(memberOf)
@@ -103,7 +103,7 @@ export class Members {
     return older.map(({ name }) => name);
   }
 
-  /** All members that have ever been heard, in the order of their names. */
+  /** All members ever seen, sorted by name. */
   get all(): readonly KnownMember[] {
     const nowMs = this.#options.clock.elapsedMs();
     const { self } = this;
@@ -131,26 +131,23 @@ export class Members {
     return new Map([...owned().keys()].map((shard) => [shard, applied(shard)]));
   }
 
-  /**
-   * What the clock of this member is ahead of those of most members, negative if it is behind; 0
-   * while no majority agrees.
-   */
+  /** This member's clock offset from the majority (negative if behind); 0 if no majority agrees. */
   get clockAheadMs(): number {
     return this.#presence.clockDifferences.get(this.self.name) ?? 0;
   }
 
-  /** Names of the members whose clocks differ from those of most members. */
+  /** Names of the members whose clocks are skewed from the majority. */
   get withWrongClocks(): ReadonlySet<string> {
     const wrong = [...this.#presence.clockDifferences].filter(([, aheadMs]) => isOff(aheadMs));
     return new Set(wrong.map(([name]) => name));
   }
 
-  /** Returns undefined if the member is silent or unknown. */
+  /** Returns undefined if the member is down or unknown. */
   find(name: string): Member | undefined {
     return this.present.find((member) => member.name === name);
   }
 
-  /** Tells the other members to take over the shards of this one. */
+  /** Signals the other members to take over this member's shards. */
   leave(): void {
     this.#isLeaving = true;
     this.#presence.beat();
@@ -161,12 +158,12 @@ export class Members {
   }
 }
 
-/** What the last heartbeats say, which is asked for many times a second. */
-const told = new WeakMap<Heartbeat, Member>();
+/** Caches parsed heartbeats, which are read many times per second. */
+const parsed = new WeakMap<Heartbeat, Member>();
 
 export function memberOf(heartbeat: Heartbeat): Member {
-  const member = told.get(heartbeat) ?? readMember(heartbeat);
-  told.set(heartbeat, member);
+  const member = parsed.get(heartbeat) ?? readMember(heartbeat);
+  parsed.set(heartbeat, member);
   return member;
 }
 
@@ -182,18 +179,18 @@ function readMember(heartbeat: Heartbeat): Member {
     holds: new Set(listed(status['holds']).map(Number) as ShardId[]),
     version: String(status['version'] ?? '') || undefined,
     partsFormat: formatOf(heartbeat),
-    // Older members do not tell it.
+    // Older versions do not report it.
     recordsFormat: Number(status['recordsFormat'] ?? 1),
   };
 }
 
-/** Returns the FRAGMENT_FORMAT that a member or worker knows; undefined for the first release. */
+/** Returns the FRAGMENT_FORMAT of a member or worker; undefined for the first release. */
 export function formatOf({ status }: Heartbeat): number | undefined {
   const { partsFormat } = status;
   return typeof partsFormat === 'number' ? partsFormat : undefined;
 }
 
-/** Reads a list of shards, each with a number. */
+/** Parses a list of `shard:number` pairs. */
 function ownedOf(list: unknown): ReadonlyMap<ShardId, number> {
   return new Map(listed(list).map((each) => each.split(':').map(Number) as [ShardId, number]));
 }

@@ -1,16 +1,14 @@
 /**
- * The other processes of a cluster that read parts of queries (scan/remote/send-fragments.ts). Members hold
- * hot rows. Objects are read by workers, which do nothing else, or by members if there are no
- * workers.
+ * The remote processes that read query fragments (scan/remote/send-fragments.ts). Members serve hot
+ * rows. Objects are read by dedicated workers, or by members if there are no workers.
  *
- *   POST <process>/member/parts?format=1     parts of a statement ──► groups and rows
+ *   POST <process>/member/parts?format=1     fragments of a query ──► groups and rows
  *
- * An answer may take long, so silence on the connection says nothing. A process whose heartbeats
- * stop is gone, and another one is asked.
+ * A response can take long, so an idle connection does not indicate failure. A process counts as
+ * down when its heartbeats stop, and the request is then sent to another one.
  *
- * While a cluster is being upgraded, some processes may know another FRAGMENT_FORMAT. They read no
- * objects for this one, and are asked for hot rows in the form that all versions know
- * (common-rows.ts).
+ * During a rolling upgrade, some processes may use a different FRAGMENT_FORMAT. They read no
+ * objects for this process, and serve hot rows through the fallback protocol (common-rows.ts).
  */
 import { deserialize, serialize } from 'node:v8';
 import type { ShardId } from '../base/brand.ts';
@@ -36,10 +34,10 @@ import { Presence } from './presence.ts';
 
 export const MEMBER_FRAGMENTS_PATH = '/member/parts';
 
-/** The role in the heartbeats of processes that only read objects for others. */
+/** The heartbeat role of processes that only read objects for others. */
 const WORKER_ROLE = 'worker';
 
-/** Reads parts in this process. */
+/** Reads fragments locally. */
 export type ReadFragments = (
   request: FragmentsRequest,
   signal: AbortSignal,
@@ -83,7 +81,7 @@ export class OtherReaders implements Others {
 
   holdersOf(shard: ShardId): readonly string[] {
     const { present, self } = this.#options.members;
-    // Groups from another zone are less to send than all rows from this one.
+    // Fetching groups from another zone transfers less than fetching raw rows from this one.
     const distance = ({ zone, partsFormat }: Member): number =>
       (partsFormat === FRAGMENT_FORMAT ? 0 : 2) + (zone === self.zone ? 0 : 1);
     return present
@@ -130,7 +128,7 @@ export class OtherReaders implements Others {
     this.#workers.stop();
   }
 
-  /** Returns undefined if the process is silent or unknown. */
+  /** Returns undefined if the process is down or unknown. */
   #urlOf(name: string): string | undefined {
     const worker = this.#workers.present.find(({ member }) => member === name);
     return worker ? String(worker.status['url']) : this.#options.members.find(name)?.url;
@@ -152,10 +150,7 @@ export function announceWorker(
   return () => presence.stop();
 }
 
-/**
- * Answers the request of another process. Request and answer are plain data in V8's own format, as
- * groups are.
- */
+/** Serves a request from another process. Request and response use V8 serialization. */
 export async function serveFragments(
   body: Uint8Array,
   signal: AbortSignal,

@@ -1,12 +1,12 @@
 /**
- * Forwards requests to other members over HTTP: rows to the members that own their shards, and
- * calls about a query to the member that runs it.
+ * Forwards requests to other members over HTTP: rows go to their shard's owner, and calls about a
+ * query go to the member that runs it.
  *
  *   POST <member>/member/write?table=7&shards=1,4   records ──► outcome of each
- *   POST <member>/member/call?operation=Query       request of a client ──► its answer
+ *   POST <member>/member/call?operation=Query       client request ──► response
  *
- * An owner that does not answer may have stored the rows or not. They are sent again to the owner
- * that the shard has then. The version rule accepts rows that are stored already as repeats.
+ * If an owner does not respond, it may or may not have stored the rows. They are resent to the
+ * shard's current owner. This is idempotent: the version rule accepts rows that are already stored.
  */
 import type { ShardId, TableId } from '../base/brand.ts';
 import { SERVICE_ERRORS, ServiceError, type ServiceErrorName } from '../base/errors.ts';
@@ -35,7 +35,7 @@ export const MEMBER_WRITE_PATH = '/member/write';
 export const MEMBER_CALL_PATH = '/member/call';
 
 const OK = 200;
-/** The status with which a member answers that owns a shard but does not accept rows yet. */
+/** The status returned by a member that owns a shard but does not accept rows yet. */
 const STARTING = 503;
 
 /** The client whose call is forwarded. */
@@ -52,12 +52,12 @@ export interface PeersOptions {
   readonly timers: Timers;
   /** Sends requests with the members' token. */
   readonly post: HttpPost;
-  /** Stores rows of shards that this member has come to own since the rows were routed. */
+  /** Stores rows for shards that this member acquired after the rows were routed. */
   readonly takeHere: (decoded: DecodedWrite, rows: ShardRows) => Promise<readonly RecordOutcome[]>;
 }
 
 /** The records of a request for one owner. */
-interface Parcel {
+interface OwnerBatch {
   readonly table: TableId;
   readonly shards: ShardId[];
   readonly records: number[];
@@ -75,25 +75,25 @@ export class Peers implements OtherOwners {
     { table, records }: RecordsLeft,
   ): Promise<readonly PartOutcomes[]> {
     const { catalog, timers } = this.#options;
-    const byOwner = new Map<string | undefined, Parcel>();
+    const byOwner = new Map<string | undefined, OwnerBatch>();
     for (const [shard, own] of records) {
       const owner = catalog.state.owners.get(shard);
-      const parcel = byOwner.get(owner) ?? { table, shards: [], records: [] };
-      parcel.shards.push(shard);
-      parcel.records.push(...own);
-      byOwner.set(owner, parcel);
+      const batch = byOwner.get(owner) ?? { table, shards: [], records: [] };
+      batch.shards.push(shard);
+      batch.records.push(...own);
+      byOwner.set(owner, batch);
     }
     const answers = await Promise.all(
-      [...byOwner].map(([owner, parcel]) => this.#send(owner, decoded, parcel)),
+      [...byOwner].map(([owner, batch]) => this.#send(owner, decoded, batch)),
     );
     const outcomes = answers.filter((answer) => answer !== undefined);
-    // Another member is about to take over, so asking again at once would be of no use.
-    const isMoving = outcomes.length < answers.length || outcomes.some(hasNothingTaken);
+    // A failover is in progress, so an immediate retry would fail too.
+    const isMoving = outcomes.length < answers.length || outcomes.some(hasAcceptedNothing);
     if (isMoving) await timers.sleep(SHARD_WATCH_MS);
     return outcomes;
   }
 
-  /** The other members that are there. */
+  /** The other live members. */
   get others(): readonly Member[] {
     const { members } = this.#options;
     return members.present.filter(({ name }) => name !== members.self.name);
@@ -107,14 +107,14 @@ export class Peers implements OtherOwners {
     return members.known.find(({ name }) => memberTag(name) === tag);
   }
 
-  /** Waits for some seconds for a silent member, because no other member has the query. */
+  /** Tolerates a few seconds of missed heartbeats, because no other member has the query. */
   async call(
     { name, url }: Member,
     call: {
       readonly operation: string;
       readonly body: Uint8Array;
       readonly client: Client;
-      /** Aborted when the client closes the connection. The other member is told in this way. */
+      /** Aborted when the client disconnects, which propagates the cancellation to the member. */
       readonly signal: AbortSignal;
     },
   ): Promise<Uint8Array> {
@@ -137,11 +137,11 @@ export class Peers implements OtherOwners {
     throw errorOf(answer);
   }
 
-  /** Returns undefined if the owner cannot be asked or does not answer. */
+  /** Returns undefined if the owner is unavailable or does not respond. */
   async #send(
     owner: string | undefined,
     decoded: DecodedWrite,
-    { table, shards, records: wanted }: Parcel,
+    { table, shards, records: wanted }: OwnerBatch,
   ): Promise<PartOutcomes | undefined> {
     const { members, catalog, timers, takeHere } = this.#options;
     if (owner === members.self.name) {
@@ -158,7 +158,7 @@ export class Peers implements OtherOwners {
     const target = `?table=${table}&shards=${shards.join(',')}${load}${told}${taken}${again}`;
     const url = `${member.url}${MEMBER_WRITE_PATH}${target}`;
     const signal = abortAfter(timers, FORWARDED_WRITE_MS_MAX);
-    // A member that hangs does not answer. Once a shard has another owner, that one is asked.
+    // A hung member never responds. Abort once a shard has a new owner, and retry there.
     const isOwner = (): boolean =>
       shards.every((shard) => catalog.state.owners.get(shard) === member.name);
     const answer = await postWhileThere(
@@ -173,7 +173,7 @@ export class Peers implements OtherOwners {
   }
 }
 
-function hasNothingTaken({ outcomes }: PartOutcomes): boolean {
+function hasAcceptedNothing({ outcomes }: PartOutcomes): boolean {
   return outcomes.every(({ kind }) => kind === 'elsewhere');
 }
 
@@ -196,7 +196,7 @@ interface ErrorJson {
   readonly message?: string;
 }
 
-/** Converts the error of the other member to the same error here. */
+/** Converts another member's error response into the equivalent local error. */
 function errorOf({ body }: HttpAnswer): ServiceError {
   const { __type: type, message = '' } = JSON.parse(body.toString()) as ErrorJson;
   const name = type?.split('#').at(-1) ?? '';

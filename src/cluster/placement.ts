@@ -1,13 +1,12 @@
 /**
- * Decides which member should hold and which should own each shard. The result depends only on the
- * arguments, so all members that see the same others agree.
+ * Assigns shard replicas and owners to members. The functions are pure, so members with the same
+ * view of the cluster agree.
  *
- *   copies   The members of a zone hold equally many shards, or one more. When a member comes or
- *            leaves, few shards move besides those that it takes or had.
- *   owners   An owner stays as long as it can, unless the load is uneven.
+ *   replicas  The members of a zone hold the same number of shards, give or take one. When a
+ *             member joins or leaves, few shards move other than its own.
+ *   owners    An owner keeps its shard for as long as possible, unless the load is uneven.
  *
- * Each shard has its own order of preference among the members: the one with the highest hash of
- * both names comes first.
+ * Each shard ranks the members by rendezvous hashing: the highest hash of member and shard wins.
  */
 import { assertDefined } from '../base/assert.ts';
 import type { ShardId } from '../base/brand.ts';
@@ -26,7 +25,7 @@ export function placeShards(
     const most = withOneMore > 0 ? least + 1 : least;
     const owner = assertDefined(
       preferred(shard, members).find((member) => taken.get(member)! < most),
-      'a member with room',
+      'a member with capacity',
     );
     const count = taken.get(owner)! + 1;
     if (count > least) withOneMore -= 1;
@@ -43,44 +42,45 @@ export interface OwnersWanted {
   readonly members: readonly string[];
   /** The present owners. */
   readonly owners: ReadonlyMap<ShardId, string>;
-  /** Returns the load of a shard: at least 1, so that idle shards are shared out as well. */
+  /** Returns the load of a shard: at least 1, so that idle shards are balanced too. */
   readonly loadOf: (shard: ShardId) => number;
   /**
-   * Rules about which members may own a shard. The first rule that any member fulfils counts. If
-   * there is none, any member may own the shard.
+   * Eligibility rules, in order of preference. The first rule that some member satisfies applies.
+   * If there is none, any member may own the shard.
    */
   readonly fits: readonly Fits[];
 }
 
 /**
- * The share of a member's load that a move has to take off it, because each move delays writes for
- * a moment.
+ * The minimum gain of a move, as a fraction of the owner's load. Every move briefly delays writes.
  */
 const GAIN_MIN = 0.2;
 
-export function placeOwners(wanted: OwnersWanted): ReadonlyMap<ShardId, string> {
-  const { shards, members, owners } = wanted;
+export function placeOwners(input: OwnersWanted): ReadonlyMap<ShardId, string> {
+  const { shards, members, owners } = input;
   if (members.length === 0) return new Map();
-  const all = Array.from({ length: shards }, (_, shard) => newPlace(shard as ShardId, wanted));
+  const all = Array.from({ length: shards }, (_, shard) => newAssignment(shard as ShardId, input));
   const loads = new Map(members.map((member) => [member, 0]));
-  const put = (place: Place, member: string): void => {
-    if (place.member !== undefined) loads.set(place.member, loads.get(place.member)! - place.load);
-    loads.set(member, loads.get(member)! + place.load);
-    place.member = member;
+  const put = (assignment: Assignment, member: string): void => {
+    if (assignment.member !== undefined)
+      loads.set(assignment.member, loads.get(assignment.member)! - assignment.load);
+    loads.set(member, loads.get(member)! + assignment.load);
+    assignment.member = member;
   };
-  for (const place of all) {
-    const owner = owners.get(place.shard);
-    if (owner !== undefined && place.able.includes(owner)) put(place, owner);
+  for (const assignment of all) {
+    const owner = owners.get(assignment.shard);
+    if (owner !== undefined && assignment.able.includes(owner)) put(assignment, owner);
   }
   const left = all.filter(({ member }) => member === undefined);
-  for (const place of left.sort((a, b) => b.load - a.load)) put(place, lightest(place, loads));
+  for (const assignment of left.sort((a, b) => b.load - a.load))
+    put(assignment, lightest(assignment, loads));
   for (let move = bestMove(all, loads); move !== undefined; move = bestMove(all, loads)) {
     put(move, lightest(move, loads));
   }
   return new Map(all.map(({ shard, member }) => [shard, assertDefined(member, 'an owner')]));
 }
 
-interface Place {
+interface Assignment {
   readonly shard: ShardId;
   readonly load: number;
   /** The members that may own the shard, in its order of preference. */
@@ -88,7 +88,7 @@ interface Place {
   member: string | undefined;
 }
 
-function newPlace(shard: ShardId, { members, loadOf, fits }: OwnersWanted): Place {
+function newAssignment(shard: ShardId, { members, loadOf, fits }: OwnersWanted): Assignment {
   const order = preferred(shard, members);
   const able = fits
     .map((isFit) => order.filter((member) => isFit(member, shard)))
@@ -96,19 +96,22 @@ function newPlace(shard: ShardId, { members, loadOf, fits }: OwnersWanted): Plac
   return { shard, load: loadOf(shard), able: able ?? order, member: undefined };
 }
 
-function lightest({ able }: Place, loads: ReadonlyMap<string, number>): string {
+function lightest({ able }: Assignment, loads: ReadonlyMap<string, number>): string {
   return able.reduce((best, member) => (loads.get(member)! < loads.get(best)! ? member : best));
 }
 
-/** Returns the shard whose move relieves its owner the most, or undefined if none gains enough. */
-function bestMove(places: readonly Place[], loads: ReadonlyMap<string, number>): Place | undefined {
-  let best: Place | undefined;
+/** Returns the shard whose move gains the most, or undefined if no move gains enough. */
+function bestMove(
+  assignments: readonly Assignment[],
+  loads: ReadonlyMap<string, number>,
+): Assignment | undefined {
+  let best: Assignment | undefined;
   let most = 0;
-  for (const place of places) {
-    const from = loads.get(place.member!)!;
-    const gain = from - (loads.get(lightest(place, loads))! + place.load);
+  for (const assignment of assignments) {
+    const from = loads.get(assignment.member!)!;
+    const gain = from - (loads.get(lightest(assignment, loads))! + assignment.load);
     if (gain <= most || gain < from * GAIN_MIN) continue;
-    best = place;
+    best = assignment;
     most = gain;
   }
   return best;

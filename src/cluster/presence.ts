@@ -1,6 +1,6 @@
 /**
- * Knows which processes with a certain role are there. Each sends a heartbeat every MEMBER_BEAT_MS.
- * After a silence of MEMBER_SILENCE_MS it counts as gone, until it is heard again.
+ * A failure detector for the processes with a given role. Each sends a heartbeat every
+ * MEMBER_BEAT_MS, and counts as down after MEMBER_SILENCE_MS without one, until the next arrives.
  */
 import { MEMBER_BEAT_MS, MEMBER_SILENCE_MS } from '../base/limits/cluster.ts';
 import type { Clock } from '../host/clock.ts';
@@ -25,16 +25,16 @@ export interface Heard {
 export class Presence {
   readonly #options: PresenceOptions;
   readonly #heard = new Map<string, Heard>();
-  readonly #ending: (() => void)[];
+  readonly #disposers: (() => void)[];
   #beatMs: number;
-  /** How long this process has paused lately. The value shrinks with each heartbeat. */
-  #deafMs = 0;
+  /** The length of this process's recent pause. It decays with each heartbeat. */
+  #pausedMs = 0;
 
   constructor(options: PresenceOptions) {
     this.#options = options;
     const { bus, role, timers, clock } = options;
     this.#beatMs = clock.elapsedMs();
-    this.#ending = [
+    this.#disposers = [
       bus.watch(role, (heartbeat) => {
         this.#heard.set(heartbeat.member, { heartbeat, atMs: clock.elapsedMs() });
       }),
@@ -42,22 +42,22 @@ export class Presence {
     ];
   }
 
-  /** The last heartbeat of each process with its time by the clock, also of those that are gone. */
+  /** The last heartbeat of each process, live or not, with its local arrival time. */
   get heard(): readonly Heard[] {
     return [...this.#heard.values()];
   }
 
-  /** The last heartbeat of each process, including those that are gone. */
+  /** The last heartbeat of each process, live or not. */
   get known(): readonly Heartbeat[] {
     return [...this.#heard.values()].map(({ heartbeat }) => heartbeat);
   }
 
-  /** The last heartbeat of each process that is there. */
+  /** The last heartbeat of each live process. */
   get present(): readonly Heartbeat[] {
     return this.#recent().map(({ heartbeat }) => heartbeat);
   }
 
-  /** What clockDifferences() finds about the processes that are there and tell their time. */
+  /** The clock offsets of the live processes that report their time; see clockDifferences(). */
   get clockDifferences(): ReadonlyMap<string, number> {
     const times = this.#recent().flatMap(({ heartbeat: { member, status }, atMs }) =>
       typeof status['time'] === 'number' ? [[member, status['time'] - atMs] as const] : [],
@@ -66,8 +66,8 @@ export class Presence {
   }
 
   #recent(): readonly Heard[] {
-    // While this process paused it could not hear the others, so that time does not count.
-    const sinceMs = this.#options.clock.elapsedMs() - MEMBER_SILENCE_MS - this.#deafMs;
+    // This process could not receive heartbeats while it was paused, so discount that time.
+    const sinceMs = this.#options.clock.elapsedMs() - MEMBER_SILENCE_MS - this.#pausedMs;
     return [...this.#heard.values()].filter(({ atMs }) => atMs >= sinceMs);
   }
 
@@ -75,11 +75,11 @@ export class Presence {
     const { bus, role, self, clock } = this.#options;
     const sinceMs = clock.elapsedMs() - this.#beatMs;
     this.#beatMs += sinceMs;
-    this.#deafMs = Math.max(this.#deafMs - MEMBER_BEAT_MS, sinceMs - 2 * MEMBER_BEAT_MS, 0);
+    this.#pausedMs = Math.max(this.#pausedMs - MEMBER_BEAT_MS, sinceMs - 2 * MEMBER_BEAT_MS, 0);
     if (self !== undefined) bus.beat({ role, ...self() });
   }
 
   stop(): void {
-    for (const end of this.#ending.splice(0)) end();
+    for (const end of this.#disposers.splice(0)) end();
   }
 }

@@ -1,21 +1,21 @@
 /**
- * Makes sure that a query sees every write that was acknowledged before it began, by any member.
+ * Guarantees that a query sees every write that any member acknowledged before the query began.
  *
- *   query ──► all owners: how far have you acknowledged? ──► wait until as much is applied ──► read
+ *   query ──► get each owner's applied WAL index ──► wait until it is applied locally ──► read
  *
- * Rows of shards that are not held here are read at another member, where as much has to be
- * applied. The same is done if the copy here lags for longer than COPY_LAG_MS_MAX. The query then
- * has to know all generations that the owner knows, or it would not ask for their rows.
+ * A shard without a local replica is read at another member, which must have applied the same
+ * index. The same happens if the local replica lags for longer than COPY_LAG_MS_MAX. The query must
+ * then know every generation that the owner knows, or it would not request their rows.
  *
- * An owner that was overtaken without noticing would name too early an entry. So each owner first
- * makes sure that it still is the owner, also for its own queries.
+ * A deposed owner that has not noticed yet would report a stale index. Each owner therefore
+ * confirms its ownership first, even for its own queries.
  *
- * A member that was silent for a while may not know of deleted tables and rows. Before it answers a
- * query, it reads all metadata that are recorded (catalog-barrier.ts).
+ * A member that was partitioned may have missed deletions of tables and rows. It catches up with
+ * the metadata log before it runs a query (catalog-barrier.ts).
  *
- * An owner that does not answer may have failed after it acknowledged writes that are not applied
- * here. So the next owner of the shard is asked. A query that gets no answer is refused, because it
- * could miss rows.
+ * An unresponsive owner may have failed after acknowledging writes that are not applied locally, so
+ * the barrier retries with the shard's next owner. If none responds, the query fails rather than
+ * risk missing rows.
  */
 import type { LogIndex, ShardId } from '../base/brand.ts';
 import { ServiceError } from '../base/errors.ts';
@@ -34,8 +34,8 @@ import { type Bus, BusError } from '../substrate/bus/api.ts';
 import { MEMBER_ROLE } from './members.ts';
 
 /**
- * Time that an owner takes to make sure of a shard. It is shorter than the time to answer, so that
- * the answer about its other shards arrives in time.
+ * Timeout for confirming ownership of one shard. It is shorter than the request timeout, so that
+ * the response for the owner's other shards still arrives in time.
  */
 const CONFIRM_MS_MAX = OWNER_ANSWER_MS_MAX / 2;
 
@@ -47,8 +47,8 @@ export interface ReadBarrierOptions {
   /** Whether this member has the shard's rows. */
   readonly isHeld: (shard: ShardId) => boolean;
   /**
-   * Whether no other member had accepted rows of the shard up to `agoMs` before the call. The
-   * answer may take long.
+   * Whether no other member had accepted rows for the shard as of `agoMs` before the call. May be
+   * slow.
    */
   readonly isOurs: (shard: ShardId, agoMs: number) => Promise<boolean>;
   readonly catalog: Catalog;
@@ -59,22 +59,24 @@ export interface ReadBarrierOptions {
 }
 
 /**
- * How far each shard is applied that the member owns for certain, and the id that the next tile or
- * generation gets by its metadata, which older members do not tell.
+ * For each shard with confirmed ownership: its applied index, and the next tile or generation id in
+ * the owner's catalog. Older versions omit the id.
  */
 type Applied = readonly (readonly [ShardId, LogIndex, number?])[];
 
 export class ReadBarrier {
   readonly #options: ReadBarrierOptions;
   readonly #end: () => void;
-  /** The next round of questions to the owners, which has not begun yet. */
+  /** The next round of requests to the owners, which has not started yet. */
   #next: Promise<DueRows> | undefined;
 
   constructor(options: ReadBarrierOptions) {
     this.#options = options;
     const { bus, self } = options;
     this.#end = bus.serve(MEMBER_ROLE, self, async (agoMs) =>
-      Buffer.from(JSON.stringify(await this.#own(Number(Buffer.from(agoMs).toString())))),
+      Buffer.from(
+        JSON.stringify(await this.#confirmedIndexes(Number(Buffer.from(agoMs).toString()))),
+      ),
     );
   }
 
@@ -83,7 +85,7 @@ export class ReadBarrier {
   }
 
   /**
-   * Queries that arrive in one turn of the event loop share the questions to the owners. Throws
+   * Queries that arrive in the same event-loop turn share one round of requests. Throws
    * ServiceUnavailableException if a shard has no owner for too long.
    */
   pass(): Promise<DueRows> {
@@ -103,19 +105,19 @@ export class ReadBarrier {
     const left = new Set(this.#shards());
     while (left.size > 0) {
       const owners = new Set([...left].map((shard) => catalog.state.owners.get(shard)));
-      await Promise.all([...owners].map((owner) => this.#ask(owner, { left, due }, startMs)));
+      await Promise.all([...owners].map((owner) => this.#syncWith(owner, { left, due }, startMs)));
       if (left.size === 0) break;
-      if (clock.elapsedMs() > untilMs) throw this.#refusal([...left]);
+      if (clock.elapsedMs() > untilMs) throw this.#unavailableError([...left]);
       await timers.sleep(SHARD_WATCH_MS);
     }
     return due;
   }
 
   /**
-   * Moves shards from `left` to `due` when they are applied here as far as their owner says, or when
-   * that takes too long.
+   * Moves shards from `left` to `due` once the owner's index is applied locally, or once they have
+   * to be read remotely instead.
    */
-  async #ask(
+  async #syncWith(
     owner: string | undefined,
     { left, due }: { readonly left: Set<ShardId>; readonly due: Map<ShardId, LogIndex> },
     startMs: number,
@@ -128,15 +130,15 @@ export class ReadBarrier {
       applied.map(async ([shard, index, nextTile]) => {
         if (!left.has(shard)) return;
         const isHere = isHeld(shard) && (await memory.waitApplied(shard, index, signal));
-        if (!isHere && !(await this.#knows(nextTile))) return;
+        if (!isHere && !(await this.#hasTilesBelow(nextTile))) return;
         left.delete(shard);
         due.set(shard, index);
       }),
     );
   }
 
-  /** Whether all tiles and generations below this id are known here, or soon become so. */
-  async #knows(nextTile = Number.POSITIVE_INFINITY): Promise<boolean> {
+  /** Whether the local catalog has all tiles and generations below this id, or catches up soon. */
+  async #hasTilesBelow(nextTile = Number.POSITIVE_INFINITY): Promise<boolean> {
     const { catalog, timers } = this.#options;
     if (catalog.state.next.tile >= nextTile) return true;
     const known = catalog.catchUp().then(() => true);
@@ -144,12 +146,12 @@ export class ReadBarrier {
   }
 
   /**
-   * Asks an owner for a query that began `agoMs` ago. If the owner has made sure of a shard since
-   * then, it need not do so again.
+   * Requests an owner's applied indexes for a query that began `agoMs` ago. The owner can reuse any
+   * ownership confirmation made since then.
    */
   async #appliedAt(owner: string, agoMs: number): Promise<Applied> {
     const { bus, self } = this.#options;
-    if (owner === self) return await this.#own(agoMs);
+    if (owner === self) return await this.#confirmedIndexes(agoMs);
     const payload = Buffer.from(String(agoMs));
     const request = { role: MEMBER_ROLE, member: owner, payload, timeoutMs: OWNER_ANSWER_MS_MAX };
     try {
@@ -160,8 +162,8 @@ export class ReadBarrier {
     }
   }
 
-  /** Names the owners that do not answer, and how far their shards are applied here. */
-  #refusal(left: readonly ShardId[]): ServiceError {
+  /** Builds an error that names the unresponsive owners and the local applied indexes. */
+  #unavailableError(left: readonly ShardId[]): ServiceError {
     const { catalog, memory, self } = this.#options;
     const shards = left.map((shard) => {
       const owner = catalog.state.owners.get(shard) ?? 'nobody';
@@ -173,7 +175,7 @@ export class ReadBarrier {
     );
   }
 
-  async #own(agoMs: number): Promise<Applied> {
+  async #confirmedIndexes(agoMs: number): Promise<Applied> {
     const { catalog, memory, isOurs, timers } = this.#options;
     const owned = this.#shards().filter((shard) => memory.isOwned(shard));
     const limit = { limitMs: CONFIRM_MS_MAX, late: () => false };

@@ -1,23 +1,24 @@
 /**
- * Makes sure that every shard has an owner, and that this member owns the shards that it should.
+ * Handles failover and rebalancing: ensures that every shard has an owner, and that this member
+ * owns the shards assigned to it.
  *
- *   replica ── should be owned here, and its owner is gone or the load uneven ──► take over:
- *      ▲          1. read all metadata     is that still so?
- *      │          2. open the log          which refuses appends of the old owner from now on
- *      │          3. record the new owner  all members know it, and what the old one did with tiles
- *      │          4. own the shard         missing entries are applied, and writes are accepted
- *      └──────── the log or the metadata says that another member has taken over ◄── owner
+ *   replica ── assigned here, and the owner is down or the load is uneven ──► take over:
+ *      ▲          1. catch up on metadata  check that the takeover is still needed
+ *      │          2. open the WAL          this fences off the old owner's appends
+ *      │          3. record the new owner  all members learn it, and the old owner's tile changes
+ *      │          4. own the shard         apply missing entries, then accept writes
+ *      └──────── the WAL or the metadata shows that another member has taken over ◄── owner
  *
- * Several members may try at once. The log lets one of them win, and the others notice and follow.
- * The first step prevents a member that was cut off, and believes all others lost, from taking the
- * log. It also prevents any take-over while the metadata have no leader and cannot be written.
+ * Several members may try at once. The WAL lets one win; the others notice and follow it. Step 1
+ * stops a partitioned member, to which all others appear down, from taking the WAL. It also blocks
+ * takeovers while the metadata log has no leader and cannot be written.
  *
- * A member whose clock is wrong owns no shards, because it would run scheduled queries too early or
- * too late, and seal rows at wrong times.
+ * A member with a skewed clock owns no shards, because it would run scheduled queries and seal rows
+ * at the wrong times.
  *
- * When the leader of the metadata is lost, nothing can be recorded for some seconds, and no shard
- * can be taken over. So members in the zone of the leader own no shards while there are others.
- * Then the loss of one zone costs either owners or the leader, never both.
+ * Losing the metadata leader blocks commits, and therefore takeovers, for a few seconds. Members in
+ * the leader's zone own no shards if other members are available, so a zone outage loses either
+ * owners or the leader, never both.
  */
 import type { ShardId } from '../base/brand.ts';
 import {
@@ -43,12 +44,12 @@ import type { Member, Members } from './members.ts';
 import { type Fits, placeOwners, placeShards } from './placement.ts';
 
 /**
- * Interval at which the zone of the metadata's leader is looked up. It changes only when a zone is
- * lost or restarted.
+ * Polling interval for the metadata leader's zone, which changes only when a zone fails or
+ * restarts.
  */
 const LEADER_WATCH_MS = 2000;
 
-/** Pause between two attempts while the log of a shard is gone, which only people can mend. */
+/** Retry interval while a shard's WAL is lost, which requires operator intervention. */
 const LOST_RETRY_MS = 30_000;
 
 export interface ShardControllerOptions {
@@ -60,10 +61,10 @@ export interface ShardControllerOptions {
   readonly members: Members;
   readonly clock: Clock;
   readonly timers: Timers;
-  /** Resolves with the zone of the metadata's leader, if it is known. */
+  /** Resolves with the metadata leader's zone, if known. */
   readonly metadataZone: () => Promise<string | undefined>;
   readonly logger: Pick<Logger, 'info' | 'warn'>;
-  /** Called when the rows of the shard turn out to differ from its log. */
+  /** Called when the shard's rows have diverged from its WAL. */
   readonly onDiverged: (shard: ShardId) => void;
 }
 
@@ -72,13 +73,13 @@ export class ShardController {
   readonly #logs = new Map<ShardId, SharedLog>();
   /** Shards that this member is taking over or giving up. */
   readonly #changing = new Map<ShardId, Promise<void>>();
-  readonly #endings: (() => void)[] = [];
+  readonly #disposers: (() => void)[] = [];
   #startMs = 0;
   /** The time when each shard was last known to have an owner that accepts rows. */
   readonly #heldMs = new Map<ShardId, number>();
   #metadataZone: string | undefined;
-  #isAskingLeader = false;
-  /** The members that can own shards, and the time since when these are the same. */
+  #isPollingLeader = false;
+  /** The current candidates for ownership, and when that set last changed. */
   #present = { names: '', sinceMs: 0 };
   #isStopped = false;
 
@@ -89,24 +90,24 @@ export class ShardController {
   start(): void {
     const { timers, catalog, clock } = this.#options;
     this.#startMs = clock.elapsedMs();
-    this.#endings.push(
-      timers.every(SHARD_WATCH_MS, () => this.#look()),
-      timers.every(LEADER_WATCH_MS, () => void this.#askLeader()),
+    this.#disposers.push(
+      timers.every(SHARD_WATCH_MS, () => this.#reconcile()),
+      timers.every(LEADER_WATCH_MS, () => void this.#pollLeaderZone()),
       catalog.onChange((change) => {
-        if (change.kind === 'shard-owned') this.#look();
+        if (change.kind === 'shard-owned') this.#reconcile();
       }),
     );
-    void this.#askLeader();
+    void this.#pollLeaderZone();
   }
 
-  /** To be called when the log has refused an append, because another member owns the shard. */
+  /** Call when the WAL has rejected an append because another member owns the shard. */
   lost(shard: ShardId): void {
-    this.#change(shard, () => this.#giveUp(shard));
+    this.#change(shard, () => this.#release(shard));
   }
 
   /**
-   * Whether no other member had accepted rows of the shard up to `agoMs` before the call. Waits
-   * until the servers of the log have answered.
+   * Whether no other member had accepted rows for the shard as of `agoMs` before the call. Waits
+   * for the WAL's servers to respond.
    */
   async isOurs(shard: ShardId, agoMs: number): Promise<boolean> {
     const log = this.#logs.get(shard);
@@ -114,8 +115,8 @@ export class ShardController {
       await log?.confirm(agoMs);
       return this.#logs.has(shard);
     } catch {
-      // The shard has a newer owner, which may have failed since. Without writes to the shard, no
-      // refused append would tell this member.
+      // The shard has a newer owner, which may have failed since. On an idle shard, no rejected
+      // append would reveal that to this member.
       if (this.#logs.get(shard) === log) this.lost(shard);
       return false;
     }
@@ -134,25 +135,25 @@ export class ShardController {
 
   async stop(): Promise<void> {
     this.#isStopped = true;
-    for (const end of this.#endings.splice(0)) end();
+    for (const end of this.#disposers.splice(0)) end();
     await Promise.all(this.#changing.values());
     for (const log of this.#logs.values()) await log.close();
   }
 
-  #look(): void {
+  #reconcile(): void {
     const { members, shards, memory, catalog, clock } = this.#options;
-    // Before the others have been heard, every shard would seem to have no owner.
+    // Until the first heartbeats arrive, every shard would appear to have no owner.
     if (clock.elapsedMs() - this.#startMs < MEMBER_SILENCE_MS) return;
-    const wanted = this.#wanted();
+    const wanted = this.#shardsToTakeOver();
     for (let shard = 0 as ShardId; shard < shards; shard = (shard + 1) as ShardId) {
       const isOurs = catalog.state.owners.get(shard) === members.self.name;
       if (wanted.has(shard)) this.#change(shard, () => this.#takeOver(shard));
-      else if (memory.isOwned(shard) && !isOurs) this.#change(shard, () => this.#giveUp(shard));
+      else if (memory.isOwned(shard) && !isOurs) this.#change(shard, () => this.#release(shard));
     }
   }
 
   /** Returns the shards that this member does not own and should take over now. */
-  #wanted(): ReadonlySet<ShardId> {
+  #shardsToTakeOver(): ReadonlySet<ShardId> {
     const { members, shards, memory, catalog, clock } = this.#options;
     const wrong = members.withWrongClocks;
     const staying = members.present.filter(({ isLeaving, name }) => !isLeaving && !wrong.has(name));
@@ -183,8 +184,8 @@ export class ShardController {
   }
 
   /**
-   * Whether the owner is there and accepts rows, or has only just been recorded. An owner that has
-   * lost the log or cannot read it is there but accepts no rows.
+   * Whether the owner is live and accepts rows, or was recorded only recently. An owner that has
+   * lost the WAL or cannot read it is live but accepts no rows.
    */
   #isHeld(shard: ShardId, owner: Member | undefined): boolean {
     const nowMs = this.#options.clock.elapsedMs();
@@ -196,8 +197,8 @@ export class ShardController {
   }
 
   /**
-   * A new owner should have the shard's rows already. Best is a member that also keeps them,
-   * because it holds the shard for its zone.
+   * A new owner should already have the shard's rows. Prefer a member that will also keep them,
+   * because it is assigned its zone's replica.
    */
   #fits(staying: readonly Member[]): readonly Fits[] {
     const { shards } = this.#options;
@@ -226,16 +227,16 @@ export class ShardController {
     return (apart.length > 0 ? apart : staying).map(({ name }) => name);
   }
 
-  async #askLeader(): Promise<void> {
-    if (this.#isAskingLeader) return;
-    this.#isAskingLeader = true;
-    // While there is no leader, or no answer, the last known zone counts.
+  async #pollLeaderZone(): Promise<void> {
+    if (this.#isPollingLeader) return;
+    this.#isPollingLeader = true;
+    // Keep the last known zone while there is no leader or no response.
     const zone = await this.#options.metadataZone().catch(() => undefined);
     this.#metadataZone = zone ?? this.#metadataZone;
-    this.#isAskingLeader = false;
+    this.#isPollingLeader = false;
   }
 
-  /** Makes one change of a shard at a time. The next #look() finds out what remains to be done. */
+  /** Runs one transition per shard at a time. The next #reconcile() picks up any remaining work. */
   #change(shard: ShardId, change: () => Promise<void>): void {
     if (this.#changing.has(shard) || this.#isStopped) return;
     const { logger, timers, onDiverged } = this.#options;
@@ -254,9 +255,10 @@ export class ShardController {
     await catalog.catchUp();
     const startMs = clock.elapsedMs();
     const writer = members.self.name;
-    // An owner that comes back in time keeps the shard. After a while the metadata may be outdated,
-    // and the next attempt reads them again.
-    const isWanted = () => clock.elapsedMs() - startMs < SHARD_HELD_MS && this.#wanted().has(shard);
+    // An owner that recovers in time keeps the shard. After a while the metadata may be stale, so
+    // leave it to the next attempt, which catches up again.
+    const isWanted = () =>
+      clock.elapsedMs() - startMs < SHARD_HELD_MS && this.#shardsToTakeOver().has(shard);
     if (!isWanted()) return;
     try {
       const isKnown = catalog.state.owners.has(shard);
@@ -267,13 +269,13 @@ export class ShardController {
       await memory.own(shard, log);
       logger.info({ shard, ms: Math.round(clock.elapsedMs() - startMs) }, 'shard taken over');
     } catch (error) {
-      await this.#giveUp(shard);
+      await this.#release(shard);
       const isOvertaken = error instanceof StaleWriter || error instanceof NotOwner;
       if (!isOvertaken) throw error;
     }
   }
 
-  async #giveUp(shard: ShardId): Promise<void> {
+  async #release(shard: ShardId): Promise<void> {
     const log = this.#logs.get(shard);
     this.#logs.delete(shard);
     await this.#options.memory.disown(shard);

@@ -1,12 +1,12 @@
 /**
- * Holds the rows of this member's part of the shards. Each zone has one copy of every shard, which
- * its members share out among themselves.
+ * Maintains this member's shard replicas. Each zone has one replica of every shard, and divides the
+ * replicas among its members.
  *
- *     placed here ──► followed from the oldest entry ──► held, once all is applied that the log had
- *                                                         │      at the beginning
- *     placed elsewhere, and held by another member of the zone ──► forgotten
+ *     assigned here ──► WAL replayed from its oldest entry ──► held, once it has caught up with
+ *                                                              the WAL's end as of the start
+ *     assigned elsewhere, and held by another member of the zone ──► dropped
  *
- * A copy lags behind its owner a little. Queries make sure that it is new enough (read-barrier.ts).
+ * A replica lags slightly behind the owner. Queries wait for it to catch up (read-barrier.ts).
  */
 import type { ShardId } from '../base/brand.ts';
 import {
@@ -39,21 +39,21 @@ export interface ShardCopiesOptions {
   readonly logger: Pick<Logger, 'info' | 'warn'>;
 }
 
-interface Copy {
+interface Replica {
   readonly end: AbortController;
   following: Promise<void>;
   follower: LogFollower | undefined;
   isHeld: boolean;
-  /** Whether entries were read that differ from those of the log. */
+  /** Whether the replica has applied entries that differ from the WAL's. */
   isWrong: boolean;
 }
 
 export class ShardCopies {
   readonly #options: ShardCopiesOptions;
-  readonly #copies = new Map<ShardId, Copy>();
+  readonly #replicas = new Map<ShardId, Replica>();
   #stopWatching = (): void => {};
   #startMs = 0;
-  /** The members that share the copy of this zone, and the time since when they do. */
+  /** The members that share this zone's replicas, and when that set last changed. */
   #zone = { names: '', sinceMs: 0 };
 
   constructor(options: ShardCopiesOptions) {
@@ -63,51 +63,51 @@ export class ShardCopies {
   start(): void {
     const { timers, clock } = this.#options;
     this.#startMs = clock.elapsedMs();
-    this.#stopWatching = timers.every(SHARD_WATCH_MS, () => this.#look());
+    this.#stopWatching = timers.every(SHARD_WATCH_MS, () => this.#reconcile());
   }
 
   /** Whether the shard's rows are here, except for the latest ones. */
   isHeld(shard: ShardId): boolean {
-    return this.#options.memory.isOwned(shard) || this.#copies.get(shard)?.isHeld === true;
+    return this.#options.memory.isOwned(shard) || this.#replicas.get(shard)?.isHeld === true;
   }
 
   /**
-   * Reads all rows of the shard again. Some of them are not in the log, because a NATS server was
-   * wrong for a while, so none can be trusted.
+   * Rebuilds the replica from the WAL. A NATS server temporarily served rows that are not in the
+   * WAL, so none of the replica's rows can be trusted.
    */
   reread(shard: ShardId): void {
     this.#options.logger.warn(
       { shard },
       'rows are not those of the log; reading all of them again',
     );
-    const copy = this.#copies.get(shard);
-    if (copy === undefined) {
+    const replica = this.#replicas.get(shard);
+    if (replica === undefined) {
       this.#options.memory.forget(shard);
       return;
     }
-    copy.isWrong = true;
-    void copy.follower?.close();
+    replica.isWrong = true;
+    void replica.follower?.close();
   }
 
   /**
-   * Whether this member holds all shards that it should. False until there was time to hear the
-   * other members.
+   * Whether this member holds all its assigned shards. False until there has been time to receive
+   * the other members' heartbeats.
    */
   get isComplete(): boolean {
-    return this.#copies.size > 0 && this.missing === 0;
+    return this.#replicas.size > 0 && this.missing === 0;
   }
 
-  /** The number of shards that this member should hold, and whose rows it has not read yet. */
+  /** The number of assigned shards whose replicas have not caught up yet. */
   get missing(): number {
-    return [...this.#copies.keys()].filter((shard) => !this.isHeld(shard)).length;
+    return [...this.#replicas.keys()].filter((shard) => !this.isHeld(shard)).length;
   }
 
   async stop(): Promise<void> {
     this.#stopWatching();
-    await Promise.all([...this.#copies.keys()].map((shard) => this.#end(shard)));
+    await Promise.all([...this.#replicas.keys()].map((shard) => this.#end(shard)));
   }
 
-  #look(): void {
+  #reconcile(): void {
     const { shards, members, clock } = this.#options;
     if (clock.elapsedMs() - this.#startMs < MEMBER_SILENCE_MS) return;
     const { self } = members;
@@ -118,59 +118,59 @@ export class ShardCopies {
     }
     const isSettled = clock.elapsedMs() - this.#zone.sinceMs > SHARD_MOVE_AFTER_MS;
     // A member that is leaving keeps its rows, because others may still read them.
-    if (self.isLeaving || (!isSettled && this.#copies.size > 0)) return;
+    if (self.isLeaving || (!isSettled && this.#replicas.size > 0)) return;
     for (const [shard, member] of placeShards(shards, names)) {
       if (member === self.name) this.#begin(shard);
-      else this.#forget(shard, zone);
+      else this.#drop(shard, zone);
     }
   }
 
   #begin(shard: ShardId): void {
-    if (this.#copies.has(shard)) return;
-    const copy: Copy = {
+    if (this.#replicas.has(shard)) return;
+    const replica: Replica = {
       end: new AbortController(),
       follower: undefined,
       isHeld: false,
       isWrong: false,
       following: Promise.resolve(),
     };
-    this.#copies.set(shard, copy);
-    copy.following = this.#follow(shard, copy);
-    void this.#arrive(shard, copy);
+    this.#replicas.set(shard, replica);
+    replica.following = this.#follow(shard, replica);
+    void this.#awaitCatchUp(shard, replica);
   }
 
   /** Drops the shard's rows if another member of the zone holds them. */
-  #forget(shard: ShardId, zone: readonly Member[]): void {
+  #drop(shard: ShardId, zone: readonly Member[]): void {
     const { memory, members, logger } = this.#options;
     if (memory.isOwned(shard) || memory.applied(shard) === 0) return;
     if (!zone.some(({ name, holds }) => name !== members.self.name && holds.has(shard))) return;
     void this.#end(shard).then(() => {
-      if (!this.#copies.has(shard) && memory.forget(shard)) {
+      if (!this.#replicas.has(shard) && memory.forget(shard)) {
         logger.info({ shard }, 'another member of the zone holds the shard now');
       }
     });
   }
 
   async #end(shard: ShardId): Promise<void> {
-    const copy = this.#copies.get(shard);
-    if (copy === undefined) return;
-    this.#copies.delete(shard);
-    copy.end.abort();
-    await copy.follower?.close();
-    await copy.following;
+    const replica = this.#replicas.get(shard);
+    if (replica === undefined) return;
+    this.#replicas.delete(shard);
+    replica.end.abort();
+    await replica.follower?.close();
+    await replica.following;
   }
 
-  async #follow(shard: ShardId, copy: Copy): Promise<void> {
+  async #follow(shard: ShardId, replica: Replica): Promise<void> {
     const { logs, logName, memory, logger, timers } = this.#options;
-    const { signal } = copy.end;
+    const { signal } = replica.end;
     while (!signal.aborted) {
-      if (copy.isWrong) this.#beginAnew(shard, copy);
+      if (replica.isWrong) this.#reset(shard, replica);
       try {
         // There is nothing to follow while this member owns the shard.
         if (!memory.isOwned(shard)) {
-          copy.follower = await logs.follow(logName(shard));
-          if (!signal.aborted) await memory.replicate(shard, copy.follower);
-          await copy.follower.close();
+          replica.follower = await logs.follow(logName(shard));
+          if (!signal.aborted) await memory.replicate(shard, replica.follower);
+          await replica.follower.close();
         }
       } catch (error) {
         if (error instanceof LogClosed) continue;
@@ -182,24 +182,24 @@ export class ShardCopies {
   }
 
   /**
-   * Drops all rows of the shard, unless this member has come to own it. In that case its rows were
-   * compared with the log again.
+   * Drops all rows of the shard, unless this member has become its owner. In that case the rows
+   * have already been checked against the WAL.
    */
-  #beginAnew(shard: ShardId, copy: Copy): void {
-    copy.isWrong = false;
-    if (!this.#options.memory.forget(shard) || !copy.isHeld) return;
-    copy.isHeld = false;
-    void this.#arrive(shard, copy);
+  #reset(shard: ShardId, replica: Replica): void {
+    replica.isWrong = false;
+    if (!this.#options.memory.forget(shard) || !replica.isHeld) return;
+    replica.isHeld = false;
+    void this.#awaitCatchUp(shard, replica);
   }
 
-  async #arrive(shard: ShardId, copy: Copy): Promise<void> {
+  async #awaitCatchUp(shard: ShardId, replica: Replica): Promise<void> {
     const { memory, timers } = this.#options;
-    const { signal } = copy.end;
-    while (!signal.aborted && !copy.isHeld) {
-      // A log that has not had an owner yet has no end.
-      const end = await copy.follower?.bounds().catch(() => undefined);
+    const { signal } = replica.end;
+    while (!signal.aborted && !replica.isHeld) {
+      // A WAL that has never had an owner has no bounds.
+      const end = await replica.follower?.bounds().catch(() => undefined);
       if (end === undefined) await timers.sleep(SHARD_RETRY_MS);
-      else copy.isHeld = await memory.waitApplied(shard, end.durable, signal);
+      else replica.isHeld = await memory.waitApplied(shard, end.durable, signal);
     }
   }
 }

@@ -1,14 +1,14 @@
 /**
- * Measures how much is written to each shard whose log is applied here. It is a moving average in
- * which the past counts half as much after each HALF_MS, rounded so that it seldom changes.
+ * Measures the write rate of each shard whose WAL is applied locally, as an exponential moving
+ * average with a half-life of HALF_LIFE_MS. The result is rounded so that it rarely changes.
  */
 import type { ShardId } from '../base/brand.ts';
 import { SHARD_LOAD_BYTES } from '../base/limits/cluster.ts';
 import type { Clock } from '../host/clock.ts';
 import type { MemoryStore } from '../memory/api.ts';
 
-const HALF_MS = 10_000;
-/** The shortest time over which writes are measured. */
+const HALF_LIFE_MS = 10_000;
+/** The minimum sampling interval. */
 const STEP_MS = 1000;
 
 interface Load {
@@ -35,19 +35,19 @@ export class ShardLoads {
   #measure(shard: ShardId): Load {
     const atMs = this.#clock.elapsedMs();
     const bytes = this.#memory.loggedBytes(shard);
-    const known = this.#loads.get(shard);
-    if (known === undefined) {
+    const load = this.#loads.get(shard);
+    if (load === undefined) {
       const begun = { bytes, atMs, bytesPerSecond: 0 };
       this.#loads.set(shard, begun);
       return begun;
     }
-    const pastMs = atMs - known.atMs;
-    if (pastMs < STEP_MS) return known;
-    const kept = 0.5 ** (pastMs / HALF_MS);
-    const lately = (1000 * (bytes - known.bytes)) / pastMs;
-    known.bytesPerSecond = kept * known.bytesPerSecond + (1 - kept) * lately;
-    known.bytes = bytes;
-    known.atMs = atMs;
-    return known;
+    const pastMs = atMs - load.atMs;
+    if (pastMs < STEP_MS) return load;
+    const kept = 0.5 ** (pastMs / HALF_LIFE_MS);
+    const recentRate = (1000 * (bytes - load.bytes)) / pastMs;
+    load.bytesPerSecond = kept * load.bytesPerSecond + (1 - kept) * recentRate;
+    load.bytes = bytes;
+    load.atMs = atMs;
+    return load;
   }
 }
