@@ -3,14 +3,14 @@
  * are checked before any catalog lookup:
  *
  *     SELECT … FROM a.b        Select of a.b; SelectValues if it has no table at all
- *     UNLOAD (…) TO 's3://…'   Select and Unload of its tables, PutObject into the folder
+ *     UNLOAD (…) TO 's3://…'   Select and Unload of its tables, PutObject under the prefix
  *     DELETE FROM a.b …        Select and DeleteRecords of a.b, also to EXPLAIN or UNDELETE it
  *     UNDO IMPORT … FROM a.b   the same
  *     UPDATE a.b …             Select and UpdateRecords of a.b, also to EXPLAIN it
  *     ALTER TABLE … DROP …     DeleteRecords
  *     COMMENT ON, ALTER TABLE  UpdateTable; to rename a table CreateTable for the new name, too
  *     UNDELETE TABLE a.b       CreateTable
- *     SHOW, DESCRIBE           the action of the API that tells the same
+ *     SHOW, DESCRIBE           the API action that returns the same information
  */
 import { type Action, databaseResource, tableResource } from '../../../base/caller.ts';
 import type { AccountState } from '../../../catalog/api.ts';
@@ -32,21 +32,21 @@ export function analysed(
   tree: Statement,
   { state, caller, action, schema }: AnalysisContext,
 ): { readonly statement: AnalysedStatement; readonly lookup: CatalogLookup } {
-  const asked = tree.kind === 'explain' ? tree.statement : tree;
+  const inner = tree.kind === 'explain' ? tree.statement : tree;
   const more = action === undefined ? [] : [action];
   const lookup = new CatalogLookup(state, caller, {
-    actions: [...more, ...actionsOf(asked)],
+    actions: [...more, ...actionsOf(inner)],
     schema,
-    hasLoads: asked.kind === 'delete' || asked.kind === 'undelete',
+    hasLoads: inner.kind === 'delete' || inner.kind === 'undelete',
   });
-  if (asked.kind === 'show-databases') lookup.use('timestream:ListDatabases', '*');
-  if (asked.kind === 'show-tables') {
-    const database = asked.database?.name ?? schema;
+  if (inner.kind === 'show-databases') lookup.use('timestream:ListDatabases', '*');
+  if (inner.kind === 'show-tables') {
+    const database = inner.database?.name ?? schema;
     lookup.use('timestream:ListTables', database ? databaseResource(database) : '*');
   }
   // If the client has set a default database, the name may also refer to a table in it.
-  const isTable = asked.kind === 'show-columns' && schema && !lookup.database(asked.database.name);
-  if (asked.kind === 'show-columns' && !isTable) authorizeAllTables(lookup, asked.database.name);
+  const isTable = inner.kind === 'show-columns' && schema && !lookup.database(inner.database.name);
+  if (inner.kind === 'show-columns' && !isTable) authorizeAllTables(lookup, inner.database.name);
   const statement = withMeasureResolved(analyse(tree, lookup), lookup);
   if (lookup.uses.length === 0) {
     for (const each of [...more, 'timestream:SelectValues'] as const) lookup.use(each, '*');

@@ -112,7 +112,7 @@ export interface ScanReport {
   readonly objects: { readonly read: number; readonly all: number };
   /** Number of cached objects that SQL reads from their files because it needs most rows. */
   readonly asFiles: number;
-  /** Number of objects whose rows are not read, as the tile index or their summary answers. */
+  /** Number of objects for which the tile index or a summary replaces reading the rows. */
   readonly unread: number;
   /** Number of tiles in which several sources may have versions of the same rows. */
   readonly merged: number;

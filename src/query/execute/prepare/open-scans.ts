@@ -227,8 +227,8 @@ export class OpenScans {
   }
 
   /**
-   * Finds the objects whose rows need not be read, because the tile index or their summaries answer
-   * for them. Returns undefined if there are none.
+   * Finds the objects whose rows need not be read, because the tile index or their summaries
+   * provide the aggregates. Returns undefined if there are none.
    */
   #answerFromMetadata(
     scanned: ScannedTable,

@@ -224,7 +224,7 @@ export interface ValidatedColumn {
 export interface ValidatedStatement {
   readonly columns: readonly ValidatedColumn[];
   readonly parameters: readonly { readonly name: string; readonly type: WireType }[];
-  /** Present for UNLOAD, whose columns are those of its own answer. */
+  /** Present for UNLOAD, whose columns are those of its own result. */
   readonly isUnload?: true;
 }
 

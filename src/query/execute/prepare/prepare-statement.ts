@@ -79,12 +79,12 @@ export interface PreparedQuery {
  */
 export function prepareStatement(
   sql: string,
-  parts: StatementDeps,
+  deps: StatementDeps,
   planned?: PlannedStatement,
 ): PreparedStatement {
-  const next = planned ?? planStatement(sql, parts, nowNanos(parts.clock));
+  const next = planned ?? planStatement(sql, deps, nowNanos(deps.clock));
   return next.kind === 'query'
-    ? assertDefined(opened(next, parts), 'a statement with its rows')
+    ? assertDefined(opened(next, deps), 'a statement with its rows')
     : next;
 }
 
@@ -95,17 +95,17 @@ export function prepareStatement(
  */
 export async function prepareShared(
   sql: string,
-  parts: StatementDeps,
+  deps: StatementDeps,
   elsewhere: RowsElsewhere,
   planned?: PlannedStatement,
 ): Promise<PreparedStatement> {
-  const now = nowNanos(parts.clock);
+  const now = nowNanos(deps.clock);
   let next = planned;
   for (let tries = 0; tries < GATHER_TRIES_MAX; tries++) {
-    next ??= planStatement(sql, parts, now);
+    next ??= planStatement(sql, deps, now);
     if (next.kind !== 'query') return next;
     const asRows = !next.fastPaths.allows('remote_aggregation');
-    const prepared = await openShared(next, parts, { elsewhere, asRows });
+    const prepared = await openShared(next, deps, { elsewhere, asRows });
     if (prepared !== undefined) return prepared;
     next = undefined;
   }
@@ -120,10 +120,10 @@ export async function prepareShared(
  */
 async function openShared(
   planned: PlannedQuery,
-  parts: StatementDeps,
+  deps: StatementDeps,
   { elsewhere, asRows }: { readonly elsewhere: RowsElsewhere; readonly asRows: boolean },
 ): Promise<PreparedStatement | undefined> {
-  const brought = new RemoteRows(parts.memory, asRows);
+  const brought = new RemoteRows(deps.memory, asRows);
   let prepared: PreparedStatement | undefined;
   try {
     const tables = tablesOf(planned, planned.plan);
@@ -133,29 +133,29 @@ async function openShared(
       missing = elsewhere.missing(tables, brought);
     }
     // Nothing is awaited since the last missing(), so the snapshots have all rows that it found.
-    const { tiles } = parts.catalog.state;
+    const { tiles } = deps.catalog.state;
     const isOutdated = tables.some((table) => brought.hasOutdatedGroups(wantedOf(table), tiles));
-    if (!isOutdated) prepared = opened(planned, { ...parts, brought });
+    if (!isOutdated) prepared = opened(planned, { ...deps, brought });
   } finally {
     if (prepared?.kind !== 'query') brought.drop();
   }
-  if (prepared === undefined) return await openShared(planned, parts, { elsewhere, asRows: true });
+  if (prepared === undefined) return await openShared(planned, deps, { elsewhere, asRows: true });
   return prepared.kind === 'query' ? endingWith(prepared, () => brought.drop()) : prepared;
 }
 
 /** Returns undefined if SQL needs rows for which only aggregated groups were fetched. */
-function opened(planned: PlannedQuery, parts: StatementDeps): PreparedStatement | undefined {
-  const startMs = parts.clock.elapsedMs();
+function opened(planned: PlannedQuery, deps: StatementDeps): PreparedStatement | undefined {
+  const startMs = deps.clock.elapsedMs();
   const { unload, query, explained, times, fastPaths } = planned;
   const { uses } = planned.lookup;
-  const scans = new OpenScans(parts, parts.catalog.state.tiles, fastPaths);
+  const scans = new OpenScans(deps, deps.catalog.state.tiles, fastPaths);
   let prepared: PreparedStatement | undefined;
   try {
     const whole = statementOf(planned, scans);
     if (whole === undefined) return undefined;
     const { statement, own } =
-      parts.readers && fastPaths.allows('parallel_scan')
-        ? takeLocalFragments(whole.statement, parts.readers)
+      deps.readers && fastPaths.allows('parallel_scan')
+        ? takeLocalFragments(whole.statement, deps.readers)
         : { ...whole, own: [] };
     if (own.length > 0) fastPaths.recordUse('parallel_scan');
     recordFastPaths(statement, whole.plan, fastPaths);
@@ -164,7 +164,7 @@ function opened(planned: PlannedQuery, parts: StatementDeps): PreparedStatement 
       ...explainLines(whole.plan, scans.reports(own), fastPaths),
     ];
     if (lines && explained === 'plan') return { kind: 'fixed', result: explainResult(lines), uses };
-    const snapshot = parts.clock.elapsedMs() - startMs;
+    const snapshot = deps.clock.elapsedMs() - startMs;
     prepared = {
       kind: 'query',
       planned,

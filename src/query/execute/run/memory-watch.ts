@@ -105,8 +105,8 @@ export class MemoryWatch {
   }
 
   /**
-   * Returns the bytes that queries may hold: their limit, and a margin for memory that no engine
-   * counts, as far as the rest of the process leaves room for it.
+   * Returns the bytes that queries may hold: their limit, plus a margin for memory that no engine
+   * accounts for, as far as the process limit allows.
    */
   #bytesMax(othersBytes: number): number {
     const { process, queryBytesMax } = this.#options;

@@ -1,15 +1,15 @@
 /**
- * Holds the bytes of a page while it is written: JSON in UTF-8, value by value, without a string
- * for each.
+ * A growable buffer in which a page is encoded as UTF-8 JSON, without allocating a string per
+ * value.
  *
  *   reserve(n) ──► bytes[at++] = …  or put(), putAscii(), putText()
  *
- * Every value is followed by a comma. closeWith() replaces the last comma by the end of a list.
- * Callers have to reserve the bytes before they write them. Only the methods for texts of any
- * length do so themselves.
+ * Every value is followed by a comma, and closeWith() replaces the last comma with the end of the
+ * list. Callers must reserve bytes before writing them; only the methods for strings of arbitrary
+ * length reserve their own.
  *
- * Numbers and times are written without making strings, in the form that CAST to varchar gives
- * them. Rare values are written by the functions that make these texts.
+ * Numbers and times are written directly, in the format of CAST to varchar. Rare values fall back
+ * to the regular formatting functions.
  *
  * page-encoder.ts decides how many rows a page has.
  */

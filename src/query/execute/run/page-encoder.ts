@@ -1,11 +1,11 @@
 /**
- * Writes the rows of a result into the bytes of pages, as the JSON elements of `Rows` in the answer
- * to Query, and the types of its columns as `ColumnInfo`.
+ * Encodes a result for the Query response: its rows as the JSON elements of `Rows`, and its column
+ * types as `ColumnInfo`.
  *
  *   VectorView + logical type ──► DatumWriter (row → bytes) ──► {"Data":[…]},{"Data":[…]}, …
  *
- * A writer is made once for each column of a chunk and called for each row. Every writer ends with
- * a comma, which the end of the list then replaces.
+ * A writer is created once per column of a chunk and called for each row. Every writer ends with a
+ * comma; the last one is replaced by the end of the list.
  */
 import { assertDefined } from '../../../base/assert.ts';
 import { validation } from '../../../base/errors.ts';

@@ -5,7 +5,7 @@
  *   sql      the engine reads tiles, and the groups of kernels, as tables ──┐
  *   groups   the groups of a kernel, in order ──────────────────────────────┼─► pages
  *   rows     rows of tiles as they are ─────────────────────────────────────┘
- *   part     groups or rows for another process, in one page
+ *   part     a fragment's groups or rows, in one page
  */
 
 import { assertDefined } from '../../../base/assert.ts';

@@ -68,7 +68,7 @@ export function fitsInPlace(statement: Statement): statement is GroupsStatement 
     case 'groups': {
       const { scan, result } = statement;
       const { limit = Infinity, outputs } = result;
-      // Summaries are expected to answer for all objects.
+      // Assumes that summaries cover all objects.
       if (!scan.sources.every((source) => isInMemory(source) || isSummed(source))) return false;
       const merged = mergedColumns(scan);
       const groups = groupsIn(scan) * outputs.length + merged;
@@ -190,7 +190,7 @@ function groupFragments(
 }
 
 /**
- * Speeds up ORDER BY a bin of time LIMIT n. The wanted groups are in the newest or oldest bins, so
+ * Speeds up ORDER BY a bin of time LIMIT n. The result groups are in the newest or oldest bins, so
  * the kernel reads only these, and more only if they have too few groups.
  *
  *     rows      ├──────────────────────────────────────┤

@@ -38,7 +38,7 @@ export interface QueryPage {
 interface LatestPage {
   readonly number: number;
   readonly page: EncodedPage;
-  /** Number of answers with this page that have not been released. */
+  /** Number of responses with this page that have not been released. */
   readers: number;
   isOvertaken: boolean;
 }

@@ -139,7 +139,7 @@ export class StatementPreparer {
   async #shared(
     { sql, caller }: StatementRequest,
     signal: AbortSignal,
-    parts: StatementDeps,
+    deps: StatementDeps,
     planned?: PlannedQuery,
   ): Promise<PreparedStatement> {
     const { others, metrics } = assertDefined(this.#options.shared, 'a cluster');
@@ -147,7 +147,7 @@ export class StatementPreparer {
     const sending = { ...this.#options, others, due, metrics, signal, account: caller.accountId };
     let prepared: PreparedStatement | undefined;
     try {
-      prepared = await prepareShared(sql, parts, new RowsElsewhere(sending), planned);
+      prepared = await prepareShared(sql, deps, new RowsElsewhere(sending), planned);
     } catch (error) {
       if (!signal.aborted) throw error;
     }

@@ -7,7 +7,7 @@ import type { ResultChunk } from '../../../engine/api.ts';
 import type { Disk } from '../../../host/disk.ts';
 import type { ResultColumn, Unload } from '../../analyse/api.ts';
 
-/** The columns of the answer to UNLOAD. Programs look them up by these names. */
+/** The columns of UNLOAD's result. Programs look them up by these names. */
 export const UNLOAD_COLUMNS: readonly ResultColumn[] = [
   { name: 'rows', type: { kind: 'bigint' } },
   { name: 'metadataFile', type: { kind: 'varchar' } },

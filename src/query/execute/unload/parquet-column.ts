@@ -1,5 +1,5 @@
 /**
- * Writes one leaf column of a row group: a dictionary if it has texts, and pages.
+ * Writes one leaf column of a row group: a dictionary if it has strings, and pages.
  *
  *     header │ lengths and levels, if they are needed │ values         the last two compressed
  */

@@ -2,7 +2,7 @@
  * The schema of a Parquet file for the columns of a result. Everything may be NULL.
  *
  *     boolean, integer, bigint, double     the same
- *     varchar, intervals                   UTF8; an interval has the text of a query's answer
+ *     varchar, intervals                   UTF8; an interval is formatted as in a query result
  *     date                                 DATE
  *     timestamp                            INT96, see docs/decisions
  *     array(T)                             LIST of T

@@ -233,7 +233,7 @@ export class ResultFiles {
 
 /**
  * Divides the rows of a chunk by the values of the partition columns, into runs of neighbours that
- * belong to the same partition. A partition is named by its folder, as in Hive:
+ * belong to the same partition. A partition is named by its directory, as in Hive:
  *
  *     region=eu%2Fwest/host=a/        NULL and the empty text: region=__HIVE_DEFAULT_PARTITION__/
  */
@@ -245,7 +245,7 @@ export interface PartitionRun {
 }
 
 const NO_VALUE = '__HIVE_DEFAULT_PARTITION__';
-/** Characters that Hive, Spark and Presto escape in the names of folders. */
+/** Characters that Hive, Spark and Presto escape in directory names. */
 const ESCAPED = /["#%'*/:=?\\{[\]^\p{Cc}]/gu;
 const OTHER_THAN_ASCII = /\P{ASCII}/u;
 

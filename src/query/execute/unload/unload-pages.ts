@@ -2,9 +2,9 @@
  * Executes UNLOAD: runs the statement to completion, uploads finished files while the next ones are
  * written, and returns one row with their location.
  *
- *     s3://bucket/folder/results/region=eu/<query>_<uuid>.parquet     one or more for each partition
- *     s3://bucket/folder/<query>_<uuid>_metadata.json                 the columns
- *     s3://bucket/folder/<query>_<uuid>_manifest.json                 the files; written last
+ *     s3://bucket/prefix/results/region=eu/<query>_<uuid>.parquet     one or more for each partition
+ *     s3://bucket/prefix/<query>_<uuid>_metadata.json                 the columns
+ *     s3://bucket/prefix/<query>_<uuid>_manifest.json                 the files; written last
  *
  * If the statement fails, files that were already uploaded stay in the bucket, as in Timestream.
  */
@@ -163,7 +163,7 @@ export function manifestJson(files: readonly ManifestFile[], format: Unload['for
   return Buffer.from(JSON.stringify(manifest));
 }
 
-/** `columnInfo` is the JSON text of the array that answers to queries have. */
+/** `columnInfo` is the serialized `ColumnInfo` array of a Query response. */
 export function metadataJson(columnInfo: string): Buffer {
   const author = JSON.stringify({ Name: 'Amazon Timestream', MetadataFileVersion: '1.0' });
   return Buffer.from(`{"ColumnInfo":${columnInfo},"Author":${author}}`);
