@@ -60,7 +60,7 @@ export class TextView extends Validity implements TextAccess {
     return text;
   }
 
-  /** Equal texts that are short, or lie at one address, have the same slot. */
+  /** Equal strings map to the same slot if they are inline or have the same address. */
   #slotOf(row: number): number {
     const cells = this.#cells;
     const i = 4 * row;
@@ -153,7 +153,7 @@ export const TEXT_CELL_BYTES = 16;
 const encoder = new TextEncoder();
 const scratch = new Uint8Array(3 * (INLINE_BYTES_MAX + 1));
 
-/** Cells of texts, which can be read as bytes and as 32-bit integers. */
+/** String cells, viewed as bytes and as 32-bit integers. */
 export interface TextCells {
   readonly bytes: Uint8Array;
   readonly cells32: Int32Array;

@@ -36,9 +36,7 @@ export class Validity {
   }
 }
 
-/**
- * A column to read. The cells of NULL rows may hold any value, but texts and lists are then empty.
- */
+/** A column to read. The cells of NULL rows may hold any value, but strings and lists are empty. */
 export type VectorView = ViewBase &
   (
     | { readonly kind: 'boolean'; readonly bytes: Uint8Array }

@@ -1,7 +1,7 @@
 /**
  * Buffers the values that a function returns, and copies them into a DuckDB vector in bulk.
  *
- *   begin(rows) ─► the function writes cells, NULLs, texts, lists ─► flush(vector, rows)
+ *   begin(rows) ─► the function writes cells, NULLs, strings, lists ─► flush(vector, rows)
  *
  * All calls of a function share one writer, so its buffers are reused. Short strings are inlined in
  * their cells. Longer ones are deferred until flush(), because DuckDB must own their memory.
@@ -33,7 +33,7 @@ export class VectorWriter implements ResultVector, TextCells {
   #nulls = 0;
   #longRows: number[] = [];
   #longTexts: string[] = [];
-  /** The length of all long texts. */
+  /** Total length of the long strings. */
   #longLength = 0;
   /** The number of entries that the lists have. */
   #entries = 0;
@@ -82,7 +82,7 @@ export class VectorWriter implements ResultVector, TextCells {
     for (let k = 0; k < this.fields.length; k++) this.fields[k]!.setNull(row);
   }
 
-  /** Throws an error if the text, or all texts together, are too large. */
+  /** Throws if this string, or the total of all strings, is too large. */
   setText(row: number, text: string): void {
     if (writeInline(this, row, text)) return;
     this.#longLength += text.length;
