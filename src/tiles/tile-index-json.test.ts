@@ -120,9 +120,9 @@ describe('the tile index as JSON', () => {
     const json = (...nodes: TileIndexJson['tables'][number][1]): TileIndexJson => {
       return { v: 2, numbers: [], texts: [], tables: [[7, nodes]] };
     };
-    expect(() => tileIndexFromJson(json('t5', 1, 't5', 2, 3))).toThrow('outside its place');
+    expect(() => tileIndexFromJson(json('t5', 1, 't5', 2, 3))).toThrow('outside its rectangle');
     expect(() => tileIndexFromJson(json('t5', 1))).toThrow('lacks its end');
-    expect(() => tileIndexFromJson(json('t5', 1, 2, 3))).toThrow('after its end');
+    expect(() => tileIndexFromJson(json('t5', 1, 2, 3))).toThrow('trailing nodes');
     const version = { ...json(1), v: 5 } as unknown as TileIndexJson;
     expect(() => tileIndexFromJson(version)).toThrow('version 5');
   });

@@ -1,7 +1,7 @@
 /**
- * The tile index has the tiles of every table, and is immutable. It is part of the catalog's state,
- * changes only by folding metadata records, and answers from memory which tiles can hold rows for a
- * predicate. A look-up or a change of one tile costs O(log tiles).
+ * An immutable in-memory index of the tiles of all tables, which finds the tiles that can hold rows
+ * for a predicate. It is part of the catalog's state and changes only by applying metadata records.
+ * Looking up or changing one tile costs O(log tiles).
  */
 import { assert, assertDefined } from '../base/assert.ts';
 import type { GenerationId, TableId, TileId } from '../base/brand.ts';
@@ -41,7 +41,7 @@ import {
   visitTiles,
 } from './tile-tree.ts';
 
-/** What the objects of tiles are together. */
+/** Totals over the objects of all tiles. */
 interface ObjectTotals {
   readonly objects: number;
   readonly bytes: number;
@@ -50,7 +50,7 @@ interface ObjectTotals {
 export class TileIndex {
   readonly #trees: PersistentMap<TableId, TileTree>;
   readonly #tiles: PersistentMap<TileId, Tile>;
-  /** Kept with each change, as there may be hundreds of thousands of objects. */
+  /** Maintained incrementally, because there may be hundreds of thousands of objects. */
   readonly totals: ObjectTotals;
 
   private constructor(
@@ -63,10 +63,7 @@ export class TileIndex {
     this.totals = totals;
   }
 
-  /**
-   * This is no static field, because TypeScript 6.0 emits a reference to the class before it
-   * exists.
-   */
+  /** Not a static field, because TypeScript 6.0 emits a reference to the class before it exists. */
   static get empty(): TileIndex {
     return EMPTY;
   }
@@ -100,10 +97,9 @@ export class TileIndex {
   }
 
   /**
-   * Returns the tiles of the table that can hold rows of the range, or all of them without a range.
-   * They come in the order of the tree: at every cut, what is below comes before what is above. So
-   * the tiles of one series ascend in time; over several series they ascend in time or in space, as
-   * the table was cut.
+   * Returns the table's tiles that intersect the range, or all of them without a range. They are in
+   * tree order: at every cut, the lower side comes first. The tiles of one series therefore ascend
+   * in time; across series they ascend in time or in space, depending on how the table was cut.
    */
   within(table: TableId, range: Partial<Rectangle> = {}): readonly Tile[] {
     const tiles: Tile[] = [];
@@ -186,8 +182,8 @@ export class TileIndex {
   }
 
   /**
-   * Returns undefined when one of the tiles has generations, or when their union is no rectangle of
-   * the tree: they must follow each other in one run of cuts.
+   * Returns undefined if either tile has generations, or if the two are not adjacent in one run of
+   * cuts, in which case their union is not a rectangle of the tree.
    */
   withMerge(change: TileMerge): TileIndex | undefined {
     const a = this.#known(change.a);

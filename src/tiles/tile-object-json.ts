@@ -1,17 +1,18 @@
 /**
- * A tile's object as a JSON value, in metadata records and in snapshots:
+ * The JSON encoding of a tile's object, in metadata records and snapshots:
  *
  *     [1, key, rows, bytes, CRC-32, first time, last time - first time,
  *      dimension ids, column ids, measure names or null, (dimension id, its values)…]
  *
- *     The id -1 has the length of the summary's spans for its only value. Versions that do not know
- *     it take it for a dimension that no table has, and hand it on.
- *     time   decimal text        span   a number where it is exact, else decimal text
+ *     time   decimal string      span   a number if that is exact, otherwise a decimal string
  *
  *     [2, key, rows, bytes, CRC-32, base]     a deletion list; its base is an object of version 1
  *
- * A list is itself, or in a snapshot its number in a table of lists: most objects of a table have
- * the same columns.
+ * The pseudo-dimension -1 has the summary's span length as its only value. Older versions treat it
+ * as a dimension that no table has, and preserve it.
+ *
+ * A list is written inline or, in a snapshot, as an index into a table of lists, because most
+ * objects of a table have the same columns.
  */
 
 import { assert } from '../base/assert.ts';
@@ -83,12 +84,12 @@ const EACH_ITSELF: ListWriter & ListReader = {
   texts: itself<string>,
 };
 
-/** Stands for the length of the summary's spans. */
+/** Pseudo-dimension id that carries the summary's span length. */
 const SPAN_ID = -1;
 
 const NO_VALUES = new Map<number, readonly string[]>();
 
-/** Returns the form that metadata records hold. */
+/** Returns the encoding for metadata records. */
 export function tileObjectToJson(object: TileObject): TileObjectJson {
   return objectToJson(object, EACH_ITSELF);
 }
@@ -97,7 +98,7 @@ export function tileObjectFromJson(json: TileObjectJson): TileObject {
   return objectFromJson(json, EACH_ITSELF);
 }
 
-/** Returns the form that snapshots hold. */
+/** Returns the encoding for snapshots. */
 export function objectToJson(object: TileObject, lists: ListWriter): TileObjectJson {
   const { key, rows, bytes, crc32, base } = object;
   if (base !== undefined) return [2, key, rows, bytes, crc32, objectToJson(base, lists)];

@@ -1,9 +1,9 @@
 /**
- * What the tile index knows of an object of the magnetic store. This is enough to find its rows,
- * and to see without opening it that it has none for a predicate.
+ * The tile index's metadata about an object of the magnetic store. It is enough to locate the
+ * object's rows, and to prune the object without opening it.
  *
- * All rows of an object lie in the rectangle of its tile. Objects never change; a tile that changes
- * gets others. The magnetic store knows where and in which form the rows are stored.
+ * All rows of an object lie in the rectangle of its tile. Objects are immutable; a change to a tile
+ * replaces them. The magnetic store determines where and in which format the rows are stored.
  */
 import type { Nanos } from '../base/brand.ts';
 
@@ -21,27 +21,27 @@ export interface TileObject {
   readonly dimensions: readonly number[];
   /** Ids of the measure columns that rows in it have, ascending. */
   readonly columns: readonly number[];
-  /** The measure names in the object, or undefined when they are many. */
+  /** The measure names in the object, or undefined if there are too many to list. */
   readonly measureNames: readonly string[] | undefined;
   /**
-   * The values of each dimension that has few, by dimension id. A dimension without an entry may
-   * have any.
+   * The values of each low-cardinality dimension, by dimension id. A dimension without an entry may
+   * have any value.
    */
   readonly dimensionValues: ReadonlyMap<number, readonly string[]>;
   /**
-   * For how long spans of time the object's summary adds its rows up; 0 if it has no summary. It is
-   * not known of objects that version 0.3.0 or an earlier one has written.
+   * The span length of the object's summary; 0 if it has none. Absent for objects written by
+   * version 0.3.0 or earlier.
    */
   readonly summarySpanNanos?: bigint;
   /**
-   * Present if the object's own file is a deletion list. The list has positions of rows in this
-   * other object, and the object has all rows but these. Its times, names and values may then
+   * Present if the object's own file is a deletion list. The list holds row positions in this base
+   * object, and the object consists of all other rows. Its time range, names and values may then
    * include some that only deleted rows have.
    */
   readonly base?: TileObject;
 }
 
-/** Returns what is left of an object without the rows that a deletion list names. */
+/** Returns the object that remains after a deletion list is applied. */
 export function thinned(
   base: TileObject,
   list: Pick<TileObject, 'key' | 'bytes' | 'crc32'>,

@@ -9,13 +9,15 @@
  *                                                   s
  *
  * Invariants, by construction:
- *   - The leaves cover the plane and no two overlap: a leaf is only ever replaced by a partition of
+ *   - The leaves cover the plane and do not overlap: a leaf is only ever replaced by a partition of
  *     its own rectangle, or two neighbours by their union.
- *   - Cuts of one axis that follow each other form a run, which is an AVL tree: a table that is
- *     only ever cut above its newest row would else become a list. Turning two cuts of the
- *     same axis around changes neither the leaves nor their order.
- * The length of a path is therefore its changes of axis, times the logarithm of a run. Nothing here
- * recurses deeper than one run. Trees are immutable: a change copies the path from the root.
+ *   - Consecutive cuts on one axis form a run, which is an AVL tree. Otherwise a table that is only
+ *     ever cut above its newest row would degenerate into a list. Rotating two cuts of the same
+ *     axis changes neither the leaves nor their order.
+ *
+ * The length of a path is therefore its number of axis changes times the logarithm of a run's size.
+ * Nothing here recurses deeper than one run. Trees are immutable: a change copies the path from the
+ * root.
  */
 import { assert } from '../base/assert.ts';
 import type { Axis, Cut, Rectangle, Tile } from './tile.ts';
@@ -82,7 +84,7 @@ export function tileAt(tree: TileTree, space: bigint, time: bigint): Tile {
   return node.tile;
 }
 
-/** Calls `visit` for every tile that shares a point with `range`; what is below a cut comes first. */
+/** Calls `visit` for every tile that intersects `range`, the lower side of each cut first. */
 export function visitTiles(tree: TileTree, range: Rectangle, visit: (tile: Tile) => void): void {
   const { spaceLo, spaceHi, timeLo, timeHi } = range;
   if (spaceLo >= spaceHi || timeLo >= timeHi) return;
@@ -103,7 +105,7 @@ export function replaceLeaf(tree: TileTree, tile: Tile, replacement: TileTree): 
   return grafted(pathTo(tree, tile), tile, replacement);
 }
 
-/** Two neighbouring leaves of one run, and the ways to them. */
+/** Two adjacent leaves of one run, and the paths to them. */
 export interface Neighbours {
   readonly low: Tile;
   readonly high: Tile;
@@ -116,8 +118,8 @@ export interface Neighbours {
 }
 
 /**
- * Returns the leaf that follows `low` in its run along the axis, or undefined when what follows is
- * cut.
+ * Returns the leaf that follows `low` in its run along the axis, or undefined if the next node is
+ * cut further.
  */
 export function neighbourAbove(tree: TileTree, low: Tile, axis: Axis): Neighbours | undefined {
   const path = pathTo(tree, low);
@@ -134,7 +136,7 @@ export function neighbourAbove(tree: TileTree, low: Tile, axis: Axis): Neighbour
   return { low, high: node.tile, root, lowSide: path.slice(start + 1), highSide };
 }
 
-/** Returns the whole tree with `union` in the place of the two. */
+/** Returns the whole tree with the two leaves replaced by `union`. */
 export function mergeNeighbours(neighbours: Neighbours, union: Tile): TileTree {
   const { root, lowSide, highSide } = neighbours;
   const lower = lowSide.reduceRight<TileTree>(
@@ -161,10 +163,7 @@ function pathTo(tree: TileTree, tile: Tile): readonly TileFork[] {
   return path;
 }
 
-/**
- * Returns the tree whose forks on the way to the tile are `path`, with `part` at the end of the
- * way.
- */
+/** Copies the forks of `path`, which leads to the tile, and attaches `part` at its end. */
 function grafted(path: readonly TileFork[], tile: Tile, part: TileTree): TileTree {
   return path.reduceRight(
     (grown, node) =>

@@ -49,7 +49,7 @@ export interface Tile {
   readonly deleted?: readonly DeletedRows[];
 }
 
-/** Deleted rows, which can be had back for a while. They lie in the rectangle of their tile. */
+/** Deleted rows, which can be restored for a limited time. They lie in their tile's rectangle. */
 export interface DeletedRows {
   readonly object: TileObject;
   /** When they were deleted. */
@@ -111,7 +111,7 @@ export function overlap(a: Rectangle, b: Rectangle): boolean {
   );
 }
 
-/** Whether the cut leaves something on both sides. */
+/** Whether the cut lies strictly inside the rectangle. */
 export function divides(rectangle: Rectangle, cut: Cut): boolean {
   return cut.axis === 'space'
     ? rectangle.spaceLo < cut.at && cut.at < rectangle.spaceHi
