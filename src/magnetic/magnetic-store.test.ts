@@ -131,7 +131,7 @@ describe.each(Object.entries(implementations))('a magnetic store in %s', (_name,
     const stored = await put(parts, 'a');
     const { release } = parts.store.pin([stored]);
     parts.store.retire([stored.key]);
-    expect(() => parts.store.pin([stored])).toThrow('a retired object is not pinned anew');
+    expect(() => parts.store.pin([stored])).toThrow('a retired object is not pinned again');
     release();
     expect(release).toThrow('released once');
   });

@@ -50,7 +50,7 @@ export interface ObjectSummary extends SummaryCells {
   readonly memoryBytes: number;
   /** Spans begin at multiples of this, counted from 1970. */
   readonly spanNanos: bigint;
-  /** The texts of each dimension that some series has, by dimension id. */
+  /** The values of each dimension that some series has, by dimension id. */
   readonly dimensions: ReadonlyMap<number, SeriesTexts>;
   readonly measureNames: SeriesTexts;
 }

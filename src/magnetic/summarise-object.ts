@@ -149,7 +149,7 @@ async function aggregateCells(
   return builder.finish();
 }
 
-/** Texts are numbered in the order in which series have them; -1 stands for none. */
+/** Dictionary-encodes the values in order of first appearance; NULL becomes -1. */
 function codesOf(values: readonly VectorValue[]): {
   readonly codes: Int32Array;
   readonly texts: readonly string[];

@@ -25,7 +25,7 @@ export interface SummaryDirectory {
   /** The length of the spans in nanoseconds, as decimal text. */
   readonly span: string;
   readonly cells: number;
-  /** For each column of the series' key its field id and the texts that codes stand for. */
+  /** The field id and the dictionary of each column of the series key. */
   readonly keys: readonly (readonly [fieldId: number, texts: readonly string[]])[];
   /** Where each array lies, counted from the first one. */
   readonly arrays: Readonly<
