@@ -25,7 +25,7 @@ export class OrderDecoder {
   readonly #verifier: SignatureVerifier | undefined;
   readonly #reader = new FastReader();
   readonly #words: WordWriter;
-  readonly #places: Place[] = [];
+  readonly #slots: Place[] = [];
 
   /** The access key of the order that is being decoded. */
   #key: ClaimedKey | undefined;
@@ -39,8 +39,8 @@ export class OrderDecoder {
   decode(order: DecodeOrder, nowMs: number): DecodeResult {
     const { place: slot, memory, head, bodyBytes, key } = order;
     this.#key = key;
-    if (memory !== undefined) this.#places[slot] = placeIn(memory);
-    const at = assertDefined(this.#places[slot], 'a place');
+    if (memory !== undefined) this.#slots[slot] = slotIn(memory);
+    const at = assertDefined(this.#slots[slot], 'a slot');
     const body = at.body.subarray(0, bodyBytes);
     try {
       const principal = this.#verifier?.verify({ ...head, body }, nowMs);
@@ -53,7 +53,7 @@ export class OrderDecoder {
   }
 
   #decoded(slot: number, principal: Principal | undefined): DecodeResult {
-    const at = assertDefined(this.#places[slot], 'a place');
+    const at = assertDefined(this.#slots[slot], 'a slot');
     const { databaseName, tableName, records, cellCount, texts, cells } = at.decoded;
     const { buffer } = cells.i32;
     const haveMoved = buffer !== at.cells;
@@ -73,7 +73,7 @@ export class OrderDecoder {
   }
 }
 
-function placeIn({ body, numbers, decoded }: PlaceMemory): Place {
+function slotIn({ body, numbers, decoded }: PlaceMemory): Place {
   return {
     body: new Uint8Array(body),
     numbers: new Int32Array(numbers),

@@ -126,7 +126,7 @@ class WriteThread {
   #worker: Worker | undefined;
   #isReady = false;
   #words = new WordReader();
-  #places = 0;
+  #slots = 0;
   #spare: Place[] = [];
   readonly #waiting = new Map<number, Waiting>();
 
@@ -146,7 +146,7 @@ class WriteThread {
     const { secretOf } = this.#options;
     const key = secretOf && claimedKey(head.headers['authorization'], secretOf);
     if (secretOf !== undefined && key === undefined) return undefined;
-    const slot = this.#spare.pop() ?? this.#newPlace();
+    const slot = this.#spare.pop() ?? this.#newSlot();
     if (slot === undefined) return undefined;
     const bodyBytes = body.length;
     const memory = slot.fill(body);
@@ -165,8 +165,8 @@ class WriteThread {
     await this.#worker?.terminate();
   }
 
-  #newPlace(): Place | undefined {
-    return this.#places < WRITE_THREAD_SLOTS_MAX ? new Place(this.#places++) : undefined;
+  #newSlot(): Place | undefined {
+    return this.#slots < WRITE_THREAD_SLOTS_MAX ? new Place(this.#slots++) : undefined;
   }
 
   #newWorker(): Worker {
@@ -190,7 +190,7 @@ class WriteThread {
     this.#worker = undefined;
     this.#isReady = false;
     this.#words = new WordReader();
-    this.#places = 0;
+    this.#slots = 0;
     this.#spare = [];
     this.#waiting.clear();
     for (const { resolve } of waiting) resolve(undefined);
