@@ -1,9 +1,9 @@
 /**
  * The audit log: one log line per change or denied request, with the same fields for all protocols.
  *
- *   {"auditLog":"change",  "operation":"DeleteTable", "resource":"database/a/table/b",
+ *   {"trail":"change",  "operation":"DeleteTable", "resource":"database/a/table/b",
  *    "accountId":"…", "accessKeyId":"…", "address":"…", "requestId":"…", "outcome":"done", …}
- *   {"auditLog":"refusal", …, "outcome":"AccessDeniedException", "repeated":41, …}
+ *   {"trail":"refusal", …, "outcome":"AccessDeniedException", "repeated":41, …}
  *
  * Lines never contain secrets, statement text or record values. Identical denials are logged once
  * per minute, so that a client cannot flood the log.
@@ -59,7 +59,7 @@ export class AuditLog {
 
   changed(event: AuditEvent): void {
     this.#options.logger.info(
-      { auditLog: 'change', ...loggedFields(event), outcome: 'done' },
+      { trail: 'change', ...loggedFields(event), outcome: 'done' },
       'changed',
     );
   }
@@ -85,7 +85,7 @@ export class AuditLog {
       outcome,
       ...(repeated > 0 && { repeated }),
     };
-    this.#options.logger.info({ auditLog: 'refusal', ...about }, 'refused');
+    this.#options.logger.info({ trail: 'refusal', ...about }, 'refused');
   }
 
   /**

@@ -68,7 +68,7 @@ it('logs the same refusal once a minute, with its number', () => {
   fail(50, () => claim('203.0.113.7'));
   expect(lines).toEqual([
     expect.objectContaining({
-      auditLog: 'refusal',
+      trail: 'refusal',
       operation: 'Query',
       accountId: '1',
       accessKeyId: 'KEY',
