@@ -1,4 +1,4 @@
-/** Buckets as other folders use them: the interface (buckets.ts) and its implementations. */
+/** Public API of this directory: the bucket interface (buckets.ts) and its implementations. */
 
 export {
   BucketError,

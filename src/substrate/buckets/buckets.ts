@@ -1,10 +1,10 @@
 /**
- * The interface of buckets: files that users exchange with the server, under names that they
- * choose. Batch loads are read from there, and results of UNLOAD and reports are written there.
+ * The bucket interface. Buckets hold files that users exchange with the server under keys of their
+ * choice: batch load input, UNLOAD results and reports.
  *
- * Unlike an object (../objects/objects.ts), a file of a bucket can be replaced, and its key can be
- * any text that S3 allows, `../` and line breaks among it. An implementation never uses it as a path
- * without escaping it.
+ * Unlike an object (../objects/objects.ts), a bucket file can be overwritten, and its key can be
+ * any string that S3 allows, including `../` and line breaks. An implementation must escape a key
+ * before using it as a path.
  */
 export interface BucketFile {
   readonly key: string;
@@ -14,7 +14,7 @@ export interface BucketFile {
   readonly modifiedMs: number;
 }
 
-/** Bytes of a file from `from` until, but not including, `until`. */
+/** The half-open byte range [from, until) of a file. */
 export interface ByteRange {
   readonly from: number;
   readonly until: number;
@@ -27,24 +27,23 @@ export interface Buckets {
   list(bucket: string, prefix: string): AsyncIterable<BucketFile>;
   /** Throws BucketError `no-file` if there is no such file. */
   read(bucket: string, key: string, range?: ByteRange): AsyncIterable<Uint8Array>;
-  /** Resolves when the file is durable. It replaces an earlier one at once, never partly. */
+  /** Resolves when the file is durable. Atomically replaces an existing file. */
   put(bucket: string, key: string, body: Uint8Array): Promise<void>;
-  /** Does the same for a file on the local disk, which the caller removes. */
+  /** Like put(), for a file on the local disk. The caller removes that file. */
   putFile(bucket: string, key: string, path: string): Promise<void>;
   /** Deletes the file if it exists. */
   delete(bucket: string, key: string): Promise<void>;
 }
 
 /**
- * Gives the buckets of an account, by its digits or as the catalog knows it. Several accounts can
- * have buckets of the same name, except in a store that the server was given: there a name is the
- * same bucket for all accounts that may use it.
+ * Returns an account's buckets, given its 12-digit ID or its name in the catalog. Bucket names are
+ * scoped to the account, except in an external store, where all accounts share one namespace.
  */
 export type BucketsOf = (account: string) => Buckets;
 
 export type BucketErrorKind = 'no-bucket' | 'no-file' | 'refused' | 'unavailable';
 
-/** What a user has to be told about a bucket; the message is a sentence for them. */
+/** A bucket error whose message is shown to the user. */
 export class BucketError extends Error {
   readonly kind: BucketErrorKind;
 

@@ -1,14 +1,14 @@
 /**
- * Buckets as folders: a file `load/rows.csv` is `<folder>/<bucket>/load/rows.csv`, where users can
- * read it, or put it by other means (key-path.ts).
+ * Buckets stored as directories. The file `load/rows.csv` is `<dir>/<bucket>/load/rows.csv`
+ * (key-path.ts), so users can also read and write it directly.
  *
- *   put   draft in <folder>/.drafts ─ datasync ─ renamed to its path ─ syncDirectory
+ *   put   staging file in <dir>/.drafts ─ datasync ─ rename to its path ─ syncDirectory
  *
- * So a file exists completely or not at all, also after a crash. Puts, reads and deletions of one
- * file take turns, so that a file and what is noted about it belong together (file-notes.ts). When
- * a file is replaced, reads that have begun go on with the old one.
+ * A put is therefore atomic, even across a crash. Puts, opens and deletes of one file are
+ * serialized, which keeps the file consistent with its metadata sidecar (file-notes.ts). Reads in
+ * progress continue on the old content when a file is replaced.
  *
- * Buckets of accounts beside the server's own are in `<folder>/.accounts/<account>/`.
+ * The buckets of accounts other than the default one are in `<dir>/.accounts/<account>/`.
  */
 import { assert } from '../../base/assert.ts';
 import { BUCKET_KEY_BYTES_MAX } from '../../base/limits/buckets.ts';
@@ -33,7 +33,7 @@ import { pathOfKey } from './key-path.ts';
 import { type WantedKeys, walkKeys } from './key-walk.ts';
 import { type StagedFile, StagingArea, type StagingAreaOptions } from './staging-area.ts';
 
-/** A file that is being read. It stays as it is when the bucket gets another one in its place. */
+/** A file open for reading. Its content is unaffected if the key is overwritten. */
 export interface OpenFile extends FileNote {
   read(range?: ByteRange): AsyncIterable<Uint8Array>;
   close(): Promise<void>;
@@ -43,11 +43,11 @@ export interface Placing {
   readonly bucket: string;
   readonly key: string;
   readonly headers?: FileHeaders;
-  /** Called with the file that would be replaced or deleted; throws when that must not happen. */
+  /** Precondition check. Receives the existing file, and throws to abort the put or delete. */
   readonly admit?: (present: FileNote | undefined) => void;
 }
 
-/** A file on this disk that a bucket gets under a key. */
+/** A local file to be linked into a bucket under a key. */
 export interface AdoptedFile {
   readonly bucket: string;
   readonly key: string;
@@ -57,49 +57,49 @@ export interface AdoptedFile {
 const BUCKET_NAME = /^[A-Za-z0-9][A-Za-z0-9._-]{1,253}[A-Za-z0-9]$/;
 const ACCOUNTS = '.accounts';
 const ACCOUNT = /^\d{12}$/;
-/** An empty file of each bucket whose time is that of its creation. */
+/** An empty marker file whose mtime is the bucket's creation time. */
 const CREATED = '.created';
 
 export interface BucketEntry {
   readonly name: string;
-  /** 0 if somebody has created the folder by other means. */
+  /** 0 if the directory was created outside the server. */
   readonly createdMs: number;
 }
 
-/** Gives the buckets of an account (BucketsOf). */
+/** Returns an account's buckets; see BucketsOf. */
 export type DirectoryBucketsOf = (account: string) => DirectoryBuckets;
 
 export class DirectoryBuckets implements Buckets {
   readonly drafts: StagingArea;
-  readonly #folder: string;
+  readonly #dir: string;
   readonly #disk: Disk;
-  readonly #folders: DurableDirectories;
+  readonly #directories: DurableDirectories;
   readonly #turns = new Turns();
   readonly #accounts = new Map<string, DirectoryBuckets>();
 
   private constructor(
-    { folder, disk }: Pick<StagingAreaOptions, 'folder' | 'disk'>,
+    { folder: dir, disk }: Pick<StagingAreaOptions, 'folder' | 'disk'>,
     drafts: StagingArea,
   ) {
-    this.#folder = folder;
+    this.#dir = dir;
     this.#disk = disk;
-    this.#folders = new DurableDirectories(disk, folder);
+    this.#directories = new DurableDirectories(disk, dir);
     this.drafts = drafts;
   }
 
-  /** Only one process may have the folder open, because this removes all drafts. */
+  /** Removes all staging files, so only one process may have the directory open. */
   static async open(options: StagingAreaOptions): Promise<DirectoryBuckets> {
     return new DirectoryBuckets(options, await StagingArea.open(options));
   }
 
-  /** The buckets of an account, which never sees those of another; '' for the server's own one. */
+  /** Returns an account's buckets, isolated from other accounts. '' is the default account. */
   ofAccount(account: string): DirectoryBuckets {
     if (account === '') return this;
     assert(ACCOUNT.test(account), 'an account has twelve digits');
     let buckets = this.#accounts.get(account);
     if (buckets === undefined) {
-      const folder = `${this.#folder}/${ACCOUNTS}/${account}`;
-      buckets = new DirectoryBuckets({ folder, disk: this.#disk }, this.drafts);
+      const dir = `${this.#dir}/${ACCOUNTS}/${account}`;
+      buckets = new DirectoryBuckets({ folder: dir, disk: this.#disk }, this.drafts);
       this.#accounts.set(account, buckets);
     }
     return buckets;
@@ -134,25 +134,25 @@ export class DirectoryBuckets implements Buckets {
   }
 
   async put(bucket: string, key: string, body: Uint8Array): Promise<void> {
-    await this.#putDraft(bucket, key, await this.drafts.of([body]));
+    await this.#putStaged(bucket, key, await this.drafts.of([body]));
   }
 
   async putFile(bucket: string, key: string, path: string): Promise<void> {
-    await this.#putDraft(bucket, key, await this.drafts.ofFile(path));
+    await this.#putStaged(bucket, key, await this.drafts.ofFile(path));
   }
 
-  /** `admit` is called as in Placing. */
+  /** `admit` is a precondition check; see PutRequest. */
   async delete(bucket: string, key: string, admit?: Placing['admit']): Promise<void> {
     const path = this.#path(bucket, key);
     await this.#turns.take(path, async () => {
-      if (admit !== undefined) admit(await this.#noted(path));
+      if (admit !== undefined) admit(await this.#metadataOf(path));
       if (!(await removeIfThere(this.#disk, path))) return;
       await this.#disk.syncDirectory(parentDirectory(path));
       await removeIfThere(this.#disk, notePath(path));
     });
   }
 
-  /** The file with its content; undefined if there is none. The caller has to close it. */
+  /** Opens a file, or returns undefined if it does not exist. The caller must close it. */
   async openFile(bucket: string, key: string): Promise<OpenFile | undefined> {
     const path = this.#path(bucket, key);
     return await this.#turns.take(path, async () => {
@@ -170,59 +170,59 @@ export class DirectoryBuckets implements Buckets {
   }
 
   /** Keys in ascending order of their UTF-8 bytes. Throws BucketError `no-bucket`. */
-  async *keys(bucket: string, wanted: WantedKeys): AsyncGenerator<string> {
+  async *keys(bucket: string, filter: WantedKeys): AsyncGenerator<string> {
     await this.requireBucket(bucket);
-    yield* walkKeys(this.#disk, this.#bucketDir(bucket), wanted);
+    yield* walkKeys(this.#disk, this.#bucketDir(bucket), filter);
   }
 
-  /** Makes a draft a file of the bucket, which must exist. The draft is gone afterwards. */
-  async place(draft: StagedFile, placing: Placing): Promise<FileNote> {
-    const { bucket, key, headers = {}, admit } = placing;
-    let noted: StagedFile | undefined;
+  /** Moves a staging file into a bucket, which must exist. Always consumes the staging file. */
+  async place(staged: StagedFile, request: Placing): Promise<FileNote> {
+    const { bucket, key, headers = {}, admit } = request;
+    let stagedSidecar: StagedFile | undefined;
     try {
       const path = this.#path(bucket, key);
       await this.requireBucket(bucket);
-      const { etag, bytes, modifiedMs } = draft;
+      const { etag, bytes, modifiedMs } = staged;
       const note = { etag, bytes, modifiedMs, headers };
-      const noteDraft = await this.drafts.of([noteText(note)]);
-      noted = noteDraft;
-      await this.#folders.ensure(parentDirectory(notePath(path)));
+      const sidecar = await this.drafts.of([noteText(note)]);
+      stagedSidecar = sidecar;
+      await this.#directories.ensure(parentDirectory(notePath(path)));
       await this.#turns.take(path, async () => {
-        if (admit !== undefined) admit(await this.#noted(path));
-        await this.#disk.rename(draft.path, path);
-        await this.#disk.rename(noteDraft.path, notePath(path));
+        if (admit !== undefined) admit(await this.#metadataOf(path));
+        await this.#disk.rename(staged.path, path);
+        await this.#disk.rename(sidecar.path, notePath(path));
         await this.#disk.syncDirectory(parentDirectory(path));
         await this.#disk.syncDirectory(parentDirectory(notePath(path)));
       });
       return note;
     } catch (error) {
-      // Somebody has removed folders by other means.
-      if (isMissing(error)) this.#folders.forget();
+      // The directories were removed externally.
+      if (isMissing(error)) this.#directories.forget();
       throw error;
     } finally {
-      await this.drafts.remove(draft);
-      if (noted !== undefined) await this.drafts.remove(noted);
+      await this.drafts.remove(staged);
+      if (stagedSidecar !== undefined) await this.drafts.remove(stagedSidecar);
     }
   }
 
   /**
-   * Gives files that are on this disk a second name in their buckets, unless there is such a file.
-   * This happens once for each `name`, so that a file that is deleted here does not come back.
+   * Hard-links local files into their buckets, skipping keys that exist. Runs only once per `name`,
+   * so that a file deleted from the bucket does not reappear.
    */
   async adoptOnce(name: string, files: AsyncIterable<AdoptedFile>): Promise<void> {
-    const done = `${this.#folder}/.adopted-${name}`;
+    const done = `${this.#dir}/.adopted-${name}`;
     const before = await this.#disk.open(done, 'read').catch(ifMissing);
     await before?.close();
     if (before !== undefined) return;
-    const folders = new Set<string>();
+    const directories = new Set<string>();
     for await (const { bucket, key, path: from } of files) {
-      // No client could ask for a file under another name.
-      if (!isName(bucket, key)) continue;
+      // Clients could not address a file with an invalid bucket name or key.
+      if (!isValidName(bucket, key)) continue;
       await this.create(bucket);
       const path = this.#path(bucket, key);
-      const folder = parentDirectory(path);
-      await this.#folders.ensure(folder);
-      folders.add(folder);
+      const dir = parentDirectory(path);
+      await this.#directories.ensure(dir);
+      directories.add(dir);
       try {
         await this.#disk.link(from, path);
       } catch (error) {
@@ -230,60 +230,60 @@ export class DirectoryBuckets implements Buckets {
         else if (!isPresent(error)) throw error;
       }
     }
-    for (const folder of folders) await this.#disk.syncDirectory(folder);
+    for (const dir of directories) await this.#disk.syncDirectory(dir);
     await writeWhole(this.#disk, done, new Uint8Array(0));
-    await this.#disk.syncDirectory(this.#folder);
+    await this.#disk.syncDirectory(this.#dir);
   }
 
   /** Returns false if the bucket exists. */
   async create(bucket: string): Promise<boolean> {
-    const folder = this.#bucketDir(bucket);
+    const dir = this.#bucketDir(bucket);
     if (await this.has(bucket)) return false;
-    await this.#folders.ensure(folder);
+    await this.#directories.ensure(dir);
     try {
-      await writeWhole(this.#disk, `${folder}/${CREATED}`, new Uint8Array(0));
+      await writeWhole(this.#disk, `${dir}/${CREATED}`, new Uint8Array(0));
     } catch (error) {
       if (isPresent(error)) return false;
       throw error;
     }
-    await this.#disk.syncDirectory(folder);
+    await this.#disk.syncDirectory(dir);
     return true;
   }
 
   /** Returns false if the bucket has files. */
   async remove(bucket: string): Promise<boolean> {
     await this.requireBucket(bucket);
-    const folder = this.#bucketDir(bucket);
-    if (await this.#hasFiles(folder)) return false;
+    const dir = this.#bucketDir(bucket);
+    if (await this.#hasFiles(dir)) return false;
     const removed = this.drafts.newPath();
-    await this.#disk.rename(folder, removed);
-    this.#folders.forget();
-    // A file may have come in the meantime.
+    await this.#disk.rename(dir, removed);
+    this.#directories.forget();
+    // A file may have been added concurrently.
     if (await this.#hasFiles(removed)) {
-      await this.#disk.rename(removed, folder);
+      await this.#disk.rename(removed, dir);
       return false;
     }
-    await this.#disk.syncDirectory(this.#folder);
+    await this.#disk.syncDirectory(this.#dir);
     await removeDirectory(removed);
     return true;
   }
 
-  /** Removes all buckets with their files, also those of other accounts. */
+  /** Removes all buckets and their files, including those of other accounts. */
   async clear(): Promise<void> {
     for (const others of this.#accounts.values()) await others.clear();
     for (const { name } of await this.buckets()) {
       const removed = this.drafts.newPath();
       await this.#disk.rename(this.#bucketDir(name), removed);
-      this.#folders.forget();
+      this.#directories.forget();
       await removeDirectory(removed);
     }
   }
 
   async has(bucket: string): Promise<boolean> {
-    const folder = this.#bucketDir(bucket);
-    const created = await this.#disk.open(`${folder}/${CREATED}`, 'read').catch(ifMissing);
+    const dir = this.#bucketDir(bucket);
+    const created = await this.#disk.open(`${dir}/${CREATED}`, 'read').catch(ifMissing);
     await created?.close();
-    return created !== undefined || (await this.#disk.list(folder).catch(ifMissing)) !== undefined;
+    return created !== undefined || (await this.#disk.list(dir).catch(ifMissing)) !== undefined;
   }
 
   /** Throws BucketError `no-bucket`. */
@@ -293,10 +293,10 @@ export class DirectoryBuckets implements Buckets {
 
   async buckets(): Promise<readonly BucketEntry[]> {
     const found: BucketEntry[] = [];
-    for (const { name, kind } of (await this.#disk.list(this.#folder).catch(ifMissing)) ?? []) {
+    for (const { name, kind } of (await this.#disk.list(this.#dir).catch(ifMissing)) ?? []) {
       if (kind !== 'folder' || !BUCKET_NAME.test(name)) continue;
       const created = await this.#disk
-        .open(`${this.#folder}/${name}/${CREATED}`, 'read')
+        .open(`${this.#dir}/${name}/${CREATED}`, 'read')
         .catch(ifMissing);
       found.push({ name, createdMs: (await created?.modifiedMs()) ?? 0 });
       await created?.close();
@@ -304,25 +304,25 @@ export class DirectoryBuckets implements Buckets {
     return found;
   }
 
-  async #putDraft(bucket: string, key: string, draft: StagedFile): Promise<void> {
+  async #putStaged(bucket: string, key: string, staged: StagedFile): Promise<void> {
     try {
       this.#path(bucket, key);
       await this.create(bucket);
     } catch (error) {
-      await this.drafts.remove(draft);
+      await this.drafts.remove(staged);
       throw error;
     }
-    await this.place(draft, { bucket, key });
+    await this.place(staged, { bucket, key });
   }
 
-  /** The copy gets its name when it is whole, because a crash would leave a part of it there. */
+  /** Copies through a staging file, so that a crash cannot leave a partial file at `path`. */
   async #copy(from: string, path: string): Promise<void> {
-    const draft = this.drafts.newPath();
-    await copyWhole(this.#disk, from, draft);
-    await this.#disk.rename(draft, path);
+    const staged = this.drafts.newPath();
+    await copyWhole(this.#disk, from, staged);
+    await this.#disk.rename(staged, path);
   }
 
-  async #noted(path: string): Promise<FileNote | undefined> {
+  async #metadataOf(path: string): Promise<FileNote | undefined> {
     const file = await this.#disk.open(path, 'read').catch(ifMissing);
     if (file === undefined) return undefined;
     try {
@@ -332,27 +332,27 @@ export class DirectoryBuckets implements Buckets {
     }
   }
 
-  async #hasFiles(folder: string): Promise<boolean> {
-    for await (const _ of walkKeys(this.#disk, folder, { prefix: '' })) return true;
+  async #hasFiles(dir: string): Promise<boolean> {
+    for await (const _ of walkKeys(this.#disk, dir, { prefix: '' })) return true;
     return false;
   }
 
   #bucketDir(bucket: string): string {
     if (!BUCKET_NAME.test(bucket)) throw noBucket(bucket);
-    return `${this.#folder}/${bucket}`;
+    return `${this.#dir}/${bucket}`;
   }
 
   #path(bucket: string, key: string): string {
-    const folder = this.#bucketDir(bucket);
-    if (!isName(bucket, key)) {
+    const dir = this.#bucketDir(bucket);
+    if (!isValidName(bucket, key)) {
       const range = `1 to ${BUCKET_KEY_BYTES_MAX}`;
       throw new BucketError('refused', `A key of a bucket must have ${range} bytes.`);
     }
-    return `${folder}/${pathOfKey(key)}`;
+    return `${dir}/${pathOfKey(key)}`;
   }
 }
 
-function isName(bucket: string, key: string): boolean {
+function isValidName(bucket: string, key: string): boolean {
   return BUCKET_NAME.test(bucket) && key !== '' && Buffer.byteLength(key) <= BUCKET_KEY_BYTES_MAX;
 }
 

@@ -1,10 +1,10 @@
-/** Reads the bytes of an open file one chunk after the other. */
+/** Reads an open file in chunks. */
 import type { DiskFile } from '../../host/disk.ts';
 import type { ByteRange } from './buckets.ts';
 
 const CHUNK_BYTES = 256 * 1024;
 
-/** Yields new buffers, and ends early where the file does. */
+/** Yields newly allocated buffers. Stops early at the end of the file. */
 export async function* bytesOf(
   file: DiskFile,
   { from, until }: ByteRange,

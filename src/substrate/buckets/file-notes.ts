@@ -1,14 +1,14 @@
 /**
- * What S3 knows about a file beside its bytes, as JSON in a file of its own:
+ * Stores a file's S3 metadata as JSON in a sidecar file:
  *
  *     results/rows.csv
  *     results/.about/rows.csv    {"version":1,"bytes":512,"modifiedMs":1797393807000,
  *                                 "etag":"9a0364b9e99bb480dd25e1f0284c8555",
  *                                 "headers":{"content-type":"text/csv"}}
  *
- * A note counts only while length and time of the file are those that it names. For a file that was
- * changed or put there by other means, the ETag is made of its length and time. It has the form of
- * that of an upload in parts then, which no client takes for the MD5 of the content.
+ * A sidecar is valid only while the size and mtime it records match the file. If the file was
+ * created or changed externally, its ETag is derived from its size and mtime. That ETag has the
+ * multipart format, so clients do not mistake it for the MD5 of the content.
  */
 import { createHash } from 'node:crypto';
 import {
@@ -19,7 +19,7 @@ import {
   readWhole,
 } from '../../host/disk.ts';
 
-/** Headers that S3 stores with a file, by their names in lower case. */
+/** Headers that S3 stores with a file, keyed by lower-case name. */
 export type FileHeaders = Readonly<Record<string, string>>;
 
 export interface FileNote {
@@ -37,26 +37,26 @@ export function notePath(path: string): string {
   return `${parentDirectory(path)}/.about${path.slice(path.lastIndexOf('/'))}`;
 }
 
-export function noteText(note: FileNote): Uint8Array {
-  return new TextEncoder().encode(JSON.stringify({ version: VERSION, ...note }));
+export function noteText(metadata: FileNote): Uint8Array {
+  return new TextEncoder().encode(JSON.stringify({ version: VERSION, ...metadata }));
 }
 
 export async function noteOf(disk: Disk, path: string, file: DiskFile): Promise<FileNote> {
   const [bytes, modifiedMs] = [await file.size(), await file.modifiedMs()];
-  const kept = await readNote(disk, notePath(path));
-  if (kept?.bytes === bytes && kept.modifiedMs === modifiedMs) return kept;
+  const stored = await readSidecar(disk, notePath(path));
+  if (stored?.bytes === bytes && stored.modifiedMs === modifiedMs) return stored;
   const digest = createHash('md5').update(`${bytes} ${modifiedMs}`).digest('hex');
   return { etag: `${digest}-1`, bytes, modifiedMs, headers: NO_HEADERS };
 }
 
-async function readNote(disk: Disk, path: string): Promise<FileNote | undefined> {
+async function readSidecar(disk: Disk, path: string): Promise<FileNote | undefined> {
   const text = await readWhole(disk, path).catch(ifMissing);
   if (text === undefined) return undefined;
   try {
-    const note = JSON.parse(new TextDecoder().decode(text)) as FileNote & { version: number };
-    return note.version === VERSION ? note : undefined;
+    const metadata = JSON.parse(new TextDecoder().decode(text)) as FileNote & { version: number };
+    return metadata.version === VERSION ? metadata : undefined;
   } catch (error) {
-    // The note was damaged by a power cut before its put was acknowledged, or by somebody else.
+    // The sidecar was torn by a power loss before the put was acknowledged, or edited externally.
     if (error instanceof SyntaxError) return undefined;
     throw error;
   }

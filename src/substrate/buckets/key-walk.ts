@@ -1,62 +1,62 @@
 /**
- * Finds the keys of a bucket's folder in the order of their UTF-8 bytes, without reading folders
- * that have none of the wanted ones.
+ * Lists the keys in a bucket's directory in UTF-8 byte order, skipping subdirectories that cannot
+ * contain a match.
  */
 import { type Disk, ifMissing } from '../../host/disk.ts';
 import { type KeyPart, keyPartOf, pathOfKey } from './key-path.ts';
 
 export interface WantedKeys {
   readonly prefix: string;
-  /** Only keys behind this one. */
+  /** Only list keys that sort after this one. */
   readonly after?: string | undefined;
 }
 
-interface Place extends KeyPart {
-  /** The path below the bucket's folder: '' or with a slash at its end. */
+interface WalkPosition extends KeyPart {
+  /** The path relative to the bucket's directory: '' or ending in a slash. */
   readonly path: string;
 }
 
-interface Item extends Place {
+interface Item extends WalkPosition {
   readonly isFolder: boolean;
   readonly order: Uint8Array;
 }
 
-const ROOT: Place = { path: '', begun: '', text: '' };
+const ROOT: WalkPosition = { path: '', begun: '', text: '' };
 
 export async function* walkKeys(
   disk: Disk,
-  folder: string,
+  dir: string,
   { prefix, after = '' }: WantedKeys,
 ): AsyncGenerator<string> {
-  const behind = Buffer.from(after);
+  const afterBytes = Buffer.from(after);
   yield* walk(ROOT);
 
-  async function* walk(within: Place): AsyncGenerator<string> {
-    for (const item of await itemsOf(disk, folder, within)) {
+  async function* walk(within: WalkPosition): AsyncGenerator<string> {
+    for (const item of await itemsOf(disk, dir, within)) {
       const { text, path, isFolder, order } = item;
       if (isFolder) {
         const mayMatch = text.startsWith(prefix) || prefix.startsWith(text);
-        const mayFollow = after.startsWith(text) || Buffer.compare(order, behind) > 0;
+        const mayFollow = after.startsWith(text) || Buffer.compare(order, afterBytes) > 0;
         if (mayMatch && mayFollow) yield* walk(item);
-      } else if (text.startsWith(prefix) && Buffer.compare(order, behind) > 0) {
-        // Somebody else may have put a file there whose name no key leads to.
+      } else if (text.startsWith(prefix) && Buffer.compare(order, afterBytes) > 0) {
+        // Skip externally created files whose path corresponds to no key.
         if (pathOfKey(text) === path) yield text;
       }
     }
   }
 }
 
-/** Files and folders in the order of their keys; those of a folder begin with its name and `/`. */
-async function itemsOf(disk: Disk, folder: string, within: Place): Promise<readonly Item[]> {
+/** Lists entries in key order. A directory sorts as its name followed by `/`. */
+async function itemsOf(disk: Disk, dir: string, within: WalkPosition): Promise<readonly Item[]> {
   const items: Item[] = [];
-  const path = `${folder}/${within.path}`.slice(0, -1);
+  const path = `${dir}/${within.path}`.slice(0, -1);
   for (const entry of (await disk.list(path).catch(ifMissing)) ?? []) {
     if (entry.name.startsWith('.')) continue;
     const part = keyPartOf(within, entry);
     const isFolder = entry.kind === 'folder';
     const path = `${within.path}${entry.name}${isFolder ? '/' : ''}`;
     if (part.begun === '') items.push({ ...part, path, isFolder, order: Buffer.from(part.text) });
-    else items.push(...(await itemsOf(disk, folder, { ...part, path })));
+    else items.push(...(await itemsOf(disk, dir, { ...part, path })));
   }
   return items.sort((a, b) => Buffer.compare(a.order, b.order));
 }

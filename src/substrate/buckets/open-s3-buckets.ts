@@ -1,4 +1,4 @@
-/** Loads the SDK of S3 only when a server uses it, as ../objects/open-s3-objects.ts does. */
+/** Loads the S3 SDK lazily, like ../objects/open-s3-objects.ts. */
 import type { S3Buckets, S3BucketsOptions } from './s3-buckets.ts';
 
 export async function openS3Buckets(options: S3BucketsOptions): Promise<S3Buckets> {

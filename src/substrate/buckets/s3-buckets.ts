@@ -1,8 +1,8 @@
 /**
- * The buckets of an S3-compatible store, which users reach there without this server.
+ * Buckets in an external S3-compatible store, which users access directly.
  *
- * Every file is sent with its MD5, so that the store refuses what was damaged on the way. A read
- * that breaks off goes on where it was, as long as the file is the same.
+ * Every upload carries its MD5, so the store rejects data corrupted in transit. An interrupted read
+ * resumes at its offset, provided that the file has not changed.
  */
 import { createHash } from 'node:crypto';
 import {
@@ -44,7 +44,7 @@ export interface S3BucketsOptions {
 const NOT_FOUND = 404;
 const MARK_BYTES = 12;
 
-interface Place {
+interface S3Location {
   readonly Bucket: string;
   readonly Key: string;
 }
@@ -62,25 +62,25 @@ export class S3Buckets implements Buckets {
     const found = await this.#head({ Bucket: bucket, Key: key });
     if (found === undefined) return undefined;
     const { ContentLength: bytes = 0, ETag, LastModified } = found;
-    return { key, bytes, etag: plain(ETag), modifiedMs: LastModified?.getTime() ?? 0 };
+    return { key, bytes, etag: unquote(ETag), modifiedMs: LastModified?.getTime() ?? 0 };
   }
 
   async *list(bucket: string, prefix: string): AsyncGenerator<BucketFile> {
     let from: string | undefined;
     do {
-      // XML cannot have every character of a key.
+      // Keys are URL-encoded because XML cannot represent every character.
       const command = new ListObjectsV2Command({
         Bucket: bucket,
         Prefix: prefix,
         ContinuationToken: from,
         EncodingType: 'url',
       });
-      const answer = await this.#try(bucket, () => this.#requests.client.send(command));
-      for (const { Key = '', Size: bytes = 0, ETag, LastModified } of answer.Contents ?? []) {
+      const response = await this.#try(bucket, () => this.#requests.client.send(command));
+      for (const { Key = '', Size: bytes = 0, ETag, LastModified } of response.Contents ?? []) {
         const key = decodeURIComponent(Key.replaceAll('+', '%20'));
-        yield { key, bytes, etag: plain(ETag), modifiedMs: LastModified?.getTime() ?? 0 };
+        yield { key, bytes, etag: unquote(ETag), modifiedMs: LastModified?.getTime() ?? 0 };
       }
-      from = continuationOf(answer);
+      from = continuationOf(response);
     } while (from !== undefined);
   }
 
@@ -153,7 +153,7 @@ export class S3Buckets implements Buckets {
     this.#requests.close();
   }
 
-  async #head(place: Place) {
+  async #head(place: S3Location) {
     const command = new HeadObjectCommand(place);
     try {
       return await this.#requests.try(() => this.#requests.client.send(command));
@@ -172,8 +172,8 @@ export class S3Buckets implements Buckets {
   }
 }
 
-/** ETags are kept without quotation marks. */
-function plain(etag: string | undefined): string {
+/** Strips the quotation marks from an ETag. */
+function unquote(etag: string | undefined): string {
   return (etag ?? '').replaceAll('"', '');
 }
 
@@ -187,6 +187,6 @@ function failure(bucket: string, error: unknown): unknown {
 function kindOf(error: Error): BucketErrorKind {
   if (error.name === 'NoSuchBucket') return 'no-bucket';
   if (error.name === 'NoSuchKey') return 'no-file';
-  const isRefusal = error instanceof S3ServiceException && !mayPass(error);
-  return isRefusal ? 'refused' : 'unavailable';
+  const isPermanent = error instanceof S3ServiceException && !mayPass(error);
+  return isPermanent ? 'refused' : 'unavailable';
 }

@@ -1,4 +1,4 @@
-/** Files that are being written for a bucket, in a hidden folder beside the buckets. */
+/** Holds files that are still being written, in a hidden directory next to the buckets. */
 import { createHash } from 'node:crypto';
 import {
   appendFile,
@@ -15,20 +15,20 @@ import { BucketError } from './buckets.ts';
 import { bytesOf } from './file-bytes.ts';
 
 export interface StagingAreaOptions {
-  /** The folder of the buckets. */
+  /** The root directory of the buckets. */
   readonly folder: string;
   readonly disk: Disk;
   readonly random: Random;
-  /** Whether the disk has room for more files. */
+  /** Whether the disk has enough free space for more files. */
   readonly hasCapacity: () => boolean;
 }
 
-/** A durable file whose name is not. */
+/** A file whose content is synced but whose directory entry is not. */
 export interface StagedFile {
   readonly path: string;
   readonly bytes: number;
   readonly modifiedMs: number;
-  /** MD5 of the bytes, in hexadecimal digits. */
+  /** Hex-encoded MD5 of the content. */
   readonly etag: string;
 }
 
@@ -36,33 +36,33 @@ const NAME_BYTES = 12;
 
 export class StagingArea {
   readonly #options: StagingAreaOptions;
-  readonly #folder: string;
+  readonly #dir: string;
 
   private constructor(options: StagingAreaOptions) {
     this.#options = options;
-    this.#folder = `${options.folder}/.drafts`;
+    this.#dir = `${options.folder}/.drafts`;
   }
 
-  /** Removes what a killed process has left. */
+  /** Removes staging files left behind by a killed process. */
   static async open(options: StagingAreaOptions): Promise<StagingArea> {
     const { disk, folder } = options;
-    const drafts = new StagingArea(options);
-    await makeDurableDirectory(disk, drafts.#folder, folder);
-    for (const { name, kind } of await disk.list(drafts.#folder)) {
-      const path = `${drafts.#folder}/${name}`;
+    const area = new StagingArea(options);
+    await makeDurableDirectory(disk, area.#dir, folder);
+    for (const { name, kind } of await disk.list(area.#dir)) {
+      const path = `${area.#dir}/${name}`;
       await (kind === 'file' ? disk.remove(path) : removeDirectory(path));
     }
-    return drafts;
+    return area;
   }
 
-  /** Writes a body. Throws BucketError `unavailable` when the disk has no room for it. */
+  /** Stages a body. Throws BucketError `unavailable` if the disk is almost full. */
   async of(body: AsyncIterable<Uint8Array> | Iterable<Uint8Array>): Promise<StagedFile> {
     const path = this.newPath();
     const md5 = createHash('md5');
     return await createWhole(this.#options.disk, path, async (file) => {
       let bytes = 0;
       for await (const chunk of body) {
-        this.#requireRoom();
+        this.#requireCapacity();
         md5.update(chunk);
         await file.write([chunk], bytes);
         bytes += chunk.length;
@@ -71,10 +71,10 @@ export class StagingArea {
     });
   }
 
-  /** Makes a draft of a file that does not change any more. The file keeps its name, too. */
+  /** Stages a file that no longer changes. The original stays in place. */
   async ofFile(from: string): Promise<StagedFile> {
     const { disk } = this.#options;
-    this.#requireRoom();
+    this.#requireCapacity();
     const path = this.newPath();
     try {
       await disk.link(from, path);
@@ -85,14 +85,14 @@ export class StagingArea {
     return await this.#measured(path, 'update');
   }
 
-  /** Makes a new draft of several, which stay as they are. Its ETag is made as S3 does. */
+  /** Concatenates staged parts into a new file with an S3 multipart ETag. Keeps the parts. */
   async joined(parts: readonly StagedFile[]): Promise<StagedFile> {
     const { disk } = this.#options;
     const path = this.newPath();
     return await createWhole(disk, path, async (file) => {
       let bytes = 0;
       for (const part of parts) {
-        this.#requireRoom();
+        this.#requireCapacity();
         bytes = await appendFile(disk, part.path, file, bytes);
       }
       const digests = parts.map(({ etag }) => Buffer.from(etag, 'hex'));
@@ -102,13 +102,13 @@ export class StagingArea {
     });
   }
 
-  /** Removes the draft if it is still there. */
+  /** Removes the staging file if it still exists. */
   async remove({ path }: Pick<StagedFile, 'path'>): Promise<void> {
     await removeIfThere(this.#options.disk, path);
   }
 
   newPath(): string {
-    return `${this.#folder}/${randomHex(this.#options.random, NAME_BYTES)}`;
+    return `${this.#dir}/${randomHex(this.#options.random, NAME_BYTES)}`;
   }
 
   async #measured(path: string, mode: 'read' | 'update'): Promise<StagedFile> {
@@ -124,7 +124,7 @@ export class StagingArea {
     }
   }
 
-  #requireRoom(): void {
+  #requireCapacity(): void {
     if (this.#options.hasCapacity()) return;
     throw new BucketError('unavailable', 'The disk of the server is almost full.');
   }

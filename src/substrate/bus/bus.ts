@@ -1,17 +1,17 @@
 /**
- * Messages between processes: requests with replies to any process in a role, and heartbeats.
+ * The inter-process message bus: request/reply addressed to a role, and heartbeats.
  *
- * A role is a name such as `memory` or `memory.shard-3`, which any number of members may serve. A
- * request reaches exactly one of them, or a named one. Nothing else is guaranteed: a failed request
- * may have been carried out or not, so it must do no harm to carry it out twice.
+ * A role is a name such as `memory` or `memory.shard-3` that any number of members may serve. A
+ * request goes to one of them, or to a named member. There are no other guarantees: a failed
+ * request may or may not have been executed, so requests must be idempotent.
  *
- * Payloads are bytes, so that tests on one machine encode and decode them as a cluster does. Large
- * results are sent in other ways.
+ * Payloads are bytes, so single-machine tests exercise the same serialization as a cluster. Large
+ * results use other transports.
  */
 
 export interface BusRequest {
   readonly role: string;
-  /** The member that gets the request; without it the bus chooses members in turn. */
+  /** The target member. If omitted, the bus balances requests across members. */
   readonly member?: string;
   readonly payload: Uint8Array;
   readonly timeoutMs: number;

@@ -1,16 +1,15 @@
 /**
- * The bus between processes, which uses NATS messages:
+ * The message bus on top of core NATS:
  *
  *   tessera.bus.<space>.any.<role>            requests to the role; NATS gives each to one member
  *   tessera.bus.<space>.one.<role>.<member>   requests to that member
  *   tessera.bus.<space>.beat.<role>           heartbeats
  *
- * Cells that share NATS servers use different spaces, so they do not receive each other's messages.
- * Among a role's members, NATS prefers those connected to the sender's own server, which is that of
- * its zone. A reply contains the handler's bytes, or has the header FAILED if the handler threw an
- * error.
+ * Cells that share NATS servers use different spaces to isolate their messages. Among a role's
+ * members, NATS prefers those connected to the sender's server, which is in the sender's zone. A
+ * reply carries the handler's bytes, or the FAILED header if the handler threw.
  *
- * The connection belongs to the caller. Closing the bus only ends its subscriptions.
+ * The caller owns the connection. Closing the bus only cancels its subscriptions.
  */
 import { headers, type Msg, RequestError, TimeoutError } from '@nats-io/transport-node';
 import { BUS_REQUESTS_MAX } from '../../base/limits/substrate.ts';
@@ -22,8 +21,8 @@ const FAILED = 'Tessera-Failed';
 export class NatsBus implements Bus {
   readonly #connection: NatsConnection;
   readonly #space: string;
-  /** Functions that end the subscriptions. */
-  readonly #ending = new Set<() => void>();
+  /** The unsubscribe functions of all active subscriptions. */
+  readonly #unsubscribers = new Set<() => void>();
   #pending = 0;
   #open = true;
 
@@ -35,7 +34,7 @@ export class NatsBus implements Bus {
   async request(request: BusRequest): Promise<Uint8Array> {
     this.#requireOpen();
     if (this.#pending >= BUS_REQUESTS_MAX) {
-      throw new BusError('overloaded', `${this.#pending} requests wait for a reply`);
+      throw new BusError('overloaded', `${this.#pending} requests are already in flight`);
     }
     const { role, payload, timeoutMs: timeout } = request;
     this.#pending += 1;
@@ -45,17 +44,17 @@ export class NatsBus implements Bus {
       if (!failure) return reply.data;
       throw new BusError('handler-failed', `${role} failed: ${decodeURIComponent(failure)}`);
     } catch (error) {
-      throw error instanceof BusError ? error : this.#explain(request, error);
+      throw error instanceof BusError ? error : this.#toBusError(request, error);
     } finally {
       this.#pending -= 1;
     }
   }
 
   serve(role: string, member: string, handler: BusHandler): () => void {
-    const answer = (message: Msg) => void this.#answer(message, handler);
+    const respond = (message: Msg) => void this.#respond(message, handler);
     const ends = [
-      this.#listen({ subject: this.#subject('any', role), queue: 'members' }, answer),
-      this.#listen({ subject: this.#subject('one', role, member) }, answer),
+      this.#listen({ subject: this.#subject('any', role), queue: 'members' }, respond),
+      this.#listen({ subject: this.#subject('one', role, member) }, respond),
     ];
     return () => {
       for (const end of ends) end();
@@ -75,10 +74,10 @@ export class NatsBus implements Bus {
 
   async close(): Promise<void> {
     this.#open = false;
-    for (const end of [...this.#ending]) end();
+    for (const end of [...this.#unsubscribers]) end();
   }
 
-  async #answer(message: Msg, handler: BusHandler): Promise<void> {
+  async #respond(message: Msg, handler: BusHandler): Promise<void> {
     const failed = headers();
     const bytes = await handler(message.data).catch((error) => {
       const what = error instanceof Error ? error.message : String(error);
@@ -93,13 +92,13 @@ export class NatsBus implements Bus {
     this.#requireOpen();
     const stop = listen(this.#connection, options, onMessage);
     const end = () => {
-      if (this.#ending.delete(end)) stop();
+      if (this.#unsubscribers.delete(end)) stop();
     };
-    this.#ending.add(end);
+    this.#unsubscribers.add(end);
     return end;
   }
 
-  #explain({ role, member, timeoutMs }: BusRequest, error: unknown): BusError {
+  #toBusError({ role, member, timeoutMs }: BusRequest, error: unknown): BusError {
     if (!this.#open || this.#connection.isClosed()) {
       return new BusError('closed', 'the bus is closed', error);
     }
@@ -107,8 +106,8 @@ export class NatsBus implements Bus {
       return new BusError('timeout', `${role} did not reply within ${timeoutMs} ms`, error);
     }
     if (error instanceof RequestError && error.isNoResponders()) {
-      const whom = member === undefined ? role : `${role} as ${member}`;
-      return new BusError('no-member', `no process serves ${whom}`, error);
+      const target = member === undefined ? role : `${role} as ${member}`;
+      return new BusError('no-member', `no process serves ${target}`, error);
     }
     throw error;
   }

@@ -1,4 +1,4 @@
-/** Metadata as other folders use it: the interface (metadata.ts) and its implementations. */
+/** Public API of this directory: the metadata interface (metadata.ts) and its implementations. */
 
 export {
   type GuardedStreamOptions,

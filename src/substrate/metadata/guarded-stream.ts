@@ -1,18 +1,18 @@
 /**
- * A guarded log that the processes of a cluster share. It is a JetStream stream with a replica in
- * each of three zones.
+ * A guarded (compare-and-append) log shared by the processes of a cluster, stored in a JetStream
+ * stream with one replica in each of three zones.
  *
- * The stream accepts every message, and its readers decide which messages are entries
- * (stream-entries.ts). JetStream can refuse a message that expects another end of the stream, but
- * its replicas do not always agree on the refused messages (docs/decisions, 0011).
+ * The stream accepts every message, and readers decide which messages are entries
+ * (stream-entries.ts). JetStream can reject a message by its expected last sequence, but its
+ * replicas do not always agree on which messages were rejected (docs/decisions, 0011).
  *
- * For the same reason a replica may have a message that the others never accepted. Readers notice
- * this, and make this replica's server give up the leadership.
+ * For the same reason, a replica may hold a message that the others never accepted. Readers detect
+ * this divergence and make that replica step down as leader.
  *
- *   append    send the message until it is acknowledged, read all before it, and check whether
- *             this one became the entry
- *   follow    the stream republishes stored messages. Some are lost when its leader changes, so
- *             missing ones are read, and the stream is asked for its end at intervals
+ *   append    publish until acknowledged, read all earlier messages, then check whether this
+ *             one became the entry
+ *   follow    the stream republishes stored messages. A leader change can drop some, so gaps
+ *             are fetched and the stream's last sequence is polled
  */
 import {
   type JetStreamClient,
@@ -54,31 +54,29 @@ import { ReplicaDiffers, StreamEntries, type StreamMessage } from './stream-entr
 const POSITION = 'Tessera-Position';
 const APPEND = 'Tessera-Append';
 const AFTER = 'Tessera-After';
-/**
- * Leaders are changed several times, because the next one may be the same if no other was ready.
- */
+/** Several step-downs may be needed: the same leader is re-elected if no other is ready. */
 const LEADERS_TRIED_MAX = 6;
-/** Time after which another server usually leads the stream. */
+/** Typical duration of a leader election. */
 const LEADER_CHANGE_MS = 500;
-/** Messages requested at once when many are read, which a leader answers fastest. */
+/** Concurrent message fetches during a bulk read, chosen for the best throughput. */
 const READ_AHEAD = 16;
-/** Republished messages that are kept until the ones before them arrive. */
-const TOLD_MAX = 64;
-/** Messages removed at once. A purge delays appends, and one of this size by some milliseconds. */
+/** Maximum number of republished messages buffered while earlier ones are missing. */
+const BUFFERED_MAX = 64;
+/** Messages removed per purge. A purge of this size delays appends by a few milliseconds. */
 const TRIM_STEP = 200;
 const TRIM_PAUSE_MS = 20;
 /**
- * The winner of a race knows the new end of the stream first, and would also win the next race.
- * After another process has lost, it therefore waits for the duration of this number of appends.
+ * The winner of a race learns the new end of the stream first and would win the next race too. For
+ * fairness, it backs off for the duration of this many appends after another process lost.
  */
 const APPENDS_WAITED = 2;
 
 export interface GuardedStreamOptions {
   /** Distinguishes the logs on these NATS servers; [a-z0-9-]. */
   readonly name: string;
-  /** Number of trimmed entries that are kept for followers which are behind. */
+  /** Number of entries retained before the truncation point, for lagging followers. */
   readonly keptRecords?: number;
-  /** Entries from this index on are not trimmed, because a backup lacks them. */
+  /** Entries from this index on are not truncated, because they are not backed up yet. */
   readonly keptFrom?: () => number;
 }
 
@@ -94,9 +92,9 @@ export async function openGuardedStream(
     keptRecords = METADATA_KEPT_RECORDS,
     keptFrom = () => Number.POSITIVE_INFINITY,
   } = options;
-  const parts = { connection, manager, name, keptRecords, keptFrom };
+  const deps = { connection, manager, name, keptRecords, keptFrom };
   for (let tries = 1; ; tries++) {
-    const stream = new GuardedStream(parts);
+    const stream = new GuardedStream(deps);
     try {
       await stream.open();
       return stream;
@@ -107,7 +105,7 @@ export async function openGuardedStream(
   }
 }
 
-/** The servers that have the stream, which are named after their zones. */
+/** Returns the servers that host the stream. Servers are named after their zones. */
 export async function guardedStreamServers(
   connection: NatsConnection,
   name: string,
@@ -119,22 +117,22 @@ function streamOf(name: string): string {
   return `tessera-${name}`;
 }
 
-interface Parts extends Required<GuardedStreamOptions> {
+interface GuardedStreamDeps extends Required<GuardedStreamOptions> {
   readonly connection: NatsConnection;
   readonly manager: JetStreamManager;
 }
 
 class GuardedStream implements GuardedLog {
   readonly isShared = true;
-  readonly #parts: Parts;
+  readonly #deps: GuardedStreamDeps;
   readonly #client: JetStreamClient;
   readonly #stream: string;
   readonly #subject: string;
   readonly #writer = Buffer.from(systemRandom.bytes(8)).toString('hex');
   readonly #entries = new StreamEntries();
-  /** Republished messages by sequence, which need not be read. */
-  readonly #told = new Map<number, StreamMessage>();
-  /** Settles after the last queued reading. */
+  /** Republished messages by sequence, buffered to avoid fetching them. */
+  readonly #buffered = new Map<number, StreamMessage>();
+  /** Settles when the last queued read has finished. */
   #reading: Promise<unknown> = Promise.resolve();
   #wake = () => {};
   #appends = 0;
@@ -144,11 +142,11 @@ class GuardedStream implements GuardedLog {
   #outran = false;
   #open = true;
 
-  constructor(parts: Parts) {
-    this.#parts = parts;
-    this.#client = jetstream(parts.connection, { timeout: NATS_ATTEMPT_MS_MAX });
-    this.#stream = streamOf(parts.name);
-    this.#subject = `tessera.log.${parts.name}`;
+  constructor(deps: GuardedStreamDeps) {
+    this.#deps = deps;
+    this.#client = jetstream(deps.connection, { timeout: NATS_ATTEMPT_MS_MAX });
+    this.#stream = streamOf(deps.name);
+    this.#subject = `tessera.log.${deps.name}`;
   }
 
   get first(): LogIndex {
@@ -156,7 +154,7 @@ class GuardedStream implements GuardedLog {
   }
 
   async open(): Promise<void> {
-    const { connection, manager } = this.#parts;
+    const { connection, manager } = this.#deps;
     const stream = {
       name: this.#stream,
       subject: this.#subject,
@@ -168,7 +166,7 @@ class GuardedStream implements GuardedLog {
   }
 
   async changeLeader(): Promise<void> {
-    const { connection } = this.#parts;
+    const { connection } = this.#deps;
     const request = `$JS.API.STREAM.LEADER.STEPDOWN.${this.#stream}`;
     await untilAnswered(`change the leader of ${this.#stream}`, () =>
       connection.request(request, undefined, { timeout: NATS_ATTEMPT_MS_MAX }),
@@ -208,16 +206,16 @@ class GuardedStream implements GuardedLog {
 
   async *follow(): AsyncGenerator<LogIndex> {
     let newest = 0;
-    const stop = listen(this.#parts.connection, { subject: this.#feed }, (message) => {
+    const stop = listen(this.#deps.connection, { subject: this.#feed }, (message) => {
       newest = placeInStream(message);
-      this.#tell(decode(newest, message.headers, message.data));
+      this.#buffer(decode(newest, message.headers, message.data));
       this.#wake();
     });
     try {
       let next = this.#entries.next;
       while (this.#open) {
-        const told = newest > this.#entries.sequence || (await this.#isWoken());
-        await (told ? this.#readTo(newest) : this.catchUp()).catch(passSilence);
+        const hasNews = newest > this.#entries.sequence || (await this.#isWoken());
+        await (hasNews ? this.#readTo(newest) : this.catchUp()).catch(ignoreUnavailable);
         if (this.#entries.next === next) continue;
         next = this.#entries.next;
         yield next;
@@ -229,9 +227,9 @@ class GuardedStream implements GuardedLog {
 
   async trim(upTo: LogIndex, { areAllCurrent = false } = {}): Promise<void> {
     // The last entry stays, because it determines the position of the next one.
-    const { connection, manager, keptRecords, keptFrom } = this.#parts;
-    const needless = areAllCurrent ? upTo : upTo - keptRecords;
-    const target = Math.min(needless, this.#entries.next - 1, keptFrom());
+    const { connection, manager, keptRecords, keptFrom } = this.#deps;
+    const obsolete = areAllCurrent ? upTo : upTo - keptRecords;
+    const target = Math.min(obsolete, this.#entries.next - 1, keptFrom());
     const sequenceOf = (entry: number) =>
       assertDefined(this.#entries.at(entry as LogIndex), `entry ${entry}`).sequence;
     for (let entry: number = this.first; entry < target && this.#open; ) {
@@ -250,7 +248,7 @@ class GuardedStream implements GuardedLog {
   }
 
   get #feed(): string {
-    return `tessera.feed.${this.#parts.name}`;
+    return `tessera.feed.${this.#deps.name}`;
   }
 
   /**
@@ -266,7 +264,7 @@ class GuardedStream implements GuardedLog {
     });
   }
 
-  /** Resolves when the message is in the stream, and all messages before it have been judged. */
+  /** Resolves when the message is stored and all messages up to it have been processed. */
   async #send(message: Omit<StreamMessage, 'sequence'>): Promise<void> {
     const header = headers();
     header.set(POSITION, String(message.position));
@@ -275,23 +273,23 @@ class GuardedStream implements GuardedLog {
     const { seq: sequence } = await untilAnswered(`append to ${this.#stream}`, () =>
       this.#client.publish(this.#subject, message.payload, { headers: header }),
     );
-    this.#tell({ ...message, sequence });
+    this.#buffer({ ...message, sequence });
     await this.#readTo(sequence);
   }
 
-  #tell(message: StreamMessage): void {
+  #buffer(message: StreamMessage): void {
     if (message.sequence <= this.#entries.sequence) return;
-    this.#told.set(message.sequence, message);
-    for (const oldest of this.#told.keys()) {
-      if (this.#told.size <= TOLD_MAX) break;
-      this.#told.delete(oldest);
+    this.#buffered.set(message.sequence, message);
+    for (const oldest of this.#buffered.keys()) {
+      if (this.#buffered.size <= BUFFERED_MAX) break;
+      this.#buffered.delete(oldest);
     }
   }
 
-  /** Judges the messages up to this one, after those that are already being read. */
+  /** Processes the messages up to `last`, queued behind any read in progress. */
   async #readTo(last: number): Promise<void> {
     const reading = this.#reading.then(() => this.#readOn(last));
-    // The caller gets the error, and the next reading tries again.
+    // The caller receives the error, and the next read retries.
     this.#reading = reading.catch(() => {});
     await reading;
   }
@@ -301,19 +299,19 @@ class GuardedStream implements GuardedLog {
       const from = this.#entries.sequence + 1;
       const count = Math.min(READ_AHEAD, last + 1 - from);
       const messages = Array.from({ length: count }, async (_, at) => {
-        return this.#told.get(from + at) ?? (await this.#message(from + at));
+        return this.#buffered.get(from + at) ?? (await this.#message(from + at));
       });
       for (const message of await Promise.all(messages)) {
-        this.#told.delete(message.sequence);
+        this.#buffered.delete(message.sequence);
         const isLate = !this.#entries.add(message);
         if (isLate && !message.append.startsWith(this.#writer)) this.#outran = true;
       }
     }
   }
 
-  /** Reads a message that the stream has, or had. */
+  /** Fetches a message. Throws LogTrimmed if it has been truncated. */
   async #message(sequence: number): Promise<StreamMessage> {
-    const { manager } = this.#parts;
+    const { manager } = this.#deps;
     return await untilAnswered(`read ${this.#stream}`, async () => {
       const message = await manager.streams.getMessage(this.#stream, { seq: sequence });
       if (message !== null) return decode(sequence, message.header, message.data);
@@ -323,7 +321,7 @@ class GuardedStream implements GuardedLog {
   }
 
   async #state(): Promise<StreamState> {
-    const info = await streamInfo(this.#parts.connection, this.#stream);
+    const info = await streamInfo(this.#deps.connection, this.#stream);
     if (info === undefined) throw new UnusableDependency(`the NATS stream ${this.#stream} is gone`);
     return info.state;
   }
@@ -336,7 +334,7 @@ function decode(sequence: number, header: MsgHdrs | undefined, payload: Uint8Arr
   return { sequence, position: Number(position) as LogIndex, append, after, payload };
 }
 
-/** Ignores that the servers are silent, because a follower asks again later. */
-function passSilence(error: unknown): void {
+/** Swallows NATS timeouts, because the follower polls again later. */
+function ignoreUnavailable(error: unknown): void {
   if (!(error instanceof NatsSilent)) throw error;
 }

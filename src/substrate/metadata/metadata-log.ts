@@ -1,15 +1,15 @@
 /**
- * Metadata from a guarded log, with snapshots in objects:
+ * Implements Metadata on a guarded log, with snapshots stored as objects:
  *
- *   open      newest mark in the log ─► its snapshot ─► records from its position on
- *   change    one at a time (a queue): decide, validate, append at the current position, fold
- *   follow    records of other processes are folded in the same queue
- *   snapshot  object ─► mark in the log ─► trim below the one before ─► older objects deleted
+ *   open      newest snapshot mark in the log ─► its snapshot ─► replay from its position
+ *   change    serialized by a queue: decide, validate, append at the current position, fold
+ *   follow    records from other processes are folded through the same queue
+ *   snapshot  put object ─► append mark ─► truncate to the previous one ─► delete older objects
  *
- * A crash between two of these steps loses nothing. An object without a mark is never read. If the
- * log was not trimmed yet, it has records that are also in the snapshot, and they are not folded
- * again. The snapshot before the newest one is kept, with the records after it: for readers that
- * are just opening it, and in case the newest one is damaged.
+ * A crash between any two steps loses nothing. An object without a mark is never read, and records
+ * already contained in the snapshot are not replayed. The previous snapshot and the records after
+ * it are retained, both for readers that are just opening it and as a fallback if the newest
+ * snapshot is corrupt.
  */
 
 import { assert } from '../../base/assert.ts';
@@ -49,7 +49,7 @@ export interface OpenMetadataOptions<State, Rec extends MetadataRecord> {
   /** Snapshots are objects whose keys begin with `<prefix>/<position>`. */
   readonly prefix: string;
   readonly snapshotRecords?: number;
-  /** Whether close() takes a snapshot, which would be useful if the log were lost. */
+  /** Whether close() takes a snapshot, as a safeguard against losing the log. */
   readonly snapshotAtEnd?: boolean;
   /**
    * Called when a background snapshot failed, or when a snapshot cannot be read. Nothing is lost,
@@ -57,12 +57,12 @@ export interface OpenMetadataOptions<State, Rec extends MetadataRecord> {
    */
   onSnapshotFailed(error: unknown): void;
   /**
-   * Called when records of other processes can no longer be folded, because this process is too far
-   * behind, or because they require a newer program. The process should end. A new start begins
-   * with the newest snapshot, or reports the problem.
+   * Called when this process can no longer follow the log, because it lags too far behind or a
+   * record requires a newer release. The process should exit. On restart it loads the newest
+   * snapshot or reports the problem.
    */
   onLost(error: unknown): void;
-  /** Called for a record in the log that does not apply, and therefore changes nothing. */
+  /** Called for a record in the log that cannot be applied and is skipped. */
   onSkipped?(skipped: {
     readonly index: LogIndex;
     readonly kind: string;
@@ -82,7 +82,7 @@ export async function openMetadata<State, Rec extends MetadataRecord>(
   return metadata;
 }
 
-interface UnansweredAppend {
+interface InDoubtAppend {
   readonly payload: Uint8Array;
   /** Undefined until some record has taken the position. */
   isAppended?: boolean;
@@ -98,13 +98,13 @@ class MetadataLog<State, Rec extends MetadataRecord> implements Metadata<State, 
   /** Settles when all queued changes have settled. */
   #queue: Promise<unknown> = Promise.resolve();
   /**
-   * A queued request to catch up that has not asked the log yet, so all further callers share it.
-   * If the log is silent, there may be dozens of callers, whose separate requests would delay
-   * changes long after the log answers again.
+   * A queued catch-up that has not started yet and is shared by all further callers. While the log
+   * is unavailable, dozens of callers may pile up, and separate requests would delay changes long
+   * after it recovers.
    */
   #catchingUp: Promise<State> | undefined;
-  /** Appends without an answer. All of them are for the current position. */
-  readonly #unanswered: UnansweredAppend[] = [];
+  /** Appends whose outcome is unknown. All of them target the current position. */
+  readonly #inDoubt: InDoubtAppend[] = [];
   #snapshot: Promise<void> | undefined;
   #open = true;
 
@@ -135,7 +135,7 @@ class MetadataLog<State, Rec extends MetadataRecord> implements Metadata<State, 
     return this.#enqueue(async () => {
       for (let attempt = 0; attempt < METADATA_CHANGE_TRIES_MAX; attempt++) {
         let decided = decide(this.#state);
-        // The reason of a refusal may be gone, by records of others that are not known here yet.
+        // The rejection may be based on stale state, so catch up and decide again.
         if (decided instanceof Error && (await this.#hasLagged())) decided = decide(this.#state);
         if (decided === undefined) return this.#state;
         if (decided instanceof Error) throw decided;
@@ -156,7 +156,7 @@ class MetadataLog<State, Rec extends MetadataRecord> implements Metadata<State, 
     return this.#catchingUp;
   }
 
-  /** Reads all that is recorded, and tells whether any of it was new. */
+  /** Catches up with the log, and returns whether there were new records. */
   async #hasLagged(): Promise<boolean> {
     const before = this.#position;
     await this.#options.log.catchUp();
@@ -186,7 +186,7 @@ class MetadataLog<State, Rec extends MetadataRecord> implements Metadata<State, 
     const end = this.#position;
     await log.divide?.();
     await this.takeSnapshot();
-    // This one removes the snapshots that the one before has made needless.
+    // The second snapshot deletes the snapshots that the first made obsolete.
     await this.takeSnapshot();
     return async () => {
       await log.trim(end, { areAllCurrent: true });
@@ -195,12 +195,12 @@ class MetadataLog<State, Rec extends MetadataRecord> implements Metadata<State, 
   }
 
   async save(): Promise<void> {
-    // Callers that wait for a snapshot get its error. This only waits for the end.
+    // The snapshot's own callers receive its error. This only waits for it to finish.
     await this.#snapshot?.catch(() => {});
     // The record after the newest snapshot is its own mark.
     const isNew = this.#position > (this.#mark?.position ?? -1) + 1;
     if (!isNew) return;
-    // A short log is not trimmed.
+    // A short log is not truncated.
     const trims = this.#position - this.#options.log.first >= this.#every;
     await this.takeSnapshot({ trims }).catch(this.#options.onSnapshotFailed);
   }
@@ -236,18 +236,18 @@ class MetadataLog<State, Rec extends MetadataRecord> implements Metadata<State, 
       throw mayLand && !isMark(record) ? this.#unknownOutcome(payload, error) : error;
     });
     if (outcome === 'conflict') return outcome;
-    // The record is decoded from its bytes, as all other readers do it.
+    // Decode the record from its bytes, exactly as every other reader does.
     if (expected === this.#position) this.#foldOne(payload);
     else await this.#foldTail();
-    // Only the process whose record makes a snapshot due takes it, not all that fold the record.
+    // Only the process whose record makes a snapshot due takes it; followers do not.
     if (!isMark(record)) this.#snapshotIfDue();
     return outcome;
   }
 
   #unknownOutcome(payload: Uint8Array, cause: unknown): OutcomeUnknown {
     const { log, timers = systemTimers } = this.#options;
-    const append: UnansweredAppend = { payload };
-    this.#unanswered.push(append);
+    const append: InDoubtAppend = { payload };
+    this.#inDoubt.push(append);
     const sendAgain = async (): Promise<void> => {
       if (append.isAppended !== undefined) return;
       await log.appendAt(this.#position, payload);
@@ -273,7 +273,7 @@ class MetadataLog<State, Rec extends MetadataRecord> implements Metadata<State, 
     const { model, onSkipped } = this.#options;
     const index = this.#position;
     const record = decodeRecord<Rec>(payload, index, model.versions);
-    for (const append of this.#unanswered.splice(0)) {
+    for (const append of this.#inDoubt.splice(0)) {
       append.isAppended = Buffer.compare(append.payload, payload) === 0;
     }
     this.#position = (index + 1) as LogIndex;
@@ -326,8 +326,8 @@ class MetadataLog<State, Rec extends MetadataRecord> implements Metadata<State, 
 }
 
 /**
- * Makes a guarded log from a log with a single owner. All appends are the owner's, so checking the
- * position is a comparison. The log itself ensures that it has only one owner.
+ * Adapts a single-writer log to GuardedLog. The log itself enforces the single writer, so the
+ * position check is a local comparison.
  */
 export function guardOwnLog(log: Log): GuardedLog {
   return {

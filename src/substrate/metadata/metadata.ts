@@ -19,7 +19,7 @@ import type { LogIndex } from '../../base/brand.ts';
 import type { LogEntry } from '../wal/api.ts';
 
 export interface MetadataRecord {
-  /** Version of the record's kind. */
+  /** Schema version of this record kind. */
   readonly v: number;
   readonly kind: string;
 }
@@ -38,7 +38,7 @@ export interface MetadataModel<State, Rec extends MetadataRecord> {
 }
 
 export interface SnapshotCodec<State> {
-  /** Version of the snapshot's form. A snapshot with a newer version stops the start. */
+  /** Version of the snapshot format. A snapshot with a newer version fails startup. */
   readonly version: number;
   /**
    * Convert the state to and from a JSON value. fromJson gets the version with which it was
@@ -48,18 +48,15 @@ export interface SnapshotCodec<State> {
   fromJson(json: unknown, version: number): State;
 }
 
-/**
- * A log to which several processes append. Each append states the position that it expects to get.
- */
+/** A multi-writer log with compare-and-append: each append states its expected position. */
 export interface GuardedLog {
-  /** Whether the log is on other machines, so that an append that has failed may still land. */
+  /** Whether the log is remote, in which case a failed append may still take effect. */
   readonly isShared?: boolean;
   readonly first: LogIndex;
   appendAt(expected: LogIndex, payload: Uint8Array): Promise<'appended' | 'conflict'>;
   /**
-   * Yields the entries from `from` on that this process knows: at least those that caused a
-   * conflict, and those that follow() and catchUp() have found. Throws LogTrimmed if `from` has
-   * been trimmed.
+   * Yields the locally known entries starting at `from`. They include those that caused a conflict
+   * and those found by follow() and catchUp(). Throws LogTrimmed if `from` has been truncated.
    */
   read(from: LogIndex): AsyncIterable<LogEntry>;
   /** Finds all entries that other processes have appended so far. */
@@ -70,9 +67,9 @@ export interface GuardedLog {
    * reader is too far behind.
    */
   follow(): AsyncIterable<unknown>;
-  /** A shared log keeps some more entries for readers that are behind, unless none may be. */
+  /** A shared log retains extra entries for lagging readers, unless `areAllCurrent` is set. */
   trim(upTo: LogIndex, options?: { readonly areAllCurrent: boolean }): Promise<void>;
-  /** As in a Log. */
+  /** See Log.divide(). */
   divide?(): Promise<void>;
   close(): Promise<void>;
 }
@@ -86,10 +83,10 @@ export interface Metadata<State, Rec extends MetadataRecord> {
   append(record: Rec, expected: LogIndex): Promise<'appended' | 'conflict'>;
 
   /**
-   * Calls `decide` with the newest state and appends the record that it returns. If another process
-   * was first, `decide` is called again, so it must have no side effects. `undefined` changes
-   * nothing; an Error, returned or thrown, rejects the promise. Resolves with the state after the
-   * change. Rejects with OutcomeUnknown if the log has not said whether it has the record.
+   * Calls `decide` with the latest state and appends the record it returns. On a conflict `decide`
+   * is called again, so it must have no side effects. `undefined` changes nothing; an Error,
+   * returned or thrown, rejects the promise. Resolves with the state after the change. Rejects with
+   * OutcomeUnknown if the log neither confirmed nor rejected the append.
    */
   change(decide: (state: State) => Rec | Error | undefined): Promise<State>;
 
@@ -99,21 +96,21 @@ export interface Metadata<State, Rec extends MetadataRecord> {
    */
   catchUp(): Promise<State>;
 
-  /** Reads the records from this position on, and the marks of snapshots among them. */
+  /** Reads the records starting at this position, including snapshot marks. */
   records(from: LogIndex): AsyncIterable<LogEntry>;
 
   /**
-   * Calls the listener synchronously after each record, in order. Returns a function that ends
-   * this.
+   * Calls the listener synchronously after each record, in order. Returns an unsubscribe function.
    */
   onChange(listener: (state: State, record: Rec, index: LogIndex) => void): () => void;
 
-  /** Writes a snapshot now and trims the log before the previous one. */
+  /** Writes a snapshot now and truncates the log up to the previous snapshot. */
   takeSnapshot(): Promise<void>;
 
   /**
-   * Makes all earlier records needless. Resolves with a function that removes them, to be called
-   * when other processes have read them. It resolves with false while a backup still needs some.
+   * Makes all earlier records obsolete. Resolves with a function that removes them, to be called
+   * once other processes have read them. That function resolves with false while the backup still
+   * needs some.
    */
   renew(): Promise<() => Promise<boolean>>;
 
@@ -126,7 +123,7 @@ export interface Metadata<State, Rec extends MetadataRecord> {
   close(): Promise<void>;
 }
 
-/** Applies a record of the log. One that does not apply changes nothing. */
+/** Applies a record from the log, or skips it if it does not apply. */
 export function foldOrSkip<State, Rec extends MetadataRecord>(
   model: MetadataModel<State, Rec>,
   state: State,
@@ -142,8 +139,8 @@ export function foldOrSkip<State, Rec extends MetadataRecord>(
 }
 
 /**
- * Thrown when an append has failed, but its record may be in the log or may still get there. The
- * caller must not assume either, and has to resolve the outcome before anything depends on it.
+ * Thrown when an append failed but its record may be in the log or may still arrive there. The
+ * caller must resolve the outcome before anything depends on it.
  */
 export class OutcomeUnknown extends Error {
   override readonly name = 'OutcomeUnknown';
@@ -169,7 +166,7 @@ export class MetadataDamaged extends Error {
   override readonly name = 'MetadataDamaged';
 }
 
-/** Thrown when other processes were first too often in a row. The caller may try again later. */
+/** Thrown after too many consecutive append conflicts. The caller may retry later. */
 export class MetadataContended extends Error {
   override readonly name = 'MetadataContended';
 }

@@ -56,10 +56,10 @@ export async function findStart<State, Rec extends MetadataRecord>(
     }
   }
   if (log.first > 0) {
-    const what = `the metadata log begins with ${log.first} and names no snapshot`;
-    throw damaged[0] ?? new MetadataDamaged(what);
+    const message = `the metadata log begins with ${log.first} and names no snapshot`;
+    throw damaged[0] ?? new MetadataDamaged(message);
   }
-  // If the log is empty but objects exist, this is not a new installation: the log was lost.
+  // An empty log next to existing objects means that the log was lost, not a new installation.
   if (isEmpty) {
     for await (const key of objects.list('')) {
       throw new MetadataDamaged(`the metadata log is empty, but there are objects, such as ${key}`);

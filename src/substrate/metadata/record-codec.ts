@@ -1,13 +1,13 @@
 /**
- * Converts metadata records and snapshots to bytes. Both are JSON, so that people can read them:
+ * Serializes metadata records and snapshots. Both are human-readable JSON:
  *
  *   record     {"v":1,"kind":"create-table", …}
  *   mark       {"v":1,"kind":"$snapshot","key":"…","position":1234}
  *   snapshot   line 1  {"tessera":"metadata-snapshot","version":1,"position":1234,"crc32":…}
  *              line 2  the state
  *
- * A mark is a record of this folder. It names the newest snapshot, so that no reader has to rely on
- * a list of objects. It has a position in the log but does not change the state.
+ * A mark is an internal record that points to the newest snapshot, so readers never depend on an
+ * object listing. It occupies a position in the log but does not change the state.
  */
 import { crc32 } from 'node:zlib';
 import { assert } from '../../base/assert.ts';

@@ -1,12 +1,10 @@
 /**
- * Restores metadata from what is left after the log or snapshots were lost, once the operator has
- * accepted the loss:
+ * Salvages metadata after the log or snapshots were lost and the operator has accepted the loss:
  *
- *   records that can be read, snapshots ─► restOfMetadata() ─► state ─► restartFromSnapshot(): a snapshot of
- *                                                                     it, and its mark in the log
+ *   readable records, snapshots ─► salvageMetadata() ─► state ─► restartFromSnapshot()
  *
- * Records are always folded without gaps. What was in records after a gap is known only from a
- * snapshot.
+ * restartFromSnapshot() stores the state as a snapshot and appends its mark to the log. Replay
+ * stops at the first gap, so changes after a gap can be recovered only from a snapshot.
  */
 
 import type { LogIndex } from '../../base/brand.ts';
@@ -24,7 +22,7 @@ import {
 
 export interface LostMetadata<State, Rec extends MetadataRecord>
   extends Omit<StoredMetadata<State, Rec>, 'log'> {
-  /** The readable records by their positions. */
+  /** The readable records, keyed by position. */
   readonly records: ReadonlyMap<number, Uint8Array>;
 }
 
@@ -32,7 +30,7 @@ export interface RestOfMetadata<State> {
   readonly state: State;
   /** Position after the last record in the state. */
   readonly position: number;
-  /** Position after all positions that are known to have been used. */
+  /** One past the highest position known to have been used. */
   readonly end: number;
 }
 
@@ -56,7 +54,7 @@ export async function restOfMetadata<State, Rec extends MetadataRecord>(
   return { ...best, end };
 }
 
-/** Makes the log, which may be empty, continue with this state. */
+/** Makes the log, which may be empty, continue from this state. */
 export async function restartFromSnapshot<State, Rec extends MetadataRecord>(
   log: GuardedLog,
   {
@@ -71,7 +69,7 @@ export async function restartFromSnapshot<State, Rec extends MetadataRecord>(
   const { name, bytes } = encodeSnapshot(model.snapshot, state, position);
   const key = `${prefix}/${name}`;
   await objects.putIfAbsent(key, bytes);
-  // In a conflict another process has done the same, or has already continued.
+  // A conflict means that another process has done the same, or has already moved on.
   await log.appendAt(position, encodeRecord(snapshotMark(key, position)));
 }
 

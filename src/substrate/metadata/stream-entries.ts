@@ -1,30 +1,30 @@
 /**
  * Decides which messages of a stream are entries of the guarded log:
  *
- *   message      1  2  3  4  5  6      Each names the position that its writer expected to get.
- *   position     0  1  1  2  1  3      It is an entry if this is the next position. It is ignored
- *   entry        0  1  -  2  -  3      if the position is taken, by a faster writer or a copy.
+ *   message      1  2  3  4  5  6      Each message carries the position its writer expected.
+ *   position     0  1  1  2  1  3      It is an entry if that is the next position. It is ignored
+ *   entry        0  1  -  2  -  3      if a faster writer or a duplicate has taken the position.
  *
- * Everyone who reads the stream in order finds the same entries. The stream therefore need not
- * decide who was first, and a message whose answer was lost can simply be sent again.
+ * Every reader that processes the stream in order finds the same entries. The stream therefore need
+ * not arbitrate, and a message whose acknowledgement was lost can simply be resent.
  *
- * Each message also names the append before it. If a replica has stored another message there, the
- * next message shows this, and the replica must not be read (ReplicaDiffers).
+ * Each message also identifies the preceding append. If a replica stored a different message there,
+ * the next message reveals it, and the replica must not be read (ReplicaDiverged).
  *
- * Reading begins at the first message that the stream still has. While messages are being deleted
- * one by one, this may be a message that was not an entry. The next entry does not follow it, and
- * is then taken as the first one.
+ * Reading starts at the oldest message still in the stream. While messages are being deleted one by
+ * one, that may be a message that was never an entry. The next entry then does not chain to it, and
+ * is taken as the first entry instead.
  */
 import type { LogIndex } from '../../base/brand.ts';
 import { METADATA_CACHED_BYTES_MAX } from '../../base/limits/substrate.ts';
 
 export interface StreamMessage {
-  /** Number of the message in the stream. */
+  /** The message's sequence number in the stream. */
   readonly sequence: number;
   readonly position: LogIndex;
   /** Identifies the append among others at the same position. */
   readonly append: string;
-  /** Identifies the append at the position before. */
+  /** Identifies the append at the previous position. */
   readonly after: string;
   readonly payload: Uint8Array;
 }
@@ -99,7 +99,7 @@ export class StreamEntries {
     return true;
   }
 
-  /** Called when the stream was trimmed, so that it now begins with this message. */
+  /** Records that the stream was truncated and now starts at this sequence. */
   trimmed(firstSequence: number): void {
     if (this.#first === undefined) this.#sequence = Math.max(0, firstSequence - 1);
     for (const [index, entry] of this.#entries) {

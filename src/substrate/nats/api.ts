@@ -1,4 +1,4 @@
-/** The connection to NATS, which other folders use to store and send data in a cluster. */
+/** Public API of this directory: the NATS connection, a cluster's storage and transport. */
 export {
   connectNats,
   type NatsConnection,

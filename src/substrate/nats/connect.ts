@@ -1,14 +1,13 @@
 /**
- * The connection to the NATS servers, which store the logs and metadata of a cluster and carry its
- * messages.
+ * Connects to the NATS servers, which store a cluster's WALs and metadata and carry its messages.
  *
- * If its server fails, the client changes to another one at once, and if the server hangs, within a
- * second. It tries this for as long as necessary. Requests under way then get no answer. Their
- * callers have to repeat them, because only they know which requests may be repeated.
+ * The client fails over to another server immediately if its server dies, and within a second if it
+ * hangs. It reconnects indefinitely. Requests in flight get no response; callers must retry them,
+ * because only they know which requests are idempotent.
  *
- * The client silently drops options that an old server does not know. The properties of the server
- * are therefore checked at the start, which fails if the server is not suitable. It also fails if
- * no server can be trusted or lets this process in.
+ * The client silently drops options that an old server does not support. Startup therefore checks
+ * the server's capabilities and fails if it is unsuitable. It also fails if no server is trusted or
+ * accepts this process.
  */
 import type { NatsConnection } from '@nats-io/transport-node';
 import { NATS_PAYLOAD_BYTES_MIN, NATS_START_MS_MAX } from '../../base/limits/substrate.ts';
@@ -26,7 +25,7 @@ import { type ServersState, watchNatsServers } from './watch-servers.ts';
 
 export type { NatsConnection } from '@nats-io/transport-node';
 
-/** The oldest version with which the cluster's tests run. doubts.ts describes what it may lose. */
+/** The oldest version covered by the cluster tests. See durability-warnings.ts for its risks. */
 const VERSION_MIN = [2, 9, 10] as const;
 
 /** With the client's defaults it takes four minutes to notice a server that hangs. */
@@ -35,15 +34,15 @@ const RECONNECT = {
   maxReconnectAttempts: -1,
   reconnectTimeWait: 100,
   reconnectJitter: 100,
-  // Servers may get the new password one after the other.
+  // A new password may be rolled out to the servers one at a time.
   ignoreAuthErrorAbort: true,
 };
 /**
- * Time that a server has to greet the client, which usually takes milliseconds. The client first
- * tries the server that it has just left, so a change takes at least this long.
+ * Timeout for the server's greeting, which usually takes milliseconds. The client first retries the
+ * server it just left, so a failover takes at least this long.
  */
 const GREETING_MS_MAX = 500;
-/** A machine on which many processes start may need longer for the first connection. */
+/** The first connection may be slow on a machine that is starting many processes. */
 const FIRST_MS_MAX = 4000;
 const RETRY_MS = 200;
 /** Recording a stack trace for each request takes longer than the request itself. */
@@ -59,34 +58,34 @@ export interface NatsOptions {
    * process.
    */
   readonly near?: string;
-  /** Addresses of the servers' monitoring in the form `host:port`, for onWarning and onState. */
+  /** The servers' monitoring endpoints as `host:port`, for onWarning and onState. */
   readonly monitors?: readonly string[];
-  /** Called soon after the start with each way in which the servers may lose acknowledged rows. */
-  readonly onWarning?: (sentence: string) => void;
-  /** Called at intervals with how full the servers and the streams are, as far as they tell. */
-  readonly onState?: (room: ServersState) => void;
-  /** How the names of these streams begin. */
+  /** Called shortly after startup, once for each way the servers could lose acknowledged rows. */
+  readonly onWarning?: (message: string) => void;
+  /** Called periodically with the storage usage that the servers and streams report. */
+  readonly onState?: (state: ServersState) => void;
+  /** Name prefix of the streams reported to onState. */
   readonly streamPrefix?: string;
-  /** Without it, this process has no certificate and login, and trusts whom the system trusts. */
+  /** Default: no client certificate, no login, and the system's trust store. */
   readonly security?: NatsSecurity;
 }
 
-/** The certificates by which this process and the servers know each other. */
+/** TLS and authentication settings for the NATS connection. */
 export interface NatsSecurity {
-  /** Whether servers without TLS are refused. The others are used with TLS if they have it. */
+  /** Whether to reject servers without TLS. If false, TLS is used when the server requires it. */
   readonly needsTls: boolean;
-  /** Returns authorities that are trusted besides those of the system, in PEM form. */
+  /** Returns CA certificates in PEM format, trusted in addition to the system's. */
   readonly authorities: () => string;
-  /** Returns the certificate for servers that ask for one. */
+  /** Returns the client certificate, for servers that request one. */
   readonly certificate: () => Certificate | undefined;
-  /** The name that certificates of servers are for, if not the host in one of their addresses. */
+  /** An additional name to accept in server certificates, besides the configured hosts. */
   readonly name: string | undefined;
   readonly login: NatsLogin;
-  /** Called after the start with a sentence for each server that cannot be used and says why. */
-  readonly onRefusal: (sentence: string) => void;
+  /** Called once connected, with a message for each server that rejects the connection. */
+  readonly onRefusal: (message: string) => void;
 }
 
-const OPEN: NatsSecurity = {
+const NO_SECURITY: NatsSecurity = {
   needsTls: false,
   authorities: () => '',
   certificate: () => undefined,
@@ -95,23 +94,23 @@ const OPEN: NatsSecurity = {
   onRefusal: () => {},
 };
 
-/** Waits some time for a server, because all parts of a cluster may start together. */
+/** Retries for a while, because NATS may be starting at the same time as this process. */
 export async function connectNats(options: NatsOptions): Promise<NatsConnection> {
-  const { authorities, certificate, name } = options.security ?? OPEN;
+  const { authorities, certificate, name } = options.security ?? NO_SECURITY;
   const names = [
     ...new Set([...options.servers.map(hostOf), ...(name === undefined ? [] : [name])]),
   ];
   const trust = new ServerTrust({ authorities, certificate, names });
-  // Reading the authorities takes longer than a server may take to greet.
+  // Load the CA certificates up front: it takes longer than the greeting timeout.
   if (options.security?.needsTls) trust.settings();
-  const connection = await connectNear(options, trust);
-  const fault = faultOf(connection);
-  if (fault === undefined) {
-    void tellDoubts(connection, options, trust);
+  const connection = await connectPreferred(options, trust);
+  const problem = incompatibilityOf(connection);
+  if (problem === undefined) {
+    void monitorServers(connection, options, trust);
     return connection;
   }
   await connection.close();
-  throw new UnusableDependency(`the NATS server at ${connection.getServer()} ${fault}`);
+  throw new UnusableDependency(`the NATS server at ${connection.getServer()} ${problem}`);
 }
 
 /** Returns the host name or IP address in `host:port`. */
@@ -119,7 +118,7 @@ function hostOf(server: string): string {
   return new URL(`http://${server}`).hostname.replace(/^\[(.*)\]$/, '$1');
 }
 
-async function tellDoubts(
+async function monitorServers(
   connection: NatsConnection,
   { monitors: addresses = [], streamPrefix: prefix = '', onWarning, onState }: NatsOptions,
   trust: ServerTrust,
@@ -127,14 +126,14 @@ async function tellDoubts(
   const { info } = connection;
   if (onWarning === undefined || info === undefined) return;
   const monitors = addresses.map((address) => `http://${address}`);
-  const shown = info.tls_required || info.tls_available ? trust : undefined;
-  for (const doubt of await doubtsAbout(monitors, info, shown)) onWarning(doubt);
+  const monitorTrust = info.tls_required || info.tls_available ? trust : undefined;
+  for (const warning of await doubtsAbout(monitors, info, monitorTrust)) onWarning(warning);
   if (onState === undefined) return;
-  await watchNatsServers({ connection, prefix, monitors, trust: shown, onState });
+  await watchNatsServers({ connection, prefix, monitors, trust: monitorTrust, onState });
 }
 
-/** Connects to the preferred server if it answers now, and otherwise to any other. */
-async function connectNear(options: NatsOptions, trust: ServerTrust): Promise<NatsConnection> {
+/** Connects to the preferred server if it is reachable now, and otherwise to any other. */
+async function connectPreferred(options: NatsOptions, trust: ServerTrust): Promise<NatsConnection> {
   const { near, servers } = options;
   let nearest = await connectAny(options, trust);
   for (const first of servers.slice(1)) {
@@ -154,14 +153,14 @@ async function connectAny(options: NatsOptions, trust: ServerTrust): Promise<Nat
     try {
       return await connectOnce(options, trust, { failed, answerMs });
     } catch (cause) {
-      // A server that does not answer yet may start soon, and let this process in.
+      // An unreachable server may still start up and accept this process.
       const isFinal = failed.haveRefused(options.servers.length);
       if (isFinal || systemClock.elapsedMs() > until) {
         const { refusals } = failed;
         const silent = refusals.length === 0 ? options.servers : failed.silent;
         const silence = `no NATS server answers at ${silent.join(', ')}`;
-        const sentences = [...refusals, ...(silent.length > 0 ? [silence] : [])];
-        throw new UnusableDependency(sentences.join('; '), { cause });
+        const messages = [...refusals, ...(silent.length > 0 ? [silence] : [])];
+        throw new UnusableDependency(messages.join('; '), { cause });
       }
       await systemTimers.sleep(RETRY_MS);
     }
@@ -170,7 +169,7 @@ async function connectAny(options: NatsOptions, trust: ServerTrust): Promise<Nat
 
 /** Tries each server once. */
 async function connectOnce(
-  { servers, name, near, security = OPEN }: NatsOptions,
+  { servers, name, near, security = NO_SECURITY }: NatsOptions,
   trust: ServerTrust,
   { failed, answerMs }: { readonly failed: FailedServers; readonly answerMs: number },
 ): Promise<NatsConnection> {
@@ -198,8 +197,8 @@ async function connectOnce(
   return connection;
 }
 
-/** The reason why the server is not suitable, if there is one. */
-function faultOf({ info }: NatsConnection): string | undefined {
+/** Returns why the server is unsuitable, or undefined. */
+function incompatibilityOf({ info }: NatsConnection): string | undefined {
   const { version = '', max_payload: payloadMax = 0, jetstream = false } = info ?? {};
   if (isOlder(version, VERSION_MIN)) {
     return `has version ${version}; Tessera needs ${VERSION_MIN.join('.')} or newer`;

@@ -1,13 +1,13 @@
 /**
- * Remembers which NATS servers could not be used, and why. A server that has ended the connection
- * without a word has refused this process only if it does so again: it may have been stopped.
+ * Tracks which NATS servers could not be used, and why. A connection closed without a reason counts
+ * as a rejection only when it happens twice, because the server may have been shutting down.
  */
 import type { Failure } from './secure-transport.ts';
 
 export class FailedServers {
   /** The last failure of each address. */
   readonly #last = new Map<string, string | undefined>();
-  /** The refusal of each server in this round; undefined for those that may let this process in. */
+  /** Each server's rejection in this round; undefined if it may still accept this process. */
   readonly #round = new Map<string, string | undefined>();
 
   /** Begins another round, in which all servers are tried again. */
@@ -15,28 +15,28 @@ export class FailedServers {
     this.#round.clear();
   }
 
-  /** Returns a sentence if the server refuses this process. */
+  /** Records a failure. Returns a message if the server has definitely rejected this process. */
   add({ server, address, refusal }: Failure): string | undefined {
-    const sentence = refusal && `the NATS server at ${address} ${refusal.message}`;
-    const isCertain = refusal?.isSaid || this.#last.get(address) === sentence;
-    this.#last.set(address, sentence);
-    const certain = isCertain ? sentence : undefined;
-    // One address of a host may be of use when another is not.
+    const message = refusal && `the NATS server at ${address} ${refusal.message}`;
+    const isCertain = refusal?.isSaid || this.#last.get(address) === message;
+    this.#last.set(address, message);
+    const certain = isCertain ? message : undefined;
+    // A host may have several addresses, of which only some work.
     this.#round.set(server, this.#round.get(server) ?? certain);
     return certain;
   }
 
-  /** Why servers have refused this process in this round. */
+  /** The rejection messages of this round. */
   get refusals(): readonly string[] {
     return [...new Set([...this.#round.values()].filter((refusal) => refusal !== undefined))];
   }
 
-  /** Servers that were tried in this round and have not refused this process. */
+  /** Servers that failed in this round without rejecting this process. */
   get silent(): readonly string[] {
     return [...this.#round].flatMap(([server, refusal]) => (refusal === undefined ? server : []));
   }
 
-  /** Whether so many servers have refused this process, and no other one may let it in. */
+  /** Whether at least `servers` servers were tried and all of them rejected this process. */
   haveRefused(servers: number): boolean {
     return this.#round.size >= servers && this.silent.length === 0;
   }

@@ -1,13 +1,13 @@
 /**
- * Calls a function for each message of a subject until the returned function is called. Each call
- * is on a later turn of the event loop, because an error thrown within the client's reading would
- * end this reading silently.
+ * Subscribes to a subject until the returned function is called. The callback runs on a later turn
+ * of the event loop, because an exception inside the client's read loop would silently stop that
+ * loop.
  */
 import type { Msg, NatsConnection } from '@nats-io/transport-node';
 
 export interface ListenOptions {
   readonly subject: string;
-  /** Each message goes to only one of the listeners with the same queue. */
+  /** Queue group: each message goes to only one of its subscribers. */
   readonly queue?: string;
 }
 
@@ -21,7 +21,7 @@ export function listen(
     ...options,
     callback: (error, message) => {
       setImmediate(() => {
-        // The servers refuse this subject, which only an operator can correct.
+        // The servers deny access to this subject, which only an operator can fix.
         if (error) throw error;
         if (listening) onMessage(message);
       });
@@ -33,7 +33,7 @@ export function listen(
   };
 }
 
-/** Number of the message in its stream, counted from 1. */
+/** Returns the message's 1-based sequence number in its stream. */
 export function placeInStream({ headers }: Msg): number {
   return Number(headers?.get('Nats-Sequence'));
 }

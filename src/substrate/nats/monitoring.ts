@@ -1,10 +1,10 @@
 /**
- * What NATS servers say of themselves at their monitoring port, which may be closed to members. A
- * server with TLS may have it there, too, or not.
+ * Queries a NATS server's monitoring port, which members may be unable to reach. A server that uses
+ * TLS may or may not use it on this port.
  *
- * A server whose disk was full can hang: it keeps the connections of its clients and may still lead
- * the others, so that nobody can use them, but it answers no question, nor its monitoring (seen
- * with nats-server 2.9.10).
+ * A server can hang after its disk was full. It keeps its client connections and may remain the
+ * leader, which makes the whole NATS cluster unusable, but it responds neither to requests nor on
+ * its monitoring port (seen with nats-server 2.9.10).
  */
 import { once } from 'node:events';
 import type { IncomingMessage } from 'node:http';
@@ -22,46 +22,46 @@ export interface Monitored {
   };
 }
 
-/** Undefined when the server's monitoring does not answer. */
+/** Returns undefined if the monitoring endpoint does not respond. */
 export async function askMonitor(
   monitor: string,
   trust?: ServerTrust,
 ): Promise<Monitored | undefined> {
-  const told = await ask<Partial<Monitored>>(`${monitor}/varz`, trust);
-  return typeof told?.version === 'string' ? (told as Monitored) : undefined;
+  const body = await fetchJson<Partial<Monitored>>(`${monitor}/varz`, trust);
+  return typeof body?.version === 'string' ? (body as Monitored) : undefined;
 }
 
-/** The fault of a server that says nothing. */
+/** The health status of a server that does not respond. */
 export const SERVER_SILENT = 'does not answer';
 
-/** Returns what is wrong with the server by its own account, or SERVER_SILENT. */
+/** Returns the problem that /healthz reports, SERVER_UNRESPONSIVE, or undefined if healthy. */
 export async function faultAt(monitor: string, trust?: ServerTrust): Promise<string | undefined> {
-  const told = await ask<{ status?: string; error?: string }>(`${monitor}/healthz`, trust);
-  if (told?.status === undefined) return SERVER_SILENT;
-  return told.status === 'ok' ? undefined : `says “${told.error ?? told.status}”`;
+  const body = await fetchJson<{ status?: string; error?: string }>(`${monitor}/healthz`, trust);
+  if (body?.status === undefined) return SERVER_SILENT;
+  return body.status === 'ok' ? undefined : `says “${body.error ?? body.status}”`;
 }
 
-async function ask<T>(url: string, trust: ServerTrust | undefined): Promise<T | undefined> {
-  for (const way of trust === undefined ? [askPlainly] : [askPlainly, askOverTls(trust)]) {
+async function fetchJson<T>(url: string, trust: ServerTrust | undefined): Promise<T | undefined> {
+  for (const fetcher of trust === undefined ? [fetchPlain] : [fetchPlain, fetchOverTls(trust)]) {
     try {
-      return (await way(url)) as T;
+      return (await fetcher(url)) as T;
     } catch {
-      // The port is closed to members, belongs to another program, or is asked in the other way.
+      // The port is unreachable, belongs to another program, or expects the other protocol.
     }
   }
   return undefined;
 }
 
-async function askPlainly(url: string): Promise<unknown> {
+async function fetchPlain(url: string): Promise<unknown> {
   const signal = AbortSignal.timeout(NATS_ATTEMPT_MS_MAX);
   return await (await fetch(url, { signal, redirect: 'error' })).json();
 }
 
-function askOverTls(trust: ServerTrust) {
+function fetchOverTls(trust: ServerTrust) {
   return async (url: string): Promise<unknown> => {
     const signal = AbortSignal.timeout(NATS_ATTEMPT_MS_MAX);
     const request = get(url.replace(/^http:/, 'https:'), { ...trust.settings(), signal });
-    // An error during the answer is told to both, and the reader of the answer is enough.
+    // An error during the response is emitted on both objects, and the body reader handles it.
     request.on('error', () => {});
     const [response] = (await once(request, 'response')) as [IncomingMessage];
     return await json(response);

@@ -1,14 +1,15 @@
 /**
- * Tells from how an attempt to connect has ended why a NATS server refuses this process:
+ * Diagnoses why a NATS server rejected this process from how the connection attempt ended:
  *
  *     greeting ──► handshake ──► certificate ──► login        the step at which it ended
  *
- * A server usually says why. If it just ends the connection, the step tells what it has refused.
+ * A server usually gives a reason. If it only closes the connection, the step shows what it
+ * rejected.
  */
 import { errors, type ServerInfo } from '@nats-io/transport-node';
 import type { NatsLogin } from '../../host/config/nats-config.ts';
 
-/** What the server is about to judge. There is a certificate only if the server asks for one. */
+/** The step the server is verifying. 'certificate' occurs only if it requests one. */
 export type Step = 'greeting' | 'handshake' | 'certificate' | 'login';
 
 export interface Attempt {
@@ -21,10 +22,10 @@ export interface Attempt {
   readonly login: NatsLogin;
 }
 
-/** The server has answered, and cannot be used before somebody has changed something. */
+/** The server is reachable, but cannot be used until a configuration changes. */
 export class Refusal extends Error {
   override readonly name = 'Refusal';
-  /** Whether the server has said so. One that is being stopped ends connections, too. */
+  /** Whether the rejection was explicit. A server that is shutting down also closes connections. */
   readonly isSaid: boolean;
 
   constructor(message: string, { isSaid = true } = {}) {
@@ -35,12 +36,12 @@ export class Refusal extends Error {
 
 const CERTIFICATE = 'refuses the certificate in tls-cert';
 const ENDED = 'it ends the connection and does not say why';
-/** How systems report that the other side has closed a connection. */
+/** Error codes for a connection closed by the peer. */
 const ENDED_CODES = ['ECONNRESET', 'EPIPE', 'ECONNABORTED'];
-/** What servers say about the certificate of a client while TLS is not established. */
+/** TLS handshake alerts that concern the client certificate. */
 const CERTIFICATE_ALERT = /_ALERT_.*(CERTIFICATE|UNKNOWN_CA|ACCESS_DENIED)/;
 
-/** Returns undefined if the server has not answered, or fails for another reason. */
+/** Returns undefined if the server did not respond, or the failure is not a rejection. */
 export function refusalOf(attempt: Attempt): Refusal | undefined {
   const { step, greeting, error, login } = attempt;
   if (error instanceof Refusal) return error;
@@ -51,13 +52,13 @@ export function refusalOf(attempt: Attempt): Refusal | undefined {
     reason,
     message,
   } = (error ?? {}) as Partial<NodeJS.ErrnoException & { readonly reason: string }>;
-  if (error === undefined || ENDED_CODES.includes(code)) return unsaid(attempt);
+  if (error === undefined || ENDED_CODES.includes(code)) return diagnoseClose(attempt);
   if (/^E[A-Z]+$/.test(code)) return undefined;
   const why = /ISSUER|SELF_SIGNED|LEAF_SIGNATURE/.test(code)
     ? 'its certificate is signed by no authority known here; give the file of one as tls-ca'
     : (reason ?? message);
-  const isOwn = step !== 'handshake' || CERTIFICATE_ALERT.test(code);
-  return new Refusal(`${isOwn ? CERTIFICATE : 'cannot be reached by TLS'}: ${why}`);
+  const isClientCertificate = step !== 'handshake' || CERTIFICATE_ALERT.test(code);
+  return new Refusal(`${isClientCertificate ? CERTIFICATE : 'cannot be reached by TLS'}: ${why}`);
 }
 
 function refusedLogin(login: NatsLogin): string {
@@ -66,8 +67,8 @@ function refusedLogin(login: NatsLogin): string {
   return 'asks for a login; give nats-user and nats-password';
 }
 
-/** The server has ended the connection, and TLS has not told why. */
-function unsaid({ step, greeting, answer, login }: Attempt): Refusal {
+/** Diagnoses a connection that the server closed without a TLS alert. */
+function diagnoseClose({ step, greeting, answer, login }: Attempt): Refusal {
   const [, said] = /^-ERR '(.*)'/m.exec(answer) ?? [];
   if (said !== undefined) return new Refusal(`refuses this process: ${said}`, { isSaid: false });
   const what = (): string => {

@@ -11,14 +11,14 @@ import type { NatsConnection } from './connect.ts';
 import { untilAnswered } from './until-answered.ts';
 import { isOlder } from './version.ts';
 
-const PURGES_RIGHT = [2, 9, 18] as const;
+const SAFE_PURGE_VERSION = [2, 9, 18] as const;
 const MESSAGE_GONE = 10057;
 
 export interface OldMessages {
   readonly stream: string;
   /** The oldest message that may still exist. */
   readonly first: number;
-  /** The oldest message that has to stay. */
+  /** The oldest message to keep. */
   readonly kept: number;
 }
 
@@ -46,5 +46,5 @@ export async function removeOldest(
 }
 
 export function purgesRight(version: string): boolean {
-  return !isOlder(version, PURGES_RIGHT);
+  return !isOlder(version, SAFE_PURGE_VERSION);
 }

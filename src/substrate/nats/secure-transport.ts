@@ -1,15 +1,16 @@
 /**
- * Sockets of the NATS client, which speak TLS with every server that asks for it.
+ * A transport for the NATS client that uses TLS with every server that requires it.
  *
- *   server ──► greeting: has it TLS, and does it want a certificate? ──► TLS ──► login
+ *   server ──► greeting: TLS? client certificate required? ──► TLS ──► login
  *
- * The transport of the library trusts only the authorities of Node.js, takes the certificate of a
- * server with an IP address only if it is for `localhost`, and does not tell why a server is of no
- * use. This file changes that, and leaves the rest to the library.
+ * The library's transport trusts only Node's built-in CAs, accepts the certificate of a server
+ * addressed by IP only if it is issued for `localhost`, and does not report why a connection
+ * failed. This file overrides those parts.
  *
- * A server that refuses a client says why and closes the connection. If the client writes after
- * that, its system may report the closed connection first, and the reason is lost. So the client
- * waits for the server's judgement before it writes, and writes its login in one piece.
+ * A server that rejects a client sends the reason and closes the connection. If the client writes
+ * after that, the OS may report the closed connection first, and the reason is lost. The client
+ * therefore waits for certificate verification before it writes, and sends its login in a single
+ * write.
  */
 import { connect, type TLSSocket } from 'node:tls';
 import {
@@ -28,30 +29,30 @@ import type { ServerTrust } from './server-trust.ts';
 
 export interface SecureOptions extends ConnectionOptions {
   readonly trust: ServerTrust;
-  /** Whether servers without TLS are refused. */
+  /** Whether to reject servers without TLS. */
   readonly needsTls: boolean;
   readonly login: NatsLogin;
-  /** Time that a server has to answer. */
+  /** Timeout for the server's response. */
   readonly timeout: number;
   /** Called whenever a server cannot be used. */
   readonly onFailure: (failure: Failure) => void;
 }
 
 export interface Failure {
-  /** The server as it was given, in the form `host:port`. A host may have several addresses. */
+  /** The server as configured, as `host:port`. A host may resolve to several addresses. */
   readonly server: string;
   readonly address: string;
-  /** Why the server refuses this process; undefined if it does not answer. */
+  /** Why the server rejected this process; undefined if it did not respond. */
   readonly refusal: Refusal | undefined;
 }
 
 /**
- * Servers judge a certificate within milliseconds, and then send what the client could resume the
- * session with. Some never send that.
+ * Servers verify a client certificate within milliseconds and then send a session ticket. Some
+ * never send one.
  */
-const JUDGEMENT_MS_MAX = 100;
+const VERIFICATION_MS_MAX = 100;
 
-/** Until it is connected, the client gives a server `firstMs` to answer, and later `timeout`. */
+/** Uses `firstMs` as the timeout for the initial connection, and `timeout` for reconnects. */
 export async function connectSecurely(
   options: SecureOptions,
   firstMs: number,
@@ -69,8 +70,8 @@ class SecureTransport extends NodeTransport {
   #address = '';
   #greeting: ServerInfo | undefined;
   #step: Step = 'greeting';
-  /** What the server says first after the login. */
-  #answer = '';
+  /** The first data received after the login. */
+  #response = '';
   #hasFailed = false;
 
   override async connect(
@@ -83,12 +84,12 @@ class SecureTransport extends NodeTransport {
     await super.connect(server, options);
   }
 
-  /** Chooses between TLS and none, because the library would do it before the greeting. */
+  /** Decides whether to use TLS. The library would decide before seeing the greeting. */
   override async peekInfo(): Promise<ServerInfo> {
     const greeting = await super.peekInfo();
     this.#greeting = greeting;
     const { trust, needsTls } = this.#settings;
-    // Where TLS is optional, its certificate may be of no use to processes without `tls://`.
+    // If TLS is optional, a process configured without `tls://` may not trust the certificate.
     const usesTls = greeting.tls_required || (greeting.tls_available && needsTls) || false;
     if (needsTls && !usesTls) throw new Refusal('has no TLS, and nats asks for it with tls://');
     if (usesTls && greeting.tls_verify && !trust.hasCertificate) {
@@ -108,9 +109,11 @@ class SecureTransport extends NodeTransport {
     });
     try {
       await new Promise<void>((resolve, reject) => {
-        socket.once('secureConnect', () => void this.#judgement(socket).then(resolve));
+        socket.once('secureConnect', () => void this.#awaitVerification(socket).then(resolve));
         socket.once('error', reject);
-        socket.once('close', () => reject(new Ended('the server has ended the connection')));
+        socket.once('close', () =>
+          reject(new ClosedByServer('the server has ended the connection')),
+        );
       });
     } finally {
       socket.removeAllListeners();
@@ -119,10 +122,10 @@ class SecureTransport extends NodeTransport {
   }
 
   /**
-   * Waits until the server has judged the certificate. With TLS 1.3 it does so when the client
-   * believes to be connected, and otherwise before.
+   * Waits until the server has verified the client certificate. With TLS 1.3, that happens after
+   * the client's side of the handshake has completed.
    */
-  async #judgement(socket: TLSSocket): Promise<void> {
+  async #awaitVerification(socket: TLSSocket): Promise<void> {
     if (!this.#greeting?.tls_verify || socket.getProtocol() !== 'TLSv1.3') return;
     this.#step = 'certificate';
     const accepted = new Promise<void>((resolve) => {
@@ -134,7 +137,7 @@ class SecureTransport extends NodeTransport {
     }).then(() => {
       this.#step = 'login';
     });
-    await within(systemTimers, { limitMs: JUDGEMENT_MS_MAX, late: () => {} }, accepted);
+    await within(systemTimers, { limitMs: VERIFICATION_MS_MAX, late: () => {} }, accepted);
   }
 
   override setupHandlers(): void {
@@ -142,7 +145,7 @@ class SecureTransport extends NodeTransport {
     const { socket } = this;
     if (this.#step !== 'certificate') this.#step = 'login';
     socket.once('data', (bytes) => {
-      this.#answer = String(bytes);
+      this.#response = String(bytes);
     });
     // The client writes its login and a ping before the next turn.
     socket.cork();
@@ -150,8 +153,9 @@ class SecureTransport extends NodeTransport {
   }
 
   /**
-   * The client calls this with an error after each attempt that has failed, for any reason, and may
-   * do so again with errors of later ones. It would go on with an attempt that has taken too long.
+   * The client calls this with an error after every failed attempt, and may call it again with
+   * errors from later attempts. An attempt that timed out is discarded here, because the client
+   * would let it continue.
    */
   override async close(error?: Error): Promise<void> {
     if (error !== undefined && !this.#hasFailed) {
@@ -160,7 +164,7 @@ class SecureTransport extends NodeTransport {
       const refusal = refusalOf({
         step: this.#step,
         greeting: this.#greeting,
-        answer: this.#answer,
+        answer: this.#response,
         login,
         error: this.#causeOf(error),
       });
@@ -170,9 +174,9 @@ class SecureTransport extends NodeTransport {
     if (!this.connected) this.discard();
   }
 
-  /** The client notices only by its time limit that a connection has ended before the login. */
+  /** The client detects a connection closed before the login only through its timeout. */
   #causeOf(error: Error): Error | undefined {
-    if (error instanceof Ended) return undefined;
+    if (error instanceof ClosedByServer) return undefined;
     return this.isClosed && error instanceof errors.TimeoutError ? this.closeError : error;
   }
 
@@ -181,8 +185,8 @@ class SecureTransport extends NodeTransport {
   }
 }
 
-/** The server has ended the connection. */
-class Ended extends Error {}
+/** The server closed the connection. */
+class ClosedByServer extends Error {}
 
 function addressOf(host: string, port: number): string {
   return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;

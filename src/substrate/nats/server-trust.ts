@@ -1,10 +1,9 @@
 /**
- * Decides by its certificate whether a NATS server is trusted, and has the certificate that this
- * process shows to servers that ask for one. Both follow their files: the next connection is made
- * with what these say then.
+ * Verifies NATS server certificates and supplies this process's client certificate. Both reflect
+ * changes to their files from the next connection on.
  *
- * A certificate may be for any of the servers' names. They tell their clients each other's IP
- * addresses, which few certificates are for, and each of them has all the rows anyway.
+ * A certificate may be issued for the name of any server. Servers advertise each other by IP
+ * address, which few certificates cover, and every server holds all rows anyway.
  */
 import { checkServerIdentity, type PeerCertificate, type SecureContext } from 'node:tls';
 import type { TlsOptions } from '@nats-io/transport-node';
@@ -12,15 +11,15 @@ import { secureContext } from '../../host/tls/authorities.ts';
 import type { Certificate } from '../../host/tls/certificate.ts';
 
 export interface ServerTrustOptions {
-  /** Returns authorities that are trusted besides those of the system, in PEM form. */
+  /** Returns CA certificates in PEM format, trusted in addition to the system's. */
   readonly authorities: () => string;
   /** Returns the certificate of this process, if it has one. */
   readonly certificate: () => Certificate | undefined;
-  /** Host names and IP addresses, one of which the certificate of a server has to be for. */
+  /** Host names and IP addresses. A server's certificate must match one of them. */
   readonly names: readonly string[];
 }
 
-/** Options for `tls.connect`, to which the client hands on what it does not know itself. */
+/** Options for `tls.connect`. The NATS client passes through options it does not know. */
 export interface TlsSettings extends TlsOptions {
   readonly secureContext: SecureContext;
   readonly checkServerIdentity: (name: string, certificate: PeerCertificate) => Error | undefined;
@@ -28,7 +27,9 @@ export interface TlsSettings extends TlsOptions {
 
 export class ServerTrust {
   readonly #options: ServerTrustOptions;
-  #made: { authorities: string; own: Certificate | undefined; context: SecureContext } | undefined;
+  #cached:
+    | { authorities: string; own: Certificate | undefined; context: SecureContext }
+    | undefined;
 
   constructor(options: ServerTrustOptions) {
     this.#options = options;
@@ -41,11 +42,11 @@ export class ServerTrust {
   settings(): TlsSettings {
     const authorities = this.#options.authorities();
     const own = this.#options.certificate();
-    if (this.#made?.authorities !== authorities || this.#made.own !== own) {
-      this.#made = { authorities, own, context: secureContext(authorities, own) };
+    if (this.#cached?.authorities !== authorities || this.#cached.own !== own) {
+      this.#cached = { authorities, own, context: secureContext(authorities, own) };
     }
     return {
-      secureContext: this.#made.context,
+      secureContext: this.#cached.context,
       checkServerIdentity: (_, certificate) => this.#checkNames(certificate),
     };
   }

@@ -1,11 +1,11 @@
 /**
- * Creates and checks the JetStream streams that store a cluster's data.
+ * Creates and validates the JetStream streams that store a cluster's data.
  *
- * Any server may answer a question about a stream, and several do. A server that was cut off or
- * suspended, or that has just started, answers quickly, but may report an old end of the stream, or
- * no stream at all. An answer therefore counts only when its server leads the stream and has just
- * heard from a majority of the replicas, because then no other server can have become the leader. A
- * stream is considered missing when no server says otherwise for a while.
+ * Several servers may respond to a stream info request. One that was partitioned, suspended or just
+ * restarted responds quickly, but may report a stale last sequence or no stream at all. A response
+ * is therefore accepted only from a leader that has recently heard from a majority of the replicas,
+ * because then no other leader can exist. A stream is considered missing when no server reports it
+ * for a while.
  */
 import {
   JetStreamApiError,
@@ -24,15 +24,15 @@ import { untilAnswered } from './until-answered.ts';
 const REPLICAS = 3;
 const NANOS_PER_MS = 1e6;
 /**
- * Time for answers, which leaders send within milliseconds. It doubles each time, in case the
- * servers are busy.
+ * How long to collect responses. A leader responds within milliseconds; the wait doubles on each
+ * retry in case the servers are busy.
  */
-const ANSWERS_MS_MIN = 250;
-const ANSWERS_MS_MAX = 1000;
+const RESPONSE_MS_MIN = 250;
+const RESPONSE_MS_MAX = 1000;
 const STREAM_NOT_FOUND = 10059;
 const STREAM_NAME_IN_USE = 10058;
 
-type InfoAnswer = StreamInfo & { readonly error?: { readonly err_code: number } };
+type InfoResponse = StreamInfo & { readonly error?: { readonly err_code: number } };
 
 /** The stream as its leader describes it; undefined when it does not exist. */
 export function streamInfo(
@@ -40,13 +40,13 @@ export function streamInfo(
   name: string,
 ): Promise<StreamInfo | undefined> {
   let missingMs: number | undefined;
-  let waitMs = ANSWERS_MS_MIN;
+  let waitMs = RESPONSE_MS_MIN;
   return untilAnswered(`tell about ${name}`, async () => {
-    const answer = await askServers(connection, name, waitMs);
-    waitMs = Math.min(2 * waitMs, ANSWERS_MS_MAX);
-    if (answer !== 'missing') {
+    const response = await requestInfo(connection, name, waitMs);
+    waitMs = Math.min(2 * waitMs, RESPONSE_MS_MAX);
+    if (response !== 'missing') {
       missingMs = undefined;
-      return answer;
+      return response;
     }
     const nowMs = systemClock.elapsedMs();
     missingMs ??= nowMs;
@@ -54,7 +54,7 @@ export function streamInfo(
   });
 }
 
-async function askServers(
+async function requestInfo(
   connection: NatsConnection,
   name: string,
   maxWait: number,
@@ -62,9 +62,9 @@ async function askServers(
   const subject = `$JS.API.STREAM.INFO.${name}`;
   const timing = { strategy: 'timer', maxWait } as const;
   for await (const message of await connection.requestMany(subject, undefined, timing)) {
-    const answer = message.json<InfoAnswer>();
-    if (answer.error?.err_code === STREAM_NOT_FOUND) return 'missing';
-    if (answer.error === undefined && isLeading(answer)) return answer;
+    const response = message.json<InfoResponse>();
+    if (response.error?.err_code === STREAM_NOT_FOUND) return 'missing';
+    if (response.error === undefined && isLeading(response)) return response;
   }
   return 'not yet';
 }
@@ -73,19 +73,19 @@ function isLeading({ cluster }: StreamInfo): boolean {
   if (cluster === undefined) return true; // The server is not part of a cluster.
   if (!cluster.leader) return false;
   const replicas = cluster.replicas ?? [];
-  // The value is 0 for a replica that has never been heard of.
+  // `active` is 0 for a replica that has never been in contact.
   const heard = replicas.filter(
     ({ active }) => active > 0 && active < NATS_LEADER_HEARD_MS_MAX * NANOS_PER_MS,
   );
   return 2 * (heard.length + 1) > replicas.length + 1;
 }
 
-/** The servers that have a stream, by their names. */
+/** The names of the servers that host a stream. */
 export interface StreamServers {
   readonly leader: string | undefined;
   /** Servers that could take over at once. */
   readonly ready: readonly string[];
-  /** Servers that are away, or lack messages. */
+  /** Servers that are offline or lagging. */
   readonly behind: readonly string[];
 }
 
@@ -104,9 +104,9 @@ export interface KeptStream {
   readonly subject: string;
   /** The subject on which the stream republishes its messages. */
   readonly announced: string;
-  /** Whether all replicas answer readers, or only the leader. */
+  /** Whether all replicas serve reads (direct get), or only the leader. */
   readonly isReadDirectly: boolean;
-  /** Number of the first message. Other numbers than 1 require nats-server 2.10. */
+  /** The first sequence number. Values other than 1 require nats-server 2.10. */
   readonly first?: number;
 }
 
@@ -119,11 +119,11 @@ export async function isStreamThere(
   stream: KeptStream,
 ): Promise<boolean> {
   const found = await streamInfo(connection, stream.name);
-  if (found !== undefined) requireFit(found.config, stream);
+  if (found !== undefined) validateConfig(found.config, stream);
   return found !== undefined;
 }
 
-/** Creates a missing stream. The call may be repeated. */
+/** Creates a missing stream. Idempotent. */
 export async function makeStream(manager: JetStreamManager, stream: KeptStream): Promise<void> {
   const { name, subject, announced, isReadDirectly, first = 1 } = stream;
   await untilAnswered(`make the stream ${name}`, async () => {
@@ -145,14 +145,14 @@ export async function makeStream(manager: JetStreamManager, stream: KeptStream):
 }
 
 /** Throws UnusableDependency, which names the first unsuitable setting. */
-function requireFit(config: StreamConfig, stream: KeptStream): void {
+function validateConfig(config: StreamConfig, stream: KeptStream): void {
   const { name, subject, announced, isReadDirectly } = stream;
   const { max_msg_size: largest = -1, republish } = config;
   const limits = ['max_msgs', 'max_bytes', 'max_age', 'max_msgs_per_subject'] as const;
-  // With this setting, a stream that is full refuses new messages and keeps the old ones.
+  // With `discard: new`, a full stream rejects new messages and keeps the old ones.
   const isKept = (setting: string) => setting === 'max_bytes' && config.discard === 'new';
   const limit = limits.find((setting) => (config[setting] ?? 0) > 0 && !isKept(setting));
-  const faults: readonly (readonly [unknown, string])[] = [
+  const checks: readonly (readonly [unknown, string])[] = [
     [limit !== undefined, `${limit} is set, by which it loses rows; remove that limit`],
     [config.retention !== 'limits', 'its retention has to be limits, or it loses rows'],
     [
@@ -171,7 +171,7 @@ function requireFit(config: StreamConfig, stream: KeptStream): void {
     [republish?.headers_only, 'it has to republish whole messages, not their headers only'],
     [isReadDirectly && !config.allow_direct, 'allow_direct has to be on, or it cannot be read'],
   ];
-  const fault = faults.find(([isThere]) => isThere);
-  if (fault !== undefined)
-    throw new UnusableDependency(`the NATS stream ${name} was changed: ${fault[1]}`);
+  const failed = checks.find(([isViolated]) => isViolated);
+  if (failed !== undefined)
+    throw new UnusableDependency(`the NATS stream ${name} was changed: ${failed[1]}`);
 }

@@ -1,10 +1,9 @@
 /**
- * Repeats a request to JetStream until it is answered.
+ * Retries a JetStream request with backoff until it gets a response.
  *
- * If the leader of a stream fails, the stream is silent for four to nine seconds until a new leader
- * is chosen, and for part of this time servers answer that JetStream is not available. This is not
- * treated as a failure, because the answer comes later. The request must do no harm if it is
- * carried out twice.
+ * When a stream's leader fails, the stream is unavailable for four to nine seconds during the
+ * election, and for part of that time servers report that JetStream is unavailable. These errors
+ * are treated as transient. The request must be idempotent.
  */
 import { JetStreamApiError } from '@nats-io/jetstream';
 import {
@@ -18,17 +17,17 @@ import { NATS_SILENCE_MS_MAX } from '../../base/limits/substrate.ts';
 import { systemClock } from '../../host/clock.ts';
 import { systemTimers } from '../../host/timers.ts';
 
-/** A new stream has no place for its replicas, because one of three servers is down. */
+/** The replicas of a new stream cannot be placed, because one of the three servers is down. */
 const NO_PEERS = 10005;
 const PAUSE_MS_MIN = 10;
 const PAUSE_MS_MAX = 400;
 
 /**
- * Thrown when the servers did not answer within NATS_SILENCE_MS_MAX. The request may have been
- * carried out.
+ * Thrown when the servers did not respond within NATS_SILENCE_MS_MAX. The request may have been
+ * executed.
  */
 export class NatsSilent extends ServiceError {
-  /** What they have not answered. */
+  /** Describes the operation that timed out. */
   readonly silence: string;
 
   constructor(what: string, cause: unknown) {
@@ -38,19 +37,19 @@ export class NatsSilent extends ServiceError {
   }
 }
 
-/** `ask` may also return that there is no answer yet. */
+/** `attempt` may return 'not yet' to request a retry. */
 export async function untilAnswered<T>(
   what: string,
-  ask: () => Promise<T | 'not yet'>,
+  attempt: () => Promise<T | 'not yet'>,
 ): Promise<T> {
   const until = systemClock.elapsedMs() + NATS_SILENCE_MS_MAX;
   for (let pauseMs = PAUSE_MS_MIN; ; pauseMs = Math.min(2 * pauseMs, PAUSE_MS_MAX)) {
     let cause: unknown;
     try {
-      const answer = await ask();
-      if (answer !== 'not yet') return answer;
+      const result = await attempt();
+      if (result !== 'not yet') return result;
     } catch (error) {
-      if (!isSilence(error)) throw error;
+      if (!isUnavailable(error)) throw error;
       cause = error;
     }
     if (systemClock.elapsedMs() > until) throw new NatsSilent(what, cause);
@@ -58,7 +57,7 @@ export async function untilAnswered<T>(
   }
 }
 
-function isSilence(error: unknown): boolean {
+function isUnavailable(error: unknown): boolean {
   return (
     error instanceof TimeoutError ||
     error instanceof RequestError ||

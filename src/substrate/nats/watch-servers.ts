@@ -1,9 +1,9 @@
 /**
- * Watches the NATS servers: whether they are well, and how full they and their streams are.
- * JetStream refuses messages when a limit is reached (`max_file` of a server, `max_bytes` of a
- * stream), and has to be started again when its disk is full.
+ * Polls the health of the NATS servers and the storage usage of servers and streams. JetStream
+ * rejects messages at a limit (a server's `max_file`, a stream's `max_bytes`), and must be
+ * restarted after its disk fills up.
  *
- * Servers are known by their monitoring, and the room of streams by any server.
+ * Server state comes from each monitoring port. Stream usage can come from any server.
  */
 import { jetstreamManager } from '@nats-io/jetstream';
 import type { NatsConnection } from '@nats-io/transport-node';
@@ -20,9 +20,9 @@ import type { ServerTrust } from './server-trust.ts';
 import { isOlder } from './version.ts';
 
 export interface ServerState {
-  /** The part of its limit that its store takes; undefined while it does not tell. */
+  /** Storage used as a fraction of the limit; undefined if not reported. */
   readonly used: number | undefined;
-  /** What is wrong with it by its own account, or that it does not answer. */
+  /** The problem that the server reports, or SERVER_UNRESPONSIVE. */
   readonly fault: string | undefined;
   /** Whether its version is older than NATS_VERSION_SAFE. */
   readonly isOld: boolean;
@@ -30,11 +30,11 @@ export interface ServerState {
 
 export interface ServersState {
   /**
-   * By their names, or by the address of their monitoring as long as it has not answered. Empty if
-   * no server answers there.
+   * Keyed by server name, or by monitoring address until the server first responds. Empty if no
+   * monitoring endpoint has responded.
    */
   readonly servers: ReadonlyMap<string, ServerState>;
-  /** The part of its own limit that each stream takes, by its name, if it has one. */
+  /** Storage used as a fraction of the limit, by stream name, for streams that have a limit. */
   readonly streams: ReadonlyMap<string, number>;
 }
 
@@ -42,33 +42,33 @@ export const STATE_UNKNOWN: ServersState = { servers: new Map(), streams: new Ma
 
 export interface WatchOptions {
   readonly connection: NatsConnection;
-  /** How the names of the streams begin. */
+  /** Name prefix of the streams to report. */
   readonly prefix: string;
   readonly monitors: readonly string[];
   readonly trust: ServerTrust | undefined;
-  readonly onState: (room: ServersState) => void;
+  readonly onState: (usage: ServersState) => void;
 }
 
-/** Looks at intervals until the connection is closed. */
+/** Polls until the connection is closed. */
 export async function watchNatsServers(options: WatchOptions): Promise<void> {
   const { connection, onState, monitors, trust } = options;
   const watched = monitors.map((monitor) => new WatchedServer(monitor, trust));
   let { streams } = STATE_UNKNOWN;
   while (!connection.isClosed()) {
-    const [told] = await Promise.all([
-      // While the servers choose a leader, what was last heard counts.
-      roomOfStreams(options).catch(() => undefined),
-      ...watched.map((server) => server.look()),
+    const [latest] = await Promise.all([
+      // During a leader election, the last known usage is kept.
+      streamUsage(options).catch(() => undefined),
+      ...watched.map((server) => server.poll()),
     ]);
-    streams = told ?? streams;
+    streams = latest ?? streams;
     const isOpen = watched.some(({ isKnown }) => isKnown);
     onState({
       servers: new Map(isOpen ? watched.map(({ name, state }) => [name, state]) : []),
       streams,
     });
     const used = watched.map(({ state }) => state.used ?? 0);
-    const isNear = Math.max(...used, ...streams.values()) > NATS_NEARLY_FULL_SHARE;
-    const pauseMs = isNear ? NATS_NEARLY_FULL_POLL_MS : NATS_CAPACITY_POLL_MS;
+    const isNearlyFull = Math.max(...used, ...streams.values()) > NATS_NEARLY_FULL_SHARE;
+    const pauseMs = isNearlyFull ? NATS_NEARLY_FULL_POLL_MS : NATS_CAPACITY_POLL_MS;
     await new Promise<void>((resolve) => systemTimers.after(pauseMs, resolve));
   }
 }
@@ -77,7 +77,7 @@ class WatchedServer {
   readonly #monitor: string;
   readonly #trust: ServerTrust | undefined;
   name: string;
-  /** Whether its monitoring has ever answered. */
+  /** Whether the monitoring endpoint has ever responded. */
   isKnown = false;
   state: ServerState = { used: undefined, fault: undefined, isOld: false };
 
@@ -87,31 +87,31 @@ class WatchedServer {
     this.name = new URL(monitor).host;
   }
 
-  async look(): Promise<void> {
-    const [answer, fault] = await Promise.all([
+  async poll(): Promise<void> {
+    const [varz, fault] = await Promise.all([
       askMonitor(this.#monitor, this.#trust),
       faultAt(this.#monitor, this.#trust),
     ]);
-    const { stats, config } = answer?.jetstream ?? {};
+    const { stats, config } = varz?.jetstream ?? {};
     const used = stats && config?.max_storage ? stats.storage / config.max_storage : undefined;
-    const isOld = answer ? isOlder(answer.version, NATS_VERSION_SAFE) : this.state.isOld;
+    const isOld = varz ? isOlder(varz.version, NATS_VERSION_SAFE) : this.state.isOld;
     this.state = { used, fault, isOld };
-    if (answer === undefined) return;
-    this.name = answer.server_name;
+    if (varz === undefined) return;
+    this.name = varz.server_name;
     this.isKnown = true;
   }
 }
 
-async function roomOfStreams({
+async function streamUsage({
   connection,
   prefix,
 }: WatchOptions): Promise<ReadonlyMap<string, number>> {
   const settings = { timeout: NATS_ATTEMPT_MS_MAX, checkAPI: false };
   const manager = await jetstreamManager(connection, settings);
-  const room = new Map<string, number>();
+  const usage = new Map<string, number>();
   for await (const { config, state } of manager.streams.list()) {
     if (config.max_bytes <= 0 || !config.name.startsWith(prefix)) continue;
-    room.set(config.name, state.bytes / config.max_bytes);
+    usage.set(config.name, state.bytes / config.max_bytes);
   }
-  return room;
+  return usage;
 }

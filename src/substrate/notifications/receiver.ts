@@ -1,14 +1,14 @@
 /**
- * Where messages about scheduled queries go: a topic of SNS (sns-receiver.ts), or an address that
- * takes them by HTTP (webhook-receiver.ts).
+ * A destination for scheduled query notifications: an SNS topic (sns-receiver.ts) or a webhook
+ * (webhook-receiver.ts).
  *
- * A receiver makes one attempt at a time. Whoever sends decides about further ones.
+ * Each send() is a single attempt. The caller is responsible for retries.
  */
 
 export interface Notification {
-  /** Unique, and the same in each attempt, so that a receiver can tell what it already has. */
+  /** Unique per notification and stable across retries, so that receivers can deduplicate. */
   readonly id: string;
-  /** As the client gave it. It may be any text, such as `none`. */
+  /** As supplied by the client. It may be any string, such as `none`. */
   readonly topicArn: string;
   readonly queryArn: string;
   readonly type: string;
@@ -18,15 +18,15 @@ export interface Notification {
 
 export type Delivery =
   | { readonly kind: 'taken' }
-  /** Further attempts would end in the same way. */
+  /** A permanent failure: retrying would not help. */
   | { readonly kind: 'refused'; readonly reason: string }
   | { readonly kind: 'failed'; readonly reason: string };
 
 export interface Receiver {
-  /** For the log and the metrics. */
+  /** Used in log lines and metric labels. */
   readonly name: 'sns' | 'webhook';
-  /** Whether it gets this notification at all. */
+  /** Whether this receiver handles the notification. */
   wants(notification: Notification): boolean;
-  /** Rejects, like an answer `failed`, when there is no answer, or the signal is aborted. */
+  /** Rejects if there is no response or the signal is aborted, which is treated like `failed`. */
   send(notification: Notification, signal: AbortSignal): Promise<Delivery>;
 }

@@ -1,8 +1,8 @@
 /**
- * Publishes notifications to the SNS topics that scheduled queries name, in Amazon SNS or in a
- * service with the same API. A topic is asked for in its own region.
+ * Publishes notifications to the topics named by scheduled queries, on Amazon SNS or a compatible
+ * service. Each request goes to the topic's region.
  *
- * The SDK's own retries are disabled, because the sender has a queue.
+ * The SDK's retries are disabled, because the sender has its own retry queue.
  */
 import { PublishCommand, SNSClient, SNSServiceException } from '@aws-sdk/client-sns';
 import { LRUCache } from 'lru-cache';
@@ -21,7 +21,7 @@ export interface SnsOptions {
 /** The region becomes part of a host name, so it is checked strictly. */
 const TOPIC =
   /^arn:aws[a-z-]*:sns:([a-z]{2,4}(?:-[a-z]{1,12}){1,3}-\d{1,2}):\d{12}:[\w-]+(\.fifo)?$/;
-/** Characters of the name of a group, as in SNS. */
+/** Maximum length of an SNS message group ID. */
 const GROUP_CHARS_MAX = 128;
 
 // This disables the SDK's warning about versions of Node, which is meant for developers, not
@@ -40,7 +40,7 @@ export class SnsReceiver implements Receiver {
     this.#options = options;
   }
 
-  /** The API demands a topic. Those who want none write `none`, or another text that is no ARN. */
+  /** The API requires a topic, so users who want none pass a non-ARN string such as `none`. */
   wants({ topicArn }: Notification): boolean {
     return topicArn.startsWith('arn:');
   }
@@ -51,7 +51,7 @@ export class SnsReceiver implements Receiver {
     if (region === undefined) {
       return { kind: 'refused', reason: `${JSON.stringify(topicArn)} is no topic of SNS` };
     }
-    // A FIFO topic keeps the order within a group, and takes each id once.
+    // A FIFO topic preserves order within a group and deduplicates by ID.
     const inOrder = {
       MessageGroupId: queryArn.slice(-GROUP_CHARS_MAX),
       MessageDeduplicationId: id,
@@ -69,13 +69,13 @@ export class SnsReceiver implements Receiver {
     } catch (error) {
       if (!(error instanceof SNSServiceException)) throw error;
       const reason = `SNS answers ${error.name}: ${error.message}`;
-      return { kind: mayPass(error) ? 'failed' : 'refused', reason };
+      return { kind: isTransient(error) ? 'failed' : 'refused', reason };
     }
   }
 
   #clientOf(region: string): SNSClient {
-    const known = this.#clients.get(region);
-    if (known !== undefined) return known;
+    const cached = this.#clients.get(region);
+    if (cached !== undefined) return cached;
     const { endpoint, credentials } = this.#options;
     const client = new SNSClient({
       region,
@@ -89,11 +89,14 @@ export class SnsReceiver implements Receiver {
 }
 
 /** Temporary credentials may be renewed in time for the next attempt. */
-const PASSING = ['ExpiredToken', 'ExpiredTokenException', 'RequestExpired'];
+const TRANSIENT_ERRORS = ['ExpiredToken', 'ExpiredTokenException', 'RequestExpired'];
 
-function mayPass(error: SNSServiceException): boolean {
+function isTransient(error: SNSServiceException): boolean {
   const { httpStatusCode: status = 0 } = error.$metadata;
   return (
-    status >= 500 || status === 429 || /Throttl/.test(error.name) || PASSING.includes(error.name)
+    status >= 500 ||
+    status === 429 ||
+    /Throttl/.test(error.name) ||
+    TRANSIENT_ERRORS.includes(error.name)
   );
 }

@@ -1,5 +1,5 @@
 /**
- * Posts notifications to an address of the operator, as Standard Webhooks describes it:
+ * Posts notifications to the operator's URL, following the Standard Webhooks specification:
  *
  *   POST <url>
  *   webhook-id: 5b1f…                     the same in each attempt
@@ -7,9 +7,9 @@
  *   webhook-signature: v1,<HMAC-SHA256 of "id.timestamp.body" in base64>
  *   tessera-notification-type, tessera-query-arn, tessera-topic-arn: the attributes
  *
- * Names and topics come from clients, so these headers are encoded like the path of a URL.
- * Redirects are not followed: the operator has chosen the address, and no answer may change it.
- * With HTTPS, certificates are trusted that the system trusts.
+ * Names and topics come from clients, so those headers are URI-encoded. Redirects are not followed:
+ * the operator chose the URL, and a response must not change it. HTTPS uses the system's trust
+ * store.
  */
 import { createHmac } from 'node:crypto';
 import type { Clock } from '../../host/clock.ts';
@@ -17,15 +17,15 @@ import { Outgoing } from '../../host/outgoing.ts';
 import type { Delivery, Notification, Receiver } from './receiver.ts';
 
 export interface WebhookOptions {
-  /** It may have a name and password, which are sent as basic authorization. */
+  /** May contain a user name and password, which are sent as basic authentication. */
   readonly url: string;
-  /** Without it, requests are not signed. */
+  /** The signing key. Without it, requests are not signed. */
   readonly key: Uint8Array | undefined;
   readonly clock: Clock;
 }
 
-/** These refusals pass: a time-out, a request that came too early, and too many of them. */
-const PASSING = [408, 425, 429];
+/** Retryable client errors: Request Timeout, Too Early and Too Many Requests. */
+const TRANSIENT_STATUSES = [408, 425, 429];
 
 export class WebhookReceiver implements Receiver {
   readonly name = 'webhook';
@@ -43,11 +43,11 @@ export class WebhookReceiver implements Receiver {
   async send(notification: Notification, signal: AbortSignal): Promise<Delivery> {
     const status = await this.#post(notification, signal);
     if (status >= 200 && status < 300) return { kind: 'taken' };
-    const mayPass = status >= 500 || PASSING.includes(status);
-    return { kind: mayPass ? 'failed' : 'refused', reason: `the webhook answers ${status}` };
+    const isTransient = status >= 500 || TRANSIENT_STATUSES.includes(status);
+    return { kind: isTransient ? 'failed' : 'refused', reason: `the webhook answers ${status}` };
   }
 
-  /** Resolves with the status. The rest of the answer is not read, however long it is. */
+  /** Resolves with the HTTP status. The response body is never read. */
   #post(notification: Notification, signal: AbortSignal): Promise<number> {
     const headers = this.#headers(notification);
     return new Promise((resolve, reject) => {

@@ -1,4 +1,6 @@
-/** Objects as other folders use them: the interface (objects.ts) and its implementations. */
+/**
+ * Public API of this directory: the object store interface (objects.ts) and its implementations.
+ */
 
 export { DirectoryObjects } from './directory-objects.ts';
 export { InMemoryObjects } from './in-memory-objects.ts';

@@ -1,12 +1,11 @@
 /**
- * Objects as files: key `a/b.parquet` is `<folder>/a/b.parquet`, so that operators can look at
- * them, and DuckDB can read them in place:
+ * Objects stored as files. The key `a/b.parquet` is `<dir>/a/b.parquet`, so operators can inspect
+ * objects and DuckDB can read them in place:
  *
- *   put   draft in <folder>/.drafts ─ datasync ─ link to its key ─ syncDirectory ─ draft removed
+ *   put   staging file in <dir>/.drafts ─ datasync ─ link ─ syncDirectory ─ remove staging file
  *
- * link() fails if the key exists, which makes the put atomic and conditional at once: an object
- * exists completely or not at all. The next open() removes drafts of a killed process. Folders are
- * created when they are needed, and are never removed.
+ * link() fails if the key exists, which makes the put both atomic and conditional. open() removes
+ * staging files left by a killed process. Directories are created on demand and never removed.
  */
 import {
   copyWhole,
@@ -24,7 +23,7 @@ import { type Random, randomHex } from '../../host/random.ts';
 import { checkObjectKey, type PutOutcome, type ReplaceableObjects } from './objects.ts';
 import { ReadOnlyDirectoryObjects } from './read-only-directory-objects.ts';
 
-const DRAFTS = '.drafts';
+const STAGING = '.drafts';
 
 export interface DirectoryObjectsOptions {
   readonly folder: string;
@@ -33,39 +32,39 @@ export interface DirectoryObjectsOptions {
 }
 
 export class DirectoryObjects implements ReplaceableObjects {
-  readonly #folder: string;
+  readonly #dir: string;
   readonly #disk: Disk;
   readonly #random: Random;
   readonly #stored: ReadOnlyDirectoryObjects;
-  readonly #folders: DurableDirectories;
+  readonly #directories: DurableDirectories;
 
   private constructor({ folder, disk, random }: DirectoryObjectsOptions) {
-    this.#folder = folder;
+    this.#dir = folder;
     this.#disk = disk;
     this.#random = random;
-    this.#folders = new DurableDirectories(disk, folder);
+    this.#directories = new DurableDirectories(disk, folder);
     this.#stored = new ReadOnlyDirectoryObjects(disk, folder);
   }
 
-  /** Only one process may have the folder open, because this removes all drafts. */
+  /** Removes all staging files, so only one process may have the directory open. */
   static async open(options: DirectoryObjectsOptions): Promise<DirectoryObjects> {
     const { folder, disk } = options;
-    const drafts = `${folder}/${DRAFTS}`;
-    await makeDurableDirectory(disk, drafts, folder);
-    for (const { name } of await disk.list(drafts)) await disk.remove(`${drafts}/${name}`);
+    const staging = `${folder}/${STAGING}`;
+    await makeDurableDirectory(disk, staging, folder);
+    for (const { name } of await disk.list(staging)) await disk.remove(`${staging}/${name}`);
     return new DirectoryObjects(options);
   }
 
-  /** A directory for files that are to become objects without being copied. */
+  /** Files written to this directory can become objects without being copied. */
   get stagingDir(): string {
-    return `${this.#folder}/${DRAFTS}`;
+    return `${this.#dir}/${STAGING}`;
   }
 
   async putIfAbsent(key: string, body: Uint8Array): Promise<PutOutcome> {
     checkObjectKey(key);
-    const draft = this.#draftPath();
-    await writeWhole(this.#disk, draft, body);
-    return this.#place(draft, key);
+    const staged = this.#stagingPath();
+    await writeWhole(this.#disk, staged, body);
+    return this.#publish(staged, key);
   }
 
   async putFileIfAbsent(key: string, path: string): Promise<PutOutcome> {
@@ -77,21 +76,21 @@ export class DirectoryObjects implements ReplaceableObjects {
       await file.close();
     }
     try {
-      return await this.#place(path, key);
+      return await this.#publish(path, key);
     } catch (error) {
       if (!isOtherFileSystem(error)) throw error;
     }
-    const draft = this.#draftPath();
-    await copyWhole(this.#disk, path, draft);
-    const outcome = await this.#place(draft, key);
+    const staged = this.#stagingPath();
+    await copyWhole(this.#disk, path, staged);
+    const outcome = await this.#publish(staged, key);
     await this.#disk.remove(path);
     return outcome;
   }
 
   async replaceFile(key: string, path: string): Promise<void> {
-    const [staged, final] = [this.#draftPath(), this.localPath(key)];
+    const [staged, final] = [this.#stagingPath(), this.localPath(key)];
     await copyWhole(this.#disk, path, staged);
-    await this.#folders.ensure(parentDirectory(final));
+    await this.#directories.ensure(parentDirectory(final));
     await this.#disk.rename(staged, final);
     await this.#disk.syncDirectory(parentDirectory(final));
     await this.#disk.remove(path);
@@ -131,11 +130,11 @@ export class DirectoryObjects implements ReplaceableObjects {
     return this.#stored.localPath(key);
   }
 
-  /** Gives a synced file the name of its key, and removes its old name. */
-  async #place(from: string, key: string): Promise<PutOutcome> {
+  /** Links a synced file to its key and removes the original name. */
+  async #publish(from: string, key: string): Promise<PutOutcome> {
     const path = this.localPath(key);
     const folder = parentDirectory(path);
-    await this.#folders.ensure(folder);
+    await this.#directories.ensure(folder);
     let outcome: PutOutcome = 'stored';
     try {
       await this.#disk.link(from, path);
@@ -143,13 +142,13 @@ export class DirectoryObjects implements ReplaceableObjects {
       if (!isPresent(error)) throw error;
       outcome = 'present';
     }
-    // The folder is also synced if the object existed, because its writer may not have done so yet.
+    // Sync the directory even if the object existed, because its writer may not have done so yet.
     await this.#disk.syncDirectory(folder);
     await this.#disk.remove(from);
     return outcome;
   }
 
-  #draftPath(): string {
+  #stagingPath(): string {
     return `${this.stagingDir}/${randomHex(this.#random, 12)}`;
   }
 }

@@ -4,7 +4,7 @@ import { checkObjectKey, type Objects, type PutOutcome } from './objects.ts';
 
 export class InMemoryObjects implements Objects {
   readonly #bodies = new Map<string, Uint8Array>();
-  /** The disk with the files that are stored as objects, or written from them. */
+  /** The disk used by putFileIfAbsent() and getFile(). */
   readonly #disk: Disk;
 
   constructor(disk: Disk) {

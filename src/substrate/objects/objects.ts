@@ -1,5 +1,5 @@
 /**
- * The interface of objects: immutable bytes under unique names.
+ * The object store interface: immutable blobs under unique keys.
  *
  * A key is written once and its object never changes; a new version gets a new key. An object is in
  * use when a metadata record names it, so nothing depends on the completeness of list().
@@ -7,7 +7,7 @@
  * A key consists of one or more segments of [A-Za-z0-9._=-] joined by `/`, and has at most
  * OBJECT_KEY_BYTES_MAX bytes. No segment begins with a dot. checkObjectKey() throws for other keys.
  * A key must not continue another one (`a` and `a/b`), because on a disk the one would be a file
- * and the other would need a folder.
+ * and the other would need a directory.
  */
 import { assert } from '../../base/assert.ts';
 import { OBJECT_KEY_BYTES_MAX } from '../../base/limits/substrate.ts';
@@ -21,14 +21,14 @@ export interface Objects {
    */
   putIfAbsent(key: string, body: Uint8Array): Promise<PutOutcome>;
   /**
-   * Does the same for a file on the local disk. The file must not change during the call, and is
-   * removed by it in any case: if the objects are in the same file system, it is moved.
+   * Like putIfAbsent(), for a local file. The file must not change during the call and is always
+   * consumed: it is moved if the store is on the same file system.
    */
   putFileIfAbsent(key: string, path: string): Promise<PutOutcome>;
   /**
-   * Has the store itself copy an object of `source`, which costs neither traffic nor processor time
-   * here. Returns undefined when it cannot: the object is in another store, is missing, or must not
-   * be read with these credentials. Absent where no store could do it.
+   * Server-side copy of an object from `source`, which costs this process no traffic or CPU time.
+   * Returns undefined if the object is in another store, is missing, or is not readable with these
+   * credentials. Implementations without server-side copy omit the method.
    */
   copyIfAbsent?(key: string, source: Objects, sourceKey: string): Promise<PutOutcome | undefined>;
   /**
@@ -60,7 +60,7 @@ export interface ReplaceableObjects extends Objects {
   replaceFile(key: string, path: string): Promise<void>;
 }
 
-/** The functions that are needed to read objects. */
+/** The read-only subset of Objects. */
 export type StoredObjects = Pick<Objects, 'get' | 'list'>;
 
 const KEY = /^[A-Za-z0-9_=-][A-Za-z0-9._=-]*(\/[A-Za-z0-9_=-][A-Za-z0-9._=-]*)*$/;

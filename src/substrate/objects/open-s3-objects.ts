@@ -1,19 +1,19 @@
 /**
- * Loads the code for S3-compatible stores only when a server uses one, because its SDK takes a
- * fifth of a second to load in each thread that imports this folder.
+ * Loads the S3 implementation lazily, because the SDK takes 200 ms to load in every thread that
+ * imports it.
  */
 import { UnusableDependency } from '../../base/unusable-dependency.ts';
 import type { S3Objects, S3ObjectsOptions } from './s3-objects.ts';
 
 export interface OpenS3Options extends S3ObjectsOptions {
   /**
-   * Called with a sentence each time that the store has not answered for a while. Then it is waited
-   * for; without this function it is an error.
+   * Called with a message each time the store has been unreachable for a while, after which opening
+   * is retried. Without this callback, an unreachable store is an error.
    */
   readonly onSilence?: (sentence: string) => void;
 }
 
-/** Throws UnusableDependency when the bucket does not allow everything that is needed. */
+/** Throws UnusableDependency if a required permission on the bucket is missing. */
 export async function openS3Objects(options: OpenS3Options): Promise<S3Objects> {
   const [{ S3Objects }, { mayPass }] = await Promise.all([
     import('./s3-objects.ts'),
@@ -24,8 +24,8 @@ export async function openS3Objects(options: OpenS3Options): Promise<S3Objects> 
     try {
       return await S3Objects.open(options);
     } catch (error) {
-      const isAway = error instanceof UnusableDependency && mayPass(error.cause);
-      if (onSilence === undefined || !isAway) throw error;
+      const isUnreachable = error instanceof UnusableDependency && mayPass(error.cause);
+      if (onSilence === undefined || !isUnreachable) throw error;
       onSilence(error.message);
     }
   }

@@ -1,17 +1,17 @@
 /**
- * Reads the objects of a folder without changing anything: key `a/b.parquet` is
- * `<folder>/a/b.parquet`. Hidden names, such as that of the drafts, are not objects.
+ * Read-only access to objects stored as files: the key `a/b.parquet` is `<dir>/a/b.parquet`. Hidden
+ * directories, such as the staging directory, contain no objects.
  */
 import { type Disk, type DiskEntry, ifMissing, readWhole } from '../../host/disk.ts';
 import { checkObjectKey, type StoredObjects } from './objects.ts';
 
 export class ReadOnlyDirectoryObjects implements StoredObjects {
   readonly #disk: Disk;
-  readonly #folder: string;
+  readonly #dir: string;
 
-  constructor(disk: Disk, folder: string) {
+  constructor(disk: Disk, dir: string) {
     this.#disk = disk;
-    this.#folder = folder;
+    this.#dir = dir;
   }
 
   async get(key: string): Promise<Uint8Array | undefined> {
@@ -25,7 +25,7 @@ export class ReadOnlyDirectoryObjects implements StoredObjects {
   async bytesOf(prefix: string): Promise<number> {
     let sum = 0;
     for await (const key of this.list(prefix)) {
-      // The file may be deleted at the same time.
+      // The file may be deleted concurrently.
       const file = await this.#disk.open(this.localPath(key), 'read').catch(ifMissing);
       sum += (await file?.size()) ?? 0;
       await file?.close();
@@ -35,7 +35,7 @@ export class ReadOnlyDirectoryObjects implements StoredObjects {
 
   localPath(key: string): string {
     checkObjectKey(key);
-    return `${this.#folder}/${key}`;
+    return `${this.#dir}/${key}`;
   }
 
   async *#walk(within: string, prefix: string): AsyncGenerator<string> {
@@ -44,17 +44,16 @@ export class ReadOnlyDirectoryObjects implements StoredObjects {
       if (entry.kind === 'file') {
         if (key.startsWith(prefix)) yield key;
       } else if (!entry.name.startsWith('.')) {
-        const folder = `${key}/`;
-        if (folder.startsWith(prefix) || prefix.startsWith(folder))
-          yield* this.#walk(folder, prefix);
+        const dir = `${key}/`;
+        if (dir.startsWith(prefix) || prefix.startsWith(dir)) yield* this.#walk(dir, prefix);
       }
     }
   }
 
   async #sortedEntries(within: string): Promise<readonly DiskEntry[]> {
-    const folder = `${this.#folder}/${within}`.replace(/\/$/, '');
-    const entries = (await this.#disk.list(folder).catch(ifMissing)) ?? [];
-    // A folder is sorted by its name followed by `/`, as in the keys.
+    const dir = `${this.#dir}/${within}`.replace(/\/$/, '');
+    const entries = (await this.#disk.list(dir).catch(ifMissing)) ?? [];
+    // A directory sorts as its name followed by `/`, to match key order.
     const sortName = (entry: DiskEntry) =>
       entry.kind === 'folder' ? `${entry.name}/` : entry.name;
     return entries.toSorted((a, b) => (sortName(a) < sortName(b) ? -1 : 1));

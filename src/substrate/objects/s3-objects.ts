@@ -1,18 +1,18 @@
 /**
- * Objects in a bucket of an S3-compatible store: key `a/b.parquet` is `<prefix>/a/b.parquet`, so
- * that several cells can share a bucket:
+ * Objects in a bucket of an S3-compatible store. The key `a/b.parquet` is `<prefix>/a/b.parquet`,
+ * so several cells can share a bucket:
  *
- *   small   PUT, which the store refuses if the key exists
- *   large   HEAD ─ parts, one after the other ─ complete
+ *   small   conditional PUT, which fails if the key exists
+ *   large   HEAD ─ multipart upload, one part at a time ─ complete
  *
- * Every body is sent with its MD5, so that the store refuses bodies that were damaged on the way.
- * Downloads are not checked here, because everything that Tessera reads has a checksum of its own.
+ * Every upload carries its MD5, so the store rejects data corrupted in transit. Downloads are not
+ * verified here, because everything Tessera reads has its own checksum.
  *
- * Every put has a mark that is stored with the object. If a store has stored an object but its
- * answer was lost, the next attempt recognizes the object by this mark.
+ * Every put stores a random token (`mark`) in the object's metadata. If the object was stored but
+ * the response was lost, the retry recognizes it by that token.
  *
- * With stores that cannot refuse a put, the key is checked before it. Two simultaneous puts of one
- * key would then both succeed; this does not happen, because names are unique.
+ * If the store lacks conditional puts, the key is checked with a HEAD first. Two concurrent puts of
+ * one key would then both succeed, but keys are unique, so this does not occur.
  */
 import { createHash } from 'node:crypto';
 import {
@@ -41,7 +41,7 @@ export interface S3ObjectsOptions {
   readonly access: S3Access;
   /** The bucket, which must exist. */
   readonly bucket: string;
-  /** The beginning of all keys, before a `/`: the name of the cell. */
+  /** The prefix of all keys, without the trailing `/`: the name of the cell. */
   readonly prefix: string;
   readonly disk: Disk;
   readonly random: Random;
@@ -51,7 +51,7 @@ export interface S3ObjectsOptions {
 }
 
 const MARK_BYTES = 12;
-/** Keys in one answer: the most that S3 gives. Stores may have a lower limit. */
+/** Page size of a listing: the maximum in S3. Other stores may return fewer keys. */
 const LISTED_MAX = 1000;
 const NOT_FOUND = 404;
 const PRECONDITION_FAILED = 412;
@@ -62,14 +62,14 @@ const PROBE = '.probe';
 export class S3Objects implements ReplaceableObjects {
   readonly #options: S3ObjectsOptions;
   readonly #requests: S3Requests;
-  #refusesPuts = false;
+  #hasConditionalPut = false;
 
   private constructor(options: S3ObjectsOptions) {
     this.#options = options;
     this.#requests = new S3Requests(options.access, options.timers);
   }
 
-  /** Throws UnusableDependency when the bucket does not allow everything that is needed. */
+  /** Throws UnusableDependency if a required permission on the bucket is missing. */
   static async open(options: S3ObjectsOptions): Promise<S3Objects> {
     checkObjectKey(options.prefix);
     const objects = new S3Objects(options);
@@ -91,8 +91,8 @@ export class S3Objects implements ReplaceableObjects {
 
   async putIfAbsent(key: string, body: Uint8Array): Promise<PutOutcome> {
     checkObjectKey(key);
-    const place = this.#newPlace(key);
-    if (this.#refusesPuts) return await this.#putOrBeRefused(place, body);
+    const place = this.#newTarget(key);
+    if (this.#hasConditionalPut) return await this.#putConditionally(place, body);
     if ((await this.#markOf(place)) !== undefined) return 'present';
     await this.#put(place, body);
     return 'stored';
@@ -115,7 +115,7 @@ export class S3Objects implements ReplaceableObjects {
   async replaceFile(key: string, path: string): Promise<void> {
     checkObjectKey(key);
     const { disk } = this.#options;
-    const place = this.#newPlace(key);
+    const place = this.#newTarget(key);
     const file = await disk.open(path, 'read');
     try {
       const bytes = await file.size();
@@ -127,7 +127,7 @@ export class S3Objects implements ReplaceableObjects {
     await disk.remove(path);
   }
 
-  /** Stores refuse to copy more than 5 GB at once. */
+  /** Stores reject a single copy request for more than 5 GB. */
   async copyIfAbsent(
     key: string,
     source: Objects,
@@ -136,7 +136,7 @@ export class S3Objects implements ReplaceableObjects {
     checkObjectKey(key);
     if (!(source instanceof S3Objects)) return undefined;
     if (source.#options.access.endpoint !== this.#options.access.endpoint) return undefined;
-    const { bucket, name } = this.#newPlace(key);
+    const { bucket, name } = this.#newTarget(key);
     if ((await this.#markOf({ bucket, name })) !== undefined) return 'present';
     const from = `${source.#options.bucket}/${source.#name(sourceKey)}`;
     const command = new CopyObjectCommand({ Bucket: bucket, Key: name, CopySource: from });
@@ -188,7 +188,7 @@ export class S3Objects implements ReplaceableObjects {
 
   async *#listed(prefix: string): AsyncGenerator<{ readonly key: string; readonly bytes: number }> {
     const { bucket } = this.#options;
-    const ours = this.#name('');
+    const root = this.#name('');
     let from: string | undefined;
     do {
       const command = new ListObjectsV2Command({
@@ -197,12 +197,12 @@ export class S3Objects implements ReplaceableObjects {
         MaxKeys: LISTED_MAX,
         ContinuationToken: from,
       });
-      const answer = await this.#requests.try(() => this.#requests.client.send(command));
-      for (const { Key: name = '', Size: bytes = 0 } of answer.Contents ?? []) {
-        const key = name.slice(ours.length);
+      const response = await this.#requests.try(() => this.#requests.client.send(command));
+      for (const { Key: name = '', Size: bytes = 0 } of response.Contents ?? []) {
+        const key = name.slice(root.length);
         if (key !== PROBE) yield { key, bytes };
       }
-      from = continuationOf(answer);
+      from = continuationOf(response);
     } while (from !== undefined);
   }
 
@@ -228,7 +228,7 @@ export class S3Objects implements ReplaceableObjects {
       await file.read(body, 0);
       return await this.putIfAbsent(key, body);
     }
-    const place = this.#newPlace(key);
+    const place = this.#newTarget(key);
     if ((await this.#markOf(place)) !== undefined) return 'present';
     await this.#putInParts(place, file, bytes);
     return 'stored';
@@ -239,7 +239,7 @@ export class S3Objects implements ReplaceableObjects {
     await uploadInParts({ requests: this.#requests, place, file, bytes, isOurs });
   }
 
-  async #putOrBeRefused(place: PutTarget, body: Uint8Array): Promise<PutOutcome> {
+  async #putConditionally(place: PutTarget, body: Uint8Array): Promise<PutOutcome> {
     try {
       await this.#put(place, body, { IfNoneMatch: '*' });
       return 'stored';
@@ -296,22 +296,22 @@ export class S3Objects implements ReplaceableObjects {
   }
 
   /**
-   * Finds out whether the store refuses to put an existing object, because some stores ignore the
-   * condition. Leaves an object behind.
+   * Tests whether the store honours conditional puts, because some ignore the condition. Leaves the
+   * probe object behind.
    */
   async #probe(): Promise<void> {
-    const place = this.#newPlace(PROBE);
+    const place = this.#newTarget(PROBE);
     try {
       await this.#put(place, new Uint8Array(0), { IfNoneMatch: '*' });
       await this.#put(place, new Uint8Array(0), { IfNoneMatch: '*' });
     } catch (error) {
-      if (refusal(error) === PRECONDITION_FAILED) this.#refusesPuts = true;
+      if (refusal(error) === PRECONDITION_FAILED) this.#hasConditionalPut = true;
       else if (refusal(error) === NOT_IMPLEMENTED) await this.#put(place, new Uint8Array(0));
       else throw error;
     }
   }
 
-  #newPlace(key: string): PutTarget {
+  #newTarget(key: string): PutTarget {
     const { bucket, random } = this.#options;
     return { bucket, name: this.#name(key), mark: randomHex(random, MARK_BYTES) };
   }

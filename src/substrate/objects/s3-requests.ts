@@ -1,12 +1,12 @@
 /**
- * Sends requests to a bucket of an S3-compatible store, and repeats them after temporary failures:
- * the store is busy, restarts, or does not answer for a while.
+ * Sends requests to an S3-compatible store and retries transient failures, such as throttling, a
+ * restart or a timeout:
  *
- *   try ─► failed, may pass ─► pause, longer each time ─► try … ─► OBJECT_RETRY_MS_MAX: failed
+ *   attempt ─► transient error ─► exponential backoff ─► … ─► fail after OBJECT_RETRY_MS_MAX
  *
- * A request must therefore do no harm if it is carried out twice, also when the first attempt
- * succeeded and only its answer was lost. The SDK's own retries are disabled, because they do not
- * include the body of an answer, and end after two seconds.
+ * Requests must be idempotent, because an attempt may have succeeded with only its response lost.
+ * The SDK's retries are disabled: they do not cover reading the response body, and give up after
+ * two seconds.
  */
 import { S3Client, S3ServiceException } from '@aws-sdk/client-s3';
 import {
@@ -43,15 +43,15 @@ export class S3Requests {
       region,
       ...(endpoint && { endpoint }),
       ...(credentials && { credentials }),
-      // Some stores have no host name for each bucket, or do not know the SDK's newer checksums.
+      // Some stores lack virtual-hosted buckets or do not support the SDK's newer checksums.
       forcePathStyle: true,
-      // A bucket of a user may be in another region of Amazon S3.
+      // A user's bucket may be in another Amazon S3 region.
       followRegionRedirects: true,
       requestChecksumCalculation: 'WHEN_REQUIRED',
       responseChecksumValidation: 'WHEN_REQUIRED',
       maxAttempts: 1,
-      // Otherwise the SDK would ask before it sends 2 MiB or more. This takes six seconds with
-      // stores that do not answer the question, and with proxies that drop it.
+      // By default the SDK sends `Expect: 100-continue` for bodies of 2 MiB or more. That costs six
+      // seconds with stores that ignore the header and proxies that drop it.
       expectContinueHeader: false,
       requestHandler: {
         connectionTimeout: OBJECT_CONNECT_MS_MAX,
@@ -87,7 +87,7 @@ export class S3Requests {
   }
 }
 
-/** The HTTP status with which the store has refused a request; undefined for all other failures. */
+/** Returns the HTTP status of an S3 error response, or undefined for any other failure. */
 export function refusal(error: unknown): number | undefined {
   return error instanceof S3ServiceException ? error.$metadata.httpStatusCode : undefined;
 }
@@ -102,14 +102,13 @@ export function continuationOf(page: {
 
 const FORBIDDEN = 403;
 const NOT_IMPLEMENTED = 501;
-/** A time-out, two conditional puts at once, or too many requests. */
-const PASSING = [408, 409, 429];
+/** A timeout, concurrent conditional puts, or throttling. */
+const TRANSIENT_STATUSES = [408, 409, 429];
 /**
- * These errors have the status of client errors, but are temporary: a body that arrived too slowly,
- * and a wrong clock on this machine. The SDK reads the time from the answer, and signs the next
- * attempt with it.
+ * Transient errors with a 4xx status: a body that arrived too slowly, and clock skew on this
+ * machine. The SDK signs the next attempt with the time from the response.
  */
-const PASSING_REFUSALS = ['RequestTimeout', 'RequestTimeTooSkewed'];
+const TRANSIENT_ERRORS = ['RequestTimeout', 'RequestTimeTooSkewed'];
 const CONNECTION_FAILURES = [
   'ECONNREFUSED',
   'ECONNRESET',
@@ -117,7 +116,7 @@ const CONNECTION_FAILURES = [
   'ENETUNREACH',
   'EPIPE',
   'ETIMEDOUT',
-  // The name server is not reachable, or does not know the store while this restarts.
+  // DNS is unreachable, or has no record for the store while it restarts.
   'EAI_AGAIN',
   'ENOTFOUND',
 ];
@@ -126,7 +125,7 @@ const CONNECTION_FAILURES = [
 export function mayPass(error: unknown): boolean {
   if (error instanceof S3ServiceException) {
     const { httpStatusCode: status = 0 } = error.$metadata;
-    if (PASSING_REFUSALS.includes(error.name) || PASSING.includes(status)) return true;
+    if (TRANSIENT_ERRORS.includes(error.name) || TRANSIENT_STATUSES.includes(status)) return true;
     if (status === FORBIDDEN) return isClockCorrected(error);
     return status >= 500 && status !== NOT_IMPLEMENTED;
   }
@@ -135,10 +134,7 @@ export function mayPass(error: unknown): boolean {
   return error.name === 'TimeoutError' || CONNECTION_FAILURES.includes(code ?? '');
 }
 
-/**
- * The answer to a refused HEAD request has no reason. The SDK reports whether it has corrected the
- * clock.
- */
+/** A failed HEAD response has no error code, but the SDK reports whether it corrected for skew. */
 function isClockCorrected({ $metadata }: S3ServiceException): boolean {
   return 'clockSkewCorrected' in $metadata && $metadata.clockSkewCorrected === true;
 }

@@ -1,10 +1,9 @@
 /**
- * Uploads a large file as an object in parts, one after the other, so that only one part is in
- * memory, and only one has to be repeated after a failure. The object exists when all parts are
- * complete, or not at all.
+ * Uploads a large file as an S3 multipart upload. Parts are sent sequentially, so only one is in
+ * memory and only one is resent after a failure. The object appears atomically on completion.
  *
- * A crash leaves parts without an object. They are not listed as objects, but take space. A
- * lifecycle rule of the bucket removes them (AbortIncompleteMultipartUpload).
+ * A crash leaves an incomplete upload, which is not listed but uses storage. A lifecycle rule on
+ * the bucket (AbortIncompleteMultipartUpload) removes it.
  */
 import { createHash } from 'node:crypto';
 import {
@@ -21,7 +20,7 @@ import type { S3Requests } from './s3-requests.ts';
 export interface PutTarget {
   readonly bucket: string;
   readonly name: string;
-  /** A mark that is stored with the object, and distinguishes this put from others. */
+  /** A token stored in the object's metadata that identifies this put. */
   readonly mark: string;
 }
 
@@ -30,7 +29,7 @@ interface Upload {
   readonly place: PutTarget;
   readonly file: DiskFile;
   readonly bytes: number;
-  /** Whether the object at the place has the mark of this put. */
+  /** Whether the object at the target carries this put's token. */
   readonly isOurs: () => Promise<boolean>;
 }
 
@@ -46,7 +45,7 @@ export async function uploadInParts(upload: Upload): Promise<void> {
     const complete = new CompleteMultipartUploadCommand({ ...uploaded, MultipartUpload });
     await requests.try(() => client.send(complete));
   } catch (error) {
-    // If the store is asked again to complete an upload, it may no longer know it.
+    // A retried completion may fail because the first attempt already succeeded.
     if (await isOurs()) return;
     await requests.try(() => client.send(new AbortMultipartUploadCommand(uploaded)));
     throw error;

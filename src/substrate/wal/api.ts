@@ -1,4 +1,4 @@
-/** The logs as other folders use them: the interface (log.ts) and its implementations. */
+/** Public API of this directory: the write-ahead log interface (log.ts) and its implementations. */
 
 export { InMemoryLogs } from './in-memory-log.ts';
 export { JetStreamLogs, type JetStreamLogsOptions } from './jetstream-logs.ts';

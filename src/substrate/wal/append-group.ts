@@ -1,9 +1,8 @@
 /**
- * Entries that are written and synced together, already encoded as on the disk.
+ * One group commit: entries that are written and synced together, in their on-disk encoding.
  *
- * Entries are encoded on arrival into chunks of CHUNK_BYTES, so that a group is written by one
- * writev of a few buffers, however many entries it has. The chunks come from a pool and return to
- * it.
+ * Entries are encoded on arrival into pooled chunks of CHUNK_BYTES, so a group takes one writev of
+ * a few buffers, however many entries it has.
  */
 import type { LogIndex } from '../../base/brand.ts';
 import { LOG_BYTES_PER_TURN, LOG_GROUP_BYTES_MAX } from '../../base/limits/substrate.ts';
@@ -51,8 +50,8 @@ interface Waiter {
 export interface GroupOrigin {
   readonly first: LogIndex;
   /**
-   * The first index of the group as its entries state it: `first`, or 0 if the group proves nothing
-   * about earlier ones.
+   * The group's first index as recorded in its entries: `first`, or 0 if this group does not imply
+   * that earlier ones are durable.
    */
   readonly groupFirst: number;
   readonly epoch: number;
@@ -105,8 +104,8 @@ export class AppendGroup {
   }
 
   /**
-   * Tells those who wait that their entries are durable, in the order of the entries. They then
-   * apply many rows, so the thread can do other work in between.
+   * Resolves the appends in order. Callers then apply many rows, so this yields to the event loop
+   * periodically.
    */
   async succeed(): Promise<void> {
     this.#pool.giveBack(this.#chunks);

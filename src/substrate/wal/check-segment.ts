@@ -1,17 +1,15 @@
 /**
- * Reads a whole stored segment, verifies every checksum, and decides what is wrong, without
- * changing anything. Both the recovery at a start and the examination of a log use this result:
+ * Reads a whole segment, verifies every checksum and classifies any error, without modifying the
+ * file. Used by both startup recovery and offline inspection:
  *
- *   a bad entry, and another segment follows           damage
- *   entries missing before the following segment       damage
- *   a bad entry in the last segment, and a later       damage
- *     entry that proves it was durable (log-format.ts)
- *   a bad entry in the last segment without such proof torn tail of a write that was never
- *                                                      acknowledged
- *   entries past the first of a newer epoch's segment  written by an overtaken owner, and refused
- *                                                      by its successor: not read
+ *   a bad entry, and another segment follows           corruption
+ *   entries missing before the next segment            corruption
+ *   a bad entry in the last segment, and a later       corruption
+ *     entry proves it was durable (log-format.ts)
+ *   a bad entry in the last segment, without proof     torn tail of an unacknowledged write
+ *   entries past the start of a newer epoch's segment  written by a fenced owner; not read
  *
- * Damage to the very last group looks like a torn write, and is treated as one.
+ * Corruption of the very last group is indistinguishable from a torn write and is treated as one.
  */
 import { missingText } from './extent.ts';
 import type { SegmentHeader } from './log-format.ts';
@@ -24,7 +22,7 @@ import {
 } from './segment-scan.ts';
 
 export interface SegmentError {
-  /** A start cuts off a torn end. If a segment is damaged, the start fails. */
+  /** Recovery truncates a torn tail. A damaged segment fails startup. */
   readonly kind: 'torn' | 'damaged';
   readonly file: string;
   readonly offset: number;
@@ -36,7 +34,7 @@ export interface SegmentError {
 export interface SegmentVerdict {
   /** The index after the last entry that can be read. */
   readonly next: number;
-  /** Byte at which this entry ends. */
+  /** Byte offset at which that entry ends. */
   readonly offset: number;
   readonly size: number;
   /** Byte at which the last group of entries begins. */
@@ -51,7 +49,7 @@ export interface FollowingSegment {
   readonly epoch: number | undefined;
 }
 
-/** Returns the header of the segment whose name says that it begins with `first`, or a fault. */
+/** Reads the segment header and checks it against `first`, the index in the file name. */
 export async function checkHeader(
   file: SegmentFile,
   first: number,
@@ -63,7 +61,7 @@ export async function checkHeader(
   return damage(file, { offset: 8, index: first, why });
 }
 
-/** Checks that epochs only grow from segment to segment. */
+/** Checks that epochs never decrease from one segment to the next. */
 export function checkEpoch(
   file: SegmentFile,
   header: SegmentHeader,
@@ -89,15 +87,13 @@ export async function checkSegment(
   const { index: next, offset, groupOffset } = end;
   const fault =
     following === undefined
-      ? await faultOfLast(file, header, end)
-      : faultOfClosed(file, { header, end, size, following });
+      ? await checkLastSegment(file, header, end)
+      : checkClosedSegment(file, { header, end, size, following });
   return { next, offset, size, groupOffset, fault };
 }
 
-/**
- * Checks a segment that is followed by another one, and must therefore have every entry up to it.
- */
-function faultOfClosed(
+/** Checks a closed segment, which must contain every entry up to the start of the next one. */
+function checkClosedSegment(
   file: SegmentFile,
   found: {
     readonly header: SegmentHeader;
@@ -118,7 +114,7 @@ function faultOfClosed(
   return undefined;
 }
 
-async function faultOfLast(
+async function checkLastSegment(
   file: SegmentFile,
   { salt }: SegmentHeader,
   end: ScanEnd,

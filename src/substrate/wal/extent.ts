@@ -1,14 +1,14 @@
 /**
- * Records the first and last entry of a log outside its folder, in `<extents>/<log>.json`. Without
- * this record, a log whose first or last segments were lost would look like a shorter one.
+ * Records a log's first and last index outside its directory, in `<extents>/<log>.json`. Without
+ * this record, a log that lost its first or last segments would just look shorter.
  *
- *   open, new segment   the segment exists durably ─► recorded ─► its first entry is acknowledged
- *   trim                recorded ─► old segments removed
- *   close               recorded, with the exact end
+ *   open, new segment   segment durable ─► extent recorded ─► first entry acknowledged
+ *   truncate            extent recorded ─► old segments removed
+ *   close               extent recorded, with the exact end
  *
- * After a crash the record therefore never claims more than the log has. It is small, and written
- * once per segment. Data folders of versions that kept no record get one at their first start with
- * this version. A record that cannot be read counts as missing.
+ * After a crash the record therefore never claims more than the log contains. It is small and
+ * written once per segment. A data directory from a release without extents gets one at its first
+ * startup. An unreadable record is treated as missing.
  */
 import { type Disk, ifMissing, readWhole, replaceWhole } from '../../host/disk.ts';
 import { LogIncomplete } from './log.ts';
@@ -19,7 +19,7 @@ export interface LogExtent {
    * record.
    */
   readonly epoch: number;
-  /** The oldest entry that has not been trimmed. */
+  /** The oldest entry that has not been truncated. */
   readonly first: number;
   /** All entries below this index were durable. */
   readonly next: number;
@@ -27,7 +27,7 @@ export interface LogExtent {
   readonly isOpen: boolean;
 }
 
-/** The segments in the log's folder. */
+/** The segments found in the log's directory. */
 export interface FoundSegments {
   readonly segments: readonly { readonly first: number; readonly epoch: number }[];
   readonly next: number;
@@ -48,9 +48,9 @@ export class ExtentRecord {
     this.#extent = extent;
   }
 
-  /** Reads the record; `folder` must exist. */
-  static async read(disk: Disk, folder: string, log: string): Promise<ExtentRecord> {
-    const path = `${folder}/${log}.json`;
+  /** Reads the record. `dir` must exist. */
+  static async read(disk: Disk, dir: string, log: string): Promise<ExtentRecord> {
+    const path = `${dir}/${log}.json`;
     const bytes = await readWhole(disk, path).catch(ifMissing);
     return new ExtentRecord(disk, path, bytes && decode(bytes));
   }
@@ -70,7 +70,7 @@ export class ExtentRecord {
   }
 }
 
-/** The entries that are missing at either end of the log; undefined if none are. */
+/** Returns an error if entries are missing at either end of the log. */
 export function missingEnds(
   log: string,
   { segments, next }: FoundSegments,
@@ -100,6 +100,6 @@ function decode(bytes: Uint8Array): LogExtent | undefined {
     const isKnown = version === VERSION && [epoch, first, next].every(Number.isSafeInteger);
     return isKnown ? { epoch, first, next, isOpen: isOpen === true } : undefined;
   } catch {
-    return undefined; // The text is not JSON.
+    return undefined; // Invalid JSON.
   }
 }

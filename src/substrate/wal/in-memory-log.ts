@@ -1,7 +1,6 @@
 /**
- * Logs in memory, for --in-memory and for tests. They behave like other logs, except that nothing
- * survives the process. The entries belong to InMemoryLogs, so a test can restart the parts of a
- * server that use the logs.
+ * In-memory logs, for --in-memory and tests. They behave like other logs but do not survive the
+ * process. InMemoryLogs owns the entries, so a test can restart the components that use them.
  */
 import { assert } from '../../base/assert.ts';
 import type { LogIndex } from '../../base/brand.ts';
@@ -53,8 +52,8 @@ export class InMemoryLogs implements FollowedLogs {
 
   #store(name: string): Store {
     checkLogName(name);
-    const known = this.#stores.get(name);
-    if (known !== undefined) return known;
+    const existing = this.#stores.get(name);
+    if (existing !== undefined) return existing;
     const store: Store = { entries: [], first: 0, epoch: -1, followers: new Set() };
     this.#stores.set(name, store);
     return store;

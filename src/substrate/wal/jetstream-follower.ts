@@ -1,7 +1,6 @@
 /**
- * Follows a log in JetStream that another process owns. It reads the messages that the lanes
- * announce, and also asks for more at intervals, because announcements are lost when a server takes
- * over.
+ * Follows a JetStream log owned by another process. It consumes the messages that the lanes
+ * republish, and also polls, because republished messages are lost on a leader change.
  */
 import type { LogIndex } from '../../base/brand.ts';
 import type { Timers } from '../../host/timers.ts';
@@ -17,8 +16,8 @@ const CHECK_MS = 250;
 export class JetStreamFollower implements LogFollower {
   readonly #lanes: readonly Lane[];
   readonly #timers: Timers;
-  readonly #heard: readonly HeardLane[];
-  /** Number of announcements so far. */
+  readonly #cachedLanes: readonly HeardLane[];
+  /** Number of republished messages received so far. */
   #stored = 0;
   readonly #waiting = new Set<() => void>();
   #expected = 0 as LogIndex;
@@ -27,15 +26,15 @@ export class JetStreamFollower implements LogFollower {
   constructor(lanes: readonly (Lane & AnnouncedLane)[], timers: Timers) {
     this.#lanes = lanes;
     this.#timers = timers;
-    this.#heard = lanes.map((lane) => new HeardLane(lane, () => this.#stir()));
+    this.#cachedLanes = lanes.map((lane) => new HeardLane(lane, () => this.#notify()));
   }
 
   async *entries(from: LogIndex): AsyncGenerator<LogEntry> {
-    const reader = new EntryReader(this.#heard, from);
+    const reader = new EntryReader(this.#cachedLanes, from);
     while (!this.#closed) {
       const stored = this.#stored;
-      const entries = await reader.take(this.#expected).catch(unlessSilent);
-      if (entries === undefined) await this.#moreThan(stored);
+      const entries = await reader.take(this.#expected).catch(ignoreUnavailable);
+      if (entries === undefined) await this.#waitForMore(stored);
       for (const entry of entries ?? []) {
         if (this.#closed) return;
         yield entry;
@@ -56,17 +55,19 @@ export class JetStreamFollower implements LogFollower {
   async close(): Promise<void> {
     if (this.#closed) return;
     this.#closed = true;
-    for (const lane of this.#heard) lane.stop();
-    this.#stir();
+    for (const lane of this.#cachedLanes) lane.stop();
+    this.#notify();
   }
 
-  #stir(): void {
+  #notify(): void {
     this.#stored += 1;
     for (const wake of this.#waiting) wake();
   }
 
-  /** Resolves when a lane has announced something since, or when it is time to ask. */
-  async #moreThan(stored: number): Promise<void> {
+  /**
+   * Resolves when a message has arrived since the count was `stored`, or when it is time to poll.
+   */
+  async #waitForMore(stored: number): Promise<void> {
     if (this.#stored !== stored) return;
     await new Promise<void>((resolve) => {
       const wake = () => {
@@ -75,7 +76,7 @@ export class JetStreamFollower implements LogFollower {
         resolve();
       };
       const cancel = this.#timers.after(CHECK_MS, () => {
-        for (const lane of this.#heard) lane.doubt();
+        for (const lane of this.#cachedLanes) lane.markStale();
         wake();
       });
       this.#waiting.add(wake);
@@ -83,7 +84,7 @@ export class JetStreamFollower implements LogFollower {
   }
 }
 
-/** Ignores that the servers are silent. They are asked again as long as the follower is open. */
-function unlessSilent(error: unknown): undefined {
+/** Swallows NATS timeouts. The follower keeps retrying until it is closed. */
+function ignoreUnavailable(error: unknown): undefined {
   if (!(error instanceof NatsSilent)) throw error;
 }

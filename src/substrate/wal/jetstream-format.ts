@@ -30,8 +30,8 @@ const MAGIC = 0x4e414c54; // "TLAN"
 const VERSION = 1;
 
 /**
- * A position from which a lane can be read: all copies in this lane of the batches from `number` on
- * come after `position`. This stays true for ever, so any later message may repeat it.
+ * A safe starting point for reading a lane: every copy of batch `number` or later in this lane
+ * comes after `position`. A waypoint stays valid forever, so any later message may repeat it.
  */
 export interface Waypoint {
   /** The oldest entry that the log keeps; all before it were durable. */
@@ -43,7 +43,7 @@ export interface Waypoint {
   readonly number: number;
   /** Index of the first entry in batch `number`. The entry begins in this batch. */
   readonly index: number;
-  /** The chain of batch `number`. */
+  /** The chain checksum of batch `number`. */
   readonly chain: number;
 }
 
@@ -70,14 +70,11 @@ export interface Batch extends MessageStart {
    * An entry that is too large for one message takes several batches: pieces, then a last piece.
    */
   readonly kind: 'entries' | 'piece' | 'last piece';
-  /** Batches are counted 0, 1, 2 … from the log's beginning. */
+  /** Batches are numbered 0, 1, 2 … from the start of the log. */
   readonly number: number;
   /** Index of the first entry in the batch, or of the entry of which it holds a piece. */
   readonly index: number;
-  /**
-   * A checksum of all earlier batches. A reader with another chain has read from a server that was
-   * wrong.
-   */
+  /** A running checksum of all earlier batches. A mismatch means a read from a diverged replica. */
   readonly chain: number;
   readonly entries: readonly Uint8Array[];
 }
@@ -91,7 +88,7 @@ export function endOf({ kind, index, entries }: Pick<Batch, 'kind' | 'index' | '
   return kind === 'piece' ? index : index + entries.length;
 }
 
-/** The chain of the next batch. */
+/** Returns the chain checksum for the next batch. */
 export function chainAfter(batch: Omit<Batch, 'kind' | 'waypoint'>): number {
   const { chain, epoch, number, index, entries } = batch;
   const start = crc32(`${epoch} ${number} ${index}`, chain);
@@ -125,7 +122,7 @@ export function encodeMessage(message: LaneMessage): Uint8Array {
   return bytes;
 }
 
-/** Returns the message with copies of its entries, or a text that says what is wrong. */
+/** Returns the message with copies of its entries, or a string that describes the error. */
 export function decodeMessage(bytes: Uint8Array): LaneMessage | string {
   if (bytes.length < MESSAGE_HEADER_BYTES) return 'the message is incomplete';
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);

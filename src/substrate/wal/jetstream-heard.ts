@@ -1,47 +1,42 @@
 /**
- * A lane as its followers read it. It announces every message that it stores, with its contents, so
- * only missed messages have to be requested:
+ * A follower's cache of a lane. The stream republishes every message it stores, including the
+ * payload, so only missed messages have to be fetched:
  *
- *   heard   7 8 ─ 10        8: known    9: has to be requested    11: not announced yet
+ *   cached   7 8 ─ 10        8: hit    9: must be fetched    11: not republished yet
  *
- * Announcements may be lost, also the last ones. Followers therefore call `doubt` at intervals,
- * which makes the next read ask the servers.
+ * Republished messages can be lost, including the latest ones. Followers therefore call `markStale`
+ * periodically, which makes the next read go to the servers.
  */
 import { LOG_HEARD_BYTES_MAX } from '../../base/limits/substrate.ts';
 import type { LaneView, ReadLane, StoredMessage } from './jetstream-lane.ts';
 
 export interface AnnouncedLane extends ReadLane {
   /**
-   * Calls back when a message is stored, until the returned function is called. Some messages may
-   * not be announced.
+   * Subscribes to stored messages until the returned function is called. Delivery is best effort.
    */
   onStored(callback: (message: StoredMessage) => void): () => void;
 }
 
-/**
- * Number of messages kept behind the current position, for readers that read ahead and begin again.
- */
+/** Messages retained behind the read position, for readers that prefetch and then restart. */
 const BEHIND = 16;
 
 export class HeardLane implements ReadLane {
   readonly #lane: AnnouncedLane;
-  /** Announced messages by position, in the order of their arrival. */
-  readonly #heard = new Map<number, StoredMessage>();
+  /** Republished messages by position, in arrival order. */
+  readonly #cache = new Map<number, StoredMessage>();
   #bytes = 0;
-  /** The highest announced position. */
+  /** The highest position received. */
   #newest = 0;
-  /**
-   * Whether the servers had no more messages when they were last asked. Later ones are announced.
-   */
-  #isQuiet = false;
-  /** Ends the announcements. */
+  /** Whether the last fetch reached the end of the lane. Later messages are republished. */
+  #isCaughtUp = false;
+  /** Cancels the subscription. */
   readonly stop: () => void;
 
-  constructor(lane: AnnouncedLane, onHeard: () => void) {
+  constructor(lane: AnnouncedLane, onMessage: () => void) {
     this.#lane = lane;
     this.stop = lane.onStored((message) => {
-      this.#keep(message);
-      onHeard();
+      this.#insert(message);
+      onMessage();
     });
   }
 
@@ -53,43 +48,41 @@ export class HeardLane implements ReadLane {
     return this.#lane.leader;
   }
 
-  /** Makes the next read ask the servers, because an announcement may have been lost. */
-  doubt(): void {
-    this.#isQuiet = false;
+  /** Makes the next read go to the servers, because a republished message may have been lost. */
+  markStale(): void {
+    this.#isCaughtUp = false;
   }
 
   async next(position: number): Promise<StoredMessage | undefined> {
-    this.#forget((heard) => heard < position - BEHIND);
-    const heard = this.#heard.get(position);
-    if (heard !== undefined) return heard;
-    if (this.#isQuiet && position > this.#newest) return undefined;
+    this.#evict((cached) => cached < position - BEHIND);
+    const cached = this.#cache.get(position);
+    if (cached !== undefined) return cached;
+    if (this.#isCaughtUp && position > this.#newest) return undefined;
     const found = await this.#lane.next(position);
-    if (found === undefined) this.#isQuiet = true;
+    if (found === undefined) this.#isCaughtUp = true;
     return found;
   }
 
-  /**
-   * A reader may begin again because an announced message was wrong, so all of them are dropped.
-   */
+  /** Clears the cache, because a reader may be restarting after a bad cached message. */
   newest(): Promise<StoredMessage | undefined> {
-    this.#forget(() => true);
-    this.doubt();
+    this.#evict(() => true);
+    this.markStale();
     return this.#lane.newest();
   }
 
-  #keep(message: StoredMessage): void {
+  #insert(message: StoredMessage): void {
     const { position, bytes } = message;
     this.#newest = Math.max(this.#newest, position);
-    this.#bytes += bytes.length - (this.#heard.get(position)?.bytes.length ?? 0);
-    this.#heard.set(position, message);
-    this.#forget(() => this.#bytes > LOG_HEARD_BYTES_MAX);
+    this.#bytes += bytes.length - (this.#cache.get(position)?.bytes.length ?? 0);
+    this.#cache.set(position, message);
+    this.#evict(() => this.#bytes > LOG_HEARD_BYTES_MAX);
   }
 
-  /** Drops the oldest messages, up to the first that does not match. */
-  #forget(isToGo: (position: number) => boolean): void {
-    for (const [position, { bytes }] of this.#heard) {
-      if (!isToGo(position)) return;
-      this.#heard.delete(position);
+  /** Evicts the oldest messages, up to the first that does not match. */
+  #evict(shouldEvict: (position: number) => boolean): void {
+    for (const [position, { bytes }] of this.#cache) {
+      if (!shouldEvict(position)) return;
+      this.#cache.delete(position);
       this.#bytes -= bytes.length;
     }
   }

@@ -1,18 +1,18 @@
 /**
- * Keeps the leaders of a log's lanes on servers in different zones, and outside the owner's zone.
- * The loss of a zone then affects either the owner or the leader of one lane, and the log
- * continues.
+ * Keeps the leaders of a log's lanes in different zones, and outside the owner's zone. Losing a
+ * zone then affects either the owner or one lane's leader, and the log stays available.
  *
- * NATS servers are named after their zones. With old servers one cannot choose the next leader, so
- * a leader in the wrong zone steps down repeatedly until it is in a right one, if there is any.
+ * NATS servers are named after their zones. Old servers cannot transfer leadership to a chosen
+ * replica, so a misplaced leader is made to step down repeatedly while a suitable replica exists.
  *
- * Nothing else would tell the owner that both streams are gone: its messages just find no leader.
+ * This check also detects that both streams were deleted, which a writer cannot distinguish from
+ * having no leader.
  */
 import type { Timers } from '../../host/timers.ts';
 import type { StreamLane } from './jetstream-stream.ts';
 
 const CHECK_MS = 5000;
-/** Time in which a new leader is chosen and its replicas follow it. */
+/** Time allowed for a leader election and for the replicas to catch up. */
 const SETTLE_MS = 1000;
 
 export interface LeaderOptions {
@@ -29,7 +29,7 @@ export function keepLeadersApart(options: LeaderOptions): () => void {
   let stopped = false;
   let cancel = (): void => {};
   const check = async (): Promise<void> => {
-    // If the cluster does not answer, the next check tries again.
+    // If NATS is unavailable, the next check retries.
     const moved = await moveLeaders(options).catch(() => false);
     if (!stopped) cancel = options.timers.after(moved ? SETTLE_MS : CHECK_MS, () => void check());
   };
@@ -46,8 +46,8 @@ async function moveLeaders({ lanes, zone, onGone }: LeaderOptions): Promise<bool
   for (const lane of lanes) {
     const { leader, ready } = await lane.servers();
     if (leader === undefined) {
-      const isThere = await Promise.all(lanes.map((one) => one.check()));
-      if (!isThere.includes(true)) onGone();
+      const exists = await Promise.all(lanes.map((one) => one.check()));
+      if (!exists.includes(true)) onGone();
       return false;
     }
     if (taken.has(leader) && ready.some((server) => !taken.has(server))) {

@@ -1,14 +1,14 @@
 /**
- * Tells the owner of a log whether another owner can have acknowledged an entry, without asking the
- * servers each time:
+ * A lease that lets a log's owner rule out acknowledgements by another owner, without a round trip
+ * to the servers each time:
  *
- *   old owner    ● something is stored ──── LOG_LEASE_MS ────► not sure any more: stores something
- *   new owner        ● both lanes fenced ──── LOG_LEASE_MS ────► acknowledges for the first time
+ *   old owner    ● message stored ──────── LOG_LEASE_MS ────► lease expired: must store a message
+ *   new owner        ● both lanes fenced ──── LOG_LEASE_MS ────► first acknowledgement
  *
- * The old owner's last message is before the fences, or it would not count. So the old owner
- * becomes unsure before the new one acknowledges anything. It then tries to store a message, which
- * is refused, or gets no answer if it cannot reach the servers. The clocks need not agree on the
- * time, only on the length of a second. docs/decisions, 0012, gives the reasons.
+ * The old owner's last valid message precedes the fences, so its lease expires before the new owner
+ * acknowledges anything. It then tries to renew by storing a message, which is rejected, or gets no
+ * response if the servers are unreachable. Clocks need not agree on the time, only on their rate.
+ * See docs/decisions, 0012.
  */
 import { LOG_LEASE_MS } from '../../base/limits/substrate.ts';
 import type { Clock } from '../../host/clock.ts';
@@ -17,15 +17,15 @@ import type { Timers } from '../../host/timers.ts';
 export interface LogLeaseOptions {
   readonly clock: Clock;
   readonly timers: Timers;
-  /** Resolves when a message is stored that was sent after the call. */
+  /** Resolves once a message sent after this call has been stored. */
   readonly store: () => Promise<void>;
 }
 
 export class LogLease {
-  /** Resolves when earlier owners are no longer sure that they own the log. */
+  /** Resolves when the leases of all earlier owners have expired. */
   readonly begun: Promise<void>;
   readonly #options: LogLeaseOptions;
-  /** The time at which this process is known to have owned the log. */
+  /** The latest time at which this process is known to have owned the log. */
   #provenMs = Number.NEGATIVE_INFINITY;
   #renewing: Promise<void> | undefined;
 
@@ -35,7 +35,7 @@ export class LogLease {
     this.begun = options.timers.sleep(LOG_LEASE_MS);
   }
 
-  /** Records that a message is stored which was sent after this time. */
+  /** Renews the lease: a message sent after `sinceMs` has been stored. */
   prove(sinceMs: number): void {
     this.#provenMs = Math.max(this.#provenMs, sinceMs);
   }

@@ -1,9 +1,10 @@
 /**
- * A log in two JetStream lanes, as its owner uses it. It combines the parts that send
- * (jetstream-writer.ts) and read (jetstream-reader.ts); jetstream-lane.ts describes the rules.
+ * The owner's side of a log stored in two JetStream lanes. It combines the writer
+ * (jetstream-writer.ts) and the reader (jetstream-reader.ts); jetstream-lane.ts describes the
+ * protocol.
  *
- * An append never fails while the log is open. If neither lane can store messages, up to
- * LOG_QUEUE_BYTES_MAX of appends wait, and become durable soon after the cluster has recovered.
+ * A NATS outage does not fail appends. If neither lane can store messages, up to
+ * LOG_QUEUE_BYTES_MAX of appends are queued, and become durable soon after the cluster recovers.
  */
 import { assert } from '../../base/assert.ts';
 import type { LogIndex } from '../../base/brand.ts';
@@ -39,7 +40,7 @@ export interface JetStreamLogOptions {
   readonly clock: Clock;
   readonly timers: Timers;
   readonly observer: LogObserver;
-  /** Entries from this index on are not trimmed. */
+  /** Entries from this index on are not truncated. */
   readonly keptFrom?: () => number;
   /** Called once, when the log is closed or has a newer owner. */
   onEnd(): void;
@@ -52,14 +53,14 @@ export class JetStreamLog implements SharedLog {
   readonly #lease: LogLease;
   #emptyMessages = 0;
   #first: LogIndex;
-  /** Resolves when the log contains the current value of `first`. */
-  #saidSo: Promise<void> = Promise.resolve();
+  /** Resolves when the current value of `first` is durable in the log. */
+  #firstRecorded: Promise<void> = Promise.resolve();
   #next: LogIndex;
   #durable: LogIndex;
   /** Bytes of appends that are not durable yet. */
   #waitingBytes = 0;
   #pumping = false;
-  #refusal: Error | undefined;
+  #closeReason: Error | undefined;
   #closed: Promise<void> | undefined;
 
   constructor(options: JetStreamLogOptions) {
@@ -70,7 +71,7 @@ export class JetStreamLog implements SharedLog {
     this.#next = tail.index as LogIndex;
     this.#durable = this.#next;
     this.#queue = new AppendQueue(this.#next);
-    this.#lease = new LogLease({ clock, timers, store: () => this.#storeNothing() });
+    this.#lease = new LogLease({ clock, timers, store: () => this.#storeEmptyBatch() });
     this.#writer = new LaneWriter({
       lanes,
       fences,
@@ -98,7 +99,7 @@ export class JetStreamLog implements SharedLog {
   }
 
   async append(entry: Uint8Array): Promise<LogIndex> {
-    if (this.#refusal !== undefined) throw this.#refusal;
+    if (this.#closeReason !== undefined) throw this.#closeReason;
     assert(entry.length <= LOG_ENTRY_BYTES_MAX, `a log entry of ${entry.length} bytes`);
     if (this.#waitingBytes + entry.length > LOG_QUEUE_BYTES_MAX) throw queueIsFull();
     const index = this.#next;
@@ -120,13 +121,13 @@ export class JetStreamLog implements SharedLog {
     this.#writer.sendAgain();
   }
 
-  /** Refuses all appends from this moment on, because the log cannot be written any more. */
+  /** Rejects all further appends, because the log can no longer be written. */
   fail(cause: Error): void {
     this.#writer.end(cause);
   }
 
   async confirm(agoMs: number): Promise<void> {
-    if (this.#refusal !== undefined) throw this.#refusal;
+    if (this.#closeReason !== undefined) throw this.#closeReason;
     await this.#lease.confirm(agoMs);
   }
 
@@ -135,9 +136,8 @@ export class JetStreamLog implements SharedLog {
   }
 
   /**
-   * Records the trim in a batch of the log, which may be empty, before anything is removed. Only
-   * durable entries are trimmed: a newer owner may not know the others, and give their indexes to
-   * different entries.
+   * Records the truncation in a batch, which may be empty, before removing anything. Only durable
+   * entries are truncated: a newer owner may not see the others, and may reuse their indexes.
    */
   async trim(unneeded: LogIndex): Promise<void> {
     assert(unneeded <= this.#next, `trim(${unneeded}) of a log that ends at ${this.#next}`);
@@ -145,44 +145,44 @@ export class JetStreamLog implements SharedLog {
     if (upTo > this.#durable) await this.#mark();
     if (upTo > this.#first) {
       this.#first = upTo;
-      this.#saidSo = this.#mark();
+      this.#firstRecorded = this.#mark();
     }
-    await this.#saidSo;
-    // If a lane does not answer, its old messages are removed by the next trim.
+    await this.#firstRecorded;
+    // If a lane is unavailable, the next truncation removes its old messages.
     await Promise.allSettled(this.#options.lanes.map((lane) => trimLane(lane, upTo)));
   }
 
   close(): Promise<void> {
     this.#closed ??= this.#finish();
-    this.#refusal ??= new LogClosed(`the log ${this.#options.name} is closed`);
+    this.#closeReason ??= new LogClosed(`the log ${this.#options.name} is closed`);
     return this.#closed;
   }
 
   async #finish(): Promise<void> {
     if (!this.#queue.isEmpty || !this.#writer.isIdle) {
-      // Callers of append() are told if their entry cannot become durable any more.
+      // If an entry cannot become durable, its append() rejects.
       await this.#mark().catch(() => {});
     }
     this.#writer.end(new LogClosed(`the log ${this.#options.name} is closed`));
   }
 
-  async #storeNothing(): Promise<void> {
+  async #storeEmptyBatch(): Promise<void> {
     await this.#mark();
     this.#emptyMessages += 1;
     if (this.#emptyMessages % LOG_EMPTY_MESSAGES_MAX > 0) return;
-    // If the log ends in the meantime, the next owner trims it.
+    // If the log is closed meanwhile, the next owner truncates it.
     void this.trim(this.#first).catch(() => {});
   }
 
   /** Resolves when all earlier appends, and a batch that was sent after this call, are durable. */
   #mark(): Promise<void> {
-    if (this.#refusal !== undefined) return Promise.reject(this.#refusal);
+    if (this.#closeReason !== undefined) return Promise.reject(this.#closeReason);
     const marked = this.#queue.mark();
     this.#pumpSoon();
     return marked;
   }
 
-  /** Sends at the end of the current turn, so that all its appends are sent together. */
+  /** Sends at the end of this event loop turn, so that its appends share a batch. */
   #pumpSoon(): void {
     if (this.#pumping) return;
     this.#pumping = true;
@@ -211,15 +211,15 @@ export class JetStreamLog implements SharedLog {
 
   #onEnd(cause: Error): Error {
     const { name, observer, onEnd } = this.#options;
-    let refusal = cause;
+    let reason = cause;
     if (!(cause instanceof LogClosed || cause instanceof StaleWriter)) {
-      refusal = new LogFailed(`the log ${name} could not be written: ${cause.message}`, { cause });
+      reason = new LogFailed(`the log ${name} could not be written: ${cause.message}`, { cause });
       observer.failed?.(name, cause);
     }
-    this.#refusal ??= refusal;
-    this.#queue.fail(refusal);
+    this.#closeReason ??= reason;
+    this.#queue.fail(reason);
     onEnd();
-    return refusal;
+    return reason;
   }
 
   async *#readUntil(from: LogIndex, end: Boundary): AsyncGenerator<LogEntry> {

@@ -1,9 +1,9 @@
 /**
- * The logs of a cluster, stored on its NATS servers. Each log is two streams,
+ * A cluster's WALs, stored on its NATS servers. Each log consists of two streams,
  * `tessera-<space>-<log>-0` and `-1` (jetstream-lane.ts).
  *
- * Taking over a log requires only that the leaders of its two lanes answer. The loss of a zone
- * leaves both leaders to a new owner (jetstream-leaders.ts).
+ * Taking over a log requires only that the leaders of both lanes respond. Both leaders survive the
+ * loss of the owner's zone (jetstream-leaders.ts).
  */
 import { jetstreamManager } from '@nats-io/jetstream';
 import { RequestError } from '@nats-io/transport-node';
@@ -35,9 +35,9 @@ export interface JetStreamLogsOptions {
   /** Zone of this process, which is the name of a NATS server. */
   readonly zone?: string;
   readonly observer?: LogObserver;
-  /** Entries from this index on are not trimmed, because a backup lacks them. */
+  /** Entries from this index on are not truncated, because they are not backed up yet. */
   readonly keptFrom?: (log: string) => number;
-  /** Whether a log whose streams are gone begins anew. */
+  /** Whether to recreate a log empty if its streams are gone. */
   readonly acceptLoss?: boolean;
 }
 
@@ -61,14 +61,14 @@ export class JetStreamLogs implements FollowedLogs {
     const lanes = await this.#lanesOf(name, this.#options.connection);
     const takeover = await untilAnswered(`let ${name} be taken over`, () => {
       if (!isWanted()) throw new StaleWriter(`${name} has an owner again`);
-      return this.#takeOverOrMake(name, lanes, { isWanted, isKnown });
+      return this.#takeOverOrCreate(name, lanes, { isWanted, isKnown });
     });
     const clock = systemClock;
     const timers = systemTimers;
     const onGone = (): void => log.fail(streamsGone(name));
-    const stopKeeping = keepLeadersApart({ lanes, zone, timers, onGone });
+    const stopLeaderChecks = keepLeadersApart({ lanes, zone, timers, onGone });
     const onEnd = (): void => {
-      stopKeeping();
+      stopLeaderChecks();
       this.#written.delete(log);
     };
     const log = new JetStreamLog({
@@ -90,15 +90,15 @@ export class JetStreamLogs implements FollowedLogs {
   }
 
   /**
-   * If the servers disagree about the leader, a follower believes one of them. It notices wrong
-   * messages, and reads them again. A new owner waits until the servers agree.
+   * If the servers disagree about the leader, a follower trusts one of them, and detects and
+   * rereads bad messages. A new owner instead waits until the servers agree.
    */
   async follow(name: string): Promise<LogFollower> {
     const connection = withSecondOpinion(this.#options.connection);
     return new JetStreamFollower(await this.#lanesOf(name, connection), systemTimers);
   }
 
-  /** Throws UnusableDependency when a stream was changed so that the servers lose entries. */
+  /** Throws UnusableDependency if a stream was reconfigured in a way that loses entries. */
   async list(): Promise<readonly string[]> {
     const { connection } = this.#options;
     const settings = { timeout: NATS_ATTEMPT_MS_MAX, checkAPI: false };
@@ -118,7 +118,7 @@ export class JetStreamLogs implements FollowedLogs {
     return logs;
   }
 
-  async #takeOverOrMake(
+  async #takeOverOrCreate(
     name: string,
     lanes: readonly StreamLane[],
     { isWanted, isKnown }: { readonly isWanted: () => boolean; readonly isKnown: boolean },
@@ -126,16 +126,20 @@ export class JetStreamLogs implements FollowedLogs {
     try {
       return await takeOver(lanes, { timers: systemTimers, isWanted });
     } catch (error) {
-      const nobody = error instanceof RequestError && error.isNoResponders();
-      // There may be streams without a leader at the moment; then this changes nothing.
-      if (nobody) await this.#makeMissing(name, lanes, isKnown);
+      const hasNoResponders = error instanceof RequestError && error.isNoResponders();
+      // The streams may exist and merely lack a leader, in which case this does nothing.
+      if (hasNoResponders) await this.#createMissing(name, lanes, isKnown);
       throw error;
     }
   }
 
-  async #makeMissing(name: string, lanes: readonly StreamLane[], isKnown: boolean): Promise<void> {
-    const isThere = await Promise.all(lanes.map((lane) => lane.check()));
-    const left = lanes.filter((_, lane) => isThere[lane]);
+  async #createMissing(
+    name: string,
+    lanes: readonly StreamLane[],
+    isKnown: boolean,
+  ): Promise<void> {
+    const exists = await Promise.all(lanes.map((lane) => lane.check()));
+    const left = lanes.filter((_, lane) => exists[lane]);
     if (left.length === 0 && isKnown && !this.#options.acceptLoss) throw streamsGone(name);
     const missing = lanes.filter((lane) => !left.includes(lane));
     const first = left.length === 0 ? 1 : await firstPosition(left, systemTimers);

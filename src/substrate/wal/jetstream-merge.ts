@@ -1,9 +1,9 @@
 /**
- * Puts the batches of a log in order. Each lane is read in its own order, but one may be read
- * faster than the other. jetstream-lane.ts explains the rules.
+ * Merges the batches of both lanes into log order. Each lane is read in order, but one may be read
+ * ahead of the other. jetstream-lane.ts explains the rules.
  *
- * Only batches are held back whose predecessor can still come from the same lane. These are at most
- * as many as an owner sends before it waits for answers.
+ * A batch is buffered only while its predecessor can still arrive from the same lane, so the buffer
+ * is bounded by the owner's in-flight window.
  */
 import type { Batch, LaneMessage, Waypoint } from './jetstream-format.ts';
 
@@ -54,8 +54,8 @@ export class LaneMerge {
     if (message.epoch < state.opened) return;
     state.durable = Math.max(state.durable, message.waypoint.number);
     if (message.number < this.#next) return;
-    const rival = this.#waiting.get(message.number);
-    if (rival === undefined || rival.epoch < message.epoch) {
+    const existing = this.#waiting.get(message.number);
+    if (existing === undefined || existing.epoch < message.epoch) {
       this.#waiting.set(message.number, message);
     }
   }

@@ -1,7 +1,4 @@
-/**
- * The entries that wait to be sent. It puts small entries together into a batch, and divides an
- * entry that is too large for one message.
- */
+/** Queues entries for sending. Batches small entries and splits those too large for one message. */
 import type { LogIndex } from '../../base/brand.ts';
 import { LOG_MESSAGE_BYTES_AIM, LOG_MESSAGE_BYTES_MAX } from '../../base/limits/substrate.ts';
 import { type Batch, ENTRY_LENGTH_BYTES, MESSAGE_HEADER_BYTES } from './jetstream-format.ts';
@@ -57,7 +54,7 @@ export class AppendQueue {
     });
   }
 
-  /** Resolves when a batch is durable that was taken after this call. */
+  /** Resolves once a batch taken after this call is durable. */
   mark(): Promise<void> {
     return new Promise((resolve, reject) => this.#markers.push({ resolve, reject }));
   }
@@ -94,12 +91,12 @@ export class AppendQueue {
   #takeWhole(): QueuedBatch {
     let count = 0;
     let bytes = 0;
-    let room = PIECE_BYTES_MAX;
+    let capacity = PIECE_BYTES_MAX;
     for (const { payload } of this.#entries) {
-      if (bytes >= LOG_MESSAGE_BYTES_AIM || payload.length > room) break;
+      if (bytes >= LOG_MESSAGE_BYTES_AIM || payload.length > capacity) break;
       count += 1;
       bytes += payload.length;
-      room -= payload.length + ENTRY_LENGTH_BYTES;
+      capacity -= payload.length + ENTRY_LENGTH_BYTES;
     }
     const taken = this.#entries.splice(0, count);
     const index = this.#index;

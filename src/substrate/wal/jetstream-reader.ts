@@ -1,16 +1,16 @@
 /**
- * Reads the entries of a log from its lanes in order, beginning at any index.
+ * Reads a log's entries from its lanes in order, starting at any index.
  *
- * It requests messages one by one, several ahead, and stores nothing on the servers. If a server
- * fails, the next request goes to another one, so the reader cannot hang, or skip messages
- * unnoticed. A jump in the positions of a lane means that the lane has been trimmed; then the
- * reader searches for its place again.
+ * Messages are fetched individually with read-ahead, and no consumer state is kept on the servers.
+ * If a server fails, the next request goes to another, so the reader can neither hang nor silently
+ * skip messages. A jump in a lane's positions means that it was truncated, and the reader seeks
+ * again.
  *
- * Servers can be wrong: a leader that was suspended and has returned may have messages at other
- * positions for a second, or messages that no other server has (seen with nats-server 2.9.10). If a
- * batch is missing because of this, the reader searches for it at the leaders. If it has read a
- * batch that should not exist, the chain of the next batch does not fit, or a newer owner does not
- * know the batch (LogDiverged).
+ * Replicas can diverge: a leader that resumes after a suspension may, for about a second, serve
+ * messages at different positions, or messages that no other server has (seen with nats-server
+ * 2.9.10). If a batch is missing as a result, the reader falls back to the leaders. If it has read
+ * a batch that should not exist, either the next chain checksum mismatches or a newer owner does
+ * not know the batch (LogDiverged).
  */
 import type { LogIndex } from '../../base/brand.ts';
 import { LOG_MESSAGE_BYTES_MAX } from '../../base/limits/substrate.ts';
@@ -26,14 +26,12 @@ import { LogCorruption, LogDiverged, type LogEntry, LogTrimmed } from './log.ts'
  */
 const AHEAD_MAX = 16;
 const AHEAD_BYTES_MAX = 2 * LOG_MESSAGE_BYTES_MAX;
-/**
- * Number of failed searches after which the cause must be more than a short delay of the server.
- */
-const LOOKS_MAX = 20;
-/** The same number when it is known that there are more entries. */
-const EXPECTED_LOOKS_MAX = 2;
+/** Number of empty polls after which the cause must be more than brief replica lag. */
+const EMPTY_POLLS_MAX = 20;
+/** The same limit when more entries are known to exist. */
+const EXPECTED_EMPTY_POLLS_MAX = 2;
 
-/** Thrown when the messages after the last one were trimmed. */
+/** Thrown when the messages following the last one read have been truncated. */
 export class LaneJump extends Error {}
 
 export class LaneReader {
@@ -79,22 +77,22 @@ export class LaneReader {
 
 export class EntryReader {
   readonly #lanes: readonly ReadLane[];
-  /** The servers from which the lanes are read at the moment. */
+  /** The views currently being read: the nearby replicas or the leaders. */
   #views: readonly LaneView[];
   /** Index of the next entry. */
   #next: LogIndex;
-  #course: { readonly merge: LaneMerge; readonly readers: readonly LaneReader[] } | undefined;
-  /** Index of the lane that had the last message, which is asked first. */
-  #lately = 0;
-  /** Number of searches without a result since the last entry. */
-  #looks = 0;
+  #cursor: { readonly merge: LaneMerge; readonly readers: readonly LaneReader[] } | undefined;
+  /** The lane that had the last message, which is polled first. */
+  #lastLane = 0;
+  /** Number of empty polls since the last entry. */
+  #emptyPolls = 0;
   /** Entries below this index are known to exist. */
   #expected = 0 as LogIndex;
   /** Whether a leader has a batch that was not found here. */
   #isBehind = false;
   /** Set when a leader has a different batch than the one read last. */
   #divergence: LogDiverged | undefined;
-  /** What must be true of the next batch, from whichever server it comes. */
+  /** What the next batch must match, whichever server it comes from. */
   #following: Pick<Batch, 'number' | 'chain' | 'epoch'> | undefined;
   #pieces: { readonly epoch: number; readonly parts: Uint8Array[] } | undefined;
 
@@ -112,15 +110,15 @@ export class EntryReader {
     this.#expected = expected;
     if (this.#divergence !== undefined) throw this.#divergence;
     for (;;) {
-      const batch = this.#course?.merge.take();
+      const batch = this.#cursor?.merge.take();
       if (batch === undefined) {
-        if (!(await this.#readOn())) return undefined;
+        if (!(await this.#readMore())) return undefined;
         continue;
       }
       this.#check(batch);
       const entries = this.#entriesOf(batch);
       if (entries.length === 0) continue;
-      this.#looks = 0;
+      this.#emptyPolls = 0;
       return entries;
     }
   }
@@ -134,29 +132,29 @@ export class EntryReader {
     return true;
   }
 
-  async #readOn(): Promise<boolean> {
-    this.#course ??= await this.#begin();
-    const { merge, readers } = this.#course;
-    const wanted = readers.map((_, lane) => lane).filter((lane) => merge.wants(lane));
-    if (wanted.length === 0) {
+  async #readMore(): Promise<boolean> {
+    this.#cursor ??= await this.#begin();
+    const { merge, readers } = this.#cursor;
+    const candidates = readers.map((_, lane) => lane).filter((lane) => merge.wants(lane));
+    if (candidates.length === 0) {
       if (this.#isAtLeaders) throw this.#missing(merge.next);
-      this.#turn();
+      this.#switchViews();
       return true;
     }
-    wanted.sort((a, b) => Number(b === this.#lately) - Number(a === this.#lately));
+    candidates.sort((a, b) => Number(b === this.#lastLane) - Number(a === this.#lastLane));
     try {
-      for (const lane of wanted) {
+      for (const lane of candidates) {
         const message = await readers[lane]!.take();
         if (message === undefined) continue;
         this.#checkOwner(message);
         merge.accept(lane, message);
-        this.#lately = lane;
+        this.#lastLane = lane;
         return true;
       }
-      return this.#lookElsewhere(merge);
+      return this.#fallBack(merge);
     } catch (error) {
       if (!(error instanceof LaneJump)) throw error;
-      this.#course = undefined;
+      this.#cursor = undefined;
       return true;
     }
   }
@@ -165,44 +163,41 @@ export class EntryReader {
     return this.#views !== this.#lanes;
   }
 
-  /**
-   * Changes from the nearby servers to the leaders of the lanes, or back, and continues with the
-   * next entry.
-   */
-  #turn(): void {
+  /** Switches between the nearby replicas and the lane leaders, resuming at the next entry. */
+  #switchViews(): void {
     this.#views = this.#isAtLeaders ? this.#lanes : this.#lanes.map(({ leader }) => leader);
-    this.#course = undefined;
+    this.#cursor = undefined;
     this.#isBehind = false;
-    this.#looks = 0;
+    this.#emptyPolls = 0;
   }
 
   /** Called when no more batches were found. Returns whether there may be more on other servers. */
-  #lookElsewhere(merge: LaneMerge): boolean {
+  #fallBack(merge: LaneMerge): boolean {
     if (this.#isAtLeaders) {
-      this.#turn();
+      this.#switchViews();
       return false;
     }
-    this.#looks += 1;
-    const looksMax = this.#next < this.#expected ? EXPECTED_LOOKS_MAX : LOOKS_MAX;
-    if (this.#looks % looksMax !== 0) return false;
+    this.#emptyPolls += 1;
+    const pollsMax = this.#next < this.#expected ? EXPECTED_EMPTY_POLLS_MAX : EMPTY_POLLS_MAX;
+    if (this.#emptyPolls % pollsMax !== 0) return false;
     if (!merge.misses && !this.#isBehind) {
-      // This is not awaited, because a lane may have no leader for long.
+      // Not awaited, because a lane may be leaderless for a long time.
       for (const lane of this.#lanes) {
-        void this.#askLeader(lane, merge).catch((error: unknown) => {
+        void this.#checkLeader(lane, merge).catch((error: unknown) => {
           if (error instanceof LogDiverged) this.#divergence = error;
         });
       }
       return false;
     }
-    this.#turn();
+    this.#switchViews();
     return true;
   }
 
-  async #askLeader({ leader }: ReadLane, merge: LaneMerge): Promise<void> {
+  async #checkLeader({ leader }: ReadLane, merge: LaneMerge): Promise<void> {
     const newest = await leader.newest();
     const message = newest && readMessage(leader, newest);
     if (message === undefined || message.kind === 'fence') return;
-    this.#isBehind ||= merge === this.#course?.merge && message.number >= merge.next;
+    this.#isBehind ||= merge === this.#cursor?.merge && message.number >= merge.next;
     const number = message.number + 1;
     const isVoid = message.epoch < merge.opened;
     if (isVoid || number !== this.#following?.number) return;
@@ -213,7 +208,7 @@ export class EntryReader {
   #check(batch: Batch): void {
     const { number } = this.#following ?? batch;
     if (batch.number < number) return;
-    // After a new search the reader may have passed over earlier batches without entries.
+    // After seeking again, the reader may have skipped batches without entries.
     if (batch.number === number) this.#compare(batch);
     const { epoch } = batch;
     this.#following = { number: batch.number + 1, chain: chainAfter(batch), epoch };
@@ -239,9 +234,9 @@ export class EntryReader {
   async #begin(): Promise<{ merge: LaneMerge; readers: LaneReader[] }> {
     this.#pieces = undefined;
     const waypoints = await this.#waypoints().catch((error: unknown) => {
-      // A server that was away may lack more messages than were trimmed.
+      // A server that was offline may lack messages that were not truncated.
       if (!(error instanceof LogTrimmed) || this.#isAtLeaders) throw error;
-      this.#turn();
+      this.#switchViews();
       return this.#waypoints();
     });
     const readers = this.#views.map((lane, at) => new LaneReader(lane, waypoints[at]!.position));
@@ -254,7 +249,7 @@ export class EntryReader {
   }
 
   #entriesOf(batch: Batch): LogEntry[] {
-    const payloads = this.#whole(batch);
+    const payloads = this.#reassemble(batch);
     const entries: LogEntry[] = [];
     for (const [at, payload] of payloads.entries()) {
       const index = (batch.index + at) as LogIndex;
@@ -269,7 +264,7 @@ export class EntryReader {
    * Returns whole entries. Pieces are held back until the last one arrives, and dropped if their
    * owner did not finish.
    */
-  #whole({ kind, epoch, entries }: Batch): readonly Uint8Array[] {
+  #reassemble({ kind, epoch, entries }: Batch): readonly Uint8Array[] {
     const earlier = this.#pieces?.epoch === epoch ? this.#pieces.parts : [];
     this.#pieces = kind === 'piece' ? { epoch, parts: [...earlier, ...entries] } : undefined;
     if (kind === 'piece') return [];

@@ -1,8 +1,8 @@
 /**
- * A lane on the servers: a JetStream stream with a replica in each of three zones.
+ * A lane backed by a JetStream stream with one replica in each of three zones.
  *
- * Any server with a replica answers reading requests, usually the one in the reader's own zone,
- * even while the stream has no leader. The stream announces every message that it stores.
+ * Any replica serves reads, usually the one in the reader's zone, even while the stream has no
+ * leader. The stream republishes every message it stores.
  */
 import {
   JetStreamApiError,
@@ -37,7 +37,7 @@ const PURGE_STEP = 200;
 
 type Query = { seq: number; next_by_subj: string } | { last_by_subj: string };
 
-interface Answer {
+interface PublishAck {
   readonly seq?: number;
   readonly error?: { readonly description: string };
 }
@@ -74,7 +74,7 @@ export class StreamLane implements Lane, AnnouncedLane {
   async append(message: Uint8Array, withinMs: number): Promise<number> {
     const options = { timeout: withinMs };
     const reply = await this.#connection.request(this.#subject, message, options);
-    const { seq, error } = reply.json<Answer>();
+    const { seq, error } = reply.json<PublishAck>();
     if (seq === undefined || error !== undefined) {
       throw new RequestError(`${this.name} has not stored a message: ${error?.description}`);
     }
@@ -157,16 +157,16 @@ export class StreamLane implements Lane, AnnouncedLane {
 
   #read(query: Query): Promise<StoredMessage | undefined> {
     return untilAnswered(`read ${this.name}`, async () => {
-      const answer = this.#manager.direct.getMessage(this.name, query);
-      // No server answers for a stream that does not exist, so its existence is checked meanwhile.
+      const response = this.#manager.direct.getMessage(this.name, query);
+      // A read of a nonexistent stream gets no response, so check its existence concurrently.
       let cancel = (): void => {};
       const missing = new Promise<null>((resolve) => {
         cancel = systemTimers.after(MISSING_MS, () => {
           const found = (info: StreamInfo | undefined) => info === undefined && resolve(null);
-          this.#info().then(found, () => {}); // If this fails, only the answer remains to wait for.
+          this.#info().then(found, () => {}); // If this check fails, keep waiting for the read.
         });
       });
-      const found = await Promise.race([answer, missing]).finally(cancel);
+      const found = await Promise.race([response, missing]).finally(cancel);
       return found === null ? undefined : { position: found.seq, bytes: found.data };
     });
   }

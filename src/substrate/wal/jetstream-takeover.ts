@@ -1,11 +1,10 @@
 /**
- * Takes over a log: writes fences into both lanes, then finds the end of the log. jetstream-lane.ts
+ * Takes over a log: writes a fence into each lane, then finds the end of the log. jetstream-lane.ts
  * explains why this finds every acknowledged entry.
  *
- * The first lane may have been lost, with its disks or by mistake, and exist again without
- * messages. Its contents are then unknown. The log continues far after any entry that it can have
- * had: members keep the rows that they have in memory, and no index is used for two different
- * entries.
+ * The first lane may have been lost, through disk failure or by mistake, and recreated empty. Its
+ * contents are then unknown, so the log resumes far beyond any index it could have held. Members
+ * keep the rows they have in memory, and no index is ever reused.
  */
 import { NATS_ATTEMPT_MS_MAX } from '../../base/limits/substrate.ts';
 import type { Timers } from '../../host/timers.ts';
@@ -42,7 +41,7 @@ export interface Takeover {
 
 export interface TakeoverOptions {
   readonly timers: Timers;
-  /** Called a last time before anything is taken from another owner. */
+  /** Checked one last time before the current owner is fenced. */
   readonly isWanted: () => boolean;
 }
 
@@ -134,7 +133,7 @@ async function readTail(
       }
     }
   } catch (error) {
-    // The log was trimmed while it was read. This happens at most once more than there are owners.
+    // The log was truncated during the read. The retries are bounded by the number of owners + 1.
     if (error instanceof LaneJump) return readTail(lanes, upTo, timers);
     throw error;
   }

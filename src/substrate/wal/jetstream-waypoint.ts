@@ -1,9 +1,9 @@
 /**
- * Finds the position in a lane from which a certain entry can be read.
+ * Finds the position in a lane from which a given entry can be read.
  *
- * Every message contains a waypoint (jetstream-format.ts), which stays valid as long as the lane
- * has the messages after it. The search therefore need not be exact: it halves the lane until only
- * few messages are read unnecessarily.
+ * Every message contains a waypoint (jetstream-format.ts), which stays usable as long as the lane
+ * retains the messages after it. The binary search therefore need not be exact, and stops once few
+ * messages would be read unnecessarily.
  */
 import { LANE_START, type Waypoint } from './jetstream-format.ts';
 import { type LaneView, readMessage, type StoredMessage } from './jetstream-lane.ts';
@@ -24,10 +24,10 @@ export async function findWaypoint(lane: LaneView, index: number): Promise<Waypo
   const oldest = await lane.next(1);
   if (oldest === undefined) return LANE_START;
 
-  const leadsThere = (candidate: Waypoint) =>
+  const isUsable = (candidate: Waypoint) =>
     candidate.index <= index && candidate.position >= oldest.position - 1;
-  if (leadsThere(waypoint)) return waypoint;
-  const first = await findFirst(lane, oldest, leadsThere);
+  if (isUsable(waypoint)) return waypoint;
+  const first = await findFirst(lane, oldest, isUsable);
   if (first === undefined) throw new LogTrimmed(`entry ${index} is trimmed away`);
 
   let { best, position: low } = first;
@@ -36,7 +36,7 @@ export async function findWaypoint(lane: LaneView, index: number): Promise<Waypo
     const middle = await lane.next(Math.floor((low + high) / 2));
     if (middle === undefined || middle.position >= high) break;
     const candidate = readMessage(lane, middle).waypoint;
-    if (leadsThere(candidate)) {
+    if (isUsable(candidate)) {
       best = candidate;
       low = middle.position;
     } else {
@@ -46,17 +46,17 @@ export async function findWaypoint(lane: LaneView, index: number): Promise<Waypo
   return best;
 }
 
-/** After a trim the first messages may still contain waypoints whose messages are gone. */
+/** After a truncation, the oldest messages may still hold waypoints into the removed range. */
 async function findFirst(
   lane: LaneView,
   oldest: StoredMessage,
-  leadsThere: (candidate: Waypoint) => boolean,
+  isUsable: (candidate: Waypoint) => boolean,
 ): Promise<{ best: Waypoint; position: number } | undefined> {
   if (oldest.position === 1) return { best: LANE_START, position: 1 };
   let found: StoredMessage | undefined = oldest;
   while (found !== undefined) {
     const best = readMessage(lane, found).waypoint;
-    if (leadsThere(best)) return { best, position: found.position };
+    if (isUsable(best)) return { best, position: found.position };
     found = await lane.next(found.position + 1);
   }
   return undefined;

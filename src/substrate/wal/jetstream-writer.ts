@@ -1,16 +1,16 @@
 /**
- * Sends an owner's batches to the lanes of its log, and finds out which are durable.
+ * Sends the owner's batches to the lanes of its log and tracks which are durable.
  *
  *   queue ─► in flight, in order ──► the lane in use ──► ledger ─► durable, in order
  *                   └── late ──────► the other lane ───┘
  *
- * No timer delays entries to group them. The first entry of an idle log is sent at the end of the
- * current turn. Entries that are added while a batch is in flight form the next one, which is sent
- * when the earlier batch is durable, or when it is large enough.
+ * Batching uses no timer. The first entry of an idle log is sent at the end of the current event
+ * loop turn. Entries added while a batch is in flight form the next batch, which is sent once the
+ * previous one is durable or it is large enough.
  *
- * If nothing becomes durable for a while, the oldest batch is sent to the other lane, and the other
- * batches follow only after an answer. When two zones are down, no lane can store messages, and
- * repeating all batches would fill a server's memory. Copies of a batch do no harm
+ * If nothing becomes durable for a while, the oldest batch is sent to the other lane as a probe,
+ * and the rest follow only after a response. With two zones down, no lane can store messages, and
+ * resending every batch would exhaust a server's memory. Duplicates are harmless
  * (jetstream-lane.ts).
  */
 import type { LogIndex } from '../../base/brand.ts';
@@ -23,20 +23,20 @@ import { LaneLedger } from './jetstream-ledger.ts';
 import type { AppendQueue, QueuedBatch } from './jetstream-queue.ts';
 import { StaleWriter } from './log.ts';
 
-/** Time after which the other lane is tried: twice as long as a busy cluster takes at worst. */
+/** Minimum timeout before trying the other lane: twice the worst latency of a busy cluster. */
 const LATE_MS_MIN = 400;
 /**
- * After slow answers the time is twice as long as these took, up to this limit, because repeated
- * batches would make an overloaded cluster slower.
+ * After slow responses the timeout is twice their latency, up to this limit, because resending
+ * would slow an overloaded cluster further.
  */
 const LATE_MS_MAX = 20_000;
-/** The time doubles with each unsuccessful try, up to this limit. */
-const TRY_MS_MAX = 3200;
-/** Factor by which the memory of slow answers fades with each batch. */
-const FORGET = 0.9;
+/** The timeout doubles with each failed probe, up to this limit. */
+const PROBE_MS_MAX = 3200;
+/** Per-batch decay factor of the recent peak latency. */
+const LATENCY_DECAY = 0.9;
 const WATCH_MS = 50;
 
-interface Sent {
+interface InFlightBatch {
   readonly batch: QueuedBatch;
   readonly number: number;
   readonly chain: number;
@@ -47,7 +47,7 @@ interface Sent {
    */
   lane: number | undefined;
   sentMs: number;
-  /** Whether a stored copy of the batch counts. */
+  /** Whether the ledger has confirmed a stored copy of the batch. */
   stored: boolean;
 }
 
@@ -76,28 +76,28 @@ export class LaneWriter {
   readonly #options: WriterOptions;
   readonly #ledgers: readonly LaneLedger[];
   /** Batches that are not durable yet, oldest first, without gaps. */
-  readonly #flight: Sent[] = [];
-  #flightBytes = 0;
+  readonly #inFlight: InFlightBatch[] = [];
+  #inFlightBytes = 0;
   /** Number of the next batch. */
   #number: number;
   #chain: number;
   /** The last boundary before which everything is durable. */
   #boundary: Boundary;
   #lane = 0;
-  /** Whether only the oldest batch is being sent, to find out whether the lane in use answers. */
-  #trying = false;
+  /** Whether only the oldest batch is being sent, to probe the current lane. */
+  #isProbing = false;
   #lateMs = LATE_MS_MIN;
-  /** The longest time that recent batches took. */
-  #usualMs = 0;
-  /** Whether the lane in use has answered that it cannot store messages. */
-  #refused = false;
+  /** The decaying maximum of recent batch latencies. */
+  #peakLatencyMs = 0;
+  /** Whether the last append to the current lane failed. */
+  #hasLaneFailed = false;
   /**
    * The last time when a batch became durable, was sent to an idle log, or was tried on another
    * lane.
    */
-  #stirredMs = 0;
+  #lastActivityMs = 0;
   #stopWatch: (() => void) | undefined;
-  readonly #examined = new Set<number>();
+  readonly #lanesFillingGaps = new Set<number>();
   #ended = false;
 
   constructor(options: WriterOptions) {
@@ -114,26 +114,26 @@ export class LaneWriter {
   }
 
   get isIdle(): boolean {
-    return this.#flight.length === 0;
+    return this.#inFlight.length === 0;
   }
 
   /** Sends queued entries, if it is time to do so. */
   pump(): void {
     const { queue, clock, epoch } = this.#options;
-    while (!this.#ended && !this.#trying && !queue.isEmpty) {
+    while (!this.#ended && !this.#isProbing && !queue.isEmpty) {
       const isWorthIt =
-        queue.bytes >= LOG_MESSAGE_BYTES_AIM && this.#flightBytes < LOG_FLIGHT_BYTES_MAX;
+        queue.bytes >= LOG_MESSAGE_BYTES_AIM && this.#inFlightBytes < LOG_FLIGHT_BYTES_MAX;
       if (!this.isIdle && !isWorthIt) return;
       const takenMs = clock.elapsedMs();
       if (this.isIdle) this.#watch(takenMs);
       const batch = queue.take();
       const [number, chain] = [this.#number, this.#chain];
-      const place = { number, chain, lane: this.#lane };
-      const sent = { batch, ...place, takenMs, sentMs: takenMs, stored: false };
+      const slot = { number, chain, lane: this.#lane };
+      const sent = { batch, ...slot, takenMs, sentMs: takenMs, stored: false };
       this.#number += 1;
       this.#chain = chainAfter({ ...batch, number, chain, epoch });
-      this.#flight.push(sent);
-      this.#flightBytes += batch.bytes;
+      this.#inFlight.push(sent);
+      this.#inFlightBytes += batch.bytes;
       this.#send(sent);
     }
   }
@@ -143,9 +143,9 @@ export class LaneWriter {
     if (this.#ended) return;
     this.#ended = true;
     this.#stopWatch?.();
-    const refusal = this.#options.onEnd(cause);
-    for (const { batch } of this.#flight.splice(0)) {
-      for (const waiter of batch.waiters) waiter.reject(refusal);
+    const reason = this.#options.onEnd(cause);
+    for (const { batch } of this.#inFlight.splice(0)) {
+      for (const waiter of batch.waiters) waiter.reject(reason);
     }
   }
 
@@ -154,13 +154,13 @@ export class LaneWriter {
    * lost.
    */
   sendAgain(): void {
-    for (const sent of this.#flight) sent.lane = undefined;
+    for (const sent of this.#inFlight) sent.lane = undefined;
     this.#lateMs = LATE_MS_MIN;
-    const [oldest] = this.#flight;
-    if (oldest !== undefined && !this.#ended) this.#try(oldest);
+    const [oldest] = this.#inFlight;
+    if (oldest !== undefined && !this.#ended) this.#probe(oldest);
   }
 
-  #send(sent: Sent): void {
+  #send(sent: InFlightBatch): void {
     const { lanes, epoch, kept, clock } = this.#options;
     const lane = this.#lane;
     sent.lane = lane;
@@ -171,52 +171,52 @@ export class LaneWriter {
     const message = encodeMessage({ kind, epoch, waypoint, number, index, chain, entries });
     const { sentMs } = sent;
     lanes[lane]!.append(message, LATE_MS_MAX).then(
-      (position) => this.#note(lane, position, sent.number),
+      (position) => this.#recordStored(lane, position, sent.number),
       () => {
         // This does not apply if the batch has been sent again in the meantime.
-        if (sent.sentMs === sentMs && !sent.stored) this.#refused = true;
+        if (sent.sentMs === sentMs && !sent.stored) this.#hasLaneFailed = true;
       },
     );
   }
 
-  #note(lane: number, position: number, number: number | undefined): void {
+  #recordStored(lane: number, position: number, number: number | undefined): void {
     const ledger = this.#ledgers[lane]!;
-    for (const counting of ledger.note(position, number)) {
-      const sent = this.#flight[counting - (this.#flight[0]?.number ?? 0)];
-      if (sent?.number === counting) sent.stored = true;
+    for (const confirmed of ledger.note(position, number)) {
+      const sent = this.#inFlight[confirmed - (this.#inFlight[0]?.number ?? 0)];
+      if (sent?.number === confirmed) sent.stored = true;
     }
-    if (this.#flight[0]?.stored === true) this.#advance(lane);
-    if (ledger.gap !== undefined) void this.#examine(lane);
+    if (this.#inFlight[0]?.stored === true) this.#advance(lane);
+    if (ledger.gap !== undefined) void this.#fillGaps(lane);
   }
 
   /** Removes the oldest batches that are durable, because this lane has stored one of them. */
   #advance(lane: number): void {
     const nowMs = this.#options.clock.elapsedMs();
-    for (let oldest = this.#flight[0]; oldest?.stored === true; oldest = this.#flight[0]) {
-      this.#flight.shift();
-      this.#flightBytes -= oldest.batch.bytes;
+    for (let oldest = this.#inFlight[0]; oldest?.stored === true; oldest = this.#inFlight[0]) {
+      this.#inFlight.shift();
+      this.#inFlightBytes -= oldest.batch.bytes;
       if (oldest.batch.kind !== 'piece') {
-        const chain = this.#flight[0]?.chain ?? this.#chain;
+        const chain = this.#inFlight[0]?.chain ?? this.#chain;
         this.#boundary = { number: oldest.number + 1, index: endOf(oldest.batch), chain };
       }
-      this.#usualMs = Math.max(FORGET * this.#usualMs, nowMs - oldest.sentMs);
+      this.#peakLatencyMs = Math.max(LATENCY_DECAY * this.#peakLatencyMs, nowMs - oldest.sentMs);
       this.#options.onDurable(oldest.batch, nowMs - oldest.takenMs);
       for (const waiter of oldest.batch.waiters) waiter.resolve();
     }
-    this.#stirredMs = nowMs;
-    this.#lateMs = Math.max(LATE_MS_MIN, Math.min(2 * this.#usualMs, LATE_MS_MAX));
-    this.#refused = false;
-    if (this.#trying) {
-      this.#trying = false;
+    this.#lastActivityMs = nowMs;
+    this.#lateMs = Math.max(LATE_MS_MIN, Math.min(2 * this.#peakLatencyMs, LATE_MS_MAX));
+    this.#hasLaneFailed = false;
+    if (this.#isProbing) {
+      this.#isProbing = false;
       this.#lane = lane;
-      for (const sent of this.#flight) if (!sent.stored && sent.lane !== lane) this.#send(sent);
+      for (const sent of this.#inFlight) if (!sent.stored && sent.lane !== lane) this.#send(sent);
     }
     if (this.isIdle) this.#stopWatch?.();
     this.pump();
   }
 
   #watch(nowMs: number): void {
-    this.#stirredMs = nowMs;
+    this.#lastActivityMs = nowMs;
     this.#stopWatch?.();
     this.#stopWatch = this.#options.timers.every(WATCH_MS, () => this.#tryOtherLane());
   }
@@ -224,52 +224,51 @@ export class LaneWriter {
   /** Sends the oldest batch to the other lane, if it has taken too long. */
   #tryOtherLane(): void {
     const { clock, lanes } = this.#options;
-    const oldest = this.#flight[0];
+    const oldest = this.#inFlight[0];
     const nowMs = clock.elapsedMs();
-    const lateMs = this.#refused ? this.#lateMs / 4 : this.#lateMs;
-    if (oldest === undefined || nowMs - this.#stirredMs < lateMs) return;
-    if (this.#trying) this.#lateMs = Math.max(this.#lateMs, Math.min(2 * this.#lateMs, TRY_MS_MAX));
+    const lateMs = this.#hasLaneFailed ? this.#lateMs / 4 : this.#lateMs;
+    if (oldest === undefined || nowMs - this.#lastActivityMs < lateMs) return;
+    if (this.#isProbing)
+      this.#lateMs = Math.max(this.#lateMs, Math.min(2 * this.#lateMs, PROBE_MS_MAX));
     this.#lane = (this.#lane + 1) % lanes.length;
-    this.#try(oldest);
+    this.#probe(oldest);
   }
 
-  /** Sends only the oldest batch, to find out whether the lane answers. */
-  #try(oldest: Sent): void {
-    this.#stirredMs = this.#options.clock.elapsedMs();
-    this.#refused = false;
-    this.#trying = true;
+  /** Sends only the oldest batch, to probe the lane. */
+  #probe(oldest: InFlightBatch): void {
+    this.#lastActivityMs = this.#options.clock.elapsedMs();
+    this.#hasLaneFailed = false;
+    this.#isProbing = true;
     this.#send(oldest);
   }
 
-  /**
-   * Reads messages between our own ones, whose contents are unknown or for which no answer came.
-   */
-  async #examine(lane: number): Promise<void> {
-    if (this.#examined.has(lane)) return;
-    this.#examined.add(lane);
+  /** Fetches the ledger's gaps: foreign messages, or our own whose acknowledgement was lost. */
+  async #fillGaps(lane: number): Promise<void> {
+    if (this.#lanesFillingGaps.has(lane)) return;
+    this.#lanesFillingGaps.add(lane);
     const { lanes, timers, epoch } = this.#options;
     const ledger = this.#ledgers[lane]!;
     try {
       for (let gap = ledger.gap; gap !== undefined && !this.#ended; gap = ledger.gap) {
-        // Silent servers are asked again, because they may return.
+        // Retry on a timeout, because the servers may come back.
         const found = await lanes[lane]!.leader.next(gap).catch(() => undefined);
         if (found === undefined) {
           await timers.sleep(LAG_MS);
           continue;
         }
         const message = readMessage(lanes[lane]!, found);
-        // Only a newer owner could have trimmed messages that this owner does not know.
+        // Only a newer owner can have truncated messages that this owner has not seen.
         if (message.epoch > epoch || found.position > gap) {
           this.end(new StaleWriter(`${lanes[lane]!.name} has a newer owner`));
           return;
         }
         const isOurs = message.kind !== 'fence' && message.epoch === epoch;
-        this.#note(lane, gap, isOurs ? message.number : undefined);
+        this.#recordStored(lane, gap, isOurs ? message.number : undefined);
       }
     } catch (error) {
       this.end(error instanceof Error ? error : new Error(String(error)));
     } finally {
-      this.#examined.delete(lane);
+      this.#lanesFillingGaps.delete(lane);
     }
   }
 }

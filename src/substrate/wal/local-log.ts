@@ -5,21 +5,23 @@
  *   append ─► …                                    ▼
  *                        flush: one writev that ends when it is durable, then all appends resolve
  *
- * No timer delays a flush. It starts at the end of the first turn of the event loop that brings no
- * more appends, or after LOG_GATHER_MS; all clients that have sent something are heard within one
- * turn. A single writer therefore waits for one sync, and many writers share it. Entries that
- * arrive during a flush form the next group.
+ * No timer delays a flush. It starts after the first event loop turn that adds no appends, or after
+ * LOG_GATHER_MS; one turn reads from every client that has sent data. A single writer therefore
+ * waits for one sync, and many writers share it. Entries that arrive during a flush form the next
+ * group.
  *
- * A new segment's header is written and synced under a draft name; then the file is renamed and its
- * folder synced. Only after that are entries written, so a segment with its final name always has a
- * complete header.
+ * A new segment's header is written and synced under a temporary name; then the file is renamed and
+ * its directory synced. Entries are written only after that, so a segment with its final name
+ * always has a complete header.
  *
- * The lease of the data folder is checked before each write, and again before the appends resolve.
- * A suspended process waits there until it is certain that the folder is still its own. If another
- * process has taken over, it neither writes nor acknowledges anything (host/directory-lock.ts).
+ * The data directory's lease is checked before each write, and again before the appends resolve. A
+ * process that was suspended waits there until it has confirmed that it still holds the lease. If
+ * another process has taken over, it neither writes nor acknowledges anything
+ * (host/directory-lock.ts).
  *
- * log-format.ts describes the bytes, and recover.ts the recovery. Segments are not preallocated:
- * this would make a single writer up to a third faster, but every byte would be written twice.
+ * log-format.ts describes the file format, and recover.ts the recovery. Segments are not
+ * preallocated: that would make a single writer up to a third faster, but every byte would be
+ * written twice.
  */
 import { assert } from '../../base/assert.ts';
 import type { LogIndex } from '../../base/brand.ts';
@@ -72,7 +74,7 @@ export interface LocalLogOptions {
   /** Without the record, missing segments at either end of the log go unnoticed. */
   readonly record: ExtentRecord | undefined;
   readonly traceOf: ((log: string) => Promise<string | undefined>) | undefined;
-  /** Entries from this index on are not trimmed yet. */
+  /** Entries from this index on are not truncated yet. */
   readonly keptFrom: () => number;
 }
 
@@ -85,7 +87,7 @@ export class LocalLog implements Log {
   #file: DiskFile;
   #fileBytes = SEGMENT_HEADER_BYTES;
   /** Whether the next entries go into a new segment, however small this one is. */
-  #isDivided = false;
+  #mustRoll = false;
   #next: LogIndex;
   #durable: LogIndex;
   /** Groups that wait to be flushed, without the one that is being flushed. */
@@ -93,12 +95,12 @@ export class LocalLog implements Log {
   #queuedBytes = 0;
   #flushing: Promise<void> | undefined;
   /**
-   * The place after the last entry that was read, and the first index of its segment. Who reads the
-   * log again and again goes on from there.
+   * The position after the last entry read, and the first index of its segment. A reader that tails
+   * the log resumes here.
    */
   #lastRead: (EntryPosition & { readonly segment: number }) | undefined;
-  /** The error with which appends are refused. It is set once. */
-  #refusal: Error | undefined;
+  /** The error with which further appends are rejected. */
+  #closeReason: Error | undefined;
   #failed = false;
   #closed: Promise<void> | undefined;
 
@@ -153,7 +155,7 @@ export class LocalLog implements Log {
   }
 
   append(entry: Uint8Array): Promise<LogIndex> {
-    if (this.#refusal !== undefined) return Promise.reject(this.#refusal);
+    if (this.#closeReason !== undefined) return Promise.reject(this.#closeReason);
     assert(entry.length <= LOG_ENTRY_BYTES_MAX, `a log entry of ${entry.length} bytes`);
     const bytes = entryBytes(entry.length);
     if (this.#queuedBytes + bytes > LOG_QUEUE_BYTES_MAX) return Promise.reject(queueIsFull());
@@ -171,7 +173,7 @@ export class LocalLog implements Log {
 
   async trim(unneeded: LogIndex): Promise<void> {
     assert(unneeded <= this.#next, `trim(${unneeded}) of a log that ends at ${this.#next}`);
-    const { disk, folder, record, keptFrom } = this.#options;
+    const { disk, folder: dir, record, keptFrom } = this.#options;
     const upTo = Math.min(unneeded, keptFrom());
     const kept = this.#segments.findLast((segment) => segment.first <= upTo);
     if (kept === undefined || kept === this.#segments[0]) return;
@@ -184,15 +186,14 @@ export class LocalLog implements Log {
       if (oldest === undefined || following === undefined || following.first > upTo) return;
       this.#segments.shift();
       await disk.remove(oldest.path);
-      // The folder is synced after each removal, so that a power failure cannot leave a gap between
-      // segments.
-      await disk.syncDirectory(folder);
+      // Sync after each removal, so that a power failure cannot leave a gap between segments.
+      await disk.syncDirectory(dir);
     }
   }
 
   async divide(): Promise<void> {
-    if (this.#refusal !== undefined) return;
-    this.#isDivided = this.#fileBytes > SEGMENT_HEADER_BYTES || this.#queue.length > 0;
+    if (this.#closeReason !== undefined) return;
+    this.#mustRoll = this.#fileBytes > SEGMENT_HEADER_BYTES || this.#queue.length > 0;
     this.#flushing ??= this.#flushAll();
     await this.#flushing;
   }
@@ -201,21 +202,18 @@ export class LocalLog implements Log {
     return this.#stop(new LogClosed(`the log ${this.#options.name} is closed`));
   }
 
-  /**
-   * Ends the log because another owner opens it: queued entries are still written, new ones
-   * refused.
-   */
+  /** Closes the log for a new owner. Queued entries are still written; new ones are rejected. */
   fence(writer: string): Promise<void> {
     return this.#stop(new StaleWriter(`${writer} has taken over the log ${this.#options.name}`));
   }
 
-  #stop(refusal: Error): Promise<void> {
-    this.#refusal ??= refusal;
+  #stop(reason: Error): Promise<void> {
+    this.#closeReason ??= reason;
     this.#closed ??= (async () => {
       await this.#flushing;
       await this.#file.close();
-      // A process that has lost the folder, or does not know the contents of the disk, must not
-      // record anything.
+      // Record nothing after losing the lease, or if a failed write left the disk in an unknown
+      // state.
       if (this.#failed || !(await this.#options.lease.stillHeld())) return;
       await this.#options.record?.save({ next: this.#durable, isOpen: false });
     })();
@@ -240,7 +238,7 @@ export class LocalLog implements Log {
       await this.#gather();
       const group = this.#queue.shift();
       if (group === undefined) {
-        if (!this.#isDivided || !(await this.#options.lease.stillHeld())) break;
+        if (!this.#mustRoll || !(await this.#options.lease.stillHeld())) break;
         await this.#roll();
         continue;
       }
@@ -267,7 +265,7 @@ export class LocalLog implements Log {
   async #flush(group: AppendGroup): Promise<void> {
     const { clock, observer, name, segmentBytes } = this.#options;
     await this.#requireLease();
-    if (this.#fileBytes >= segmentBytes || this.#isDivided) await this.#roll();
+    if (this.#fileBytes >= segmentBytes || this.#mustRoll) await this.#roll();
     const { bytes, entries } = group;
 
     const startedMs = clock.elapsedMs();
@@ -284,7 +282,7 @@ export class LocalLog implements Log {
 
   async #requireLease(): Promise<void> {
     if (await this.#options.lease.stillHeld()) return;
-    throw new StaleWriter('this process no longer holds the data folder');
+    throw new StaleWriter('this process no longer holds the data directory');
   }
 
   async #roll(): Promise<void> {
@@ -293,7 +291,7 @@ export class LocalLog implements Log {
     const full = this.#file;
     this.#file = file;
     this.#fileBytes = SEGMENT_HEADER_BYTES;
-    this.#isDivided = false;
+    this.#mustRoll = false;
     this.#segments.push(segment);
     await full.close();
     await this.#options.record?.save({ next: this.#durable, isOpen: true });
@@ -305,9 +303,9 @@ export class LocalLog implements Log {
       cause instanceof StaleWriter
         ? cause
         : new LogFailed(`the log ${name} could not be written: ${cause.message}`, { cause });
-    this.#refusal = failure;
+    this.#closeReason = failure;
     this.#failed = true;
-    for (const refused of [group, ...this.#queue.splice(0)]) refused.fail(failure);
+    for (const pending of [group, ...this.#queue.splice(0)]) pending.fail(failure);
     this.#queuedBytes = 0;
     observer.failed?.(name, cause);
   }
@@ -317,7 +315,7 @@ export class LocalLog implements Log {
     if (from < this.first) {
       throw new LogTrimmed(`entry ${from} is trimmed away; the log begins with ${this.first}`);
     }
-    // The copy protects this reader from later trims and new segments.
+    // The copy protects this reader from concurrent truncation and new segments.
     const segments = this.#segments.slice();
     for (const [at, segment] of segments.entries()) {
       const end = Math.min(until, segments[at + 1]?.first ?? until);
@@ -335,8 +333,8 @@ export class LocalLog implements Log {
       }
       const last = this.#lastRead;
       const isAhead = last?.segment === segment.first && last.index <= from;
-      let place = isAhead ? last : { index: segment.first, offset: SEGMENT_HEADER_BYTES };
-      const scan = scanSegment(file, header, until, place);
+      let position = isAhead ? last : { index: segment.first, offset: SEGMENT_HEADER_BYTES };
+      const scan = scanSegment(file, header, until, position);
       for (;;) {
         const step = await scan.next();
         if (step.done === true) {
@@ -346,9 +344,9 @@ export class LocalLog implements Log {
           throw new LogCorruption({ file: file.path, offset, index }, what);
         }
         for (const entry of step.value) {
-          const offset = place.offset + entryBytes(entry.payload.length);
-          place = { index: entry.index + 1, offset };
-          this.#lastRead = { ...place, segment: segment.first };
+          const offset = position.offset + entryBytes(entry.payload.length);
+          position = { index: entry.index + 1, offset };
+          this.#lastRead = { ...position, segment: segment.first };
           if (entry.index >= from) yield entry;
         }
       }
@@ -375,17 +373,17 @@ async function createSegment(
   { first, epoch }: { readonly first: number; readonly epoch: number },
   existing: 'replace' | 'must-be-new' = 'replace',
 ): Promise<{ segment: Segment; file: DiskFile }> {
-  const { disk, folder, salt, sync } = options;
-  const path = `${folder}/${segmentName(first)}`;
-  const draft = `${path}${TEMPORARY_SUFFIX}`;
-  const file = await disk.open(draft, sync === 'always' ? 'journal' : 'create');
+  const { disk, folder: dir, salt, sync } = options;
+  const path = `${dir}/${segmentName(first)}`;
+  const staged = `${path}${TEMPORARY_SUFFIX}`;
+  const file = await disk.open(staged, sync === 'always' ? 'journal' : 'create');
   await file.write([encodeSegmentHeader({ first, epoch, salt })], 0);
   if (existing === 'replace') {
-    await disk.rename(draft, path);
+    await disk.rename(staged, path);
   } else {
-    await disk.link(draft, path);
-    await disk.remove(draft);
+    await disk.link(staged, path);
+    await disk.remove(staged);
   }
-  if (sync === 'always') await disk.syncDirectory(folder);
+  if (sync === 'always') await disk.syncDirectory(dir);
   return { segment: { path, first, epoch }, file };
 }

@@ -1,9 +1,9 @@
 /**
- * The logs of one data folder. Each has a folder of its own: `<folder>/<name>/<segments>`.
+ * The logs of one data directory, each in its own subdirectory: `<dir>/<name>/<segments>`.
  *
- * Two processes never share a data folder (host/directory-lock.ts). If a log is already open in this
- * process, opening it again ends the earlier owner: this owner writes the entries that it has
- * accepted and refuses others, and only then is the log recovered for the new one.
+ * Two processes never share a data directory (host/directory-lock.ts). Reopening a log that is
+ * already open in this process fences the earlier owner: it flushes the entries it has accepted and
+ * rejects new ones, and only then is the log recovered for the new owner.
  */
 import { assert } from '../../base/assert.ts';
 import type { LogIndex } from '../../base/brand.ts';
@@ -18,7 +18,7 @@ import type { Log, LogEntry, LogObserver, Logs, OpenLogOptions } from './log.ts'
 import { salvageLog } from './salvage.ts';
 
 export interface LocalLogsOptions {
-  /** The folder must exist, and its name must be durable. */
+  /** The directory must exist, and its directory entry must be durable. */
   readonly folder: string;
   readonly disk: Disk;
   readonly clock: Clock;
@@ -27,10 +27,7 @@ export interface LocalLogsOptions {
   readonly sync?: 'always' | 'none';
   readonly segmentBytes?: number;
   readonly observer?: LogObserver;
-  /**
-   * A folder elsewhere, which must exist. It records the extent of each log, in case the log's
-   * files are lost.
-   */
+  /** A separate, existing directory for each log's extent record, used to detect lost files. */
   readonly extents?: string;
   /**
    * Returns a sign that the log has existed although no file and no extent of it are left, or
@@ -38,11 +35,11 @@ export interface LocalLogsOptions {
    */
   readonly traceOf?: (log: string) => Promise<string | undefined>;
   /**
-   * Returns a folder for the damaged files of a log whose losses the operator has accepted. The
-   * folder is created when it is needed (salvage.ts). This requires `extents`.
+   * Returns the quarantine directory for a log whose losses the operator has accepted. It is
+   * created on demand (salvage.ts). Requires `extents`.
    */
   readonly asideFor?: (log: string) => string | undefined;
-  /** Entries of the log from this index on are kept although its owner has trimmed them. */
+  /** Entries from this index on are retained even if the log's owner truncates them. */
   readonly keptFrom?: (log: string) => number;
 }
 
@@ -64,23 +61,23 @@ export class LocalLogs implements Logs {
   }
 
   /**
-   * Makes the next opening find an empty log that begins with `next`. Existing files are moved to
-   * the folder `aside`. This is meant for logs that must not have gaps, and whose loss is accepted.
+   * Resets the log, so that the next open finds it empty and starting at `next`. Existing files are
+   * moved to the directory `aside`. For logs that must not have gaps and whose loss is accepted.
    */
   async replace(name: string, next: number, aside: string): Promise<void> {
     const { disk } = this.#options;
     await this.#fence(name, 'a new log');
-    const folder = `${this.#options.folder}/${name}`;
+    const dir = `${this.#options.folder}/${name}`;
     await makeDurableDirectory(disk, aside, parentDirectory(this.#options.folder));
     await this.begin(name, next);
-    for (const entry of await disk.list(folder)) {
-      await disk.rename(`${folder}/${entry.name}`, `${aside}/${entry.name}`);
+    for (const entry of await disk.list(dir)) {
+      await disk.rename(`${dir}/${entry.name}`, `${aside}/${entry.name}`);
     }
     await disk.syncDirectory(aside);
-    await disk.syncDirectory(folder);
+    await disk.syncDirectory(dir);
   }
 
-  /** Makes the first opening of a log that has no files find an empty log that begins with `next`. */
+  /** Makes a log that has no files yet start at index `next`. */
   async begin(name: string, next: number): Promise<void> {
     const record = await this.#recordOf(name);
     await record?.save({ first: next, next, isOpen: false });
@@ -119,19 +116,19 @@ export class LocalLogs implements Logs {
   async #openAfter(fenced: Promise<void>, name: string): Promise<LocalLog> {
     await fenced;
     const { disk, clock, random, lease, observer, traceOf, asideFor, keptFrom } = this.#options;
-    const folder = `${this.#options.folder}/${name}`;
-    await disk.makeDirectory(folder);
+    const dir = `${this.#options.folder}/${name}`;
+    await disk.makeDirectory(dir);
     await disk.syncDirectory(this.#options.folder);
     const record = await this.#recordOf(name);
     const aside = asideFor?.(name);
     if (aside !== undefined && record !== undefined) {
-      const loss = await salvageLog({ disk, name, folder, record, aside });
+      const loss = await salvageLog({ disk, name, folder: dir, record, aside });
       if (loss !== undefined) observer?.lost?.(loss);
     }
     const salt = random.integer(2 ** 32);
     return LocalLog.open({
       name,
-      folder,
+      folder: dir,
       disk,
       clock,
       lease,

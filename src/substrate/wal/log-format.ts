@@ -85,7 +85,7 @@ export function encodeSegmentHeader(header: SegmentHeader): Uint8Array {
   return bytes;
 }
 
-/** Returns the header, or a text that says what is wrong. Throws LogTooNew. */
+/** Returns the header, or a string that describes the error. Throws LogTooNew. */
 export function decodeSegmentHeader(bytes: Uint8Array): SegmentHeader | string {
   if (bytes.length < SEGMENT_HEADER_BYTES) return 'the segment header is incomplete';
   const view = new DataView(bytes.buffer, bytes.byteOffset, SEGMENT_HEADER_BYTES);
@@ -199,7 +199,7 @@ export function intactEntries(
   return found;
 }
 
-/** Checks at little cost whether the length and the index are possible. */
+/** A cheap plausibility check of the length and the indexes. */
 function mayBeEntry(view: DataView, at: number): boolean {
   if (view.getUint32(at + 4, true) > LOG_ENTRY_BYTES_MAX) return false;
   return view.getUint32(at + 12, true) <= 0x1f_ffff && view.getUint32(at + 20, true) <= 0x1f_ffff;

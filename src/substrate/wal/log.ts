@@ -1,18 +1,18 @@
 /**
- * The interface of logs: ordered, durable sequences of byte entries, numbered 0, 1, 2 … without
- * gaps.
+ * The write-ahead log interface: an ordered, durable sequence of byte entries, numbered 0, 1, 2 …
+ * without gaps.
  *
  * Every implementation guarantees the following, which log-contract.test.ts checks:
  *
- *   durable   append() resolves only when the entry, and every entry before it, survives a power
- *             cut. Entries become durable in the order of the calls.
- *   fenced    the last process that opened a log owns it. Appends of earlier owners are refused
- *             with StaleWriter and are never seen by a reader, whatever the clocks say.
- *   fail-stop after a failed write the contents of the disk are unknown, so every later append of
- *             this owner is refused with LogFailed, until the log is opened again.
- *   honest    damage is reported (LogCorruption), never skipped.
+ *   durable   append() resolves only when the entry and all before it would survive a power
+ *             loss. Entries become durable in call order.
+ *   fenced    the last process to open a log owns it. Appends by earlier owners are rejected
+ *             with StaleWriter and never reach a reader, regardless of clocks.
+ *   fail-stop after a failed write the state of the disk is unknown, so all later appends are
+ *             rejected with LogFailed until the log is reopened.
+ *   verified  corruption is reported (LogCorruption), never skipped.
  *
- * The meaning of entries, and repeating failed appends, are left to the caller.
+ * Interpreting entries and retrying failed appends are left to the caller.
  */
 import type { LogIndex } from '../../base/brand.ts';
 import { ServiceError } from '../../base/errors.ts';
@@ -40,21 +40,21 @@ export interface Log {
   append(entry: Uint8Array): Promise<LogIndex>;
 
   /**
-   * Reads the entries from `from` up to the last one that is durable at the time of the call, with
-   * limited memory. Throws LogTrimmed if `from` has been trimmed.
+   * Streams the entries from `from` to the last one that is durable at the time of the call, in
+   * bounded memory. Throws LogTrimmed if `from` has been truncated.
    */
   read(from: LogIndex): AsyncIterable<LogEntry>;
 
-  /** Allows the log to delete entries below `upTo`. Some of them may be kept for a while. */
+  /** Truncates the log below `upTo`. Some of those entries may be retained for a while. */
   trim(upTo: LogIndex): Promise<void>;
 
   /**
-   * Has the entries of now kept apart from later ones, so that none of them stays for their sake
-   * when it is trimmed. Absent if each is deleted by itself.
+   * Starts a new segment, so that all existing entries can be deleted without waiting for later
+   * ones. Absent if the implementation deletes entries individually.
    */
   divide?(): Promise<void>;
 
-  /** Waits for the appends under way, then closes the log. Further calls do nothing. */
+  /** Waits for appends in flight, then closes the log. Idempotent. */
   close(): Promise<void>;
 }
 
@@ -77,15 +77,15 @@ export interface OpenLogOptions {
    */
   readonly isWanted?: () => boolean;
   /**
-   * Whether the log has had an owner before. If all of it is missing, it is not begun anew, but
-   * LogIncomplete is thrown.
+   * Whether the log has had an owner before. If it is then missing entirely, open() throws
+   * LogIncomplete instead of creating it.
    */
   readonly isKnown?: boolean;
 }
 
 /** All logs of one installation, by name (`metadata`, `shard-0`). Names are [a-z0-9-]{1,64}. */
 export interface Logs {
-  /** Recovers the log, or creates it if it is new, and ends its earlier owner. */
+  /** Recovers the log, or creates it if it is new, and fences its previous owner. */
   open(name: string, options: OpenLogOptions): Promise<Log>;
   /** Names of the logs that exist, sorted. */
   list(): Promise<readonly string[]>;
@@ -94,14 +94,14 @@ export interface Logs {
 /** Reads a growing log that another process owns. */
 export interface LogFollower {
   /**
-   * Yields the entries from `from` on in order and without gaps, each as soon as it is durable. It
-   * ends only when the follower is closed. Throws LogTrimmed when the next entry has been trimmed;
-   * if the reader can do without it, it continues with bounds().first.
+   * Yields the entries from `from` on, in order and without gaps, each as soon as it is durable.
+   * Ends only when the follower is closed. Throws LogTrimmed if the next entry has been truncated;
+   * a reader that can skip it resumes at bounds().first.
    */
   entries(from: LogIndex): AsyncIterable<LogEntry>;
   /**
-   * Says that the entries below `index`, which are durable, are needed. If the server that is being
-   * read does not have them, another one is soon tried.
+   * Hints that the entries below `index` are durable and needed. If the current server lacks them,
+   * the follower soon tries another.
    */
   expect(index: LogIndex): void;
   /** The oldest entry and the index after the newest durable one, as the log reports them now. */
@@ -116,8 +116,8 @@ export interface LogBounds {
 }
 
 /**
- * Logs that other processes can read while their owner writes. Logs in a local folder do not allow
- * this: only the process that has locked the folder may read it, and it owns every log there.
+ * Logs that other processes can read while the owner writes. Local logs do not support this: only
+ * the process that holds the directory lock may read them, and it owns all of them.
  */
 export interface FollowedLogs extends Logs {
   open(name: string, options: OpenLogOptions): Promise<SharedLog>;
@@ -148,7 +148,7 @@ export interface LogRecovery {
   readonly epoch: number;
   readonly segments: number;
   readonly bytes: number;
-  /** The unfinished end of an interrupted write, which was cut off. It was never acknowledged. */
+  /** The torn tail that recovery truncated. It was never acknowledged. */
   readonly tornTail:
     | { readonly file: string; readonly offset: number; readonly bytes: number }
     | undefined;
@@ -157,9 +157,9 @@ export interface LogRecovery {
 /** Missing or damaged entries whose loss was accepted when a log was opened. */
 export interface LogLoss {
   readonly log: string;
-  /** The indexes of the entries, as text. */
+  /** The lost index ranges, formatted for display. */
   readonly entries: string;
-  /** The folder with the replaced files, if there were any. */
+  /** The directory that holds the replaced files, if any. */
   readonly replaced: string | undefined;
 }
 
@@ -167,11 +167,11 @@ export interface LogObserver {
   flushed?(flush: LogFlush): void;
   recovered?(recovery: LogRecovery): void;
   lost?(loss: LogLoss): void;
-  /** The log has refused all appends since this error. The process should end and recover. */
+  /** The log rejects all appends after this error. The process should exit and recover. */
   failed?(log: string, cause: Error): void;
 }
 
-/** Refuses an append because LOG_QUEUE_BYTES_MAX wait already. */
+/** The error for an append that would exceed LOG_QUEUE_BYTES_MAX of queued entries. */
 export function queueIsFull(): ServiceError {
   return new ServiceError(
     'ThrottlingException',
@@ -198,9 +198,8 @@ export class LogTrimmed extends Error {
 }
 
 /**
- * Thrown when entries that were read earlier differ from those in the log, because a server was
- * wrong for a while. Data based on them is not reliable, so the process should end and read
- * everything again.
+ * Thrown when entries read earlier differ from the log, because a replica had temporarily diverged.
+ * State derived from them is unreliable, so the process should exit and replay the log.
  */
 export class LogDiverged extends Error {
   override readonly name = 'LogDiverged';

@@ -1,4 +1,4 @@
-/** The metrics of logs, which are updated by an observer. */
+/** WAL metrics, updated through a LogObserver. */
 import { Counter, Histogram } from 'prom-client';
 import type { Registry } from '../../host/metrics.ts';
 import type { LogObserver } from './log.ts';
@@ -10,7 +10,7 @@ export function logMetrics(registry: Registry): Required<Pick<LogObserver, 'flus
   const labelNames = ['log'] as const;
   const syncs = new Histogram({
     name: 'tessera_log_fsync_duration_seconds',
-    help: 'Time for syncing a group of entries to the disk.',
+    help: 'Time to write and sync one group commit.',
     labelNames,
     buckets: SYNC_BUCKETS,
     registers,
@@ -23,7 +23,7 @@ export function logMetrics(registry: Registry): Required<Pick<LogObserver, 'flus
   });
   const entries = new Counter({
     name: 'tessera_log_entries_total',
-    help: 'Entries appended to the log; divided by the count of syncs it gives the group size.',
+    help: 'Entries appended to the log. Divide by the sync count for the group commit size.',
     labelNames,
     registers,
   });

@@ -1,13 +1,13 @@
 /**
- * Recovers the segments of a log after its process has ended in any way.
+ * Recovers a log's segments after a clean shutdown or a crash.
  *
- * Every segment is read completely and every checksum verified; check-segment.ts decides what is
- * wrong. If entries are damaged or segments missing, the log cannot be opened. A torn tail is cut
- * off and reported.
+ * Every segment is read in full and every checksum verified; check-segment.ts classifies errors.
+ * Corrupt entries or missing segments prevent the log from opening. A torn tail is truncated and
+ * reported.
  *
- * The last group of entries may not be on the disk yet: its process was killed before syncing it,
- * or the sync failed, after which Linux treats its pages as written. The group is therefore written
- * and synced again here, before any reader depends on it.
+ * The last group may not be on disk yet: the process was killed before syncing it, or the sync
+ * failed, after which Linux marks the pages clean. That group is therefore rewritten and synced
+ * here, before any reader depends on it.
  */
 import type { Disk, DiskFile } from '../../host/disk.ts';
 import { checkEpoch, checkHeader, checkSegment, type SegmentError } from './check-segment.ts';
@@ -45,8 +45,8 @@ export interface RecoverOptions {
 
 /** Throws LogCorruption, or LogIncomplete when entries are missing. */
 export async function recoverLog(options: RecoverOptions): Promise<Recovered> {
-  const { disk, name, folder, extent, traceOf } = options;
-  const found = await recoverSegments(disk, folder, extent);
+  const { disk, name, folder: dir, extent, traceOf } = options;
+  const found = await recoverSegments(disk, dir, extent);
   const missing = extent && missingEnds(name, found, extent);
   if (missing !== undefined) throw missing;
   if (found.segments.length > 0 || extent !== undefined) return found;
@@ -57,10 +57,10 @@ export async function recoverLog(options: RecoverOptions): Promise<Recovered> {
 
 async function recoverSegments(
   disk: Disk,
-  folder: string,
+  dir: string,
   { first, next: durable }: Pick<LogExtent, 'first' | 'next'> = { first: 0, next: 0 },
 ): Promise<Recovered> {
-  const segments = await listSegments(disk, folder);
+  const segments = await listSegments(disk, dir);
   let bytes = 0;
   for (const [at, segment] of segments.entries()) {
     const following = segments[at + 1];
@@ -81,14 +81,14 @@ async function recoverSegments(
   };
 }
 
-async function listSegments(disk: Disk, folder: string): Promise<Segment[]> {
+async function listSegments(disk: Disk, dir: string): Promise<Segment[]> {
   const segments: Segment[] = [];
-  for (const { name } of await disk.list(folder)) {
+  for (const { name } of await disk.list(dir)) {
     // A crash can leave such a file between creating a segment and renaming it.
-    if (name.endsWith(`.log${TEMPORARY_SUFFIX}`)) await disk.remove(`${folder}/${name}`);
+    if (name.endsWith(`.log${TEMPORARY_SUFFIX}`)) await disk.remove(`${dir}/${name}`);
     const first = parseSegmentName(name);
     if (first === undefined) continue;
-    const path = `${folder}/${segmentName(first)}`;
+    const path = `${dir}/${segmentName(first)}`;
     const previousEpoch = segments.at(-1)?.epoch ?? 0;
     const epoch = await withFile(disk, path, async (file) => {
       const header = await checkHeader(file, first);
@@ -123,12 +123,12 @@ function recoverLast(disk: Disk, segment: Segment, durable: number) {
       tornTail = { file: file.path, offset, bytes: size - offset };
       await file.truncate(offset);
     }
-    await writeAgain(file, groupOffset, offset);
+    await rewriteAndSync(file, groupOffset, offset);
     return { next, bytes: offset - SEGMENT_HEADER_BYTES, tornTail };
   });
 }
 
-async function writeAgain(file: DiskFile, from: number, until: number): Promise<void> {
+async function rewriteAndSync(file: DiskFile, from: number, until: number): Promise<void> {
   for (let at = from; at < until; ) {
     const bytes = new Uint8Array(Math.min(REWRITE_BYTES, until - at));
     await file.read(bytes, at);

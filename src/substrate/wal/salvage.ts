@@ -1,12 +1,12 @@
 /**
- * Repairs a log that has lost entries, once its operator has accepted the loss:
+ * Repairs a log that has lost entries, once the operator has accepted the loss:
  *
- *   stored   0 1 2 ✗ 4 5   (6 to 9 are gone)   10 11 12
- *   sound    0 1 2 · 4 5   ·  ·  ·  ·          10 11 12      · stands for a lost entry
+ *   stored     0 1 2 ✗ 4 5   (6 to 9 are gone)   10 11 12
+ *   repaired   0 1 2 · 4 5   ·  ·  ·  ·          10 11 12      · placeholder for a lost entry
  *
- * Every intact entry stays under its index, and the others are replaced (`lostEntry`). A changed
- * segment is written as a new file, and the old one is kept in another folder. After a crash during
- * the repair, it can be started again.
+ * Every intact entry keeps its index, and the others become placeholders (`lostEntry`). A repaired
+ * segment is written as a new file, and the original is kept in a quarantine directory. The repair
+ * can be rerun after a crash.
  */
 import {
   type Disk,
@@ -34,16 +34,16 @@ export interface SalvageOptions {
   readonly name: string;
   readonly folder: string;
   readonly record: ExtentRecord;
-  /** Folder for the replaced files, which is created when it is needed. */
+  /** Quarantine directory for the replaced files, created on demand. */
   readonly aside: string;
 }
 
 type Range = readonly [from: number, until: number];
 
-/** Ranges listed in the warning, because a failing disk may have damaged thousands of places. */
-const RANGES_TOLD_MAX = 10;
+/** Maximum number of ranges in the warning. A failing disk may have damaged thousands. */
+const RANGES_REPORTED_MAX = 10;
 
-interface Found {
+interface FoundSegment {
   readonly first: number;
   readonly header: SegmentHeader;
   readonly path: string;
@@ -71,19 +71,25 @@ export async function salvageLog(options: SalvageOptions): Promise<LogLoss | und
   const hasLostEnd = isOpen && (newest === undefined || newest.first < durable);
   await record.save({ epoch, first, next, isOpen: false });
   if (lost.length === 0 && !hasLostEnd) return undefined;
-  const what = lost.slice(0, RANGES_TOLD_MAX).map(([from, until]) => `${from} to ${until - 1}`);
-  if (lost.length > RANGES_TOLD_MAX) what.push(`${lost.length - RANGES_TOLD_MAX} more ranges`);
-  if (hasLostEnd) what.push(`all that came from ${durable} on`);
-  return { log, entries: what.join(', '), replaced: hasReplaced ? aside : undefined };
+  const ranges = lost
+    .slice(0, RANGES_REPORTED_MAX)
+    .map(([from, until]) => `${from} to ${until - 1}`);
+  if (lost.length > RANGES_REPORTED_MAX)
+    ranges.push(`${lost.length - RANGES_REPORTED_MAX} more ranges`);
+  if (hasLostEnd) ranges.push(`all that came from ${durable} on`);
+  return { log, entries: ranges.join(', '), replaced: hasReplaced ? aside : undefined };
 }
 
 /** If the header of a segment cannot be read, that of a neighbour is used. */
-async function findSegments({ disk, folder }: SalvageOptions): Promise<readonly Found[]> {
+async function findSegments({
+  disk,
+  folder: dir,
+}: SalvageOptions): Promise<readonly FoundSegment[]> {
   const found: { first: number; path: string; header: SegmentHeader | undefined }[] = [];
-  for (const { name } of await disk.list(folder)) {
+  for (const { name } of await disk.list(dir)) {
     const first = parseSegmentName(name);
     if (first === undefined) continue;
-    const path = `${folder}/${name}`;
+    const path = `${dir}/${name}`;
     const file = await disk.open(path, 'read');
     const header = await checkHeader(file, first).finally(() => file.close());
     found.push({ first, path, header: 'kind' in header ? undefined : header });
@@ -100,21 +106,21 @@ interface Rebuilt {
   readonly isReplaced: boolean;
 }
 
-/** Repairs one segment, so that a start can use it. */
+/** Repairs one segment so that recovery accepts it. */
 async function rebuild(
   options: SalvageOptions,
-  { first, header, path }: Found,
-  deps: { readonly following: Found | undefined; readonly durable: number },
+  { first, header, path }: FoundSegment,
+  deps: { readonly following: FoundSegment | undefined; readonly durable: number },
 ): Promise<Rebuilt> {
   const { disk } = options;
   const { following, durable } = deps;
   const file = await disk.open(path, 'read');
-  const judged = following && { first: following.first, epoch: following.header.epoch };
-  const { fault, next: sound } = await checkSegment(file, first, judged).finally(() =>
+  const successor = following && { first: following.first, epoch: following.header.epoch };
+  const { fault, next: intactUntil } = await checkSegment(file, first, successor).finally(() =>
     file.close(),
   );
-  if (fault?.kind !== 'damaged' && sound >= durable) {
-    return { lost: [], next: sound, isReplaced: false };
+  if (fault?.kind !== 'damaged' && intactUntil >= durable) {
+    return { lost: [], next: intactUntil, isReplaced: false };
   }
 
   const end = following?.first ?? Number.POSITIVE_INFINITY;
@@ -126,7 +132,7 @@ async function rebuild(
   const fill = (from: number, to: number, loss: EntryLoss): void => {
     if (from === to) return;
     lost.push([from, to]);
-    parts.push(fillers(header, { from, until: to, loss }));
+    parts.push(placeholders(header, { from, until: to, loss }));
   };
   let next = first;
   for (const { index, bytes } of entries) {
@@ -139,8 +145,8 @@ async function rebuild(
   return { lost, next: until, isReplaced: true };
 }
 
-/** Puts a replacement for lost entries before the first entry, unless there is one. */
-async function markBeginning(options: SalvageOptions, oldest: Found): Promise<void> {
+/** Inserts a placeholder before the first entry, unless that entry already is one. */
+async function markBeginning(options: SalvageOptions, oldest: FoundSegment): Promise<void> {
   const bytes = await readWhole(options.disk, oldest.path);
   const [entry] = intactEntries(bytes, oldest.header, oldest.first + 1);
   if (entry !== undefined && lossOf(entry.payload) !== undefined) return;
@@ -148,11 +154,11 @@ async function markBeginning(options: SalvageOptions, oldest: Found): Promise<vo
   const header = { ...oldest.header, first };
   const range = { from: first, until: oldest.first, loss: 'of-several-owners' } as const;
   const path = `${options.folder}/${segmentName(first)}`;
-  const segment = Buffer.concat([encodeSegmentHeader(header), fillers(header, range)]);
+  const segment = Buffer.concat([encodeSegmentHeader(header), placeholders(header, range)]);
   await replaceWhole(options.disk, path, segment);
 }
 
-function fillers(
+function placeholders(
   { epoch, salt }: SegmentHeader,
   {
     from,
@@ -175,10 +181,10 @@ async function replaceSegment(
   path: string,
   parts: readonly Uint8Array[],
 ): Promise<void> {
-  const { disk, folder, aside } = options;
-  await makeDurableDirectory(disk, aside, parentDirectory(parentDirectory(folder)));
-  await disk.link(path, `${aside}${path.slice(folder.length)}`).catch((error: unknown) => {
-    // The file is there after an interrupted attempt. The first copy is the right one.
+  const { disk, folder: dir, aside } = options;
+  await makeDurableDirectory(disk, aside, parentDirectory(parentDirectory(dir)));
+  await disk.link(path, `${aside}${path.slice(dir.length)}`).catch((error: unknown) => {
+    // An interrupted attempt has already saved the file. That first copy is the original.
     if (!isPresent(error)) throw error;
   });
   await disk.syncDirectory(aside);
@@ -186,10 +192,10 @@ async function replaceSegment(
 }
 
 /**
- * Entries that replace lost ones, in a log whose operator has accepted the loss. Every other entry
- * keeps its index, and no index is used twice. All real entries are longer than these.
+ * The kinds of placeholder for lost entries. Placeholders let every other entry keep its index, so
+ * no index is reused. All real entries are longer than a placeholder.
  *
- * Definitions that later entries refer to may have been lost as well. If another owner has written
+ * Definitions that later entries refer to may have been lost too. If another owner has written
  * since, definitions from before the loss no longer apply.
  */
 export type EntryLoss = 'of-this-owner' | 'of-several-owners';

@@ -20,7 +20,7 @@ import {
   type SegmentHeader,
 } from './log-format.ts';
 
-/** The functions of a file that are needed to read a segment. */
+/** The subset of DiskFile needed to read a segment. */
 export type SegmentFile = Pick<DiskFile, 'path' | 'read' | 'size'>;
 
 /** At this size the time for reading is small compared with that for checking. */
@@ -77,16 +77,16 @@ export async function* scanSegment(
       if (group.isInChunk) group = { first: group.first, offset: offset + group.offset };
       offset += used;
       index += entries.length;
-      const goesOn = stop.kind !== 'bad' && chunk.length > 0 && index < until;
+      const hasMore = stop.kind !== 'bad' && chunk.length > 0 && index < until;
       const need = stop.kind === 'short' ? stop.need : 0;
       // The next chunk is read while the caller works on these entries.
-      if (goesOn) ahead = readAhead(file, offset, Math.max(SCAN_CHUNK_BYTES, need));
+      if (hasMore) ahead = readAhead(file, offset, Math.max(SCAN_CHUNK_BYTES, need));
       if (entries.length > 0) yield entries;
       if (stop.kind === 'bad') return end('bad', stop.why);
       if (stop.kind === 'short' && isLast) {
         return end('bad', 'the file ends inside it');
       }
-      if (!goesOn) return end('complete', '');
+      if (!hasMore) return end('complete', '');
     }
   } finally {
     // A caller that stops early closes the file next, which must not happen during a read.
@@ -153,7 +153,7 @@ function parseChunk(
       break;
     }
     const entry = decodeEntryHeader(view, at, header.salt);
-    const why = entryFault(entry, index, header);
+    const why = entryError(entry, index, header);
     if (entry === undefined || why !== undefined) {
       stop = { kind: 'bad', why: why ?? '' };
       break;
@@ -178,7 +178,7 @@ function parseChunk(
   return { entries, used: at, stop, group };
 }
 
-function entryFault(
+function entryError(
   entry: EntryHeader | undefined,
   index: number,
   header: SegmentHeader,

@@ -1,10 +1,9 @@
 /**
- * Examines a log on the disk without locking, cutting or creating anything.
+ * Inspects a log on disk without locking, truncating or creating anything.
  *
- * This also works while a server is writing. Only the bytes that a segment had at the beginning are
- * read, and a group is written only after the one before it was synced, so the result is the log up
- * to some entry, and a torn tail is a write under way. Segments that are trimmed in the meantime
- * are left out.
+ * This is safe while a server is writing. Only the bytes that a segment had at the start are read,
+ * and a group is written only after the previous one was synced. The result is therefore a prefix
+ * of the log, and a torn tail is a write in progress. Segments truncated meanwhile are omitted.
  */
 import type { LogIndex } from '../../base/brand.ts';
 import { type Disk, ifMissing } from '../../host/disk.ts';
@@ -15,7 +14,7 @@ import { parseSegmentName, type SegmentHeader, segmentName } from './log-format.
 import { type SegmentFile, scanSegment } from './segment-scan.ts';
 
 export interface StoredError extends SegmentError {
-  /** Number of bytes from the fault to the end of the file. */
+  /** Number of bytes from the error to the end of the file. */
   readonly bytes: number;
 }
 
@@ -36,15 +35,15 @@ export interface StoredLog {
   readonly first: LogIndex;
   /** All entries from `first` up to this index can be read. */
   readonly soundUntil: LogIndex;
-  /** The first damage because of which a start would fail. */
+  /** The first corruption that would fail startup. */
   readonly damage: StoredError | undefined;
-  /** The torn tail that a start would cut off, if it did not fail. */
+  /** The torn tail that a successful recovery would truncate. */
   readonly tornTail: StoredError | undefined;
 }
 
-/** Reads and verifies the whole log in `folder`. */
-export async function examineLog(disk: Disk, folder: string): Promise<StoredLog> {
-  const found = await findSegments(disk, folder);
+/** Reads and verifies the whole log in `dir`. */
+export async function examineLog(disk: Disk, dir: string): Promise<StoredLog> {
+  const found = await findSegments(disk, dir);
   const segments: StoredSegment[] = [];
   let epoch = 0;
   for (const [at, segment] of found.entries()) {
@@ -66,7 +65,7 @@ export async function examineLog(disk: Disk, folder: string): Promise<StoredLog>
   };
 }
 
-/** A log of which only the last segment was read. */
+/** The bounds of a log, found by scanning only its last segment. */
 export interface GlancedLog {
   readonly segments: readonly Pick<StoredSegment, 'file' | 'first' | 'next'>[];
   readonly first: LogIndex;
@@ -74,9 +73,9 @@ export interface GlancedLog {
   readonly next: LogIndex;
 }
 
-/** Finds the ends of the log in `folder` quickly, without verifying all of it. */
-export async function readLogBounds(disk: Disk, folder: string): Promise<GlancedLog> {
-  const found = await findSegments(disk, folder);
+/** Finds the bounds of the log in `dir` without verifying all of it. */
+export async function readLogBounds(disk: Disk, dir: string): Promise<GlancedLog> {
+  const found = await findSegments(disk, dir);
   const last = found.at(-1);
   const deps = { previousEpoch: 0, following: undefined };
   const examined = last && (await examineSegment(disk, last, deps));
@@ -89,7 +88,7 @@ export async function readLogBounds(disk: Disk, folder: string): Promise<Glanced
   return { segments, first: segments[0]?.first ?? next, next };
 }
 
-/** The missing ends of a log that no process is writing. Because of them a start would fail. */
+/** Checks a log that is not being written for missing ends, which would fail startup. */
 export async function missingFrom(
   disk: Disk,
   { extents, name }: { readonly extents: string; readonly name: string },
@@ -102,9 +101,9 @@ export async function missingFrom(
 }
 
 /**
- * Yields all readable entries from `from` on. After damage it continues with the next segment, so
- * indexes may jump, but not below `soundUntil`. Throws LogTrimmed when a server has trimmed the log
- * since it was examined.
+ * Yields all readable entries from `from` on. After corruption it continues with the next segment,
+ * so indexes may jump, but not below `soundUntil`. Throws LogTrimmed if a server has truncated the
+ * log since it was examined.
  */
 export async function* readStoredLog(
   disk: Disk,
@@ -135,12 +134,12 @@ interface FoundSegment {
   readonly header: SegmentHeader | undefined;
 }
 
-async function findSegments(disk: Disk, folder: string): Promise<FoundSegment[]> {
+async function findSegments(disk: Disk, dir: string): Promise<FoundSegment[]> {
   const found: FoundSegment[] = [];
-  for (const { name } of await disk.list(folder)) {
+  for (const { name } of await disk.list(dir)) {
     const first = parseSegmentName(name);
     if (first === undefined) continue;
-    const path = `${folder}/${segmentName(first)}`;
+    const path = `${dir}/${segmentName(first)}`;
     const file = await disk.open(path, 'read').catch(ifMissing);
     if (file === undefined) continue;
     try {
@@ -154,7 +153,7 @@ async function findSegments(disk: Disk, folder: string): Promise<FoundSegment[]>
   return found;
 }
 
-/** Undefined when the segment has been trimmed. */
+/** Returns undefined if the segment has been removed. */
 async function examineSegment(
   disk: Disk,
   { path, first, size, header }: FoundSegment,
