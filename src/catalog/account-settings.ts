@@ -1,11 +1,11 @@
 /**
- * What belongs to the account as a whole: the policies that its users share, what its console has
- * saved, and its query settings with the rules by which they change.
+ * Account-level state: shared policies, the console's saved views, and the query settings with
+ * their update rules.
  *
- * The query settings are kept and returned as in Timestream, so that infrastructure code works
- * unchanged.
- * A change takes effect at once, even where Timestream delays it. MaxQueryTCU limits how many query
- * workers the account uses. Provisioned capacity has no effect, as a server has what it has.
+ * Query settings are stored and returned as in Timestream, so infrastructure code works unchanged.
+ * A change takes effect immediately, even where Timestream delays it. MaxQueryTCU limits how many
+ * query workers the account uses. Provisioned capacity has no effect, because a server's capacity
+ * is fixed.
  */
 import { type ServiceError, validation } from '../base/errors.ts';
 import {
@@ -24,9 +24,9 @@ export interface Notification {
 
 export interface AccountSettings {
   readonly maxQueryTcu: number;
-  /** Absent until there is one. */
+  /** Absent until the first policy is created. */
   readonly policies?: readonly SharedPolicy[];
-  /** Absent until there is one. */
+  /** Absent until the first view is saved. */
   readonly views?: readonly SavedView[];
   readonly compute:
     | { readonly kind: 'on-demand' }
@@ -52,8 +52,8 @@ export const INITIAL_ACCOUNT_SETTINGS: AccountSettings = {
 };
 
 /**
- * How many statements of the account may run at once in the query workers, and how many workers may
- * read for one. An account that has not lowered MaxQueryTCU may use them all.
+ * Returns the limit on the account's concurrent statements in the query workers, and on the workers
+ * per statement. It is unlimited unless MaxQueryTCU has been lowered.
  */
 export function queryConcurrencyOf({ maxQueryTcu }: AccountSettings): number {
   const isLowered = maxQueryTcu < QUERY_TCU_DEFAULT;
@@ -63,7 +63,7 @@ export function queryConcurrencyOf({ maxQueryTcu }: AccountSettings): number {
 /** The only region where Timestream offers provisioned capacity. */
 const PROVISIONED_REGION = 'ap-south-1';
 
-/** Returns the settings after the update, or the error that refuses it. */
+/** Returns the updated settings, or a validation error. */
 export function updatedSettings(
   current: AccountSettings,
   update: AccountSettingsUpdate,

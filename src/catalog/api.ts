@@ -1,7 +1,7 @@
 /**
- * The catalog as other folders use it: databases, tables with their schemas, scheduled queries,
- * tags and account settings. Reads are synchronous and return immutable state. Changes are durable
- * when their promise resolves.
+ * Public API of the catalog: databases, tables and their schemas, scheduled queries, tags and
+ * account settings. Reads are synchronous and return immutable state. Changes are durable when
+ * their promise resolves.
  *
  *     const metadata = await openMetadata({ …, model: catalogModel });
  *     const catalog = createCatalog({ metadata, clock, accountId });

@@ -1,11 +1,11 @@
 /**
- * Reads and writes the Amazon resource names (ARNs) of Timestream's resources:
+ * Parses and formats the Amazon Resource Names (ARNs) of Timestream resources:
  *
  *     arn:<partition>:timestream:<region>:<account>:database/<database>[/table/<table>]
  *     arn:<partition>:timestream:<region>:<account>:scheduled-query/<name>-<sixteen digits>
  *
- * The name of a scheduled query may contain slashes. One catalog answers for all regions, so an ARN
- * may name any region, but the account must be the caller's.
+ * A scheduled query's name may contain slashes. One catalog serves all regions, so an ARN may name
+ * any region, but its account must be the caller's.
  */
 import { databaseResource, tableResource } from '../base/caller.ts';
 import { hash32 } from '../base/hash.ts';
@@ -40,12 +40,12 @@ export function scheduledQueryArn(scope: ArnScope, id: string): string {
   return resourceArn(scope, `scheduled-query/${id}`);
 }
 
-/** The ARN with this end. */
+/** Returns the ARN for a resource path. */
 export function resourceArn({ region, accountId }: ArnScope, resource: string): string {
   return `arn:${partitionOf(region)}:timestream:${region}:${accountId}:${resource}`;
 }
 
-/** Undefined when the text has none of the three forms. */
+/** Returns undefined unless the string is a database, table or scheduled query ARN. */
 export function parseArn(arn: string): ParsedArn | undefined {
   const [, accountId, resource] = ARN.exec(arn) ?? [];
   if (accountId === undefined || resource === undefined) return undefined;
@@ -66,11 +66,10 @@ const SERVICE_ALIAS = 'alias/aws/timestream';
 const ALIAS_ARN = /^(arn:aws[a-z-]*:kms:[^:]*:[^:]*:)(alias\/.+)$/;
 
 /**
- * Makes ARNs of encryption keys. Timestream always answers with a full key ARN, in whatever form
- * the key was given. Tessera has no key service, so it derives a key id from an alias's ARN: the
- * same alias always names the same key.
+ * Normalizes a KMS key reference to a key ARN, which is what Timestream always returns. Tessera has
+ * no key service, so an alias maps to a key ID derived from a hash of its ARN.
  *
- * Without a key the result is the ARN of the service's own key.
+ * Without `kmsKeyId`, returns the ARN of the service's default key.
  */
 export function kmsKeyArn(scope: ArnScope, kmsKeyId = SERVICE_ALIAS): string {
   const { region, accountId } = scope;
@@ -81,7 +80,7 @@ export function kmsKeyArn(scope: ArnScope, kmsKeyId = SERVICE_ALIAS): string {
   return kmsKeyId.startsWith('arn:') ? kmsKeyId : `${prefix}key/${kmsKeyId}`;
 }
 
-/** The id has the form of a random UUID. */
+/** The ID is formatted like a version 4 UUID. */
 function keyIdOf(aliasArn: string): string {
   const hex = [0, 1, 2, 3]
     .map((seed) => hash32(aliasArn, seed).toString(16).padStart(8, '0'))

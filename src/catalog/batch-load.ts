@@ -1,7 +1,6 @@
 /**
- * Batch load tasks as the catalog holds them. What the client has asked for is kept in the
- * structure of the API, with members that begin with a small letter. Times are milliseconds since
- * the epoch.
+ * The catalog entries of batch load tasks. The client's request is stored in the API's structure,
+ * with camelCase field names. Times are milliseconds since the epoch.
  *
  *   CREATED ──► IN_PROGRESS ──┬──► SUCCEEDED | FAILED      all files have been read
  *                   ▲         └──► PROGRESS_STOPPED ──► PENDING_RESUME ─┐
@@ -22,7 +21,7 @@ export type TimeUnit = 'MILLISECONDS' | 'SECONDS' | 'MICROSECONDS' | 'NANOSECOND
 export interface LoadAttribute {
   readonly sourceColumn: string;
   readonly targetMultiMeasureAttributeName?: string;
-  /** If absent, the type that the table has for the attribute, else DOUBLE. */
+  /** Defaults to the attribute's type in the table, or DOUBLE for a new attribute. */
   readonly measureValueType?: ScalarValueType;
 }
 
@@ -34,7 +33,7 @@ export interface LoadMapping {
   readonly multiMeasureAttributeMappings?: readonly LoadAttribute[];
 }
 
-/** How rows of a file become records of the table. */
+/** Maps the rows of a file to records of the table. */
 export interface LoadModel {
   readonly timeColumn?: string;
   readonly timeUnit?: TimeUnit;
@@ -84,7 +83,7 @@ export interface BatchLoadDefinition {
   };
   readonly targetDatabaseName: string;
   readonly targetTableName: string;
-  /** Decimal digits, as JSON has no integers of 64 bits. */
+  /** A decimal string, because JSON has no 64-bit integers. */
   readonly recordVersion: string;
 }
 
@@ -97,16 +96,16 @@ export interface LoadProgress {
   readonly bytesMetered: number;
 }
 
-/** How far a task has come: everything before this place is stored, or counted as a failure. */
+/** A task's checkpoint: everything before it is stored or counted as a failure. */
 export interface LoadPosition {
   readonly key: string;
   readonly etag: string;
-  /** Bytes of the file, as UTF-8, that have been read, and the lines in them. */
+  /** The number of UTF-8 bytes and of lines read so far. */
   readonly bytes: number;
   readonly lines: number;
 }
 
-/** A reason for which something was not loaded. */
+/** An entry of the task's error report. */
 export interface LoadError {
   /** The key of the file; absent where the reason concerns the whole task. */
   readonly file?: string;
@@ -119,7 +118,7 @@ export interface BatchLoadEntry {
   /** 32 upper-case hexadecimal digits. */
   readonly id: string;
   readonly definition: BatchLoadDefinition;
-  /** The data model of the definition, or what its file in a bucket has said. */
+  /** The data model, either inline in the definition or read from its file in a bucket. */
   readonly model: LoadModel;
   readonly clientToken?: string;
   /** Id of the user for whom the task runs; absent for the account's owner. */
@@ -130,7 +129,7 @@ export interface BatchLoadEntry {
   readonly progress: LoadProgress;
   /** Absent before the first file. */
   readonly place?: LoadPosition;
-  /** What the report will tell. It is forgotten when the task has ended. */
+  /** Errors collected for the report. Cleared when the task finishes. */
   readonly faults: readonly LoadError[];
   readonly message?: string;
   /** Only for a task that has stopped. */
@@ -145,7 +144,7 @@ export interface CreateBatchLoad {
   readonly clientToken?: string;
 }
 
-/** What a step of a task changes. `faults` are added to those that there are. */
+/** A progress update for a task. `faults` are appended to the existing ones. */
 export interface BatchLoadStep
   extends Pick<
     BatchLoadEntry,

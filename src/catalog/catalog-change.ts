@@ -1,4 +1,4 @@
-/** Translates a record into the change that stores, caches and tasks are told about. */
+/** Translates a record into the change event that stores, caches and background tasks receive. */
 import { assertDefined, assertNever } from '../base/assert.ts';
 import type { GenerationId, TableId, TileId } from '../base/brand.ts';
 import { generationsOf, storedIn, type Tile, tileObjectFromJson, withBase } from '../tiles/api.ts';
@@ -19,7 +19,7 @@ export function changeOf(
     }
     case 'table-deleted': {
       const table = tableOf(before, record.id);
-      return { kind: 'table-deleted', table, tiles: lostTiles(before.tiles.within(record.id)) };
+      return { kind: 'table-deleted', table, tiles: removedTiles(before.tiles.within(record.id)) };
     }
     case 'table-updated':
     case 'table-dropped':
@@ -75,19 +75,19 @@ function tileChangeOf(before: CatalogState, record: TileRecord): CatalogChange {
   return droppedMeasure ? { ...change, droppedMeasure } : change;
 }
 
-const NOTHING: TileChanges = { touched: [], opened: [], frozen: [], dropped: [], retired: [] };
+const NO_CHANGES: TileChanges = { touched: [], opened: [], frozen: [], dropped: [], retired: [] };
 
 /** The changes for new tiles, each of which has a first generation with its own number. */
 function openedTiles(table: TableId, tiles: readonly TileId[]): TileChanges {
   const opened = tiles.map((tile) => {
     return { generation: tile as number as GenerationId, tile, table };
   });
-  return { ...NOTHING, touched: tiles, opened };
+  return { ...NO_CHANGES, touched: tiles, opened };
 }
 
-function lostTiles(tiles: readonly Tile[]): TileChanges {
+function removedTiles(tiles: readonly Tile[]): TileChanges {
   return {
-    ...NOTHING,
+    ...NO_CHANGES,
     touched: tiles.map(({ id }) => id),
     dropped: tiles.flatMap(generationsOf),
     retired: tiles.flatMap(storedIn).map(({ key }) => key),
@@ -101,11 +101,11 @@ function tilesChanged(before: CatalogState, record: TileRecord): TileChanges {
       const { table, active } = tileBefore(record.tile);
       const { tile, generation } = record;
       const opened = [{ generation, tile, table }];
-      return { ...NOTHING, touched: [tile], opened, frozen: present(active) };
+      return { ...NO_CHANGES, touched: [tile], opened, frozen: present(active) };
     }
     case 'generation-frozen': {
       const { active } = tileBefore(record.tile);
-      return { ...NOTHING, touched: [record.tile], frozen: present(active) };
+      return { ...NO_CHANGES, touched: [record.tile], frozen: present(active) };
     }
     case 'tile-cut': {
       const { table } = tileBefore(record.tile);
@@ -115,25 +115,25 @@ function tilesChanged(before: CatalogState, record: TileRecord): TileChanges {
     case 'tile-sealed': {
       const { tile, generations } = record;
       const retired = retiredBy(record, tileBefore(tile));
-      return { ...NOTHING, touched: [tile], dropped: generations, retired };
+      return { ...NO_CHANGES, touched: [tile], dropped: generations, retired };
     }
     case 'rows-changed': {
       const touched = record.tiles.map(({ tile }) => tile);
       const retired = record.tiles.flatMap((change) => retiredBy(change, tileBefore(change.tile)));
-      return { ...NOTHING, touched, retired };
+      return { ...NO_CHANGES, touched, retired };
     }
     case 'tile-divided':
-      return { ...NOTHING, touched: [record.tile, ...record.above] };
+      return { ...NO_CHANGES, touched: [record.tile, ...record.above] };
     case 'tiles-merged':
-      return { ...NOTHING, touched: [record.a, record.b] };
+      return { ...NO_CHANGES, touched: [record.a, record.b] };
     default:
       return assertNever(record, 'tile record');
   }
 }
 
 /**
- * Returns the keys of the objects that the tile does not need any more. It still needs one whose
- * rows are all deleted or all restored, and the base of a deletion list.
+ * Returns the keys of the objects that the tile no longer references. An object stays referenced if
+ * all its rows were deleted or restored, or if it is the base of a deletion list.
  */
 function retiredBy(
   { removed, added, deleted = [] }: Pick<TileSealedRecord, 'removed' | 'added' | 'deleted'>,

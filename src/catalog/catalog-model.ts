@@ -1,18 +1,25 @@
 /**
- * Describes the catalog to the metadata log: how records change the state, which versions of
- * records this program knows, and the form of snapshots. Snapshots have version 9. Version 8 has no
- * deletion lists, and version 7 no comments. Version 6 has no deleted rows, and does not know which
- * statements have changed rows. In version 5 and older ones all accounts have the same databases.
- * Version 4 has no batch load tasks, version 3 no scheduled queries either, and version 2 no shards
- * either. Tiles have another form in version 1, which is recognized by itself:
+ * The catalog's MetadataModel: how records change the state, which record versions are supported,
+ * and the snapshot format. Snapshots have version 9:
  *
  *     { databases: [DatabaseJson], account, scheduledQueries: [ScheduledQueryJson],
  *       batchLoads: [BatchLoadEntry], tables: [TableJson], tiles, next, shards, owners,
  *       accounts: [[digits, { databases, account, scheduledQueries, batchLoads, users }]],
  *       users: [UserEntry], areSeparate, changes: [{ id, rows, atMs }], epochs, erasures }
  *
- * The first four members belong to the server's own account, and those in `accounts` to others.
- * The tables of a database follow from the list of tables. Maps are written as lists of pairs.
+ * The first four fields belong to the default account, and those in `accounts` to the others. A
+ * database's tables are derived from the table list. Maps are stored as lists of pairs.
+ *
+ * Older versions remain readable. Each also lacks what the ones listed above it lack:
+ *
+ *   8   no deletion lists
+ *   7   no comments
+ *   6   no deleted rows and no mutation history
+ *   5   all accounts share the same databases
+ *   4   no batch load tasks
+ *   3   no scheduled queries
+ *   2   no shards
+ *   1   a different tile format, detected from its shape
  */
 
 import type { DatabaseId, ShardId, TableId } from '../base/brand.ts';
@@ -200,7 +207,7 @@ function fromJson(json: CatalogJson): CatalogState {
   };
 }
 
-/** Earlier releases do not record which erasures are completed, so all of them are done once more. */
+/** Earlier releases do not record which erasures are complete, so all of them are rerun. */
 function erasuresOf(changes: CatalogState['changes']): readonly Erasure[] {
   return changes.reduce<readonly Erasure[]>(
     (all, { purged, atMs }) => (purged === undefined ? all : withRequest(all, purged, atMs)),

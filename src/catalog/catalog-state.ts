@@ -1,14 +1,14 @@
 /**
- * The catalog's state, which fold-catalog.ts makes from records. It is immutable.
+ * The catalog's immutable state, which fold-catalog.ts builds from records.
  *
  *     accounts  ── key ──► AccountEntry { databases: name ► DatabaseEntry { tables: name ► id } }
  *     tables    ── id ───► TableEntry
  *     tiles     ── id ───► TileIndex, changed together with its table by the same record
  *
- * Names belong to an account, and everything that is found by its id belongs to all. What one
- * account sees is an AccountState, which has no way to the names of others.
+ * Names are scoped to an account, while IDs are global. An account sees an AccountState, which
+ * gives no access to other accounts' names.
  *
- * Ids count up and are never reused, so a new table with the name of a deleted one is a different
+ * IDs increase and are never reused, so a new table with the name of a deleted one is a different
  * table.
  */
 
@@ -24,13 +24,13 @@ import type { ScheduledQueries } from './fold-scheduled-queries.ts';
 import type { EpochKey } from './read-set.ts';
 import type { UserEntry } from './user.ts';
 
-/** What belongs to all accounts together. */
+/** The state shared by all accounts. */
 interface SharedState {
   readonly tables: PersistentMap<TableId, TableEntry>;
   readonly tiles: TileIndex;
   /** Number of shards that the tiles are divided into (tiles/shard.ts). */
   readonly shards: number;
-  /** Names of the members that own the shards, where several members share them. */
+  /** The member that owns each shard, in a cluster. */
   readonly owners: ReadonlyMap<ShardId, string>;
   /**
    * The ids of the next new database, of the next new table, and of the next new tile or
@@ -43,7 +43,7 @@ interface SharedState {
   };
 }
 
-/** What belongs to one account. */
+/** The state of one account. */
 export interface AccountEntry {
   readonly databases: PersistentMap<string, DatabaseEntry>;
   readonly databaseNames: PersistentMap<DatabaseId, string>;
@@ -57,14 +57,14 @@ export interface AccountEntry {
 }
 
 export interface CatalogState extends SharedState {
-  /** Accounts of which nothing is known have no entry. */
+  /** An account without any state has no entry. */
   readonly accounts: PersistentMap<AccountKey, AccountEntry>;
-  /** Whether databases were made since accounts have databases of their own. */
+  /** Whether the catalog has started to use per-account databases. */
   readonly areSeparate: boolean;
-  /** Statements that have changed rows lately, so that none is carried out twice. */
+  /** Recent mutations, used to deduplicate retries. */
   readonly changes: readonly RowsChangeDone[];
   readonly epochs: ReadonlyMap<EpochKey, number>;
-  /** The erasures that are not completed. */
+  /** The pending erasures. */
   readonly erasures: readonly Erasure[];
 }
 
@@ -108,8 +108,8 @@ export const EMPTY_CATALOG: CatalogState = {
 
 export function accountState(state: CatalogState, account: AccountKey): AccountState {
   const { tables, tiles, shards, owners, next } = state;
-  const part = state.accounts.get(account) ?? EMPTY_ACCOUNT;
-  return { ...part, account, tables, tiles, shards, owners, next };
+  const entry = state.accounts.get(account) ?? EMPTY_ACCOUNT;
+  return { ...entry, account, tables, tiles, shards, owners, next };
 }
 
 /** Returns a catalog with these tables and their databases, and without users, jobs or erasures. */

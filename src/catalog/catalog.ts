@@ -1,9 +1,9 @@
 /**
- * The catalog's interface, which folded-catalog.ts and folded-account.ts implement.
+ * The catalog's interface, implemented by folded-catalog.ts and folded-account.ts.
  *
- * Names are case-sensitive. A client's mistake is thrown as a ServiceError with the wording of
- * Timestream, where it is known. Results that ingest has to expect (a type conflict, a full schema,
- * a deleted table) are return values.
+ * Names are case-sensitive. Client errors are thrown as ServiceError, with Timestream's wording
+ * where it is known. Outcomes that ingest must expect (a type conflict, a full schema, a deleted
+ * table) are return values.
  */
 
 import type { GenerationId, ShardId, TableId, TileId } from '../base/brand.ts';
@@ -65,7 +65,7 @@ export interface CreateTable extends TableName {
 }
 
 export interface StartTableRestore extends CreateTable {
-  /** A RestoredDefinition, as a client has sent it. */
+  /** An unvalidated RestoredDefinition from the client. */
   readonly definition: unknown;
 }
 
@@ -79,7 +79,7 @@ export interface AlterTable extends TableName {
   readonly change: TableChange | { readonly kind: 'undelete' };
 }
 
-/** Says why a change is refused that would lead from one state to the other. */
+/** Vetoes a change, given the states before and after it, by returning an error. */
 export type RefuseChange = (before: AccountState, after: AccountState) => Error | undefined;
 
 export interface CreateScheduledQuery {
@@ -90,22 +90,22 @@ export interface CreateScheduledQuery {
   readonly clientToken?: string;
 }
 
-/** A run of a scheduled query that has ended. */
+/** A finished run of a scheduled query. */
 export interface EndedRun {
   readonly run: ScheduledRun;
-  /** Whether the query will not be run by its schedule any more. */
+  /** Whether this run disables the query. */
   readonly disables: boolean;
   /** The `scheduledMs` that the query had when the run began. */
   readonly scheduledMs: number;
 }
 
-/** Returns the user as it is to be, or the error that refuses the change. */
+/** Returns the new state of the user, or an error that rejects the change. */
 export type ChangeUser = (
   user: UserEntry | undefined,
   state: AccountState,
 ) => UserEntry | 'deleted' | Error;
 
-/** Returns the policies as they are to be, or the error that refuses the change. */
+/** Returns the new policies, or an error that rejects the change. */
 export type ChangePolicies = (
   policies: readonly SharedPolicy[],
   state: AccountState,
@@ -142,10 +142,7 @@ export interface TileGeneration {
   readonly table: TableId;
 }
 
-/**
- * Changes that followers of the catalog are told about, synchronously and in order, after each
- * change.
- */
+/** The events that catalog listeners receive, synchronously and in order. */
 export type CatalogChange =
   | {
       readonly kind: 'table-created';
@@ -164,14 +161,11 @@ export type CatalogChange =
     }
   | { readonly kind: 'table-updated'; readonly table: TableEntry }
   | { readonly kind: 'schema-extended'; readonly table: TableEntry }
-  /** Names in records may mean other columns than before. */
+  /** Column names in writes may now resolve to different columns. */
   | { readonly kind: 'columns-renamed'; readonly table: TableEntry }
   | { readonly kind: 'shard-owned'; readonly shard: ShardId; readonly owner: string };
 
-/**
- * The catalog as one account sees it. Names of other accounts do not exist here, and ARNs have to
- * be of this account.
- */
+/** One account's view of the catalog. Other accounts' names and ARNs are not visible. */
 export interface AccountCatalog {
   /** The twelve digits of the account. */
   readonly accountId: string;
@@ -189,14 +183,14 @@ export interface AccountCatalog {
   updateDatabase(request: UpdateDatabase): Promise<DatabaseEntry>;
   deleteDatabase(name: string): Promise<void>;
   listDatabases(page: PageRequest): Page<DatabaseEntry>;
-  /** Gives the database with its tables to another account. Its rows stay where they are. */
+  /** Transfers the database and its tables to another account. No data is moved. */
   giveDatabase(name: string, accountId: string): Promise<void>;
 
   createTable(request: CreateTable): Promise<TableEntry>;
   updateTable(request: UpdateTable): Promise<TableEntry>;
   alterTable(request: AlterTable, refuse?: RefuseChange): Promise<void>;
   deleteTable(name: TableName): Promise<void>;
-  /** Removes a deleted table for good. */
+  /** Permanently removes a soft-deleted table. */
   forgetTable(id: TableId): Promise<void>;
   /** Creates a hidden table for the objects of a backup (decide-table-restore.ts). */
   startTableRestore(request: StartTableRestore): Promise<TableEntry>;
@@ -210,7 +204,7 @@ export interface AccountCatalog {
   switchScheduledQuery(id: string, isEnabled: boolean): Promise<void>;
   deleteScheduledQuery(id: string): Promise<void>;
   listScheduledQueries(page: PageRequest): Page<ScheduledQueryEntry>;
-  /** Resolves with false if another process has made the same run, or the query is gone. */
+  /** Resolves with false if another process has recorded the same run, or the query is deleted. */
   recordScheduledRun(id: string, run: EndedRun): Promise<boolean>;
 
   /** Throws ResourceNotFoundException. */
@@ -219,7 +213,7 @@ export interface AccountCatalog {
   /** The newest tasks come first. */
   listBatchLoads(status: BatchLoadStatus | undefined, page: PageRequest): Page<BatchLoadEntry>;
   resumeBatchLoad(id: string): Promise<void>;
-  /** Records how far a task is. Does nothing for a task that has ended. */
+  /** Records a task's progress. Does nothing for a finished task. */
   moveBatchLoad(id: string, step: BatchLoadStep): Promise<void>;
   forgetBatchLoad(id: string): Promise<void>;
 
@@ -231,11 +225,11 @@ export interface AccountCatalog {
 
   updateAccountSettings(update: AccountSettingsUpdate): Promise<AccountSettings>;
 
-  /** Records what `decide` makes of the user with this name, who may not exist. */
+  /** Creates, updates or deletes the user with this name, as `decide` determines. */
   changeUser(name: string, decide: ChangeUser): Promise<void>;
-  /** Records what `decide` makes of the policies that users share. */
+  /** Replaces the account's shared policies with the result of `decide`. */
   changePolicies(decide: ChangePolicies): Promise<void>;
-  /** Keeps a view of the console, in place of the one with its name. */
+  /** Saves a console view, replacing the one with the same kind and name. */
   saveView(view: Omit<SavedView, 'changedMs'>): Promise<void>;
   /** Does nothing if there is no such view. */
   deleteView(view: Pick<SavedView, 'kind' | 'name'>): Promise<void>;
@@ -245,52 +239,49 @@ export interface AccountCatalog {
 export interface Catalog {
   /** The newest state. */
   readonly state: CatalogState;
-  /** The server's own account (`--account-id`). */
+  /** The server's default account (`--account-id`). */
   readonly own: AccountCatalog;
-  /** Finds an account by its digits, or by the `account` of a table. */
+  /** Finds an account by its 12-digit ID, or by the `account` of a table. */
   forAccount(account: string): AccountCatalog;
-  /** All accounts that have something, for work that the server does by itself. */
+  /** The default account and all others that have state, for background jobs. */
   accounts(): readonly AccountCatalog[];
   /** Undefined for a table that was deleted, or that this process does not know yet. */
   tableById(id: TableId): TableEntry | undefined;
 
-  /**
-   * Resolves when the additions are durable. They may be repeated; the log gets only those that are
-   * missing.
-   */
+  /** Resolves when the additions are durable. Idempotent: only missing names are logged. */
   extendSchema(table: TableId, additions: SchemaAdditions): Promise<ExtendOutcome>;
 
   /**
-   * Commits a change of a table's tiles (tile-commit.ts). `decide` returns a record for the newest
+   * Commits a change to a table's tiles (tile-commit.ts). `decide` returns a record for the latest
    * state, or undefined to change nothing; it may be called several times. A record without a read
-   * set has read only that state.
+   * set gets one from that state.
    *
-   * Resolves with whether the record was committed. If the log does not answer, this waits until
-   * the outcome is known, so a rejection means that nothing has changed. Only a caller that nothing
-   * depends on may set `leavesUnknown`, and gets a rejection instead.
+   * Resolves with whether the record was committed. If the metadata log does not respond, this
+   * waits until the outcome is known, so a rejection means that nothing changed. With
+   * `leavesUnknown` it rejects instead, which is safe only if nothing depends on the outcome.
    */
   changeTiles(
     decide: (state: CatalogState) => TileRecord | undefined,
     options?: { readonly leavesUnknown?: boolean },
   ): Promise<boolean>;
 
-  /** Makes all running commits of the table fail, so that none can refer to an existing upload. */
+  /** Fails all commits in progress on the table, so that none can reference an existing upload. */
   fenceCommits(table: TableId): Promise<void>;
 
   recordErasure(progress: ErasureProgress): Promise<void>;
 
   /** Sets the number of shards if it has not been set yet, and returns the number that applies. */
   fixShards(shards: number): Promise<number>;
-  /** Records that a member owns the shard. The member has opened the shard's log before. */
+  /** Records that a member owns the shard. The member must already have opened the shard's WAL. */
   ownShard(shard: ShardId, owner: string): Promise<void>;
   /**
-   * Gives databases from the time when all accounts had the same ones to the only account that used
-   * them. Does nothing if there are none, or the own account is that one.
+   * Migrates databases that predate per-account databases to the only account being served. Does
+   * nothing if there are none, or if that account is the default one.
    */
   settleAccounts(served: readonly string[]): Promise<void>;
   /** Resolves when this process knows every change that any process recorded before the call. */
   catchUp(): Promise<void>;
 
-  /** Calls the listener for each change. Returns a function that ends this. */
+  /** Calls the listener for each change. Returns an unsubscribe function. */
   onChange(listener: (change: CatalogChange) => void): () => void;
 }

@@ -1,9 +1,9 @@
 /**
- * Checks the names of dimensions, measures and attributes against the naming constraints in
- * Timestream's developer guide. Each function returns what is wrong with the name, or undefined.
- * Comparisons are exact: `Time` is not the reserved `time`.
+ * Validates the names of dimensions, measures and attributes against the naming constraints in
+ * Timestream's developer guide. Each function returns an error message, or undefined. Comparisons
+ * are case-sensitive: `Time` is not the reserved `time`.
  *
- * Reserved words are refused as whole names, not as parts of names: `uptime` is valid.
+ * Reserved words are rejected only as whole names, so `uptime` is valid.
  */
 import { DIMENSION_NAME_BYTES_MAX, MEASURE_NAME_BYTES_MAX } from '../base/limits/write.ts';
 
@@ -21,19 +21,19 @@ export function dimensionNameError(name: string): string | undefined {
       'A name must not contain double quotes, control characters or line separators.'
     );
   }
-  return nameFault('dimension', name, DIMENSION_NAME_BYTES_MAX);
+  return nameError('dimension', name, DIMENSION_NAME_BYTES_MAX);
 }
 
 export function measureNameError(name: string): string | undefined {
-  return nameFault('measure', name, MEASURE_NAME_BYTES_MAX);
+  return nameError('measure', name, MEASURE_NAME_BYTES_MAX);
 }
 
 /** Checks the name of a value of a multi-measure record, which becomes a column. */
 export function attributeNameError(name: string): string | undefined {
-  return nameFault('multi-measure attribute', name, MEASURE_NAME_BYTES_MAX);
+  return nameError('multi-measure attribute', name, MEASURE_NAME_BYTES_MAX);
 }
 
-function nameFault(what: string, name: string, bytesMax: number): string | undefined {
+function nameError(what: string, name: string, bytesMax: number): string | undefined {
   const broken = brokenRule(name, bytesMax);
   return broken === undefined ? undefined : `The ${what} name '${name}' is invalid. ${broken}`;
 }
@@ -49,7 +49,7 @@ function brokenRule(name: string, bytesMax: number): string | undefined {
   return prefix && `A name must not start with '${prefix}'.`;
 }
 
-/** Size of the text in UTF-8. A lone surrogate counts like the replacement character. */
+/** The string's size in UTF-8. A lone surrogate counts as the replacement character. */
 export function utf8Length(text: string): number {
   return Buffer.byteLength(text, 'utf8');
 }

@@ -1,7 +1,4 @@
-/**
- * Decides about statements that change what the catalog says of a table, in the way of
- * decide-database.ts.
- */
+/** Validates statements that alter a table and builds their records; see decide-database.ts. */
 import { assertNever } from '../base/assert.ts';
 import { ServiceError, validation } from '../base/errors.ts';
 import { COMMENT_CHARS_MAX, FORMER_NAMES_MAX } from '../base/limits/catalog.ts';
@@ -18,18 +15,18 @@ import type { SchemaColumn } from './table-schema.ts';
 
 export function decideAlterTable(
   state: AccountState,
-  { change: wanted, ...name }: AlterTable,
+  { change: requested, ...name }: AlterTable,
   atMs: number,
 ): Decision {
-  if (wanted.kind === 'undelete') return decideUndeleteTable(state, name);
+  if (requested.kind === 'undelete') return decideUndeleteTable(state, name);
   const table = requireTable(state, name);
   if (table instanceof ServiceError) return table;
-  const change = checkedChange(state, table, wanted);
+  const change = checkedChange(state, table, requested);
   if (change === undefined || change instanceof ServiceError) return change;
   return { v: 1, kind: 'table-altered', id: table.id, change, atMs };
 }
 
-/** Returns the change with the columns' own names, or undefined if there is nothing to do. */
+/** Returns the change with canonical column names, or undefined if it is a no-op. */
 function checkedChange(
   state: AccountState,
   table: TableEntry,
@@ -51,8 +48,8 @@ function checkedChange(
     case 'rename': {
       const { database, table: name } = change.to;
       if (database === table.database && name === table.name) return undefined;
-      const fault = checkName('table', name);
-      if (fault !== undefined) return fault;
+      const error = checkName('table', name);
+      if (error !== undefined) return error;
       if (!state.databases.has(database)) return missingDatabase(database);
       return findTable(state, change.to) ? existingTable(change.to) : change;
     }
@@ -66,7 +63,7 @@ function checkedColumnName(
   { column: written, to }: Extract<TableChange, { kind: 'rename-column' }>,
 ): TableChange | ServiceError | undefined {
   const { schema, partitionKey } = table;
-  // A client may have repeated the statement.
+  // The client may be retrying the statement.
   if (schema.column(written) === undefined && schema.formerNames.get(written) === to) {
     return undefined;
   }
@@ -77,8 +74,8 @@ function checkedColumnName(
     return validation(`Column '${name}' has the same name in all tables, and cannot be renamed`);
   }
   if (to === name) return undefined;
-  const fault = kind === 'dimension' ? dimensionNameError(to) : attributeNameError(to);
-  if (fault !== undefined) return validation(fault);
+  const error = kind === 'dimension' ? dimensionNameError(to) : attributeNameError(to);
+  if (error !== undefined) return validation(error);
   if (schema.column(to) !== undefined) {
     const advice =
       kind === 'multi' ? `: UPDATE can copy the values of '${name}' into it before` : '';
@@ -112,15 +109,15 @@ function tooManyFormer({ schema }: TableEntry): ServiceError | undefined {
   return validation(`A table can have at most ${FORMER_NAMES_MAX} ${what}.`);
 }
 
-/** Case matters only among names that differ in nothing else, as in queries. */
+/** As in queries, an exact match takes precedence over a case-insensitive one. */
 function columnNamed({ schema }: TableEntry, name: string): SchemaColumn | ServiceError {
   const folded = name.toLowerCase();
   const column =
     schema.column(name) ?? schema.columns.find((each) => each.name.toLowerCase() === folded);
   if (column !== undefined) return column;
   const text = `Column '${name}' does not exist`;
-  const now = schema.formerNames.get(name);
-  if (now !== undefined) return validation(`${text}: its name is '${now}'`);
+  const currentName = schema.formerNames.get(name);
+  if (currentName !== undefined) return validation(`${text}: its name is '${currentName}'`);
   if (!schema.measures.has(name)) return validation(text);
   // Single-measure records have the name in the column measure_name.
   return validation(

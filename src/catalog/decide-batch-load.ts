@@ -1,4 +1,4 @@
-/** Decides about changes of batch load tasks, in the way of decide-database.ts. */
+/** Validates requests on batch load tasks and builds their records; see decide-database.ts. */
 import { isDeepStrictEqual } from 'node:util';
 import { ServiceError, validation } from '../base/errors.ts';
 import {
@@ -29,13 +29,13 @@ export function findBatchLoad(
 export function decideCreateBatchLoad(
   state: AccountState,
   request: CreateBatchLoad,
-  made: { readonly id: string; readonly atMs: number },
+  generated: { readonly id: string; readonly atMs: number },
 ): Decision {
   const { definition, model, clientToken, creator } = request;
   const tasks = [...state.batchLoads.values()];
   const earlier = findBatchLoad(state, request);
   if (earlier !== undefined) {
-    // A client that received no answer repeats its request with the same token.
+    // A client that got no response retries with the same token.
     if (isDeepStrictEqual(earlier.definition, definition)) return undefined;
     const message = 'The ClientToken belongs to a batch load task with other parameters.';
     return new ServiceError('ConflictException', message);
@@ -55,18 +55,18 @@ export function decideCreateBatchLoad(
         `${BATCH_LOADS_ACTIVE_MAX} of an account can be active. Retry when one of them has ended.`,
     );
   }
-  const over = tasks.filter(isOver).sort((a, b) => a.updatedMs - b.updatedMs);
+  const finished = tasks.filter(isOver).sort((a, b) => a.updatedMs - b.updatedMs);
   const surplus = Math.max(0, tasks.length + 1 - BATCH_LOADS_KEPT_MAX);
   return {
     v: 1,
     kind: 'batch-load-created',
-    id: made.id,
+    id: generated.id,
     definition,
     model,
     ...(clientToken !== undefined && { clientToken }),
     ...(creator !== undefined && { creator }),
-    forgotten: over.slice(0, surplus).map(({ id }) => id),
-    atMs: made.atMs,
+    forgotten: finished.slice(0, surplus).map(({ id }) => id),
+    atMs: generated.atMs,
   };
 }
 
@@ -85,7 +85,7 @@ export function decideResumeBatchLoad(state: AccountState, id: string, atMs: num
   return { v: 1, kind: 'batch-load-moved', id, step, atMs };
 }
 
-/** Does nothing if the task is not known any more. */
+/** Does nothing if the task has finished or no longer exists. */
 export function decideBatchLoadStep(
   state: AccountState,
   id: string,

@@ -1,6 +1,6 @@
 /**
- * Decides about changes of databases. The decision is repeated on the newer state when another
- * process has written to the log first.
+ * Validates database requests against the state and builds their records. These pure functions are
+ * called again on the newer state if another process appends to the metadata log first.
  */
 import { ServiceError, validation } from '../base/errors.ts';
 import { DATABASES_MAX, NAME_LENGTH_MAX, NAME_LENGTH_MIN } from '../base/limits/catalog.ts';
@@ -30,19 +30,19 @@ export function checkName(what: 'database' | 'table', name: string): ServiceErro
 export function decideCreateDatabase(
   state: AccountState,
   request: CreateDatabase,
-  made: { readonly kmsKeyArn: string; readonly atMs: number },
+  generated: { readonly kmsKeyArn: string; readonly atMs: number },
 ): Decision {
   const { name, tags = [] } = request;
-  const fault = checkName('database', name) ?? checkTags(new Map(), tags);
-  if (fault !== undefined) return fault;
-  const taken = takenFault(state, name);
+  const error = checkName('database', name) ?? checkTags(new Map(), tags);
+  if (error !== undefined) return error;
+  const taken = conflictOrQuotaError(state, name);
   if (taken !== undefined) return taken;
   const id = state.next.database;
-  return { v: 1, kind: 'database-created', id, isSeparate: true, name, tags, ...made };
+  return { v: 1, kind: 'database-created', id, isSeparate: true, name, tags, ...generated };
 }
 
-/** Why the account cannot get a database of this name. */
-function takenFault({ databases }: AccountState, name: string): ServiceError | undefined {
+/** Returns an error if the name is taken or the account's database quota is reached. */
+function conflictOrQuotaError({ databases }: AccountState, name: string): ServiceError | undefined {
   if (databases.has(name)) {
     const message = `A database with the name ${name} already exists.`;
     return new ServiceError('ConflictException', message);
@@ -57,12 +57,12 @@ function takenFault({ databases }: AccountState, name: string): ServiceError | u
 export function decideUpdateDatabase(
   state: AccountState,
   name: string,
-  made: { readonly kmsKeyArn: string; readonly atMs: number },
+  generated: { readonly kmsKeyArn: string; readonly atMs: number },
 ): Decision {
   const database = state.databases.get(name);
   if (database === undefined) return missingDatabase(name);
-  if (database.kmsKeyArn === made.kmsKeyArn) return undefined;
-  return { v: 1, kind: 'database-updated', id: database.id, ...made };
+  if (database.kmsKeyArn === generated.kmsKeyArn) return undefined;
+  return { v: 1, kind: 'database-updated', id: database.id, ...generated };
 }
 
 export function decideDeleteDatabase(state: AccountState, name: string): Decision {
@@ -74,14 +74,14 @@ export function decideDeleteDatabase(state: AccountState, name: string): Decisio
 }
 
 export function decideGiveDatabase(
-  giver: AccountState,
-  taker: AccountState,
+  source: AccountState,
+  target: AccountState,
   name: string,
 ): Decision<CatalogRecord> {
-  const database = giver.databases.get(name);
+  const database = source.databases.get(name);
   if (database === undefined) return missingDatabase(name);
-  if (giver.account === taker.account) return undefined;
+  if (source.account === target.account) return undefined;
   const { id } = database;
-  const given = { id, from: giver.account, to: taker.account };
-  return takenFault(taker, name) ?? { v: 1, kind: 'database-given', ...given };
+  const given = { id, from: source.account, to: target.account };
+  return conflictOrQuotaError(target, name) ?? { v: 1, kind: 'database-given', ...given };
 }

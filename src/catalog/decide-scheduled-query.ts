@@ -1,4 +1,4 @@
-/** Decides about changes of scheduled queries, in the way of decide-database.ts. */
+/** Validates requests on scheduled queries and builds their records; see decide-database.ts. */
 import { ServiceError, validation } from '../base/errors.ts';
 import { SCHEDULED_QUERIES_MAX } from '../base/limits/catalog.ts';
 import { nextRun, parseSchedule } from '../base/schedule.ts';
@@ -22,7 +22,7 @@ export function findScheduledQuery(
 export function decideCreateScheduledQuery(
   state: AccountState,
   { definition, tags = [], clientToken, creator }: CreateScheduledQuery,
-  made: { readonly digits: string; readonly atMs: number },
+  generated: { readonly digits: string; readonly atMs: number },
 ): Decision {
   const { name, scheduleConfiguration } = definition;
   const { scheduleExpression } = scheduleConfiguration;
@@ -33,14 +33,14 @@ export function decideCreateScheduledQuery(
         'cron(minutes hours day-of-month month day-of-week year).',
     );
   }
-  if (nextRun(schedule, { afterMs: made.atMs, createdMs: made.atMs }) === undefined) {
+  if (nextRun(schedule, { afterMs: generated.atMs, createdMs: generated.atMs }) === undefined) {
     return validation(`The schedule ${JSON.stringify(scheduleExpression)} has no run to come.`);
   }
-  const fault = checkTags(new Map(), tags);
-  if (fault !== undefined) return fault;
+  const error = checkTags(new Map(), tags);
+  if (error !== undefined) return error;
   const earlier = findScheduledQuery(state, name);
   if (earlier !== undefined) {
-    // A client that received no answer repeats its request with the same token.
+    // A client that got no response retries with the same token.
     if (clientToken !== undefined && earlier.clientToken === clientToken) return undefined;
     const message = `A scheduled query with the name ${name} already exists.`;
     return new ServiceError('ConflictException', message);
@@ -54,12 +54,12 @@ export function decideCreateScheduledQuery(
   return {
     v: 1,
     kind: 'scheduled-query-created',
-    id: `${name}-${made.digits}`,
+    id: `${name}-${generated.digits}`,
     definition,
     tags,
     ...(clientToken !== undefined && { clientToken }),
     ...(creator !== undefined && { creator }),
-    atMs: made.atMs,
+    atMs: generated.atMs,
   };
 }
 
@@ -80,8 +80,8 @@ export function decideDeleteScheduledQuery(state: AccountState, id: string): Dec
 }
 
 /**
- * `scheduledMs` is that of the query when the run began. A run of the schedule that another process
- * has recorded since then is not recorded again.
+ * `scheduledMs` is the query's value when the run began. A scheduled run that another process has
+ * recorded since then is not recorded again.
  */
 export function decideScheduledRun(
   state: AccountState,
@@ -90,7 +90,7 @@ export function decideScheduledRun(
 ): Decision {
   const query = state.scheduledQueries.get(id);
   if (query === undefined) return undefined;
-  const isOver = query.scheduledMs !== scheduledMs && query.scheduledMs >= run.run.invocationMs;
-  if (isOver && run.run.runStatus.startsWith('AUTO')) return undefined;
+  const isRecorded = query.scheduledMs !== scheduledMs && query.scheduledMs >= run.run.invocationMs;
+  if (isRecorded && run.run.runStatus.startsWith('AUTO')) return undefined;
   return { v: 1, kind: 'scheduled-query-ran', id, ...run };
 }

@@ -1,11 +1,11 @@
 /**
- * Decides about the steps by which a table of a backup is restored into a running server:
+ * Validates the steps that restore a table from a backup into a running server:
  *
  *   table-restore-started ─► schema-extended … ─► rows-changed … ─► table-restored
  *   hidden, with empty tiles   measure names      one per object     it gets its name
  *
- * Until the last step the table is stored as a deleted one. So no query sees a part of it, and it
- * is removed like any deleted table if the client never finishes.
+ * Until the last step, the table is stored as soft-deleted. No query sees it partially restored,
+ * and it is removed like any deleted table if the client never finishes.
  */
 import type { TableId } from '../base/brand.ts';
 import { ServiceError, validation } from '../base/errors.ts';

@@ -1,6 +1,4 @@
-/**
- * Decides about changes of tables, in the way of decide-database.ts.
- */
+/** Validates table requests and builds their records; see decide-database.ts. */
 import type { TableId } from '../base/brand.ts';
 import { ServiceError, validation } from '../base/errors.ts';
 import {
@@ -22,8 +20,8 @@ export function decideCreateTable(
   atMs: number,
 ): Decision {
   const { table: name, tags = [] } = request;
-  const fault = checkName('table', name) ?? checkTags(new Map(), tags);
-  if (fault !== undefined) return fault;
+  const error = checkName('table', name) ?? checkTags(new Map(), tags);
+  if (error !== undefined) return error;
   const database = state.databases.get(request.database);
   if (database === undefined) return missingDatabase(request.database);
   const taken = takenError(state, database, name);
@@ -51,7 +49,7 @@ export function existingTable({ database, table }: TableName): ServiceError {
   return new ServiceError('ConflictException', message);
 }
 
-/** Why the database cannot get a table of this name. */
+/** Returns an error if the name is taken or the account's table quota is reached. */
 export function takenError(
   state: AccountState,
   database: DatabaseEntry,
@@ -88,7 +86,7 @@ export function decideUpdateTable(
   };
 }
 
-/** With `keptMs`, the present time, the table can be had back. */
+/** If `keptMs` (the current time) is given, the table is soft-deleted and can be restored. */
 export function decideDeleteTable(
   state: AccountState,
   name: TableName,
@@ -101,7 +99,7 @@ export function decideDeleteTable(
   return { v: 1, kind: 'table-dropped', id, atMs: keptMs };
 }
 
-/** Brings back the table that was the last one of this name. */
+/** Restores the most recently deleted table with this name. */
 export function decideUndeleteTable(state: AccountState, name: TableName): Decision {
   const database = state.databases.get(name.database);
   if (database === undefined) return missingDatabase(name.database);
@@ -120,7 +118,7 @@ export function decideUndeleteTable(state: AccountState, name: TableName): Decis
   return validation(`There is no deleted table ${name.database}.${name.table} to bring back.`);
 }
 
-/** Removes a dropped table for good. */
+/** Permanently removes a soft-deleted table. */
 export function decideForgetTable(state: AccountState, id: TableId): Decision {
   const isDropped = state.tables.get(id)?.droppedMs !== undefined;
   return isDropped ? { v: 1, kind: 'table-deleted', id } : undefined;
@@ -143,15 +141,17 @@ function newPartitionKey(key: PartitionKeyRequest = { kind: 'measure' }): Partit
 
 function changedPartitionKey(
   current: PartitionKey,
-  wanted: PartitionKeyRequest,
+  requested: PartitionKeyRequest,
 ): PartitionKey | ServiceError {
-  if (current.kind === 'measure' && wanted.kind === 'measure') return current;
+  if (current.kind === 'measure' && requested.kind === 'measure') return current;
   const renamed =
-    current.kind !== 'dimension' || wanted.kind !== 'dimension' || current.name !== wanted.name;
+    current.kind !== 'dimension' ||
+    requested.kind !== 'dimension' ||
+    current.name !== requested.name;
   return renamed
     ? validation(
         'The type and the name of a partition key cannot be changed after the table was created; ' +
           'only EnforcementInRecord can.',
       )
-    : { ...current, enforcement: wanted.enforcement ?? current.enforcement };
+    : { ...current, enforcement: requested.enforcement ?? current.enforcement };
 }

@@ -1,4 +1,4 @@
-/** Decides about changes of a resource's tags, in the way of decide-database.ts. */
+/** Validates tag requests and builds their records; see decide-database.ts. */
 import { assertNever } from '../base/assert.ts';
 import { ServiceError, validation } from '../base/errors.ts';
 import { parseArn } from './arn.ts';
@@ -55,8 +55,8 @@ export function decideTags(state: AccountState, request: TagRequest): Decision {
   const tagged = resolveArn(state, request.arn, request.accountId);
   if (tagged instanceof ServiceError) return tagged;
   const { tags, resource } = tagged;
-  const fault = checkTags(tags, request.set);
-  if (fault !== undefined) return fault;
+  const error = checkTags(tags, request.set);
+  if (error !== undefined) return error;
   const set = request.set.filter(({ key, value }) => tags.get(key) !== value);
   const removed = request.removed.filter((key) => tags.has(key));
   if (set.length + removed.length === 0) return undefined;

@@ -1,8 +1,5 @@
-/** What decide-*.ts return for a request. */
+/** The result type of the functions in decide-*.ts. */
 import type { AccountRecord, CatalogRecord } from './records.ts';
 
-/**
- * The record that makes the change, the error that refuses it, or undefined if there is nothing to
- * do.
- */
+/** The record to append, an error that rejects the request, or undefined for a no-op. */
 export type Decision<Record extends CatalogRecord = AccountRecord> = Record | Error | undefined;

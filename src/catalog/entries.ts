@@ -1,14 +1,14 @@
 /**
- * Databases and tables as the catalog holds them. They are immutable, with times in milliseconds
- * since the epoch. api/timestream/shapes converts them to the form of the API.
+ * The catalog entries of databases and tables. They are immutable, with times in milliseconds since
+ * the epoch. api/timestream/shapes converts them to the API's structures.
  */
 import type { DatabaseId, TableId } from '../base/brand.ts';
 import type { PersistentMap } from '../base/persistent-map.ts';
 import type { TableSchema } from './table-schema.ts';
 
 /**
- * The twelve digits of an account, or '' for the server's own one, whatever its digits are at the
- * time. So an operator can change `--account-id`, and everything stays in its place.
+ * A 12-digit account ID, or '' for the server's default account, whatever its current ID. An
+ * operator can therefore change `--account-id` and keep all data.
  */
 export type AccountKey = string;
 
@@ -37,7 +37,7 @@ export interface Retention {
   readonly magneticDays: number;
 }
 
-/** Where reports of rejected late records are written. Every member is optional, as in the API. */
+/** Where reports of rejected late records are written. Every field is optional, as in the API. */
 export interface RejectedDataLocation {
   readonly bucketName?: string;
   readonly objectKeyPrefix?: string;
@@ -61,7 +61,7 @@ export type PartitionKey =
 
 export interface TableEntry {
   readonly id: TableId;
-  /** The account that it belongs to, as CatalogState knows it (catalog-state.ts). */
+  /** The owning account's key in CatalogState (catalog-state.ts). */
   readonly account: AccountKey;
   readonly name: string;
   readonly database: string;
@@ -72,7 +72,7 @@ export interface TableEntry {
   readonly updatedMs: number;
   readonly tags: Tags;
   readonly comment?: string | undefined;
-  /** When the table was deleted; absent if it was not. It can be had back for a while. */
+  /** When the table was soft-deleted; absent for a live table. It can be restored for a while. */
   readonly droppedMs?: number;
   /** Set while the table is being restored from a backup. It also has `droppedMs` then. */
   readonly isRestoring?: true;

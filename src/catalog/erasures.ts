@@ -1,11 +1,11 @@
 /**
- * Tracks the erasures that DELETE … PERMANENTLY has requested, until their rows are in no file.
+ * Tracks the erasures requested by DELETE … PERMANENTLY until no file contains their rows.
  *
  *     requested ─► each member and the owner of each shard report ─► objects deleted ─► completed
  *
- * The progress is in the metadata, so a completed erasure is never repeated, and an interrupted one
- * continues in whichever process is responsible next. Requests for one table have ascending
- * numbers, and a report covers all requests up to its number.
+ * Progress is stored in the metadata, so a completed erasure is never repeated, and an interrupted
+ * one resumes in whichever process is responsible next. A table's requests have ascending numbers,
+ * and a report covers all requests up to its number.
  */
 import type { ShardId, TableId } from '../base/brand.ts';
 
@@ -25,7 +25,7 @@ export interface Erasure {
 export interface ErasureProgress {
   readonly table: TableId;
   readonly request: number;
-  /** The parties that report. Without them the request is completed. */
+  /** The reporting parties. If absent, the record marks the request as complete. */
   readonly by?: readonly ErasureParty[];
 }
 
@@ -35,7 +35,7 @@ export function withRequest(
   atMs: number,
 ): readonly Erasure[] {
   const { requested = 0, sinceMs = atMs, reports = {} } = erasureOf(erasures, table) ?? {};
-  // Numbers follow the clock, so that a late report about a completed erasure covers no new one.
+  // Numbers follow the clock, so a late report on a completed erasure cannot cover a new one.
   const erasure = { table, requested: Math.max(requested + 1, atMs), sinceMs, reports };
   return [...erasures.filter((each) => each.table !== table), erasure];
 }

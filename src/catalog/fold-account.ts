@@ -1,4 +1,4 @@
-/** Applies records to what belongs to one account: databases, tables, tags and so on. */
+/** Applies records to the state of one account: databases, tables, tags and so on. */
 import { assert, assertDefined, assertNever } from '../base/assert.ts';
 import type { DatabaseId, TableId, TileId } from '../base/brand.ts';
 import { PersistentMap } from '../base/persistent-map.ts';
@@ -41,11 +41,11 @@ export function changedAccount(state: AccountState, record: AccountRecord): Acco
       return deleteTable(state, record.id);
     case 'table-dropped': {
       const table = { ...tableOf(state, record.id), droppedMs: record.atMs };
-      return withTable(withoutNamed(state, table), table);
+      return withTable(withoutTableName(state, table), table);
     }
     case 'table-restored': {
       const { droppedMs, isRestoring, ...table } = tableOf(state, record.id);
-      return withNamed(withTable(state, table), table.id);
+      return withTableName(withTable(state, table), table.id);
     }
     case 'tags-changed':
       return changeTags(state, record);
@@ -178,7 +178,10 @@ function alterTable(state: AccountState, { id, change, atMs }: TableAltered): Ac
       return withTable(state, { ...table, schema: schema.dropped(change.column) });
     case 'rename': {
       const { database, table: name } = change.to;
-      return withNamed(withTable(withoutNamed(state, before), { ...table, database, name }), id);
+      return withTableName(
+        withTable(withoutTableName(state, before), { ...table, database, name }),
+        id,
+      );
     }
     default:
       return assertNever(change, 'change of a table');
@@ -187,18 +190,18 @@ function alterTable(state: AccountState, { id, change, atMs }: TableAltered): Ac
 
 function deleteTable(state: AccountState, id: TableId): AccountState {
   const table = tableOf(state, id);
-  const after = table.droppedMs === undefined ? withoutNamed(state, table) : state;
+  const after = table.droppedMs === undefined ? withoutTableName(state, table) : state;
   return { ...after, tables: state.tables.without(id), tiles: state.tiles.withoutTable(id) };
 }
 
-/** Takes the table out of the names of its database. */
-function withoutNamed(state: AccountState, { database: of, name }: TableEntry): AccountState {
+/** Removes the table from its database's name index. */
+function withoutTableName(state: AccountState, { database: of, name }: TableEntry): AccountState {
   const database = assertDefined(state.databases.get(of), `database ${of}`);
   return withDatabase(state, { ...database, tables: database.tables.without(name) });
 }
 
-/** Enters the table into the names of its database. */
-function withNamed(state: AccountState, id: TableId): AccountState {
+/** Adds the table to its database's name index. */
+function withTableName(state: AccountState, id: TableId): AccountState {
   const { database: of, name } = tableOf(state, id);
   const database = assertDefined(state.databases.get(of), `database ${of}`);
   assert(!database.tables.has(name), `table ${of}.${name} exists`);

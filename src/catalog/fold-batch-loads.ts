@@ -38,8 +38,8 @@ export function foldBatchLoads(loads: BatchLoads, record: BatchLoadRecord): Batc
     case 'batch-load-moved': {
       const { message: _, resumableUntilMs: __, ...entry } = batchLoadOf(loads, id);
       const { step, atMs } = record;
-      const faults = isOver(step) ? [] : joinedErrors(entry.faults, step.faults);
-      return loads.with(id, { ...entry, ...step, faults, updatedMs: atMs });
+      const errors = isOver(step) ? [] : joinedErrors(entry.faults, step.faults);
+      return loads.with(id, { ...entry, ...step, faults: errors, updatedMs: atMs });
     }
     case 'batch-load-forgotten':
       return loads.without(id);
@@ -52,19 +52,19 @@ export function batchLoadOf(loads: BatchLoads, id: string): BatchLoadEntry {
   return assertDefined(loads.get(id), `batch load task ${id}`);
 }
 
-/** Adds the lines of later faults to earlier ones with the same reason. */
+/** Merges two error lists, combining the line ranges of errors with the same file and reason. */
 export function joinedErrors(
   earlier: readonly LoadError[],
   later: readonly LoadError[],
 ): readonly LoadError[] {
   if (later.length === 0) return earlier;
-  const faults = new Map(earlier.map((fault) => [keyOf(fault), fault]));
-  for (const fault of later) {
-    const before = faults.get(keyOf(fault));
-    const lines = before === undefined ? fault.lines : joinedLines(before.lines, fault.lines);
-    faults.set(keyOf(fault), { ...fault, lines });
+  const errors = new Map(earlier.map((error) => [keyOf(error), error]));
+  for (const error of later) {
+    const before = errors.get(keyOf(error));
+    const lines = before === undefined ? error.lines : joinedLines(before.lines, error.lines);
+    errors.set(keyOf(error), { ...error, lines });
   }
-  return [...faults.values()];
+  return [...errors.values()];
 }
 
 function keyOf({ file = '', reason }: LoadError): string {
@@ -73,7 +73,7 @@ function keyOf({ file = '', reason }: LoadError): string {
 
 type Lines = LoadError['lines'];
 
-/** Makes one range of those that touch. */
+/** Merges overlapping and adjacent line ranges. */
 export function joinedLines(...parts: readonly Lines[]): Lines {
   const ranges: [number, number][] = [];
   for (const [first, last] of parts.flat().sort((a, b) => a[0] - b[0])) {

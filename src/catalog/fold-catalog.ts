@@ -1,9 +1,9 @@
 /**
- * How a record changes the catalog's state. This depends on nothing else: a snapshot plus the
- * records after it give the same state in every process.
+ * Applies a record to the catalog's state. This is a pure function, so a snapshot plus the records
+ * after it give the same state in every process.
  *
- * Folding throws if a record does not apply: CommitConflict if its read set is out of date, and
- * otherwise because of a bug. The metadata log then does not append the record, or skips it.
+ * It throws if the record does not apply: CommitConflict if its read set is stale, and any other
+ * error for a bug. The metadata log then does not append the record, or skips it.
  */
 
 import { assert } from '../base/assert.ts';
@@ -101,37 +101,37 @@ function foldAccount(
   const { tables, tiles, shards, owners, next } = after;
   const isSeparate = record.kind === 'database-created' && record.isSeparate === true;
   const areSeparate = state.areSeparate || isSeparate;
-  const folded = withPart({ ...state, areSeparate, tables, tiles, shards, owners, next }, after);
+  const folded = withAccount({ ...state, areSeparate, tables, tiles, shards, owners, next }, after);
   return record.kind === 'table-deleted'
     ? withEpoch(folded, `table ${record.id}`, undefined)
     : folded;
 }
 
-/** Gives all that belongs to the server's own account to another one, which has nothing yet. */
+/** Transfers all state of the default account to another account, which must have none. */
 function moveAccount(state: CatalogState, to: AccountKey): CatalogState {
   assert(!state.accounts.has(to), `account ${to} has something of its own`);
-  const part = state.accounts.get(OWN_ACCOUNT) ?? EMPTY_ACCOUNT;
-  const accounts = state.accounts.without(OWN_ACCOUNT).with(to, part);
+  const entry = state.accounts.get(OWN_ACCOUNT) ?? EMPTY_ACCOUNT;
+  const accounts = state.accounts.without(OWN_ACCOUNT).with(to, entry);
   const moved = { ...state, accounts, areSeparate: true };
-  return [...part.databases.values()].reduce((all, each) => withTablesOf(all, each, to), moved);
+  return [...entry.databases.values()].reduce((all, each) => withTablesOf(all, each, to), moved);
 }
 
-/** Gives a database with its tables to another account, in which the name is free. */
+/** Transfers a database and its tables to another account, where the name must be free. */
 function giveDatabase(state: CatalogState, { id, from, to }: DatabaseGiven): CatalogState {
-  const giver = accountState(state, from);
-  const taker = accountState(state, to);
-  const database = databaseOf(giver, id);
+  const source = accountState(state, from);
+  const target = accountState(state, to);
+  const database = databaseOf(source, id);
   const { name } = database;
-  assert(!taker.databases.has(name), `database ${name} exists`);
-  const given = withPart(state, {
-    ...giver,
-    databases: giver.databases.without(name),
-    databaseNames: giver.databaseNames.without(id),
+  assert(!target.databases.has(name), `database ${name} exists`);
+  const given = withAccount(state, {
+    ...source,
+    databases: source.databases.without(name),
+    databaseNames: source.databaseNames.without(id),
   });
-  const taken = withPart(given, {
-    ...taker,
-    databases: taker.databases.with(name, database),
-    databaseNames: taker.databaseNames.with(id, name),
+  const taken = withAccount(given, {
+    ...target,
+    databases: target.databases.with(name, database),
+    databaseNames: target.databaseNames.with(id, name),
   });
   return withTablesOf(taken, database, to);
 }
@@ -145,9 +145,9 @@ function withTablesOf(
   return tables.reduce((all, table) => withTable(all, { ...table, account }), state);
 }
 
-function withPart(state: CatalogState, after: AccountState): CatalogState {
+function withAccount(state: CatalogState, after: AccountState): CatalogState {
   const { account, databases, databaseNames, scheduledQueries, batchLoads, settings, users } =
     after;
-  const part = { databases, databaseNames, scheduledQueries, batchLoads, settings, users };
-  return { ...state, accounts: state.accounts.with(account, part) };
+  const entry = { databases, databaseNames, scheduledQueries, batchLoads, settings, users };
+  return { ...state, accounts: state.accounts.with(account, entry) };
 }

@@ -31,7 +31,7 @@ export function foldScheduledQueries(
     }
     case 'scheduled-query-switched': {
       const { isEnabled, atMs } = record;
-      // Runs that were missed while the query was disabled are not made up for.
+      // Runs missed while the query was disabled are not backfilled.
       return queries.with(id, {
         ...scheduledQueryOf(queries, id),
         isEnabled,
@@ -55,12 +55,12 @@ function afterRun(
   query: ScheduledQueryEntry,
   { run, disables }: ScheduledQueryRan,
 ): ScheduledQueryEntry {
-  const isOfSchedule = run.runStatus.startsWith('AUTO');
+  const isAutomatic = run.runStatus.startsWith('AUTO');
   const hasFailed = run.runStatus.endsWith('FAILURE');
   return {
     ...query,
     lastRun: run,
-    scheduledMs: isOfSchedule ? Math.max(query.scheduledMs, run.invocationMs) : query.scheduledMs,
+    scheduledMs: isAutomatic ? Math.max(query.scheduledMs, run.invocationMs) : query.scheduledMs,
     failedRuns: hasFailed
       ? [run, ...query.failedRuns].slice(0, SCHEDULED_FAILURES_KEPT)
       : query.failedRuns,

@@ -14,9 +14,9 @@ interface TileState {
 
 export function foldTiles<State extends TileState>(state: State, record: TileRecord): State {
   const tiles = changed(state.tiles, record);
-  const given = newIds(record);
-  for (const id of given) assert(id >= state.next.tile, `tile id ${id} is given twice`);
-  const next = given.reduce((most, id) => Math.max(most, id + 1), state.next.tile);
+  const allocated = newIds(record);
+  for (const id of allocated) assert(id >= state.next.tile, `tile id ${id} is given twice`);
+  const next = allocated.reduce((most, id) => Math.max(most, id + 1), state.next.tile);
   return { ...state, tiles, next: { ...state.next, tile: next as TileId } };
 }
 

@@ -1,6 +1,6 @@
 /**
- * Implements the catalog as one account sees it. A change is decided on the account's own state
- * (decide-*.ts), so that no request can name what belongs to another account.
+ * Implements one account's view of the catalog. Changes are validated against that account's state
+ * alone (decide-*.ts), so a request cannot reference another account's resources.
  */
 import { assertDefined } from '../base/assert.ts';
 import type { TableId } from '../base/brand.ts';
@@ -94,7 +94,7 @@ export interface FoldedAccountOptions {
   /** The key of an account in a state, which may change with the state. */
   readonly keyOf: (state: CatalogState, accountId: string) => AccountKey;
   readonly clock: Clock;
-  /** Whether deleted tables can be had back for a while. */
+  /** Whether tables are soft-deleted, so that they can be restored for a while. */
   readonly keepsTables: () => boolean;
   readonly state: () => CatalogState;
   readonly change: (
@@ -105,7 +105,7 @@ export interface FoldedAccountOptions {
 export class FoldedAccount implements AccountCatalog {
   readonly accountId: string;
   readonly #options: FoldedAccountOptions;
-  #whole: CatalogState | undefined;
+  #catalogState: CatalogState | undefined;
   #state: AccountState | undefined;
 
   constructor(options: FoldedAccountOptions) {
@@ -114,10 +114,10 @@ export class FoldedAccount implements AccountCatalog {
   }
 
   get state(): AccountState {
-    const whole = this.#options.state();
-    if (this.#state === undefined || whole !== this.#whole) {
-      this.#whole = whole;
-      this.#state = this.#within(whole);
+    const catalogState = this.#options.state();
+    if (this.#state === undefined || catalogState !== this.#catalogState) {
+      this.#catalogState = catalogState;
+      this.#state = this.#accountStateIn(catalogState);
     }
     return this.#state;
   }
@@ -143,14 +143,16 @@ export class FoldedAccount implements AccountCatalog {
   }
 
   async createDatabase(request: CreateDatabase): Promise<DatabaseEntry> {
-    const made = { kmsKeyArn: this.#keyArn(request), atMs: this.#nowMs };
-    const state = await this.#change((state) => decideCreateDatabase(state, request, made));
+    const generated = { kmsKeyArn: this.#keyArn(request), atMs: this.#nowMs };
+    const state = await this.#change((state) => decideCreateDatabase(state, request, generated));
     return assertDefined(state.databases.get(request.name), 'the new database');
   }
 
   async updateDatabase(request: UpdateDatabase): Promise<DatabaseEntry> {
-    const made = { kmsKeyArn: this.#keyArn(request), atMs: this.#nowMs };
-    const state = await this.#change((state) => decideUpdateDatabase(state, request.name, made));
+    const generated = { kmsKeyArn: this.#keyArn(request), atMs: this.#nowMs };
+    const state = await this.#change((state) =>
+      decideUpdateDatabase(state, request.name, generated),
+    );
     return assertDefined(state.databases.get(request.name), 'the updated database');
   }
 
@@ -165,8 +167,8 @@ export class FoldedAccount implements AccountCatalog {
   async giveDatabase(name: string, accountId: string): Promise<void> {
     const { change, keyOf } = this.#options;
     await change((state) => {
-      const taker = accountState(state, keyOf(state, accountId));
-      return decideGiveDatabase(this.#within(state), taker, name);
+      const target = accountState(state, keyOf(state, accountId));
+      return decideGiveDatabase(this.#accountStateIn(state), target, name);
     });
   }
 
@@ -182,12 +184,12 @@ export class FoldedAccount implements AccountCatalog {
     return assertDefined(findTable(state, request), 'the updated table');
   }
 
-  async alterTable(request: AlterTable, refuse?: RefuseChange): Promise<void> {
+  async alterTable(request: AlterTable, veto?: RefuseChange): Promise<void> {
     const atMs = this.#nowMs;
     await this.#change((state) => {
       const decision = decideAlterTable(state, request, atMs);
       if (decision === undefined || decision instanceof Error) return decision;
-      return refuse?.(state, changedAccount(state, decision)) ?? decision;
+      return veto?.(state, changedAccount(state, decision)) ?? decision;
     });
   }
 
@@ -229,8 +231,10 @@ export class FoldedAccount implements AccountCatalog {
   }
 
   async createScheduledQuery(request: CreateScheduledQuery): Promise<ScheduledQueryEntry> {
-    const made = { digits: randomHex(systemRandom, 8), atMs: this.#nowMs };
-    const state = await this.#change((state) => decideCreateScheduledQuery(state, request, made));
+    const generated = { digits: randomHex(systemRandom, 8), atMs: this.#nowMs };
+    const state = await this.#change((state) =>
+      decideCreateScheduledQuery(state, request, generated),
+    );
     return assertDefined(
       findScheduledQuery(state, request.definition.name),
       'the new scheduled query',
@@ -267,8 +271,8 @@ export class FoldedAccount implements AccountCatalog {
 
   async createBatchLoad(request: CreateBatchLoad): Promise<BatchLoadEntry> {
     const id = randomHex(systemRandom, 16).toUpperCase();
-    const made = { id, atMs: this.#nowMs };
-    const state = await this.#change((state) => decideCreateBatchLoad(state, request, made));
+    const generated = { id, atMs: this.#nowMs };
+    const state = await this.#change((state) => decideCreateBatchLoad(state, request, generated));
     return assertDefined(state.batchLoads.get(id) ?? findBatchLoad(state, request), 'the new task');
   }
 
@@ -360,18 +364,18 @@ export class FoldedAccount implements AccountCatalog {
     return this.#options.clock.nowMs();
   }
 
-  #within(state: CatalogState): AccountState {
+  #accountStateIn(state: CatalogState): AccountState {
     return accountState(state, this.#options.keyOf(state, this.accountId));
   }
 
   async #change(decide: (state: AccountState) => Decision): Promise<AccountState> {
-    const after = await this.#options.change((whole) => {
-      const state = this.#within(whole);
+    const after = await this.#options.change((catalogState) => {
+      const state = this.#accountStateIn(catalogState);
       const decision = decide(state);
       const isRecord = decision !== undefined && !(decision instanceof Error);
       return isRecord ? recordOf(state.account, decision) : decision;
     });
-    return this.#within(after);
+    return this.#accountStateIn(after);
   }
 
   #keyArn({ region, kmsKeyId }: Omit<CreateDatabase, 'name'>): string {

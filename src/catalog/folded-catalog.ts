@@ -1,10 +1,10 @@
 /**
- * Implements the catalog on the metadata log. Reads look at the state that results from all
- * records. A change is decided on this state (decide-*.ts) and appended, and is durable when its
- * promise resolves.
+ * Implements the catalog on the metadata log. Reads use the state folded from all records. A change
+ * is validated against this state (decide-*.ts) and appended, and is durable when its promise
+ * resolves.
  *
- * The catalog keeps only the state before the last record, from which followers can learn what a
- * deleted table was.
+ * The only other state kept is the one before the last record, so that listeners can be given the
+ * entry of a deleted table.
  */
 
 import type { ShardId, TableId } from '../base/brand.ts';
@@ -28,9 +28,9 @@ import { areEpochsCurrent, CommitConflict, readSetOf, tilesOf } from './tile-com
 export interface CatalogOptions {
   readonly metadata: Metadata<CatalogState, CatalogRecord>;
   readonly clock: Clock;
-  /** The twelve digits of the server's own account. */
+  /** The 12-digit ID of the server's default account. */
   readonly accountId: string;
-  /** Whether deleted tables can be had back for a while; never by default. */
+  /** Whether tables are soft-deleted, so that they can be restored for a while. Default: false. */
   readonly keepsTables?: () => boolean;
 }
 
@@ -46,8 +46,8 @@ class FoldedCatalog implements Catalog {
   readonly #extender: SchemaExtender;
   readonly #listeners = new Set<(change: CatalogChange) => void>();
   /**
-   * By their digits, and the own one by its key as well. Requests come with the accounts of known
-   * access keys, which are few.
+   * Keyed by account ID; the default account is also under its key. The map stays small, because
+   * requests only carry the accounts of known access keys.
    */
   readonly #accounts = new Map<string, AccountCatalog>();
   #before: CatalogState;
@@ -190,8 +190,8 @@ class FoldedCatalog implements Catalog {
   }
 
   /**
-   * An account that has something under its digits keeps it when it becomes the server's own one by
-   * another `--account-id`.
+   * An account with state under its own ID keeps that state if a change of `--account-id` makes it
+   * the default account.
    */
   #keyOf({ accounts }: CatalogState, accountId: string): AccountKey {
     const isOwn = accountId === this.own?.accountId && !accounts.has(accountId);
@@ -216,7 +216,7 @@ function withReadSet(state: CatalogState, record: TileRecord | undefined): TileR
   return table === undefined ? record : { ...record, read: readSetOf(state, { table, tiles }) };
 }
 
-/** A client that is told to retry resolves an unknown outcome itself, as requests are idempotent. */
+/** Clients resolve an unknown outcome by retrying, because requests are idempotent. */
 function clientError(error: unknown): unknown {
   if (error instanceof OutcomeUnknown) return error.cause;
   if (!(error instanceof MetadataContended)) return error;

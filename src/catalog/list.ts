@@ -136,13 +136,13 @@ function firstNotBefore(sorted: readonly string[], text: string): number {
 }
 
 /**
- * Makes the NextToken of the List operations, whose content clients need not know:
+ * Encodes the opaque NextToken of the List operations:
  *
  *     base64url( JSON [scope, after…] )  "."  hash32 of it, in base 36
  *
- * `scope` identifies the list by the database's id, so that a token is not valid for a new database
- * with the name of a deleted one. `after` is the last item of the page, so listing continues at the
- * right place whatever was created or deleted in between. The hash only detects damage.
+ * `scope` identifies the list by the database's ID, so a token is not valid for a new database with
+ * the name of a deleted one. `after` is the last item of the page, so listing resumes correctly
+ * despite concurrent creates and deletes. The hash only detects corruption.
  */
 function encodePageToken(scope: string, after: readonly string[]): string {
   const text = Buffer.from(JSON.stringify([scope, ...after])).toString('base64url');
@@ -156,16 +156,13 @@ function encodePageToken(scope: string, after: readonly string[]): string {
 function decodePageToken(token: string, scope: string): readonly string[] {
   const [text = '', check, ...more] = token.split('.');
   if (check !== hash32(text).toString(36) || more.length > 0) throw invalidToken();
-  const [of, ...after] = textsIn(Buffer.from(text, 'base64url').toString());
+  const [of, ...after] = parseStrings(Buffer.from(text, 'base64url').toString());
   if (of !== scope) throw invalidToken();
   return after;
 }
 
-/**
- * Clients could compute the hash themselves, so a text with a valid hash may still contain
- * anything.
- */
-function textsIn(json: string): readonly string[] {
+/** Clients can compute the hash, so a token with a valid hash is still untrusted input. */
+function parseStrings(json: string): readonly string[] {
   try {
     const value: unknown = JSON.parse(json);
     return Array.isArray(value) && value.every((text) => typeof text === 'string') ? value : [];

@@ -1,4 +1,4 @@
-/** What a change of the tile index states to have read. tile-commit.ts validates it. */
+/** The read set of a change to the tile index. tile-commit.ts validates it. */
 import type { ShardId, TableId, TileId } from '../base/brand.ts';
 
 export interface ReadSet {
@@ -10,13 +10,13 @@ export interface ReadSet {
    * only ever appended, so a newer schema is no conflict unless the replaced objects use it.
    */
   readonly schema: readonly [dimensions: number, attributes: number];
-  /** The epochs that have to be unchanged, or null for those that have never been raised. */
+  /** The epochs that must be unchanged; null for an epoch that has never been raised. */
   readonly epochs: readonly (readonly [EpochKey, number | null])[];
 }
 
 /**
- * An epoch fences off the commits that began before it was raised. That of a shard is raised by
- * each new owner. That of a table is raised before unreferenced objects are deleted, because they
- * could be the uploads of a running commit.
+ * An epoch fences off the commits that began before it was raised. A shard's epoch is raised by
+ * each new owner. A table's epoch is raised before unreferenced objects are deleted, because they
+ * could be the uploads of a commit in progress.
  */
 export type EpochKey = `shard ${ShardId}` | `table ${TableId}`;

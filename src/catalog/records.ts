@@ -1,10 +1,9 @@
 /**
- * The records that describe changes of the catalog in the metadata log. They contain all ids and
- * times, so that applying them needs no clock and no decision. `decide-*.ts` makes records, and
- * catalog-state.ts applies them.
+ * The catalog's records in the metadata log. They contain all IDs and times, so applying them is
+ * deterministic. `decide-*.ts` builds records, and fold-catalog.ts applies them.
  *
- * A kind of record that has been released keeps its meaning. A changed kind gets a new version, and
- * the program continues to read the old one.
+ * A released record kind never changes its meaning. A changed kind gets a new version, and the old
+ * version remains readable.
  */
 
 import type { DatabaseId, GenerationId, ShardId, TableId, TileId } from '../base/brand.ts';
@@ -19,16 +18,15 @@ import type { SchemaAdditions, SchemaJson } from './table-schema.ts';
 import type { UserEntry } from './user.ts';
 
 /**
- * This number rises with each kind of record, or column of rows without a schema, that every member
- * of a cluster has to know before one of them may write it. Members tell each other which one they
- * know.
+ * Incremented for each new record kind, or schemaless row column, that all members of a cluster
+ * must support before any of them writes it. Members advertise the format they support.
  */
 export const RECORDS_FORMAT = 7;
-/** Members from this format on know all kinds of records that statements write. */
+/** The first format that supports all record kinds written by statements. */
 export const MUTATIONS_FORMAT = 5;
-/** Members from this format on state their read sets, and take part in erasures. */
+/** The first format in which members declare read sets and take part in erasures. */
 export const COMMIT_PROTOCOL_FORMAT = 6;
-/** Members from this format on know the record that starts the restore of a table. */
+/** The first format that supports the `table-restore-started` record. */
 export const TABLE_RESTORE_FORMAT = 7;
 
 interface RecordOf<Kind extends string> {
@@ -38,7 +36,7 @@ interface RecordOf<Kind extends string> {
 
 export interface DatabaseCreated extends RecordOf<'database-created'> {
   readonly id: DatabaseId;
-  /** Absent in records of programs in which all accounts had the same databases. */
+  /** Absent in records from releases in which all accounts shared the same databases. */
   readonly isSeparate?: true;
   readonly name: string;
   readonly kmsKeyArn: string;
@@ -69,7 +67,7 @@ export interface TableCreated extends RecordOf<'table-created'> {
   readonly atMs: number;
 }
 
-/** What a table of a backup has beyond the settings of CreateTable. */
+/** The properties of a backed-up table that CreateTable does not cover. */
 export interface RestoredDefinition {
   readonly createdMs: number;
   readonly updatedMs: number;
@@ -91,7 +89,7 @@ export interface TableRestoreStarted
   readonly expiresMs: number;
 }
 
-/** Absent members stay as they are. */
+/** Absent fields are unchanged. */
 export interface TableUpdated extends RecordOf<'table-updated'> {
   readonly id: TableId;
   readonly retention?: Retention;
@@ -104,19 +102,19 @@ export interface TableDeleted extends RecordOf<'table-deleted'> {
   readonly id: TableId;
 }
 
-/** What a statement changes of what the catalog says of a table. */
+/** A change that a statement makes to a table's definition. */
 export type TableChange =
   | {
       readonly kind: 'comment';
       /** The column's name in the schema; absent for a comment on the table itself. */
       readonly column?: string;
-      /** An empty text removes the comment. */
+      /** An empty string removes the comment. */
       readonly comment: string;
     }
   | { readonly kind: 'rename-column'; readonly column: string; readonly to: string }
-  /** The column's name, or a former one, which then is forgotten. */
+  /** The column's name, or a former name, in which case only that alias is removed. */
   | { readonly kind: 'drop-column'; readonly column: string }
-  /** Both are names. The account has a database of this name, and no such table in it. */
+  /** The target database must exist in the account and have no table with this name. */
   | { readonly kind: 'rename'; readonly to: { readonly database: string; readonly table: string } };
 
 export interface TableAltered extends RecordOf<'table-altered'> {
@@ -125,13 +123,13 @@ export interface TableAltered extends RecordOf<'table-altered'> {
   readonly atMs: number;
 }
 
-/** The table has no name any more. Its rows stay until another record deletes it. */
+/** Soft-deletes a table: its name is released, but its rows stay until `table-deleted`. */
 export interface TableDropped extends RecordOf<'table-dropped'> {
   readonly id: TableId;
   readonly atMs: number;
 }
 
-/** A dropped table has its name again, or one from a backup is complete. */
+/** A soft-deleted table is restored, or a restore from a backup is complete. */
 export interface TableRestored extends RecordOf<'table-restored'> {
   readonly id: TableId;
 }
@@ -160,7 +158,7 @@ export interface ScheduledQuerySwitched extends RecordOf<'scheduled-query-switch
 export interface ScheduledQueryRan extends RecordOf<'scheduled-query-ran'> {
   readonly id: string;
   readonly run: ScheduledRun;
-  /** Set when the query is disabled, because it would fail again and again. */
+  /** Set when the query is disabled because it would keep failing. */
   readonly disables: boolean;
 }
 
@@ -186,7 +184,7 @@ export interface BatchLoadCreated extends RecordOf<'batch-load-created'> {
   readonly atMs: number;
 }
 
-/** A task has another status, or is further than before. */
+/** Updates a task's status or progress. */
 export interface BatchLoadMoved extends RecordOf<'batch-load-moved'> {
   readonly id: string;
   readonly step: BatchLoadStep;
@@ -215,7 +213,7 @@ export interface AccountChanged extends RecordOf<'account-changed'> {
 }
 
 interface TileCommit<Kind extends string> extends RecordOf<Kind> {
-  /** What the author has read. It is absent in records of releases before the commit protocol. */
+  /** The commit's read set. Absent in records from releases before the commit protocol. */
   readonly read?: ReadSet;
 }
 
@@ -239,9 +237,9 @@ export interface GenerationFrozenRecord extends TileCommit<'generation-frozen'> 
  */
 export interface TileCutRecord extends TileCommit<'tile-cut'> {
   readonly tile: TileId;
-  /** Nanoseconds as decimal text. */
+  /** Nanoseconds as a decimal string. */
   readonly at: string;
-  /** Ascending coordinates as decimal text. */
+  /** Ascending coordinates as decimal strings. */
   readonly spaceCuts: readonly string[];
   /**
    * Ids of the parts above the cut, ascending in space. There is one more of them than there are
@@ -256,23 +254,23 @@ export interface TileSealedRecord extends TileCommit<'tile-sealed'> {
   readonly generations: readonly GenerationId[];
   readonly removed: readonly string[];
   readonly added: readonly TileObjectJson[];
-  /** Rows that can be had back from now on. An object of them may be among `removed`, and stays. */
+  /** Rows that become restorable. An object listed both here and in `removed` is retained. */
   readonly deleted?: readonly DeletedRowsJson[];
   /** Which entries of `deleted` take the position of a removed one (tiles/tile-changes.ts). */
   readonly remainderOf?: Readonly<Record<string, string>>;
 }
 
 /**
- * A statement has changed rows: objects of any number of tiles give way to others. This is one
- * record, so that no query sees a part of the change.
+ * Commits a mutation: replaces objects in any number of tiles. It is a single record, so queries
+ * see the change atomically.
  */
 export interface RowsChanged extends TileCommit<'rows-changed'> {
   /** The number of changed rows. */
   readonly rows: number;
-  /** The token by which a repeated statement is recognised; absent if its client gave none. */
+  /** The idempotency token that identifies retries; absent if the client gave none. */
   readonly id?: string;
   readonly atMs: number;
-  /** The table whose rows are to go from all files, too, after a permanent DELETE. */
+  /** For a permanent DELETE, the table whose deleted rows must be erased from all files. */
   readonly purged?: TableId;
   readonly tiles: readonly Pick<
     TileSealedRecord,
@@ -284,8 +282,8 @@ export interface RowsChanged extends TileCommit<'rows-changed'> {
   /** A measure name that leaves the schema. No object of the table has rows of it afterwards. */
   readonly droppedMeasure?: { readonly table: TableId; readonly name: string };
   /**
-   * The following steps of garbage collection change no rows. They have this kind of record because
-   * earlier releases ignore unknown fields but not unknown kinds, so one can still roll back.
+   * The following garbage collection steps change no rows. They reuse this record kind to allow a
+   * rollback: earlier releases ignore unknown fields, but not unknown kinds.
    */
   readonly fence?: { readonly table: TableId; readonly epoch: number };
   readonly erasure?: ErasureProgress;
@@ -294,7 +292,7 @@ export interface RowsChanged extends TileCommit<'rows-changed'> {
 /** A tile is divided in time, between its objects. */
 export interface TileDividedRecord extends TileCommit<'tile-divided'> {
   readonly tile: TileId;
-  /** Ascending nanoseconds as decimal text. */
+  /** Ascending nanoseconds as decimal strings. */
   readonly cuts: readonly string[];
   /** Id of the part above each cut. */
   readonly above: readonly TileId[];
@@ -312,13 +310,13 @@ export interface ShardsFixed extends RecordOf<'shards-fixed'> {
 }
 
 /**
- * The member writes to the shard from here on. It has opened the shard's log before this record, so
- * that the previous owner can neither write to the shard nor change its tiles.
+ * Makes the member the shard's writer. It opens the shard's WAL before appending this record, so
+ * the previous owner can neither write to the shard nor change its tiles.
  */
 export interface ShardOwned extends RecordOf<'shard-owned'> {
   readonly shard: ShardId;
   readonly owner: string;
-  /** It is absent in records of releases before the commit protocol. */
+  /** Absent in records from releases before the commit protocol. */
   readonly epoch?: number;
 }
 
@@ -331,8 +329,8 @@ export type TileRecord =
   | TileDividedRecord
   | TilesMerged;
 
-/** Records about what belongs to an account. By itself each is about the server's own account. */
-/** A user is new, or has other keys or policies than before. */
+/** Account-scoped records apply to the default account unless wrapped in OfAccount. */
+/** Creates a user, or changes its keys or policies. */
 export interface UserChanged extends RecordOf<'user-changed'> {
   readonly user: UserEntry;
 }
@@ -359,18 +357,18 @@ export type AccountRecord =
   | TagsChanged
   | AccountChanged;
 
-/** A record about what belongs to another account than the server's own. */
+/** Wraps a record that applies to an account other than the default one. */
 export interface OfAccount extends RecordOf<'of-account'> {
   readonly account: AccountKey;
   readonly record: AccountRecord;
 }
 
-/** All that the server's own account had belongs to another account now. */
+/** Transfers all state of the default account to another account. */
 export interface AccountMoved extends RecordOf<'account-moved'> {
   readonly to: AccountKey;
 }
 
-/** A database with its tables belongs to another account now. */
+/** Transfers a database and its tables to another account. */
 export interface DatabaseGiven extends RecordOf<'database-given'> {
   readonly id: DatabaseId;
   readonly from: AccountKey;

@@ -1,6 +1,6 @@
 /**
- * Queries and dashboards that the console keeps for everybody in the account. Only the console
- * knows what is in them.
+ * Saved queries and dashboards, shared by all users of an account. Their content is opaque to
+ * everything but the console.
  */
 import { ServiceError } from '../base/errors.ts';
 import { SAVED_VIEWS_CHARS_MAX } from '../base/limits/catalog.ts';
@@ -9,13 +9,13 @@ export type SavedViewKind = 'QUERY' | 'DASHBOARD';
 
 export interface SavedView {
   readonly kind: SavedViewKind;
-  /** Tells views of the same kind apart. */
+  /** Unique among views of the same kind. */
   readonly name: string;
   readonly content: string;
   readonly changedMs: number;
 }
 
-/** Puts the view in place of the one with its name, or returns the error that refuses it. */
+/** Inserts or replaces the view, or returns a quota error. */
 export function withView(
   views: readonly SavedView[],
   view: SavedView,

@@ -1,7 +1,7 @@
 /**
- * Scheduled queries as the catalog holds them. The client's definition is kept in the structure of
- * the API, with members that begin with a small letter, so that DescribeScheduledQuery returns it
- * unchanged. Times are milliseconds since the epoch.
+ * The catalog entries of scheduled queries. The client's definition is stored in the API's
+ * structure, with camelCase field names, so DescribeScheduledQuery returns it unchanged. Times are
+ * milliseconds since the epoch.
  */
 import type { Tags } from './entries.ts';
 
@@ -24,7 +24,7 @@ export interface ReportLocation {
   readonly encryptionOption?: 'SSE_S3' | 'SSE_KMS';
 }
 
-/** How rows of the result become records of a table. */
+/** Maps the rows of the result to records of a table. */
 export interface ScheduledTarget {
   readonly databaseName: string;
   readonly tableName: string;
@@ -84,7 +84,7 @@ export interface ScheduledQueryEntry {
   readonly isEnabled: boolean;
   readonly createdMs: number;
   readonly tags: Tags;
-  /** Token of the request that created the query, which clients may repeat. */
+  /** The idempotency token of the request that created the query. */
   readonly clientToken?: string;
   /** All runs that were scheduled up to this time have ended or will not take place. */
   readonly scheduledMs: number;

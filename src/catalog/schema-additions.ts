@@ -1,10 +1,9 @@
 /**
- * The names that records add to a table's schema, and the reasons to refuse them. Additions may
- * contain names that the schema already has, which change nothing. So it does no harm when a
- * request is repeated, or when two processes add the same names at once.
+ * Validates the names that written records add to a table's schema. Names that already exist are
+ * ignored, so retries and concurrent additions of the same names are harmless.
  *
- * One fault refuses all additions of a call. Ingest therefore adds the names record by record
- * through SchemaDraft, and keeps the records that are valid.
+ * One error rejects all additions of a call. Ingest therefore adds names record by record through
+ * SchemaBuilder, and keeps the valid records.
  */
 import {
   ATTRIBUTES_PER_TABLE_MAX,
@@ -27,9 +26,9 @@ export type SchemaError =
       readonly existing: StoredType;
       readonly wanted: StoredType;
     }
-  /** The name stands for a dimension in one place and for an attribute in the other. */
+  /** The name is used for both a dimension and an attribute. */
   | { readonly kind: 'name-conflict'; readonly name: string }
-  /** A record has one column by its name and by a former one. */
+  /** A record references one column by both its current and a former name. */
   | { readonly kind: 'repeated-column'; readonly name: string; readonly former: string }
   | {
       readonly kind: 'too-many';
@@ -69,7 +68,7 @@ function lacksMeasure(schema: TableSchema, measure: SchemaAdditions['measures'][
   });
 }
 
-/** The first reason to refuse the additions, or undefined. */
+/** Returns the first reason to reject the additions, or undefined. */
 export function checkAdditions(
   schema: TableSchema,
   additions: SchemaAdditions,

@@ -1,14 +1,13 @@
 /**
- * A schema that is extended record by record. Each record is accepted as a whole, or refused with a
- * reason, based on the table's schema and the records accepted before it. The additions of all
- * accepted records go to the catalog in one call:
+ * Extends a schema record by record. Each record is accepted as a whole or rejected with a reason,
+ * based on the table's schema and the records accepted before it. The additions of all accepted
+ * records go to the catalog in one call:
  *
- *     const draft = new SchemaDraft(table.schema);
- *     for (each record) fault = draft.take(shape);          // a fault rejects that record only
- *     if (draft.additions !== undefined) await catalog.extendSchema(table.id, draft.additions);
+ *     const builder = new SchemaBuilder(table.schema);
+ *     for (each record) error = builder.take(shape);        // an error rejects that record only
+ *     if (builder.additions !== undefined) await catalog.extendSchema(id, builder.additions);
  *
- * If extendSchema() refuses the additions, another process has changed the schema first: draft
- * again.
+ * If extendSchema() rejects the additions, another process changed the schema first: start over.
  */
 import type { MeasureType } from '../base/types.ts';
 import { checkAdditions, missingFrom, type SchemaError } from './schema-additions.ts';
@@ -27,7 +26,7 @@ export class SchemaDraft {
   #schema: TableSchema;
   /** The number of dimensions that the table may have (SchemaAdditions). */
   readonly dimensionsMax: number | undefined;
-  readonly #taken: SchemaAdditions[] = [];
+  readonly #accepted: SchemaAdditions[] = [];
   /** The last accepted record, all of whose names the schema contains. */
   #last: RecordShape | undefined;
 
@@ -43,18 +42,18 @@ export class SchemaDraft {
 
   take(shape: RecordShape): SchemaError | undefined {
     if (this.#last !== undefined && isSame(shape, this.#last)) return undefined;
-    const wanted: SchemaAdditions = {
+    const requested: SchemaAdditions = {
       measures: [
         { name: shape.measureName, type: shape.measureType, dimensions: shape.dimensions },
       ],
       attributes: shape.attributes,
       ...this.#limit,
     };
-    const fault = repeatedColumn(this.#schema, shape) ?? checkAdditions(this.#schema, wanted);
-    if (fault !== undefined) return fault;
-    const missing = missingFrom(this.#schema, wanted);
+    const error = repeatedColumn(this.#schema, shape) ?? checkAdditions(this.#schema, requested);
+    if (error !== undefined) return error;
+    const missing = missingFrom(this.#schema, requested);
     if (missing !== undefined) {
-      this.#taken.push(missing);
+      this.#accepted.push(missing);
       this.#schema = this.#schema.extended(missing);
     }
     this.#last = shape;
@@ -63,10 +62,10 @@ export class SchemaDraft {
 
   /** Undefined when the table's schema lacks none of the names. */
   get additions(): SchemaAdditions | undefined {
-    if (this.#taken.length === 0) return undefined;
+    if (this.#accepted.length === 0) return undefined;
     return {
-      measures: this.#taken.flatMap(({ measures }) => measures),
-      attributes: this.#taken.flatMap(({ attributes }) => attributes),
+      measures: this.#accepted.flatMap(({ measures }) => measures),
+      attributes: this.#accepted.flatMap(({ attributes }) => attributes),
       ...this.#limit,
     };
   }
@@ -76,7 +75,7 @@ export class SchemaDraft {
   }
 }
 
-/** The names of one record differ, but may mean the same column since it was renamed. */
+/** Detects two names in one record that resolve to the same column because of a rename. */
 function repeatedColumn(schema: TableSchema, shape: RecordShape): SchemaError | undefined {
   const { formerNames } = schema;
   if (formerNames.size === 0) return undefined;

@@ -1,16 +1,16 @@
 /**
- * Extends schemas in the metadata log, with many requests in one record.
+ * Commits schema additions to the metadata log, batching many requests into one record.
  *
- *     extend(a) ─┐                     ┌─ turn: decide a, b, c in order on the newest schema,
- *     extend(b) ─┼─► waiting, by table ┤        one record with all that was accepted
+ *     extend(a) ─┐                     ┌─ batch: validate a, b, c in order on the latest schema,
+ *     extend(b) ─┼─► queued, by table ─┤         one record with all accepted additions
  *     extend(c) ─┘                     └─ every caller gets its own outcome
  *
- * Each table has one turn at a time, and requests that arrive during a turn go into the next one. A
- * thousand writers that start together with new names therefore cost a few durable appends, not a
- * thousand. A request whose names are all in the schema never waits.
+ * Each table has one batch in flight at a time, and requests that arrive meanwhile form the next
+ * one. A thousand writers that start together with new names therefore cost only a few durable
+ * appends. A request whose names all exist never waits.
  *
- * Additions that are too large for one record are divided. If a later piece is refused, the earlier
- * ones stay, which does no harm: they are names without rows.
+ * Additions too large for one record are split. If a later piece is rejected, the earlier ones
+ * remain, which is harmless: they are names without rows.
  */
 import type { TableId } from '../base/brand.ts';
 import { SCHEMA_PIECE_CHARS_MAX } from '../base/limits/catalog.ts';
@@ -25,13 +25,13 @@ export interface ExtenderPort {
   change(decide: (state: CatalogState) => Decision<CatalogRecord>): Promise<CatalogState>;
 }
 
-interface Waiting {
+interface PendingRequest {
   readonly additions: SchemaAdditions;
   readonly resolve: (outcome: ExtendOutcome) => void;
   readonly reject: (error: unknown) => void;
 }
 
-interface Turn {
+interface BatchDecision {
   readonly decision: Decision<CatalogRecord>;
   /** Outcomes for the waiting requests that fitted into the record. */
   readonly outcomes: readonly ExtendOutcome[];
@@ -39,16 +39,16 @@ interface Turn {
 
 export class SchemaExtender {
   readonly #port: ExtenderPort;
-  /** Waiting requests by table. A table is in the map only while it has turns. */
-  readonly #waiting = new Map<TableId, Waiting[]>();
+  /** Queued requests by table. A table is in the map only while its queue is being drained. */
+  readonly #waiting = new Map<TableId, PendingRequest[]>();
 
   constructor(port: ExtenderPort) {
     this.#port = port;
   }
 
   async extend(table: TableId, additions: SchemaAdditions): Promise<ExtendOutcome> {
-    const known = outcomeWithoutChange(this.#port.state(), table, additions);
-    if (known !== undefined) return known;
+    const immediate = outcomeWithoutChange(this.#port.state(), table, additions);
+    if (immediate !== undefined) return immediate;
     let outcome: ExtendOutcome = { kind: 'table-gone' };
     for (const piece of piecesOf(additions)) {
       outcome = await this.#enqueue(table, piece);
@@ -59,41 +59,43 @@ export class SchemaExtender {
 
   #enqueue(table: TableId, additions: SchemaAdditions): Promise<ExtendOutcome> {
     return new Promise((resolve, reject) => {
-      const waiting: Waiting = { additions, resolve, reject };
+      const waiting: PendingRequest = { additions, resolve, reject };
       const queue = this.#waiting.get(table);
       if (queue !== undefined) {
         queue.push(waiting);
         return;
       }
       this.#waiting.set(table, [waiting]);
-      void this.#takeTurns(table);
+      void this.#drain(table);
     });
   }
 
   /** Never rejects; the waiting requests get the errors. */
-  async #takeTurns(table: TableId): Promise<void> {
+  async #drain(table: TableId): Promise<void> {
     const queue = this.#waiting.get(table) ?? [];
     while (queue.length > 0) {
-      const asking = [...queue];
+      const requests = [...queue];
       let outcomes: readonly ExtendOutcome[] = [];
       try {
         await this.#port.change((state) => {
-          const turn = decideTurn(state, table, asking);
-          outcomes = turn.outcomes;
-          return turn.decision;
+          const batch = decideBatch(state, table, requests);
+          outcomes = batch.outcomes;
+          return batch.decision;
         });
         for (const [i, { resolve }] of queue.splice(0, outcomes.length).entries()) {
           resolve(outcomes[i]!);
         }
       } catch (error) {
-        for (const { reject } of queue.splice(0, asking.length)) reject(error);
+        for (const { reject } of queue.splice(0, requests.length)) reject(error);
       }
     }
     this.#waiting.delete(table);
   }
 }
 
-/** The outcome if it needs no record, because the additions are refused or already present. */
+/**
+ * Returns the outcome if no record is needed, because the additions are invalid or exist already.
+ */
 function outcomeWithoutChange(
   state: CatalogState,
   table: TableId,
@@ -106,18 +108,22 @@ function outcomeWithoutChange(
   return missingFrom(schema, additions) === undefined ? { kind: 'extended', schema } : undefined;
 }
 
-function decideTurn(state: CatalogState, table: TableId, asking: readonly Waiting[]): Turn {
+function decideBatch(
+  state: CatalogState,
+  table: TableId,
+  requests: readonly PendingRequest[],
+): BatchDecision {
   let schema = state.tables.get(table)?.schema;
   if (schema === undefined) {
-    return { decision: undefined, outcomes: asking.map(() => ({ kind: 'table-gone' })) };
+    return { decision: undefined, outcomes: requests.map(() => ({ kind: 'table-gone' })) };
   }
   const accepted: SchemaAdditions[] = [];
-  const faults: (ExtendOutcome | undefined)[] = [];
+  const rejections: (ExtendOutcome | undefined)[] = [];
   let chars = 0;
-  for (const { additions } of asking) {
+  for (const { additions } of requests) {
     if (chars > SCHEMA_PIECE_CHARS_MAX) break;
     const fault = checkAdditions(schema, additions);
-    faults.push(fault && { kind: 'refused', fault });
+    rejections.push(fault && { kind: 'refused', fault });
     const missing = fault === undefined ? missingFrom(schema, additions) : undefined;
     if (missing === undefined) continue;
     accepted.push(missing);
@@ -130,7 +136,7 @@ function decideTurn(state: CatalogState, table: TableId, asking: readonly Waitin
       accepted.length === 0
         ? undefined
         : { v: 1, kind: 'schema-extended', table, additions: merged(accepted) },
-    outcomes: faults.map((fault) => fault ?? extended),
+    outcomes: rejections.map((fault) => fault ?? extended),
   };
 }
 
@@ -142,9 +148,7 @@ function merged(additions: readonly SchemaAdditions[]): SchemaAdditions {
   };
 }
 
-/**
- * Divides the additions so that each piece, even on top of a full record, fits a metadata record.
- */
+/** Splits the additions so that each piece fits a metadata record, even on top of a full batch. */
 function* piecesOf(additions: SchemaAdditions): Generator<SchemaAdditions> {
   if (JSON.stringify(additions).length <= SCHEMA_PIECE_CHARS_MAX) {
     yield additions;

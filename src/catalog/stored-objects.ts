@@ -1,4 +1,4 @@
-/** Lists the objects that tiles of a catalog need, those with deleted rows among them. */
+/** Lists all objects that the catalog's tiles reference, including those of deleted rows. */
 import { storedIn, type TileObject } from '../tiles/api.ts';
 import type { CatalogState } from './catalog-state.ts';
 

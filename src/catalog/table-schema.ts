@@ -1,23 +1,22 @@
 /**
- * The schema of a table, which consists of the names and types in its records. Names meet what is
- * stored here alone, as everything else knows columns by ids. Each of these keeps its meaning as
- * long as the table exists:
+ * A table's schema: the names and types of its records. This is the only place that maps names to
+ * stored data; everything else identifies columns by ID. IDs are stable for the table's lifetime:
  *
  *   dimension id   0, 1, 2 …            in the order of creation
  *   column id      0 measure_value::double    1 ::bigint    2 ::varchar    3 ::boolean
  *                  4 + i                attribute i of multi-measure records
  *
- * A column that is renamed keeps its id, so all that is stored has the new name at once. Records
- * may still have the former one, which belongs to the column until another column gets it:
+ * A renamed column keeps its ID, so the new name applies to all stored data at once. Writes may
+ * still use the former name, which remains an alias until another column takes it:
  *
  *   temprature   (former)  ──┐
  *   temperature  (shown)   ──┴──► column 4
  *
- * An attribute that is dropped keeps its place under a name that no record can have. What is
- * written under its old name afterwards gets a new column.
+ * A dropped attribute keeps its slot under a reserved name. Later writes under its old name create
+ * a new column.
  *
- * A schema is immutable. `extended()` returns a larger one for additions that were checked before
- * (schema-additions.ts). A look-up by name computes one hash.
+ * A schema is immutable. `extended()` returns a larger one for additions that have been validated
+ * (schema-additions.ts). A lookup by name computes one hash.
  */
 import { assertDefined } from '../base/assert.ts';
 import { PersistentMap } from '../base/persistent-map.ts';
@@ -60,7 +59,7 @@ export type SchemaColumn = { readonly comment?: string } & (
     }
 );
 
-/** The beginning of the names of dropped attributes, which is reserved (column-names.ts). */
+/** The reserved name prefix of dropped attributes (column-names.ts). */
 const DROPPED = 'ts_dropped_';
 
 /** Names that records add to a schema. The schema may already have some of them. */
@@ -80,7 +79,7 @@ export interface SchemaAdditions {
   readonly dimensionsMax?: number;
 }
 
-interface Parts {
+interface SchemaFields {
   readonly dimensions: readonly string[];
   /** Ids by name, former names included. */
   readonly dimensionIds: PersistentMap<string, number>;
@@ -91,11 +90,11 @@ interface Parts {
   /** Indexes by name, former names included. */
   readonly attributeIndexes: PersistentMap<string, number>;
   readonly scalarTypes: ReadonlySet<ScalarType>;
-  /** Comments on columns, by the names of these. */
+  /** Column comments, keyed by column name. */
   readonly comments: ReadonlyMap<string, string>;
 }
 
-/** The form of a schema in snapshots. A measure is [name, type, dimension ids]. */
+/** A schema as stored in snapshots. A measure is [name, type, dimension ids]. */
 export interface SchemaJson {
   readonly dimensions: readonly string[];
   readonly measures: readonly (readonly [string, MeasureType, readonly number[]])[];
@@ -117,17 +116,17 @@ export class TableSchema {
   readonly attributes: readonly Attribute[];
   /** The types for which the table has a measure_value::type column. */
   readonly scalarTypes: ReadonlySet<ScalarType>;
-  readonly #parts: Parts;
+  readonly #fields: SchemaFields;
   #columns: readonly SchemaColumn[] | undefined;
   #columnsByName: ReadonlyMap<string, SchemaColumn> | undefined;
   #formerNames: ReadonlyMap<string, string> | undefined;
 
-  private constructor(parts: Parts) {
-    this.#parts = parts;
-    this.dimensions = parts.dimensions;
-    this.measures = parts.measures;
-    this.attributes = parts.attributes;
-    this.scalarTypes = parts.scalarTypes;
+  private constructor(fields: SchemaFields) {
+    this.#fields = fields;
+    this.dimensions = fields.dimensions;
+    this.measures = fields.measures;
+    this.attributes = fields.attributes;
+    this.scalarTypes = fields.scalarTypes;
   }
 
   static readonly empty = new TableSchema({
@@ -141,33 +140,33 @@ export class TableSchema {
     comments: new Map(),
   });
 
-  /** The dimension that records mean by this name, which may be a former one. */
+  /** Resolves a current or former dimension name. */
   dimensionId(name: string): number | undefined {
-    return this.#parts.dimensionIds.get(name);
+    return this.#fields.dimensionIds.get(name);
   }
 
-  /** The attribute that records mean by this name, which may be a former one. */
+  /** Resolves a current or former attribute name. */
   attributeIndex(name: string): number | undefined {
-    return this.#parts.attributeIndexes.get(name);
+    return this.#fields.attributeIndexes.get(name);
   }
 
   /**
-   * What stands for the dimension in the hashes that place a series (spaceOf). It is the name that
-   * the dimension had first, as series never move.
+   * The string that represents the dimension in a series' placement hash (spaceOf). It is the
+   * dimension's original name, because series never move.
    */
   seriesKey(dimensionId: number): string | undefined {
-    return this.#parts.seriesKeys.get(dimensionId) ?? this.dimensions[dimensionId];
+    return this.#fields.seriesKeys.get(dimensionId) ?? this.dimensions[dimensionId];
   }
 
-  /** Former names with those that their columns have instead. */
+  /** Maps each former name to the column's current name. */
   get formerNames(): ReadonlyMap<string, string> {
-    this.#formerNames ??= formerNamesOf(this.#parts);
+    this.#formerNames ??= formerNamesOf(this.#fields);
     return this.#formerNames;
   }
 
   /** The measure names in ascending order, as SHOW MEASURES lists them. */
   get measureNames(): readonly string[] {
-    return this.#parts.measures.sortedKeys;
+    return this.#fields.measures.sortedKeys;
   }
 
   /** The columns in the order of DESCRIBE and `SELECT *`. */
@@ -183,8 +182,8 @@ export class TableSchema {
 
   /** The schema with the additions, which must not conflict with it (checkAdditions). */
   extended(additions: SchemaAdditions): TableSchema {
-    const { dimensions, dimensionIds, seriesKeys } = extendDimensions(this.#parts, additions);
-    const { attributes, attributeIndexes } = extendAttributes(this.#parts, additions);
+    const { dimensions, dimensionIds, seriesKeys } = extendDimensions(this.#fields, additions);
+    const { attributes, attributeIndexes } = extendAttributes(this.#fields, additions);
     const scalarTypes = new Set(this.scalarTypes);
     const changed = new Map<string, Measure>();
     for (const { name, type, dimensions: seen } of additions.measures) {
@@ -197,37 +196,37 @@ export class TableSchema {
       dimensions,
       dimensionIds,
       seriesKeys,
-      measures: this.#parts.measures.withAll(changed),
+      measures: this.#fields.measures.withAll(changed),
       attributes,
       attributeIndexes,
       scalarTypes,
-      comments: this.#parts.comments,
+      comments: this.#fields.comments,
     });
   }
 
-  /** The schema with another comment on a column, or with none for an empty text. */
+  /** Returns the schema with a column's comment set, or removed if the string is empty. */
   commented(column: string, comment: string): TableSchema {
-    const comments = new Map(this.#parts.comments);
+    const comments = new Map(this.#fields.comments);
     if (comment === '') comments.delete(column);
     else comments.set(column, comment);
-    return new TableSchema({ ...this.#parts, comments });
+    return new TableSchema({ ...this.#fields, comments });
   }
 
-  /** The schema in which the dimension or attribute has another name, which no column has. */
+  /** Returns the schema with a dimension or attribute renamed. No column may be named `to`. */
   renamed(name: string, to: string): TableSchema {
-    const parts = withoutFormer(this.#parts, to);
-    const { dimensions, attributes } = parts;
+    const fields = withoutFormer(this.#fields, to);
+    const { dimensions, attributes } = fields;
     const comments = new Map(
-      [...parts.comments].map(([of, text]) => [of === name ? to : of, text]),
+      [...fields.comments].map(([of, text]) => [of === name ? to : of, text]),
     );
     const id = dimensions.indexOf(name);
     if (id >= 0) {
       return new TableSchema({
-        ...parts,
+        ...fields,
         comments,
         dimensions: dimensions.with(id, to),
-        dimensionIds: parts.dimensionIds.with(to, id),
-        seriesKeys: new Map(parts.seriesKeys).set(
+        dimensionIds: fields.dimensionIds.with(to, id),
+        seriesKeys: new Map(fields.seriesKeys).set(
           id,
           assertDefined(this.seriesKey(id), 'a dimension'),
         ),
@@ -236,31 +235,28 @@ export class TableSchema {
     const index = attributes.findIndex((attribute) => attribute.name === name);
     const attribute = { ...assertDefined(attributes[index], `column ${name}`), name: to };
     return new TableSchema({
-      ...parts,
+      ...fields,
       comments,
       attributes: attributes.with(index, attribute),
-      attributeIndexes: parts.attributeIndexes.with(to, index),
+      attributeIndexes: fields.attributeIndexes.with(to, index),
     });
   }
 
-  /**
-   * The schema without the attribute. If this is only a former name of a column, records do not
-   * mean that one by it any longer.
-   */
+  /** Returns the schema without the attribute. For a former name, only the alias is removed. */
   dropped(name: string): TableSchema {
-    const { attributes, attributeIndexes } = this.#parts;
+    const { attributes, attributeIndexes } = this.#fields;
     const index = attributes.findIndex((attribute) => attribute.name === name);
     const attribute = attributes[index];
-    if (attribute === undefined) return new TableSchema(withoutFormer(this.#parts, name));
-    const comments = new Map(this.#parts.comments);
+    if (attribute === undefined) return new TableSchema(withoutFormer(this.#fields, name));
+    const comments = new Map(this.#fields.comments);
     comments.delete(name);
-    const place = `${DROPPED}${index}`;
+    const placeholder = `${DROPPED}${index}`;
     const names = [...attributeIndexes].filter(([, at]) => at === index).map(([each]) => each);
     return new TableSchema({
-      ...this.#parts,
+      ...this.#fields,
       comments,
-      attributes: attributes.with(index, { ...attribute, name: place }),
-      attributeIndexes: attributeIndexes.withoutAll(names).with(place, index),
+      attributes: attributes.with(index, { ...attribute, name: placeholder }),
+      attributeIndexes: attributeIndexes.withoutAll(names).with(placeholder, index),
     });
   }
 
@@ -269,7 +265,7 @@ export class TableSchema {
    * its values stays, so that queries that name it keep working.
    */
   withoutMeasure(name: string): TableSchema {
-    return new TableSchema({ ...this.#parts, measures: this.#parts.measures.without(name) });
+    return new TableSchema({ ...this.#fields, measures: this.#fields.measures.without(name) });
   }
 
   /** How many attributes have been dropped. */
@@ -284,7 +280,7 @@ export class TableSchema {
   }
 
   commentOn(column: string): string | undefined {
-    return this.#parts.comments.get(column);
+    return this.#fields.comments.get(column);
   }
 
   toJson(): SchemaJson {
@@ -298,10 +294,10 @@ export class TableSchema {
         dimensionIds,
       ]),
       attributes: this.attributes.map(({ name, type }) => [name, type]),
-      comments: [...this.#parts.comments],
-      seriesKeys: [...this.#parts.seriesKeys],
-      formerDimensions: formerIn(this.#parts.dimensionIds, this.dimensions),
-      formerAttributes: formerIn(this.#parts.attributeIndexes, this.attributes.map(nameOf)),
+      comments: [...this.#fields.comments],
+      seriesKeys: [...this.#fields.seriesKeys],
+      formerDimensions: formerIn(this.#fields.dimensionIds, this.dimensions),
+      formerAttributes: formerIn(this.#fields.attributeIndexes, this.attributes.map(nameOf)),
       ...(unused.length > 0 && { unusedScalarTypes: unused }),
     };
   }
@@ -317,9 +313,9 @@ export class TableSchema {
       })),
       attributes: json.attributes.map(([name, type]) => ({ name, type })),
     });
-    const { dimensionIds, attributeIndexes } = schema.#parts;
+    const { dimensionIds, attributeIndexes } = schema.#fields;
     return new TableSchema({
-      ...schema.#parts,
+      ...schema.#fields,
       scalarTypes: new Set([...schema.scalarTypes, ...(json.unusedScalarTypes ?? [])]),
       comments: new Map(json.comments),
       seriesKeys: new Map(json.seriesKeys),
@@ -337,16 +333,16 @@ function nameOf({ name }: Attribute): string {
   return name;
 }
 
-function formerNamesOf(parts: Parts): ReadonlyMap<string, string> {
-  const { dimensions, dimensionIds, attributeIndexes } = parts;
-  const names = parts.attributes.map(nameOf);
+function formerNamesOf(fields: SchemaFields): ReadonlyMap<string, string> {
+  const { dimensions, dimensionIds, attributeIndexes } = fields;
+  const names = fields.attributes.map(nameOf);
   return new Map([
     ...formerIn(dimensionIds, dimensions).map(([name, id]) => [name, dimensions[id]!] as const),
     ...formerIn(attributeIndexes, names).map(([name, at]) => [name, names[at]!] as const),
   ]);
 }
 
-/** The names by which records may mean a column that is shown by another one. */
+/** Returns the aliases: names that resolve to a column whose current name is different. */
 function formerIn(
   ids: PersistentMap<string, number>,
   shown: readonly string[],
@@ -354,44 +350,45 @@ function formerIn(
   return ids.size === shown.length ? [] : [...ids].filter(([name, id]) => shown[id] !== name);
 }
 
-/** Takes the name away from the column that had it before. */
-function withoutFormer(parts: Parts, name: string): Parts {
+/** Removes a former name from the column that it resolves to. */
+function withoutFormer(fields: SchemaFields, name: string): SchemaFields {
   return {
-    ...parts,
-    dimensionIds: parts.dimensionIds.without(name),
-    attributeIndexes: parts.attributeIndexes.without(name),
+    ...fields,
+    dimensionIds: fields.dimensionIds.without(name),
+    attributeIndexes: fields.attributeIndexes.without(name),
   };
 }
 
-function extendDimensions(parts: Parts, additions: SchemaAdditions) {
+function extendDimensions(fields: SchemaFields, additions: SchemaAdditions) {
   const added = new Set(additions.dimensions);
   for (const measure of additions.measures) {
     for (const dimension of measure.dimensions) added.add(dimension);
   }
-  const fresh = [...added].filter((name) => !parts.dimensionIds.has(name));
-  if (fresh.length === 0) return parts;
-  const first = parts.dimensions.length;
+  const fresh = [...added].filter((name) => !fields.dimensionIds.has(name));
+  if (fresh.length === 0) return fields;
+  const first = fields.dimensions.length;
   const ids = fresh.map((name, i) => [name, first + i] as const);
-  // Another dimension may have had the name first. No name has a colon.
-  const taken = new Set(parts.seriesKeys.values());
+  // A renamed dimension may already use this name as its series key. Names cannot contain a colon.
+  const taken = new Set(fields.seriesKeys.values());
   const others = ids.flatMap(([name, id]) =>
     taken.has(name) ? [[id, `${name}:${id}`] as const] : [],
   );
   return {
-    dimensions: [...parts.dimensions, ...fresh],
-    dimensionIds: parts.dimensionIds.withAll(ids),
-    seriesKeys: others.length === 0 ? parts.seriesKeys : new Map([...parts.seriesKeys, ...others]),
+    dimensions: [...fields.dimensions, ...fresh],
+    dimensionIds: fields.dimensionIds.withAll(ids),
+    seriesKeys:
+      others.length === 0 ? fields.seriesKeys : new Map([...fields.seriesKeys, ...others]),
   };
 }
 
-function extendAttributes(parts: Parts, additions: SchemaAdditions) {
+function extendAttributes(fields: SchemaFields, additions: SchemaAdditions) {
   const added = new Map(additions.attributes.map((attribute) => [attribute.name, attribute]));
-  const fresh = [...added.values()].filter(({ name }) => !parts.attributeIndexes.has(name));
-  if (fresh.length === 0) return parts;
-  const first = parts.attributes.length;
+  const fresh = [...added.values()].filter(({ name }) => !fields.attributeIndexes.has(name));
+  if (fresh.length === 0) return fields;
+  const first = fields.attributes.length;
   return {
-    attributes: [...parts.attributes, ...fresh],
-    attributeIndexes: parts.attributeIndexes.withAll(
+    attributes: [...fields.attributes, ...fresh],
+    attributeIndexes: fields.attributeIndexes.withAll(
       fresh.map(({ name }, i) => [name, first + i] as const),
     ),
   };

@@ -1,13 +1,13 @@
 /**
- * Defines the commit protocol of the tile index, which is optimistic concurrency control. Seals,
- * cuts, compactions and mutations work without locks, and their record states what they have read:
+ * The commit protocol of the tile index: optimistic concurrency control. Seals, cuts, compactions
+ * and mutations take no locks, and their record declares their read set:
  *
  *     read set ─► objects are written ─► record ─► validated ─► appended ─► validated and applied
  *        ▲                                             │ conflict
  *        └─────────────────────────────────────────────┘
  *
- * The tile version and the schema version are computed from the state itself. Every process
- * therefore agrees on them, whichever snapshot it has started from and whichever release wrote it.
+ * Tile and schema versions are computed from the state itself. All processes therefore agree on
+ * them, whichever snapshot they started from and whichever release wrote it.
  */
 import type { ShardId, TableId, TileId } from '../base/brand.ts';
 import { LOAD_COLUMNS } from '../base/load-column.ts';
@@ -17,12 +17,12 @@ import type { EpochKey, ReadSet } from './read-set.ts';
 import type { TileRecord } from './records.ts';
 import { ATTRIBUTE_COLUMN_FIRST } from './table-schema.ts';
 
-/** Thrown for a record whose read set is out of date. Its author starts again from the new state. */
+/** Thrown for a record whose read set is stale. The writer retries from the new state. */
 export class CommitConflict extends Error {
   override readonly name = 'CommitConflict';
 }
 
-/** `shard` is given by work that only the shard's owner may do. */
+/** Pass `shard` for work that only the shard's owner may do. */
 export function readSetOf(
   state: CatalogState,
   read: { readonly table: TableId; readonly tiles: readonly TileId[]; readonly shard?: ShardId },

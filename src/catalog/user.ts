@@ -1,12 +1,12 @@
 /**
- * Users as the catalog holds them, in the form in which they are recorded. What they may do, and
- * what the secrets of their keys are, is known to `access`. Times are milliseconds since the epoch.
+ * The catalog entries of users, in their stored format. `access` interprets their permissions and
+ * decrypts their secrets. Times are milliseconds since the epoch.
  */
 import type { Tag } from './entries.ts';
 
 /** The secret of an access key, encrypted under a key of credentials.json. */
 export interface SealedSecret {
-  /** Id of the access key whose secret opens this one. */
+  /** ID of the access key whose secret decrypts this one. */
   readonly by: string;
   readonly text: string;
 }
@@ -15,28 +15,28 @@ export interface UserKey {
   readonly id: string;
   readonly isActive: boolean;
   readonly createdMs: number;
-  /** The same secret, sealed under several keys. */
+  /** The same secret, encrypted under several keys. */
   readonly secrets: readonly SealedSecret[];
 }
 
 export interface UserPolicy {
   readonly name: string;
-  /** The policy as its user has written it. */
+  /** The policy document exactly as submitted. */
   readonly document: string;
 }
 
-/** A policy of the account that several of its users can have. */
+/** A managed policy of the account, which can be attached to several users. */
 export interface SharedPolicy {
-  /** Never given again, also not to a new policy with the same name. */
+  /** Never reused, even for a new policy with the same name. */
   readonly id: string;
   readonly name: string;
   readonly path: string;
   readonly description: string;
   readonly createdMs: number;
   readonly tags: readonly Tag[];
-  /** The newest is the last one. */
+  /** Oldest first. */
   readonly versions: readonly PolicyVersion[];
-  /** The id of the version that counts. */
+  /** The ID of the default version. */
   readonly inUse: string;
 }
 
@@ -47,7 +47,7 @@ export interface PolicyVersion {
 }
 
 export interface UserEntry {
-  /** Never given again, also not to a new user with the same name. */
+  /** Never reused, even for a new user with the same name. */
   readonly id: string;
   readonly name: string;
   /** Begins and ends with a slash, and has no meaning here. */
@@ -56,8 +56,8 @@ export interface UserEntry {
   readonly tags: readonly Tag[];
   readonly keys: readonly UserKey[];
   readonly policies: readonly UserPolicy[];
-  /** ARNs of the managed policies that the user has, too, AWS's and the account's. */
+  /** ARNs of the attached managed policies, both AWS's and the account's. */
   readonly attached: readonly string[];
-  /** ARN of the policy beyond which all others allow nothing. */
+  /** ARN of the user's permissions boundary. */
   readonly boundary?: string;
 }
