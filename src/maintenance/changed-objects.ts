@@ -1,23 +1,22 @@
 /**
- * Finds out what a step of a mutation makes of each object, and writes what takes its place:
+ * Applies one step of a mutation to one object, and writes the object's replacement:
  *
- *   statement   rows of the object    in its place              kept as deleted
- *   DELETE      some are named        a deletion list for it    those that are named
- *               all are named         nothing                   the object itself
- *   PERMANENTLY some are named        the others                nothing; of an object with deleted
- *                                                               rows, the others
- *   UPDATE      some are named        all, with new values
- *   UNDELETE    deleted ones are      those whose key the       the others
- *               named                 tile does not have
+ *   statement    matching rows   replacement                 retained as deleted
+ *   DELETE       some            a deletion list             the matching rows
+ *                all             nothing                     the object itself
+ *   PERMANENTLY  some            the other rows              nothing; for an object of deleted
+ *                                                            rows, the other rows
+ *   UPDATE       some            all rows, with new values
+ *   UNDELETE     deleted ones    those whose key is free     the other rows
  *
- * An object without named rows stays as it is. Of a row that was deleted twice, only the newer one
- * comes back. An object has one deletion list at most, which background work soon applies
- * (tile-needs.ts).
+ * An object without matching rows is unchanged. If a row was deleted twice, only the newer version
+ * is restored. An object has at most one deletion list, which compaction soon applies
+ * (tile-policy.ts).
  *
- * Rows that a load has replaced are kept like deleted ones, in objects with the column that names
- * the load. An UNDELETE is about these if its condition names that column, and else about the
- * others. Replaced rows that cannot be restored, because their key is in use, are still kept, and
- * so are those of an UNDELETE … MUTATION.
+ * Rows overwritten by a load are retained like deleted rows, in objects with a column that
+ * identifies the load. An UNDELETE targets these rows if its condition references that column, and
+ * the deleted rows otherwise. Overwritten rows that cannot be restored because their key is in use
+ * stay retained, as do those of an UNDELETE … MUTATION.
  */
 import { assertDefined } from '../base/assert.ts';
 import { LOAD_COLUMN_ID, REPLACED_COLUMN_ID } from '../base/load-column.ts';
@@ -33,7 +32,7 @@ export interface ChangedObjectsOptions {
   readonly catalog: { readonly state: CatalogState };
   readonly magnetic: MagneticStore;
   readonly scheduler: Pick<TileScheduler, 'between' | 'retire'>;
-  /** Whether deleted rows can be had back. */
+  /** Whether deleted rows are retained for UNDELETE. */
   readonly keepsDeleted: boolean;
 }
 
@@ -83,35 +82,35 @@ export class ChangedObjects {
     const { magnetic } = this.#options;
     const { object } = input;
     const { kind, isPermanent } = step;
-    const [named, returning] = [magnetic.newStagingPath(), magnetic.newStagingPath()];
+    const [positionsPath, returning] = [magnetic.newStagingPath(), magnetic.newStagingPath()];
     const written: TileObject[] = [];
     let outcome: Outcome | undefined;
     try {
       const listed = kind === 'delete' ? (object.base ?? object).rows - object.rows : 0;
-      const rows = (await this.#find(step, object, named)) - listed;
-      // The rows of a list are still in a file, and some may be among those that have to be gone.
+      const rows = (await this.#find(step, object, positionsPath)) - listed;
+      // Rows on a deletion list are still in the base file, and may be among those to erase.
       if (rows === 0 && !(isPermanent && listed > 0)) return UNCHANGED;
-      const write = async (wanted: NamedRows['wanted'], path = named) => {
+      const write = async (wanted: NamedRows['wanted'], path = positionsPath) => {
         const objects = await this.#write(input, {
           path,
           wanted,
           changed: changedIn(object, step),
         });
-        if (objects === undefined) throw new Replaced();
+        if (objects === undefined) throw new ObjectReplaced();
         written.push(...objects);
         return objects;
       };
       const change = { ...input, step, rows, write, written };
       if (kind === 'undelete') outcome = await this.#restored(change, returning);
-      else if (kind === 'delete') outcome = await this.#deleted(change, named);
-      else outcome = await this.#updated(change, named);
+      else if (kind === 'delete') outcome = await this.#deleted(change, positionsPath);
+      else outcome = await this.#updated(change, positionsPath);
       return outcome;
     } catch (error) {
-      if (error instanceof Replaced) return undefined;
+      if (error instanceof ObjectReplaced) return undefined;
       throw error;
     } finally {
       if (outcome === undefined) this.#options.scheduler.retire(written);
-      for (const draft of [named, returning]) await magnetic.discard(draft);
+      for (const staged of [positionsPath, returning]) await magnetic.discard(staged);
     }
   }
 
@@ -128,8 +127,8 @@ export class ChangedObjects {
     return Number(rows);
   }
 
-  /** The file `named` has the positions of all rows that the object's base has lost. */
-  async #deleted(change: ObjectChange, named: string): Promise<Outcome> {
+  /** The file `positionsPath` lists all rows deleted from the object's base. */
+  async #deleted(change: ObjectChange, positionsPath: string): Promise<Outcome> {
     const { step, object, rows, write, written, deletion } = change;
     const { keepsDeleted, magnetic } = this.#options;
     const isWhole = rows === object.rows;
@@ -140,14 +139,14 @@ export class ChangedObjects {
     }
     const isSame = isWhole && object.base === undefined;
     const deleted = !keepsDeleted ? [] : isSame ? [object] : await write('these');
-    const list = isWhole ? undefined : await magnetic.put(this.#change.table.id, named);
+    const list = isWhole ? undefined : await magnetic.put(this.#change.table.id, positionsPath);
     const added = list ? [thinned(object.base ?? object, list, object.rows - rows)] : [];
     written.push(...added);
     return { isChanged: true, rows, added, deleted, written };
   }
 
   async #restored(
-    { step, object, others, rows: named, write, written }: ObjectChange,
+    { step, object, others, rows: matched, write, written }: ObjectChange,
     returning: string,
   ): Promise<Outcome> {
     const rows = await this.#find(step, object, returning, others);
@@ -155,30 +154,30 @@ export class ChangedObjects {
     if (rows === 0 && keepsBlocked) return UNCHANGED;
     const isWhole = rows === object.rows && !hasReplacedRows(object);
     const added = rows === 0 ? [] : isWhole ? [object] : await write('these', returning);
-    const isEmptied = (keepsBlocked ? rows : named) === object.rows;
+    const isEmptied = (keepsBlocked ? rows : matched) === object.rows;
     const deleted = isEmptied ? [] : await write('others', keepsBlocked ? returning : undefined);
     return { isChanged: true, rows, added, deleted, written };
   }
 
   async #updated(change: ObjectChange, path: string): Promise<Outcome> {
     const { step, object, rows, write, written } = change;
-    if (!this.#isPending(change)) throw new Replaced();
+    if (!this.#isPending(change)) throw new ObjectReplaced();
     const { schema } = this.#table();
     const updated = { schema, file: this.#fileOf(object), columns: object.columns, path };
     await validateUpdate(step, updated, this.#change.execute);
     return { ...UNCHANGED, isChanged: true, rows, added: await write('all'), written };
   }
 
-  /** Resolves with undefined if the object is not there any more. */
-  async #write(input: StepInput, named: NamedRows): Promise<readonly TileObject[] | undefined> {
+  /** Resolves with undefined if the object has been replaced. */
+  async #write(input: StepInput, selection: NamedRows): Promise<readonly TileObject[] | undefined> {
     const { step, object } = input;
-    const isReturning = step.kind === 'undelete' && named.wanted === 'these';
+    const isReturning = step.kind === 'undelete' && selection.wanted === 'these';
     const columns = object.columns.filter((id) => !isReturning || id !== REPLACED_COLUMN_ID);
-    // What a DELETE names includes the rows of the list, so the others are those of the base.
-    const source = named.wanted === 'others' ? (object.base ?? object) : object;
+    // A DELETE's positions include the existing deletion list, so they refer to the base.
+    const source = selection.wanted === 'others' ? (object.base ?? object) : object;
     return await this.#options.scheduler.between(async (work) => {
       if (!this.#isPending(input)) return undefined;
-      return await work.rewrite(this.#table(), { ...source, columns }, named);
+      return await work.rewrite(this.#table(), { ...source, columns }, selection);
     });
   }
 
@@ -202,11 +201,11 @@ function changedIn({ columns }: TileObject, { kind, changed }: SelectedRows): re
 }
 
 /** Thrown when other work has replaced the object that is being changed. */
-class Replaced extends Error {}
+class ObjectReplaced extends Error {}
 
 interface ObjectChange extends StepInput {
   readonly step: SelectedRows;
-  /** How many rows of the object are named. */
+  /** Number of matching rows in the object. */
   readonly rows: number;
   readonly write: (wanted: NamedRows['wanted'], path?: string) => Promise<readonly TileObject[]>;
   readonly written: TileObject[];

@@ -1,33 +1,32 @@
 /**
- * Names the moments of background work at which a crash leaves something behind. The work reports
- * each one, so that a test can end the process there and see what the next start does. Outside of
- * tests these reports have no effect.
+ * Crash injection points: the steps of background work after which a crash leaves partial state.
+ * Tests kill the process at each one and check the recovery. They have no effect outside tests.
  */
 export const CRASH_POINTS = [
-  /** The tile has a second tile above it, by the metadata. */
+  /** The cut is committed to the metadata log. */
   'cut: recorded',
-  /** The generation takes no more writes, by the metadata. */
+  /** The freeze is committed, so the generation accepts no new writes. */
   'seal: frozen',
-  /** No write into the generation is under way any more. */
+  /** No writes to the generation are in flight. */
   'seal: drained',
-  /** The drafts are written, but may not be durable. */
+  /** The staging files are written, but may not be durable. */
   'seal: written',
-  /** At least one draft is an object now, but no tile names it yet. */
+  /** At least one object is stored, but no tile references it yet. */
   'seal: put one',
   'seal: put all',
-  /** The tile has the objects instead of the generations; these are still in the log. */
+  /** The objects have replaced the generations, whose rows are still in the WAL. */
   'seal: recorded',
-  /** The log has forgotten the generations. */
+  /** The WAL has been truncated. */
   'seal: trimmed',
   'expire: recorded',
   'divide: recorded',
   'merge: recorded',
   'compact: written',
   'compact: put',
-  /** The tile has the new objects. Those that were replaced may be deleted or not. */
+  /** The tile has the new objects. The replaced ones may or may not have been deleted. */
   'compact: recorded',
   'change: written',
-  /** An object has a successor without the rows that a statement deletes, but no tile has it. */
+  /** An object's replacement is stored, but no tile references it yet. */
   'change: put',
   /** All tiles have the new objects. */
   'change: recorded',

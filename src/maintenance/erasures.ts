@@ -1,14 +1,14 @@
 /**
- * Carries out the erasures that DELETE … PERMANENTLY requests (catalog/erasures.ts), each table
- * independently of the others:
+ * Executes the erasures requested by DELETE … PERMANENTLY (catalog/erasures.ts), independently for
+ * each table:
  *
  *   every member     waits for its readers of the table, and drops its copies of old objects
  *   a shard's owner  seals all rows that are hot now, and truncates the shard's WAL
  *   one member       when all have reported: deletes the table's unreferenced objects, and replaces
  *                    the metadata log by a snapshot, as old records have values of dimensions
  *
- * The last step ends with a record, and each member logs that the rows are gone when it applies
- * this record. The same member also removes deleted tables once they cannot be restored any more.
+ * The last step ends with a record, and each member logs the completed erasure when it applies that
+ * record. The same member also removes deleted tables once they can no longer be restored.
  */
 import type { ShardId, TableId } from '../base/brand.ts';
 import { PURGE_POLL_MS, PURGE_RETRY_MS } from '../base/limits/write.ts';
@@ -43,7 +43,7 @@ export interface ErasuresOptions {
   readonly member: string;
   /** Returns the names of all members that are running. */
   readonly runningMembers: () => readonly string[];
-  /** Resolves when all other members know what is recorded. */
+  /** Resolves when all other members have caught up with the metadata log. */
   readonly told: () => Promise<void>;
   readonly clock: Clock;
   readonly timers: Pick<Timers, 'after' | 'every'>;
@@ -58,8 +58,8 @@ export class Erasures {
   readonly #options: ErasuresOptions;
   #erasures: readonly Erasure[] = [];
   readonly #running = new Map<TableId, Promise<void>>();
-  /** Ends the pauses that are under way, and the subscriptions. */
-  readonly #endings = new Set<() => void>();
+  /** Functions that cancel the pending sleeps and the subscriptions. */
+  readonly #cleanups = new Set<() => void>();
   #isStopped = false;
 
   constructor(options: ErasuresOptions) {
@@ -69,8 +69,8 @@ export class Erasures {
   start(): void {
     const { catalog, timers } = this.#options;
     this.#reconcile();
-    this.#endings.add(catalog.onChange(() => this.#reconcile()));
-    this.#endings.add(timers.every(TABLES_MS, () => void this.settle()));
+    this.#cleanups.add(catalog.onChange(() => this.#reconcile()));
+    this.#cleanups.add(timers.every(TABLES_MS, () => void this.settle()));
   }
 
   /** Removes the deleted tables that cannot be restored any more. */
@@ -90,7 +90,7 @@ export class Erasures {
   /** Unfinished erasures are in the metadata, and continue after the next start. */
   async stop(): Promise<void> {
     this.#isStopped = true;
-    for (const end of this.#endings) end();
+    for (const end of this.#cleanups) end();
     await Promise.all(this.#running.values());
   }
 
@@ -113,8 +113,8 @@ export class Erasures {
 
   async #run(table: TableId): Promise<void> {
     const { catalog, logger, isOurs } = this.#options;
-    // The other listeners of the record have to retire its objects first.
-    await this.#pause(0);
+    // Let the record's other listeners retire its objects first.
+    await this.#sleep(0);
     let completed = 0;
     for (;;) {
       const erasure = erasureOf(catalog.state.erasures, table);
@@ -124,16 +124,16 @@ export class Erasures {
         const request = this.#reportedByAll(erasureOf(catalog.state.erasures, table));
         if (isOurs() && request > completed && (await this.#complete(table, request))) {
           completed = request;
-        } else if (!reported) await this.#pause(PURGE_POLL_MS);
+        } else if (!reported) await this.#sleep(PURGE_POLL_MS);
       } catch (err) {
         logger.warn({ err }, 'permanently deleted rows could not be erased yet; retrying');
-        await this.#pause(PURGE_RETRY_MS);
+        await this.#sleep(PURGE_RETRY_MS);
       }
     }
     this.#running.delete(table);
   }
 
-  /** Does what this process has not reported yet. Resolves with whether it has made a report. */
+  /** Performs the local steps that are not reported yet. Resolves with whether it reported any. */
   async #eraseLocally({ table, requested, reports }: Erasure): Promise<boolean> {
     const { catalog, magnetic, member } = this.#options;
     const isDue = (party: ErasureParty): boolean => (reports[party] ?? 0) < requested;
@@ -148,7 +148,7 @@ export class Erasures {
     return by.length > 0;
   }
 
-  /** Resolves with those of the shards whose WAL now has no entry from before this call. */
+  /** Resolves with the shards whose WAL no longer has any entry from before this call. */
   async #truncateLogs(shards: readonly ShardId[]): Promise<readonly ShardId[]> {
     const { catalog, memory, scheduler } = this.#options;
     const { epochs } = catalog.state;
@@ -210,22 +210,22 @@ export class Erasures {
   async #until(condition: () => boolean | Promise<boolean>): Promise<boolean> {
     while (!this.#isStopped) {
       if (await condition()) return true;
-      await this.#pause(PURGE_POLL_MS);
+      await this.#sleep(PURGE_POLL_MS);
     }
     return false;
   }
 
   /** Resolves after the time, or as soon as the process stops. */
-  #pause(ms: number): Promise<void> {
+  #sleep(ms: number): Promise<void> {
     return new Promise((resolve) => {
       if (this.#isStopped) return resolve();
       const end = (): void => {
         cancel();
-        this.#endings.delete(end);
+        this.#cleanups.delete(end);
         resolve();
       };
       const cancel = this.#options.timers.after(ms, end);
-      this.#endings.add(end);
+      this.#cleanups.add(end);
     });
   }
 }

@@ -1,13 +1,13 @@
 /**
- * The clock by which rows expire is the machine's, as far as it is believed (trusted-time.ts). The
- * operator is told while rows are kept because it is not.
+ * The clock used for retention: the system clock behind a clock-skew guard (trusted-time.ts). A
+ * warning is logged while the guard holds back the expiry of rows.
  *
- * A file in the data folder keeps the believed time for the next process. Where there is none yet,
- * it is at least as late as the newest times that are stored.
+ * The trusted time is persisted in the data directory for the next process. Without that file, it
+ * starts from the newest stored timestamp.
  *
  *   clock.json   { "believedMs": 1767225600000, "clockMs": 1767225600000, "steadyMs": 0 }
  *
- * A clock that is moved by hand is always right.
+ * A manual clock is always trusted.
  */
 import type { Nanos } from '../base/brand.ts';
 import { CLOCK_KEPT_EVERY_MS, CLOCK_WARNING_EVERY_MS } from '../base/limits/time.ts';
@@ -20,7 +20,7 @@ const FILE_NAME = 'clock.json';
 
 export interface ExpiryClockOptions {
   readonly clock: Clock;
-  /** Where the believed time is kept for the next start; if absent, it is not kept. */
+  /** Where the trusted time is persisted. If absent, it is not persisted. */
   readonly keptIn?: { readonly disk: Disk; readonly folder: string };
   readonly logger: Pick<Logger, 'info' | 'warn' | 'error'>;
 }
@@ -29,8 +29,8 @@ export class ExpiryClock {
   readonly #options: ExpiryClockOptions;
   /** The time is undefined until open(), and no row expires before that. */
   #time: TrustedTime | undefined;
-  #lookedMs = 0;
-  #keptMs = Number.NEGATIVE_INFINITY;
+  #updatedMs = 0;
+  #persistedMs = Number.NEGATIVE_INFINITY;
   #warnedMs = Number.NEGATIVE_INFINITY;
   #keptTiles = 0;
 
@@ -38,55 +38,47 @@ export class ExpiryClock {
     this.#options = options;
   }
 
-  /**
-   * Reads the time that the last process has kept. If there is none, the newest time of a stored
-   * row is the last one known.
-   */
+  /** Loads the persisted time, falling back to the newest stored timestamp. */
   async open(newestStoredMs: () => number | undefined): Promise<void> {
     const { clock } = this.#options;
     if (clock.isManual) return;
-    const kept = await this.#read();
+    const persisted = await this.#read();
     const clockMs = clock.nowMs();
-    const believedMs = kept?.believedMs ?? newestStoredMs() ?? clockMs;
-    this.#lookedMs = clock.elapsedMs();
-    const last = kept ?? { believedMs, clockMs: believedMs, steadyMs: 0 };
+    const believedMs = persisted?.believedMs ?? newestStoredMs() ?? clockMs;
+    this.#updatedMs = clock.elapsedMs();
+    const last = persisted ?? { believedMs, clockMs: believedMs, steadyMs: 0 };
     this.#time = lookAgain(last, { clockMs, passedMs: 0 });
   }
 
-  /** Returns the time by which rows expire. */
+  /** Returns the time used for retention. */
   now(): Nanos {
     const { clock } = this.#options;
     if (clock.isManual) return nowNanos(clock);
-    const time = this.#look();
+    const time = this.#update();
     if (time === undefined) return 0n as Nanos;
     return (BigInt(Math.floor(Math.min(time.believedMs, time.clockMs))) * 1_000_000n) as Nanos;
   }
 
-  /**
-   * Returns how far the clock is ahead of the believed time; the result is negative when it is
-   * behind.
-   */
+  /** Returns how far the clock is ahead of the trusted time; negative if it is behind. */
   aheadMs(): number {
-    const time = this.#look();
+    const time = this.#update();
     return time === undefined ? 0 : time.clockMs - time.believedMs;
   }
 
-  /** The number of tiles that would have expired if the clock were believed. */
+  /** The number of tiles that would have expired if the clock were trusted. */
   get keptTiles(): number {
     return this.#keptTiles;
   }
 
-  /**
-   * Takes the number of tiles that are kept because the clock is doubted, and logs it now and then.
-   */
+  /** Records how many tiles the guard is holding back, and warns about it periodically. */
   keep(tiles: number): void {
     const { clock, logger } = this.#options;
-    const time = this.#look();
+    const time = this.#update();
     const hadTiles = this.#keptTiles > 0;
     this.#keptTiles = tiles;
     if (time === undefined) return;
     if (tiles === 0) {
-      if (hadTiles) logger.info({}, 'the clock is believed again, and rows expire by it');
+      if (hadTiles) logger.info({}, 'the clock is trusted again; retention has resumed');
       this.#warnedMs = Number.NEGATIVE_INFINITY;
       return;
     }
@@ -101,35 +93,35 @@ export class ExpiryClock {
         waitMinutes: Math.ceil(waitMs / 60_000),
       },
       'the clock is ahead of the time that has passed since it was last believed: rows that would ' +
-        `expire by it are kept for another ${durationText(waitMs)}. If it is wrong, set it right ` +
+        `expire by it are kept for another ${formatDuration(waitMs)}. If it is wrong, set it right ` +
         'before then; if the server or the machine was only off, nothing needs to be done',
     );
   }
 
-  /** Writes down the believed time, if that was not done lately. */
+  /** Persists the trusted time, unless that was done recently. */
   async store(): Promise<void> {
     const { clock, keptIn, logger } = this.#options;
-    const time = this.#look();
+    const time = this.#update();
     const elapsedMs = clock.elapsedMs();
     if (keptIn === undefined || time === undefined) return;
-    if (elapsedMs - this.#keptMs < CLOCK_KEPT_EVERY_MS) return;
-    this.#keptMs = elapsedMs;
+    if (elapsedMs - this.#persistedMs < CLOCK_KEPT_EVERY_MS) return;
+    this.#persistedMs = elapsedMs;
     const { disk, folder } = keptIn;
     const path = `${folder}/${FILE_NAME}`;
     try {
       await replaceWhole(disk, path, new TextEncoder().encode(`${JSON.stringify(time)}\n`));
     } catch (err) {
-      // The next start then takes an earlier time for the last one, and keeps rows for longer.
-      logger.error({ err }, 'the time could not be written down for the next start');
+      // The next process then starts from an earlier time and retains rows for longer.
+      logger.error({ err }, 'failed to persist the trusted time; retrying later');
     }
   }
 
-  #look(): TrustedTime | undefined {
+  #update(): TrustedTime | undefined {
     if (this.#time === undefined) return undefined;
     const { clock } = this.#options;
     const elapsedMs = clock.elapsedMs();
-    const passedMs = elapsedMs - this.#lookedMs;
-    this.#lookedMs = elapsedMs;
+    const passedMs = elapsedMs - this.#updatedMs;
+    this.#updatedMs = elapsedMs;
     this.#time = lookAgain(this.#time, { clockMs: clock.nowMs(), passedMs });
     return this.#time;
   }
@@ -141,16 +133,14 @@ export class ExpiryClock {
       const bytes = await readWhole(keptIn.disk, `${keptIn.folder}/${FILE_NAME}`);
       return parseTime(new TextDecoder().decode(bytes));
     } catch (err) {
-      if (!isMissing(err)) logger.error({ err }, 'the time of the last run cannot be read');
+      if (!isMissing(err))
+        logger.error({ err }, 'failed to read the persisted trusted time; ignoring it');
       return undefined;
     }
   }
 }
 
-/**
- * Returns the believed time as a clock, for other code that deletes data for good when its time is
- * over.
- */
+/** Returns the trusted time as a Clock, for other code that permanently deletes expired data. */
 export async function trustedClock(options: ExpiryClockOptions): Promise<Clock> {
   const { clock } = options;
   const expiry = new ExpiryClock(options);
@@ -179,7 +169,7 @@ function isTime(ms: unknown): ms is number {
   return typeof ms === 'number' && ms >= 0 && ms <= 8.64e15;
 }
 
-function durationText(ms: number): string {
+function formatDuration(ms: number): string {
   const minutes = Math.ceil(ms / 60_000);
   return minutes < 120 ? `${minutes} minutes` : `${Math.ceil(minutes / 60)} hours`;
 }

@@ -24,7 +24,7 @@ export interface TileTaskUsage {
   readonly watched: number;
   readonly kept: number;
   readonly clockAheadMs: number;
-  /** For how long the oldest unsealed rows have been in memory, since the start at most. */
+  /** Age of the oldest unsealed rows, capped at the process uptime. */
   readonly oldestMs: number;
 }
 
@@ -33,22 +33,22 @@ export function tileTaskMetrics(registry: Registry, usage: () => TileTaskUsage):
   usageGauges(registers, usage);
   const duration = new Histogram({
     name: 'tessera_tile_work_seconds',
-    help: 'Duration of background work on a tile, by what was done.',
+    help: 'Duration of tile maintenance tasks, by kind.',
     labelNames: ['kind'],
     buckets: [0.001, 0.01, 0.1, 0.5, 1, 5, 10, 60, 300],
     registers,
   });
   const failures = new Counter({
     name: 'tessera_tile_work_failed_total',
-    help: 'Background work on a tile that failed, by what was to be done; it is tried again.',
+    help: 'Failed tile maintenance tasks, by kind. Failed tasks are retried.',
     labelNames: ['kind'],
     registers,
   });
   const counter = (name: string, help: string): Counter =>
     new Counter({ name: `tessera_${name}_total`, help, registers });
-  const rowsRead = counter('seal_rows_read', 'Rows read to be written as objects.');
-  const rowsWritten = counter('seal_rows_written', 'Rows written as objects.');
-  const bytesReplaced = counter('seal_replaced_bytes', 'Bytes of objects that others replaced.');
+  const rowsRead = counter('seal_rows_read', 'Rows read by seals and compactions.');
+  const rowsWritten = counter('seal_rows_written', 'Rows written by seals and compactions.');
+  const bytesReplaced = counter('seal_replaced_bytes', 'Bytes of objects replaced by rewrites.');
   return {
     done: (kind, seconds) => duration.observe({ kind }, seconds),
     failed: (kind) => failures.inc({ kind }),
@@ -65,7 +65,7 @@ export function tileTaskMetrics(registry: Registry, usage: () => TileTaskUsage):
 function usageGauges(registers: Registry[], usage: () => TileTaskUsage): void {
   new Gauge({
     name: 'tessera_tiles',
-    help: 'Tiles of all tables.',
+    help: 'Number of tiles across all tables.',
     registers,
     collect() {
       this.set(usage().tiles);
@@ -73,7 +73,7 @@ function usageGauges(registers: Registry[], usage: () => TileTaskUsage): void {
   });
   new Gauge({
     name: 'tessera_tiles_watched',
-    help: 'Tiles that have hot rows, or that background work looks at for another reason.',
+    help: 'Tiles that the maintenance scheduler is watching, such as those with hot rows.',
     registers,
     collect() {
       this.set(usage().watched);
@@ -81,7 +81,7 @@ function usageGauges(registers: Registry[], usage: () => TileTaskUsage): void {
   });
   new Gauge({
     name: 'tessera_tiles_kept_by_doubt',
-    help: 'Tiles past their retention that are kept until the clock is believed.',
+    help: 'Tiles past their retention that the clock-skew guard keeps from expiring.',
     registers,
     collect() {
       this.set(usage().kept);
@@ -89,7 +89,7 @@ function usageGauges(registers: Registry[], usage: () => TileTaskUsage): void {
   });
   new Gauge({
     name: 'tessera_memory_oldest_seconds',
-    help: 'For how long the oldest rows that are not sealed have been in memory, since the process began at most.',
+    help: 'Time the oldest unsealed rows have been in memory, capped at the process uptime.',
     registers,
     collect() {
       this.set(usage().oldestMs / 1000);
@@ -97,7 +97,7 @@ function usageGauges(registers: Registry[], usage: () => TileTaskUsage): void {
   });
   new Gauge({
     name: 'tessera_clock_ahead_seconds',
-    help: 'What the clock is ahead of the time that is believed; 0 when it is believed itself.',
+    help: 'How far the system clock is ahead of the trusted time; 0 while it is trusted.',
     registers,
     collect() {
       this.set(usage().clockAheadMs / 1000);

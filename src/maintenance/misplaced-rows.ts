@@ -1,6 +1,6 @@
 /**
- * Detects hot rows that lie above their tile. Version 0.3.0 could write them after a cut that NATS
- * had not answered. Queries miss them or count them twice until a seal has moved them.
+ * Detects hot rows that lie above their tile's time range. Version 0.3.0 could write them after a
+ * cut that NATS had not acknowledged. Queries miss or double-count them until a seal moves them.
  */
 import { REPAIR_POLL_MS, REPAIR_WAIT_MS_MAX } from '../base/limits/write.ts';
 import type { Catalog } from '../catalog/api.ts';

@@ -7,7 +7,7 @@ import type { CatalogState } from '../catalog/api.ts';
 import type { RowsChange } from '../query/execute/api.ts';
 import type { DeletedRows } from '../tiles/api.ts';
 
-/** Hexadecimal digits of an id, which make 80 bits. */
+/** Length of an ID in hex digits (80 bits). */
 const ID_LENGTH = 20;
 
 /** A client may use a token again after it has expired. That is a new mutation with a new id. */

@@ -24,11 +24,11 @@ import {
   tileObjectToJson,
 } from '../tiles/api.ts';
 
-/** An object that may have rows of a step. */
+/** An object that may contain rows matched by a step. */
 export interface StepInput {
   readonly step: MutationStep;
   readonly object: TileObject;
-  /** Identifies the step and all objects on which the outcome depends. */
+  /** The cache key: identifies the step and all objects that the outcome depends on. */
   readonly basis: string;
   /** Objects whose rows take precedence over deleted rows with the same key. */
   readonly others: readonly TileObject[];
@@ -44,13 +44,13 @@ export interface Outcome {
   readonly added: readonly TileObject[];
   /** Objects whose rows are kept as deleted. */
   readonly deleted: readonly TileObject[];
-  /** The objects that were written for this. */
+  /** The objects written for this outcome. */
   readonly written: readonly TileObject[];
 }
 
 type Outcomes = ReadonlyMap<string, Outcome>;
 type TileDifference = Extract<TileRecord, { kind: 'rows-changed' }>['tiles'][number];
-/** What the rows that a mutation deletes remember of it. */
+/** The time and mutation ID stored with deleted rows. */
 type Stamp = Omit<DeletedRows, 'object'>;
 
 /** Throws ResourceNotFoundException if the table has been deleted. */
@@ -62,7 +62,7 @@ export function tilesOf(
   return prunedTiles(tiles, table, request).tiles;
 }
 
-/** Returns the inputs without an outcome of the first step that has any. */
+/** Returns the inputs that lack an outcome, for the first step that has any. */
 export function pendingInputs(
   state: CatalogState,
   change: RowsChange,
@@ -130,7 +130,7 @@ function candidatesOf({ objects, deleted = [] }: Tile, step: MutationStep): read
   if (step.deletedBy !== undefined) {
     return deleted.filter(({ mutationId }) => mutationId === step.deletedBy).map(against(objects));
   }
-  // Of a row that was deleted twice, the later deletion wins, and that comes later in the list.
+  // If a row was deleted twice, the later deletion wins. The list is in deletion order.
   const alike = deleted.filter(({ object }) => hasReplacedRows(object) === step.namesReplaced);
   return alike.map((deletion, at) => {
     const later = alike.slice(at + 1).map(({ object }) => object);

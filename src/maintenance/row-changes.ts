@@ -1,15 +1,15 @@
 /**
- * Carries out mutations (DELETE, UNDELETE, UPDATE, UNDO IMPORT): the objects with such rows
- * get a deletion list or are written anew, and one record has all tiles take the new ones.
+ * Executes mutations (DELETE, UNDELETE, UPDATE, UNDO IMPORT). Each affected object gets a deletion
+ * list or is rewritten, and a single record commits the new objects to all tiles.
  *
- *   hot rows of the tiles concerned ─► sealed, as when memory is short
- *   each object that may have such rows ─► its outcome (mutation-steps.ts, changed-objects.ts)
- *   all objects known ─► record ──(others have replaced some meanwhile)──► these, once more
+ *   hot rows of the affected tiles ─► sealed, as under memory pressure
+ *   each object that may match ─► its outcome (mutation-steps.ts, changed-objects.ts)
+ *   all outcomes known ─► commit ──(objects replaced concurrently)──► recompute those, retry
  *
- * Background work goes on between the steps. Before the record nothing has changed, and a crash
- * leaves only objects that no tile has.
+ * Background maintenance continues between the steps. Nothing is visible before the commit, and a
+ * crash leaves only unreferenced objects.
  *
- * Rows that are written while the statement runs may count as earlier or as later ones.
+ * Rows written while the statement runs may be ordered before or after it.
  */
 import { assertDefined } from '../base/assert.ts';
 import type { GenerationId, TileId } from '../base/brand.ts';
@@ -56,42 +56,42 @@ export interface RowChangesOptions extends ChangedObjectsOptions {
   /** Whether this process seals the hot rows of the tile, and has all of them. */
   readonly isOwned: (tile: TileId) => boolean;
   readonly timers: Pick<Timers, 'sleep'>;
-  /** Names of the members of a cluster that could not read the record. */
+  /** Returns the cluster members whose version is too old to read the record. */
   readonly olderMembers: (format?: number) => readonly string[];
-  /** Resolves when all other members know what is recorded. */
+  /** Resolves when all other members have caught up with the metadata log. */
   readonly told: () => Promise<void>;
 }
 
 const SEALED_ELSEWHERE_POLL_MS = 100;
-/** What a tile takes in the record besides its objects. */
+/** Size of a tile's entry in the record, excluding its objects. */
 const TILE_BYTES = 100;
 /** An upper bound for the time, the mutation id and the position of one object of deleted rows. */
 const DELETION_BYTES = 150;
 
-/** What the outcomes are together. The record is undefined if nothing changes. */
+/** The combined outcome of the mutation. The record is undefined if nothing changes. */
 interface Decision {
   readonly result: MutationResult;
   readonly record: Extract<TileRecord, { kind: 'rows-changed' }> | undefined;
 }
 
 export function rowChanges(options: RowChangesOptions): ChangeRows {
-  return (change, signal) => new RowChange(options, change, signal).run();
+  return (change, signal) => new Mutation(options, change, signal).run();
 }
 
-class RowChange {
+class Mutation {
   readonly #options: RowChangesOptions;
   readonly #change: RowsChange;
   readonly #signal: AbortSignal;
   readonly #objects: ChangedObjects;
-  /** What becomes of each object or tile, by the text that names what this was computed from. */
+  /** The computed outcomes, keyed by StepInput.basis. */
   readonly #outcomes = new Map<string, Outcome>();
-  /** How long the record is that the outcomes make. */
+  /** Estimated size of the commit record. */
   #recordBytes = 0;
   /** The schema and the epochs with which the outcomes were computed. */
   #read: ReadSet | undefined;
-  /** Whether a commit has begun and not ended, which only a stopping server leaves so. */
-  #isRecording = false;
-  /** Later changes with the same id are the same statement, however long this one takes. */
+  /** Whether a commit is in doubt. This stays true only if the server stops during the commit. */
+  #isCommitting = false;
+  /** A mutation with the same ID committed after this time is a retry of this statement. */
   readonly #sinceMs: number;
 
   constructor(options: RowChangesOptions, change: RowsChange, signal: AbortSignal) {
@@ -114,15 +114,15 @@ class RowChange {
       await this.#sealHotRows();
       for (let tries = 0; decision === undefined; tries++) {
         if (tries === CHANGE_TRIES_MAX) throw busyError();
-        await this.#findOutcomes();
-        decision = await this.#record();
+        await this.#computeOutcomes();
+        decision = await this.#commit();
       }
       this.#options.reached('change: recorded');
       await this.#options.told();
-      if (decision.result.rows === 0) this.#checkPurged();
+      if (decision.result.rows === 0) this.#checkErased();
       return decision.result;
     } finally {
-      if (!this.#isRecording) this.#retireOthers(decision?.record);
+      if (!this.#isCommitting) this.#retireUnreferenced(decision?.record);
     }
   }
 
@@ -171,15 +171,15 @@ class RowChange {
   }
 
   /**
-   * Has the hot rows of the tiles that the statement may be about written as objects. Another
-   * member does so by itself as soon as a generation of its tiles is frozen.
+   * Seals the hot rows of the tiles that the statement may affect. For a tile owned by another
+   * member, freezing the generation makes that member seal it.
    */
   async #sealHotRows(): Promise<void> {
     const { catalog, scheduler, isOwned, timers } = this.#options;
     const onlyRestores = this.#change.steps.every(({ kind }) => kind === 'undelete');
     const hot = new Set<GenerationId>();
     for (const tile of this.#tiles()) {
-      // Rows come back only to tiles that have deleted ones.
+      // UNDELETE only affects tiles that have deleted rows.
       if (onlyRestores && tile.deleted === undefined) continue;
       if (isOwned(tile.id) && !this.#hasHotRows(tile)) continue;
       for (const generation of generationsOf(tile)) hot.add(generation);
@@ -209,8 +209,8 @@ class RowChange {
     });
   }
 
-  /** Finds out what becomes of each object, until there is none that is not known. */
-  async #findOutcomes(): Promise<void> {
+  /** Computes outcomes until no input is pending. */
+  async #computeOutcomes(): Promise<void> {
     for (;;) {
       this.#checkSignal();
       const { state } = this.#options.catalog;
@@ -228,7 +228,7 @@ class RowChange {
   /** After a fence the garbage collector may delete all objects that were written so far. */
   #refreshRead(state: CatalogState): void {
     if (this.#read !== undefined && !areEpochsCurrent(state, this.#read)) {
-      this.#retireOthers(undefined);
+      this.#retireUnreferenced(undefined);
       this.#outcomes.clear();
       this.#recordBytes = 0;
     }
@@ -246,25 +246,25 @@ class RowChange {
   }
 
   /** Resolves with undefined after a conflict, or if there are objects whose outcome is not known. */
-  async #record(): Promise<Decision | undefined> {
+  async #commit(): Promise<Decision | undefined> {
     const { catalog } = this.#options;
     const { table, schema, epochs } = assertDefined(this.#read, 'a read set');
     let decision: Decision | undefined;
     const isCommitted = await catalog.changeTiles((state) => {
       decision = this.#decide(state);
       const record = decision?.record;
-      this.#isRecording = record !== undefined;
+      this.#isCommitting = record !== undefined;
       if (record === undefined) return undefined;
       const tiles = record.tiles.map(({ tile }) => tile);
       return { ...record, read: { ...readSetOf(state, { table, tiles }), schema, epochs } };
     });
-    this.#isRecording = false;
+    this.#isCommitting = false;
     return isCommitted || decision?.record === undefined ? decision : undefined;
   }
 
   #decide(state: CatalogState): Decision | undefined {
-    // The record of an earlier call has not been committed, or there would be no further call.
-    this.#isRecording = false;
+    // Being called again means that the previous record was not committed.
+    this.#isCommitting = false;
     const earlier = this.#earlierResult(state);
     if (earlier !== undefined) return { result: earlier, record: undefined };
     if (this.#pending(state).length > 0) return undefined;
@@ -276,19 +276,19 @@ class RowChange {
     return decide(state, this.#change, this.#outcomes, this.#options.clock.nowMs());
   }
 
-  /** Gives up the new objects that are not in the record. */
-  #retireOthers(record: Decision['record']): void {
-    const named = new Set(
+  /** Retires the new objects that the record does not reference. */
+  #retireUnreferenced(record: Decision['record']): void {
+    const referenced = new Set(
       record?.tiles.flatMap(({ added, deleted = [] }) =>
         [...added, ...deleted.map(([, object]) => object)].map(([, key]) => key),
       ),
     );
     const written = [...this.#outcomes.values()].flatMap((outcome) => outcome.written);
-    this.#options.scheduler.retire(written.filter(({ key }) => !named.has(key)));
+    this.#options.scheduler.retire(written.filter(({ key }) => !referenced.has(key)));
   }
 
-  /** Throws ValidationException for an UNDELETE that finds nothing as the rows are gone for good. */
-  #checkPurged(): void {
+  /** Throws ValidationException if an UNDELETE matched nothing in a table that had rows erased. */
+  #checkErased(): void {
     const { kind, table, steps } = this.#change;
     const namesReplaced = steps.some((step) => step.kind === 'undelete' && step.namesReplaced);
     if (kind !== 'undelete' || namesReplaced) return;
@@ -346,7 +346,7 @@ function decide(
   return { result, record };
 }
 
-/** Freezes the tile's active generation if that is one of these. */
+/** Returns a record that freezes the tile's active generation, if it is one of `generations`. */
 function frozenRecord(
   tile: Tile | undefined,
   generations: ReadonlySet<GenerationId>,

@@ -1,9 +1,9 @@
 /**
- * From a tile to the order that seals it: its frozen generations, and those of its objects that
- * have rows of the same times. The sealing thread finds out which of these objects have one of the
- * generations' rows, and merges them; the others stay as they are (write-order.ts).
+ * Plans the seal job for a tile: its frozen generations, plus the objects that overlap them in
+ * time. The sealing thread merges only those objects that share a row key with the generations, and
+ * leaves the others unchanged (write-seal-job.ts).
  *
- * Without frozen generations all objects of the tile are written anew: a compaction.
+ * Without frozen generations, all objects of the tile are rewritten: a compaction.
  */
 import { assert } from '../base/assert.ts';
 import { LOAD_COLUMN_ID, REPLACED_COLUMN_ID } from '../base/load-column.ts';
@@ -19,14 +19,14 @@ export interface SealSources {
   readonly tile: Pick<Tile, 'objects' | 'frozen'>;
   /** Snapshots of all rows of the tile's frozen generations, the oldest first. */
   readonly snapshots: readonly TileSnapshot[];
-  /** Whether rows that imports and batch loads replace are kept. */
+  /** Whether rows overwritten by imports and batch loads are retained. */
   readonly keepsReplaced?: boolean;
 }
 
 export interface SealPlan {
   /** Objects that may be replaced. */
   readonly objects: readonly TileObject[];
-  /** Returns the order for the sealing thread, or undefined when there are no rows. */
+  /** Returns the job for the sealing thread, or undefined if there are no rows. */
   order(magnetic: MagneticStore, objectRowsMax: number): SealOrder | undefined;
 }
 
@@ -49,12 +49,12 @@ export function planSeal({ table, tile, snapshots, keepsReplaced }: SealSources)
         ...objects.flatMap((object) => object.columns),
       ];
       const layout = layoutOf(table, columns);
-      const newDrafts = () =>
+      const newStagingPaths = () =>
         Array.from({ length: objectsFor(rows, objectRowsMax) }, () => magnetic.newStagingPath());
       const displaced = keepsReplaced &&
         snapshots.some(hasLoads) && {
           layout: layoutOf(table, [...columns, REPLACED_COLUMN_ID]),
-          drafts: snapshots.map((snapshot) => (hasLoads(snapshot) ? newDrafts() : [])),
+          drafts: snapshots.map((snapshot) => (hasLoads(snapshot) ? newStagingPaths() : [])),
         };
       const held = layout.map(({ holds }) => holds);
       return {
@@ -66,7 +66,7 @@ export function planSeal({ table, tile, snapshots, keepsReplaced }: SealSources)
         }),
         sortFirst: sortKeyOf(table),
         objectRowsMax,
-        drafts: newDrafts(),
+        drafts: newStagingPaths(),
         ...(displaced && { displaced }),
       };
     },

@@ -2,8 +2,8 @@
  * The messages between the main thread and the sealing thread.
  *
  *   main ── seal ─► thread ── sealed | failed ──► main      one at a time
- *   main ── run ──► thread ── done | failed ────► main      the same
- *   main ── stop ─► thread                                  ends when the seal at work has ended
+ *   main ── run ──► thread ── done | failed ────► main      one at a time
+ *   main ── stop ─► thread                                  exits after the current seal
  */
 import type { TableId } from '../base/brand.ts';
 import type { VectorValue } from '../engine/api.ts';
@@ -17,19 +17,19 @@ import type {
 import type { SlabHandle } from '../memory/api.ts';
 import type { DecodedObject, RowsFragment } from '../scan/api.ts';
 
-/** An object of the tile that has rows of the same times as the generations. */
+/** An object of the tile that overlaps the generations in time. */
 export interface SealedObject extends ReadableObject {
   readonly key: string;
 }
 
-/** Rows to be written as objects, which follow each other in time when they are several. */
+/** Rows to write as objects. Multiple output objects cover consecutive time ranges. */
 export interface SealOrder {
   readonly layout: ObjectLayout;
   /**
    * Objects that may have rows of the generations. Without generations all of them are compacted.
    */
   readonly objects: readonly SealedObject[];
-  /** Only these rows of the only object are written. */
+  /** Selects the rows to write from the single input object. */
   readonly named?: NamedRows;
   /**
    * The generations, the oldest first. A relation has the columns of the layout, and its
@@ -38,27 +38,27 @@ export interface SealOrder {
   readonly generations: readonly { readonly relation: string; readonly scan: RowsFragment }[];
   readonly sortFirst: SortKey;
   readonly objectRowsMax: number;
-  /** Paths for the new files, as many as can be needed. */
+  /** Staging paths for the output files, enough for the worst case. */
   readonly drafts: readonly string[];
-  /** Has the rows written that loads replace. Absent if they are not kept, or there is no load. */
+  /** Output for rows that loads overwrite. Absent if they are not retained or there is no load. */
   readonly displaced?: {
     readonly layout: ObjectLayout;
     /** For each generation as many paths as `drafts`, or none if it has no rows of loads. */
     readonly drafts: readonly (readonly string[])[];
   };
   /**
-   * Has objects of up to so many bytes handed over as queries read them, besides their files.
-   * Absent if nobody wants them.
+   * Also return the decoded form of objects up to `bytesMax`, for the object cache. Absent if there
+   * is no cache.
    */
   readonly decoded?: { readonly table: TableId; readonly bytesMax: number };
 }
 
-/** An object may have so many times the usual rows, so that none is left with much fewer. */
-const OBJECT_ROWS_ROOM = 1.25;
+/** An object may exceed the target row count by this factor, to avoid a small remainder. */
+const OBJECT_ROWS_SLACK = 1.25;
 
-/** Returns how many objects are made of so many rows. */
+/** Returns the number of objects to write for `rows` rows. */
 export function objectsFor(rows: number, objectRowsMax: number): number {
-  return Math.ceil(rows / (objectRowsMax * OBJECT_ROWS_ROOM));
+  return Math.ceil(rows / (objectRowsMax * OBJECT_ROWS_SLACK));
 }
 
 export type WrittenFile = ObjectContents & {
@@ -69,14 +69,14 @@ export type WrittenFile = ObjectContents & {
 };
 
 export interface SealResult {
-  /** Keys of the objects whose rows are in the written ones. The others stay as they are. */
+  /** Keys of the input objects that the output replaces. The others are unchanged. */
   readonly replaced: readonly string[];
-  /** The drafts that have rows. */
+  /** The non-empty output files. */
   readonly written: readonly WrittenFile[];
-  /** The drafts with rows that loads have replaced, in the order in which that happened. */
+  /** Files of rows that loads overwrote, in the order in which they were overwritten. */
   readonly displaced: readonly WrittenFile[];
   /**
-   * Rows that lost against others, for the report. They have the columns of the layout, then
+   * Rows rejected by version conflicts, for the report: the layout's columns, then
    * existing_version.
    */
   readonly rejected: readonly (readonly VectorValue[])[];
@@ -84,7 +84,7 @@ export interface SealResult {
 
 export type ThreadOrder =
   | { readonly kind: 'seal'; readonly order: SealOrder }
-  /** A statement of SQL that writes a file. */
+  /** A SQL statement that writes a file. */
   | { readonly kind: 'run'; readonly statement: string };
 
 export type ToSealThread =
@@ -94,7 +94,7 @@ export type ToSealThread =
 export type FromSealThread =
   | { readonly kind: 'ready' }
   | { readonly kind: 'sealed'; readonly result: SealResult }
-  /** The file has so many rows. */
+  /** `rows` is the number of rows written. */
   | { readonly kind: 'done'; readonly rows: number }
   | { readonly kind: 'failed'; readonly text: string };
 

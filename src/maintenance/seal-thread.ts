@@ -1,6 +1,6 @@
 /**
- * The sealing thread. It has an engine of its own with one thread, so that background work takes
- * one core at most from queries, and none of their memory.
+ * The sealing thread. It has its own single-threaded engine, so background work takes at most one
+ * core from queries and none of their memory.
  */
 import { parentPort, workerData } from 'node:worker_threads';
 import { assertDefined } from '../base/assert.ts';

@@ -1,6 +1,6 @@
 /**
- * Decodes an object while it is summed up. That costs a third of what it costs to read it anew for
- * the first queries that want it.
+ * Decodes an object for the object cache while its summary is computed. That costs a third as much
+ * as reading it again for the first queries.
  */
 import { assertDefined } from '../base/assert.ts';
 import { type Held, type ObjectContents, objectColumn, type RowSink } from '../magnetic/api.ts';
@@ -13,7 +13,7 @@ export interface DecodingSink extends RowSink {
   decoded(): DecodedObject;
 }
 
-/** Returns undefined if the decoded object is not wanted, or would be too large. */
+/** Returns undefined if no decoded object was requested, or if it would be too large. */
 export function decodingSink(
   { decoded, layout }: Pick<SealOrder, 'decoded' | 'layout'>,
   { rows, dimensions, columns }: ObjectContents,

@@ -1,6 +1,4 @@
-/**
- * Gives orders to the sealing thread, one at a time, and starts a new thread when one has died.
- */
+/** Submits jobs to the sealing thread one at a time, and restarts the thread if it dies. */
 import { Worker } from 'node:worker_threads';
 import { Turns } from '../base/turns.ts';
 import { post } from '../host/thread-messages.ts';
@@ -21,9 +19,9 @@ export interface SealerOptions {
   readonly module?: URL;
 }
 
-/** Carries out seal orders. Simulations have one that runs in place. */
+/** Executes seal jobs. Simulations use an implementation that runs on the calling thread. */
 export interface Sealer {
-  seal(order: SealOrder): Promise<SealResult>;
+  seal(job: SealOrder): Promise<SealResult>;
   stop(): Promise<void>;
 }
 
@@ -47,33 +45,35 @@ export class ThreadSealer implements Sealer {
     this.#options = options;
   }
 
-  async seal(order: SealOrder): Promise<SealResult> {
-    const outcome = await this.#ask({ kind: 'seal', order });
+  async seal(job: SealOrder): Promise<SealResult> {
+    const outcome = await this.#submit({ kind: 'seal', order: job });
     if (outcome.kind === 'sealed') return outcome.result;
-    throw new Error(outcome.kind === 'failed' ? outcome.text : 'no answer to a seal');
+    throw new Error(outcome.kind === 'failed' ? outcome.text : 'unexpected response to a seal job');
   }
 
-  /** Runs a statement of SQL that writes a file, and returns the number of its rows. */
+  /** Runs a SQL statement that writes a file, and returns the number of rows written. */
   async run(statement: string): Promise<number> {
-    const outcome = await this.#ask({ kind: 'run', statement });
+    const outcome = await this.#submit({ kind: 'run', statement });
     if (outcome.kind === 'done') return outcome.rows;
-    throw new Error(outcome.kind === 'failed' ? outcome.text : 'no answer to a statement');
+    throw new Error(
+      outcome.kind === 'failed' ? outcome.text : 'unexpected response to a statement',
+    );
   }
 
-  /** Orders wait for those before them. */
-  #ask(order: ThreadOrder): Promise<Outcome> {
+  /** Jobs run in submission order. */
+  #submit(job: ThreadOrder): Promise<Outcome> {
     return this.#turns.take('thread', async () => {
       if (this.#isStopped) return { kind: 'failed', text: 'the sealing thread was stopped' };
       const thread = this.#started();
       await thread.ready;
       return await new Promise((resolve) => {
         this.#pending = resolve;
-        post<ToSealThread>(thread.worker, { ...order, slabs: thread.slabFeed.take() });
+        post<ToSealThread>(thread.worker, { ...job, slabs: thread.slabFeed.take() });
       });
     });
   }
 
-  /** Resolves when the thread has ended, after what it is working on. It takes no more orders. */
+  /** Resolves when the thread has finished its current job and exited. Later jobs fail. */
   async stop(): Promise<void> {
     this.#isStopped = true;
     const thread = this.#thread;
@@ -102,7 +102,7 @@ export class ThreadSealer implements Sealer {
         if (message.kind === 'ready') resolve();
         else this.#settle(message);
       });
-      // A thread that ends before it is ready takes no orders.
+      // The thread may exit before it becomes ready.
       worker.on('exit', () => reject(failure));
     });
     const ended = new Promise<void>((resolve) => {

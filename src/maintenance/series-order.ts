@@ -1,24 +1,20 @@
 /**
- * Brings the series of a snapshot into the order in which objects have their rows, so that the
- * engine need not sort these. Series are sorted by their keys, and the rows of a series are in
- * order of time already, so no row is touched.
+ * Sorts the series of a snapshot into the row order of objects, so that the engine need not sort
+ * the rows. Rows within a series are already in time order, so only the slices are reordered.
  *
  *     slices by series id   3 7 7 9        keys   3: b   7: a   9: NULL
  *     slices by key         7 7 3 9
  *
- * Texts compare as bytes and NULL comes last, as DuckDB's ORDER BY has it.
+ * Strings compare bytewise and NULL sorts last, as in DuckDB's ORDER BY.
  */
 import { assertNever } from '../base/assert.ts';
 import type { Held } from '../magnetic/api.ts';
 import { type Slabs, type SnapshotDescriptor, TileReader } from '../memory/api.ts';
 
-/** A part of a series' key. */
+/** One column of a series key. */
 export type SeriesKeyPart = Extract<Held, { readonly kind: 'dimension' | 'measure-name' }>;
 
-/**
- * Returns a snapshot of the same rows, ordered by the parts of the key; the first part counts
- * first.
- */
+/** Returns a snapshot of the same rows, sorted by the key columns, most significant first. */
 export function inSeriesOrder(
   slabs: Slabs,
   descriptor: SnapshotDescriptor,
@@ -43,17 +39,17 @@ export function inSeriesOrder(
   return { ...descriptor, slices };
 }
 
-/** Returns for each slice the rank of its series' text among the texts of the others. */
+/** Returns each slice's rank when sorted by one key column. */
 function ranksOf(reader: TileReader, part: SeriesKeyPart): Int32Array {
   const codes = Int32Array.from({ length: reader.sliceCount }, (_, slice) =>
     codeOf(reader, reader.seriesOf(slice), part),
   );
-  const texts = [...new Set(codes)]
+  const strings = [...new Set(codes)]
     .filter((code) => code >= 0)
     .map((code) => ({ code, bytes: Buffer.from(reader.dictionary.bytes(code)) }))
     .sort((a, b) => Buffer.compare(a.bytes, b.bytes));
-  const ranks = new Map(texts.map(({ code }, rank) => [code, rank]));
-  return codes.map((code) => ranks.get(code) ?? texts.length);
+  const ranks = new Map(strings.map(({ code }, rank) => [code, rank]));
+  return codes.map((code) => ranks.get(code) ?? strings.length);
 }
 
 function codeOf(reader: TileReader, series: number, part: SeriesKeyPart): number {

@@ -1,7 +1,7 @@
 /**
- * Carries out statements that change what the catalog says of a table. They are refused while the
- * account has scheduled queries or batch loads that would fail by the change, as nobody may look at
- * these for long.
+ * Executes statements that alter a table in the catalog. A change is rejected if it would break one
+ * of the account's scheduled queries or batch loads, whose failure could go unnoticed for a long
+ * time.
  */
 import { ServiceError, validation } from '../base/errors.ts';
 import type {
@@ -16,9 +16,9 @@ import { bindParameter } from '../query/parse/api.ts';
 
 export interface TableChangesOptions {
   readonly catalog: Catalog;
-  /** Names of the members of a cluster that could not read the record. */
+  /** Returns the cluster members whose version is too old to read the record. */
   readonly olderMembers: () => readonly string[];
-  /** Resolves when all other members know what is recorded. */
+  /** Resolves when all other members have caught up with the metadata log. */
   readonly told: () => Promise<void>;
 }
 
@@ -30,12 +30,12 @@ export function tableChanges(options: TableChangesOptions): ChangeTable {
       const names = older.join(', ');
       throw validation(`Tables can be changed when all members run this version. Older: ${names}.`);
     }
-    await catalog.forAccount(accountId).alterTable(request, unlessTasksFail(request));
+    await catalog.forAccount(accountId).alterTable(request, rejectIfJobsBreak(request));
     await told();
   };
 }
 
-function unlessTasksFail({ database, table, change }: AlterTable): RefuseChange {
+function rejectIfJobsBreak({ database, table, change }: AlterTable): RefuseChange {
   return (before, after) => {
     if (change.kind === 'comment' || change.kind === 'undelete') return undefined;
     const isLoading = [...before.batchLoads.values()].some(
@@ -51,27 +51,30 @@ function unlessTasksFail({ database, table, change }: AlterTable): RefuseChange 
     const failing = [...before.scheduledQueries.values()].filter(
       (query) =>
         query.isEnabled &&
-        works(query, { state: before, table }) &&
-        !works(query, { state: after, table }),
+        isQueryValid(query, { state: before, table }) &&
+        !isQueryValid(query, { state: after, table }),
     );
     if (failing.length === 0) return undefined;
     const names = failing.map(({ definition }) => definition.name).join(', ');
     return validation(
       `Scheduled queries would fail that use the old name: ${names}. ` +
-        'Disable or delete them first, and create them anew afterwards.',
+        'Disable or delete them first, and recreate them afterwards.',
     );
   };
 }
 
-interface Around {
+interface ValidationContext {
   readonly state: AccountState;
-  /** A query that does not have this name in its text does not read the table. */
+  /** A query whose SQL does not contain this name cannot read the table. */
   readonly table: string;
 }
 
-const ANYONE = { require: () => {} };
+const UNRESTRICTED_CALLER = { require: () => {} };
 
-function works({ definition }: ScheduledQueryEntry, { state, table }: Around): boolean {
+function isQueryValid(
+  { definition }: ScheduledQueryEntry,
+  { state, table }: ValidationContext,
+): boolean {
   const target = definition.targetConfiguration?.timestreamConfiguration;
   if (target && !state.databases.get(target.databaseName)?.tables.has(target.tableName)) {
     return false;
@@ -79,7 +82,7 @@ function works({ definition }: ScheduledQueryEntry, { state, table }: Around): b
   if (!definition.queryString.includes(table)) return true;
   try {
     const sql = bindParameter(definition.queryString, 'scheduled_runtime', 'now()');
-    validateStatement(sql, { catalog: { state }, caller: ANYONE });
+    validateStatement(sql, { catalog: { state }, caller: UNRESTRICTED_CALLER });
     return true;
   } catch (error) {
     if (error instanceof ServiceError) return false;

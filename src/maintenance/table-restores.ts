@@ -42,7 +42,7 @@ export interface TableRestoresOptions {
   readonly olderMembers: (format: number) => readonly string[];
 }
 
-/** A part of the file at one position of a tile. */
+/** A chunk of the file at one position in a tile. */
 export interface RestoredChunk {
   readonly table: TableId;
   readonly tile: TileId;
@@ -53,7 +53,7 @@ export interface RestoredChunk {
   readonly bytes: Uint8Array;
 }
 
-/** What the last chunk says about its file. */
+/** The file metadata sent with the last chunk. */
 export interface RestoredObject {
   /** A TileObjectJson. For a deletion list, its base must have been sent just before. */
   readonly description: string;
@@ -163,7 +163,7 @@ export class TableRestores {
   }
 }
 
-/** Chunks lie among the table's objects, so that the garbage collector removes abandoned ones. */
+/** Chunks are stored among the table's objects, so garbage collection removes abandoned ones. */
 function chunkKey({ table, tile, position }: RestoredChunk, ordinal: number): string {
   return `tiles/${table}/${tile}-${position}-${ordinal}.chunk`;
 }

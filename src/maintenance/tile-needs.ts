@@ -1,6 +1,6 @@
 /**
- * Decides what a tile needs next, if anything: the policy of background work. Pure; tile-work.ts
- * does the work.
+ * The maintenance policy: a pure function that picks a tile's next task, if any. tile-work.ts
+ * executes it.
  *
  *     now − M − G             now − M                        now
  *         │    magnetic store    │      memory store          │
@@ -8,9 +8,9 @@
  *   expire│  merge, compact,     │ seal         │ cut above the newest row
  *         │  late rows: seal     │              └ by rows, bytes or age
  *
- * M and G are the retentions of the memory store and the magnetic store that the table has now. The
- * most urgent need comes first: rows that are to expire, then rows that hold memory and the log,
- * then work that only makes queries faster.
+ * M and G are the table's current memory store and magnetic store retention. Tasks are considered
+ * in order of urgency: expiry, then freeing memory and WAL space, then work that only speeds up
+ * queries.
  */
 
 import type { GenerationId, Nanos, TileId } from '../base/brand.ts';
@@ -21,20 +21,20 @@ import { hasMisplacedRows } from './misplaced-rows.ts';
 import type { TileSettings } from './tile-settings.ts';
 
 export type TileNeed =
-  /** All rows are older than the table keeps them. */
+  /** All rows are past the table's retention. */
   | { readonly kind: 'expire' }
-  /** These objects have deleted rows that cannot be had back any more. */
+  /** These objects hold deleted rows whose UNDELETE window has passed. */
   | { readonly kind: 'forget'; readonly keys: readonly string[] }
   | { readonly kind: 'seal'; readonly why: 'frozen' | 'retention' | 'late' | 'misplaced' }
   | { readonly kind: 'cut'; readonly parts: number }
   | { readonly kind: 'divide'; readonly cuts: readonly Nanos[] }
-  /** The objects with these keys are written anew, one after the other in time. */
+  /** Rewrite these objects into objects with disjoint time ranges. */
   | { readonly kind: 'compact'; readonly keys: readonly string[] }
   | { readonly kind: 'merge'; readonly above: TileId };
 
 export interface TileFacts {
   readonly now: Nanos;
-  /** The time by which rows expire: earlier than `now` while the clock is doubted. */
+  /** The time used for retention. It lags `now` while the clock-skew guard is active. */
   readonly expiryNow: Nanos;
   readonly retention: Retention;
   readonly settings: TileSettings;
@@ -44,7 +44,7 @@ export interface TileFacts {
    * Returns how long the generation has been taking writes, in nanoseconds of the table's clock.
    */
   ageOf(generation: GenerationId): bigint;
-  /** Returns how many rows a second have come into the generation. */
+  /** Returns the generation's ingest rate in rows per second. */
   rateOf(generation: GenerationId): number;
   /** Returns the tile above in time that could be merged with this one. */
   neighbourOf(tile: TileId): Tile | undefined;
@@ -53,62 +53,59 @@ export interface TileFacts {
 const HOUR = 3_600_000_000_000n;
 const DAY = 24n * HOUR;
 /**
- * While the hot rows of a tile take a smaller share of what they may take, the tile is not cut for
- * its length. So a small fleet writes an object a day instead of one an hour.
+ * A tile below this fraction of `hotBytesMax` must span at least a day before it is cut. A small
+ * fleet therefore writes one object a day instead of one an hour.
  */
 const SMALL_HOT_SHARE = 1 / 8;
 /**
- * An object with this share of the usual rows is not written anew to have a larger one: each row is
- * then written once or twice.
+ * Objects with at least this fraction of the target row count are not compacted into larger ones,
+ * so each row is written once or twice.
  */
 const LARGE_SHARE = 1 / 4;
-/** So many small objects, or half the rows of a usual one, are written anew as one object. */
+/** Small objects are compacted once there are this many, or they total half the target rows. */
 const SMALL_OBJECTS_MAX = 16;
-/** Sizes are alike when the one is less than so many times the other. */
-const LIKE_SIZE_MAX = 8;
-/**
- * So many objects with a common time, or more, are written anew one after the other in time; at
- * most so many at once.
- */
-const LAYERS_MIN = 4;
-const LAYERS_MAX = 8;
+/** Objects are in the same size tier if their row counts differ by less than this factor. */
+const TIER_RATIO_MAX = 8;
+/** Minimum number of overlapping objects that triggers a compaction, and maximum per compaction. */
+const OVERLAPPING_MIN = 4;
+const OVERLAPPING_MAX = 8;
 
 export function tileNeed(tile: Tile, facts: TileFacts): TileNeed | undefined {
   const { rectangle, objects, frozen } = tile;
   const { memory, kept } = horizons(facts);
   const isEmpty = generationsOf(tile).length === 0 && storedIn(tile).length === 0;
   if (rectangle.timeHi <= kept && !isEmpty) return { kind: 'expire' };
-  const forgotten = forgottenIn(tile, facts);
-  if (forgotten.length > 0) return { kind: 'forget', keys: forgotten };
+  const expired = expiredDeletions(tile, facts);
+  if (expired.length > 0) return { kind: 'forget', keys: expired };
   if (frozen.length > 0) return { kind: 'seal', why: 'frozen' };
   const { active } = tile;
   if (active !== undefined) {
     if (hasMisplacedRows(tile, facts.extentOf(active))) return { kind: 'seal', why: 'misplaced' };
-    const need = rectangle.timeHi <= memory ? lateNeed : hotNeed;
+    const pickTask = rectangle.timeHi <= memory ? lateTask : hotTask;
     return (
-      need(tile, active, facts) ??
-      listNeed(tile) ??
-      compactNeed(smallObjects(objects, facts.settings))
+      pickTask(tile, active, facts) ??
+      deletionListTask(tile) ??
+      compactionTask(smallObjects(objects, facts.settings))
     );
   }
-  return listNeed(tile) ?? coldNeed(tile, facts);
+  return deletionListTask(tile) ?? coldTask(tile, facts);
 }
 
-/** An object with a deletion list takes room for deleted rows, and no summary answers for it. */
-function listNeed({ objects }: Tile): TileNeed | undefined {
+/** An object with a deletion list wastes space on deleted rows and has no usable summary. */
+function deletionListTask({ objects }: Tile): TileNeed | undefined {
   const listed = objects.find(({ base }) => base !== undefined);
   return listed && { kind: 'compact', keys: [listed.key] };
 }
 
-function forgottenIn(
+function expiredDeletions(
   { deleted = [] }: Tile,
   { expiryNow, settings }: TileFacts,
 ): readonly string[] {
-  const forgottenMs = Number(expiryNow / 1_000_000n) - settings.keepDeletedMs;
-  return deleted.flatMap(({ atMs, object }) => (atMs <= forgottenMs ? object.key : []));
+  const cutoffMs = Number(expiryNow / 1_000_000n) - settings.keepDeletedMs;
+  return deleted.flatMap(({ atMs, object }) => (atMs <= cutoffMs ? object.key : []));
 }
 
-/** Returns the times before which rows have left the memory store, and the table. */
+/** Returns the retention cutoffs of the memory store and of the table as a whole. */
 export function horizons({
   now,
   expiryNow,
@@ -122,23 +119,23 @@ export function horizons({
   return { memory: now - memoryNanos, kept: expiryNow - memoryNanos - magneticNanos };
 }
 
-/** The need of a tile whose times have all left the memory store. */
-function lateNeed(tile: Tile, active: GenerationId, facts: TileFacts): TileNeed | undefined {
+/** Picks the task for a tile that lies entirely before the memory store's retention window. */
+function lateTask(tile: Tile, active: GenerationId, facts: TileFacts): TileNeed | undefined {
   const { rows, bytes } = facts.usageOf(active);
   const { settings } = facts;
-  // The first seal moves the tile; after it, the generation holds late rows that can gather.
+  // The first seal moves the tile to the magnetic store. Later generations buffer late rows.
   if (tile.objects.length === 0 && rows > 0) return { kind: 'seal', why: 'retention' };
   const isDue =
     rows >= settings.objectRowsMax || bytes >= settings.hotBytesMax || isOld(active, facts);
   return isDue ? { kind: 'seal', why: 'late' } : undefined;
 }
 
-/** Whether the generation has gathered rows for as long as rows may gather. */
+/** Whether the generation has reached the maximum age for buffering late rows. */
 function isOld(generation: GenerationId, { ageOf, settings }: TileFacts): boolean {
   return ageOf(generation) >= BigInt(settings.lateAgeMs) * 1_000_000n;
 }
 
-function hotNeed(tile: Tile, active: GenerationId, facts: TileFacts): TileNeed | undefined {
+function hotTask(tile: Tile, active: GenerationId, facts: TileFacts): TileNeed | undefined {
   const { settings } = facts;
   const { rows, bytes } = facts.usageOf(active);
   if (rows === 0) return undefined;
@@ -148,18 +145,18 @@ function hotNeed(tile: Tile, active: GenerationId, facts: TileFacts): TileNeed |
   const { memory } = horizons(facts);
   const newest = newestOf(storedIn(tile), extent.newest);
   const isCuttable = newest + 1n < tile.rectangle.timeHi;
-  // History that is being loaded has left the memory store too, and more of it is on its way.
+  // A backfill is also outside the memory retention, but more of it is coming, so check the age.
   const isIdle = newest < memory && isOld(active, facts);
   if (isCuttable && (isLarge || isIdle || isLong(extent, bytes, facts))) {
     return { kind: 'cut', parts: partsFor(facts.rateOf(active), settings) };
   }
-  // Rows that keep coming below the newest one can only be sealed.
+  // A cut does not help if rows keep arriving below the newest one; only a seal does.
   const isOverfull = rows >= settings.hotRowsMax * 2 || bytes >= settings.hotBytesMax * 2;
   const isLate = tile.objects.length > 0 && extent.oldest < memory && isOld(active, facts);
   return isOverfull || isLate ? { kind: 'seal', why: 'late' } : undefined;
 }
 
-/** Whether the hot rows reach over so long a time that a new tile should begin. */
+/** Whether the hot rows span enough time that a new tile should begin. */
 function isLong({ oldest, newest }: TimeExtent, bytes: number, facts: TileFacts): boolean {
   const { memory } = horizons(facts);
   const slice = sliceOf(facts.retention.memoryHours);
@@ -178,16 +175,15 @@ function newestOf(objects: readonly TileObject[], hot: bigint): bigint {
 }
 
 /**
- * The longest time within the memory retention that a tile has rows for. It is an eighth of the
- * retention, so that the store holds little more than that, and at least an hour, as tiles cost
- * something too.
+ * The maximum time span of a hot tile. It is an eighth of the memory retention, so that the store
+ * holds little more than the retention, and at least an hour, because each tile has overhead.
  */
 function sliceOf(memoryHours: number): bigint {
   const eighth = (BigInt(memoryHours) * HOUR) / 8n;
   return eighth > HOUR ? eighth : HOUR;
 }
 
-/** Returns how many tiles share the writes, so that each takes half of what a tile may take. */
+/** Returns how many tiles to spread the writes over, so that each gets half the maximum rate. */
 function partsFor(
   rowsPerSecond: number,
   { rowsPerSecondMax, splitPartsMax }: TileSettings,
@@ -196,15 +192,15 @@ function partsFor(
   return Math.min(splitPartsMax, Math.ceil((rowsPerSecond * 2) / rowsPerSecondMax));
 }
 
-/** The need of a tile that has only objects. */
-function coldNeed(tile: Tile, facts: TileFacts): TileNeed | undefined {
+/** Picks the task for a tile without hot rows. */
+function coldTask(tile: Tile, facts: TileFacts): TileNeed | undefined {
   const { settings } = facts;
   // Deleted rows stay in the rectangle of their tile, which is therefore not divided.
   const cuts = tile.deleted ? [] : divisionOf(tile.objects, settings.objectRowsMax);
   if (cuts.length > 0) return { kind: 'divide', cuts };
   const compact =
-    compactNeed(smallObjects(tile.objects, settings)) ??
-    compactNeed(layersOf(tile.objects, settings));
+    compactionTask(smallObjects(tile.objects, settings)) ??
+    compactionTask(overlappingObjects(tile.objects, settings));
   if (compact !== undefined) return compact;
   const above = facts.neighbourOf(tile.id);
   if (above !== undefined && canMerge(tile, above, facts))
@@ -212,13 +208,13 @@ function coldNeed(tile: Tile, facts: TileFacts): TileNeed | undefined {
   return undefined;
 }
 
-function compactNeed(objects: readonly TileObject[]): TileNeed | undefined {
+function compactionTask(objects: readonly TileObject[]): TileNeed | undefined {
   return objects.length < 2 ? undefined : { kind: 'compact', keys: objects.map(({ key }) => key) };
 }
 
 /**
- * Returns small objects of like size, if there are enough of them to make a larger one. A row is
- * therefore rewritten once for each step in size, and not for a few late rows beside it.
+ * Size-tiered compaction: returns small objects of similar size, if there are enough for a larger
+ * one. A row is therefore rewritten once per tier, and not whenever a few late rows arrive.
  */
 function smallObjects(
   objects: readonly TileObject[],
@@ -227,8 +223,8 @@ function smallObjects(
   let found: TileObject[] = [];
   for (const object of objects.toSorted((a, b) => a.rows - b.rows)) {
     if (isLargeObject(object, settings) || areEnough(found, settings)) break;
-    const isLike = found[0] === undefined || object.rows < LIKE_SIZE_MAX * found[0].rows;
-    if (isLike) found.push(object);
+    const isSameTier = found[0] === undefined || object.rows < TIER_RATIO_MAX * found[0].rows;
+    if (isSameTier) found.push(object);
     else found = [object];
   }
   return areEnough(found, settings) ? found : [];
@@ -246,26 +242,28 @@ function isLargeObject({ rows }: TileObject, { objectRowsMax }: TileSettings): b
 }
 
 /**
- * Returns objects that have a time in common, as a history leaves them that came host by host: a
- * question about any hour would read all of them. Returns none where they are few. Small objects do
- * not count, as they cost little to read. An object of twice the usual size has too few times to be
- * parted.
+ * Returns objects that overlap in time, or none if there are few. A host-by-host backfill produces
+ * them, and a query for any hour must then read them all. Small objects are ignored because they
+ * are cheap to read. An object of twice the target size has too few distinct timestamps to be
+ * split.
  */
-function layersOf(objects: readonly TileObject[], settings: TileSettings): readonly TileObject[] {
-  const partable = objects.filter(
+function overlappingObjects(
+  objects: readonly TileObject[],
+  settings: TileSettings,
+): readonly TileObject[] {
+  const splittable = objects.filter(
     (object) => isLargeObject(object, settings) && object.rows < 2 * settings.objectRowsMax,
   );
-  for (const { minTime } of partable) {
-    const layers = partable.filter((one) => one.minTime <= minTime && minTime <= one.maxTime);
-    if (layers.length >= LAYERS_MIN) return layers.slice(0, LAYERS_MAX);
+  for (const { minTime } of splittable) {
+    const overlapping = splittable.filter(
+      (one) => one.minTime <= minTime && minTime <= one.maxTime,
+    );
+    if (overlapping.length >= OVERLAPPING_MIN) return overlapping.slice(0, OVERLAPPING_MAX);
   }
   return [];
 }
 
-/**
- * Returns cuts between objects that follow each other, so that the tiles between them are not too
- * large.
- */
+/** Returns cut times between non-overlapping objects that keep each tile within `rowsMax`. */
 function divisionOf(objects: readonly TileObject[], rowsMax: number): readonly Nanos[] {
   const cuts: Nanos[] = [];
   let rows = 0;
@@ -282,9 +280,9 @@ function divisionOf(objects: readonly TileObject[], rowsMax: number): readonly N
 }
 
 /**
- * Whether two neighbours can be merged. Their objects stay as they are until there are enough small
- * ones. A tile with a large object is complete, so that later ones gather in a tile of their own.
- * Nor is a tile so long that expired rows would stay because of others.
+ * Whether two neighbouring tiles can be merged. Their objects are not rewritten until there are
+ * enough small ones. A tile with a large object is complete, so later objects collect in another
+ * tile. The time span is limited so that newer rows do not delay the expiry of older ones.
  */
 function canMerge(low: Tile, high: Tile, facts: TileFacts): boolean {
   const { memory } = horizons(facts);

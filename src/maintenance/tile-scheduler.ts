@@ -1,17 +1,17 @@
 /**
- * Looks after all tiles: finds out what each needs (tile-needs.ts) and has it done (tile-work.ts),
- * one thing at a time.
+ * Schedules tile maintenance: picks each tile's next task (tile-policy.ts) and runs it
+ * (tile-work.ts), one task at a time.
  *
- *   watched   tiles that have hot rows, were changed lately, or are to expire soon
- *   pass      the most urgent need of any watched tile ─► done ─► next pass; none ─► sleep
- *   relieve   before all else: memory nearly full ─► the largest generation is sealed
+ *   watched   tiles that have hot rows, changed recently, or are about to expire
+ *   pass      run the most urgent task of any watched tile, then repeat; sleep if there is none
+ *   relieve   highest priority: under memory pressure, seal the largest generation
  *
- * Work that only makes queries faster (divide, merge, compact) takes half of the time at most.
- * After a failure a tile is left alone for a while. Nothing is lost by that, as its rows stay where
- * they are. A restart begins with all tiles watched.
+ * Tasks that only speed up queries (divide, merge, compact) are limited to a 50% duty cycle. After
+ * a failure, a tile is skipped for a while; its rows stay where they are, so nothing is lost. All
+ * tiles are watched after a restart.
  *
- * Tiles that another process owns are watched too, because this process may come to own them, but
- * nothing is done to them.
+ * Tiles owned by another process are watched too, because ownership may move here, but no tasks run
+ * on them.
  */
 import { assertDefined } from '../base/assert.ts';
 import type { GenerationId, Nanos, TileId } from '../base/brand.ts';
@@ -37,19 +37,19 @@ export interface TileSchedulerOptions
   readonly registry?: Registry;
 }
 
-/** How often tiles are looked at when nothing was found to do. */
+/** Polling interval while there is no work. */
 const PASS_MS = 1000;
 /**
- * After each pass the keeper rests for so many times as long, so that looking at very many tiles
- * takes a fiftieth of the time at most.
+ * After each pass the scheduler idles for this multiple of the pass's duration, so scanning a large
+ * number of tiles takes at most 2% of the time.
  */
-const PASS_REST = 49;
-/** After this time the work on a tile is tried again that has failed. */
+const PASS_IDLE_FACTOR = 49;
+/** Delay before a failed task is retried. */
 const RETRY_MS = 30_000;
-/** After this time at the earliest the keeper walks over the series of a generation again. */
+/** How long a generation's time extent is cached. Computing it scans all its series. */
 const EXTENT_MS = 10_000;
 
-/** Kinds of work, the most urgent first. */
+/** Task kinds, most urgent first. */
 const URGENCY: readonly TileNeed['kind'][] = [
   'expire',
   'forget',
@@ -59,9 +59,9 @@ const URGENCY: readonly TileNeed['kind'][] = [
   'merge',
   'compact',
 ];
-const UNHURRIED: ReadonlySet<WorkKind> = new Set<WorkKind>(['divide', 'merge', 'compact']);
+const LOW_PRIORITY: ReadonlySet<WorkKind> = new Set<WorkKind>(['divide', 'merge', 'compact']);
 
-interface SeenGeneration {
+interface GenerationStats {
   readonly sinceNanos: bigint;
   readonly sinceElapsedMs: number;
   readonly sinceRows: number;
@@ -76,12 +76,12 @@ export class TileScheduler {
   readonly #metrics: TileTaskMetrics | undefined;
   readonly #expiry: ExpiryClock;
   readonly #watched = new Set<TileId>();
-  readonly #seen = new Map<GenerationId, SeenGeneration>();
+  readonly #stats = new Map<GenerationId, GenerationStats>();
   readonly #retryMs = new Map<TileId, number>();
-  #restUntilMs = 0;
+  #throttledUntilMs = 0;
   #nextPassMs = 0;
-  #isRelieving = false;
-  #ending: (() => void)[] = [];
+  #isUnderPressure = false;
+  #cleanups: (() => void)[] = [];
   #passing: Promise<unknown> = Promise.resolve();
   #isPassing = false;
   #isStopped = false;
@@ -104,9 +104,9 @@ export class TileScheduler {
     const { clock, memory } = this.#options;
     const nowMs = clock.elapsedMs();
     let sinceMs = nowMs;
-    for (const [generation, seen] of this.#seen) {
+    for (const [generation, stats] of this.#stats) {
       const hasRows = (memory.usageOf(generation)?.rows ?? 0) > 0;
-      if (hasRows) sinceMs = Math.min(sinceMs, seen.sinceElapsedMs);
+      if (hasRows) sinceMs = Math.min(sinceMs, stats.sinceElapsedMs);
     }
     return nowMs - sinceMs;
   }
@@ -116,55 +116,54 @@ export class TileScheduler {
     for (const table of catalog.state.tables.keys()) {
       for (const tile of catalog.state.tiles.within(table)) {
         this.#watched.add(tile.id);
-        for (const generation of generationsOf(tile)) this.#seenOf(generation);
+        for (const generation of generationsOf(tile)) this.#statsOf(generation);
       }
     }
-    this.#ending.push(catalog.onChange((change) => this.#follow(change)));
+    this.#cleanups.push(catalog.onChange((change) => this.#follow(change)));
     void this.#queue(() => this.#expiry.open(() => this.#newestStoredMs()));
-    // A process that ended between a seal and its trimming has left entries in the log that are not
-    // needed any more.
+    // A crash between a seal and the WAL truncation leaves obsolete entries.
     this.#trimInBackground();
-    this.#ending.push(timers.every(PASS_MS, () => this.#passInBackground()));
+    this.#cleanups.push(timers.every(PASS_MS, () => this.#passInBackground()));
   }
 
-  /** Stops after the work that is under way. The next start does the rest. */
+  /** Stops after the current task. Remaining work resumes at the next startup. */
   async stop(): Promise<void> {
     this.#isStopped = true;
-    for (const end of this.#ending.splice(0)) end();
+    for (const end of this.#cleanups.splice(0)) end();
     await this.#passing;
     await this.#options.sealer.stop();
   }
 
-  /** Does all work that is due now, without rests, for callers who have just moved the clock. */
+  /** Runs all due tasks now, without throttling. For callers that have just moved the clock. */
   settle(): Promise<void> {
     return this.#queue(async () => {
       this.#watchAll();
-      this.#restUntilMs = 0;
+      this.#throttledUntilMs = 0;
       this.#retryMs.clear();
-      // Extents that were found some seconds ago may be out of date.
-      for (const seen of this.#seen.values()) seen.extentRows = -1;
+      // Cached extents may be stale.
+      for (const stats of this.#stats.values()) stats.extentRows = -1;
       while (!this.#isStopped && (await this.#pass({ rests: false })));
     });
   }
 
-  /**
-   * Seals rows that have been read from the log until there is room for more, when a start finds
-   * more rows than fit.
-   */
+  /** Seals replayed rows to free memory, when WAL replay finds more rows than fit. */
   makeSpace(): Promise<void> {
     return this.#queue(async () => {
       this.#watchAll();
-      while (!this.#isStopped && (await this.#relieve()));
+      while (!this.#isStopped && (await this.#flushUnderPressure()));
     });
   }
 
   /**
-   * Does something with tiles in turn with the background work, of which the most urgent comes
-   * first. Work that only makes queries faster waits, as it would replace the same objects.
+   * Runs `work` on the maintenance queue, after the most urgent pending task. Tasks that only speed
+   * up queries are deferred, because they would replace the same objects.
    */
   between<T>(work: (tiles: TileWork) => Promise<T>): Promise<T> {
     void this.#queue(async () => {
-      this.#restUntilMs = Math.max(this.#restUntilMs, this.#options.clock.elapsedMs() + PASS_MS);
+      this.#throttledUntilMs = Math.max(
+        this.#throttledUntilMs,
+        this.#options.clock.elapsedMs() + PASS_MS,
+      );
       if (!this.#isStopped) await this.#pass({ rests: true });
     });
     return new Promise((resolve, reject) => {
@@ -175,7 +174,7 @@ export class TileScheduler {
     });
   }
 
-  /** Gives up objects that no tile has. */
+  /** Retires objects that no tile references. */
   retire(objects: readonly TileObject[]): void {
     this.#work.retire(objects);
   }
@@ -188,7 +187,7 @@ export class TileScheduler {
         const startMs = clock.elapsedMs();
         isDone = await this.#pass({ rests: true });
         const endMs = clock.elapsedMs();
-        this.#nextPassMs = endMs + (endMs - startMs) * PASS_REST;
+        this.#nextPassMs = endMs + (endMs - startMs) * PASS_IDLE_FACTOR;
       }
     });
   }
@@ -199,7 +198,7 @@ export class TileScheduler {
       try {
         await work();
       } catch (error) {
-        this.#options.logger.error({ err: error }, 'looking after the tiles failed');
+        this.#options.logger.error({ err: error }, 'tile maintenance pass failed');
       } finally {
         this.#isPassing = false;
       }
@@ -208,7 +207,7 @@ export class TileScheduler {
     return done;
   }
 
-  /** Watches tiles too whose needs change by the clock alone: old ones that are to expire. */
+  /** Also watches tiles whose next task depends only on time, such as those due to expire. */
   #watchAll(): void {
     const { state } = this.#options.catalog;
     for (const table of state.tables.values()) {
@@ -232,9 +231,9 @@ export class TileScheduler {
         return;
       default:
         for (const id of change.tiles.touched) this.#watchWithLower(id);
-        for (const { generation } of change.tiles.opened) this.#seenOf(generation);
-        for (const generation of change.tiles.dropped) this.#seen.delete(generation);
-        // The hot rows of a deleted table are never sealed, so no seal trims the log.
+        for (const { generation } of change.tiles.opened) this.#statsOf(generation);
+        for (const generation of change.tiles.dropped) this.#stats.delete(generation);
+        // The hot rows of a deleted table are never sealed, so no seal truncates the WAL.
         if (change.kind === 'table-deleted') this.#trimInBackground();
     }
   }
@@ -258,12 +257,12 @@ export class TileScheduler {
 
   /** Does the most urgent work. Returns false when there is none. */
   async #pass({ rests }: { readonly rests: boolean }): Promise<boolean> {
-    if (await this.#relieve()) return true;
+    if (await this.#flushUnderPressure()) return true;
     await this.#expiry.store();
     this.#watchExpiring();
     const urgent = this.#mostUrgent(rests);
     if (urgent === undefined) return false;
-    return await this.#do(urgent.tile.id, urgent.need.kind, rests, () =>
+    return await this.#runTask(urgent.tile.id, urgent.need.kind, rests, () =>
       this.#work.run(urgent.tile.id, urgent.need),
     );
   }
@@ -271,7 +270,7 @@ export class TileScheduler {
   #mostUrgent(rests: boolean): { readonly tile: Tile; readonly need: TileNeed } | undefined {
     const { catalog, clock } = this.#options;
     const elapsedMs = clock.elapsedMs();
-    const isResting = rests && elapsedMs < this.#restUntilMs;
+    const isThrottled = rests && elapsedMs < this.#throttledUntilMs;
     let best: { readonly tile: Tile; readonly need: TileNeed } | undefined;
     for (const id of this.#watched) {
       const tile = catalog.state.tiles.tile(id);
@@ -285,12 +284,12 @@ export class TileScheduler {
       if (!isOwned && generationsOf(tile).length > 0) continue;
       const need = tileNeed(tile, this.#factsOf(tile));
       if (need === undefined) {
-        // Deleted rows are forgotten by the clock alone.
+        // Deleted rows expire by time alone, so such tiles stay watched.
         const isAtRest = generationsOf(tile).length === 0 && tile.deleted === undefined;
         if (isAtRest) this.#watched.delete(id);
         continue;
       }
-      if (!isOwned || (isResting && UNHURRIED.has(need.kind))) continue;
+      if (!isOwned || (isThrottled && LOW_PRIORITY.has(need.kind))) continue;
       if (best === undefined || urgencyOf(need) < urgencyOf(best.need)) best = { tile, need };
     }
     return best;
@@ -312,14 +311,14 @@ export class TileScheduler {
       usageOf,
       extentOf: (generation) => this.#extentOf(generation),
       ageOf: (generation) => {
-        const { sinceNanos, sinceElapsedMs } = this.#seenOf(generation);
-        // The table's clock can be moved by hand; the other one goes on when that falls back.
+        const { sinceNanos, sinceElapsedMs } = this.#statsOf(generation);
+        // The wall clock can be moved manually. The monotonic clock covers backward jumps.
         const passed = BigInt(Math.floor(clock.elapsedMs() - sinceElapsedMs)) * 1_000_000n;
         const byClock = nowNanos(clock) - sinceNanos;
         return byClock > passed ? byClock : passed;
       },
       rateOf: (generation) => {
-        const { sinceElapsedMs, sinceRows } = this.#seenOf(generation);
+        const { sinceElapsedMs, sinceRows } = this.#statsOf(generation);
         const seconds = Math.max(1, (clock.elapsedMs() - sinceElapsedMs) / 1000);
         return (usageOf(generation).rows - sinceRows) / seconds;
       },
@@ -330,11 +329,11 @@ export class TileScheduler {
     };
   }
 
-  #seenOf(generation: GenerationId): SeenGeneration {
-    let seen = this.#seen.get(generation);
-    if (seen === undefined) {
+  #statsOf(generation: GenerationId): GenerationStats {
+    let stats = this.#stats.get(generation);
+    if (stats === undefined) {
       const { clock, memory } = this.#options;
-      seen = {
+      stats = {
         sinceNanos: nowNanos(clock),
         sinceElapsedMs: clock.elapsedMs(),
         sinceRows: memory.usageOf(generation)?.rows ?? 0,
@@ -342,32 +341,32 @@ export class TileScheduler {
         extentMs: Number.NEGATIVE_INFINITY,
         extentRows: -1,
       };
-      this.#seen.set(generation, seen);
+      this.#stats.set(generation, stats);
     }
-    return seen;
+    return stats;
   }
 
   #extentOf(generation: GenerationId): TimeExtent | undefined {
     const { memory, clock } = this.#options;
-    const seen = this.#seenOf(generation);
+    const stats = this.#statsOf(generation);
     const rows = memory.usageOf(generation)?.rows ?? 0;
     const elapsedMs = clock.elapsedMs();
     const isFresh =
-      seen.extentRows === rows ||
-      (elapsedMs - seen.extentMs < EXTENT_MS && rows < seen.extentRows * 2);
+      stats.extentRows === rows ||
+      (elapsedMs - stats.extentMs < EXTENT_MS && rows < stats.extentRows * 2);
     if (!isFresh) {
-      seen.extent = memory.extentOf(generation);
-      seen.extentMs = elapsedMs;
-      seen.extentRows = rows;
+      stats.extent = memory.extentOf(generation);
+      stats.extentMs = elapsedMs;
+      stats.extentRows = rows;
     }
-    return seen.extent;
+    return stats.extent;
   }
 
   #times(): Pick<TileFacts, 'now' | 'expiryNow'> {
     return { now: nowNanos(this.#options.clock), expiryNow: this.#expiry.now() };
   }
 
-  /** Expired tiles are the oldest of their table, so few are looked at. */
+  /** Expired tiles are the oldest of their table, so this scans only a few. */
   #watchExpiring(): void {
     const { catalog } = this.#options;
     const { now, expiryNow } = this.#times();
@@ -400,24 +399,24 @@ export class TileScheduler {
   }
 
   /**
-   * Seals the largest generation while memory is short. When the log has grown long, it seals the
-   * generation that needs most of it: otherwise a table with few writes would keep everything that
-   * others have written since.
+   * Seals the largest generation under memory pressure. If the WAL has grown too long, seals the
+   * generation that pins most of it; otherwise a rarely written table would block truncation for
+   * all others.
    */
-  async #relieve(): Promise<boolean> {
+  async #flushUnderPressure(): Promise<boolean> {
     const { memory, settings } = this.#options;
     const { usedBytes, limitBytes } = memory.usage();
-    const bound = this.#isRelieving ? settings.pressureEnd : settings.pressureBegin;
-    this.#isRelieving = usedBytes >= limitBytes * bound;
-    const tile = this.#isRelieving
-      ? this.#first(({ bytes }) => bytes)
-      : this.#first(({ logBytes }) => (logBytes > settings.logBytesMax ? logBytes : 0));
+    const bound = this.#isUnderPressure ? settings.pressureEnd : settings.pressureBegin;
+    this.#isUnderPressure = usedBytes >= limitBytes * bound;
+    const tile = this.#isUnderPressure
+      ? this.#heaviestTile(({ bytes }) => bytes)
+      : this.#heaviestTile(({ logBytes }) => (logBytes > settings.logBytesMax ? logBytes : 0));
     if (tile === undefined) return false;
-    return await this.#do(tile.id, 'relieve', false, () => this.#work.relieve(tile.id));
+    return await this.#runTask(tile.id, 'relieve', false, () => this.#work.relieve(tile.id));
   }
 
-  /** Returns the tile with the generation that weighs most, or undefined when none has a weight. */
-  #first(weightOf: (usage: GenerationUsage) => number): Tile | undefined {
+  /** Returns the tile with the heaviest generation, or undefined if all weights are zero. */
+  #heaviestTile(weightOf: (usage: GenerationUsage) => number): Tile | undefined {
     const { catalog, memory, clock } = this.#options;
     const elapsedMs = clock.elapsedMs();
     let first: Tile | undefined;
@@ -437,7 +436,7 @@ export class TileScheduler {
     return first;
   }
 
-  async #do(
+  async #runTask(
     tile: TileId,
     kind: WorkKind,
     rests: boolean,
@@ -448,14 +447,14 @@ export class TileScheduler {
     const { tiles } = catalog.state;
     try {
       await work();
-      // Work that changed nothing would be found again at once, for ever.
+      // Back off after a task that changed nothing, or it would be picked again in a busy loop.
       const isChanged = catalog.state.tiles.tile(tile) !== tiles.tile(tile);
       if (isChanged) this.#retryMs.delete(tile);
       else this.#retryMs.set(tile, clock.elapsedMs() + PASS_MS);
       const tookMs = clock.elapsedMs() - startMs;
       this.#metrics?.done(kind, tookMs / 1000);
       logger.info({ tile, kind, ms: Math.round(tookMs) }, 'tile work done');
-      if (rests && UNHURRIED.has(kind)) this.#restUntilMs = clock.elapsedMs() + tookMs;
+      if (rests && LOW_PRIORITY.has(kind)) this.#throttledUntilMs = clock.elapsedMs() + tookMs;
     } catch (error) {
       this.#metrics?.failed(kind);
       this.#retryMs.set(tile, clock.elapsedMs() + RETRY_MS);

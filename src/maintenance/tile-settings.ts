@@ -1,38 +1,34 @@
 /**
- * These settings say when tiles are cut, sealed, divided and merged. The numbers are for a memory
- * store of some gigabytes. Tests use smaller ones, so that all of this happens within a few
- * thousand rows.
+ * Thresholds for cutting, sealing, dividing and merging tiles. The defaults suit a memory store of
+ * a few gigabytes. Tests scale them down so that a few thousand rows trigger everything.
  */
 export interface TileSettings {
-  /** A hot tile of so many rows or bytes is cut above its newest row. */
+  /** A hot tile that reaches this many rows or bytes is cut above its newest row. */
   readonly hotRowsMax: number;
   readonly hotBytesMax: number;
   /**
-   * A hot tile that takes more rows a second is followed by several, side by side in space, up to
-   * this number.
+   * Above this ingest rate, a cut also splits the key space, into at most `splitPartsMax` tiles.
    */
   readonly rowsPerSecondMax: number;
   readonly splitPartsMax: number;
-  /** Rows that have left the memory store gather for so long, unless they fill an object before. */
+  /** How long late rows are buffered before a seal, unless they fill an object first. */
   readonly lateAgeMs: number;
-  /** An object has about so many rows at most, and so does a tile that has only objects. */
+  /** Approximate maximum number of rows in an object, and in a tile without hot rows. */
   readonly objectRowsMax: number;
-  /** A generation that keeps more of the log from being trimmed is sealed. */
+  /** A generation that pins more than this many bytes of WAL is sealed. */
   readonly logBytesMax: number;
   /**
-   * Shares of the memory store's limit: sealing to free memory begins at the one, and ends at the
-   * other.
+   * High and low watermarks for sealing under memory pressure, as fractions of the store's limit.
    */
   readonly pressureBegin: number;
   readonly pressureEnd: number;
-  /** Deleted rows can be had back for so long. */
+  /** How long deleted rows can be restored with UNDELETE. */
   readonly keepDeletedMs: number;
 }
 
 /**
- * Returns settings in the proportion that suits tiles of this size. Tiles side by side let several
- * owners take the writes. In a single shard they would only turn a request into several log
- * entries.
+ * Returns settings scaled to the given tile size. Splitting the key space spreads writes over
+ * several owners; with a single shard it would only turn one request into several WAL entries.
  */
 export function tileSettings({
   hotRowsMax,
@@ -61,17 +57,17 @@ export function tileSettings({
 }
 
 const DEFAULTS: TileSettings = {
-  // Sorting and writing so many rows takes some seconds of one core, and less memory than a query
-  // may have.
+  // Sorting and writing this many rows takes a few CPU seconds and less memory than a query may
+  // use.
   hotRowsMax: 2_000_000,
   hotBytesMax: 256 * 1024 * 1024,
-  // A tile then takes two minutes to fill. If it were filled sooner, its table of series would
-  // outweigh its rows.
+  // At this rate a tile fills in two minutes. Any faster, and its series table would outweigh its
+  // rows.
   rowsPerSecondMax: 20_000,
   splitPartsMax: 8,
   lateAgeMs: 10 * 60_000,
   objectRowsMax: 1_000_000,
-  // Each start reads the log, at about 200 MB a second.
+  // Every startup replays the WAL, at about 200 MB/s.
   logBytesMax: 2 * 1024 * 1024 * 1024,
   pressureBegin: 0.75,
   pressureEnd: 0.6,

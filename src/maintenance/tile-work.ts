@@ -1,20 +1,19 @@
 /**
- * Does the background work on one tile that tile-needs.ts asks for, in steps between which a crash
- * may happen.
+ * Executes the maintenance task that tile-policy.ts picked for a tile, in crash-safe steps.
  *
- *   cut      hold writes ─► record
- *   seal     record: frozen ─► drain ─► drafts ─► objects ─► record: sealed ─► log trimmed
- *   expire   as seal, without drafts and objects
- *   forget   record: objects with deleted rows leave the tile
- *   compact  drafts ─► objects ─► record: sealed
- *   rewrite  drafts ─► objects; row-changes.ts has one record for all that a statement changes
- *   divide, merge   record
+ *   cut      hold writes ─► commit
+ *   seal     commit freeze ─► drain ─► staging files ─► objects ─► commit ─► truncate WAL
+ *   expire   like seal, but writes no objects
+ *   forget   commit: objects of deleted rows leave the tile
+ *   compact  staging files ─► objects ─► commit
+ *   rewrite  staging files ─► objects; row-changes.ts commits the whole statement at once
+ *   divide, merge   commit
  *
- * Each step is durable before the next begins. After a crash the next need of the tile takes up the
- * work (a frozen generation is sealed), and the garbage collector removes what no record names.
+ * Each step is durable before the next begins. After a crash, the tile's next task resumes the work
+ * (a frozen generation is sealed), and garbage collection removes unreferenced objects.
  *
- * Every record is an optimistic commit (catalog/tile-commit.ts). After a conflict the tile has the
- * same need as before, so the work is done again from the new state.
+ * Every commit is optimistic (catalog/tile-commit.ts). After a conflict the policy picks the same
+ * task again, so it is redone from the new state.
  */
 
 import { assertDefined } from '../base/assert.ts';
@@ -63,7 +62,7 @@ export interface TileWorkOptions {
   readonly magnetic: MagneticStore;
   readonly sealer: Sealer;
   readonly reports: RejectedReports;
-  /** Takes decoded objects, so that queries find new ones in memory at once. */
+  /** Receives newly written objects, so that the first queries find them cached. */
   readonly objectCache?: Pick<ObjectCache, 'take' | 'forget' | 'objectBytesMax'>;
   readonly settings: TileSettings;
   readonly clock: Pick<Clock, 'nowMs'>;
@@ -77,7 +76,7 @@ export interface TileWorkOptions {
   readonly reached: ReachCrashPoint;
 }
 
-/** A tile and its table as they were at one moment, and the read set of that moment. */
+/** A consistent snapshot of a tile and its table, with the corresponding read set. */
 interface TileRead {
   readonly table: TableEntry;
   readonly tile: Tile;
@@ -86,7 +85,7 @@ interface TileRead {
   readonly owned?: TileId;
 }
 
-/** The objects that an order has made. */
+/** The objects that a seal job has stored. */
 interface PutObjects {
   readonly added: readonly TileObject[];
   /** Objects with rows that loads have replaced. */
@@ -100,29 +99,28 @@ export class TileWork {
     this.#options = options;
   }
 
-  async run(id: TileId, need: TileNeed): Promise<void> {
-    switch (need.kind) {
+  async run(id: TileId, task: TileNeed): Promise<void> {
+    switch (task.kind) {
       case 'cut':
-        return await this.#cut(id, need.parts);
+        return await this.#cut(id, task.parts);
       case 'seal':
         return await this.seal(id);
       case 'expire':
         return await this.#expire(id);
       case 'forget':
-        return await this.#forget(id, need.keys);
+        return await this.#forget(id, task.keys);
       case 'compact':
-        return await this.#compact(id, need.keys);
+        return await this.#compact(id, task.keys);
       case 'divide':
-        return await this.#divide(id, need.cuts);
+        return await this.#divide(id, task.cuts);
       case 'merge':
-        return await this.#merge(id, need.above);
+        return await this.#merge(id, task.above);
     }
   }
 
   /**
-   * Frees the memory of a tile that is still written to. Rows that are newer than all others go
-   * above a cut, so that they never compete with the sealed ones; other rows go into a new
-   * generation.
+   * Frees the memory of a tile that is still being written. Later rows go above a cut, so they
+   * never overlap the sealed ones; out-of-order rows go into a new generation.
    */
   async relieve(id: TileId): Promise<void> {
     await this.#cut(id, 1);
@@ -135,10 +133,7 @@ export class TileWork {
     return tile !== undefined && newest !== undefined && newest + 1n < tile.rectangle.timeHi;
   }
 
-  /**
-   * Turns the hot rows of a tile into objects. With `roll` the tile goes on taking writes, into
-   * another generation.
-   */
+  /** Writes a tile's hot rows as objects. With `roll`, writes continue into a new generation. */
   async seal(id: TileId, options: { readonly roll?: boolean } = {}): Promise<void> {
     let drained = await this.#freeze(id, options.roll ?? false);
     const { memory } = this.#options;
@@ -201,7 +196,7 @@ export class TileWork {
   /** Resolves with the generations that are frozen and drained. */
   async #freeze(id: TileId, roll: boolean): Promise<readonly GenerationId[]> {
     const { reached } = this.#options;
-    await this.#change(id, (state) => {
+    await this.#commit(id, (state) => {
       const tile = state.tiles.tile(id);
       if (tile?.active === undefined) return undefined;
       if (!roll) return { v: 1, kind: 'generation-frozen', tile: id };
@@ -222,7 +217,7 @@ export class TileWork {
     return frozen;
   }
 
-  /** Cuts the tile above the newest row that it has, or that a write under way can still bring. */
+  /** Cuts the tile above its newest row, including rows of writes in flight. */
   async #cut(id: TileId, parts: number): Promise<void> {
     const { catalog, ingest, memory, reached } = this.#options;
     await ingest.holding(id, async () => {
@@ -230,7 +225,7 @@ export class TileWork {
       if (active === undefined) return;
       memory.turnAway(active);
       const spaceCuts = parts > 1 ? memory.spaceCuts(active, parts) : [];
-      await this.#change(id, (state) => this.#cutRecord(state, id, spaceCuts));
+      await this.#commit(id, (state) => this.#cutRecord(state, id, spaceCuts));
     });
     reached('cut: recorded');
   }
@@ -269,7 +264,7 @@ export class TileWork {
   async #expire(id: TileId): Promise<void> {
     const { memory, reached } = this.#options;
     await this.#freeze(id, false);
-    await this.#change(id, (state) => {
+    await this.#commit(id, (state) => {
       const tile = state.tiles.tile(id);
       if (tile === undefined) return undefined;
       const removed = storedIn(tile).map(({ key }) => key);
@@ -282,7 +277,7 @@ export class TileWork {
   }
 
   async #forget(id: TileId, keys: readonly string[]): Promise<void> {
-    await this.#change(id, ({ tiles }) => {
+    await this.#commit(id, ({ tiles }) => {
       const stored = new Set(tiles.tile(id)?.deleted?.map(({ object }) => object.key));
       const removed = keys.filter((key) => stored.has(key));
       if (removed.length === 0) return undefined;
@@ -291,8 +286,7 @@ export class TileWork {
   }
 
   /**
-   * Writes these objects anew. The tile's hot rows are left alone, as they came after those of the
-   * objects.
+   * Rewrites these objects. The tile's hot rows are unaffected, because they were written later.
    */
   async #compact(id: TileId, keys: readonly string[]): Promise<void> {
     const found = this.#read(id);
@@ -305,7 +299,7 @@ export class TileWork {
   }
 
   async #divide(id: TileId, cuts: readonly Nanos[]): Promise<void> {
-    await this.#change(id, (state) => {
+    await this.#commit(id, (state) => {
       const tile = state.tiles.tile(id);
       const isWhole = tile !== undefined && tile.deleted === undefined;
       if (!isWhole || generationsOf(tile).length > 0) return undefined;
@@ -316,7 +310,7 @@ export class TileWork {
   }
 
   async #merge(a: TileId, b: TileId): Promise<void> {
-    await this.#change(a, (state) => {
+    await this.#commit(a, (state) => {
       const isPossible = state.tiles.mergeable(a) === b;
       return isPossible ? { v: 1, kind: 'tiles-merged', a, b } : undefined;
     });
@@ -334,22 +328,22 @@ export class TileWork {
     const { magnetic, settings, metrics } = this.#options;
     const { table, snapshots } = sources;
     const plan = planSeal({ ...sources, keepsReplaced: settings.keepDeletedMs > 0 });
-    const order = plan.order(magnetic, settings.objectRowsMax);
+    const job = plan.order(magnetic, settings.objectRowsMax);
     const hotRows = snapshots.reduce((sum, { statistics }) => sum + statistics.rows, 0);
     let isCommitted = false;
-    await this.#write({ table, objects: plan.objects, order }, points, async (put, result) => {
+    await this.#write({ table, objects: plan.objects, order: job }, points, async (put, result) => {
       const replaced = plan.objects.filter(({ key }) => result?.replaced.includes(key));
       isCommitted = await this.#commitObjects(sources, replaced, put);
       if (!isCommitted) return;
       metrics?.sealed({ hotRows, replaced, added: put.added });
-      if (order && result) await this.#report(table, order, result);
+      if (job && result) await this.#report(table, job, result);
     });
     return isCommitted;
   }
 
   /**
-   * Writes new objects that have some of the rows of this one. They belong to no tile yet: the
-   * caller has a record name them or retires them. `table` must not be older than the object.
+   * Writes the selected rows of an object as new objects. No tile references them yet: the caller
+   * must commit or retire them. `table` must not be older than the object.
    */
   async rewrite(
     table: TableEntry,
@@ -361,20 +355,20 @@ export class TileWork {
     const columns = [...object.columns, ...(named.changed ?? [])];
     const source = { objects: [{ ...object, columns }], frozen: [] };
     const plan = planSeal({ table, tile: source, snapshots: [] });
-    const order = assertDefined(
+    const job = assertDefined(
       plan.order(magnetic, settings.objectRowsMax),
-      'an order for an object',
+      'a seal job for the object',
     );
     const points = ['change: written', 'change: put'] as const;
     let added: readonly TileObject[] = [];
-    await this.#write({ table, objects, order: { ...order, named } }, points, (put) => {
+    await this.#write({ table, objects, order: { ...job, named } }, points, (put) => {
       added = put.added;
       metrics?.sealed({ hotRows: 0, replaced: objects, added });
     });
     return added;
   }
 
-  /** Carries out an order. `use` gets the new objects while the old ones are still kept. */
+  /** Runs a seal job. `use` receives the new objects while the old ones are still pinned. */
   async #write(
     work: {
       readonly table: TableEntry;
@@ -386,14 +380,14 @@ export class TileWork {
     use: (put: PutObjects, result: SealResult | undefined) => Promise<void> | void,
   ): Promise<void> {
     const { magnetic, reached, objectCache, sealer } = this.#options;
-    const { table, objects, order } = work;
+    const { table, objects, order: job } = work;
     const bytesMax = objectCache?.objectBytesMax ?? 0;
     const decoded = bytesMax > 0 ? { table: table.id, bytesMax } : undefined;
-    // The objects are checked first, as a damaged row would get a new and right checksum.
+    // Verify the inputs first, or a corrupt row would be rewritten with a valid checksum.
     const pin = magnetic.pin(objects, { isDoubted: true });
     try {
       await pin.fetch?.();
-      const result = order && (await sealer.seal({ ...order, ...(decoded && { decoded }) }));
+      const result = job && (await sealer.seal({ ...job, ...(decoded && { decoded }) }));
       reached(points[0]);
       const { written = [], displaced = [] } = result ?? {};
       const put = await this.#put(table, [...written, ...displaced]);
@@ -403,8 +397,8 @@ export class TileWork {
         result,
       );
     } finally {
-      const drafts = [order?.drafts ?? [], ...(order?.displaced?.drafts ?? [])].flat();
-      for (const draft of drafts) await magnetic.discard(draft);
+      const drafts = [job?.drafts ?? [], ...(job?.displaced?.drafts ?? [])].flat();
+      for (const staged of drafts) await magnetic.discard(staged);
       pin.release();
     }
   }
@@ -413,8 +407,8 @@ export class TileWork {
     const { magnetic, reached, objectCache } = this.#options;
     const put: TileObject[] = [];
     try {
-      for (const { draft, summary, decoded, ...contents } of written) {
-        const file = await magnetic.put(table.id, draft, summary);
+      for (const { draft: staged, summary, decoded, ...contents } of written) {
+        const file = await magnetic.put(table.id, staged, summary);
         put.push({ ...contents, ...file });
         if (decoded !== undefined) await objectCache?.take(magnetic.path(file.key), decoded);
         reached('seal: put one');
@@ -426,7 +420,7 @@ export class TileWork {
     }
   }
 
-  /** Gives up objects that no tile has. */
+  /** Retires objects that no tile references. */
   retire(objects: readonly TileObject[]): void {
     const { magnetic, objectCache } = this.#options;
     const keys = objects.map(({ key }) => key);
@@ -434,7 +428,9 @@ export class TileWork {
     magnetic.retire(keys);
   }
 
-  /** Gives the new objects to the tile, or retires them. Resolves with false after a conflict. */
+  /**
+   * Commits the new objects to the tile. After a conflict, retires them and resolves with false.
+   */
   async #commitObjects(
     { tile, read, owned = tile.id }: TileRead,
     replaced: readonly TileObject[],
@@ -452,7 +448,7 @@ export class TileWork {
       added: added.map(tileObjectToJson),
       ...(deleted.length > 0 && { deleted }),
     };
-    const isCommitted = await this.#change(owned, () => record);
+    const isCommitted = await this.#commit(owned, () => record);
     if (!isCommitted) this.retire([...added, ...displaced]);
     return isCommitted;
   }
@@ -463,8 +459,8 @@ export class TileWork {
     await this.#options.reports.write(rejectedOf(table, records));
   }
 
-  /** Commits a record. One without a read set has read only the state that it is decided on. */
-  #change(id: TileId, decide: (state: CatalogState) => TileRecord | undefined): Promise<boolean> {
+  /** Commits a record. Its default read set is taken from the state passed to `decide`. */
+  #commit(id: TileId, decide: (state: CatalogState) => TileRecord | undefined): Promise<boolean> {
     return this.#options.catalog.changeTiles((state) => {
       const current = this.#read(id, state);
       const record = current && decide(state);

@@ -1,14 +1,14 @@
 /**
- * Estimates the time when the clock may be wrong. Expired rows are gone for good, so rows expire by
- * the earlier of this time and the clock's. Pure.
+ * The clock-skew guard: pure functions that estimate the time when the system clock may be wrong.
+ * Expiry is irreversible, so retention uses the earlier of the trusted time and the clock.
  *
- *   clock     ──────────┐            ┌──────●────────    ● has run on for long enough: believed
- *                       └ leaps ahead┘      ┊
- *   believed  ─────────────────────────────┄┘            goes on with the time that has passed
+ *   clock     ──────────┐            ┌──────●────────    ● steady for long enough: trusted again
+ *                       └ jumps ahead┘      ┊
+ *   trusted   ─────────────────────────────┄┘            advances with the monotonic clock
  *
- * A leap has many reasons: a clock that is wrong, or was wrong until now; a machine that slept; a
- * server that was not running. None of them can be told from another, but a wrong clock is mostly
- * set right soon, and keeping rows a little longer costs nothing.
+ * A jump can mean that the clock is wrong, that it was wrong until now, that the machine was
+ * suspended, or that the server was down. These cases are indistinguishable, but a wrong clock is
+ * usually corrected soon, and retaining rows a little longer is harmless.
  */
 import {
   CLOCK_AHEAD_WAIT_MS_MAX,
@@ -19,30 +19,27 @@ import {
 
 export interface TrustedTime {
   readonly believedMs: number;
-  /** The clock's time when `believedMs` was the believed time. */
+  /** The system clock's reading when `believedMs` was the trusted time. */
   readonly clockMs: number;
-  /** How long the clock has run on without being believed. */
+  /** How long the clock has run steadily while untrusted. */
   readonly steadyMs: number;
 }
 
-/**
- * Returns what is believed after another look at the clock. `passedMs` is the time that has passed
- * by a clock that never jumps.
- */
+/** Updates the trusted time with a new clock reading. `passedMs` is the elapsed monotonic time. */
 export function lookAgain(
   last: TrustedTime,
   { clockMs, passedMs }: { readonly clockMs: number; readonly passedMs: number },
 ): TrustedTime {
   const expectedMs = last.believedMs + passedMs;
-  const leapMs = clockMs - (last.clockMs + passedMs);
-  const wasDoubted = last.believedMs !== last.clockMs;
-  const isSteady = leapMs >= -CLOCK_STEP_MS_MAX && leapMs <= CLOCK_LEAP_MS_MAX;
-  const steadyMs = wasDoubted && isSteady ? last.steadyMs + passedMs : 0;
+  const jumpMs = clockMs - (last.clockMs + passedMs);
+  const wasUntrusted = last.believedMs !== last.clockMs;
+  const isSteady = jumpMs >= -CLOCK_STEP_MS_MAX && jumpMs <= CLOCK_LEAP_MS_MAX;
+  const steadyMs = wasUntrusted && isSteady ? last.steadyMs + passedMs : 0;
   const next = { believedMs: expectedMs, clockMs, steadyMs };
   return waitMsOf(next) > 0 ? next : { believedMs: clockMs, clockMs, steadyMs: 0 };
 }
 
-/** Returns how long the clock has to run on until it is believed; 0 when it is believed already. */
+/** Returns how much longer the clock must run steadily to be trusted; 0 if it already is. */
 export function waitMsOf({ believedMs, clockMs, steadyMs }: TrustedTime): number {
   const aheadMs = clockMs - believedMs;
   if (Math.abs(aheadMs) <= CLOCK_STEP_MS_MAX) return 0;

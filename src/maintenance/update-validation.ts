@@ -1,7 +1,7 @@
 /**
- * Validates the rows that an UPDATE would store in one object. SQL only aggregates them into a few
- * groups, so the cost does not depend on JavaScript; the rules are those of a write
- * (ingest/stored-rows.ts).
+ * Validates the rows that an UPDATE would store in one object, by the same rules as a write
+ * (ingest/stored-rows.ts). SQL aggregates the rows into a few groups, so there is no per-row work
+ * in JavaScript.
  */
 import { assertDefined } from '../base/assert.ts';
 import { validation } from '../base/errors.ts';
@@ -89,7 +89,10 @@ function sumOverPresent(columns: readonly Column[], term: (column: Column) => st
   return `CAST(${balancedSum(terms)} AS BIGINT)`;
 }
 
-/** A table may have more columns than DuckDB allows levels in an expression. */
+/**
+ * Builds a balanced tree, because a table may have more columns than DuckDB's expression depth
+ * limit.
+ */
 function balancedSum(terms: readonly string[]): string {
   if (terms.length <= 1) return terms[0] ?? '0';
   const half = terms.length >> 1;

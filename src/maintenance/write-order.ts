@@ -1,15 +1,14 @@
 /**
- * Carries out a seal order: the rows of the generations go into drafts that follow each other in
- * time, each with about as many rows.
+ * Executes a seal job: writes the rows to staging files of similar size that cover consecutive time
+ * ranges.
  *
  *     generations ──────────────────────────────┐
- *     objects that have one of their rows ──────┴─► merged by version, a part of the time at once
- *     other objects ──► stay as they are
+ *     objects that share a row key with them ───┴─► merged by version, one time range at a time
+ *     other objects ──► unchanged
  *
- * Objects may share times but no row, so late rows and a history that comes host by host are
- * written without the rows that were sealed before. Rows of one generation alone are read in the
- * order in which they are written, and go from the shared memory to the file as they are. Others
- * are joined and sorted by the engine.
+ * Objects may overlap in time but never share a row key, so late rows and host-by-host backfills
+ * are written without rewriting earlier objects. A single generation is read in output order and
+ * streamed from shared memory to the file. Multiple sources are joined and sorted by the engine.
  */
 
 import { assertDefined } from '../base/assert.ts';
@@ -51,7 +50,7 @@ import {
 import { decodingSink } from './sealed-image.ts';
 import { inSeriesOrder } from './series-order.ts';
 
-/** The sources of a merge: relations of hot rows, whose scans the engine knows, and objects. */
+/** The inputs of a merge: relations of hot rows, whose scans are registered, and objects. */
 interface Sources {
   readonly order: SealOrder;
   readonly hot: readonly string[];
@@ -60,15 +59,15 @@ interface Sources {
 
 interface Span {
   readonly fromTime: Nanos;
-  /** The end of the span, which does not belong to it. */
+  /** The exclusive end of the span. */
   readonly untilTime: Nanos;
 }
 
-/** The number of times that are looked at to find where the parts begin. */
+/** Number of timestamps sampled to choose the boundaries between output files. */
 const TIMES_SAMPLED = 1_000_000;
 /**
- * Of two sources that are joined the smaller one has this share of an object's rows at most. A join
- * of half a million rows with as many others does not fit the memory that sealing has.
+ * Maximum size of a join's smaller side, as a fraction of an object's rows. Joining half a million
+ * rows with as many others exceeds the sealing thread's memory.
  */
 const JOINED_SHARE_MAX = 0.125;
 const MERGED = 'merged_rows';
@@ -76,12 +75,12 @@ const MERGED = 'merged_rows';
 export async function writeOrder(
   engine: Engine,
   slabs: Slabs,
-  order: SealOrder,
+  job: SealOrder,
 ): Promise<SealResult> {
   const dictionaries = new TileDictionaries();
   const scanIds: number[] = [];
-  const hot = order.generations.map(({ relation, scan }) => {
-    const tiles = sorted(slabs, order, scan.sources).map((tile, index) => {
+  const hot = job.generations.map(({ relation, scan }) => {
+    const tiles = sorted(slabs, job, scan.sources).map((tile, index) => {
       return openTile({ slabs, dictionaries }, tile, index);
     });
     const id = engine.addScan(new TileScanSource(scan, tiles));
@@ -89,8 +88,8 @@ export async function writeOrder(
     return relation.replace(`tile_scan(${scan.scanId})`, `tile_scan(${id})`);
   });
   try {
-    const objects = await rivals(engine, { order, hot, objects: order.objects });
-    return await writeParts(engine, { order, hot, objects });
+    const objects = await objectsWithDuplicates(engine, { order: job, hot, objects: job.objects });
+    return await writeParts(engine, { order: job, hot, objects });
   } finally {
     await readRows(engine, `DROP TABLE IF EXISTS ${MERGED}`);
     for (const id of scanIds) engine.dropScan(id);
@@ -111,12 +110,12 @@ function sorted(slabs: Slabs, { layout, sortFirst }: SealOrder, sources: readonl
  * there are no generations. Keys are compared by a hash of 64 bits; two keys with the same hash
  * only cause a needless merge.
  */
-async function rivals(
+async function objectsWithDuplicates(
   engine: Engine,
-  { order, hot, objects }: Sources,
+  { order: job, hot, objects }: Sources,
 ): Promise<readonly SealedObject[]> {
   if (hot.length === 0 || objects.length === 0) return objects;
-  const key = order.layout
+  const key = job.layout
     .map(({ holds }) => holds)
     .filter(({ kind }) => kind !== 'measure' && kind !== 'version');
   const hash = `hash(${key.map((holds) => objectColumn(holds).name).join(', ')}) AS key`;
@@ -138,7 +137,7 @@ async function rivals(
 }
 
 async function writeParts(engine: Engine, sources: Sources): Promise<SealResult> {
-  const { order, hot, objects } = sources;
+  const { order: job, hot, objects } = sources;
   const isMerge = hot.length + Math.min(objects.length, 1) > 1;
   const pieces = isMerge ? piecesOf(sources) : 1;
   const spans = await spansOf(engine, sources, pieces);
@@ -147,37 +146,45 @@ async function writeParts(engine: Engine, sources: Sources): Promise<SealResult>
   const rejected: VectorValue[][] = [];
   for (let at = 0; at < spans.length; at += pieces) {
     const merges = spans.slice(at, at + pieces).map((span) => mergeOf(sources, span));
-    const draft = assertDefined(order.drafts[at / pieces], 'a draft for each part');
-    const changed = spans.length === 1 ? await changedGroups(engine, order, draft) : undefined;
-    const layout = changed?.layout ?? order.layout;
+    const stagingPath = assertDefined(
+      job.drafts[at / pieces],
+      'a staging path for each output file',
+    );
+    const changed = spans.length === 1 ? await changedGroups(engine, job, stagingPath) : undefined;
+    const layout = changed?.layout ?? job.layout;
     const contents = changed
-      ? await objectContents(engine, { ...changed, path: draft })
+      ? await objectContents(engine, { ...changed, path: stagingPath })
       : await writeObject(engine, {
           layout,
-          relation: await gathered(engine, merges.map(mergedRelation)),
-          path: draft,
-          sortFirst: order.sortFirst,
+          relation: await materialize(engine, merges.map(mergedRelation)),
+          path: stagingPath,
+          sortFirst: job.sortFirst,
           isSorted: hot.length === 1 && objects.length === 0,
         });
     if (contents !== undefined) {
-      const sink = decodingSink({ ...order, layout }, contents);
-      const summary = await summariseObject(engine, { path: draft, contents, layout, sink });
-      written.push({ ...contents, draft, summary, decoded: summary && sink?.decoded() });
+      const sink = decodingSink({ ...job, layout }, contents);
+      const summary = await summariseObject(engine, { path: stagingPath, contents, layout, sink });
+      written.push({
+        ...contents,
+        draft: stagingPath,
+        summary,
+        decoded: summary && sink?.decoded(),
+      });
     }
     if (!isMerge) continue;
-    displaced.push(...(await writeDisplaced(engine, order, { merges, part: at / pieces })));
+    displaced.push(...(await writeDisplaced(engine, job, { merges, part: at / pieces })));
     for (const merge of merges) {
-      const wanted = SEAL_REJECTED_ROWS_MAX - rejected.length;
-      const losers = `SELECT * FROM (${rejectedRelation(merge)}) LIMIT ${wanted}`;
-      if (wanted > 0) rejected.push(...(await readRows(engine, losers)));
+      const remaining = SEAL_REJECTED_ROWS_MAX - rejected.length;
+      const losers = `SELECT * FROM (${rejectedRelation(merge)}) LIMIT ${remaining}`;
+      if (remaining > 0) rejected.push(...(await readRows(engine, losers)));
     }
   }
   return { written, displaced, rejected, replaced: objects.map(({ key }) => key) };
 }
 
 /**
- * Writes the rows that loads replace in the time of one new object. Each generation has a draft of
- * its own, so that none has a key twice.
+ * Writes the rows that loads overwrite within one new object's time range. Each generation gets its
+ * own file, so that no file has duplicate keys.
  */
 async function writeDisplaced(
   engine: Engine,
@@ -189,31 +196,32 @@ async function writeDisplaced(
   // Objects come before all generations, as one source.
   const first = merges[0]!.sources.length - generations.length;
   for (const [at, drafts] of displaced.drafts.entries()) {
-    const draft = drafts[part];
-    if (draft === undefined || first + at === 0) continue;
+    const stagingPath = drafts[part];
+    if (stagingPath === undefined || first + at === 0) continue;
     const pieces = merges.map((merge) => replacedRelation(merge, first + at));
-    const relation = await gathered(engine, pieces);
-    const plan = { layout: displaced.layout, relation, path: draft, sortFirst };
+    const relation = await materialize(engine, pieces);
+    const plan = { layout: displaced.layout, relation, path: stagingPath, sortFirst };
     const contents = await writeObject(engine, plan);
-    if (contents !== undefined) written.push({ ...contents, draft, summary: undefined });
+    if (contents !== undefined)
+      written.push({ ...contents, draft: stagingPath, summary: undefined });
   }
   return written;
 }
 
 /**
- * Writes what a statement or a deletion list changes in the only object; undefined if all of it has
- * to be written.
+ * Rewrites only the row groups of the single input object that a statement or deletion list
+ * changes. Returns undefined if the whole object must be rewritten.
  */
-async function changedGroups(engine: Engine, order: SealOrder, draft: string) {
-  const { objects, generations, layout, sortFirst } = order;
+async function changedGroups(engine: Engine, job: SealOrder, stagingPath: string) {
+  const { objects, generations, layout, sortFirst } = job;
   const [object] = objects;
   if (object === undefined || objects.length + generations.length > 1) return undefined;
   const { path, base } = object;
   const listed =
-    base && order.named === undefined ? ({ path, wanted: 'others' } as const) : undefined;
-  const named = base ? listed : order.named;
+    base && job.named === undefined ? ({ path, wanted: 'others' } as const) : undefined;
+  const named = base ? listed : job.named;
   if (named === undefined || named.wanted === 'these') return undefined;
-  const change = { path: (base ?? object).path, layout, named, sortFirst, draft };
+  const change = { path: (base ?? object).path, layout, named, sortFirst, draft: stagingPath };
   return await writeChangedGroups(engine, nodeDisk, change);
 }
 
@@ -228,18 +236,18 @@ function piecesOf(sources: Sources): number {
   return Math.ceil(share / JOINED_SHARE_MAX);
 }
 
-function sizesOf({ order, objects }: Sources): {
+function sizesOf({ order: job, objects }: Sources): {
   readonly hotRows: number;
   readonly storedRows: number;
 } {
   return {
-    hotRows: rowsOf(order.generations.flatMap(({ scan }) => extentsOf(scan.sources))),
+    hotRows: rowsOf(job.generations.flatMap(({ scan }) => extentsOf(scan.sources))),
     storedRows: rowsOf(objects),
   };
 }
 
-/** Joins one piece after the other into a table, which the engine spills when it is too large. */
-async function gathered(engine: Engine, pieces: readonly string[]): Promise<string> {
+/** Materializes the pieces one at a time into a table, which the engine spills if necessary. */
+async function materialize(engine: Engine, pieces: readonly string[]): Promise<string> {
   if (pieces.length === 1) return pieces[0]!;
   for (const [at, piece] of pieces.entries()) {
     const begin = at === 0 ? `CREATE OR REPLACE TEMP TABLE ${MERGED} AS` : `INSERT INTO ${MERGED}`;
@@ -249,8 +257,8 @@ async function gathered(engine: Engine, pieces: readonly string[]): Promise<stri
 }
 
 /**
- * Returns spans of time with about as many rows each: `pieces` for an object, or fewer when the
- * rows have few times.
+ * Returns time spans with similar row counts: `pieces` per object, or fewer if there are few
+ * distinct timestamps.
  */
 async function spansOf(engine: Engine, sources: Sources, pieces: number): Promise<readonly Span[]> {
   const { hotRows, storedRows } = sizesOf(sources);
@@ -286,10 +294,7 @@ function mergeOf(sources: Sources, span: Span): MergedSources {
   };
 }
 
-/**
- * Returns relations of the rows of each source within the span, in the order in which the sources
- * came.
- */
+/** Returns each source's rows within the span as a relation, oldest source first. */
 function relationsIn(
   { order: { named }, hot, objects }: Sources,
   span: Span,
