@@ -1,12 +1,12 @@
 /**
- * Exports what higher layers use to read rows: the sources of a scan, what SQL sees of them, the
- * parts that other processes read, and kernels, which group rows where they lie in memory.
+ * Exports what higher layers use to read rows: scan sources, their SQL table interface, the
+ * fragments that other processes read, and kernels, which aggregate rows in place in memory.
  *
  *   ScanKernel (plain data, from the planner) + tiles of a snapshot ──► GroupsSource ──► SQL
  *
- * A kernel gives the same answers as SQL to the questions that dashboards ask most. It is faster
- * because tiles store their columns series by series: conditions on a series are checked once, bins
- * are found by the order of time, and each column is summed in one tight loop.
+ * A kernel returns the same results as SQL for the most common dashboard queries. It is faster
+ * because tiles store their columns series by series: series predicates are evaluated once, bins
+ * follow from the time order, and each column is summed in one tight loop.
  */
 
 export { EarlierRows } from './earlier-rows.ts';

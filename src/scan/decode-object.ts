@@ -1,12 +1,12 @@
 /**
- * Decodes objects of the magnetic store into tiles: whole ones to be kept, or the rows that one
- * statement wants.
+ * Decodes objects of the magnetic store into tiles: either a whole object for the object cache, or
+ * only the rows that one statement requests.
  *
- *     object ──► its series, in order ──────────────┐
- *            └─► its rows, in order, wanted columns ┴──► SealedTile ──► image
+ *     object ──► its series, in order ─────────────────┐
+ *            └─► its rows, in order, projected columns ┴──► SealedTile ──► image
  *
- * The summary tells the series, and how many rows each has. Objects without one are grouped by SQL.
- * Both describe the base of an object with a deletion list, whose rows are then left out.
+ * The summary lists the series and their row counts. Objects without a summary are grouped by SQL.
+ * If an object has a deletion list, both describe its base file, and the deleted rows are skipped.
  */
 
 import { floorDiv, sumOf } from '../base/arithmetic.ts';
@@ -44,7 +44,7 @@ import { RunFailure } from './run-failure.ts';
 const KEYS_ONLY = { ...ALL_TIMES, columns: [] };
 
 interface DecodeOptions extends RunOptions {
-  /** Memory for the rows. If it is too small, the image gets memory of its own. */
+  /** Memory for the rows. If it is too small, the image allocates its own. */
   readonly memory?: { readonly slabs: Slabs; readonly lent: LentMemory } | undefined;
 }
 
@@ -59,14 +59,14 @@ export async function decodeObject(
   const whole = { series: all, stretches: [{ from: 0, until: rows }] };
   const { series, stretches } = await withoutListed(whole, { engine, object, options });
   const lent = memory && new LentChunks(memory.slabs, memory.lent);
-  const isRoomy = lent?.hasCapacity(sealedBytes(object.columns, series));
-  const tile = new SealedTile(object.table, object.columns, lent && isRoomy ? { lent } : {});
+  const fitsLentMemory = lent?.hasCapacity(sealedBytes(object.columns, series));
+  const tile = new SealedTile(object.table, object.columns, lent && fitsLentMemory ? { lent } : {});
   tile.begin(series);
   await fillTile(tile, object, { stretches, hasVersions: true, signal: options.signal });
   return tile.image();
 }
 
-/** Returns the series of an object as its summary has them. */
+/** Returns the series of an object as listed in its summary. */
 export function summedSeries(
   { dimensions, measureNames, series, rows }: ObjectSummary,
   object: CachedObject,
@@ -89,9 +89,9 @@ export function summedSeries(
   }));
 }
 
-/** Returns a function that finds the text of a series in a column. */
+/** Returns a function that looks up the string value of a series in a column. */
 function textOf(column: SeriesTexts | undefined): (series: number) => string | undefined {
-  // Codes may be unpacked whenever they are asked for.
+  // Read once, because each access may unpack the codes again.
   const codes = column?.codes;
   return (series) => column?.texts[codes?.[series] ?? -1];
 }
@@ -118,8 +118,8 @@ export async function seriesOf(
 }
 
 /**
- * Adds the rows of some stretches of an object to the tile. Throws RunFailure if cancelled. Then,
- * and if the object cannot be read, the tile is dropped.
+ * Appends row ranges of an object to the tile. Throws RunFailure if cancelled. The tile is dropped
+ * on cancellation and on read errors.
  */
 export async function fillTile(
   tile: SealedTile,
@@ -164,20 +164,20 @@ export async function fillTile(
 
 interface Extract {
   readonly stretches: readonly Stretch[];
-  /** For each series how many of its rows are in the stretches, in the order of the object. */
+  /** The number of rows that each series has in the ranges, in file order. */
   readonly rows: ReadonlyMap<number, number>;
 }
 
 /**
- * Decodes the rows of an object that one statement wants, in the thread that reads them. Nothing is
- * kept afterwards, so this serves statements that want little of an object, and those that read
- * more objects than there is memory for.
+ * Decodes only the rows of an object that one statement requests, in the reading thread. Nothing is
+ * cached, so this suits statements that need a small part of an object, or more objects than fit in
+ * memory.
  *
- *     summary    cells of host a │ host b           │ host c         each says how many rows it has
- *     wanted                       ▓▓▓▓                              host b, 02:00 to 04:00
- *     rows read  ────────────────[1080, 1800)──────────────────      by their positions in the file
+ *     summary    cells of host a │ host b           │ host c         each has a row count
+ *     requested                    ▓▓▓▓                              host b, 02:00 to 04:00
+ *     rows read  ────────────────[1080, 1800)──────────────────      by position in the file
  *
- * An object without a summary is read whole. Throws EngineError and RunFailure.
+ * An object without a summary is read in full. Throws EngineError and RunFailure.
  */
 export async function extractRows(
   thread: { readonly engine: Engine | undefined; readonly summaries?: KeptSummaries },
@@ -210,7 +210,7 @@ export async function extractRows(
   return tile.open(request);
 }
 
-/** Finds the cells whose series and spans are wanted, and where their rows are. */
+/** Finds the summary cells of the requested series and spans, and their row ranges. */
 function extractOf(summary: ObjectSummary, request: SnapshotRequest): Extract {
   const { series, spans, rows, spanNanos } = summary;
   const passing = passingCells(wantedSeries(request), summary);
@@ -220,7 +220,7 @@ function extractOf(summary: ObjectSummary, request: SnapshotRequest): Extract {
   const stretches: { from: number; until: number }[] = [];
   const counts = new Map<number, number>();
   let at = 0;
-  // Cells between two wanted ones that are read as well, because they are few.
+  // Cells between two requested ones. They are read too if the gap is small.
   let between: number[] = [];
   for (let cell = 0; cell < series.length; cell++) {
     const from = at;

@@ -1,5 +1,5 @@
 /**
- * Leaves the rows of a deletion list out of what is decoded of an object's base:
+ * Applies a deletion list (positional deletes) to the row ranges decoded from a base file:
  *
  *     series      ├── a: 6 rows ──┤├─ b: 4 ─┤        ├ a: 4 ┤ ├ b: 3 ┤
  *     stretches   [0 ...................... 10)  ──►  [0, 2) [4, 9)
@@ -10,13 +10,13 @@ import { type Engine, type RunOptions, readRows } from '../engine/api.ts';
 import { listedRows, type ReadableObject } from '../magnetic/api.ts';
 import type { SealedSeries } from '../memory/api.ts';
 
-/** Positions of rows that follow each other in an object. */
+/** A range of consecutive row positions in an object. */
 export interface Stretch {
   readonly from: number;
   readonly until: number;
 }
 
-/** Rows of an object. The series follow each other in the stretches, and fill them. */
+/** Rows of an object. The series are consecutive and cover the ranges exactly. */
 interface Extract {
   readonly series: readonly SealedSeries[];
   readonly stretches: readonly Stretch[];
@@ -39,7 +39,7 @@ export async function withoutListed(
   );
 }
 
-/** The gaps ascend. */
+/** `gaps` must be in ascending order. */
 function without({ series, stretches }: Extract, gaps: readonly Stretch[]): Extract {
   const kept: Stretch[] = [];
   const counts = series.map(() => 0);

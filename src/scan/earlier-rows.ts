@@ -1,14 +1,14 @@
 /**
- * Judges new rows by those that their tile has outside the generation which takes them: in objects,
- * and in generations that wait to be sealed.
+ * Checks new rows for conflicts with the rows that their tile holds outside the active generation:
+ * in objects, and in frozen generations that are waiting to be sealed.
  *
- *     rows ──► objects of their times ──► those that have rows of the same series then (overlaps.ts)
- *                                              └► decoded ──► fate of each row
+ *     rows ──► objects in their time range ──► objects that overlap in the same series (overlaps.ts)
+ *                                                   └► decoded ──► outcome of each row
  *
- * A history that fills a gap or comes host by host needs no object. One that is there already needs
- * each object once, as decoded objects stay in memory for a while. An object that is too large for
- * this, or that cannot be read, judges no row: rows that lose to it drop out when their tile is
- * merged.
+ * A backfill that fills a gap or arrives host by host reads no object. Resending stored data
+ * decodes each object once, because it then stays in the object cache for a while. An object that
+ * is too large for the cache, or unreadable, is skipped: rows that lose to it are dropped when
+ * their tile is compacted.
  */
 import { larger, smaller } from '../base/arithmetic.ts';
 import type { GenerationId, TileId } from '../base/brand.ts';
@@ -37,7 +37,7 @@ export interface EarlierRowsOptions {
   readonly onFailed: (error: unknown) => void;
 }
 
-interface JudgedRow extends RowOfBatch {
+interface CheckedRow extends RowOfBatch {
   readonly series: SeriesDefinition;
 }
 
@@ -45,9 +45,11 @@ interface Sources {
   readonly table: TableEntry;
   readonly tile: TileId;
   readonly objects: readonly TileObject[];
-  /** Generations that take no more rows. */
+  /** Frozen generations, which accept no more rows. */
   readonly generations: readonly GenerationId[];
-  /** The generation that takes the rows. It judges them itself, but for those that are repeats. */
+  /**
+   * The generation that receives the rows. It runs its own conflict check, except on duplicates.
+   */
   readonly active: GenerationId;
 }
 
@@ -58,69 +60,76 @@ export class EarlierRows {
     this.#options = options;
   }
 
-  /** Resolves with the fates of the rows, in their order. */
-  async outcomesOf(rows: readonly JudgedRow[], sources: Sources): Promise<readonly RowOutcome[]> {
+  /** Resolves with the outcome of each row, in input order. */
+  async outcomesOf(rows: readonly CheckedRow[], sources: Sources): Promise<readonly RowOutcome[]> {
     const { memory, magnetic } = this.#options;
-    const fates: RowOutcome[] = rows.map(() => undefined);
+    const outcomes: RowOutcome[] = rows.map(() => undefined);
     const times = rows.map(({ batch, row }) => batch.time.i64[row]!);
     const objects = overlapping(times, sources.objects);
-    // Objects are kept from now on, as their tile may be given others while this one waits.
+    // Pin the objects now, because they may be replaced in the tile while this call waits.
     const pin = objects.length === 0 ? undefined : magnetic.pin(objects);
     try {
       for (const object of objects) {
-        const met = await this.#thoseThatMeet({ rows, times }, object, sources.tile);
-        if (met.length === 0) continue;
+        const candidates = await this.#conflictCandidates({ rows, times }, object, sources.tile);
+        if (candidates.length === 0) continue;
         await pin?.fetch?.();
-        await this.#judgeByObject(object, { rows, met, fates, table: sources.table });
+        await this.#checkAgainstObject(object, {
+          rows,
+          met: candidates,
+          fates: outcomes,
+          table: sources.table,
+        });
       }
     } finally {
       pin?.release();
     }
     for (const generation of sources.generations) {
-      // Rows on their way to a frozen generation are still to come.
+      // Wait for writes that are still in flight to the frozen generation.
       await memory.freeze(generation);
       rows.forEach((row, at) => {
-        fates[at] = worse(fates[at], memory.fateIn(generation, row));
+        outcomes[at] = worse(outcomes[at], memory.fateIn(generation, row));
       });
     }
-    return fates.map((fate, at) => {
-      return fate === 'repeat' ? worse(fate, memory.fateIn(sources.active, rows[at]!)) : fate;
+    return outcomes.map((outcome, at) => {
+      return outcome === 'repeat'
+        ? worse(outcome, memory.fateIn(sources.active, rows[at]!))
+        : outcome;
     });
   }
 
-  /** Returns the positions of the rows for which the object may have one. */
-  async #thoseThatMeet(
-    { rows, times }: { readonly rows: readonly JudgedRow[]; readonly times: readonly bigint[] },
+  /** Returns the indexes of the rows that may conflict with a row of the object. */
+  async #conflictCandidates(
+    { rows, times }: { readonly rows: readonly CheckedRow[]; readonly times: readonly bigint[] },
     object: TileObject,
     tile: TileId,
   ): Promise<readonly number[]> {
-    const known = await this.#options.rivals.timesOf(object, tile);
+    const seriesTimes = await this.#options.rivals.timesOf(object, tile);
     const { minTime, maxTime } = object;
     return [...rows.keys()].filter((at) => {
       const time = times[at]!;
       if (time < minTime || time > maxTime) return false;
-      if (known === undefined) return true;
+      if (seriesTimes === undefined) return true;
       const { series } = rows[at]!;
-      return mayHaveRow(known, (series.space ?? spaceOf(series)).low, time);
+      return mayHaveRow(seriesTimes, (series.space ?? spaceOf(series)).low, time);
     });
   }
 
-  async #judgeByObject(
+  async #checkAgainstObject(
     object: TileObject,
-    judged: {
-      readonly rows: readonly JudgedRow[];
+    check: {
+      readonly rows: readonly CheckedRow[];
       readonly met: readonly number[];
       readonly fates: RowOutcome[];
       readonly table: TableEntry;
     },
   ): Promise<void> {
     const { magnetic, objectCache, onFailed } = this.#options;
-    const { rows, met, fates, table } = judged;
+    const { rows, met: candidates, fates: outcomes, table } = check;
     const decodable = decodableObject(object, { table, magnetic, columns: measuresOf(table) });
     if (cachedBytes(decodable.resident) > objectCache.bytesMax) return;
     try {
       await objectCache.read(decodable, (tile) => {
-        for (const at of met) fates[at] = worse(fates[at], tile.outcomeOf(rows[at]!));
+        for (const at of candidates) outcomes[at] = worse(outcomes[at], tile.outcomeOf(rows[at]!));
       });
     } catch (error) {
       if (!(error instanceof RunFailure)) throw error;
@@ -138,7 +147,9 @@ function overlapping(
   return objects.filter(({ minTime, maxTime }) => minTime <= to && from <= maxTime);
 }
 
-/** A row that loses anywhere is lost. The highest version is the one to beat. */
+/**
+ * Combines two outcomes. A conflict in any source rejects the row, and reports the highest version.
+ */
 function worse(one: RowOutcome, other: RowOutcome): RowOutcome {
   if (one === undefined || other === undefined) return one ?? other;
   if (one === 'repeat') return other;

@@ -12,10 +12,10 @@ import { readsEdgesOnly } from './kernel/states/aggregate-states.ts';
 import { VALUES_EXACT_MAX } from './kernel/states/value-counts.ts';
 import { cachedCells } from './object-cache/cached-object.ts';
 
-/** Rows of a series in an object, on average, at the least. */
+/** Assumed minimum for the average number of rows per series in an object. */
 const ROWS_PER_SERIES = 1_000;
 
-/** Whether the rows are in this process's memory, and are to be read there. */
+/** Whether the rows are in this process's memory and will be read from there. */
 export function isInMemory(source: Source): boolean {
   switch (source.kind) {
     case 'tile':
@@ -29,10 +29,10 @@ export function isInMemory(source: Source): boolean {
   }
 }
 
-/** Different values that a measure is expected to have, if rows are grouped by it. */
+/** Assumed number of distinct values of a measure that is a grouping key. */
 const VALUES_GUESSED = 16;
 
-/** How large a source is. The numbers may be too high where only a bound is known. */
+/** The size of a source. The numbers may be upper bounds. */
 export interface Extent {
   readonly rows: number;
   readonly series: number;
@@ -40,18 +40,20 @@ export interface Extent {
   readonly maxTime: bigint | undefined;
 }
 
-/** How many different values keys have in a sample of the rows, and how many more in all of them. */
+/**
+ * The distinct key values seen in a sample, and the estimated number of further ones in all rows.
+ */
 export interface SampledValues {
   readonly seen: number;
   readonly unseen: number;
 }
 
-/** With a value of its own for more than this share of the rows, SQL groups them in less time. */
+/** If more than this fraction of the rows has a unique key value, SQL groups them faster. */
 const RARE_SHARE_MAX = 1 / 16;
 
 /**
- * Returns whether the kernel keeps no more states than it may. It keeps the states of all groups in
- * memory until it has read the last row, whereas SQL can spill to disk.
+ * Returns whether the kernel stays within its limit of aggregate states. It holds the states of all
+ * groups in memory until the last row is read, whereas SQL can spill to disk.
  */
 export function fitsKernel(
   kernel: ScanKernel,
@@ -72,7 +74,7 @@ export function fitsKernel(
   return states + counted + rows * pointsOf(aggregates) <= KERNEL_STATES_MAX;
 }
 
-/** Returns how many different values are kept to compute an aggregate. */
+/** Returns how many distinct values are kept to compute an aggregate. */
 function countedOf(
   aggregate: KernelAggregate,
   { keys }: ScanKernel,
@@ -86,7 +88,7 @@ function countedOf(
   return Math.min(rowsOf(extents), groupsMax({ keys }, extents) * VALUES_EXACT_MAX);
 }
 
-/** Returns about how many groups there will be. */
+/** Estimates the number of groups. */
 export function groupsMax({ keys }: Pick<ScanKernel, 'keys'>, extents: readonly Extent[]): number {
   if (keys.length === 0) return 1;
   const isBySeries = keys.some(({ kind }) => kind === 'series');
@@ -96,26 +98,26 @@ export function groupsMax({ keys }: Pick<ScanKernel, 'keys'>, extents: readonly 
 }
 
 /**
- * Whether the groups have keys of series as well as bins. Sources of different times or series then
- * have few groups in common.
+ * Whether the rows are grouped by both series and time bin. Sources that cover different times or
+ * series then have few groups in common.
  */
 export function isBySeriesAndTime({ keys }: Pick<ScanKernel, 'keys'>): boolean {
   return (['series', 'bin'] as const).every((kind) => keys.some((key) => key.kind === kind));
 }
 
-/** Cells that a kernel reads in the time in which one is decoded from a file. */
+/** Cost of decoding one cell from a file. The unit of cost is one cell read by a kernel. */
 const DECODED_CELLS = 10;
-/** Cells that take as long to read as visiting a slice takes, whatever is done with its rows. */
+/** Fixed cost of visiting a slice, in cells. */
 const SLICE_CELLS = 64;
 /**
- * Cells that take as long to read as testing a row takes, and leaving it out. Further conditions
- * cost little, as they test only the rows that the first one has left.
+ * Cost of testing and rejecting a row, in cells. Further conditions cost little, because they test
+ * only the rows that passed the first.
  */
 const FILTER_CELLS = 2;
 
 /**
- * Returns about how many cells a kernel reads in the time that reading the sources takes. Rows of
- * tiles are counted by slices, without being read.
+ * Estimates the cost of reading the sources, in cells read by a kernel. Tile rows are counted from
+ * slice statistics, without reading them.
  */
 export function kernelCells(kernel: ScanKernel, sources: readonly Source[]): number {
   const { aggregated, filtered } = columnsRead(kernel);
@@ -140,18 +142,18 @@ export function kernelCells(kernel: ScanKernel, sources: readonly Source[]): num
   return sumOf(sources, cellsOf);
 }
 
-/** Returns the most cells that the summary of an object has. */
+/** Returns an upper bound on the number of cells in an object's summary. */
 export function summedCells({ resident }: ObjectSource): number {
   return resident.rows / SUMMARY_ROWS_PER_CELL_MIN;
 }
 
-/** Returns how many cells are read at most to find the newest versions of rows that tiles share. */
+/** Returns an upper bound on the cells that are read to deduplicate overlapping tiles. */
 export function overlapCells(sources: readonly Source[]): number {
   const tiles = sources.flatMap((source) => (source.kind === 'contest' ? source.tiles : []));
   return sumOf(tiles, ({ tile }) => tile.statistics.rows + SLICE_CELLS * tile.statistics.slices);
 }
 
-/** Returns how large the sources are that this process reads. */
+/** Returns the extents of the sources that this process reads. */
 export function extentsOf(sources: readonly Source[]): readonly Extent[] {
   return sources.flatMap((source) => {
     if (source.kind === 'tile') return source.tile.statistics;
@@ -183,7 +185,7 @@ function pointsOf(aggregates: readonly KernelAggregate[]): number {
   return aggregates.filter(({ kind }) => kind === 'time-series').length;
 }
 
-/** Returns into how many bins rows can fall: 1 if the kernel does not group by bins. */
+/** Returns the number of bins that rows can fall into: 1 if the kernel does not group by bins. */
 function binsMax(keys: ScanKernel['keys'], extents: readonly Extent[]): number {
   const bin = keys.find((key) => key.kind === 'bin');
   if (bin === undefined) return 1;
@@ -192,8 +194,8 @@ function binsMax(keys: ScanKernel['keys'], extents: readonly Extent[]): number {
 }
 
 /**
- * Only the number of rows is known, so the series are guessed: an object has some hundred rows of
- * each, as it would not be worth a summary otherwise.
+ * Only the row count is known, so the series count is estimated. An object has at least several
+ * hundred rows per series, or it would not be worth a summary.
  */
 function extentOf({ resident, rows: { fromTime, untilTime } }: ObjectSource): Extent {
   const { rows, minTime, maxTime } = resident;

@@ -1,10 +1,10 @@
 /**
- * Answers questions about objects from the tile index, without opening the objects: how many rows
- * they have, and their first and last time.
+ * Computes metadata-only aggregates from the tile index, without opening the objects: their row
+ * counts, and their first and last time.
  *
  *     SELECT count(*), max(time) FROM …      no keys, no filter but the time
- *     objects ─┬ all rows are wanted ──► one group, merged with what is read
- *              └ the others ───────────► read
+ *     objects ─┬ all rows are requested ──► one group, merged with the scanned groups
+ *              └ the others ──────────────► scanned
  */
 
 import { sumOf } from '../base/arithmetic.ts';
@@ -20,20 +20,19 @@ export interface KnownGroups {
   /** The group of `objects`, encoded like the groups that other processes make. */
   readonly groups: Uint8Array;
   readonly objects: readonly TileObject[];
-  /** The objects that the index does not answer for. */
+  /** The objects that must still be scanned. */
   readonly rest: readonly TileObject[];
 }
 
 /**
- * Returns undefined if the kernel asks for more than the index knows, or if no object is wanted as
- * a whole.
+ * Returns undefined if the kernel needs more than the index has, or if no object is fully covered.
  */
 export function knownGroups(
   kernel: ScanKernel,
   objects: readonly TileObject[],
   request: SnapshotRequest,
 ): KnownGroups | undefined {
-  if (!asksForKnown(kernel, request)) return undefined;
+  if (!isMetadataOnly(kernel, request)) return undefined;
   // The first or last time of an object with a deletion list may be that of a deleted row.
   const isCount = kernel.aggregates.every(({ kind }) => kind === 'count-rows');
   const isWhole = (object: TileObject): boolean =>
@@ -45,8 +44,8 @@ export function knownGroups(
 }
 
 /**
- * Returns whether the times of all rows of the object are wanted. Two ranges restrict them: the one
- * that the scan is pruned by, and the kernel's own, which has the predicates that pruning missed.
+ * Returns whether the requested times cover the whole object. Two ranges restrict them: the one
+ * that prunes the scan, and the kernel's own, which has the predicates that pruning missed.
  */
 export function coversObject(
   { minTime, maxTime }: TileObject,
@@ -56,7 +55,7 @@ export function coversObject(
   return fromTime <= minTime && from <= minTime && maxTime < untilTime && maxTime < until;
 }
 
-function asksForKnown(kernel: ScanKernel, request: SnapshotRequest): boolean {
+function isMetadataOnly(kernel: ScanKernel, request: SnapshotRequest): boolean {
   // coversObject() decides about the times.
   const { keys, aggregates, seriesFilters, rowFilters, window, time: _time, ...rest } = kernel;
   noOtherFields(rest);
@@ -80,14 +79,14 @@ function groupOf({ aggregates }: ScanKernel, objects: readonly TileObject[]): Pa
   const last = objects.reduce((a, b) => (b.maxTime > a.maxTime ? b : a)).maxTime;
   const rows = sumOf(objects, (object) => object.rows);
   const isCounted = aggregates.some(({ kind }) => kind === 'count-rows');
-  const isAsked = (kind: 'min' | 'max') => aggregates.some((each) => each.kind === kind);
+  const isRequested = (kind: 'min' | 'max') => aggregates.some((each) => each.kind === kind);
   return {
     groups: 1,
     keys: [],
     states: isCounted ? [{ counts: Float64Array.of(rows) }] : [],
     edges: new Map([
-      ...(isAsked('min') ? [['first', edgeOf(first)] as const] : []),
-      ...(isAsked('max') ? [['last', edgeOf(last)] as const] : []),
+      ...(isRequested('min') ? [['first', edgeOf(first)] as const] : []),
+      ...(isRequested('max') ? [['last', edgeOf(last)] as const] : []),
     ]),
     values: aggregates.map(({ kind }) => {
       return kind === 'count-rows' ? undefined : timeColumn(kind === 'min' ? first : last);

@@ -2,7 +2,7 @@
 import { Counter } from 'prom-client';
 import type { Registry } from '../host/metrics.ts';
 
-/** Counts the parts that other processes read for this one. */
+/** Counts the fragments that other processes read for this one. */
 export interface RemoteFragmentMetrics {
   readonly parts: Counter<'outcome'>;
   readonly bytes: Counter;
@@ -14,8 +14,8 @@ export function remoteFragmentMetrics(registry: Registry): RemoteFragmentMetrics
     parts: new Counter({
       name: 'tessera_query_fragments_total',
       help:
-        'Parts of queries for other processes: answered by one, lost with it (and sent to the ' +
-        'next), or read here because none was left.',
+        'Remote query fragments by outcome: answered, lost (and retried on the next ' +
+        'process), or here (read locally because no other process was left).',
       labelNames: ['outcome'],
       registers,
     }),
@@ -27,7 +27,7 @@ export function remoteFragmentMetrics(registry: Registry): RemoteFragmentMetrics
   };
 }
 
-/** Counts the parts that this process reads for others. */
+/** Counts the fragments that this process reads for others. */
 export interface FragmentRunnerMetrics {
   readonly objectFragments: Counter<'outcome'>;
   readonly hotFragments: Counter<'kind'>;
@@ -39,7 +39,7 @@ export function fragmentRunnerMetrics(registry: Registry): FragmentRunnerMetrics
   return {
     objectFragments: new Counter({
       name: 'tessera_fragments_run_total',
-      help: 'Parts of queries over objects read in this process: finished, failed or cancelled.',
+      help: 'Query fragments over objects read in this process: finished, failed or cancelled.',
       labelNames: ['outcome'],
       registers,
     }),
@@ -51,7 +51,7 @@ export function fragmentRunnerMetrics(registry: Registry): FragmentRunnerMetrics
     }),
     hotBytes: new Counter({
       name: 'tessera_query_hot_parts_sent_bytes_total',
-      help: 'Bytes of these rows and groups.',
+      help: 'Bytes of hot rows and groups sent to other members.',
       registers,
     }),
   };

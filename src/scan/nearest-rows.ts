@@ -1,13 +1,13 @@
 /**
- * Finds the rows that ORDER BY time LIMIT n can return, without reading slices that cannot have
- * any.
+ * Top-N pruning: finds the rows that ORDER BY time LIMIT n can return, and skips slices that cannot
+ * have any.
  *
  *     slices    ├─·──·───·─┤        ├·───·─┤        the n-th nearest row that passes so far is
  *                 ├──·──┤     ├──·──·┆·─┤           the bound ┆, and slices beyond it are skipped
  *
- * "Near" means near to the wanted end of time. Distances are doubles, which round times. So some more
- * rows are left than n, and all that have the time of the last one. The caller sorts and limits
- * them.
+ * "Near" means near the requested end of the time range. Distances are doubles, which round times,
+ * so somewhat more than n rows remain, including all ties with the last one. The caller sorts and
+ * limits them.
  */
 import { noOtherFields } from '../base/fast-paths.ts';
 import { TileReader, trimmedSnapshot } from '../memory/api.ts';
@@ -19,14 +19,22 @@ import { extentsOf, timesOf } from './kernel-extents.ts';
 const FAR = Number.POSITIVE_INFINITY;
 
 /**
- * Returns the tiles of a part. If it wants the nearest rows, most others are left out, and sources
- * that are too far away are not opened, so that the versions of their rows are not compared.
+ * Returns the tiles of a fragment. For a top-N fragment most other rows are pruned, and sources
+ * beyond the bound are not opened, which also avoids deduplicating them.
  */
 export async function wantedTiles(
-  part: RowsFragment,
+  fragment: RowsFragment,
   open: (sources: readonly Source[]) => Promise<readonly OpenTile[]>,
 ): Promise<readonly OpenTile[]> {
-  const { sources, filters, nearest, kind: _kind, scanId: _id, columns: _columns, ...rest } = part;
+  const {
+    sources,
+    filters,
+    nearest,
+    kind: _kind,
+    scanId: _id,
+    columns: _columns,
+    ...rest
+  } = fragment;
   noOtherFields(rest);
   if (filters === undefined || nearest === undefined) return await open(sources);
   const search = new Search(nearest);
@@ -63,7 +71,9 @@ class Search {
     return this.#count > 0 && this.distanceOf(source) <= this.#bound;
   }
 
-  /** Returns a function that gives what is left of the tile once all tiles are read, if anything. */
+  /**
+   * Returns a function that gives the remaining rows of the tile, if any, once all tiles are read.
+   */
   read(tile: OpenTile, filters: ScanFilters): () => OpenTile | undefined {
     const { reader } = tile;
     const selection = new RowSelection(tile, filters);
@@ -84,7 +94,7 @@ class Search {
     return () => this.#trimmed(tile, selection, nearest);
   }
 
-  /** Moves the bound to the n-th nearest row, if there are so many. */
+  /** Tightens the bound to the n-th nearest row, once n rows have been found. */
   settle(): void {
     if (this.#distances.length < this.#count) return;
     this.#distances = [...Float64Array.from(this.#distances).sort().subarray(0, this.#count)];
@@ -107,7 +117,7 @@ class Search {
       : { ...tile, reader: new TileReader(reader.slabs, left) };
   }
 
-  /** Returns the n-th of the numbers from one to before another, counted from the near end. */
+  /** Returns the n-th number in [from, until), counted from the near end. */
   #nth(from: number, until: number, n: number): number {
     return this.#sign > 0 ? from + n : until - 1 - n;
   }

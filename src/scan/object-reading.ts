@@ -1,22 +1,22 @@
 /**
- * Decides who reads the rows of objects, by measured costs. SQL reads decoded ones as well:
+ * Chooses how the rows of objects are read, based on measured costs. SQL reads a cached object:
  *
- *     most rows of a large object are wanted ──────────► from its file, by all of DuckDB's threads
- *     fewer ───────────────────────────────────────────► from memory, without the others
+ *     most rows of a large object are requested ───────► from its file, on all of DuckDB's threads
+ *     fewer ───────────────────────────────────────────► from memory, skipping the other rows
  *
- * A kernel gets the rows of objects that are not decoded like this:
+ * A kernel gets the rows of uncached objects as follows:
  *
- *     few rows are wanted ─────────────────────────────► extracted (decode-object.ts)
- *     SQL would have to keep too many values ─┬ room ──► decoded, and kept for later statements
- *                                             └ none ──► extracted, object by object
- *     otherwise ───────────────────────────────────────► SQL reads them, decoded meanwhile
+ *     few rows are requested ──────────────────────────► extracted (decode-object.ts)
+ *     SQL would have to keep too many values ─┬ fits ──► decoded into the object cache
+ *                                             └ else ──► extracted, object by object
+ *     otherwise ───────────────────────────────────────► read by SQL, cached in the background
  *
- * In a cluster, several processes may share the objects of a scan:
+ * In a cluster, the objects of a scan can be distributed over several processes:
  *
- *     objects ──► each to the process that its key prefers ──► parts of some 8 million cells
+ *     objects ──► each to its preferred process, by key ──► fragments of about 8 million cells
  *
- * An object goes to the same process each time, as long as that one is there (rendezvous hashing).
- * So caches stay warm, and few objects move when a process comes or goes. Pure.
+ * An object always goes to the same process while that process is up (rendezvous hashing). Caches
+ * therefore stay warm, and few objects move when a process joins or leaves. Pure.
  */
 
 import { larger, smaller, sumOf } from '../base/arithmetic.ts';
@@ -31,17 +31,21 @@ import { cachedBytes, cachedCells, type DecodableObject } from './object-cache/c
 import type { ObjectCache } from './object-cache/object-cache.ts';
 import type { SizeThresholds } from './size-thresholds.ts';
 
-/** The share of an object's rows that take as long from memory as all of them from its file. */
+/**
+ * Reading this fraction of an object's rows from memory takes as long as reading its whole file.
+ */
 const FILE_SHARE_MIN = 0.5;
-/** Each part waits for a worker like a statement, and the line of these is limited. */
+/** Each fragment queues for a worker like a statement, and that queue is bounded. */
 const EXTRACTING_PARTS_MAX = 16;
-/** The share of the series that have one value of a dimension with more values than are listed. */
+/**
+ * Assumed fraction of the series that match one value of a dimension whose values are not listed.
+ */
 const VALUE_SHARE = 1 / 16;
 
 /**
- * Whether SQL takes less time to read a decoded object from its file. To hand over a row of memory
- * costs up to twice as much as to decode it, but rows of other series are not handed over. Those
- * that fail a condition on measures are found as quickly in the file.
+ * Whether SQL reads a cached object faster from its file. Passing a row from memory costs up to
+ * twice as much as decoding it, but rows of other series are skipped. Conditions on measures are
+ * evaluated just as quickly in the file.
  */
 export function isQuickerAsFile(
   object: TileObject,
@@ -51,18 +55,18 @@ export function isQuickerAsFile(
 ): boolean {
   const isFiltered = (filters?.seriesFilters.length ?? 0) + (dimensions?.size ?? 0) > 0;
   if (isFiltered || measureNames !== undefined || object.rows < fileRowsMin) return false;
-  return wantedRows(object, request) >= object.rows * FILE_SHARE_MIN;
+  return requestedRows(object, request) >= object.rows * FILE_SHARE_MIN;
 }
 
-/** `bytesMax` is the memory for decoded objects. */
+/** `bytesMax` is the budget of the object cache. */
 export function readingOfObjects(
   kernel: ScanKernel,
   objects: readonly TileObject[],
   request: SnapshotRequest,
   { bytesMax, extractedRowsMax }: { readonly bytesMax: number; readonly extractedRowsMax: number },
 ): 'extracted' | 'decoded' | 'by-sql' {
-  const wanted = sumOf(objects, (object) => wantedRows(object, request));
-  if (wanted <= extractedRowsMax) return 'extracted';
+  const requested = sumOf(objects, (object) => requestedRows(object, request));
+  if (requested <= extractedRowsMax) return 'extracted';
   const keepsValues = kernel.aggregates.some(
     ({ kind, ...aggregate }) =>
       kind === 'percentile' ||
@@ -75,7 +79,7 @@ export function readingOfObjects(
   return cachedBytes({ rows, columns }) <= bytesMax ? 'decoded' : 'extracted';
 }
 
-/** Divides the objects among a limited number of parts, however many there are. */
+/** Divides any number of objects among a bounded number of fragments. */
 export function extractingShares(
   objects: readonly ObjectSource[],
 ): readonly (readonly ObjectSource[])[] {
@@ -87,8 +91,8 @@ export function extractingShares(
   );
 }
 
-/** Estimates how many rows of the object are wanted. */
-function wantedRows(object: TileObject, request: SnapshotRequest): number {
+/** Estimates how many rows of the object are requested. */
+function requestedRows(object: TileObject, request: SnapshotRequest): number {
   const { minTime, maxTime, rows, dimensionValues } = object;
   const from = larger(minTime, request.fromTime);
   const until = smaller(maxTime + 1n, request.untilTime);
@@ -103,11 +107,13 @@ function wantedRows(object: TileObject, request: SnapshotRequest): number {
 export interface Sharing {
   /** Names of the processes that read objects for each other. */
   readonly readers: () => readonly string[];
-  /** Objects with no more cells than this are not shared out. Each part has about as many. */
+  /**
+   * Scans of at most this many cells are not distributed. It is also the target size of a fragment.
+   */
   readonly cellsMax: number;
   /**
-   * The most bytes of encoded groups that are sent for one statement. Merging them takes as much
-   * memory again. A statement with more groups runs in one process, where SQL can spill to disk.
+   * Maximum size of the encoded groups sent for one statement. Merging them takes as much memory
+   * again. A statement with more groups runs in one process, where SQL can spill to disk.
    */
   readonly groupsBytesMax: number;
 }
@@ -116,9 +122,9 @@ export function isWorthSharing(
   objects: readonly DecodableObject[],
   deps: {
     readonly sharing: Sharing;
-    /** Whether only few rows of each object are wanted. */
+    /** Whether only a few rows of each object are requested. */
     readonly isSelective: boolean;
-    /** The decoded objects of this process. Other processes probably have the same budget. */
+    /** The local object cache. Other processes probably have the same budget. */
     readonly objectCache: ObjectCache;
   },
 ): boolean {
@@ -126,13 +132,13 @@ export function isWorthSharing(
   const cells = sumOf(objects, ({ resident }) => cachedCells(resident));
   if (cells <= sharing.cellsMax || sharing.readers().length === 0) return false;
   if (objects.some(({ resident }) => cachedBytes(resident) > objectCache.bytesMax)) return false;
-  // SQL reads only the few rows that are wanted. Other processes would decode whole objects.
+  // SQL reads only the few requested rows, whereas other processes would decode whole objects.
   return !isSelective || objectCache.areWantedOften(objects);
 }
 
 /**
- * Returns the objects of each part: those that prefer one process, with at most `cellsMax` cells if
- * there are several. Returns an empty list if no process can read objects.
+ * Returns the objects of each fragment. They all prefer the same process and, if there are several,
+ * total at most `cellsMax` cells. Returns an empty list if no process can read objects.
  */
 export function shareObjects<O extends DecodableObject>(
   objects: readonly O[],
@@ -157,7 +163,7 @@ export function shareObjects<O extends DecodableObject>(
   return shares;
 }
 
-/** Returns the processes that parts with objects prefer. */
+/** Returns the preferred processes of the fragments that have objects. */
 export function readersOf(
   parts: readonly Fragment[],
   names: readonly string[],
@@ -168,7 +174,7 @@ export function readersOf(
   return new Set(firsts.map((first) => first && byPreference(first.file.key, names)[0]));
 }
 
-/** Returns the processes in the order in which the object prefers them. */
+/** Returns the processes in rendezvous-hash order for the object. */
 export function byPreference(key: string, names: readonly string[]): readonly string[] {
   const weights = new Map(names.map((name) => [name, hash32(`${name} ${key}`)]));
   const weightOf = (name: string): number => weights.get(name) ?? 0;

@@ -1,6 +1,5 @@
 /**
- * Says why a statement or a part failed. All code that reads rows or computes with them throws this
- * error.
+ * Says why a statement or fragment failed. All code that reads or processes rows throws this error.
  */
 export type RunFailureKind =
   | 'user'
@@ -8,7 +7,7 @@ export type RunFailureKind =
   | 'out-of-disk'
   | 'cancelled'
   | 'internal'
-  /** The rows of an object have to be read, which would keep the main thread for too long. */
+  /** The rows of an object must be read, which would block the main thread for too long. */
   | 'for-worker';
 
 export class RunFailure extends Error {

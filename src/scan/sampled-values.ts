@@ -1,11 +1,11 @@
 /**
- * Estimates how many different values the key of a kernel has that differs within a series, by
- * grouping a sample of the rows.
+ * Estimates the cardinality of a kernel key that varies within a series, by grouping a sample of
+ * the rows.
  *
  *     sample   idle idle error idle service      3 values are seen, 2 of them only once
  *
- * About as large a share of all rows has values that were not seen, as that of the sample whose
- * value was seen once (Good and Turing). At worst each of these rows has a value of its own.
+ * The fraction of all rows with an unseen value is about the fraction of the sample whose value was
+ * seen once (the Good-Turing estimate). At worst, each of these rows has a unique value.
  */
 import { type Slabs, sampledSnapshot } from '../memory/api.ts';
 import type { Source } from './fragment/fragment.ts';
@@ -16,12 +16,12 @@ import { extentsOf, isInMemory, rowsOf, type SampledValues } from './kernel-exte
 import { RunFailure } from './run-failure.ts';
 
 const SAMPLE_ROWS = 1024;
-/** With fewer rows even a value for each of them costs little. */
+/** Below this row count, even a unique value per row is cheap. */
 const ROWS_MIN = 16 * SAMPLE_ROWS;
-/** Rows that count as seen once besides, as chance may have left them out of the sample. */
-const UNLUCKY_ROWS = 3;
+/** Added to the count of values seen once, as a margin for sampling error. */
+const SAMPLING_MARGIN_ROWS = 3;
 
-/** Returns undefined if there is no such key, or few rows, or rows that are not in memory. */
+/** Returns undefined if there is no such key, or if the rows are few or not all in memory. */
 export function sampledValues(
   kernel: ScanKernel,
   sources: readonly Source[],
@@ -50,5 +50,5 @@ export function sampledValues(
   }
   const counts = run.partial().states[0]?.['counts'] as Float64Array;
   const once = counts.filter((count) => count === 1).length;
-  return { seen: counts.length, unseen: (once + UNLUCKY_ROWS) * step };
+  return { seen: counts.length, unseen: (once + SAMPLING_MARGIN_ROWS) * step };
 }

@@ -1,6 +1,6 @@
 /**
- * Defines the sizes from which one way of reading rows is faster than another. They never change a
- * result. The differential test lowers them, so that small tables take the paths of large ones.
+ * Defines the sizes at which one read path becomes faster than another. They never change a result.
+ * The differential test lowers them, so that small tables take the paths of large ones.
  */
 import { EXTRACTED_ROWS_MAX, FRAGMENT_CELLS_MIN } from '../base/limits/query.ts';
 
@@ -9,9 +9,9 @@ export interface SizeThresholds {
   readonly summaryRowsMin: number;
   /** Rows of a cached object that are handed to SQL in the time that opening its file takes. */
   readonly fileRowsMin: number;
-  /** Rows that a kernel may decode for one statement instead of leaving the objects to SQL. */
+  /** Maximum rows that a kernel decodes for one statement instead of leaving the objects to SQL. */
   readonly extractedRowsMax: number;
-  /** Cells from which a second query worker reads a share of a scan. */
+  /** Minimum number of cells for which a second query worker joins a scan. */
   readonly parallelCellsMin: number;
 }
 

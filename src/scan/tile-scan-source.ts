@@ -1,11 +1,11 @@
 /**
- * Gives SQL the rows of tiles as a table, which it reads in a query worker.
+ * Exposes the rows of tiles as a table that SQL reads in a query worker.
  *
  *   snapshot descriptors ──► TileCursor (runs of rows, one series each) ──► the engine's vectors
  *
- * Rows that do not pass the filters of the scan are left out. Columns are filled one by one over
- * all runs of a vector, so a column that SQL does not read costs nothing. Texts are handed over as
- * codes of the tile's dictionary.
+ * Rows that fail the scan's filters are skipped. Columns are filled one by one over all runs of a
+ * vector, so a column that SQL does not read costs nothing. Strings are passed as codes of the
+ * tile's dictionary.
  */
 import { assertDefined, assertNever } from '../base/assert.ts';
 import type { StoredType } from '../base/types.ts';
@@ -29,15 +29,15 @@ export class TileScanSource implements ScanSource {
   readonly rowsEstimated: number;
   /** Rows that all cursors have read together. SQL may read a scan more than once. */
   rowsRead = 0;
-  readonly #part: RowsFragment;
+  readonly #fragment: RowsFragment;
   readonly #tiles: readonly OpenTile[];
 
-  /** `tiles` are those among the part's sources, opened by openRows(). */
-  constructor(part: RowsFragment, tiles: readonly OpenTile[]) {
-    this.#part = part;
+  /** `tiles` are the tiles among the fragment's sources, as opened by openRows(). */
+  constructor(fragment: RowsFragment, tiles: readonly OpenTile[]) {
+    this.#fragment = fragment;
     this.#tiles = tiles;
     this.rowsEstimated = rowsOf(tiles.map(({ reader }) => reader.descriptor.statistics));
-    this.columns = part.columns.map(({ name, source }) => ({
+    this.columns = fragment.columns.map(({ name, source }) => ({
       name,
       type: physicalType(source),
       isOfRun: isOfSeries(source),
@@ -46,9 +46,9 @@ export class TileScanSource implements ScanSource {
 
   open(projected: readonly number[]): ScanCursor {
     const sources = projected.map(
-      (at) => assertDefined(this.#part.columns[at], 'a scan column').source,
+      (at) => assertDefined(this.#fragment.columns[at], 'a scan column').source,
     );
-    const { filters } = this.#part;
+    const { filters } = this.#fragment;
     let at = 0;
     let cursor: TileCursor | undefined;
     const next = (out: readonly ScanColumn[], rowsMax: number): number => {
@@ -125,7 +125,7 @@ export function isOfSeries({ kind }: RowsColumn['source']): boolean {
   return kind === 'dimension' || kind === 'measure_name';
 }
 
-/** All calls use this array, as each has copied its codes before it returns. */
+/** Scratch array shared by all calls. Each call copies its codes out before it returns. */
 let codes = new Int32Array(SCAN_ROWS_MAX);
 
 /** Copies a column of a cursor's rows into a column of a result or of the engine. */
@@ -184,7 +184,9 @@ function fillMeasure(
   }
 }
 
-/** Fills a column that belongs to the series. Runs of one series that follow each other are one. */
+/**
+ * Fills a column that is constant within a series. Consecutive runs of one series are coalesced.
+ */
 function fillRuns(
   tile: OpenTile,
   cursor: TileCursor,

@@ -1,17 +1,17 @@
 /**
- * Finds the hot rows and objects that a scan has to read, and those of them that may have versions
- * of the same row.
+ * Finds the hot rows and objects that a scan must read, and which of them overlap, that is, may
+ * hold versions of the same row.
  *
- *     tiles of the index ──► generations that have rows ──┐ alone in their time ──► plain
+ *     tiles of the index ──► generations that have rows ──┐ no overlap in time ──► plain
  *        (pruned)       └──► objects that can have rows ──┤
  *                                                         └ two or more of one tile at the same
- *                                                           times ──► contested: merged by version
+ *                                                           times ──► deduplicated by version
  *
- * The rows of a tile are in no other tile, and no row is in two objects. So versions of a row can
- * only be in a generation and an object, or in two generations, of the same tile. A generation and
- * an object that share times but no row are read apart, if that is known (overlaps.ts).
+ * A row belongs to exactly one tile and is never in two objects. So versions of a row can only be
+ * in a generation and an object, or in two generations, of the same tile. A generation and an
+ * object that are known to share a time range but no row are read separately (overlaps.ts).
  *
- * Decoded objects are read as tiles in memory, like generations.
+ * Cached objects are read as tiles in memory, like generations.
  */
 
 import { larger, smaller } from '../base/arithmetic.ts';
@@ -31,28 +31,25 @@ import {
 } from '../tiles/api.ts';
 import type { TimeSpan } from './fragment/fragment.ts';
 
-/** Rows in memory, which belong to a generation or to a decoded object. */
+/** Rows in memory, from a generation or a cached object. */
 export interface MemorySource extends TileSnapshot {
   readonly object?: TileObject;
 }
 
-/**
- * Sources of one tile that may have versions of the same row, in the order in which their rows
- * came.
- */
+/** Sources of one tile that may hold versions of the same row, in write order. */
 export interface Overlap {
   readonly objects: readonly TileObject[];
-  /** Decoded objects, then generations, the oldest first. */
+  /** Cached objects, then generations, oldest first. */
   readonly hot: readonly MemorySource[];
 }
 
 export interface TileSources {
   /** How many tiles were not pruned, whether or not they have rows for the scan. */
   readonly tiles: number;
-  /** The space that the wanted values of the partition key leave; undefined if that is all. */
+  /** The hash ranges of the requested partition key values; undefined if unrestricted. */
   readonly space: readonly SpaceRange[] | undefined;
   readonly hot: readonly MemorySource[];
-  /** Objects that are not decoded. */
+  /** Objects that are not cached. */
   readonly objects: readonly TileObject[];
   readonly contests: readonly Overlap[];
 }
@@ -61,13 +58,17 @@ export interface SourcesDeps {
   readonly tiles: TileIndex;
   readonly hotRows: (generation: GenerationId, request: SnapshotRequest) => TileSnapshot;
   readonly table: TableEntry;
-  /** Returns an object's rows if it is decoded. Without this function no object counts as such. */
+  /**
+   * Returns an object's rows if it is cached. Without this function, no object counts as cached.
+   */
   readonly cachedObjectOf?: (object: TileObject) => RemoteTile | undefined;
-  /** Returns false if the generation and the object have no row in common for certain. */
+  /** Returns false only if the generation and the object certainly have no row in common. */
   readonly mayMeet?: (generation: GenerationId, object: TileObject) => boolean;
 }
 
-/** Takes snapshots of what is in memory. The caller releases those that `onSnapshot` gets. */
+/**
+ * Takes snapshots of the in-memory sources. The caller releases each one passed to `onSnapshot`.
+ */
 export function tileSources(
   deps: SourcesDeps,
   request: SnapshotRequest,
@@ -84,10 +85,10 @@ export function tileSources(
     const sources: Source[] = [];
     for (const object of tile.objects) {
       if (!canHold(object, request)) continue;
-      const resident = deps.cachedObjectOf?.(object)?.snapshot(request);
-      if (resident === undefined)
+      const cached = deps.cachedObjectOf?.(object)?.snapshot(request);
+      if (cached === undefined)
         sources.push({ object, span: { from: object.minTime, to: object.maxTime } });
-      else sources.push(...inMemory(taken({ ...resident, object })));
+      else sources.push(...inMemory(taken({ ...cached, object })));
     }
     for (const generation of generationsOf(tile)) {
       sources.push(...inMemory(taken(deps.hotRows(generation, request))));
@@ -101,7 +102,7 @@ export function tileSources(
       const [fromTime, untilTime] = [span.from as Nanos, (span.to + 1n) as Nanos];
       return taken(deps.hotRows(generation, { ...request, fromTime, untilTime }));
     };
-    sort(sources, { plain, contests, mayMeet: deps.mayMeet, cut });
+    partitionByOverlap(sources, { plain, contests, mayMeet: deps.mayMeet, cut });
   }
   return { tiles: tiles.length, space, ...plain, contests };
 }
@@ -123,7 +124,7 @@ export function prunedTiles(
   return { tiles: [...found.values()], space };
 }
 
-/** Returns the values of the partition key that wanted rows can have; undefined if any. */
+/** Returns the partition key values that requested rows can have; undefined if unrestricted. */
 function partitionKeys(
   { partitionKey, schema }: TableEntry,
   request: SnapshotRequest,
@@ -148,29 +149,29 @@ function inMemory(snapshot: MemorySource): readonly Source[] {
   return [{ snapshot, span: { from: minTime, to: maxTime }, ...(object && { object }) }];
 }
 
-interface Sorting {
+interface Partitioning {
   readonly plain: { readonly hot: MemorySource[]; readonly objects: TileObject[] };
   readonly contests: Overlap[];
   readonly mayMeet: SourcesDeps['mayMeet'];
-  /** Takes a snapshot of a part of the rows that the scan wants of a generation. */
+  /** Takes a snapshot of the requested rows of a generation within a time range. */
   readonly cut: (generation: GenerationId, span: TimeSpan) => MemorySource;
 }
 
 /**
- * Separates sources that may have versions of the same rows from all others. Of a generation only
- * the rows at times of its rivals compete, as the newest rows mostly share their time with none.
+ * Separates overlapping sources from all others. A generation is deduplicated only within the
+ * overlapping time range, because its newest rows usually overlap nothing.
  */
-function sort(
+function partitionByOverlap(
   sources: readonly Source[],
-  { plain, contests, mayMeet = () => true, cut }: Sorting,
+  { plain, contests, mayMeet = () => true, cut }: Partitioning,
 ): void {
-  /** The times at which each contested source has rivals. */
-  const contested = new Map<Source, TimeSpan>();
-  const meet = (source: Source, { span }: Source): void => {
-    const assertDefined = contested.get(source) ?? span;
-    contested.set(source, {
-      from: smaller(span.from, assertDefined.from),
-      to: larger(span.to, assertDefined.to),
+  /** For each overlapping source, the time range of the sources that it overlaps. */
+  const overlapSpans = new Map<Source, TimeSpan>();
+  const addOverlap = (source: Source, { span }: Source): void => {
+    const previous = overlapSpans.get(source) ?? span;
+    overlapSpans.set(source, {
+      from: smaller(span.from, previous.from),
+      to: larger(span.to, previous.to),
     });
   };
   const generations = sources.filter(({ object }) => object === undefined);
@@ -178,41 +179,44 @@ function sort(
     const { descriptor } = assertDefined(generation.snapshot, 'the rows of a generation');
     for (const other of sources) {
       const { object } = other;
-      if (!isAtOnce(generation.span, other.span) || generation === other) continue;
+      if (!intersects(generation.span, other.span) || generation === other) continue;
       if (object !== undefined && !mayMeet(descriptor.generation, object)) continue;
-      meet(generation, other);
-      meet(other, generation);
+      addOverlap(generation, other);
+      addOverlap(other, generation);
     }
   }
-  const contest = { hot: [] as MemorySource[], objects: [] as TileObject[] };
+  const overlap = { hot: [] as MemorySource[], objects: [] as TileObject[] };
   for (const source of sources) {
     const { snapshot, object, span } = source;
-    const rivals = contested.get(source);
-    const { hot, objects } = rivals === undefined ? plain : contest;
+    const overlapSpan = overlapSpans.get(source);
+    const { hot, objects } = overlapSpan === undefined ? plain : overlap;
     if (snapshot === undefined) {
       if (object !== undefined) objects.push(object);
-    } else if (rivals === undefined || object !== undefined || isWithin(span, rivals)) {
+    } else if (overlapSpan === undefined || object !== undefined || isWithin(span, overlapSpan)) {
       hot.push(snapshot);
     } else {
       const { generation } = snapshot.descriptor;
-      if (span.from < rivals.from) {
-        plain.hot.push(cut(generation, { from: span.from, to: rivals.from - 1n }));
+      if (span.from < overlapSpan.from) {
+        plain.hot.push(cut(generation, { from: span.from, to: overlapSpan.from - 1n }));
       }
-      if (rivals.to < span.to) {
-        plain.hot.push(cut(generation, { from: rivals.to + 1n, to: span.to }));
+      if (overlapSpan.to < span.to) {
+        plain.hot.push(cut(generation, { from: overlapSpan.to + 1n, to: span.to }));
       }
       hot.push(
-        cut(generation, { from: larger(span.from, rivals.from), to: smaller(span.to, rivals.to) }),
+        cut(generation, {
+          from: larger(span.from, overlapSpan.from),
+          to: smaller(span.to, overlapSpan.to),
+        }),
       );
     }
   }
-  if (contest.hot.length > 0) contests.push(contest);
+  if (overlap.hot.length > 0) contests.push(overlap);
 }
 
 function isWithin(inner: TimeSpan, outer: TimeSpan): boolean {
   return outer.from <= inner.from && inner.to <= outer.to;
 }
 
-function isAtOnce(a: TimeSpan, b: TimeSpan): boolean {
+function intersects(a: TimeSpan, b: TimeSpan): boolean {
   return a.from <= b.to && b.from <= a.to;
 }

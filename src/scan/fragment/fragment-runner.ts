@@ -1,16 +1,16 @@
 /**
- * Reads parts in this process, for its own statements and for other processes: opens their sources,
- * and has query workers read them.
+ * Runs fragments in this process, for local statements and for other processes. It opens their
+ * sources and dispatches them to query workers.
  *
- *     generations ─► far enough, and known? ─► snapshots, all in one turn ──┐
- *     objects ─► brought to this machine ─► decoded, unless they are there ─┼─► groups, or rows
+ *     generations ─► caught up, and known? ─► snapshots, all in one tick ───┐
+ *     objects ─► fetched to this machine ─► decoded, unless cached ─────────┼─► groups, or rows
  *     tiles that the statement has opened ──────────────────────────────────┘
  *
- * Hot rows are grouped for other processes only if they are many, and if no other source can have
- * versions of them. Otherwise they are sent as they are.
+ * Hot rows are aggregated for other processes only if there are many and no other source can hold
+ * versions of them. Otherwise the raw rows are sent.
  *
- * Each worker reads one part at a time. A request gets no more places in the line than there are
- * workers, so the parts of several statements take turns, and accounts do so, too (semaphore.ts).
+ * Each worker reads one fragment at a time. A request can queue at most as many fragments as there
+ * are workers, so statements are interleaved fairly, and so are accounts (semaphore.ts).
  */
 import { sumOf } from '../../base/arithmetic.ts';
 import { assertDefined } from '../../base/assert.ts';
@@ -51,8 +51,9 @@ import { readFragment, TileDictionaries } from './read-fragment.ts';
 import { splitFragment } from './split-fragment.ts';
 
 /**
- * Has a thread read a part whose sources are open. The promise settles when nothing reads them any
- * more, even if it fails. It resolves with undefined if there are too many groups.
+ * Reads a fragment with open sources in a worker thread. The promise settles only once the sources
+ * are no longer being read, even on failure. It resolves with undefined if there are too many
+ * groups.
  */
 export type ReadInThread = (
   part: Fragment,
@@ -64,13 +65,13 @@ export interface FragmentRunnerOptions {
   readonly magnetic: MagneticStore;
   readonly objectCache: ObjectCache;
   readonly read: ReadInThread;
-  /** How many threads there are. */
+  /** The number of worker threads. */
   readonly threads: number;
   /** How many threads an account may use at once; all of them by default. */
   readonly threadsOf?: (account: string) => number;
   readonly timers: Timers;
   readonly metrics: FragmentRunnerMetrics;
-  /** Cells of hot rows from which their groups are sent instead of the rows; for tests. */
+  /** Minimum number of hot cells at which groups are sent instead of rows. For tests. */
   readonly groupedCellsMin?: number;
   /** Absent if the process holds no hot rows. */
   readonly hot?: {
@@ -84,16 +85,16 @@ interface OpenGeneration {
   readonly snapshot: TileSnapshot;
 }
 
-/** What is read of a part with generations, all of which are grouped, or sent as they are. */
-interface OpenPart {
+/** Open generations of a fragment, which are either all aggregated or all sent as raw rows. */
+interface OpenFragment {
   readonly part: Fragment;
   readonly snapshots: readonly TileSnapshot[];
   readonly cells: number;
   readonly isSent: boolean;
 }
 
-/** What all reads for one request have in common. */
-interface Reading {
+/** State shared by all reads of one request. */
+interface RequestContext {
   readonly account: string | undefined;
   readonly signal: AbortSignal;
   readonly places: Semaphore;
@@ -101,39 +102,39 @@ interface Reading {
 
 export class FragmentRunner {
   readonly #options: FragmentRunnerOptions;
-  /** Admits parts with objects. Decoding these leaves the threads free for other work. */
+  /** Admits fragments with objects. They hold no thread permit while their objects are decoded. */
   readonly #objects: Semaphore;
   readonly #threads: Semaphore;
-  /** Parts that have pinned their objects, and functions that let waiting ones try again. */
+  /** The number of fragments with pinned objects, and callbacks that wake those waiting to pin. */
   #pins = 0;
   readonly #waiting: (() => void)[] = [];
 
   constructor(options: FragmentRunnerOptions) {
     this.#options = options;
     const { threads, threadsOf: maxOf } = options;
-    const places = threads * QUERIES_RUNNING_PER_WORKER;
-    this.#objects = new Semaphore(places, { lineMax: QUERIES_WAITING_MAX });
+    const permits = threads * QUERIES_RUNNING_PER_WORKER;
+    this.#objects = new Semaphore(permits, { lineMax: QUERIES_WAITING_MAX });
     this.#threads = new Semaphore(threads, maxOf && { maxOf });
   }
 
   /**
-   * Throws if this process cannot read the parts. Another one may be able to. The promise settles
-   * when nothing reads the parts any more.
+   * Throws if this process cannot read the fragments; another process may be able to. The promise
+   * settles once all reads have stopped.
    */
   async run(request: FragmentsRequest, signal: AbortSignal): Promise<FragmentsResponse> {
     const state = await this.#stateOf(request, signal);
     if (state !== 'here') return { kind: state };
-    // Nothing is awaited between the first snapshot and the last, so they are of one moment.
+    // There is no await between the first snapshot and the last, so they are mutually consistent.
     const hot = request.parts.map((part) => openHot(part, this.#options));
     const sent = hot.flat().filter(({ isSent }) => isSent);
     if (bytesOf(sent) > REMOTE_ROWS_BYTES_MAX) {
       for (const { snapshots } of hot.flat()) releaseAll(snapshots);
       return { kind: 'too-many' };
     }
-    const ending = new AbortController();
+    const controller = new AbortController();
     const reading = {
       account: request.account,
-      signal: AbortSignal.any([signal, ending.signal]),
+      signal: AbortSignal.any([signal, controller.signal]),
       places: new Semaphore(this.#options.threads),
     };
     const reads = request.parts.map((part, at) => this.#read(part, hot[at] ?? [], reading));
@@ -141,7 +142,7 @@ export class FragmentRunner {
       const parts = (await Promise.all(reads)).filter((part) => part !== undefined);
       return parts.length < reads.length ? { kind: 'too-many' } : { kind: 'read', parts };
     } catch (error) {
-      ending.abort();
+      controller.abort();
       await Promise.allSettled(reads);
       if (!(error instanceof RunFailure) || error.kind !== 'user') throw error;
       return { kind: 'refused', text: error.message };
@@ -149,8 +150,8 @@ export class FragmentRunner {
   }
 
   /**
-   * Tells whether this process knows all generations, and has applied as much of their shards' logs
-   * as the query has to see.
+   * Checks that this process knows all the generations, and has applied their shards' WALs as far
+   * as the query requires.
    */
   async #stateOf(
     { due, parts }: FragmentsRequest,
@@ -160,9 +161,9 @@ export class FragmentRunner {
     if (generations.length === 0) return 'here';
     const { memory, timers, hot } = this.#options;
     const { catalog, isHeld } = assertDefined(hot, 'hot rows');
-    const inTime = AbortSignal.any([signal, abortAfter(timers, OWNER_ANSWER_MS_MAX)]);
+    const deadline = AbortSignal.any([signal, abortAfter(timers, OWNER_ANSWER_MS_MAX)]);
     const arrived = await Promise.all(
-      [...due].map(([shard, index]) => isHeld(shard) && memory.waitApplied(shard, index, inTime)),
+      [...due].map(([shard, index]) => isHeld(shard) && memory.waitApplied(shard, index, deadline)),
     );
     const areKnown = (): boolean =>
       generations.every(({ generation }) => memory.hasGeneration(generation));
@@ -174,8 +175,8 @@ export class FragmentRunner {
 
   async #read(
     part: Fragment,
-    hot: readonly OpenPart[],
-    reading: Reading,
+    hot: readonly OpenFragment[],
+    reading: RequestContext,
   ): Promise<FragmentResult | undefined> {
     const objects = part.sources.flatMap((source) =>
       source.kind === 'object' && source.reading !== 'kept' ? source : [],
@@ -190,8 +191,8 @@ export class FragmentRunner {
     return rows;
   }
 
-  /** Reads few rows in this thread, because that takes less time than asking another one. */
-  async #readHot(open: OpenPart, reading: Reading): Promise<FragmentResult | undefined> {
+  /** Small inputs are read in this thread, which is faster than dispatching them to a worker. */
+  async #readHot(open: OpenFragment, reading: RequestContext): Promise<FragmentResult | undefined> {
     const { part, snapshots, cells, isSent } = open;
     const { memory, threads, metrics } = this.#options;
     metrics.hotFragments.inc({ kind: isSent ? 'image' : 'groups' }, snapshots.length);
@@ -215,9 +216,9 @@ export class FragmentRunner {
 
   #inThread(
     part: Fragment,
-    { signal, places, account }: Reading,
+    { signal, places: permits, account }: RequestContext,
   ): Promise<FragmentResult | undefined> {
-    return places.run(() =>
+    return permits.run(() =>
       this.#threads.run(async () => {
         signal.throwIfAborted();
         return await this.#options.read(part, signal);
@@ -225,14 +226,11 @@ export class FragmentRunner {
     );
   }
 
-  /**
-   * Decodes the objects that are not in memory yet, from copies on this machine, and has a thread
-   * read them.
-   */
+  /** Decodes the uncached objects from their local copies, then reads them in a worker thread. */
   async #readObjects(
     part: Fragment,
     objects: readonly ObjectSource[],
-    reading: Reading,
+    reading: RequestContext,
   ): Promise<FragmentResult | undefined> {
     const { signal, account } = reading;
     const { magnetic, objectCache, metrics } = this.#options;
@@ -242,9 +240,9 @@ export class FragmentRunner {
       const rows = await this.#objects.run(async () => {
         signal.throwIfAborted();
         const own = objects.map((object) => withOwnPaths(object, magnetic));
-        // All objects of a part are wanted alike.
-        const { rows: wanted, reading: way } = assertDefined(own[0], 'an object');
-        const snapshots = way === 'decoded' ? await objectCache.open(own, wanted) : [];
+        // All objects of a fragment have the same row request and read mode.
+        const { rows: requested, reading: mode } = assertDefined(own[0], 'an object');
+        const snapshots = mode === 'decoded' ? await objectCache.open(own, requested) : [];
         const sources = own.map((object, at) => {
           const tile = snapshots[at]?.descriptor;
           return tile === undefined ? object : { ...object, tile };
@@ -263,11 +261,11 @@ export class FragmentRunner {
     } finally {
       release();
       this.#pins--;
-      for (const goOn of this.#waiting.splice(0)) goOn();
+      for (const wake of this.#waiting.splice(0)) wake();
     }
   }
 
-  /** Pins the objects, when other parts have made room if there is none for all at once. */
+  /** Pins the objects. If they do not all fit, waits for other fragments to release theirs. */
   async #pin(objects: readonly ObjectSource[], signal: AbortSignal): Promise<ObjectPin> {
     const files = objects.map(({ file }) => file);
     for (;;) {
@@ -277,21 +275,21 @@ export class FragmentRunner {
         this.#pins++;
         return pin;
       } catch (error) {
-        const mayPass = error instanceof ServiceError && error.name === 'ThrottlingException';
-        if (!mayPass || this.#pins === 0) throw error;
+        const isTransient = error instanceof ServiceError && error.name === 'ThrottlingException';
+        if (!isTransient || this.#pins === 0) throw error;
         await new Promise<void>((resolve) => this.#waiting.push(resolve));
       }
     }
   }
 }
 
-/** Resolves like Promise.all(), but waits for all of them if one fails. */
+/** Like Promise.all(), but waits for all promises to settle before it rejects. */
 async function settled<T>(promises: readonly Promise<T>[]): Promise<readonly T[]> {
   await Promise.allSettled(promises);
   return await Promise.all(promises);
 }
 
-/** Returns undefined if one of them is undefined, because it had too many groups. */
+/** Concatenates results. Returns undefined if any of them had too many groups. */
 function joined(all: readonly (FragmentResult | undefined)[]): FragmentResult | undefined {
   const whole = all.filter((rows) => rows !== undefined);
   if (whole.length < all.length) return undefined;
@@ -302,11 +300,11 @@ function joined(all: readonly (FragmentResult | undefined)[]): FragmentResult | 
   };
 }
 
-/** Separates the generations that are grouped here from those whose rows are sent. */
+/** Separates the generations that are aggregated locally from those whose rows are sent. */
 function openHot(
   part: Fragment,
   { memory, groupedCellsMin = ROWS_GROUPED_CELLS_MIN }: FragmentRunnerOptions,
-): readonly OpenPart[] {
+): readonly OpenFragment[] {
   const kernel = 'kernel' in part ? part.kernel : undefined;
   const sent: OpenGeneration[] = [];
   const grouped: OpenGeneration[] = [];
@@ -348,7 +346,7 @@ function cellsOf(hot: readonly OpenGeneration[]): number {
   );
 }
 
-function bytesOf(parts: readonly OpenPart[]): number {
+function bytesOf(parts: readonly OpenFragment[]): number {
   const snapshots = parts.flatMap((part) => part.snapshots);
   return sumOf(snapshots, ({ statistics }) => statistics.bytes);
 }

@@ -1,14 +1,17 @@
 /**
- * Defines the part: what is read for one scan of a statement, by the thread that runs it, by
- * another thread, or by another process.
+ * Defines the fragment: a unit of work for one scan of a statement. It is read by the statement's
+ * own thread, by another thread, or by another process.
  *
  *     sources   tiles in this process's memory · objects · generations that another member holds
- *     wanted    columns of the rows, or the groups that a kernel makes of them
+ *     output    columns of the rows, or the groups that a kernel computes from them
  *
- * Sources that may have versions of the same row are in one contest. All others may be read
- * anywhere and in any order, so a large part is divided into several (split-fragment.ts). A part is
- * plain data and names no database and no table. A process that gets one from another opens its
- * sources, which makes them tiles in memory, and hands it on to a thread.
+ * Sources that may hold versions of the same row form one overlap and are deduplicated together.
+ * All others can be read anywhere and in any order, so a large fragment is split
+ * (split-fragment.ts). A fragment is plain data and names no database or table. A process that
+ * receives one opens its sources as in-memory tiles and passes it to a thread.
+ *
+ * Property names and tags are part of the wire format between releases. In them, `part` means
+ * fragment, `contest` overlap, `place` source ordinal, and `resident` the object to decode.
  */
 import { deserialize, serialize } from 'node:v8';
 import type { GenerationId, LogIndex, ShardId } from '../../base/brand.ts';
@@ -25,27 +28,27 @@ import type { KernelColumn, ScanKernel } from '../kernel/scan-kernel.ts';
 import type { DecodableObject } from '../object-cache/cached-object.ts';
 
 /**
- * The number of the form that requests and answers have, including kernels and the states of their
- * groups. Processes exchange parts only if they know the same number, so raise it with every change
- * of the form or its meaning. fragment-format.test.ts notices most of them.
+ * Version of the wire format of requests and responses, including kernels and their aggregate
+ * states. Processes exchange fragments only if their versions match, so increment it whenever the
+ * format or its meaning changes. fragment-format.test.ts detects most such changes.
  */
 export const FRAGMENT_FORMAT = 11;
 
 export type Fragment = RowsFragment | GroupsFragment;
 
-interface PartOfScan {
+interface FragmentBase {
   readonly kind: 'part';
-  /** The number of the scan, which the SQL text reads as `tile_scan(<scanId>)`. */
+  /** The id of the scan, which the generated SQL reads as `tile_scan(<scanId>)`. */
   readonly scanId: number;
   readonly sources: readonly Source[];
 }
 
-/** A part of which the rows are wanted, in columns. */
-export interface RowsFragment extends PartOfScan {
+/** A fragment that returns rows, in columnar form. */
+export interface RowsFragment extends FragmentBase {
   readonly columns: readonly RowsColumn[];
-  /** Leaves out rows that SQL would leave out. Absent if it needs all rows of the sources. */
+  /** Pushed-down filters. Absent if SQL needs all rows of the sources. */
   readonly filters?: ScanFilters;
-  /** Present if of the rows that pass the filters only those at one end of time are needed. */
+  /** Present if only the newest or oldest rows that pass the filters are needed. */
   readonly nearest?: NearestRows | undefined;
 }
 
@@ -54,38 +57,38 @@ export interface NearestRows {
   readonly isNewestFirst: boolean;
 }
 
-/** A column of rows, with the name that it has in the SQL text. */
+/** An output column, with its name in the generated SQL. */
 export interface RowsColumn {
   readonly name: string;
   readonly source: KernelColumn | { readonly kind: 'version' };
 }
 
-/** A part of which the groups are wanted that a kernel makes of the rows. */
-export interface GroupsFragment extends PartOfScan {
+/** A fragment that returns the groups that a kernel computes from its rows. */
+export interface GroupsFragment extends FragmentBase {
   readonly kernel: ScanKernel;
-  /** The names of the columns that the groups have: keys, then aggregates. */
+  /** The names of the output columns: keys, then aggregates. */
   readonly names: readonly string[];
   /**
-   * Encoded groups that are added to those of the sources. They come from other threads and
+   * Encoded partial groups to merge with those of the sources. They come from other threads and
    * processes, or from the tile index. Absent if there are none.
    */
   readonly groups?: readonly Uint8Array[];
   /**
-   * The most bytes of encoded groups that are sent. With more it is better that the process that
-   * asks runs the statement alone.
+   * Maximum size of the encoded groups to send. Above it, the requesting process is better off
+   * running the statement alone.
    */
   readonly groupsBytesMax?: number;
 }
 
 export type Source = TileSource | ObjectSource | OverlapSource | GenerationSource;
 
-/** Rows in this process's memory. All of them are wanted. */
+/** Rows in this process's memory. All of them are read. */
 export interface TileSource {
   readonly kind: 'tile';
   readonly tile: SnapshotDescriptor;
-  /** The position among all sources of the scan. It decides between equal times. */
+  /** The ordinal among all sources of the scan. It breaks ties between equal timestamps. */
   readonly place: number;
-  /** Present if the rows are sent to another process: the ids of the measures that they have. */
+  /** Present if the rows are sent to another process: the ids of the measures to include. */
   readonly sent?: readonly number[];
 }
 
@@ -93,21 +96,22 @@ export interface TileSource {
 export interface ObjectSource extends DecodableObject {
   readonly kind: 'object';
   readonly place: number;
-  /** The wanted rows. */
+  /** The requested rows. */
   readonly rows: SnapshotRequest;
-  /** Whether all rows are wanted, so that the object's summary may answer for them. */
+  /** Whether all rows are requested, so that the object's summary can stand in for them. */
   readonly isWhole?: boolean;
   /**
-   * How a thread gets the rows, if it needs them: it decodes the wanted ones for this part alone,
-   * from a file that the statement keeps on this machine (`kept`) or that is brought for the part
-   * (`brought`). Or the object is decoded before, for later statements as well (`decoded`).
+   * How a thread gets the rows if it needs them. With `kept` and `brought`, it decodes only the
+   * requested rows, from a file that the statement has pinned locally (`kept`) or that is fetched
+   * for this fragment (`brought`). With `decoded`, the object is first loaded into the object
+   * cache.
    */
   readonly reading: 'kept' | 'brought' | 'decoded';
-  /** The wanted rows, if they are in memory. */
+  /** The requested rows, if they are in memory. */
   readonly tile?: SnapshotDescriptor;
 }
 
-/** Sources that may have versions of the same rows, in the order in which their rows came. */
+/** Sources that may hold versions of the same rows and need deduplication, in write order. */
 export interface OverlapSource {
   readonly kind: 'contest';
   readonly objects: readonly ObjectSource[];
@@ -119,13 +123,13 @@ export interface GenerationSource {
   readonly kind: 'generation';
   readonly generation: GenerationId;
   readonly shard: ShardId;
-  /** The wanted rows. */
+  /** The requested rows. */
   readonly rows: SnapshotRequest;
-  /** Ids of the measures that the rows have if they are sent as they are. */
+  /** Ids of the measures to include if raw rows are sent. */
   readonly columns: readonly number[];
   /**
-   * Times at which other sources may have versions of the same rows. If the generation has rows
-   * there, they are sent as they are, not as groups.
+   * Time ranges in which other sources overlap, and so may hold versions of the same rows. If the
+   * generation has rows there, it sends raw rows instead of groups.
    */
   readonly rivals: readonly TimeSpan[];
 }
@@ -143,37 +147,39 @@ export function hasOverlaps(rows: SnapshotStatistics, rivals: readonly TimeSpan[
   return rivals.some(({ from, to }) => from <= maxTime && minTime <= to);
 }
 
-/** The answer to a part: its groups, its rows, or some of both. */
+/** The result of a fragment: groups, rows, or some of both. */
 export interface FragmentResult {
   /** Blocks of groups, each encoded by encodeGroups(). */
   readonly groups: readonly Uint8Array[];
   /** One entry for each generation or object whose rows were read, in any order. */
   readonly tiles: readonly FragmentTile[];
-  /** Who has read it: the name of a process, or those of this process's query workers. */
+  /** Who read the fragment: the name of a process, or the names of local query workers. */
   readonly readers?: readonly string[];
 }
 
 export interface FragmentTile {
   readonly generation: GenerationId;
   readonly statistics: SnapshotStatistics;
-  /** The rows; absent if they are in the groups. */
+  /** The rows; absent if they were aggregated into the groups. */
   readonly image?: TileImage;
-  /** The tile without the chunks in which a search has found no row. */
+  /** The tile without the chunks in which a search found no matching row. */
   readonly found?: SnapshotDescriptor;
 }
 
 /**
- * How much of each shard's log a query has to see: all entries that were acknowledged before the
- * query began.
+ * The read barrier: the WAL index of each shard that a query must see. It covers all entries that
+ * were acknowledged before the query began.
  */
 export type DueRows = ReadonlyMap<ShardId, LogIndex>;
 
 // @format fragment-request
-/** Parts that one process reads for another. All their hot rows are read at one moment. */
+/**
+ * Fragments that one process reads for another. Their hot rows come from one consistent snapshot.
+ */
 export interface FragmentsRequest {
-  /** The account that asks. Absent, the request competes with all others that have none. */
+  /** The requesting account. Requests without one share a single queue. */
   readonly account?: string | undefined;
-  /** How much of their logs the shards of the generations must have applied. */
+  /** The WAL index that the shard of each generation must have applied. */
   readonly due: DueRows;
   readonly parts: readonly Fragment[];
 }
@@ -184,24 +190,24 @@ export type FragmentsResponse =
   /** A generation has been sealed, or its table has been deleted. */
   | { readonly kind: 'gone' }
   /**
-   * The process does not hold the rows, or lacks some that the query has to see. Another member may
-   * have them.
+   * The process does not hold the rows, or lags behind the read barrier. Another member may have
+   * them.
    */
   | { readonly kind: 'missing' }
-  /** There are more rows or groups than may be sent. */
+  /** The rows or groups exceed the size limit of a response. */
   | { readonly kind: 'too-many' }
-  /** The rows show a mistake in the statement. That is so wherever they are read. */
+  /** The rows caused a user error, which would occur on any process. */
   | { readonly kind: 'refused'; readonly text: string };
 
 /**
- * Returns the groups as bytes, in V8's own format for plain data, which contains typed arrays as
- * they are. Only processes of the same FRAGMENT_FORMAT exchange groups.
+ * Encodes groups in V8's serialization format, which stores typed arrays verbatim. Only processes
+ * with the same FRAGMENT_FORMAT exchange groups.
  */
 export function encodeGroups(groups: PartialGroups): Uint8Array {
   return movable(serialize(groups));
 }
 
-/** Returns groups that lie in the memory of the bytes. */
+/** Decodes groups without copying: their arrays are views of `bytes`. */
 export function decodeGroups(bytes: Uint8Array): PartialGroups {
   return deserialize(bytes) as PartialGroups;
 }

@@ -1,21 +1,21 @@
 /**
- * Reads parts in the thread that calls. Their sources are in this process's memory or on its disk.
+ * Reads fragments in the calling thread. Their sources are in local memory or on local disk.
  *
- *   readFragment()    for others, which merge what it gives with what they have read
- *   readGroups()  for this thread: the groups of a part, merged with those that it has already
- *   openRows()    for this thread: the tiles of a part, so that they have each row once
+ *   readFragment()  for another thread or process, which merges the result with its own
+ *   readGroups()    for this thread: the fragment's groups, merged with its partial groups
+ *   openRows()      for this thread: the fragment's tiles, deduplicated
  *
- * An object always has an answer, without SQL:
+ * An object can always be read without SQL:
  *
- *     its summary answers ───────────────► the summary's cells
- *     it does not, or rows are wanted ─┬─► the decoded rows, if they are in memory
- *                                      └─► the wanted rows, decoded for this part alone
+ *     its summary suffices ─────────────────► the summary's cells
+ *     it does not, or rows are requested ─┬─► the cached rows, if they are in memory
+ *                                         └─► the requested rows, decoded for this fragment only
  *
- * Where hot tiles may have versions of an object's rows, only the rows that are in both places are
- * compared. They are as few as the late rows, however large the object is:
+ * Where hot tiles overlap an object, only the rows present in both are compared. Their number is
+ * bounded by the late rows, however large the object is:
  *
- *     object  ├─ own rows ─────────────────────────────────────┤ ──► groups, at once
- *             └ rows that a tile has, too ─► copied ─┐
+ *     object  ├─ rows only in the object ──────────────────────┤ ──► groups, immediately
+ *             └ rows also in a tile ───────► copied ─┐
  *     tiles                                          ┴─ newest versions ──► groups, at the end
  */
 import { LRUCache } from 'lru-cache';
@@ -72,8 +72,7 @@ import {
 } from './fragment.ts';
 
 /**
- * Resolves with undefined if there are more groups than may be sent. Throws RunFailure and
- * EngineError.
+ * Resolves with undefined if the groups exceed the size limit. Throws RunFailure and EngineError.
  */
 export async function readFragment(
   part: Fragment | DecodeOrder,
@@ -108,8 +107,8 @@ function tileOf({ generation, statistics }: Omit<FragmentTile, 'image'>): Fragme
 }
 
 /**
- * Leaves out what has no row that passes the filters. So several threads can search for few rows,
- * and one can return them, without copying any.
+ * Prunes the chunks in which no row passes the filters. This lets several threads search for a few
+ * rows and one thread return them, without any copying.
  */
 async function search(
   { sources, filters }: RowsFragment,
@@ -151,7 +150,7 @@ async function groupsOf(
   return encoded;
 }
 
-/** Yields one block with the groups of all, where these have many in common. */
+/** Merges all blocks into one. Used when they have many groups in common. */
 async function* mergedBlock(
   kernel: ScanKernel,
   blocks: AsyncIterable<PartialGroups>,
@@ -161,15 +160,15 @@ async function* mergedBlock(
   yield merged.partial();
 }
 
-/** What is read for a part: `tiles` are those among its sources, opened by openRows(). */
-interface OpenPart {
+/** A fragment and the tiles among its sources, as opened by openRows(). */
+interface OpenFragment {
   readonly part: GroupsFragment;
   readonly tiles: readonly OpenTile[];
 }
 
-/** Returns the groups of a part, merged with those that it has already. */
+/** Returns the groups of a fragment's sources, merged with the partial groups it carries. */
 export async function readGroups(
-  { part, tiles }: OpenPart,
+  { part, tiles }: OpenFragment,
   thread: ReadingThread,
   reading: Reading,
 ): Promise<GroupsSource> {
@@ -190,11 +189,11 @@ export async function readGroups(
 }
 
 /**
- * Yields the groups of the part's sources in blocks. A block is valid until the next one is
+ * Yields the groups of the fragment's sources in blocks. A block is valid until the next one is
  * requested.
  */
 export async function* groupBlocks(
-  { part, tiles }: OpenPart,
+  { part, tiles }: OpenFragment,
   thread: ReadingThread,
   reading: Reading,
 ): AsyncGenerator<PartialGroups, void> {
@@ -205,7 +204,7 @@ export async function* groupBlocks(
   for (const source of sources) {
     if (source.kind !== 'object' && source.kind !== 'contest') continue;
     if (isInMemory(source)) continue;
-    const blocks = source.kind === 'object' ? objects.groups(source) : objects.contest(source);
+    const blocks = source.kind === 'object' ? objects.groups(source) : objects.overlap(source);
     for await (const block of blocks) {
       yield block;
       cells += block.groups;
@@ -243,7 +242,7 @@ class ObjectReader {
     }
   }
 
-  async *contest({ objects, tiles }: OverlapSource): AsyncGenerator<PartialGroups, void> {
+  async *overlap({ objects, tiles }: OverlapSource): AsyncGenerator<PartialGroups, void> {
     const hot = tiles.map((tile) => openTile(this.#thread, tile));
     const shared: OpenTile[] = [];
     for (const object of objects) {
@@ -294,32 +293,33 @@ class ObjectReader {
       signal,
     });
     const extracted = openTile({ slabs, dictionaries: new TileDictionaries() }, { ...own, place });
-    // Tiles of this thread are numbered apart from others, whose ranges are known by their numbers.
+    // Thread-local tiles have separate ids, so they must not use the range cache, which is keyed by
+    // id.
     return { tile: { ...extracted, ranges: undefined }, drop };
   }
 }
 
-/** Everything that reads in one thread shares these. */
+/** State shared by all reads in one thread. */
 export interface ReadingThread {
-  /** Undefined if the thread reads nothing by SQL. */
+  /** Undefined if the thread runs no SQL. */
   readonly engine: Engine | undefined;
   readonly slabs: Slabs;
   readonly dictionaries: TileDictionaries;
-  /** Summaries that are kept from statement to statement. Without them each is read anew. */
+  /** Caches summaries across statements. Without it, each summary is read every time. */
   readonly summaries?: KeptSummaries;
 }
 
-/** What reads for one statement or part has to know of it. */
+/** Scheduling and cancellation for the reads of one statement or fragment. */
 export interface Reading {
-  /** Lets the thread do other work in between. Throws RunFailure once the reading is cancelled. */
+  /** Yields to other work in the thread. Throws RunFailure once the read is cancelled. */
   turn(): Promise<void>;
   /** Interrupts the engine, and the decoding of objects. */
   readonly signal: AbortSignal;
 }
 
 /**
- * Opens the tiles among the sources. Of each row that several tiles of a contest have, only the
- * newest version is left.
+ * Opens the tiles among the sources. Overlapping tiles are deduplicated, so that only the newest
+ * version of each row remains.
  */
 export async function openRows(
   sources: readonly Source[],
@@ -351,14 +351,14 @@ export function openTile(
 ): OpenTile {
   const reader = new TileReader(slabs, tile);
   const dictionary = dictionaries.of(tile.tile, reader.dictionary);
-  // Decoded objects belong to no generation, and their rows never change.
+  // Cached objects belong to no generation, and their rows never change.
   const ranges = tile.generation === 0 ? rangesOf(tile.tile) : undefined;
   return { index, place, reader, dictionary, ranges };
 }
 
 /**
- * Leaves only the newest version of each row. Rows that are combined from several tiles are in a
- * tile of their own, behind the others.
+ * Keeps only the newest version of each row. Rows that are combined from several tiles go into an
+ * extra tile at the end.
  */
 export function newestOf(tiles: readonly OpenTile[]): readonly OpenTile[] {
   return newestVersions(tiles.map(({ reader }) => reader)).map((reader, index) => {
@@ -368,8 +368,8 @@ export function newestOf(tiles: readonly OpenTile[]): readonly OpenTile[] {
 }
 
 /**
- * Yields the groups of the tiles in blocks, each of which is valid until the next one is requested.
- * The kernel runs in short turns, so that the thread can handle its messages in between.
+ * Yields the groups of the tiles in blocks, each valid until the next one is requested. The kernel
+ * runs in short time slices, so that the thread can handle messages in between.
  */
 export async function* kernelBlocks(
   kernel: ScanKernel,
@@ -386,14 +386,14 @@ export async function* kernelBlocks(
 }
 
 /**
- * How many tiles keep their dictionaries. This is enough for the tables that dashboards query again
- * and again, and more would only take memory.
+ * Maximum number of tiles with a cached dictionary. It covers the tables that dashboards query
+ * repeatedly; more would only use memory.
  */
 const TILES_MAX = 256;
 
 /**
- * How many characters of texts are kept for one tile. These are the texts of thousands of series,
- * and take some MB for all tiles.
+ * Maximum number of characters cached per tile. It covers the strings of thousands of series, and
+ * takes a few MB over all tiles.
  */
 const CHARS_KEPT_MAX = 65_536;
 
@@ -419,21 +419,21 @@ class GrowingDictionary implements ScanDictionary {
 }
 
 /**
- * Keeps the texts of tiles from query to query. So each tile has one dictionary, which reads the
- * newest snapshot. The number of a tile is never used for another one.
+ * Caches the strings of tiles across queries. Each tile has one dictionary, which reads the newest
+ * snapshot. Tile ids are never reused.
  */
 export class TileDictionaries {
   readonly #byTile = new LRUCache<number, GrowingDictionary>({ max: TILES_MAX });
 
   /**
-   * Returns the dictionary of a tile. New texts get higher codes and no code ever changes, so the
-   * reader with the most texts also serves older snapshots.
+   * Returns the dictionary of a tile. Codes are append-only and never change, so the reader with
+   * the most strings also serves older snapshots.
    */
   of(tile: number, reader: DictionaryReader): ScanDictionary {
-    const assertDefined = this.#byTile.get(tile);
-    if (assertDefined) {
-      if (reader.size > assertDefined.reader.size) assertDefined.reader = reader;
-      return assertDefined;
+    const cached = this.#byTile.get(tile);
+    if (cached) {
+      if (reader.size > cached.reader.size) cached.reader = reader;
+      return cached;
     }
     const dictionary = new GrowingDictionary(reader);
     this.#byTile.set(tile, dictionary);
@@ -442,11 +442,11 @@ export class TileDictionaries {
 }
 
 /**
- * Makes groups readable as a table, by SQL and without it. Its rows are the groups, and its columns
- * the keys and aggregates.
+ * Exposes groups as a table, with or without SQL. Its rows are the groups, and its columns are the
+ * keys and aggregates.
  *
- * Mostly there is one block of groups. A kernel with more of them has the first one ready, and
- * computes the others when they are read.
+ * There is usually one block of groups. If there are more, the first is ready and the others are
+ * computed on demand.
  */
 export class GroupsSource implements ScanSource {
   readonly columns: ScanSource['columns'];
@@ -455,7 +455,8 @@ export class GroupsSource implements ScanSource {
   #isFirstTaken = false;
 
   /**
-   * `first` has its first block. `again` begins anew for further cursors, if there are more blocks.
+   * `first` has its first block ready. If there are more blocks, `again` restarts the kernel for
+   * each further cursor.
    */
   constructor(
     { kernel, names }: { readonly kernel: ScanKernel; readonly names: readonly string[] },
@@ -471,7 +472,7 @@ export class GroupsSource implements ScanSource {
     return this.#first.groupsExpected;
   }
 
-  /** The number of groups, or undefined where it is not known yet. */
+  /** The number of groups, or undefined if it is not known yet. */
   get rowsKnown(): number | undefined {
     return this.#first.isWhole ? this.#first.slots.count : undefined;
   }

@@ -1,12 +1,12 @@
 /**
- * Divides a part whose sources are open into parts of about the same size, so that several threads
- * of this process can read them. Pure.
+ * Splits a fragment with open sources into fragments of similar size, so that several local threads
+ * can read them. Pure.
  *
  *     tiles       ├─────── a ───────┼ b ┼─── c ───┤      objects     · · · ·
- *     parts       ├── 1 ──┼── 2 ──┼─── 3 ──┼── 4 ──┼ ·  ·  ·  ·
+ *     fragments   ├── 1 ──┼── 2 ──┼─── 3 ──┼── 4 ──┼ ·  ·  ·  ·
  *
- * Tiles are cut where that is needed. All other sources stay whole. The parts have the order of the
- * sources, so that of equal times the first one counts, as where one thread reads all.
+ * Tiles are cut where necessary; other sources stay whole. The fragments keep the source order, so
+ * the first source wins ties between equal timestamps, as in a single-threaded read.
  */
 import { noOtherFields } from '../../base/fast-paths.ts';
 import { FRAGMENT_CELLS_MAX, FRAGMENT_CELLS_MIN } from '../../base/limits/query.ts';
@@ -20,7 +20,7 @@ import type { Fragment, Source, TileSource } from './fragment.ts';
  * of the rows, so that several threads or processes can share the work.
  */
 export function isDivisible(kernel: ScanKernel): boolean {
-  // Keys, filters and the states of aggregates depend on nothing but each row itself.
+  // Keys, filters and aggregate states depend only on the current row.
   const { keys: _keys, aggregates: _aggregates, window, ...filters } = kernel;
   const { time: _time, seriesFilters: _series, rowFilters: _rows, ...rest } = filters;
   noOtherFields(rest);
@@ -28,15 +28,15 @@ export function isDivisible(kernel: ScanKernel): boolean {
 }
 
 /**
- * Returns the part itself if more threads would not make it faster. `cellsMin` are the cells from
- * which another thread is asked.
+ * Returns the fragment unsplit if more threads would not make it faster. `cellsMin` is the minimum
+ * number of cells that justifies another thread.
  */
 export function splitFragment<P extends Fragment>(
   part: P,
   threads: number,
   cellsMin = FRAGMENT_CELLS_MIN,
 ): readonly P[] {
-  // Rows that are sent as they are have no filters.
+  // Fragments that send raw rows have no filters.
   const kernel = 'kernel' in part ? part.kernel : part.filters;
   if (kernel === undefined || threads < 2) return [part];
   const read = { keys: [], aggregates: [], ...kernel };
@@ -45,9 +45,9 @@ export function splitFragment<P extends Fragment>(
   if (cells < 2 * cellsMin) return [part];
   const rounds = Math.ceil(cells / FRAGMENT_CELLS_MAX / threads);
   const count = Math.min(Math.floor(cells / cellsMin), rounds * threads);
-  const filling = new Filling({ count, cells: cells / count });
-  for (const [at, source] of part.sources.entries()) filling.add(source, sizes[at]!);
-  return filling.shares.map(({ sources }) => ({ ...part, sources }));
+  const builder = new ShareBuilder({ count, cells: cells / count });
+  for (const [at, source] of part.sources.entries()) builder.add(source, sizes[at]!);
+  return builder.shares.map(({ sources }) => ({ ...part, sources }));
 }
 
 interface Share {
@@ -55,8 +55,8 @@ interface Share {
   cells: number;
 }
 
-/** Fills one share after the other. The last one takes whatever is left. */
-class Filling {
+/** Fills the shares in order. The last one takes the remainder. */
+class ShareBuilder {
   readonly shares: Share[] = [];
   readonly #count: number;
   readonly #cells: number;
@@ -69,9 +69,9 @@ class Filling {
   add(source: Source, cells: number): void {
     const isCut = source.kind === 'tile';
     const share = this.#next(Math.min(cells / 2, this.#cells / (isCut ? 8 : 2)));
-    const room = this.#roomIn(share);
-    if (isCut && cells > room) {
-      this.#addPieces(source, cells, room);
+    const capacity = this.#capacityOf(share);
+    if (isCut && cells > capacity) {
+      this.#addPieces(source, cells, capacity);
       return;
     }
     share.sources.push(source);
@@ -79,10 +79,10 @@ class Filling {
   }
 
   /** Cuts a tile so that its first piece fills the current share. */
-  #addPieces(source: TileSource, cells: number, room: number): void {
+  #addPieces(source: TileSource, cells: number, capacity: number): void {
     const { rows } = source.tile.statistics;
     const rowsIn = (most: number): number => Math.ceil((most * rows) / cells);
-    const pieces = { first: rowsIn(room), rows: rowsIn(this.#cells) };
+    const pieces = { first: rowsIn(capacity), rows: rowsIn(this.#cells) };
     for (const tile of cutSnapshot(source.tile, pieces)) {
       const own = (tile.statistics.rows * cells) / rows;
       const share = this.#next(own / 2);
@@ -91,14 +91,14 @@ class Filling {
     }
   }
 
-  #roomIn({ cells }: Share): number {
+  #capacityOf({ cells }: Share): number {
     return this.shares.length === this.#count ? Number.POSITIVE_INFINITY : this.#cells - cells;
   }
 
-  /** Returns the current share, or a new one if it has room for fewer cells than this. */
+  /** Returns the current share, or a new one if its free capacity is less than `cells`. */
   #next(cells: number): Share {
     const current = this.shares.at(-1);
-    if (current !== undefined && this.#roomIn(current) >= cells) return current;
+    if (current !== undefined && this.#capacityOf(current) >= cells) return current;
     const share = { sources: [], cells: 0 };
     this.shares.push(share);
     return share;

@@ -1,14 +1,12 @@
 /**
- * Runs a kernel: reads the rows of one group of series after the other, and fills blocks of
- * results.
+ * Runs a kernel: reads the rows one series group at a time, and fills blocks of results.
  *
  *   advance(cells) … advance(cells) ─► true     a block is complete: slots 0 … slots.count - 1
  *   next(), advance(cells) … ─► true            the next one; after the last, `isOver`
  *
- * A group is never spread over two blocks. A block has some ten thousand slots, or more where a
- * single group has more. So memory depends on the largest group, and not on the size of the result.
- * advance() returns after it has read about as many cells as it was told, so that the thread can
- * answer messages in between.
+ * A group never spans two blocks. A block has about BLOCK_SLOTS slots, or more if a single group
+ * has more. Memory therefore depends on the largest group, not on the size of the result. advance()
+ * returns after about the given number of cells, so that the thread can handle messages in between.
  */
 
 import { assertDefined } from '../../base/assert.ts';
@@ -37,7 +35,7 @@ import { type Accumulator, Runs } from './states/accumulator.ts';
 import { AggregateStates, type Edge } from './states/aggregate-states.ts';
 import { EdgeRows } from './states/edge-rows.ts';
 
-/** A block with so many slots is complete when its current group ends. */
+/** A block with this many slots is complete when its current group ends. */
 const BLOCK_SLOTS = 16_384;
 /** The number of a group of series, and the halves of a bin's start. */
 const BINNED_INTS = 3;
@@ -105,7 +103,7 @@ export class KernelRun implements GroupBlocks {
     else this.#values.group(from, until, RUNS);
   };
 
-  /** Reads about so many cells. Returns true once a block is complete. */
+  /** Reads about `cells` cells. Returns true once a block is complete. */
   advance(cells: number): boolean {
     const groups = this.#groups;
     let left = cells;
@@ -131,7 +129,7 @@ export class KernelRun implements GroupBlocks {
     return true;
   }
 
-  /** Computes the next block, or the first one, in one turn. */
+  /** Computes the next block, or the first one, without yielding. */
   nextBlock(): boolean {
     if (this.#isReady && this.isOver) return false;
     if (this.#isReady) this.next();

@@ -1,6 +1,6 @@
 /**
- * Replaces or counts the columns that a kernel names. In all types of scan-kernel.ts, they are what
- * is not computed under the names `column`, `x` and `partition`.
+ * Maps or counts the columns that a kernel references. In all types of scan-kernel.ts, these are
+ * the non-computed values of the properties `column`, `x` and `partition`.
  */
 import type { ScanKernel } from './scan-kernel.ts';
 
@@ -26,12 +26,12 @@ export function columnsRead<C>({
   return { aggregated, filtered: count - aggregated };
 }
 
-/** Returns a copy of what has this name in a kernel. Conditions on texts name no columns. */
-function mapped(part: unknown, name: string, map: (column: unknown) => unknown): unknown {
-  if (typeof part !== 'object' || part === null || name === 'condition') return part;
-  if (Array.isArray(part)) return part.map((each) => mapped(each, name, map));
-  const copy: Record<string, unknown> = { ...part };
-  if (OF_COLUMNS.has(name) && copy['kind'] !== 'computed') return map(part);
+/** Returns a mapped copy of the kernel property `name`. String conditions reference no columns. */
+function mapped(node: unknown, name: string, map: (column: unknown) => unknown): unknown {
+  if (typeof node !== 'object' || node === null || name === 'condition') return node;
+  if (Array.isArray(node)) return node.map((each) => mapped(each, name, map));
+  const copy: Record<string, unknown> = { ...node };
+  if (OF_COLUMNS.has(name) && copy['kind'] !== 'computed') return map(node);
   for (const key in copy) copy[key] = mapped(copy[key], key, map);
   return copy;
 }

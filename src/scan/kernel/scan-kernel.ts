@@ -40,7 +40,7 @@ export type SeriesFilter<C = KernelColumn> =
   | { readonly kind: 'and' | 'or'; readonly operands: readonly SeriesFilter<C>[] }
   | { readonly kind: 'not'; readonly operand: SeriesFilter<C> };
 
-/** What is filtered or aggregated: a column, or what is computed of the columns of each row. */
+/** An input of a filter or aggregate: a column, or an expression over the columns of each row. */
 export type Operand<C = KernelColumn> = C | Computed<C>;
 
 export interface Computed<C = KernelColumn> {
@@ -56,8 +56,8 @@ export type Arithmetic = '+' | '-' | '*' | '/' | '%';
 export type NumberFunction = 'abs' | 'ceil' | 'floor' | 'sqrt' | 'trunc';
 
 /**
- * How a value is computed. Calculations are of the type that is asked for, of which integers have
- * only sums, differences, products and absolute values. These fail if they do not fit a bigint.
+ * An expression, evaluated in the requested type. Integers support only sums, differences, products
+ * and absolute values, which fail on bigint overflow.
  */
 export type RowValue<C = KernelColumn> =
   /** `column` is a measure of the computed type, or a bigint that is read as a double. */
@@ -73,7 +73,7 @@ export type RowValue<C = KernelColumn> =
   /** The double nearest to a bigint, which is computed as such. */
   | { readonly kind: 'from-bigint'; readonly operand: RowValue<C> }
   | { readonly kind: 'function'; readonly name: NumberFunction; readonly operand: RowValue<C> }
-  /** Rounds half away from zero, to so many decimals. */
+  /** Rounds half away from zero, to `decimals` decimal places. */
   | { readonly kind: 'round'; readonly operand: RowValue<C>; readonly decimals: number }
   /** The first branch whose condition is true has the value. */
   | {
@@ -149,8 +149,8 @@ export type KernelAggregate<C = KernelColumn> =
       readonly at: number | readonly number[];
     }
   /**
-   * How many different values there are: about how many for a double, bigint or timestamp, and
-   * exactly for dimensions and measure_name.
+   * The number of distinct values: approximate for a double, bigint or timestamp, and exact for
+   * dimensions and measure_name.
    */
   | { readonly kind: 'distinct'; readonly column: Operand<C> };
 
@@ -166,9 +166,9 @@ export interface ScanKernel<C = KernelColumn> {
 }
 
 /**
- * Which row is the one before: rows with the same values in the columns of `partition`, which are
- * dimensions or measure_name, follow each other by time. Those that fail a filter of the kernel do
- * not count, but those that only fail a filter of the window do.
+ * Defines the previous row: rows are partitioned by `partition` (dimensions or measure_name) and
+ * ordered by time. Rows that fail a filter of the kernel do not count, but those that only fail a
+ * filter of the window do.
  */
 export interface KernelWindow<C = KernelColumn> {
   readonly partition: readonly C[];

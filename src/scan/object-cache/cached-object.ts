@@ -10,31 +10,31 @@ import type { MagneticStore, ReadableObject, StoredFile } from '../../magnetic/a
 import type { LentMemory, TileImage } from '../../memory/api.ts';
 import type { TileObject } from '../../tiles/api.ts';
 
-/** An object to be decoded into the form of a hot tile, with the columns that are wanted. */
+/** An object to decode into the layout of a hot tile, with the requested columns. */
 export interface CachedObject extends ReadableObject {
   readonly table: TableId;
   readonly minTime: bigint;
   readonly maxTime: bigint;
   /** The dimensions that the object has, with their series keys. */
   readonly dimensions: readonly { readonly id: number; readonly name: string }[];
-  /** The wanted measure columns, as far as the object has them. */
+  /** The requested measure columns that exist in the object. */
   readonly columns: readonly { readonly id: number; readonly type: StoredType }[];
 }
 
-/** An object with its file, so that the file can be copied to this machine and kept there. */
+/** An object (`resident`) with its file, so that the file can be fetched and pinned locally. */
 export interface DecodableObject {
   readonly file: StoredFile;
   readonly resident: CachedObject;
 }
 
-/** Has a thread decode an object into memory that the store has lent. */
+/** Instructs a thread to decode an object into memory that the memory store has lent. */
 export interface DecodeOrder {
   readonly kind: 'decode';
   readonly object: CachedObject;
   readonly lent: LentMemory;
 }
 
-/** A decoded object on its way to the memory that all threads share. */
+/** A decoded object that is not yet in shared memory. */
 export interface DecodedObject {
   readonly image: TileImage;
   readonly columns: CachedObject['columns'];
@@ -58,12 +58,12 @@ export function decodableObject(
   return { file: fileOf(object), resident };
 }
 
-/** Leaves out what other processes do not need to find the file. */
+/** Keeps only the fields that other processes need to locate the file. */
 function fileOf({ key, bytes, crc32, base }: StoredFile): StoredFile {
   return { key, bytes, crc32, ...(base && { base: fileOf(base) }) };
 }
 
-/** Returns the object with the paths that its files have in this process. */
+/** Returns the object with the local paths of its files. */
 export function withOwnPaths<O extends DecodableObject>(object: O, magnetic: MagneticStore): O {
   const { file, resident } = object;
   const base = resident.base && { ...resident.base, path: magnetic.path(file.base!.key) };
@@ -82,7 +82,7 @@ export function measuresOf({ schema }: TableEntry): CachedObject['columns'] {
   );
 }
 
-/** Returns those of the columns that the object has. */
+/** Returns the subset of `columns` that exists in the object. */
 export function columnsIn(
   object: TileObject,
   columns: CachedObject['columns'],
@@ -90,14 +90,14 @@ export function columnsIn(
   return columns.filter(({ id }) => object.columns.includes(id));
 }
 
-/** Returns how many values are decoded: the times and the wanted columns. */
+/** Returns how many values are decoded: the times and the requested columns. */
 export function cachedCells({ rows, columns }: Pick<CachedObject, 'rows' | 'columns'>): number {
   return rows * (1 + columns.length);
 }
 
 /**
- * Returns about how many bytes the decoded object takes: 8 for each time, version and value. Series
- * and texts take little in comparison.
+ * Estimates the size of the decoded object: 8 bytes for each time, version and value. Series and
+ * strings are negligible in comparison.
  */
 export function cachedBytes({ rows, columns }: Pick<CachedObject, 'rows' | 'columns'>): number {
   return rows * 8 * (2 + columns.length);

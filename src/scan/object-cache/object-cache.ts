@@ -1,18 +1,19 @@
 /**
- * Decodes objects of the magnetic store that are often queried into the memory that all threads
- * share. From then on every reader finds their rows there, like hot rows.
+ * The object cache: decodes frequently queried objects of the magnetic store into shared memory,
+ * where every thread reads them like hot rows.
  *
- *     statement ──► find() ──► decoded: read as a tile in memory
- *              └──► want() ──► not decoded: SQL reads the objects this time, and a query worker
- *                              decodes them meanwhile, if that is likely to pay. Or a kernel
- *                              waits for those that are missing: isWorthWaiting()
+ *     statement ──► find() ──► hit: read as a tile in memory
+ *              └──► want() ──► miss: SQL reads the objects this time, and a query worker decodes
+ *                              them in the background if that is likely to pay off. Or a kernel
+ *                              waits for the missing ones: isWorthWaiting()
  *
- * An object with few columns is decoded with all of them, and another one with those that are
- * wanted. If a statement wants others, it is decoded again. Objects never change, so a decoded one
- * is never out of date. One that is being read stays in memory until then, even beyond the budget.
+ * A small object is decoded with all its columns, a large one with only the requested columns. It
+ * is decoded again if a statement needs others. Objects are immutable, so an entry is never stale.
+ * An entry stays in memory while it is being read, even if that exceeds the budget.
  *
- * Decoding takes several times as long as SQL, so it does not pay for objects that are wanted once.
- * Nor does it pay for objects that exceed the budget together, as they would push each other out.
+ * Decoding takes several times as long as a SQL scan, so it does not pay off for objects that are
+ * read once. Nor does it for a set of objects that exceeds the budget, as they would evict each
+ * other.
  */
 
 import { LRUCache } from 'lru-cache';
@@ -47,44 +48,44 @@ export interface ObjectCacheOptions {
   readonly magnetic: MagneticStore;
   /** Decodes an object in a thread that has an engine, in lent memory. Rejects with RunFailure. */
   readonly decode: (object: DecodableObject, lent: LentMemory) => Promise<TileImage>;
-  /** Whether one more thread that decodes has nothing else to do; never by default. */
+  /** Whether another decoding thread is idle. Defaults to never. */
   readonly isIdle?: () => boolean;
-  /** The most bytes that all decoded objects may take together, whatever else needs memory. */
+  /** The cache's guaranteed budget in bytes, regardless of other demand for memory. */
   readonly bytesMax: number;
-  /** Memory that they may take besides for as long as nothing else needs it. */
+  /** Additional memory that the cache may use while nothing else needs it. */
   readonly spare?: { readonly bytes: () => number; readonly timers: Timers };
-  /** Called if an object for which no statement waits cannot be decoded. */
+  /** Called if background decoding of an object fails. */
   readonly onFailed: (error: unknown) => void;
 }
 
-interface Resident {
+interface CacheEntry {
   readonly tile: RemoteTile;
   readonly columns: CachedObject['columns'];
 }
 
 /**
- * Cells of an object that is decoded with all its columns: half a second for a thread. To decode it
- * again whenever a statement wants another column would take longer.
+ * Maximum cells of an object that is decoded with all its columns: half a second for one thread.
+ * Decoding it again for each newly requested column would take longer.
  */
 const WHOLE_CELLS_MAX = 16_000_000;
-/** The share of its expected memory that an object gets lent. Blocks have only certain sizes. */
+/** Memory lent for decoding, as a multiple of the estimate, since blocks come in fixed sizes. */
 const LENT_SHARE = 5 / 4;
-/** Time after which memory is given back that others need. */
+/** Interval at which the cache releases memory that is needed elsewhere. */
 const TRIM_MS = 1000;
-/** The largest share of the memory that one object takes as soon as it is written. */
-const TAKEN_SHARE_MAX = 1 / 4;
+/** The largest fraction of the cache that one object may take when it is cached on write. */
+const WRITE_THROUGH_SHARE_MAX = 1 / 4;
 
 export class ObjectCache {
   readonly #options: ObjectCacheOptions;
-  readonly #byPath: LRUCache<string, Resident>;
-  /** How many statements have wanted an object while it was not decoded, by its path. */
+  readonly #byPath: LRUCache<string, CacheEntry>;
+  /** The number of cache misses of each object, by path. */
   readonly #uses = new LRUCache<string, number>({ max: OBJECTS_COUNTED_MAX });
   /**
-   * How many times the expected memory an object took when it was decoded, by its path. This is
-   * much more than 1 if its series are short.
+   * The ratio of actual to estimated decoded size, by path. It is far above 1 for objects with
+   * short series.
    */
   readonly #growth = new LRUCache<string, number>({ max: OBJECTS_COUNTED_MAX });
-  readonly #wanted = new Map<string, DecodableObject>();
+  readonly #queued = new Map<string, DecodableObject>();
   readonly #decoding = new Map<string, Promise<void>>();
   /** Paths of objects that were forgotten while they were being decoded. */
   readonly #forgotten = new Set<string>();
@@ -94,8 +95,8 @@ export class ObjectCache {
 
   constructor(options: ObjectCacheOptions) {
     this.#options = options;
-    this.#byPath = new LRUCache<string, Resident>({
-      // How much memory there is changes with time, so #trim() drops what does not fit.
+    this.#byPath = new LRUCache<string, CacheEntry>({
+      // The budget changes over time, so #trim() does the eviction.
       maxSize: Number.MAX_SAFE_INTEGER,
       sizeCalculation: ({ tile }) => Math.max(1, tile.bytes),
       dispose: ({ tile }) => tile.drop(),
@@ -103,21 +104,18 @@ export class ObjectCache {
     this.#stopTrimming = options.spare?.timers.every(TRIM_MS, () => this.#trim());
   }
 
-  /** The most bytes that all decoded objects may take together at present. */
+  /** The current budget of the cache, in bytes. */
   get bytesMax(): number {
     const { bytesMax, spare } = this.#options;
     return bytesMax + (spare?.bytes() ?? 0);
   }
 
-  /**
-   * The most bytes of an object that is taken as soon as it is written. Larger ones would push too
-   * many others out.
-   */
+  /** Maximum size of an object that is cached on write. Larger ones would evict too many others. */
   get objectBytesMax(): number {
-    return this.bytesMax * TAKEN_SHARE_MAX;
+    return this.bytesMax * WRITE_THROUGH_SHARE_MAX;
   }
 
-  /** Returns undefined unless the object is decoded with all the wanted columns. */
+  /** Returns undefined unless the object is cached with all requested columns. */
   find({ path, columns }: Pick<CachedObject, 'path' | 'columns'>): RemoteTile | undefined {
     const resident = this.#byPath.get(path);
     const isWhole = columns.every(({ id }) => resident?.columns.some((one) => one.id === id));
@@ -125,12 +123,12 @@ export class ObjectCache {
   }
 
   /**
-   * Notes that a statement could use these objects decoded. The missing ones are decoded once each
-   * of them has been wanted often enough, or if most of the objects are decoded already. So a newly
-   * sealed object soon joins the older ones.
+   * Records that a statement could use these objects from the cache. The missing ones are decoded
+   * once each has been requested often enough, or if most of the objects are already cached. A
+   * newly sealed object therefore soon joins the older ones.
    *
-   * `wholeOf` describes an object with all its columns. If these are not many, and there is room
-   * for all objects with them, all are decoded, as the next statement may want others.
+   * `wholeOf` describes an object with all its columns. If the object is small, and all objects fit
+   * with all their columns, every column is decoded, because the next statement may need others.
    */
   want(
     objects: readonly DecodableObject[],
@@ -142,26 +140,26 @@ export class ObjectCache {
       this.#uses.set(path, (this.#uses.get(path) ?? 0) + 1);
     }
     if (cellsOf(objects) > cellsMax || !this.#isWorthDecoding(objects, missing)) return;
-    const isRoomy = this.#bytesOfAll(objects.map(wholeOf)) <= this.bytesMax;
+    const allFit = this.#bytesOfAll(objects.map(wholeOf)) <= this.bytesMax;
     for (const object of missing) {
       const { path } = object.resident;
       const whole = wholeOf(object);
       const isSmall =
         cachedCells(whole) <= WHOLE_CELLS_MAX && this.#bytesOf(whole) <= this.objectBytesMax;
-      const resident = isRoomy && isSmall ? whole : object.resident;
-      const columns = united(resident.columns, this.#wanted.get(path)?.resident.columns);
-      this.#wanted.set(path, { ...object, resident: { ...resident, columns } });
+      const resident = allFit && isSmall ? whole : object.resident;
+      const columns = unionOf(resident.columns, this.#queued.get(path)?.resident.columns);
+      this.#queued.set(path, { ...object, resident: { ...resident, columns } });
     }
     this.#begin();
   }
 
-  /** Whether it pays for one statement to have those of the objects decoded that are missing. */
+  /** Whether it pays off for a statement to wait until the missing objects are decoded. */
   isWorthWaiting(objects: readonly DecodableObject[]): boolean {
     const missing = this.#missing(objects);
     return cellsOf(missing) <= DECODED_CELLS_MAX && this.#isWorthDecoding(objects, missing);
   }
 
-  /** Whether later statements will find all of the objects in memory, and are likely to come. */
+  /** Whether all the objects fit in the cache and are likely to be queried again. */
   #isWorthDecoding(
     objects: readonly DecodableObject[],
     missing: readonly DecodableObject[],
@@ -177,9 +175,8 @@ export class ObjectCache {
   }
 
   /**
-   * Returns the rows of the objects to callers that cannot read them by SQL, and decodes those that
-   * are missing. The caller keeps their files pinned, and releases the snapshots. Rejects with
-   * RunFailure.
+   * Returns the rows of the objects to callers that cannot read them by SQL, decoding the missing
+   * ones. The caller keeps the files pinned and releases the snapshots. Rejects with RunFailure.
    */
   async open(
     objects: readonly DecodableObject[],
@@ -197,31 +194,31 @@ export class ObjectCache {
     }
   }
 
-  /** Takes an object that was decoded when it was written, with all its columns. */
+  /** Caches an object that was decoded with all its columns when it was written. */
   async take(path: string, { image, columns }: DecodedObject): Promise<void> {
     if (this.#isStopped) return;
-    this.#keep(path, { tile: await this.#options.memory.bring(image), columns });
+    this.#insert(path, { tile: await this.#options.memory.bring(image), columns });
   }
 
-  /** Drops objects that belong to no tile any more. */
+  /** Evicts objects that no longer belong to a tile. */
   forget(paths: Iterable<string>): void {
     for (const path of paths) {
       this.#byPath.delete(path);
-      this.#wanted.delete(path);
+      this.#queued.delete(path);
       if (this.#decoding.has(path)) this.#forgotten.add(path);
     }
   }
 
-  /** Resolves when all objects that are wanted so far have been decoded. */
+  /** Resolves when all objects queued so far have been decoded. */
   async settled(): Promise<void> {
     while (this.#working !== undefined) await this.#working;
   }
 
-  /** Ends the decoding. Resolves when the object under way is finished. */
+  /** Stops decoding. Resolves when the decoding in progress has finished. */
   async stop(): Promise<void> {
     this.#isStopped = true;
     this.#stopTrimming?.();
-    this.forget([...this.#wanted.keys()]);
+    this.forget([...this.#queued.keys()]);
     await this.#working;
   }
 
@@ -238,31 +235,31 @@ export class ObjectCache {
   }
 
   #begin(): void {
-    if (this.#wanted.size === 0 || this.#isStopped) return;
+    if (this.#queued.size === 0 || this.#isStopped) return;
     this.#working ??= this.#work().finally(() => {
       this.#working = undefined;
       this.#begin();
     });
   }
 
-  /** Decodes the wanted objects: one at a time, and others in threads that are idle. */
+  /** Decodes the queued objects one at a time, or in parallel while threads are idle. */
   async #work(): Promise<void> {
     const running = new Set<Promise<void>>();
-    while (this.#wanted.size + running.size > 0) {
-      const [next] = this.#wanted.values();
+    while (this.#queued.size + running.size > 0) {
+      const [next] = this.#queued.values();
       if (next === undefined || (running.size > 0 && this.#options.isIdle?.() !== true)) {
         await Promise.race(running);
         continue;
       }
-      this.#wanted.delete(next.resident.path);
+      this.#queued.delete(next.resident.path);
       const decoding = this.#decodeWanted(next).finally(() => running.delete(decoding));
       running.add(decoding);
     }
   }
 
   /**
-   * The object's file is not pinned, because that would take room from queries. An object whose file
-   * is not on this machine any more is left out until it is wanted again.
+   * The object's file is not pinned, because that would take disk cache space from queries. An
+   * object whose file is no longer local is skipped until it is requested again.
    */
   async #decodeWanted(object: DecodableObject): Promise<void> {
     const { magnetic, onFailed } = this.#options;
@@ -277,8 +274,8 @@ export class ObjectCache {
   }
 
   /**
-   * Gives the decoded object to a function, which has to be done with it when it returns. The
-   * caller keeps the file pinned. Rejects with RunFailure.
+   * Passes the cached object to `use`, which must not keep it after returning. The caller keeps the
+   * file pinned. Rejects with RunFailure.
    */
   async read(object: DecodableObject, use: (tile: RemoteTile) => void): Promise<void> {
     const { path } = object.resident;
@@ -291,10 +288,10 @@ export class ObjectCache {
     else await this.#decode(object, use);
   }
 
-  /** Calls `onTile` before the tile may be dropped again to make room for others. */
+  /** Calls `onTile` before the tile can be evicted. */
   async #decode(object: DecodableObject, onTile: (tile: RemoteTile) => void): Promise<void> {
     const { path } = object.resident;
-    const decoding = this.#bring(object, onTile);
+    const decoding = this.#load(object, onTile);
     this.#decoding.set(path, decoding);
     try {
       await decoding;
@@ -307,18 +304,18 @@ export class ObjectCache {
     }
   }
 
-  async #bring(
+  async #load(
     { file, resident }: DecodableObject,
     onTile: (tile: RemoteTile) => void,
   ): Promise<void> {
     const { memory } = this.#options;
     const { path } = resident;
-    const columns = united(resident.columns, this.#byPath.peek(path)?.columns);
-    const wanted = { ...resident, columns };
-    const tile = await memory.bring(await this.#decoded({ file, resident: wanted }));
+    const columns = unionOf(resident.columns, this.#byPath.peek(path)?.columns);
+    const requested = { ...resident, columns };
+    const tile = await memory.bring(await this.#decoded({ file, resident: requested }));
     onTile(tile);
-    this.#growth.set(path, tile.bytes / cachedBytes(wanted));
-    this.#keep(path, { tile, columns: wanted.columns });
+    this.#growth.set(path, tile.bytes / cachedBytes(requested));
+    this.#insert(path, { tile, columns: requested.columns });
   }
 
   async #decoded(object: DecodableObject): Promise<TileImage> {
@@ -333,13 +330,13 @@ export class ObjectCache {
     }
   }
 
-  #keep(path: string, own: Resident): void {
-    if (this.#forgotten.has(path) || own.tile.bytes > this.bytesMax) own.tile.drop();
-    else this.#byPath.set(path, own);
+  #insert(path: string, entry: CacheEntry): void {
+    if (this.#forgotten.has(path) || entry.tile.bytes > this.bytesMax) entry.tile.drop();
+    else this.#byPath.set(path, entry);
     this.#trim();
   }
 
-  /** Drops those that were not used for longest until there is room for the rest. */
+  /** Evicts the least recently used entries until the rest fit the budget. */
   #trim(): void {
     const { bytesMax } = this;
     while (this.#byPath.calculatedSize > bytesMax) this.#byPath.pop();
@@ -348,7 +345,7 @@ export class ObjectCache {
 
 type Columns = CachedObject['columns'];
 
-function united(columns: Columns, others: Columns = []): Columns {
+function unionOf(columns: Columns, others: Columns = []): Columns {
   return [...columns, ...others.filter(({ id }) => columns.every((one) => one.id !== id))];
 }
 

@@ -1,14 +1,14 @@
 /**
- * Finds out whether a generation and an object of its tile may have versions of the same row.
+ * Determines whether a generation and an object of the same tile may hold versions of the same row.
  *
- *     tile with hot rows and objects ──► summaries of the objects ──► times of their series
- *     mayMeet(generation, object)    ──► no series has rows of both at the same time: no
+ *     tile with hot rows and objects ──► summaries of the objects ──► time ranges of their series
+ *     a generation and an object     ──► no series has rows in both at the same time: no overlap
  *
- * A history that is loaded host by host, or a gap that is filled, shares times with what is stored,
- * but no row. Its rows can then be read as they are, and summaries answer for the objects.
+ * A backfill that arrives host by host, or fills a gap, shares a time range with stored data but no
+ * row. Its rows then need no deduplication, and the objects can be read from their summaries.
  *
- * Summaries are read in the background as soon as a tile has both. Until then, and for an object
- * without a summary, the answer is yes.
+ * Summaries are loaded in the background as soon as a tile has both. Until then, and for an object
+ * without a summary, an overlap is assumed.
  */
 
 import { LRUCache } from 'lru-cache';
@@ -44,18 +44,18 @@ export class Overlaps {
       Math.max(1, places.byteLength + starts.byteLength + times.byteLength),
   });
   /** Keys of objects without a summary, which are small. */
-  readonly #untold = new LRUCache<string, true>({ max: OBJECTS_COUNTED_MAX });
-  /** Ends when the summaries of all tiles that were looked at have been read. */
+  readonly #withoutSummary = new LRUCache<string, true>({ max: OBJECTS_COUNTED_MAX });
+  /** Resolves when all summary loads queued so far have finished. */
   #reading: Promise<void> = Promise.resolve();
 
   constructor(options: OverlapsOptions) {
     this.#options = options;
     const { catalog } = options;
     for (const table of catalog.state.tables.keys()) {
-      for (const { id } of catalog.state.tiles.within(table)) this.#look(id);
+      for (const { id } of catalog.state.tiles.within(table)) this.#prefetch(id);
     }
     catalog.onChange((change) => {
-      if ('tiles' in change) for (const id of change.tiles.touched) this.#look(id);
+      if ('tiles' in change) for (const id of change.tiles.touched) this.#prefetch(id);
     });
   }
 
@@ -68,21 +68,21 @@ export class Overlaps {
     return memory.meets(generation, times);
   }
 
-  /** Resolves with the times of the object's series; undefined if it has no summary that tells. */
+  /** Resolves with the time ranges of the object's series; undefined if no summary is available. */
   async timesOf(object: TileObject, tile: TileId): Promise<SeriesTimes | undefined> {
-    const assertDefined = this.#times.get(object.key);
-    if (assertDefined !== undefined || this.#untold.has(object.key)) return assertDefined;
+    const cached = this.#times.get(object.key);
+    if (cached !== undefined || this.#withoutSummary.has(object.key)) return cached;
     this.#reading = this.#reading.then(() => this.#read(object, tile));
     await this.#reading;
     return this.#times.get(object.key);
   }
 
-  /** Resolves when what is known so far has been read. */
+  /** Resolves when all summary loads queued so far have finished. */
   settled(): Promise<void> {
     return this.#reading;
   }
 
-  #look(id: TileId): void {
+  #prefetch(id: TileId): void {
     const tile = this.#options.catalog.state.tiles.tile(id);
     if (tile === undefined || tile.objects.length === 0 || generationsOf(tile).length === 0) return;
     const missing = tile.objects.filter(({ key }) => !this.#times.has(key));
@@ -103,66 +103,66 @@ export class Overlaps {
         magnetic.path((object.base ?? object).key),
         KEYS_ONLY,
       );
-      if (summary === undefined) this.#untold.set(object.key, true);
+      if (summary === undefined) this.#withoutSummary.set(object.key, true);
       else this.#times.set(object.key, seriesTimesOf(summary, schema));
     } catch {
-      // The object may have been replaced in the meantime; a damaged one is reported by its readers.
+      // The object may have been replaced in the meantime. Corruption is reported by its readers.
     }
   }
 }
 
-/** Rows that are farther apart than so many times their average interval have a gap between them. */
+/** Rows further apart than this multiple of their average interval have a gap between them. */
 const GAP_INTERVALS = 2;
 
 /**
- * Makes of an object's summary the times at which each of its series has rows.
+ * Derives from an object's summary the time ranges in which each series has rows.
  *
  *     cells of a series    ├─ hour ─┤├─ hour ─┤├─ ho          ur ─┤├─ hour ─┤
- *     its stretches        ├───────── stretch ───┤          ├─── stretch ───┤
+ *     its ranges           ├────────── range ────┤          ├──── range ────┤
  *
- * Cells that follow each other at the usual interval of the rows make one stretch, so most series
- * have one or a few.
+ * Consecutive cells that are no further apart than the usual row interval form one range, so most
+ * series have only one or a few.
  */
 function seriesTimesOf(summary: ObjectSummary, schema: TableSchema): SeriesTimes {
-  const stretches = stretchesOf(summary);
-  const byPlace = new Map<number, bigint[]>();
-  for (const [series, times] of stretches) {
-    const place = placeOf(summary, schema, series);
-    const others = byPlace.get(place);
-    // Two series of one place are so rare that one stretch for both is exact enough.
+  const ranges = timeRangesOf(summary);
+  const byHash = new Map<number, bigint[]>();
+  for (const [series, times] of ranges) {
+    const hash = seriesHashOf(summary, schema, series);
+    const others = byHash.get(hash);
+    // Hash collisions between series are so rare that one range for both is precise enough.
     const both = others && [...others, ...times];
-    byPlace.set(place, both ? [both.reduce(smaller), both.reduce(larger)] : times);
+    byHash.set(hash, both ? [both.reduce(smaller), both.reduce(larger)] : times);
   }
-  const places = Uint32Array.from(byPlace.keys()).sort();
+  const places = Uint32Array.from(byHash.keys()).sort();
   const starts = new Int32Array(places.length + 1);
   const times: bigint[] = [];
-  places.forEach((place, at) => {
-    times.push(...assertDefined(byPlace.get(place), 'the stretches of a place'));
+  places.forEach((hash, at) => {
+    times.push(...assertDefined(byHash.get(hash), 'the time ranges of a series'));
     starts[at + 1] = times.length / 2;
   });
   return { places, starts, times: BigInt64Array.from(times) };
 }
 
-/** For each series the first and the last time of each stretch. */
-function stretchesOf(summary: ObjectSummary): ReadonlyMap<number, bigint[]> {
+/** Returns, for each series, the first and last time of each range. */
+function timeRangesOf(summary: ObjectSummary): ReadonlyMap<number, bigint[]> {
   const { series, rows, firstTimes, lastTimes } = summary;
-  const stretches = new Map<number, bigint[]>();
+  const ranges = new Map<number, bigint[]>();
   let usualNanos = 0n;
   for (let cell = 0; cell < series.length; cell++) {
     const first = firstTimes[cell]!;
     const last = lastTimes[cell]!;
-    const times = stretches.get(series[cell]!);
+    const times = ranges.get(series[cell]!);
     const before = times?.at(-1);
-    if (times === undefined) stretches.set(series[cell]!, [first, last]);
+    if (times === undefined) ranges.set(series[cell]!, [first, last]);
     else if (before !== undefined && first - before <= usualNanos) times[times.length - 1] = last;
     else times.push(first, last);
     const intervals = Math.max(1, rows[cell]! - 1);
     usualNanos = BigInt(GAP_INTERVALS) * ((last - first) / BigInt(intervals));
   }
-  return stretches;
+  return ranges;
 }
 
-function placeOf(summary: ObjectSummary, schema: TableSchema, series: number): number {
+function seriesHashOf(summary: ObjectSummary, schema: TableSchema, series: number): number {
   const { dimensions, measureNames } = summary;
   const values = [...dimensions].flatMap(([id, { codes, texts }]) => {
     const value = texts[codes[series]!];
@@ -174,6 +174,6 @@ function placeOf(summary: ObjectSummary, schema: TableSchema, series: number): n
     measureNames.texts[measureNames.codes[series]!],
     'a measure name',
   );
-  // The partition key has no part in the lower half.
+  // The partition key does not affect the low half of the hash.
   return spaceOf({ dimensions: values, measureName, partitionKey: '' }).low;
 }

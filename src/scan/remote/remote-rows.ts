@@ -1,11 +1,10 @@
 /**
- * Keeps the hot rows that other members hold and that are brought here for one statement:
+ * Holds the hot rows that were fetched from other members for one statement:
  *
- *     scan ──► generations that are not held here ──► parts, one for each shard ──► their rows
+ *     scan ──► generations that are not local ──► fragments, one per shard ──► their rows
  *
- * The rows become tiles in this process's memory until the statement has ended. If a kernel groups
- * many rows, their groups come instead. These hold only as long as no other source has the same
- * rows.
+ * The rows become tiles in local memory until the statement ends. If a kernel aggregates many rows,
+ * partial groups are fetched instead. These are valid only while no other source has the same rows.
  */
 import { assertDefined } from '../../base/assert.ts';
 import type { GenerationId, ShardId } from '../../base/brand.ts';
@@ -33,9 +32,9 @@ export interface WantedRows {
   readonly kernel: ScanKernel | undefined;
 }
 
-interface Brought extends FragmentTile {
+interface FetchedGeneration extends FragmentTile {
   readonly scanId: number;
-  /** Absent if groups have come instead of the rows. */
+  /** Absent if groups were fetched instead of rows. */
   readonly tile?: RemoteTile;
 }
 
@@ -44,30 +43,30 @@ const ALWAYS: TimeSpan = { from: -(1n << 63n), to: 1n << 63n };
 export class RemoteRows {
   readonly #memory: MemoryStore;
   readonly #asRows: boolean;
-  readonly #rows = new Map<string, Brought>();
+  readonly #rows = new Map<string, FetchedGeneration>();
   readonly #groups = new Map<number, readonly Uint8Array[]>();
 
-  /** With `asRows`, no groups are brought in the place of rows. */
+  /** With `asRows`, raw rows are always fetched, never groups. */
   constructor(memory: MemoryStore, asRows: boolean) {
     this.#memory = memory;
     this.#asRows = asRows;
   }
 
-  /** Returns parts with the hot rows that the scan still lacks, by the current tile index. */
+  /** Returns fragments for the hot rows that the scan still lacks, according to the tile index. */
   missing(
-    wanted: WantedRows,
+    requested: WantedRows,
     deps: {
       readonly tiles: TileIndex;
       readonly shards: number;
       readonly isHere: (shard: ShardId) => boolean;
     },
   ): readonly Fragment[] {
-    const { scanId, table, request: rows, columns, kernel } = wanted;
+    const { scanId, table, request: rows, columns, kernel } = requested;
     const byShard = new Map<ShardId, GenerationSource[]>();
     for (const tile of prunedTiles(deps.tiles, table, rows).tiles) {
       const shard = shardOf(tile.id, deps.shards);
       if (deps.isHere(shard)) continue;
-      const rivals = rivalsIn(tile, rows);
+      const rivals = overlapsIn(tile, rows);
       for (const generation of generationsOf(tile)) {
         if (this.#rows.has(keyOf(scanId, generation))) continue;
         const sources = byShard.get(shard) ?? [];
@@ -76,14 +75,16 @@ export class RemoteRows {
       }
     }
     return [...byShard.values()].map((sources) => {
-      const part = { kind: 'part', scanId, sources } as const;
-      return kernel && !this.#asRows ? { ...part, kernel, names: [] } : { ...part, columns: [] };
+      const fragment = { kind: 'part', scanId, sources } as const;
+      return kernel && !this.#asRows
+        ? { ...fragment, kernel, names: [] }
+        : { ...fragment, columns: [] };
     });
   }
 
   /**
-   * Whether some rows of the groups that were brought may by now be in other sources as well: their
-   * generation was sealed, or another one has begun beside it.
+   * Whether rows behind the fetched groups may now also be in other sources, because their
+   * generation was sealed or another generation has started in the same tile.
    */
   hasOutdatedGroups({ scanId, table, request }: WantedRows, tiles: TileIndex): boolean {
     const grouped = [...this.#rows.values()].filter((rows) => rows.scanId === scanId && !rows.tile);
@@ -91,7 +92,7 @@ export class RemoteRows {
     const found = prunedTiles(tiles, table, request).tiles;
     return grouped.some(({ generation, statistics }) => {
       const tile = found.find((each) => generationsOf(each).includes(generation));
-      return tile === undefined || hasOverlaps(statistics, rivalsIn(tile, request));
+      return tile === undefined || hasOverlaps(statistics, overlapsIn(tile, request));
     });
   }
 
@@ -107,32 +108,35 @@ export class RemoteRows {
   }
 
   /**
-   * Returns undefined if the rows were not brought, because the memory store has them. If groups
-   * were brought instead, the snapshot has no rows, but their statistics.
+   * Returns undefined if the rows were not fetched because they are in the local memory store. If
+   * groups were fetched instead, the snapshot has the statistics of the rows but no rows.
    */
   snapshot(
     scanId: number,
     generation: GenerationId,
     rows: SnapshotRequest,
   ): TileSnapshot | undefined {
-    const brought = this.#rows.get(keyOf(scanId, generation));
-    if (brought === undefined || brought.tile !== undefined) return brought?.tile?.snapshot(rows);
+    const fetched = this.#rows.get(keyOf(scanId, generation));
+    if (fetched === undefined || fetched.tile !== undefined) return fetched?.tile?.snapshot(rows);
     const none = this.#memory.snapshot(generation, { ...rows, untilTime: rows.fromTime });
-    return { ...none, statistics: brought.statistics };
+    return { ...none, statistics: fetched.statistics };
   }
 
-  /** Whether rows or groups of the generation were brought for the scan. */
+  /** Whether rows or groups of the generation were fetched for the scan. */
   has(scanId: number, generation: GenerationId): boolean {
     return this.#rows.has(keyOf(scanId, generation));
   }
 
-  /** Returns the encoded groups that other members made for the scan; undefined if none did. */
+  /**
+   * Returns the encoded groups that other members computed for the scan; undefined if there are
+   * none.
+   */
   groupsOf(scanId: number): readonly Uint8Array[] | undefined {
     const groups = this.#groups.get(scanId);
     return groups?.length === 0 ? undefined : groups;
   }
 
-  /** Gives the tiles up. It is called when no more snapshots will be taken. */
+  /** Releases the tiles. Call it when no more snapshots will be taken. */
   drop(): void {
     for (const { tile } of this.#rows.values()) tile?.drop();
     this.#rows.clear();
@@ -140,10 +144,10 @@ export class RemoteRows {
 }
 
 /**
- * Returns the times at which other sources of the tile may have versions of its hot rows. If the
- * tile has two generations, these are all times.
+ * Returns the time ranges in which other sources of the tile may hold versions of its hot rows. If
+ * the tile has two generations, that is all of time.
  */
-function rivalsIn(tile: Tile, rows: SnapshotRequest): readonly TimeSpan[] {
+function overlapsIn(tile: Tile, rows: SnapshotRequest): readonly TimeSpan[] {
   if (generationsOf(tile).length > 1) return [ALWAYS];
   const objects = tile.objects.filter((object) => canHold(object, rows));
   return objects.map(({ minTime, maxTime }) => ({ from: minTime, to: maxTime }));

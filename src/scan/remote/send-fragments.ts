@@ -1,12 +1,12 @@
 /**
- * Has other processes of the cluster read parts of a statement.
+ * Sends fragments of a statement to other processes of the cluster, with failover.
  *
- *     part ─► the first process ─ lost? ─► the next ─ … ─► none left ─┬─► objects: read here
- *                                                                     └─► hot rows: ask all again,
- *                                                                         as one takes them over
+ *     fragment ─► first process ─ lost? ─► next ─ … ─► none left ─┬─► objects: read locally
+ *                                                                 └─► hot rows: retry all members
+ *                                                                     until one takes them over
  *
- * So a query does not fail when a process fails that it has asked. All parts under way are stopped
- * when the statement is cancelled, or when an answer shows that it has to run in another way.
+ * A query therefore survives the failure of a remote process. All fragments in flight are cancelled
+ * when the statement is cancelled, or when a response shows that it must run in a different way.
  */
 import { sumOf } from '../../base/arithmetic.ts';
 import { assertDefined } from '../../base/assert.ts';
@@ -32,12 +32,12 @@ import type { RemoteFragmentMetrics } from '../metrics.ts';
 import { byPreference } from '../object-reading.ts';
 import { RunFailure } from '../run-failure.ts';
 
-/** The other processes of a cluster, as far as they read rows for this one. */
+/** The other processes of a cluster, in their role as remote readers for this one. */
 export interface Others {
   readonly shards: number;
   /**
-   * Resolves when the rows that this process holds are new enough for a query that begins now.
-   * Throws ServiceUnavailableException if that takes too long.
+   * The read barrier: resolves when the local rows are fresh enough for a query that begins now.
+   * Throws ServiceUnavailableException on timeout.
    */
   pass(): Promise<DueRows>;
   /** Returns whether this process holds the shard's hot rows. */
@@ -46,16 +46,16 @@ export interface Others {
   holdersOf(shard: ShardId): readonly string[];
   /** Names of the processes that read objects for each other. This one may be among them. */
   readonly readers: readonly string[];
-  /** Rejects if the process is gone or cannot read the parts. Another one may be able to. */
+  /** Rejects if the process is gone or cannot read the fragments. Another one may be able to. */
   send(name: string, request: FragmentsRequest, signal: AbortSignal): Promise<FragmentsResponse>;
   readHere(request: FragmentsRequest, signal: AbortSignal): Promise<FragmentsResponse>;
 }
 
 export interface SendingOptions {
-  /** The account whose statement it is. */
+  /** The account that runs the statement. */
   readonly account?: string | undefined;
   readonly others: Others;
-  /** How much of each shard's log the hot rows have to contain. */
+  /** The WAL index of each shard that the hot rows must include. */
   readonly due: DueRows;
   readonly clock: Clock;
   readonly timers: Timers;
@@ -64,67 +64,71 @@ export interface SendingOptions {
 }
 
 export type RemoteFragments =
-  /** `rows` has an entry for each part, in the order of the parts. */
+  /** `rows` has one entry per fragment, in request order. */
   | { readonly kind: 'read'; readonly rows: readonly FragmentResult[] }
   /** These kinds mean the same as in FragmentsResponse. */
   | { readonly kind: 'gone' | 'too-many' };
 
-/** What this process is called if no other one has read a part. */
+/** The reader name that is reported for a fragment that was read locally. */
 const HERE = 'this process';
 
-/** Throws RunFailure if the rows show a mistake in the statement, or if it was cancelled. */
+/** Throws RunFailure if the rows cause a user error, or if the statement was cancelled. */
 export async function sendFragments(
   parts: readonly Fragment[],
   options: SendingOptions,
   signal: AbortSignal,
 ): Promise<RemoteFragments> {
-  const sending = new Sending(options, signal);
+  const sender = new FragmentSender(options, signal);
   try {
-    await sending.send(parts, new Set());
+    await sender.send(parts, new Set());
   } catch (error) {
-    if (sending.outcome === undefined) throw error;
+    if (sender.outcome === undefined) throw error;
   } finally {
-    sending.stop();
+    sender.stop();
   }
-  if (sending.outcome !== undefined) return { kind: sending.outcome };
-  return { kind: 'read', rows: parts.map((part) => assertDefined(sending.rows.get(part), 'rows')) };
+  if (sender.outcome !== undefined) return { kind: sender.outcome };
+  return {
+    kind: 'read',
+    rows: parts.map((fragment) => assertDefined(sender.rows.get(fragment), 'rows')),
+  };
 }
 
-class Sending {
+class FragmentSender {
   readonly rows = new Map<Fragment, FragmentResult>();
-  /** Why the remaining parts are not wanted any more; undefined as long as they are. */
+  /** Why the remaining fragments are no longer needed; undefined while they are. */
   outcome: 'gone' | 'too-many' | undefined;
   readonly #options: SendingOptions;
-  readonly #ending = new AbortController();
+  readonly #controller = new AbortController();
   readonly #signal: AbortSignal;
   readonly #untilMs: number;
-  readonly #places = new Map<string, Semaphore>();
+  readonly #permits = new Map<string, Semaphore>();
   #groupsBytes = 0;
 
   constructor(options: SendingOptions, signal: AbortSignal) {
     this.#options = options;
-    this.#signal = AbortSignal.any([signal, this.#ending.signal]);
+    this.#signal = AbortSignal.any([signal, this.#controller.signal]);
     this.#untilMs = options.clock.elapsedMs() + READ_BARRIER_MS_MAX;
   }
 
   stop(): void {
-    this.#ending.abort();
+    this.#controller.abort();
   }
 
-  /** Resolves when `rows` has all parts. The processes in `failed` are not asked. */
+  /** Resolves when `rows` has the results of all fragments. Skips the processes in `failed`. */
   async send(parts: readonly Fragment[], failed: ReadonlySet<string>): Promise<void> {
     const requests: { readonly name: string | undefined; readonly parts: Fragment[] }[] = [];
-    for (const part of parts) {
-      const isHot = part.sources[0]?.kind === 'generation';
-      const name = this.#candidates(part).find((each) => !failed.has(each));
-      // One request has all hot rows of a process, so that they are read at one moment.
+    for (const fragment of parts) {
+      const isHot = fragment.sources[0]?.kind === 'generation';
+      const name = this.#candidates(fragment).find((each) => !failed.has(each));
+      // All hot rows of a process go in one request, so that they come from one consistent
+      // snapshot.
       const together = isHot ? requests.find((request) => request.name === name) : undefined;
-      if (together === undefined) requests.push({ name, parts: [part] });
-      else together.parts.push(part);
+      if (together === undefined) requests.push({ name, parts: [fragment] });
+      else together.parts.push(fragment);
     }
     await Promise.all(
       requests.map(({ name, parts: own }) =>
-        name === undefined ? this.#withoutOthers(own) : this.#ask(name, own, failed),
+        name === undefined ? this.#fallBack(own) : this.#sendTo(name, own, failed),
       ),
     );
   }
@@ -137,38 +141,46 @@ class Sending {
     return byPreference(file.key, others.readers);
   }
 
-  async #ask(name: string, parts: readonly Fragment[], failed: ReadonlySet<string>): Promise<void> {
+  async #sendTo(
+    name: string,
+    parts: readonly Fragment[],
+    failed: ReadonlySet<string>,
+  ): Promise<void> {
     const { others, metrics, logger } = this.#options;
     const signal = AbortSignal.any([this.#signal]);
-    let answer: FragmentsResponse;
+    let response: FragmentsResponse;
     try {
-      answer = await this.#placesAt(name).run(async () => {
+      response = await this.#permitsFor(name).run(async () => {
         this.#signal.throwIfAborted();
         return await others.send(name, this.#requestOf(parts), signal);
       });
     } catch (err) {
       this.#throwIfCancelled();
-      logger.warn({ err, process: name }, 'a part of a query is read by another process');
-      answer = { kind: 'missing' };
+      logger.warn({ err, process: name }, 'remote fragment failed; retrying on another member');
+      response = { kind: 'missing' };
     }
-    metrics.parts.inc({ outcome: answer.kind === 'missing' ? 'lost' : 'answered' }, parts.length);
-    if (answer.kind === 'missing') await this.send(parts, new Set([...failed, name]));
-    else this.#take(parts, answer, name);
+    metrics.parts.inc({ outcome: response.kind === 'missing' ? 'lost' : 'answered' }, parts.length);
+    if (response.kind === 'missing') await this.send(parts, new Set([...failed, name]));
+    else this.#handleResponse(parts, response, name);
   }
 
   /**
-   * Sees to parts that no other process can read now. Objects are read here. Hot rows will soon
-   * have another holder, so all members are asked again.
+   * Handles fragments that no other process can read now. Objects are read locally. Hot rows will
+   * soon have a new holder, so all members are retried.
    */
-  async #withoutOthers(parts: readonly Fragment[]): Promise<void> {
+  async #fallBack(parts: readonly Fragment[]): Promise<void> {
     const { others, metrics, clock, timers } = this.#options;
     const [first] = parts;
     if (first?.sources[0]?.kind === 'object') {
       metrics.parts.inc({ outcome: 'here' });
-      this.#take(parts, await others.readHere(this.#requestOf(parts), this.#signal), HERE);
+      this.#handleResponse(
+        parts,
+        await others.readHere(this.#requestOf(parts), this.#signal),
+        HERE,
+      );
       return;
     }
-    if (clock.elapsedMs() > this.#untilMs) throw nobodyHas(parts);
+    if (clock.elapsedMs() > this.#untilMs) throw shardsUnavailable(parts);
     await timers.sleep(SHARD_WATCH_MS);
     this.#throwIfCancelled();
     await this.send(parts, new Set());
@@ -184,25 +196,26 @@ class Sending {
     };
   }
 
-  #take(parts: readonly Fragment[], answer: FragmentsResponse, reader: string): void {
-    switch (answer.kind) {
+  #handleResponse(parts: readonly Fragment[], response: FragmentsResponse, reader: string): void {
+    switch (response.kind) {
       case 'read':
-        for (const [at, part] of parts.entries()) {
-          const rows = assertDefined(answer.parts[at], 'the rows of a part');
-          this.rows.set(part, { ...rows, readers: [reader] });
+        for (const [at, fragment] of parts.entries()) {
+          const rows = assertDefined(response.parts[at], 'the rows of a fragment');
+          this.rows.set(fragment, { ...rows, readers: [reader] });
           const bytes = sumOf(rows.groups, ({ length }) => length);
           this.#options.metrics.bytes.inc(bytes);
           this.#groupsBytes += bytes;
-          const { groupsBytesMax = Number.POSITIVE_INFINITY } = 'kernel' in part ? part : {};
+          const { groupsBytesMax = Number.POSITIVE_INFINITY } =
+            'kernel' in fragment ? fragment : {};
           if (this.#groupsBytes > groupsBytesMax) this.#end('too-many');
         }
         return;
       case 'refused':
-        throw new RunFailure('user', answer.text);
+        throw new RunFailure('user', response.text);
       case 'missing':
-        throw new RunFailure('internal', 'this process cannot read the part');
+        throw new RunFailure('internal', 'this process cannot read the fragment');
       default:
-        this.#end(answer.kind);
+        this.#end(response.kind);
     }
   }
 
@@ -215,10 +228,10 @@ class Sending {
     if (this.#signal.aborted) throw new RunFailure('cancelled', 'cancelled');
   }
 
-  #placesAt(name: string): Semaphore {
-    const places = this.#places.get(name) ?? new Semaphore(FRAGMENTS_PER_PROCESS_MAX);
-    this.#places.set(name, places);
-    return places;
+  #permitsFor(name: string): Semaphore {
+    const permits = this.#permits.get(name) ?? new Semaphore(FRAGMENTS_PER_PROCESS_MAX);
+    this.#permits.set(name, permits);
+    return permits;
   }
 }
 
@@ -226,7 +239,7 @@ function shardsOf({ sources }: Fragment): readonly ShardId[] {
   return sources.flatMap((source) => (source.kind === 'generation' ? source.shard : []));
 }
 
-function nobodyHas(parts: readonly Fragment[]): ServiceError {
+function shardsUnavailable(parts: readonly Fragment[]): ServiceError {
   const shards = [...new Set(parts.flatMap(shardsOf))].join(', ');
   const text = `No member has the rows of shard ${shards} now. Retry the query.`;
   return new ServiceError('ServiceUnavailableException', text);

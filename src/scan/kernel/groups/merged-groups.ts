@@ -1,6 +1,6 @@
 /**
- * Merges groups that several kernels have made, each of some of the rows. The result is the same
- * that one kernel makes of all rows, except that doubles are added up in another order.
+ * Merges the partial groups of several kernels, each of which read some of the rows. The result
+ * equals that of one kernel over all rows, except that doubles are summed in a different order.
  *
  *   PartialGroups (host a, bin 1: count 3) ──┐
  *   PartialGroups (host a, bin 1: count 2) ──┴─► slot 0: count 5 ──► a table of SQL
@@ -30,7 +30,7 @@ export class MergedGroups implements GroupBlocks {
   readonly #kernel: ScanKernel;
   readonly #states: AggregateStates;
   readonly #edges = new Map<Edge, MergedEdges>();
-  /** The values of each key but the bin. */
+  /** The values of each key; undefined for the bin. */
   readonly #values: readonly (KeyValues | undefined)[];
   #reserved = 0;
 
@@ -59,7 +59,7 @@ export class MergedGroups implements GroupBlocks {
     for (const [edge, rows] of edges) this.#edge(edge).merge(rows, values, slotOf);
   }
 
-  /** Returns the groups as they are at present, to be merged with others. */
+  /** Returns the current groups, for a further merge. */
   partial(): PartialGroups {
     const groups = this.slots.count;
     const states = this.#states.accumulators.map((each) => each.shared(groups));
@@ -81,7 +81,7 @@ export class MergedGroups implements GroupBlocks {
     return slotOf;
   }
 
-  /** Returns the integers that tell the keys apart: the halves of a bin, or a value's number. */
+  /** Returns the integers that identify a key: the halves of a bin, or the id of a value. */
   #cellsOf(column: PartialColumn, at: number, groups: number) {
     const values = this.#values[at];
     if (values === undefined) {
@@ -122,32 +122,32 @@ export class MergedGroups implements GroupBlocks {
   }
 }
 
-/** The number of integers that a key takes in a combination. */
+/** The number of integers that a key occupies in a composite key. */
 function cellsOf(key: KernelKey): number {
   return key.kind === 'bin' ? 2 : 1;
 }
 
-interface Part {
+interface EdgeInput {
   readonly values: PartialGroups['values'];
-  /** The texts of those values that are texts. */
+  /** The dictionaries of the string columns among `values`. */
   readonly dictionaries: readonly (ScanDictionary | undefined)[];
 }
 
 /**
- * Finds the first or last row of each group among those that several kernels have found. Of rows
- * with the same time that of the first tile stays, as it does where one kernel reads all tiles.
+ * Picks the first or last row of each group from the candidates of several kernels. On equal
+ * timestamps the first tile wins, as it does when one kernel reads all tiles.
  */
 export class MergedEdges {
   #timeLow: Int32Array = new Int32Array(0);
   #timeHigh: Int32Array = new Int32Array(0);
-  #place: Int32Array = new Int32Array(0);
+  #ordinal: Int32Array = new Int32Array(0);
   /**
-   * The number of the part that has the row, counted from 1, and the number of the group in that
-   * part. The part is 0 before a row has come.
+   * The 1-based index of the input that holds the row (0 if there is no row yet), and the index of
+   * the group in that input.
    */
-  #part: Int32Array = new Int32Array(0);
+  #input: Int32Array = new Int32Array(0);
   #group: Int32Array = new Int32Array(0);
-  readonly #parts: Part[] = [];
+  readonly #inputs: EdgeInput[] = [];
   readonly #isLast: boolean;
 
   constructor(edge: Edge) {
@@ -157,8 +157,8 @@ export class MergedEdges {
   reserve(slots: number): void {
     this.#timeLow = grownInts(this.#timeLow, slots);
     this.#timeHigh = grownInts(this.#timeHigh, slots);
-    this.#place = grownInts(this.#place, slots);
-    this.#part = grownInts(this.#part, slots);
+    this.#ordinal = grownInts(this.#ordinal, slots);
+    this.#input = grownInts(this.#input, slots);
     this.#group = grownInts(this.#group, slots);
   }
 
@@ -170,49 +170,49 @@ export class MergedEdges {
     const dictionaries = values.map((column) =>
       column?.kind === 'texts' ? scanDictionary(column.texts) : undefined,
     );
-    const part = this.#parts.push({ values, dictionaries });
+    const input = this.#inputs.push({ values, dictionaries });
     for (let at = 0; at < place.length; at++) {
       const slot = slotOf[at]!;
       if (place[at]! < 0 || !this.#isNearer(slot, { timeLow, timeHigh, place }, at)) continue;
       this.#timeLow[slot] = timeLow[at]!;
       this.#timeHigh[slot] = timeHigh[at]!;
-      this.#place[slot] = place[at]!;
-      this.#part[slot] = part;
+      this.#ordinal[slot] = place[at]!;
+      this.#input[slot] = input;
       this.#group[slot] = at;
     }
   }
 
   #isNearer(slot: number, { timeLow, timeHigh, place }: EdgeState, at: number): boolean {
-    if (this.#part[slot] === 0) return true;
+    if (this.#input[slot] === 0) return true;
     const sign =
       timeHigh[at]! - this.#timeHigh[slot]! || (timeLow[at]! >>> 0) - (this.#timeLow[slot]! >>> 0);
-    if (sign === 0) return place[at]! < this.#place[slot]!;
+    if (sign === 0) return place[at]! < this.#ordinal[slot]!;
     return this.#isLast ? sign > 0 : sign < 0;
   }
 
-  /** Returns where the rows were found, to be merged once more. */
+  /** Returns the times and source ordinals of the rows, for a further merge. */
   shared(slots: number): EdgeState {
     return {
       timeLow: this.#timeLow.subarray(0, slots),
       timeHigh: this.#timeHigh.subarray(0, slots),
-      place: this.#place.subarray(0, slots).map((place, slot) => {
-        return this.#part[slot] === 0 ? -1 : place;
+      place: this.#ordinal.subarray(0, slots).map((place, slot) => {
+        return this.#input[slot] === 0 ? -1 : place;
       }),
     };
   }
 
-  /** Returns the results of the aggregate with that number. */
+  /** Returns the result column of the aggregate with this index. */
   column(aggregate: number): ResultColumn {
     return {
       write: (out, from, until) => {
         const { cells32, bytes } = out;
         for (let slot = from; slot < until; slot++) {
-          const part = this.#parts[this.#part[slot]! - 1];
+          const input = this.#inputs[this.#input[slot]! - 1];
           const group = this.#group[slot]!;
-          const column = part && assertDefined(part.values[aggregate], 'values of an edge');
+          const column = input && assertDefined(input.values[aggregate], 'values of an edge');
           const row = slot - from;
           if (column?.kind === 'texts') {
-            const dictionary = assertDefined(part?.dictionaries[aggregate], 'a dictionary');
+            const dictionary = assertDefined(input?.dictionaries[aggregate], 'a dictionary');
             out.putCodes(dictionary, column.codes, { from: group, until: group + 1, row });
           } else if (column === undefined || column.isNull?.[group] === 1) out.setNull(row);
           else if (out.type === 'boolean') {

@@ -1,10 +1,10 @@
 /**
- * Describes the groups that a kernel has made of some of the rows of a statement. They are plain
- * data, which is sent to the thread or process that merges them (merged-groups.ts).
+ * Defines partial aggregates: the groups that a kernel computed from some of a statement's rows.
+ * They are plain data, sent to the thread or process that merges them (merged-groups.ts).
  *
- *   keys     the values of the keys of each group
- *   states   what the aggregates are computed from, such as sums and counts instead of means
- *   values   the value of each aggregate that is a column in the first or last row
+ *   keys     the key values of each group
+ *   states   intermediate aggregate states, such as sums and counts instead of means
+ *   values   the value of each aggregate that is a column of the first or last row
  */
 import { assert, assertDefined } from '../../../base/assert.ts';
 import type { ColumnType, ListType } from '../../../engine/api.ts';
@@ -15,14 +15,14 @@ import type { SharedState } from '../states/accumulator.ts';
 import { aggregateType, type Edge, edgeOf, keyType } from '../states/aggregate-states.ts';
 
 export interface GroupStates {
-  /** The states have the order of AggregateStates. */
+  /** In the same order as in AggregateStates. */
   readonly states: readonly SharedState[];
   readonly edges: ReadonlyMap<Edge, EdgeState>;
 }
 
 /**
- * The time of the row that was found for each group, and the place of its tile, which is -1 where
- * no row was found.
+ * The time of the row found for each group, and in `place` the source ordinal of its tile, which is
+ * -1 if no row was found.
  */
 export type EdgeState = {
   readonly timeLow: Int32Array;
@@ -34,22 +34,22 @@ export type EdgeState = {
 export interface PartialGroups extends GroupStates {
   readonly groups: number;
   readonly keys: readonly PartialColumn[];
-  /** The values of each aggregate, or undefined where it is made of a state. */
+  /** The values of each aggregate, or undefined if it is computed from a state. */
   readonly values: readonly (PartialColumn | undefined)[];
 }
 
 export type PartialColumn =
-  /** Each group has the number of its text, or -1 for NULL. */
+  /** Each group has an index into `texts`, or -1 for NULL. */
   | { readonly kind: 'texts'; readonly codes: Int32Array; readonly texts: readonly string[] }
   /** Each group has two integers, the low and the high half. Booleans have one byte each. */
   | {
       readonly kind: 'cells';
       readonly cells32: Int32Array;
-      /** A group is 1 if its value is NULL. Undefined means that no value is. */
+      /** 1 for each group whose value is NULL. Undefined if there are no NULLs. */
       readonly isNull: Uint8Array | undefined;
     };
 
-/** Returns the values that a column of results has for the first so many groups. */
+/** Returns the values of a result column for the first `groups` groups. */
 function partialColumn(
   results: ResultColumn,
   type: ColumnType | ListType,
@@ -73,7 +73,7 @@ function partialColumn(
   return { kind: 'texts', codes, texts: [...numbers.keys()] };
 }
 
-/** Returns the first so many groups of a kernel, of which `columns` are the results. */
+/** Returns the first `groups` groups of a kernel whose result columns are `columns`. */
 export function partialGroups(
   { keys, aggregates }: ScanKernel,
   columns: readonly ResultColumn[],
@@ -91,15 +91,15 @@ export function partialGroups(
   };
 }
 
-/** What a kernel has computed, or what was merged of several. */
+/** The output of one kernel, or the merged output of several. */
 export interface GroupBlocks {
   /** The columns of the current block: first the keys, then the aggregates. */
   readonly columns: readonly ResultColumn[];
-  /** Tells how many groups the current block has. */
+  /** The number of groups in the current block. */
   readonly slots: { readonly count: number };
   /** Whether the current block is the only one. */
   readonly isWhole: boolean;
-  /** About how many groups all blocks have. */
+  /** The estimated number of groups in all blocks. */
   readonly groupsExpected: number;
   /** The number of rows that have been read to make the groups. */
   readonly rowsRead: number;

@@ -1,10 +1,10 @@
 /**
- * Computed columns that are another column, or NULL, depending on the series alone:
+ * Recognizes computed columns that select another column, or NULL, based only on the series:
  *
  *     avg(CASE WHEN measure_name = 'cpu' THEN measure_value::double END)
  *
- * Tables with one measure in each record are mostly asked like this. The summaries of objects can
- * answer, because the rows that they sum up belong to one series.
+ * This is the usual way to query single-measure tables. Object summaries can serve such queries,
+ * because each summary cell covers a single series.
  */
 import { assertDefined } from '../../../base/assert.ts';
 import type { SeriesSource } from '../rows/open-tile.ts';
@@ -13,9 +13,9 @@ import type { Computed, KernelColumn, RowValue } from '../scan-kernel.ts';
 import type { SharedState } from '../states/accumulator.ts';
 
 export interface SeriesChoice {
-  /** The columns that there are to choose from; undefined stands for NULL. */
+  /** The candidate columns; undefined stands for NULL. */
   readonly columns: readonly (KernelColumn | undefined)[];
-  /** Returns the number of the column that the series has. */
+  /** Returns the index of the column that the series selects. */
   chosen(tile: SeriesSource, series: number): number;
 }
 
@@ -51,20 +51,20 @@ function columnOf(value: RowValue): KernelColumn | undefined {
   return value.kind === 'column' ? value.column : undefined;
 }
 
-/** Takes the state of each cell from that of the column which the cell's series has. */
+/** Takes the state of each cell from the column that the cell's series selects. */
 export function chosenStates(
   states: readonly (SharedState | undefined)[],
   choices: Int32Array,
 ): SharedState {
-  const form = assertDefined(
+  const template = assertDefined(
     states.find((state) => state !== undefined),
     'the state of a column',
   );
-  const names = Object.keys(form);
+  const names = Object.keys(template);
   return Object.fromEntries(
     names.map((name) => {
       const sources = states.map((state) => state?.[name] as Float64Array | undefined);
-      const Cells = form[name] instanceof Int32Array ? Int32Array : Float64Array;
+      const Cells = template[name] instanceof Int32Array ? Int32Array : Float64Array;
       const cells = new Cells(choices.length);
       for (let at = 0; at < cells.length; at++) cells[at] = sources[choices[at]!]?.[at] ?? 0;
       return [name, cells];

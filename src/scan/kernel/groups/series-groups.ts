@@ -16,7 +16,7 @@ import type { OpenTile } from '../rows/open-tile.ts';
 import { type SeriesTest, seriesCode, seriesTest } from '../rows/series-filter.ts';
 import type { KernelColumn, ScanKernel } from '../scan-kernel.ts';
 
-/** It stands for the end of a group's segments. */
+/** Marks the end of a group's segment list. */
 export const NO_SEGMENT = -1;
 
 const TILE = 0;
@@ -67,20 +67,20 @@ export class SeriesGroups {
     return this.#ofSegment[segment * SEGMENT_INTS + FROM]!;
   }
 
-  /** Returns the number after the segment's last slice. */
+  /** Returns the index after the segment's last slice. */
   sliceUntil(segment: number): number {
     return this.#ofSegment[segment * SEGMENT_INTS + UNTIL]!;
   }
 
-  /** Returns the tile that holds the texts of the group's keys. */
+  /** Returns the tile that holds the strings of the group's keys. */
   keyTile(group: number): OpenTile | undefined {
     const segment = this.#first[group]!;
     return segment === NO_SEGMENT ? undefined : this.tileOf(segment);
   }
 
   /**
-   * Returns the code of a key's text in the dictionary of keyTile(), or -1 for NULL. `key` counts
-   * only keys that are texts.
+   * Returns the code of a key's string in the dictionary of keyTile(), or -1 for NULL. `key` counts
+   * only string keys.
    */
   keyCode(group: number, key: number): number {
     const segment = this.#first[group]!;
@@ -121,7 +121,7 @@ export class SeriesGroups {
     }
   }
 
-  /** Appends a segment to those of the group. Returns where its integers begin. */
+  /** Appends a segment to the group's list. Returns the offset of its fields. */
   #addSegment(group: number): number {
     const segment = this.#segments++;
     if (this.#first[group] === NO_SEGMENT) this.#first[group] = segment;

@@ -1,6 +1,6 @@
 /**
- * Turns the summary of an object into groups, one for each cell. They are merged like the groups
- * that other processes make of rows. A cell sums up the rows of one series in one span of time.
+ * Turns an object's summary into partial groups, one per cell, which are merged like those from
+ * other processes. A cell pre-aggregates the rows of one series in one time span.
  *
  *     host a, 02:00: 360 rows, sum(cpu) 41.5  ──►  group (a, bin of 02:00): count 360, sum 41.5
  *     host a, 03:00: 360 rows, sum(cpu) 39.0  ──►  group (a, bin of 03:00): count 360, sum 39.0
@@ -46,8 +46,8 @@ export interface SummedObject {
 const [SPAN_NANOS_MIN] = SUMMARY_SPANS_NANOS;
 
 /**
- * Returns false if no summary can have what the kernel asks for. A summary knows no single times,
- * so the caller has to check that the kernel's range of time covers the whole object.
+ * Returns false if no summary can serve the kernel. A summary has no individual timestamps, so the
+ * caller must check that the kernel's time range covers the whole object.
  */
 export function isSummable(kernel: ScanKernel): boolean {
   // Series filters are evaluated for each cell of the summary.
@@ -98,7 +98,7 @@ export function dividesBins(spanNanos: bigint, { keys }: ScanKernel): boolean {
   return spanNanos > 0n && keys.every((key) => key.kind !== 'bin' || key.nanos % spanNanos === 0n);
 }
 
-/** Returns filters for the series that a scan wants, as a summary has the others, too. */
+/** Returns filters for the series that a scan requests, because a summary covers all series. */
 export function wantedSeries(request: SnapshotRequest): SeriesFilter[] {
   const { measureNames, dimensions, fromTime: _from, untilTime: _until, ...rest } = request;
   noOtherFields(rest);
@@ -110,7 +110,7 @@ export function wantedSeries(request: SnapshotRequest): SeriesFilter[] {
   return measureNames ? [...filters, filterOf({ kind: 'measure_name' }, measureNames)] : filters;
 }
 
-/** Returns how much of a summary the kernel can tell apart, so that no more has to be merged. */
+/** Returns the coarsest summary granularity that the kernel needs, to minimize merging. */
 export function detailOf({ keys, aggregates, seriesFilters }: ScanKernel): SummaryDetail {
   const bin = keys.find((key) => key.kind === 'bin');
   const spanNanos =
@@ -129,8 +129,8 @@ export function detailOf({ keys, aggregates, seriesFilters }: ScanKernel): Summa
 }
 
 /**
- * Returns undefined if the summary lacks something that the kernel asks for, or has longer spans
- * than its bins.
+ * Returns undefined if the summary lacks something that the kernel needs, or has longer spans than
+ * its bins.
  */
 export function summedGroups(kernel: ScanKernel, object: SummedObject): PartialGroups | undefined {
   if (!dividesBins(object.summary.spanNanos, kernel)) return undefined;
@@ -191,7 +191,7 @@ class SummedCells {
 
   /**
    * Returns the column's value in the first or last row of each cell, or undefined if the summary
-   * does not tell all of them.
+   * does not have all of them.
    */
   edge(edge: Edge, column: Operand): PartialColumn | undefined {
     if (column.kind === 'computed') return undefined;
@@ -246,7 +246,7 @@ class SummedCells {
     }
   }
 
-  /** Returns the state of a column that is another one for each series. */
+  /** Returns the state of a computed column that selects its source column by series. */
   #chosen(
     aggregate: Exclude<KernelAggregate, { readonly kind: 'count-rows' }>,
     computed: Computed,
@@ -381,15 +381,15 @@ function textsOf(summary: ObjectSummary, column: KernelColumn): SeriesTexts | un
 }
 
 /**
- * Returns the summary's series as filters expect them. Filters know one dictionary for each tile,
- * so the texts of all columns are numbered together.
+ * Adapts the summary's series for filters. Filters expect one dictionary per tile, so the strings
+ * of all columns are numbered together.
  */
 function sourceOf({ dimensions, measureNames }: ObjectSummary): SeriesSource {
   const texts: string[] = [];
   const shifted = (column: SeriesTexts) => {
     const from = texts.length;
     for (const text of column.texts) texts.push(text);
-    // Most columns are not asked for, and it takes time to unpack their codes.
+    // Unpacked lazily, because most columns are never read.
     let codes: Int32Array | undefined;
     return (series: number): number => {
       codes ??= column.codes;

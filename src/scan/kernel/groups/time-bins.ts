@@ -14,7 +14,7 @@ export const BIN_NANOS_MAX = 1n << 52n;
 const LIMB = 2 ** 32;
 const EXACT_MAX = 2 ** 52;
 
-/** Takes the rows at the places `from` up to, not including, `until`. */
+/** Receives the rows at the positions [from, until). */
 type AddRun = (from: number, until: number) => void;
 
 export class TimeBins {
@@ -27,10 +27,10 @@ export class TimeBins {
   #baseLow = 0;
   #baseHigh = 0;
   #hasBase = false;
-  /** The length of the run before, which is mostly that of the next one. */
+  /** The length of the previous run, which usually predicts the next. */
   #guess = 1;
 
-  /** `group` is the number of a group of series, behind which the start of each bin is put. */
+  /** `group` holds the index of a series group; the start of each bin is written after it. */
   constructor(nanos: bigint, group: Int32Array) {
     assert(nanos >= BIN_NANOS_MIN && nanos <= BIN_NANOS_MAX, 'bins are of a size that is exact');
     this.#nanos = nanos;
@@ -38,7 +38,9 @@ export class TimeBins {
     this.#group = group;
   }
 
-  /** Adds the runs of the wanted rows, each when the group has its bin. Rows are named by places. */
+  /**
+   * Calls `add` with the positions of each run of selected rows, after writing its bin to `group`.
+   */
   cut({ tile, slice, order, from, until }: SliceRows, add: AddRun): void {
     const { reader } = tile;
     this.#order = order;
@@ -91,7 +93,7 @@ export class TimeBins {
     this.#hasBase = true;
   }
 
-  /** Returns the first row whose time is not before the limit. That of `row` is. */
+  /** Returns the first row whose time is at or after the limit. The time of `row` is before it. */
   #end(row: number, until: number, limit: number): number {
     const guess = Math.min(row + this.#guess, until);
     if (this.#since(guess - 1) < limit && (guess === until || this.#since(guess) >= limit)) {

@@ -1,6 +1,6 @@
 /**
- * Groups rows by a key whose values differ within a series: by a measure, or by what is computed of
- * the columns of a row. Each different value has a number, which is part of the keys of a slot.
+ * Groups rows by a key that varies within a series: a measure or a computed expression. Each
+ * distinct value gets a number, which is part of the slot's key.
  *
  *     GROUP BY device, state      state     idle  idle  error  idle
  *                                 numbers     0     0     1      0
@@ -19,9 +19,9 @@ import type { Runs } from '../states/accumulator.ts';
 import type { PartialColumn } from './partial-groups.ts';
 
 /** The number of NULL. Those of values are higher. */
-const NOTHING = 0;
+const NULL_NUMBER = 0;
 
-/** Numbers the different values of a key. */
+/** Numbers the distinct values of a key. */
 export class KeyValues {
   readonly #type: ColumnType;
   /** The texts by their numbers. */
@@ -64,12 +64,12 @@ export class KeyValues {
   ofColumn(column: PartialColumn, groups: number): Int32Array {
     if (column.kind === 'texts') {
       const numbers = column.texts.map((text) => this.ofText(text));
-      return column.codes.map((code) => (code < 0 ? NOTHING : numbers[code]!));
+      return column.codes.map((code) => (code < 0 ? NULL_NUMBER : numbers[code]!));
     }
     const { cells32, isNull } = column;
     const bytes = new Uint8Array(cells32.buffer, cells32.byteOffset);
     return Int32Array.from({ length: groups }, (_, group) => {
-      if (isNull?.[group] === 1) return NOTHING;
+      if (isNull?.[group] === 1) return NULL_NUMBER;
       return this.#type === 'boolean'
         ? this.ofCell(bytes[group]!, 0)
         : this.ofCell(cells32[group * 2]!, cells32[group * 2 + 1]!);
@@ -87,7 +87,7 @@ export class KeyValues {
         const lows = this.#cells.cells[0]!;
         for (let row = 0; row < until - from; row++) {
           const number = numberOf(from + row);
-          if (number === NOTHING) out.setNull(row);
+          if (number === NULL_NUMBER) out.setNull(row);
           else if (isText) out.fillText(dictionary, number, row, row + 1);
           else if (bytes !== undefined) bytes[row] = lows[number - 1]!;
           else {
@@ -103,7 +103,7 @@ export class KeyValues {
 const SIGN = 1 << 31;
 const INFINITY = 0x7ff00000;
 
-/** Gives doubles that are equal the same cell: both zeros, and all that are no numbers. */
+/** Canonicalizes a double, so that both zeros share one cell, and so do all NaNs. */
 function normalize(cell: Int32Array): void {
   const [low, high] = cell as unknown as readonly [number, number];
   const size = high & ~SIGN;
@@ -113,10 +113,10 @@ function normalize(cell: Int32Array): void {
   cell[1] = INFINITY | (1 << 19);
 }
 
-/** Whole numbers from 0 to before this are found without a hash table. */
+/** Integers in [0, SMALL_MAX) are looked up without a hash table. */
 const SMALL_MAX = 1024;
 
-/** A key with the numbers of its values, by the places of the wanted rows. */
+/** A key with the numbers of its values, by position in the selection. */
 class ValueKey {
   readonly values: KeyValues;
   readonly numbers = new Int32Array(CHUNK_ROWS_MAX);
@@ -137,27 +137,27 @@ class ValueKey {
     const view = this.#view;
     view.bind(rows);
     if (view.isAbsent) {
-      this.numbers.fill(NOTHING, rows.from, rows.until);
+      this.numbers.fill(NULL_NUMBER, rows.from, rows.until);
       return;
     }
     // The loops over known values call nothing, so that their arrays are looked up once.
     const isText = this.#type === 'varchar';
     for (let at = rows.from; at < rows.until; ) {
-      this.numbers[at] = view.valid?.[at] === 0 ? NOTHING : this.#numberAt(rows, at);
+      this.numbers[at] = view.valid?.[at] === 0 ? NULL_NUMBER : this.#numberAt(rows, at);
       at = isText ? this.#knownTexts(rows, at + 1) : this.#knownSmall(rows, at + 1);
     }
   }
 
-  /** Numbers the value at a place, and makes it known if it is a text or a small whole number. */
+  /** Numbers the value at a position, and caches it if it is a string or a small integer. */
   #numberAt({ tile, order }: SliceRows, at: number): number {
     const { doubles, ints, bytes, base } = this.#view;
     if (this.#type === 'varchar') {
       const code = ints[base + order[at]!]!;
-      let assertDefined = this.#ofCodes[tile.index] ?? NO_INTS;
-      if (code >= assertDefined.length) assertDefined = grownInts(assertDefined, (code + 32) * 2);
-      this.#ofCodes[tile.index] = assertDefined;
-      assertDefined[code] ||= this.values.ofText(tile.dictionary.text(code));
-      return assertDefined[code];
+      let cached = this.#ofCodes[tile.index] ?? NO_INTS;
+      if (code >= cached.length) cached = grownInts(cached, (code + 32) * 2);
+      this.#ofCodes[tile.index] = cached;
+      cached[code] ||= this.values.ofText(tile.dictionary.text(code));
+      return cached[code];
     }
     const isBoolean = this.#type === 'boolean';
     const low = isBoolean ? bytes[base + order[at]!]! : ints[(base + at) * 2]!;
@@ -168,16 +168,16 @@ class ValueKey {
     return number;
   }
 
-  /** Numbers values from a place on, and returns that of the first one that is not known. */
+  /** Numbers cached values from a position on. Returns the position of the first uncached one. */
   #knownTexts({ tile, order, until }: SliceRows, from: number): number {
     const { ints, base, valid } = this.#view;
     const { numbers } = this;
-    const [assertDefined, isInPlace] = [this.#ofCodes[tile.index] ?? NO_INTS, order === IN_PLACE];
+    const [cached, isInPlace] = [this.#ofCodes[tile.index] ?? NO_INTS, order === IN_PLACE];
     for (let at = from; at < until; at++) {
       // A row without a value may hold any code.
       const has = valid === undefined ? 1 : valid[at]!;
       const code = ints[(base + (isInPlace ? at : order[at]!)) | 0]! & -has;
-      const number = code < assertDefined.length ? assertDefined[code]! & -has : 0;
+      const number = code < cached.length ? cached[code]! & -has : 0;
       if (number < has) return at;
       numbers[at] = number;
     }
@@ -187,7 +187,7 @@ class ValueKey {
   #knownSmall({ order, until }: SliceRows, from: number): number {
     const { doubles, ints, bytes, base, valid } = this.#view;
     const { numbers } = this;
-    const assertDefined = this.#small;
+    const cached = this.#small;
     const [isDouble, isBoolean] = [this.#type === 'double', this.#type === 'boolean'];
     for (let at = from; at < until; at++) {
       const has = valid === undefined ? 1 : valid[at]!;
@@ -197,7 +197,7 @@ class ValueKey {
       else if (!isDouble) small = ints[(cell << 1) | 1] === 0 ? ints[cell << 1]! : -1;
       else if ((doubles[cell]! | 0) === doubles[cell]) small = doubles[cell]! | 0;
       small &= -has;
-      const number = small >>> 0 < SMALL_MAX ? assertDefined[small]! & -has : 0;
+      const number = small >>> 0 < SMALL_MAX ? cached[small]! & -has : 0;
       if (number < has) return at;
       numbers[at] = number;
     }
@@ -205,7 +205,7 @@ class ValueKey {
   }
 }
 
-/** Rows stay in their places if so many of them, on average, follow each other with equal values. */
+/** Rows are not reordered if runs of equal values are at least this long on average. */
 const RUN_ROWS_MIN = 6;
 
 /** Groups the rows of a slice by their values. Their combination of keys ends with its number. */
@@ -214,11 +214,11 @@ export class ValueGroups {
   readonly #slots: GroupTable;
   readonly #combination: Int32Array;
   readonly #order = new Int32Array(CHUNK_ROWS_MAX);
-  /** The wanted rows as they were bound, if they are put in another order. */
+  /** The original selection, if the rows are being reordered. */
   #unordered: Int32Array | undefined;
   #count = 0;
   /** How many rows have each number, and then where the next one of them is put. */
-  #places: Int32Array = new Int32Array(0);
+  #offsets: Int32Array = new Int32Array(0);
   /** The numbers that occur. */
   readonly #found = new Int32Array(CHUNK_ROWS_MAX);
   /** Rows that are only counted need no order. */
@@ -245,7 +245,9 @@ export class ValueGroups {
     this.#unordered = changes > changesMax ? rows.order : undefined;
   }
 
-  /** Adds a run for each value of the rows at these places, or for each stretch of equal ones. */
+  /**
+   * Adds a run for each value of the rows at these positions, or for each range of equal values.
+   */
   group(from: number, until: number, runs: Runs): void {
     if (this.#unordered !== undefined) {
       this.#sort(this.#unordered, from, until, runs);
@@ -259,35 +261,35 @@ export class ValueGroups {
     }
   }
 
-  /** Gives the rows the places that the runs name, once all of them are grouped. */
+  /** Reorders the rows to match the runs, once all of them are grouped. */
   arrange(rows: SliceRows): void {
     if (this.#unordered !== undefined) rows.select(this.#order, 0, this.#count);
   }
 
-  /** Puts rows with the same values side by side, by counting them. */
+  /** Makes rows with equal values adjacent, by counting sort. */
   #sort(rows: Int32Array, from: number, until: number, runs: Runs): void {
     const { numbers } = this.key;
     const order = this.#order;
     const found = this.#found;
     const most = this.key.values.count;
-    if (most >= this.#places.length) this.#places = new Int32Array((most + 32) * 2);
-    const places = this.#places;
+    if (most >= this.#offsets.length) this.#offsets = new Int32Array((most + 32) * 2);
+    const offsets = this.#offsets;
     let count = 0;
     for (let at = from; at < until; at++) {
       const number = numbers[at]!;
-      if (places[number]!++ === 0) found[count++] = number;
+      if (offsets[number]!++ === 0) found[count++] = number;
     }
     for (let at = 0; at < count; at++) {
       const number = found[at]!;
       const first = this.#count;
-      this.#count += places[number]!;
+      this.#count += offsets[number]!;
       runs.push(this.#slotOf(number), first, this.#count);
-      places[number] = first;
+      offsets[number] = first;
     }
     if (this.#areRowsRead) {
-      for (let at = from; at < until; at++) order[places[numbers[at]!]!++] = rows[at]!;
+      for (let at = from; at < until; at++) order[offsets[numbers[at]!]!++] = rows[at]!;
     }
-    for (let at = 0; at < count; at++) places[found[at]!] = 0;
+    for (let at = 0; at < count; at++) offsets[found[at]!] = 0;
   }
 
   #slotOf(number: number): number {

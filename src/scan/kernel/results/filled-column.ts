@@ -1,11 +1,10 @@
 /**
- * A column of a result in memory. It is filled vector by vector, each behind the one before, and
- * read where it was filled: its values are not copied, and a text that neighbouring rows share is
- * there once.
+ * An in-memory result column. Vectors are appended one after another and read in place: values are
+ * not copied, and a string that adjacent rows share is stored once.
  *
  *   fill ─► keep(2048) ─► fill ─► keep(100) ─► view()
  *
- * Memory outside the heap is what a small result costs most, so none is taken before it is needed.
+ * Off-heap allocation dominates the cost of a small result, so memory is allocated lazily.
  */
 
 import { assert } from '../../../base/assert.ts';
@@ -79,7 +78,7 @@ export class FilledColumn implements ScanColumn {
     }
   }
 
-  /** Ends a vector of so many rows. What is filled from now on is the next one. */
+  /** Commits a vector of `rows` rows. Later values go into the next one. */
   keep(rows: number): void {
     this.#rows += rows;
   }
@@ -87,7 +86,7 @@ export class FilledColumn implements ScanColumn {
   /** Rows `from` up to, not including, `until`: at first those that are kept. */
   view(from = 0, until = this.#rows): VectorView {
     const { isNull } = this;
-    const cells = this.#roomFor(until);
+    const cells = this.#ensureCapacity(until);
     const rows = until - from;
     if (this.type === 'varchar') return new FilledTexts(this.#texts, cells, { isNull, from, rows });
     const base = {
@@ -118,10 +117,10 @@ export class FilledColumn implements ScanColumn {
   }
 
   #filling(): Int32Array {
-    return this.#roomFor(this.#rows + this.#vectorRows);
+    return this.#ensureCapacity(this.#rows + this.#vectorRows);
   }
 
-  #roomFor(rows: number): Int32Array {
+  #ensureCapacity(rows: number): Int32Array {
     if (this.#cells.length < rows * 2) {
       this.#cells = grownInts(this.#cells, Math.max(rows * 2, this.#cells.length * 2));
     }
@@ -143,7 +142,7 @@ const NOTHING = new Int32Array(0);
 
 type TextRows = Extract<VectorView, { kind: 'varchar' }>;
 
-/** A class, so that the loop that asks for the texts of each row is compiled with them in it. */
+/** A class, so that V8 can inline its methods into the per-row loop. */
 class FilledTexts implements TextRows {
   readonly kind = 'varchar';
   readonly rows: number;

@@ -15,7 +15,7 @@ export interface ResultRef {
   readonly column: number;
 }
 
-/** Returns the column, which is of doubles, for so many rows of the others. */
+/** Computes a double column from the first `rows` rows of the other columns. */
 export function computedColumn(
   { value }: Computed<ResultRef>,
   columns: readonly VectorView[],

@@ -35,7 +35,7 @@ export function countColumn(countOf: (slot: number) => number): ResultColumn {
   };
 }
 
-/** `has` is 0 in slots whose result is NULL. The arrays are asked for anew, as they may grow. */
+/** `has` is 0 in slots whose result is NULL. The arrays are fetched each time, as they may grow. */
 type SlotCells<Cells> = () => Cells & { readonly has?: Float64Array | Int32Array };
 
 export function doubleColumn(
@@ -165,7 +165,7 @@ class FoundCells {
   readonly #columnId: number;
   /** The layout of the row before, which most rows share. */
   #layout: ReturnType<TileReader['layoutOf']> | undefined;
-  #place = -1;
+  #columnSlot = -1;
 
   constructor(states: EdgeRows, columnId: number) {
     this.#states = states;
@@ -179,17 +179,17 @@ class FoundCells {
     const layout = reader.layoutOf(slice);
     if (layout !== this.#layout) {
       this.#layout = layout;
-      this.#place = layout.slotOf(this.#columnId);
+      this.#columnSlot = layout.slotOf(this.#columnId);
     }
-    const place = this.#place;
-    if (place < 0) return -1;
+    const columnSlot = this.#columnSlot;
+    if (columnSlot < 0) return -1;
     this.slab = reader.slabOf(slice);
-    if (reader.mayHaveNulls(slice, place)) {
+    if (reader.mayHaveNulls(slice, columnSlot)) {
       const bits = reader.slabs.u8[this.slab]!;
-      const byte = bits[reader.nullsByte(slice, place) + (row >>> 3)]!;
+      const byte = bits[reader.nullsByte(slice, columnSlot) + (row >>> 3)]!;
       if ((byte & (1 << (row & 7))) !== 0) return -1;
     }
-    return reader.columnByte(slice, place) + row * layout.cellBytes[place]!;
+    return reader.columnByte(slice, columnSlot) + row * layout.cellBytes[columnSlot]!;
   }
 }
 

@@ -1,11 +1,11 @@
 /**
- * Puts the rows of a result in order by several columns, as ORDER BY does.
+ * Sorts the rows of a result by several columns, as ORDER BY does.
  *
  *     column 1: b a b      ranks 1 0 1  ┐  numbers  1·2+0, 0·2+1, 1·2+1  ─► sorted as numbers
- *     column 2: x y y      ranks 0 1 1  ┘           (and each row's place, so that equal rows stay)
+ *     column 2: x y y      ranks 0 1 1  ┘           (plus each row's index, for a stable sort)
  *
- * Each column is ranked by itself: numbers are sorted as a typed array, and each text is compared
- * once, however many rows have it. Then the rows are sorted by one number each.
+ * Each column is ranked separately: numbers are sorted as a typed array, and each distinct string
+ * is sorted once, however many rows have it. The rows are then sorted by a single numeric key.
  */
 import { assert } from '../../../base/assert.ts';
 import type { VectorView } from '../../../engine/api.ts';
@@ -23,8 +23,8 @@ export function sortedRows(rows: number, order: readonly RowOrder[]): Int32Array
   // Many results are in order already, as the bins of a group are.
   if (isInOrder(rows, order)) return sorted;
   const ranked = order.map((by) => ranksOf(rows, by));
-  const places = ranked.reduce((product, { count }) => product * count, rows);
-  if (places > Number.MAX_SAFE_INTEGER) {
+  const keySpace = ranked.reduce((product, { count }) => product * count, rows);
+  if (keySpace > Number.MAX_SAFE_INTEGER) {
     return sorted.sort((a, b) => {
       for (const { ranks } of ranked) {
         const difference = ranks[a]! - ranks[b]!;

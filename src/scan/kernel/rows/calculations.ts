@@ -1,5 +1,5 @@
 /**
- * Computes numbers of some rows from their columns, one operation after the other over all rows:
+ * Evaluates numeric expressions in vectorized form, one operation at a time over all rows:
  *
  *     a + b · 2    b · 2 ─► 1,024 doubles;   a + … ─► 1,024 doubles
  */
@@ -11,7 +11,7 @@ import { type BoundValues, type ComputedValues, RowCells, type RowRange } from '
 
 type Kinds = { readonly kind: string };
 
-/** What depends on the rows that are read. */
+/** The expressions whose values come from the rows. */
 type Source<C> = Extract<RowValue<C>, { readonly kind: 'column' | 'previous' | 'case' }>;
 
 export function calculated<C extends Kinds, R extends RowRange>(

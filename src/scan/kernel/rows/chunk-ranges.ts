@@ -1,11 +1,11 @@
 /**
- * Remembers the smallest and the largest value of a column in each chunk, and in each block of its
- * rows, so that filters need not read rows of which all pass, or none.
+ * Zone maps: caches the minimum and maximum of a column in each chunk, and in each block of its
+ * rows, so that filters can skip ranges in which all rows pass or none do.
  *
  *     usage > 95     12 … 40: none     90 … 98: the rows are read     96 … 99: all
  *
- * A range is found when a filter first asks for its chunk, and kept in the thread. Only decoded
- * objects have ranges, because their chunks never change.
+ * A range is computed when a filter first needs it, and cached per thread. Only cached objects have
+ * ranges, because their chunks never change.
  */
 
 import { LRUCache } from 'lru-cache';
@@ -20,13 +20,13 @@ import {
 } from './open-tile.ts';
 
 /**
- * What a thread remembers at most, but for the tiles that are being read: the ranges of 800 million
- * values. Those of a chunk take 76 bytes for the 8 KB of a column.
+ * The per-thread cache limit, not counting tiles being read: the ranges of 800 million values.
+ * Those of a chunk take 76 bytes per 8 KB column.
  */
 const BYTES_MAX = 64 * 1024 * 1024;
 const TILES_MAX = 4096;
 const LIMB = 2 ** 32;
-/** Neighbours in single precision differ by less than this share of them, or by the second number. */
+/** Adjacent float32 values differ by at most this fraction of their value, or by SINGLE_MIN. */
 const SINGLE_STEP = 2 ** -23;
 const SINGLE_MIN = 2 ** -149;
 
@@ -64,16 +64,16 @@ class RangesOfColumn implements ColumnRanges {
   readonly #chunks = new GroupTable(1);
   readonly #address = new Int32Array(1);
   /**
-   * The smallest and the largest value of each chunk, rounded away from the others. Both are NaN if
-   * there is NaN in it, or an integer that no double can hold. Most chunks are decided by these
-   * alone, so they lie apart from those of blocks.
+   * The minimum and maximum of each chunk, rounded outwards. Both are NaN if it contains NaN, or an
+   * integer that no double can hold. These alone decide most chunks, so they are stored apart from
+   * the ranges of blocks.
    */
   #ends: Float32Array = new Float32Array(0);
-  /** The same of the blocks, and where those of each chunk begin. */
+  /** The same for the blocks, and the offset of each chunk's blocks. */
   #blockEnds: Float32Array = new Float32Array(0);
-  #places: Int32Array = new Int32Array(0);
+  #offsets: Int32Array = new Int32Array(0);
   #blockEndCount = 0;
-  /** The chunk that was asked for last. Most statements read chunks in the same order. */
+  /** The last chunk looked up. Most statements read chunks in the same order. */
   #last = -1;
   readonly #onGrown: (bytes: number) => void;
 
@@ -89,20 +89,24 @@ class RangesOfColumn implements ColumnRanges {
   }
 
   mayPass(block: number, operator: KernelComparison, value: number): boolean {
-    const place = this.#places[this.#last]! + 2 * block;
-    return compared(this.#blockEnds, place, operator, value) !== 'none';
+    const offset = this.#offsets[this.#last]! + 2 * block;
+    return compared(this.#blockEnds, offset, operator, value) !== 'none';
   }
 
   #numberOf(column: ChunkColumn): number {
     const address = column.reader.addressOf(column.slice);
-    const known = this.#chunks.count;
+    const chunkCount = this.#chunks.count;
     const addresses = this.#chunks.cells[0]!;
-    for (let chunk = Math.max(0, this.#last); chunk < known && chunk < this.#last + 2; chunk++) {
+    for (
+      let chunk = Math.max(0, this.#last);
+      chunk < chunkCount && chunk < this.#last + 2;
+      chunk++
+    ) {
       if (addresses[chunk] === address) return chunk;
     }
     this.#address[0] = address;
     const chunk = this.#chunks.slotOf(this.#address);
-    if (chunk === known) this.#add(column);
+    if (chunk === chunkCount) this.#add(column);
     return chunk;
   }
 
@@ -110,13 +114,13 @@ class RangesOfColumn implements ColumnRanges {
     const { reader, slice } = column;
     const { capacity } = reader.blockOf(slice);
     const number = this.#chunks.count - 1;
-    const place = this.#blockEndCount;
+    const offset = this.#blockEndCount;
     this.#blockEndCount += 2 * Math.ceil(capacity / BLOCK_ROWS);
     this.#reserve();
-    this.#places[number] = place;
+    this.#offsets[number] = offset;
     const ends = this.#blockEnds;
     let [smallest, largest] = [Number.POSITIVE_INFINITY, Number.NEGATIVE_INFINITY];
-    for (let from = 0, at = place; from < capacity; from += BLOCK_ROWS, at += 2) {
+    for (let from = 0, at = offset; from < capacity; from += BLOCK_ROWS, at += 2) {
       const [low, high] = rangeIn(column, from, Math.min(from + BLOCK_ROWS, capacity));
       ends[at] = below(low);
       ends[at + 1] = above(high);
@@ -130,8 +134,8 @@ class RangesOfColumn implements ColumnRanges {
 
   #reserve(): void {
     const before = this.#bytes();
-    if (this.#chunks.count > this.#places.length) {
-      this.#places = grownInts(this.#places, this.#chunks.capacity);
+    if (this.#chunks.count > this.#offsets.length) {
+      this.#offsets = grownInts(this.#offsets, this.#chunks.capacity);
       this.#ends = grownSingles(this.#ends, this.#chunks.capacity * 2);
     }
     if (this.#blockEndCount > this.#blockEnds.length) {
@@ -142,7 +146,7 @@ class RangesOfColumn implements ColumnRanges {
   }
 
   #bytes(): number {
-    return this.#places.byteLength + this.#ends.byteLength + this.#blockEnds.byteLength;
+    return this.#offsets.byteLength + this.#ends.byteLength + this.#blockEnds.byteLength;
   }
 }
 
@@ -152,15 +156,15 @@ function grownSingles(old: Float32Array, length: number): Float32Array {
   return grown;
 }
 
-/** Compares all values between the two numbers at `place` with the value. */
+/** Compares the range stored at `offset` with the value. */
 function compared(
   ends: Float32Array,
-  place: number,
+  offset: number,
   operator: KernelComparison,
   value: number,
 ): Passing {
-  const smallest = ends[place]!;
-  const largest = ends[place + 1]!;
+  const smallest = ends[offset]!;
+  const largest = ends[offset + 1]!;
   switch (operator) {
     case '<':
       return largest < value ? 'all' : smallest >= value ? 'none' : 'some';
@@ -196,8 +200,8 @@ export function rangesOf(tile: number): KnownRanges {
 }
 
 /**
- * Looks at all cells from one row to before another, whichever of them are wanted. Those behind the
- * last row can only make the range wider.
+ * Scans all cells in [from, until), selected or not. Cells past the last row can only widen the
+ * range.
  */
 function rangeIn(
   { reader, slice, slot, isInteger }: ChunkColumn,

@@ -1,14 +1,13 @@
 /**
- * Tells where the values of one column lie for the wanted rows of a slice. They have the places of
- * these rows: where some are left out, numbers are copied, so that all that follows reads no
- * others.
+ * Locates the values of one column for the selected rows of a slice. Values are indexed by position
+ * in the selection: if rows were filtered out, numbers are gathered into a dense copy.
  *
  *   bind(rows) ──►  isAbsent        no row of the slice has a value
- *                   valid[place]    0 where the row is NULL; undefined if none is
- *                   doubles[base + place]                       double, and bigint as a double
- *                   ints[2 (base + place)] low, [… + 1] high    bigint, timestamp, double
+ *                   valid[pos]      0 where the row is NULL; undefined if none is
+ *                   doubles[base + pos]                         double, and bigint as a double
+ *                   ints[2 (base + pos)] low, [… + 1] high      bigint, timestamp, double
  *
- * Texts and booleans are not copied. They are found by the number of the row:
+ * Strings and booleans are not copied. They are indexed by row number:
  *
  *                   ints[base + row]                            varchar: codes
  *                   bytes[base + row]                           boolean
@@ -52,7 +51,7 @@ export class RowCells {
   ints: Int32Array = new Int32Array(this.doubles.buffer);
 }
 
-/** Shows cells that lie elsewhere, or copies of those of the wanted rows. */
+/** Exposes cells stored elsewhere, or a dense copy of those of the selected rows. */
 export class ShownValues implements BoundValues {
   isAbsent = true;
   valid: Uint8Array | undefined;
@@ -70,7 +69,7 @@ export class ShownValues implements BoundValues {
     this.ints = ints;
   }
 
-  /** Gives the cells that are shown, which lie by the numbers of their rows, the places of these. */
+  /** Converts the exposed cells from indexing by row number to indexing by selection position. */
   protected gather(rows: SliceRows, as: 'double' | 'integer' | 'integer as double'): void {
     const { order, from, until } = rows;
     if (order === IN_PLACE && as !== 'integer as double') return;

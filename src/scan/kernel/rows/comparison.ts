@@ -1,6 +1,4 @@
-/**
- * Compares two values of each row: columns, what is computed of them, and constants.
- */
+/** Compares two values in each row: columns, computed expressions or constants. */
 import type { KernelComparison } from '../scan-kernel.ts';
 import { ALL_VALID, type ColumnView, type ComputedValues } from './column-view.ts';
 import {
@@ -47,11 +45,11 @@ export class Comparison implements RowTest {
   readonly #range: ComparisonOptions['range'];
   /** The constant that `range` compares with. */
   readonly #value: number;
-  /** Where the column is in the slice that passing() was asked for last, and what is known of it. */
+  /** The column's slot and cached ranges for the slice of the last passing() call. */
   #tile: OpenTile | undefined;
   #layout: unknown;
   #slot = -1;
-  #known: ColumnRanges | undefined;
+  #ranges: ColumnRanges | undefined;
 
   constructor(
     sides: readonly [ComputedValues, ComputedValues],
@@ -76,18 +74,18 @@ export class Comparison implements RowTest {
       this.#tile = tile;
       this.#slot = layout.slotOf(columnId);
       const isExact = this.#isDouble || Number.isSafeInteger(this.#value);
-      this.#known = isExact ? tile.ranges?.ofColumn(columnId) : undefined;
+      this.#ranges = isExact ? tile.ranges?.ofColumn(columnId) : undefined;
     }
     if (this.#slot < 0) return 'none';
-    if (this.#known === undefined) return 'some';
+    if (this.#ranges === undefined) return 'some';
     const own = { reader: tile.reader, slice, slot: this.#slot, isInteger: type !== 'double' };
-    return this.#known.passing(own, this.#range.operator, this.#value);
+    return this.#ranges.passing(own, this.#range.operator, this.#value);
   }
 
   mayPass(block: number): boolean {
     const range = this.#range;
     return (
-      range === undefined || this.#known?.mayPass(block, range.operator, this.#value) !== false
+      range === undefined || this.#ranges?.mayPass(block, range.operator, this.#value) !== false
     );
   }
 

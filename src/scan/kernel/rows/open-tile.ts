@@ -41,27 +41,26 @@ export interface ChunkColumn {
   readonly isInteger: boolean;
 }
 
-/** Rows whose range is known for themselves: in a walk of values they have a narrow one. */
+/** Rows per block with its own min/max range. Slowly changing values give narrow ranges. */
 export const BLOCK_ROWS = 128;
 
-/** What is known of the values in the chunks of a tile (chunk-ranges.ts). */
+/** The cached min/max ranges of a tile's chunks (chunk-ranges.ts). */
 export interface KnownRanges {
   ofColumn(columnId: number): ColumnRanges;
 }
 
 export interface ColumnRanges {
   passing(column: ChunkColumn, operator: KernelComparison, value: number): Passing;
-  /** Returns false if no row passes in a block of the chunk that passing() was asked for last. */
+  /** Returns false if no row passes in a block of the chunk of the last passing() call. */
   mayPass(block: number, operator: KernelComparison, value: number): boolean;
 }
 
-/** The list in which each row has the place of its own number. It is never changed. */
+/** The identity selection, in which each row's position is its row number. It is never modified. */
 export const IN_PLACE = Int32Array.from({ length: CHUNK_ROWS_MAX }, (_, row) => row);
 
 /**
- * The wanted rows of one slice, numbered as in their chunk: those that `order` has at the places
- * `from` up to, not including, `until`. The object is reused from slice to slice, as there may be
- * millions.
+ * The selection vector of one slice: the chunk row numbers in `order` at the positions [from,
+ * until). The object is reused across slices, as there may be millions.
  */
 export class SliceRows {
   tile: OpenTile;
@@ -80,7 +79,7 @@ export class SliceRows {
     this.tile = tile;
   }
 
-  /** Wants all rows of a slice. */
+  /** Selects all rows of a slice. */
   begin(tile: OpenTile, slice: number): this {
     const { reader } = tile;
     this.tile = tile;

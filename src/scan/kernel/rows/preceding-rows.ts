@@ -135,8 +135,8 @@ export class PrecedingRows {
   }
 
   /**
-   * Tells rows that have passed the kernel's filters what is before them, and leaves out those that
-   * fail a filter of the window. Returns false if no row is left.
+   * Sets the predecessor of rows that passed the kernel's filters, then applies the window's
+   * filters. Returns false if no row is left.
    */
   enter(rows: SliceRows): boolean {
     rows.before = this.#before(rows);

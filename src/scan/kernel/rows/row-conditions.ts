@@ -1,8 +1,8 @@
 /**
- * Makes the tests of conditions on rows.
+ * Compiles row predicates into tests.
  *
- * A condition is true, false or NULL for a row. A negated test keeps the rows for which it is
- * false. So NOT is gone once a test is made: AND and OR change places below it.
+ * A predicate is true, false or NULL for a row. A negated test keeps the rows for which it is
+ * false, so NOT is pushed down to the leaves, swapping AND and OR on the way (De Morgan's laws).
  */
 import { assert, assertNever } from '../../../base/assert.ts';
 import { CHUNK_ROWS_MAX } from '../../../base/limits/store.ts';
@@ -92,10 +92,10 @@ class OfText extends ColumnTest {
   readonly #test: TextTest;
   readonly #passing: number;
 
-  constructor(view: ColumnView, condition: TextCondition, wanted: boolean) {
+  constructor(view: ColumnView, condition: TextCondition, expected: boolean) {
     super(view);
     this.#test = new TextTest(condition);
-    this.#passing = wanted ? MATCH : NO_MATCH;
+    this.#passing = expected ? MATCH : NO_MATCH;
   }
 
   protected pass({ ints, base }: ColumnView, rows: SliceRows, out: Int32Array): void {
@@ -105,14 +105,14 @@ class OfText extends ColumnTest {
     // The inner loop calls nothing, so that its arrays are looked up once.
     for (let at = from; at < until; ) {
       this.#test.matches(tile, ints[base + order[at]!]!);
-      const answers = this.#test.answersOf(tile);
+      const results = this.#test.answersOf(tile);
       for (; at < until; at++) {
         const row = isInPlace ? at : order[at]!;
         const code = ints[(base + row) | 0]!;
-        const answer = code < answers.length ? answers[code]! : 0;
-        if (answer === 0) break;
+        const result = code < results.length ? results[code]! : 0;
+        if (result === 0) break;
         out[count] = row;
-        count = (count + +(answer === passing)) | 0;
+        count = (count + +(result === passing)) | 0;
       }
     }
     rows.select(out, 0, count);
@@ -120,15 +120,15 @@ class OfText extends ColumnTest {
 }
 
 class OfFlag extends ColumnTest {
-  readonly #wanted: 0 | 1;
+  readonly #expected: 0 | 1;
 
-  constructor(view: ColumnView, wanted: boolean) {
+  constructor(view: ColumnView, expected: boolean) {
     super(view);
-    this.#wanted = wanted ? 1 : 0;
+    this.#expected = expected ? 1 : 0;
   }
 
   protected pass(view: ColumnView, rows: SliceRows, out: Int32Array): void {
-    keepMarked(rows, view, this.#wanted, out);
+    keepMarked(rows, view, this.#expected, out);
   }
 }
 
@@ -196,16 +196,16 @@ const INSIDE = new Uint8Array(CHUNK_ROWS_MAX);
 
 /** Tests the series of the slice, to which all its rows belong. */
 class OfSeriesTest implements RowTest {
-  readonly #answer: SeriesTest;
-  readonly #wanted: boolean;
+  readonly #seriesTest: SeriesTest;
+  readonly #expected: boolean;
 
-  constructor(filter: SeriesFilter, wanted: boolean) {
-    this.#answer = seriesTest([filter]);
-    this.#wanted = wanted;
+  constructor(filter: SeriesFilter, expected: boolean) {
+    this.#seriesTest = seriesTest([filter]);
+    this.#expected = expected;
   }
 
   passing({ tile, series }: SliceRows): Passing {
-    return this.#answer(tile, series) === this.#wanted ? 'all' : 'none';
+    return this.#seriesTest(tile, series) === this.#expected ? 'all' : 'none';
   }
 
   narrow(): void {

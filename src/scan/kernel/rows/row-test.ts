@@ -1,16 +1,16 @@
 /**
- * What tests of rows have in common. A test first says what it knows of a slice without reading
- * rows, and then narrows the wanted rows to those that pass. So each further test reads fewer.
+ * The interface and helpers of row tests. A test first tries to decide a whole slice without
+ * reading rows, then narrows the selection to the rows that pass, so each further test reads fewer.
  *
- * Loops that narrow write every row, and move on only behind one that passes. They have no branch,
- * which would be slow where the answers differ from row to row.
+ * The narrowing loops write every row and advance only past one that passes. They are branch-free,
+ * because mispredicted branches are slow when results vary from row to row.
  */
 import { IN_PLACE, type Passing, type SliceRows } from './open-tile.ts';
 
 export interface RowTest {
-  /** Tells which rows of the slice pass, as far as is known without reading them. */
+  /** Returns which rows of the slice pass, as far as is known without reading them. */
   passing(rows: SliceRows): Passing;
-  /** Returns false if no row passes in a block of the slice that passing() was asked for last. */
+  /** Returns false if no row passes in a block of the slice of the last passing() call. */
   mayPass?(block: number): boolean;
   /**
    * Leaves the rows that pass, in their order. They are written to `out`, which may be the list that
@@ -19,15 +19,15 @@ export interface RowTest {
   narrow(rows: SliceRows, out: Int32Array): void;
 }
 
-/** Leaves the rows whose byte, which is 0 or 1 and lies at `base + row`, is the wanted one. */
+/** Keeps the rows whose byte at `base + row`, which is 0 or 1, equals `expected`. */
 export function keepMarked(
   rows: SliceRows,
   { bytes, base }: { readonly bytes: Uint8Array; readonly base: number },
-  wanted: 0 | 1,
+  expected: 0 | 1,
   out: Int32Array,
 ): void {
   const { order, from, until } = rows;
-  const [flip, isInPlace] = [wanted ^ 1, order === IN_PLACE];
+  const [flip, isInPlace] = [expected ^ 1, order === IN_PLACE];
   let count = 0;
   for (let at = from; at < until; at++) {
     const row = isInPlace ? at : order[at]!;
@@ -37,15 +37,15 @@ export function keepMarked(
   rows.select(out, 0, count);
 }
 
-/** Leaves the rows that have a value (`wanted` is 1), or those that have none. */
+/** Keeps the non-NULL rows if `expected` is 1, or else the NULL rows. */
 export function keepValid(
   rows: SliceRows,
   valid: Uint8Array,
-  wanted: 0 | 1,
+  expected: 0 | 1,
   out: Int32Array,
 ): void {
   const { order, from, until } = rows;
-  const flip = wanted ^ 1;
+  const flip = expected ^ 1;
   let count = 0;
   for (let at = from; at < until; at++) {
     out[count] = order[at]!;
@@ -54,7 +54,7 @@ export function keepValid(
   rows.select(out, 0, count);
 }
 
-/** Sets the bytes of the wanted rows to 1. */
+/** Sets the bytes of the selected rows to 1. */
 export function mark({ order, from, until }: SliceRows, bytes: Uint8Array): void {
   for (let at = from; at < until; at++) bytes[order[at]!] = 1;
 }

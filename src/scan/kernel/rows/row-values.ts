@@ -23,18 +23,19 @@ import { keepMarked, mark, type RowTest } from './row-test.ts';
 export function viewOf(operand: Operand, as: 'stored' | 'double' = 'stored'): ColumnView {
   if (operand.kind !== 'computed') return new ColumnView(operand, as);
   const { type, value } = operand;
-  if (value.kind === 'column') return new ColumnView(value.column, formOf(type));
+  if (value.kind === 'column') return new ColumnView(value.column, readModeOf(type));
   return new ColumnView(operand, 'stored', valuesOf(value, type));
 }
 
-function formOf(type: ComputedType): 'stored' | 'double' {
+function readModeOf(type: ComputedType): 'stored' | 'double' {
   return type === 'double' ? 'double' : 'stored';
 }
 
 function valuesOf(value: RowValue, type: ComputedType): ComputedValues {
   return calculated(value, type, (other, as) => {
-    if (other.kind === 'column') return new ColumnView(other.column, formOf(as));
-    if (other.kind === 'previous') return new Previous(new ColumnView(other.column, formOf(as)));
+    if (other.kind === 'column') return new ColumnView(other.column, readModeOf(as));
+    if (other.kind === 'previous')
+      return new Previous(new ColumnView(other.column, readModeOf(as)));
     const branches = other.branches.map((branch) => ({
       test: rowTest(branch.when, viewOf),
       values: valuesOf(branch.value, as),
@@ -43,13 +44,13 @@ function valuesOf(value: RowValue, type: ComputedType): ComputedValues {
   });
 }
 
-/** Values that are first put down by the numbers of their rows. */
+/** Values that are first stored by row number. */
 class ValuesOfRows extends ShownValues {
   protected readonly cells = new RowCells();
   protected readonly hasValue = new Uint8Array(CHUNK_ROWS_MAX);
   readonly #valid = new Uint8Array(CHUNK_ROWS_MAX);
 
-  /** Gives the rows the values from the place `first` on, one after the other. */
+  /** Assigns consecutive values, starting at position `first`, to the rows. */
   protected put(
     { isAbsent, valid, base, ints }: BoundValues,
     first: number,
@@ -59,17 +60,17 @@ class ValuesOfRows extends ShownValues {
     const own = this.cells.ints;
     if (isAbsent) for (let at = from; at < until; at++) hasValue[order[at]!] = 0;
     else {
-      for (let at = from, place = first; at < until; at++, place++) {
+      for (let at = from, position = first; at < until; at++, position++) {
         const row = order[at]!;
-        const cell = (base + place) << 1;
-        hasValue[row] = valid === undefined ? 1 : valid[place]!;
+        const cell = (base + position) << 1;
+        hasValue[row] = valid === undefined ? 1 : valid[position]!;
         own[row << 1] = ints[cell]!;
         own[(row << 1) | 1] = ints[cell | 1]!;
       }
     }
   }
 
-  /** Shows the values of the wanted rows. */
+  /** Exposes the values of the selected rows. */
   protected showFor(rows: SliceRows): void {
     const { order, from, until } = rows;
     const { hasValue } = this;
@@ -157,7 +158,7 @@ class Choice extends ValuesOfRows implements ComputedValues {
     this.showFor(rows);
   }
 
-  /** A constant for all other rows is there first, so that these need not be looked for. */
+  /** Prefills a constant ELSE value, so that the remaining rows need not be found. */
   #begin({ tile, slice }: SliceRows): void {
     const otherwise = this.#otherwise;
     const [from, until] = [tile.reader.rowFrom(slice), tile.reader.rowUntil(slice)];

@@ -42,8 +42,8 @@ function testOf(filter: SeriesFilter): SeriesTest {
     case 'not': {
       const test = testOf(filter.operand);
       return (tile, series) => {
-        const answer = test(tile, series);
-        return answer === undefined ? undefined : !answer;
+        const result = test(tile, series);
+        return result === undefined ? undefined : !result;
       };
     }
     case 'and':
@@ -60,49 +60,49 @@ function combined(tests: readonly SeriesTest[], deciding: boolean): SeriesTest {
   return (tile, series) => {
     let isKnown = true;
     for (const test of tests) {
-      const answer = test(tile, series);
-      if (answer === deciding) return deciding;
-      if (answer === undefined) isKnown = false;
+      const result = test(tile, series);
+      if (result === deciding) return deciding;
+      if (result === undefined) isKnown = false;
     }
     return isKnown ? !deciding : undefined;
   };
 }
 
-/** What is known of a text: nothing, or whether it matches. */
+/** The cached result for a string: 0 if untested, or one of these. */
 export const NO_MATCH = 1;
 export const MATCH = 2;
 
 /** Tests texts against a condition, once for each code of a tile's dictionary. */
 export class TextTest {
   readonly #matches: (text: string) => boolean;
-  /** What is known for each tile, by the code of the text. */
-  readonly #answers: Uint8Array[] = [];
+  /** The cached results for each tile, by dictionary code. */
+  readonly #results: Uint8Array[] = [];
 
   constructor(condition: TextCondition) {
     this.#matches = matcherOf(condition);
   }
 
   matches(tile: SeriesSource, code: number): boolean {
-    return (this.answersOf(tile)[code] || this.#learn(tile, code)) === MATCH;
+    return (this.answersOf(tile)[code] || this.#evaluate(tile, code)) === MATCH;
   }
 
-  /** Returns the answers for the texts of a tile, as long as no more are learned. */
+  /** Returns the cached results for a tile. The array is valid until another string is tested. */
   answersOf({ index }: SeriesSource): Uint8Array {
-    this.#answers[index] ??= new Uint8Array(64);
-    return this.#answers[index];
+    this.#results[index] ??= new Uint8Array(64);
+    return this.#results[index];
   }
 
-  #learn(tile: SeriesSource, code: number): number {
-    let answers = this.answersOf(tile);
-    if (code >= answers.length) {
+  #evaluate(tile: SeriesSource, code: number): number {
+    let results = this.answersOf(tile);
+    if (code >= results.length) {
       const more = new Uint8Array(2 * code + 1);
-      more.set(answers);
-      answers = more;
-      this.#answers[tile.index] = more;
+      more.set(results);
+      results = more;
+      this.#results[tile.index] = more;
     }
-    const answer = this.#matches(tile.reader.dictionary.text(code)) ? MATCH : NO_MATCH;
-    answers[code] = answer;
-    return answer;
+    const result = this.#matches(tile.reader.dictionary.text(code)) ? MATCH : NO_MATCH;
+    results[code] = result;
+    return result;
   }
 }
 

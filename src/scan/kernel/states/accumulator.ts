@@ -18,7 +18,7 @@ import type { SliceRows } from '../rows/open-tile.ts';
 export interface Accumulator {
   /** Whether it holds so much that it should be read and cleared; absent if it never does. */
   readonly isLarge?: boolean;
-  /** Makes room for so many slots. */
+  /** Ensures capacity for `slots` slots. */
   reserve(slots: number): void;
   /** Resets the slots from 0 up to, not including, `slots` to their state before the first row. */
   clear(slots: number): void;
@@ -33,13 +33,13 @@ export interface Accumulator {
   shared(slots: number): SharedState;
 }
 
-/** What the states of all slots consist of. It is plain data, which can be sent. */
+/** The states of all slots, as plain data that can be sent to another thread or process. */
 export type SharedState = Readonly<Record<string, Float64Array | Int32Array | readonly string[]>>;
 
 /** Arrays that are indexed by slot. */
 type SlotState = Readonly<Record<string, Float64Array | Int32Array>>;
 
-/** An accumulator that can merge the states which others have made of other rows. */
+/** An accumulator that can merge the partial states of other accumulators. */
 export interface MergingAccumulator extends Accumulator {
   /** `slotOf` maps each slot of the other accumulator to one of this. */
   merge(state: SharedState, slotOf: Int32Array): void;
@@ -77,10 +77,7 @@ export abstract class ColumnAccumulator<S extends SlotState> implements MergingA
   abstract merge(state: S, slotOf: Int32Array): void;
 }
 
-/**
- * Runs of places among the wanted rows of a slice, each of which belongs to one slot. They are
- * reused from slice to slice.
- */
+/** Runs of positions in a slice's selection, each belonging to one slot. Reused across slices. */
 export class Runs {
   count = 0;
   readonly slots = new Int32Array(CHUNK_ROWS_MAX);

@@ -147,7 +147,7 @@ export class AggregateStates {
     return halvesColumn(() => ({ ...state, has: state.seen }));
   }
 
-  /** Returns the state with that key, which also tells its class. */
+  /** Returns the state with this key, which also determines its class. */
   #state<S extends MergingAccumulator>(key: string, create: () => S): S {
     const found = this.#byKey.get(key);
     if (found !== undefined) return found as S;
@@ -169,14 +169,14 @@ export class AggregateStates {
   }
 }
 
-/** Returns a text that two columns have in common only if they have the same values. */
+/** Returns a key that two columns share only if they have the same values. */
 function keyOf(column: Operand): string {
   if (column.kind !== 'computed') return JSON.stringify(column);
-  return JSON.stringify(column, (_, part: unknown) => {
-    if (typeof part === 'bigint') return `${part}n`;
-    return typeof part === 'number' && (!Number.isFinite(part) || Object.is(part, -0))
-      ? `number ${1 / part} ${part}`
-      : part;
+  return JSON.stringify(column, (_, value: unknown) => {
+    if (typeof value === 'bigint') return `${value}n`;
+    return typeof value === 'number' && (!Number.isFinite(value) || Object.is(value, -0))
+      ? `number ${1 / value} ${value}`
+      : value;
   });
 }
 
@@ -205,8 +205,8 @@ export function stateKeyOf(aggregate: KernelAggregate): string | undefined {
 }
 
 /**
- * Tells in which row of a group the column of the aggregate is looked up. It is undefined for
- * aggregates that depend on more than one row.
+ * Returns the row of a group, first or last, that supplies the aggregate's value. Returns undefined
+ * for aggregates that depend on more than one row.
  */
 export function edgeOf(aggregate: KernelAggregate): Edge | undefined {
   switch (aggregate.kind) {

@@ -1,9 +1,9 @@
 /**
- * Counts the different texts that a dimension, or the measure name, has in the rows of each slot.
+ * Counts the distinct values of a dimension, or of the measure name, in each slot.
  *
  *     slot 0  host a, b, a  ─►  pairs (0, a), (0, b)  ─►  2
  *
- * All rows of a series have the same text, so each run of rows is looked at once.
+ * All rows of a series have the same value, so each run of rows is visited once.
  */
 
 import { GroupTable, grownInts } from '../../../base/group-table.ts';

@@ -1,12 +1,13 @@
 /**
- * Counts the different numbers of each slot: exactly up to VALUES_MAX, and otherwise by a sample.
+ * Counts the distinct numbers of each slot: exactly up to VALUES_MAX, and by adaptive sampling
+ * beyond that.
  *
  *     level 0   all values                               1,000 found   about 1,000
  *     level 3   values whose hash begins with 3 zeros    3,000 found   about 3,000 · 2³
  *
- * A slot with more values than VALUES_MAX goes to the next level, where half of them are left. So
- * what it finds depends on its values alone, and neither on their order nor on how they were
- * divided among threads and processes. The standard error is 2.2 % at most.
+ * A slot with more than VALUES_MAX values moves to the next level, which keeps half of them. The
+ * result therefore depends only on the values, not on their order or on how they were divided among
+ * threads and processes. The standard error is at most 2.2 %.
  */
 
 import { GroupTable, grownInts } from '../../../base/group-table.ts';
@@ -15,7 +16,7 @@ import type { ColumnView } from '../rows/column-view.ts';
 import type { MergingAccumulator, Runs } from './accumulator.ts';
 
 const VALUES_MAX = 4096;
-/** How many values are kept at hand: a power of two. */
+/** Size of the cache of recent values; a power of two. */
 const RECENT = 1024;
 /** A hash begins with 0 to 32 zeros. */
 const LEVELS = 33;
@@ -36,12 +37,14 @@ export class DistinctValues implements MergingAccumulator {
   /** The combinations of a slot and a value that were found, also on lower levels. */
   #values = new GroupTable(3);
   readonly #value = new Int32Array(3);
-  /** Some of them, each with its slot and halves, which are found sooner here. */
+  /** A cache of recent (slot, value) pairs, which is faster to probe. */
   readonly #recent = new Int32Array(3 * RECENT).fill(-1);
   #levels: Int32Array = new Int32Array(0);
   /** How many values of the slot's level, or of a higher one, were found. */
   #found: Int32Array = new Int32Array(0);
-  /** For each slot and level, how many values have a hash that begins with just so many zeros. */
+  /**
+   * For each slot and level, the number of values whose hash has exactly that many leading zeros.
+   */
   #byLevel: Int32Array = new Int32Array(0);
 
   constructor(view: ColumnView, type: 'double' | 'integer') {
@@ -109,14 +112,14 @@ export class DistinctValues implements MergingAccumulator {
 
   shared(slots: number): DistinctState {
     const [ofSlot, low, high] = this.#values.cells as [Int32Array, Int32Array, Int32Array];
-    const wanted = Int32Array.from({ length: this.#values.count }, (_, at) => at).filter(
+    const sampled = Int32Array.from({ length: this.#values.count }, (_, at) => at).filter(
       (at) => Math.clz32(hashOf(low[at]!, high[at]!)) >= this.#levels[ofSlot[at]!]!,
     );
     return {
       levels: this.#levels.slice(0, slots),
-      slots: wanted.map((at) => ofSlot[at]!),
-      low: wanted.map((at) => low[at]!),
-      high: wanted.map((at) => high[at]!),
+      slots: sampled.map((at) => ofSlot[at]!),
+      low: sampled.map((at) => low[at]!),
+      high: sampled.map((at) => high[at]!),
     };
   }
 

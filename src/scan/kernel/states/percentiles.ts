@@ -10,8 +10,8 @@ import { type CountedValues, isStored, ValueCounts } from './value-counts.ts';
 
 /** It is added to p, so that a rank that is whole but for its last digit counts as whole. */
 const RANK_SHIFT = 1e-10;
-/** With more places for values, of 16 bytes each, a block of results is complete. */
-const PLACES_MAX = 2 ** 21;
+/** A result block is complete once the tables have more buckets than this, of 16 bytes each. */
+const BUCKETS_MAX = 2 ** 21;
 const INTEGER_MAX = 2n ** 63n - 1n;
 
 export class Percentiles implements MergingAccumulator {
@@ -28,7 +28,7 @@ export class Percentiles implements MergingAccumulator {
   }
 
   get isLarge(): boolean {
-    return this.#values.places > PLACES_MAX;
+    return this.#values.buckets > BUCKETS_MAX;
   }
 
   reserve(slots: number): void {
@@ -73,8 +73,8 @@ export class Percentiles implements MergingAccumulator {
           }
           const to = lists === undefined ? row : lists.startList(row, all.length);
           const { cells32 } = lists === undefined ? out : lists.child;
-          for (const [at, place] of placesOf(all, values.counts.subarray(first, end)).entries()) {
-            this.#put(values, { row, place: first + place }, cells32, to + at);
+          for (const [at, index] of indexesOf(all, values.counts.subarray(first, end)).entries()) {
+            this.#put(values, { row, place: first + index }, cells32, to + at);
           }
           first = end;
         }
@@ -91,11 +91,11 @@ export class Percentiles implements MergingAccumulator {
 
   #put(
     { cells, dropped }: CountedValues,
-    { row, place }: { readonly row: number; readonly place: number },
+    { row, place: index }: { readonly row: number; readonly place: number },
     out: Int32Array,
     to: number,
   ): void {
-    let [low, high] = [cells[place * 2]!, cells[place * 2 + 1]!];
+    let [low, high] = [cells[index * 2]!, cells[index * 2 + 1]!];
     if (this.#type === 'integer' && !isStored(dropped[row]!)) {
       const double = new Float64Array(Int32Array.of(low, high).buffer);
       const rounded = BigInt(Math.round(assertDefined(double[0], 'a value')));
@@ -108,15 +108,15 @@ export class Percentiles implements MergingAccumulator {
   }
 }
 
-/** Returns the place of each percentile among ascending values that occur so many times. */
-function placesOf(percentiles: readonly number[], counts: Float64Array): readonly number[] {
+/** Returns the index of each percentile among ascending values with these counts. */
+function indexesOf(percentiles: readonly number[], counts: Float64Array): readonly number[] {
   const total = counts.reduce((sum, count) => sum + count, 0);
   return percentiles.map((p) => {
     const share = Math.min(1, p + RANK_SHIFT);
     // As DuckDB computes it, so that it is rounded in the same way.
     const rank = Math.max(1, total - Math.floor(total - share * total)) - 1;
-    let place = 0;
-    for (let seen = counts[0]!; seen <= rank; seen += counts[place]!) place++;
-    return place;
+    let index = 0;
+    for (let seen = counts[0]!; seen <= rank; seen += counts[index]!) index++;
+    return index;
   });
 }

@@ -2,7 +2,7 @@
  * Computes create_time_series(time, x): the points of each slot in order of time, without the rows
  * where x is NULL.
  *
- *   run     the place of points of one slot that lie one after the other, as rows of a slice do
+ *   run     the location of contiguous points of one slot, stored as rows of a slice do
  *   result  the points of all runs of a slot, copied into its list, and put in order where they are
  *           not, as in a group of several series
  *
@@ -78,7 +78,7 @@ export class TimeSeries implements MergingAccumulator {
     }
   }
 
-  /** Adds the rows with a value at these places, as many at once as lie side by side. */
+  /** Adds the non-NULL rows at these positions, in contiguous ranges. */
   #addStretches(slot: number, from: number, until: number): void {
     const { valid } = this.#view;
     const order = this.#order;

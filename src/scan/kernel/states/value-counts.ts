@@ -1,22 +1,21 @@
 /**
  * Counts how often each value occurs in each slot. Values are 64-bit cells, given as halves.
  *
- *     slot 0 ─► 8 places     (7: 20 times)  free  (9: 4 times)  free …
- *     slot 1 ─► 8 places     …
+ *     slot 0 ─► 8 buckets    (7: 20 times)  free  (9: 4 times)  free …
+ *     slot 1 ─► 8 buckets    …
  *
- * Each slot has a hash table with open addressing, and all tables lie in the same arrays. A slot
- * with more than VALUES_EXACT_MAX different values becomes coarser: it drops as many of the last
- * bits of its values as it has to, and counts those together that are then equal. The one of them
- * that is nearest to zero stands for all.
+ * Each slot has an open-addressing hash table, and all tables share the same arrays. A slot with
+ * more than VALUES_EXACT_MAX distinct values is coarsened: it drops as many low bits as necessary
+ * and merges the values that become equal. The one nearest to zero represents them.
  *
- * So what a slot holds in the end depends on its values alone, and neither on their order nor on
- * how they were divided among threads and processes.
+ * The final state of a slot therefore depends only on its values, not on their order or on how they
+ * were divided among threads and processes.
  */
 import { grownInts } from '../../../base/group-table.ts';
 import { CHUNK_ROWS_MAX } from '../../../base/limits/store.ts';
 import { grownDoubles } from './accumulator.ts';
 
-/** So many different values of a slot are counted exactly. */
+/** Maximum number of distinct values per slot that are counted exactly. */
 export const VALUES_EXACT_MAX = 1024;
 /**
  * A table is made coarser when it has more values than this, and before it is read. The result is
@@ -27,7 +26,7 @@ const VALUES_HELD_MAX = 2 * VALUES_EXACT_MAX;
 const BITS_DROPPED_MAX = 45;
 /** Nothing is dropped, and integers are integers. They are doubles as soon as bits are dropped. */
 const STORED = -1;
-const PLACES_MIN = 8;
+const BUCKETS_MIN = 8;
 const LIMB = 2 ** 32;
 
 /** Cells of a column. `valid[row]` is 0 for rows that do not count. */
@@ -49,8 +48,8 @@ export type CountedValues = {
 };
 
 /**
- * Whole numbers from 0 to before this, as percentages are, are counted by themselves at first. This
- * takes a third of the time.
+ * Integers in [0, SMALL_MAX), such as percentages, are first counted in a plain array. This takes a
+ * third of the time.
  */
 const SMALL_MAX = 256;
 const SMALL_COUNTS = new Int32Array(SMALL_MAX);
@@ -65,16 +64,16 @@ const CONVERTED_INTS = new Int32Array(CONVERTED.buffer);
 
 export class ValueCounts {
   readonly #isInteger: boolean;
-  /** The places of all tables, each with two halves. A place is free if its count is 0. */
-  #cells: Int32Array = new Int32Array(2 * PLACES_MIN);
-  #counts: Float64Array = new Float64Array(PLACES_MIN);
-  /** The first place is the table of all slots without values, and stays free. */
-  #placesUsed = 1;
-  /** The first places of tables that no slot has any more, by the size of the tables. */
+  /** The buckets of all tables, each with two halves. A bucket is free if its count is 0. */
+  #cells: Int32Array = new Int32Array(2 * BUCKETS_MIN);
+  #counts: Float64Array = new Float64Array(BUCKETS_MIN);
+  /** The first bucket is the table of all slots without values, and stays free. */
+  #bucketsUsed = 1;
+  /** Free lists of unused tables: their first buckets, by table size. */
   readonly #unused = new Map<number, number[]>();
-  /** For each slot the first of its places, how many there are, and how many are taken. */
+  /** For each slot: its first bucket, its number of buckets, and how many are occupied. */
   #first: Int32Array = new Int32Array(0);
-  #places: Int32Array = new Int32Array(0);
+  #buckets: Int32Array = new Int32Array(0);
   #taken: Int32Array = new Int32Array(0);
   #dropped: Int32Array = new Int32Array(0);
 
@@ -82,24 +81,24 @@ export class ValueCounts {
     this.#isInteger = type === 'integer';
   }
 
-  /** How much memory the tables take, counted in places of 16 bytes. */
-  get places(): number {
-    return this.#placesUsed;
+  /** The memory of the tables, in buckets of 16 bytes. */
+  get buckets(): number {
+    return this.#bucketsUsed;
   }
 
   reserve(slots: number): void {
     const from = this.#dropped.length;
     this.#first = grownInts(this.#first, slots);
-    this.#places = grownInts(this.#places, slots);
+    this.#buckets = grownInts(this.#buckets, slots);
     this.#taken = grownInts(this.#taken, slots);
     this.#dropped = grownInts(this.#dropped, slots).fill(STORED, from);
   }
 
   clear(slots: number): void {
-    this.#counts.fill(0, 0, this.#placesUsed);
-    this.#placesUsed = 1;
+    this.#counts.fill(0, 0, this.#bucketsUsed);
+    this.#bucketsUsed = 1;
     this.#unused.clear();
-    for (const ints of [this.#first, this.#places, this.#taken]) ints.fill(0, 0, slots);
+    for (const ints of [this.#first, this.#buckets, this.#taken]) ints.fill(0, 0, slots);
     this.#dropped.fill(STORED, 0, slots);
   }
 
@@ -128,7 +127,7 @@ export class ValueCounts {
     return end;
   }
 
-  /** Counts rows until the table of the slot is replaced. Returns the row from which to go on. */
+  /** Counts rows until the table of the slot is replaced. Returns the row at which to continue. */
   #addKnown(slot: number, column: CountedCells, from: number, until: number): number {
     const { ints, base, valid } = column;
     const cells = this.#cells;
@@ -142,23 +141,23 @@ export class ValueCounts {
       if (valid !== undefined && valid[row] === 0) continue;
       const low = ints[(base + row) * 2]!;
       const high = ints[(base + row) * 2 + 1]!;
-      let place = first + (hashOf(low & lowMask, high & highMask) & mask);
-      while (counts[place] !== 0) {
-        const differingLow = (cells[place * 2]! ^ low) & lowMask;
-        const differingHigh = (cells[place * 2 + 1]! ^ high) & highMask;
+      let bucket = first + (hashOf(low & lowMask, high & highMask) & mask);
+      while (counts[bucket] !== 0) {
+        const differingLow = (cells[bucket * 2]! ^ low) & lowMask;
+        const differingHigh = (cells[bucket * 2 + 1]! ^ high) & highMask;
         if ((differingLow | differingHigh) === 0) break;
-        place = first + ((place - first + 1) & mask);
+        bucket = first + ((bucket - first + 1) & mask);
       }
-      if (counts[place] === 0) {
+      if (counts[bucket] === 0) {
         if (free-- === 0) {
           this.#makeSpace(slot);
           return row;
         }
-        cells[place * 2] = low;
-        cells[place * 2 + 1] = high;
+        cells[bucket * 2] = low;
+        cells[bucket * 2 + 1] = high;
         this.#taken[slot]!++;
-      } else if (dropped > 0) keepNearest(cells, place, low, high);
-      counts[place]!++;
+      } else if (dropped > 0) keepNearest(cells, bucket, low, high);
+      counts[bucket]!++;
     }
     return until;
   }
@@ -192,8 +191,8 @@ export class ValueCounts {
       if (order === 'any') first = end;
       else new Values(cells.buffer, first * 8, end - first).sort();
       for (; first < end; first++) {
-        const place = this.#placeOf(slot, cells[first * 2]!, cells[first * 2 + 1]!);
-        counts[first] = this.#counts[place]!;
+        const bucket = this.#bucketOf(slot, cells[first * 2]!, cells[first * 2 + 1]!);
+        counts[first] = this.#counts[bucket]!;
       }
     }
     return { sizes, dropped: this.#dropped.slice(from, until), cells, counts };
@@ -210,39 +209,39 @@ export class ValueCounts {
   }
 
   #maskOf(slot: number): number {
-    return Math.max(1, this.#places[slot]!) - 1;
+    return Math.max(1, this.#buckets[slot]!) - 1;
   }
 
-  /** Adds a value to a table that has room for it. */
+  /** Adds a value to a table that has a free bucket. */
   #add(slot: number, low: number, high: number, count: number): void {
-    const place = this.#placeOf(slot, low, high);
-    if (this.#counts[place] === 0) {
-      this.#cells[place * 2] = low;
-      this.#cells[place * 2 + 1] = high;
+    const bucket = this.#bucketOf(slot, low, high);
+    if (this.#counts[bucket] === 0) {
+      this.#cells[bucket * 2] = low;
+      this.#cells[bucket * 2 + 1] = high;
       this.#taken[slot]!++;
-    } else keepNearest(this.#cells, place, low, high);
-    this.#counts[place]! += count;
+    } else keepNearest(this.#cells, bucket, low, high);
+    this.#counts[bucket]! += count;
   }
 
-  /** Returns the place of the value, or the free one where it belongs. */
-  #placeOf(slot: number, low: number, high: number): number {
+  /** Returns the bucket of the value, or the free one where it belongs. */
+  #bucketOf(slot: number, low: number, high: number): number {
     const first = this.#first[slot]!;
     const mask = this.#maskOf(slot);
     const dropped = this.#dropped[slot]!;
     const [lowMask, highMask] = [lowMaskOf(dropped), highMaskOf(dropped)];
-    let place = first + (hashOf(low & lowMask, high & highMask) & mask);
-    while (this.#counts[place] !== 0) {
-      const differingLow = (this.#cells[place * 2]! ^ low) & lowMask;
-      const differingHigh = (this.#cells[place * 2 + 1]! ^ high) & highMask;
+    let bucket = first + (hashOf(low & lowMask, high & highMask) & mask);
+    while (this.#counts[bucket] !== 0) {
+      const differingLow = (this.#cells[bucket * 2]! ^ low) & lowMask;
+      const differingHigh = (this.#cells[bucket * 2 + 1]! ^ high) & highMask;
       if ((differingLow | differingHigh) === 0) break;
-      place = first + ((place - first + 1) & mask);
+      bucket = first + ((bucket - first + 1) & mask);
     }
-    return place;
+    return bucket;
   }
 
-  /** Returns how many values the slot may get before it has to make room. */
+  /** Returns how many more values the slot can take before it must grow or be coarsened. */
   #freeOf(slot: number): number {
-    return this.#places[slot]! / 2 - this.#taken[slot]!;
+    return this.#buckets[slot]! / 2 - this.#taken[slot]!;
   }
 
   /** Makes the slot coarser if it has many values, or else its table larger. */
@@ -252,36 +251,36 @@ export class ValueCounts {
     const size = this.#taken[slot]!;
     const old = { cells: new Int32Array(2 * size), counts: new Float64Array(size) };
     this.#copy(slot, old, 0);
-    const places = this.#places[slot]!;
-    // Tables of a medium size grow in fewer steps, as each step puts all values anew.
-    const isMedium = places >= 64 && places <= VALUES_EXACT_MAX;
-    this.#giveTable(slot, Math.max(PLACES_MIN, places * (isMedium ? 4 : 2)));
+    const buckets = this.#buckets[slot]!;
+    // Medium-sized tables grow in fewer steps, because each step rehashes all values.
+    const isMedium = buckets >= 64 && buckets <= VALUES_EXACT_MAX;
+    this.#giveTable(slot, Math.max(BUCKETS_MIN, buckets * (isMedium ? 4 : 2)));
     for (let at = 0; at < size; at++) {
       this.#add(slot, old.cells[at * 2]!, old.cells[at * 2 + 1]!, old.counts[at]!);
     }
   }
 
-  /** Gives the slot an empty table of so many places, which is a power of two. */
-  #giveTable(slot: number, places: number): void {
-    const [from, size] = [this.#first[slot]!, this.#places[slot]!];
+  /** Gives the slot an empty table with `buckets` buckets, a power of two. */
+  #giveTable(slot: number, buckets: number): void {
+    const [from, size] = [this.#first[slot]!, this.#buckets[slot]!];
     if (size > 0) {
       this.#counts.fill(0, from, from + size);
       const unused = this.#unused.get(size);
       if (unused === undefined) this.#unused.set(size, [from]);
       else unused.push(from);
     }
-    let first = this.#unused.get(places)?.pop();
+    let first = this.#unused.get(buckets)?.pop();
     if (first === undefined) {
-      first = this.#placesUsed;
-      this.#placesUsed += places;
-      const length = Math.max(this.#placesUsed, this.#counts.length * 2);
-      if (this.#placesUsed > this.#counts.length) {
+      first = this.#bucketsUsed;
+      this.#bucketsUsed += buckets;
+      const length = Math.max(this.#bucketsUsed, this.#counts.length * 2);
+      if (this.#bucketsUsed > this.#counts.length) {
         this.#cells = grownInts(this.#cells, length * 2);
         this.#counts = grownDoubles(this.#counts, length);
       }
     }
     this.#first[slot] = first;
-    this.#places[slot] = places;
+    this.#buckets[slot] = buckets;
     this.#taken[slot] = 0;
   }
 
@@ -300,14 +299,14 @@ export class ValueCounts {
     this.#drop(slot, Math.max(dropped, bitsToDrop(cells)));
   }
 
-  /** Drops so many bits of each value, and counts those together that are then equal. */
+  /** Drops `bits` low bits of each value, and merges the values that become equal. */
   #drop(slot: number, bits: number): void {
     const wereStored = isStored(this.#dropped[slot]!);
     const size = this.#taken[slot]!;
     const old = { cells: new Int32Array(2 * size), counts: new Float64Array(size) };
     this.#copy(slot, old, 0);
     const first = this.#first[slot]!;
-    this.#counts.fill(0, first, first + this.#places[slot]!);
+    this.#counts.fill(0, first, first + this.#buckets[slot]!);
     this.#taken[slot] = 0;
     this.#dropped[slot] = bits;
     for (let at = 0; at < size; at++) {
@@ -317,21 +316,21 @@ export class ValueCounts {
     }
   }
 
-  /** Copies the values of a slot behind the first `to` ones. Returns how many there are then. */
+  /** Copies the values of a slot to index `to` onwards. Returns the index after the last one. */
   #copy(slot: number, into: Pick<CountedValues, 'cells' | 'counts'>, to: number): number {
     const first = this.#first[slot]!;
     let next = to;
-    for (let place = first; place < first + this.#places[slot]!; place++) {
-      if (this.#counts[place] === 0) continue;
-      into.cells[next * 2] = this.#cells[place * 2]!;
-      into.cells[next * 2 + 1] = this.#cells[place * 2 + 1]!;
-      into.counts[next++] = this.#counts[place]!;
+    for (let bucket = first; bucket < first + this.#buckets[slot]!; bucket++) {
+      if (this.#counts[bucket] === 0) continue;
+      into.cells[next * 2] = this.#cells[bucket * 2]!;
+      into.cells[next * 2 + 1] = this.#cells[bucket * 2 + 1]!;
+      into.counts[next++] = this.#counts[bucket]!;
     }
     return next;
   }
 }
 
-/** Tells by the number of its dropped bits whether a slot has its values as they were stored. */
+/** Returns whether a slot with this number of dropped bits holds its values unchanged. */
 export function isStored(dropped: number): boolean {
   return dropped === STORED;
 }
@@ -350,12 +349,12 @@ function hashOf(low: number, high: number): number {
 }
 
 /** Of two values that are counted together, the one nearer to zero stays. Their signs are equal. */
-function keepNearest(cells: Int32Array, place: number, low: number, high: number): void {
-  const known = cells[place * 2 + 1]!;
-  const isNearer = high === known ? low >>> 0 < cells[place * 2]! >>> 0 : high >>> 0 < known >>> 0;
+function keepNearest(cells: Int32Array, bucket: number, low: number, high: number): void {
+  const known = cells[bucket * 2 + 1]!;
+  const isNearer = high === known ? low >>> 0 < cells[bucket * 2]! >>> 0 : high >>> 0 < known >>> 0;
   if (!isNearer) return;
-  cells[place * 2] = low;
-  cells[place * 2 + 1] = high;
+  cells[bucket * 2] = low;
+  cells[bucket * 2 + 1] = high;
 }
 
 /** Returns how many bits have to be dropped until VALUES_EXACT_MAX values are left. */
