@@ -1,13 +1,13 @@
 /**
- * The memory store as the layers above use it: the recent rows of all tiles of this process.
+ * The public interface of the memory store, which holds the recent rows of all local tiles.
  *
- *   ingest ── resolveSeries(), write() ──►  hot tiles in shared memory, behind the logs of shards
- *   logs of other processes ── replicate() ──►  the same
+ *   ingest ── resolveSeries(), write() ──►  hot tiles in shared memory, backed by per-shard WALs
+ *   WALs of other processes ── replicate() ──►  the same
  *   scan, query ◄── snapshot() ──           read in place or in worker threads (TileReader)
  *
  * The main thread is the only writer. Any number of readers work on snapshots, without locks or
  * copies. To read in a worker thread, post `feed.take()` and `snapshot.descriptor` to it; the
- * worker adds the slabs to its `Slabs` and makes a TileReader. When it has answered, call
+ * worker adds the slabs to its `Slabs` and creates a TileReader. Once it has responded, call
  * `snapshot.release()` on the main thread.
  */
 export { type LentMemory, type SlabFeed, type SlabHandle, Slabs } from './chunks/arena.ts';

@@ -1,4 +1,4 @@
-/** The types by which the layers above use the memory store. They import them from api.ts. */
+/** The types of the memory store's public interface. Higher layers import them from api.ts. */
 
 import type { GenerationId, LogIndex, Nanos, ShardId, TableId } from '../base/brand.ts';
 import type { Log, LogFollower } from '../substrate/wal/api.ts';
@@ -16,22 +16,24 @@ export interface DimensionValue {
   readonly value: string;
 }
 
-/** Where a series lies in the space of its table (series-key.ts). */
+/** The position of a series in its table's hash space (series-key.ts). */
 export interface SpaceCoordinate {
   readonly high: number;
   readonly low: number;
 }
 
 /**
- * When something, such as an object, has rows of which series. A stretch begins and ends with a
- * row, and may have others in between.
+ * The time ranges in which a source, such as an object, has rows of each series. A range begins and
+ * ends with a row, and may have others in between.
  */
 export interface SeriesTimes {
-  /** The lower halves of the series' coordinates in space, ascending. */
+  /** The series hashes (the low halves of their space coordinates), ascending. */
   readonly places: Uint32Array;
-  /** For each place the number of its first stretch, and at the end the number of stretches. */
+  /**
+   * For each hash, the index of its first range; the last element is the total number of ranges.
+   */
   readonly starts: Int32Array;
-  /** The first and the last time of each stretch. Those of a place are in the order of time. */
+  /** The first and last time of each range. The ranges of a hash are in time order. */
   readonly times: BigInt64Array;
 }
 
@@ -46,8 +48,8 @@ export interface SeriesDefinition {
 }
 
 /**
- * Why the version rule refused a row: it has the version of a stored row with another value, or a
- * lower one.
+ * Why the version rule rejected a row: it has the same version as a stored row but a different
+ * value, or it has a lower version.
  */
 export type RejectionReason = 'same-version' | 'lower-version';
 
@@ -60,16 +62,17 @@ export interface RejectedRow {
 }
 
 export interface WriteOutcome {
-  /** Number of rows that were stored or that repeat a stored row. */
+  /** Number of rows that were stored or that duplicate a stored row. */
   readonly accepted: number;
-  /** Indexes of the records whose rows are accepted and changed nothing. */
+  /** Indexes of the records that were accepted as duplicates and changed nothing. */
   readonly repeated: readonly number[];
   readonly rejected: readonly RejectedRow[];
 }
 
 /**
- * What becomes of a row because of another one of its series and time: it repeats that one or loses
- * to it. Undefined if there is none, or if the row replaces it.
+ * The result of checking a row against an existing one with the same series and time: it is a
+ * duplicate (`repeat`) or is rejected. Undefined if there is no such row, or if the new row
+ * replaces it.
  */
 export type RowOutcome = 'repeat' | RejectedRow | undefined;
 
@@ -135,8 +138,8 @@ export interface TileImage {
   readonly table: TableId;
   readonly texts: readonly string[];
   /**
-   * For each series its measure name, its number of dimensions, then id and value of each. Texts
-   * are numbers.
+   * For each series: its measure name, its number of dimensions, then the id and value of each.
+   * Strings are indexes into `texts`.
    */
   readonly series: Int32Array;
   readonly layouts: Int32Array;
@@ -144,33 +147,31 @@ export interface TileImage {
   readonly chunks: Int32Array;
   readonly slabs: readonly Int32Array[];
   /**
-   * Present if the rows lie in memory that the store has lent: how much of each slab they fill.
-   * Then `slabs` is empty.
+   * Present if the rows are in memory lent by the store: the number of filled units in each region.
+   * `slabs` is then empty.
    */
   readonly filledUnits?: readonly number[];
   /** Statistics of the rows with all their columns. */
   readonly statistics: SnapshotStatistics;
 }
 
-/**
- * Rows brought from another process or decoded from an object, which are readable here for a while.
- */
+/** Rows fetched from another process or decoded from an object, readable locally until dropped. */
 export interface RemoteTile {
   /** Shared memory of the rows. */
   readonly bytes: number;
   snapshot(request: SnapshotRequest): TileSnapshot;
-  /** Judges a row by those that lie here. The row must not amend others. */
+  /** Runs the conflict check for a row against this tile. The row must not be an amendment. */
   outcomeOf(row: RowOfBatch): RowOutcome;
-  /** Frees the memory of the rows as soon as no snapshot sees them any more. */
+  /** Frees the memory of the rows once no snapshot sees them. */
   drop(): void;
 }
 
 export interface RecoveryOptions {
   readonly onProgress?: (progress: RecoverySummary) => void;
   /**
-   * Seals generations until there is room in memory. It is called while a log is taken over that
-   * has more rows than fit; meanwhile the shard counts as owned and takes no writes. Without this
-   * function all rows are read into memory, whatever the limit.
+   * Frees memory by sealing generations. It is called during the replay of a WAL that has more rows
+   * than fit; meanwhile the shard counts as owned but accepts no writes. Without this function all
+   * rows are read into memory, regardless of the limit.
    */
   readonly makeSpace?: () => Promise<void>;
 }
@@ -185,17 +186,19 @@ export interface RecoverySummary {
   readonly skippedEntries: number;
 }
 
-/** The size of a generation, by which tasks decide when to seal it and where to cut its tile. */
+/**
+ * The size of a generation. Maintenance uses it to decide when to seal and where to cut the tile.
+ */
 export interface GenerationUsage {
-  /** The rows are the same for as long as this is, in this process. */
+  /** A change token, valid within this process: the rows are unchanged as long as it is. */
   readonly state: string;
   readonly rows: number;
   readonly series: number;
   /** Shared memory of the rows. */
   readonly bytes: number;
-  /** The oldest entry of the log that the generation needs; undefined when it needs none. */
+  /** The oldest WAL entry that the generation needs; undefined if it needs none. */
   readonly firstEntry: LogIndex | undefined;
-  /** Bytes of the log from that entry on, which the generation keeps from being trimmed. */
+  /** Bytes of the WAL from that entry on, which the generation keeps from being truncated. */
   readonly logBytes: number;
 }
 
@@ -209,7 +212,7 @@ export interface MemoryUsage {
   readonly usedBytes: number;
   /** Used bytes of replaced or dropped blocks, which are kept only for snapshots. */
   readonly limboBytes: number;
-  /** Bytes of the rows that `bring()` has made readable. */
+  /** Bytes of remote rows and cached objects. */
   readonly remoteBytes: number;
   readonly reservedBytes: number;
   readonly limitBytes: number;
@@ -220,8 +223,8 @@ export interface MemoryUsage {
 
 export interface MemoryStore {
   /**
-   * Makes the generation known, and does nothing if it is known already. It needs no record in the
-   * log. Ids of generations ascend in the order of their creation.
+   * Registers the generation; does nothing if it is already open. This writes no WAL record.
+   * Generation ids ascend in order of creation.
    */
   openGeneration(generation: GenerationId, table: TableId, shard: ShardId): void;
   hasGeneration(generation: GenerationId): boolean;
@@ -232,17 +235,16 @@ export interface MemoryStore {
    */
   resolveSeries(generation: GenerationId, definition: SeriesDefinition): number;
   /**
-   * Checks the rows against the version rule, appends the accepted ones to the log as one entry,
-   * applies the entry, and resolves. Every snapshot taken from then on holds all of these rows. A
-   * batch must fit one entry of the log (LOG_ENTRY_BYTES_MAX).
+   * Checks the rows against the version rule, appends the accepted ones to the WAL as one entry,
+   * applies the entry, and resolves. Every later snapshot contains all of these rows. A batch must
+   * fit in one WAL entry (LOG_ENTRY_BYTES_MAX).
    *
    * The promise rejects
-   * - when the log fails: the shard then refuses all writes until it is owned anew;
-   * - with ThrottlingException when memory, the queue of the log or that of the generation is full;
-   * - with TileChanged when the rows have to be routed again: then none of the batch was taken;
-   * - with NotOwner when another process owns the shard. If this is found out during the write,
-   *   rows may have reached the log: the new owner then has them, and accepts them again as
-   *   repeats.
+   * - if the WAL fails. The shard then rejects all writes until own() is called again;
+   * - with ThrottlingException if memory, the WAL's queue or the generation's queue is full;
+   * - with TileChanged if the rows must be routed again. None of the batch was written;
+   * - with NotOwner if another process owns the shard. If this is detected during the write, rows
+   *   may have reached the WAL. The new owner then has them, and accepts a retry as duplicates.
    */
   write(
     generation: GenerationId,
@@ -250,44 +252,43 @@ export interface MemoryStore {
     columnTypes: ColumnTypes,
   ): Promise<WriteOutcome>;
   /**
-   * Makes the generation refuse all writes from now on; those that wait for their turn fail with
-   * TileChanged. Resolves when no write to it is in flight any more. Further calls do nothing.
+   * Makes the generation reject all further writes; queued writes fail with TileChanged. Resolves
+   * when no write to it is in flight. Idempotent.
    */
   freeze(generation: GenerationId): Promise<void>;
   /**
-   * Refuses the writes that wait for their turn with TileChanged. If the caller also holds back new
-   * writes, extentOf() then covers all rows that can still come into the generation.
+   * Rejects the queued writes with TileChanged. If the caller also holds back new writes,
+   * extentOf() then covers all rows that can still enter the generation.
    */
   turnAway(generation: GenerationId): void;
   /**
-   * Makes this process the one that writes to the shard: applies the entries of the newly opened
-   * log that the shard lacks (after a start, all of them), and takes writes from then on. A log
-   * that the shard had before is given up. Rejects with NotOwner when a later call overtakes this
-   * one.
+   * Makes this process the shard's writer: replays the entries of the newly opened WAL that the
+   * shard lacks (all of them after a start), then accepts writes. Any previous WAL of the shard is
+   * released. Rejects with NotOwner if a later call supersedes this one.
    *
-   * Where processes share the logs, the new owner is recorded in the metadata after opening the log
-   * and before this call. Changes of generations by an earlier owner are then either known here, or
-   * refused.
+   * If processes share the WALs, record the new owner in the metadata after opening the WAL and
+   * before this call. An earlier owner's changes to generations are then either visible here or
+   * rejected.
    */
   own(shard: ShardId, log: Log, options?: RecoveryOptions): Promise<RecoverySummary>;
   /**
-   * Takes no more writes to the shard, and resolves when all writes under way are decided; rows
-   * that the log refused are dropped. Then the shard can be replicated or owned again, and its log
-   * can be closed. Further calls do nothing.
+   * Stops accepting writes to the shard, and resolves when all writes in flight have settled; rows
+   * that the WAL rejected are dropped. The shard can then be replicated or owned again, and its WAL
+   * can be closed. Idempotent.
    */
   disown(shard: ShardId): Promise<void>;
   isOwned(shard: ShardId): boolean;
   /**
    * Applies the entries that the shard's owner writes, from the shard's current position on; does
-   * nothing while the shard is owned here. Resolves when the follower is closed, or some time after
-   * this process took the shard over; rejects when the log cannot be read. Frozen generations are
-   * included until they are dropped.
+   * nothing while this process owns the shard. Resolves when the follower is closed, or some time
+   * after this process takes the shard over; rejects if the WAL cannot be read. Frozen generations
+   * are included until they are dropped.
    */
   replicate(shard: ShardId, follower: LogFollower): Promise<void>;
   /**
-   * Forgets the rows of a shard but not its generations; the next follower begins with the oldest
-   * entry. Returns false, and does nothing, while the shard is owned here or about to be. Close its
-   * followers before calling this.
+   * Discards the rows of a shard but not its generations; the next follower starts at the oldest
+   * entry. Returns false, and does nothing, if this process owns the shard or is about to. Close
+   * the shard's followers first.
    */
   forget(shard: ShardId): boolean;
   /** Bytes of all entries that this process has written or applied. The number only grows. */
@@ -301,32 +302,29 @@ export interface MemoryStore {
    * Resolves with true when all entries below `index` are applied, with false if aborted before.
    */
   waitApplied(shard: ShardId, index: LogIndex, signal: AbortSignal): Promise<boolean>;
-  /**
-   * The rows that match at this moment. Release the snapshot, or replaced memory is never reused.
-   */
+  /** Takes a snapshot of the matching rows. Release it, or replaced memory is never reused. */
   snapshot(generation: GenerationId, request: SnapshotRequest): TileSnapshot;
-  /** Takes a snapshot of those rows of the generation that lie in the rectangle. */
+  /** Takes a snapshot of the generation's rows within the rectangle. */
   snapshotWithin(generation: GenerationId, rectangle: Rectangle): TileSnapshot;
   /**
-   * Makes rows of another process, or of an object, readable here, beside the generations. Their
-   * memory does not count against the store's limit; the caller has to limit it.
+   * Loads rows of another process, or of an object, as a local tile outside the generations. Its
+   * memory does not count against the store's limit; the caller must bound it.
    */
   bring(image: TileImage): Promise<RemoteTile>;
   /**
-   * Lends memory for about so many bytes of rows to a thread that makes an image in it. Give it
-   * back before the image is brought, or when the thread has failed.
+   * Lends about `bytes` of memory to a thread that builds an image in it. Call takeBack() before
+   * loading the image, or when the thread has failed.
    */
   lend(bytes: number): LentMemory;
   takeBack(lent: LentMemory, image?: TileImage): void;
   /** Frees the generation's memory as soon as no snapshot sees it any more. */
   drop(generation: GenerationId): void;
-  /**
-   * Lets the logs of the shards that are owned here delete entries that no open generation needs.
-   */
+  /** Truncates the WALs of locally owned shards up to the oldest entry that a generation needs. */
   trimLogs(): Promise<void>;
   /**
-   * Has all entries that these logs have now deleted as soon as no open generation needs them, and
-   * not only together with later ones. Resolves with a function that tells whether they are gone.
+   * Rotates these WALs, so that their current entries are deleted as soon as no open generation
+   * needs them, independently of later entries. Resolves with a function that reports whether they
+   * are gone.
    */
   giveUpEntries(): Promise<() => boolean>;
   /** Undefined when the generation is not open. */
@@ -342,18 +340,18 @@ export interface MemoryStore {
    */
   meets(generation: GenerationId, times: SeriesTimes): boolean;
   /**
-   * Judges a row that does not amend others by the rows of the generation, but for those in flight.
-   * Undefined as well when the generation is not open.
+   * Runs the conflict check for a row, which must not be an amendment, against the generation. Rows
+   * in flight are ignored. Also returns undefined if the generation is not open.
    */
   fateIn(generation: GenerationId, row: RowOfBatch): RowOutcome;
   /**
-   * Space coordinates that cut the generation's rows into parts of about the same size, ascending;
-   * fewer than asked when single series are larger than a part.
+   * Ascending space coordinates that cut the generation's rows into ranges of similar size. There
+   * are fewer than requested if a single series is larger than a range.
    */
   spaceCuts(generation: GenerationId, parts: number): readonly bigint[];
-  /** Whether writes are being refused for lack of memory. */
+  /** Whether writes are being throttled for lack of memory. */
   isFull(share?: number): boolean;
-  /** Bytes that rows can take before writes are refused. */
+  /** Bytes still available for rows before writes are throttled. */
   readonly freeBytes: number;
   usage(): MemoryUsage;
   /** Creates a record of the slabs that one receiver (a worker thread) has been sent. */

@@ -1,7 +1,7 @@
 /**
- * Keeps the memory store's generations in step with the tile index: generations of tiles are open,
- * and those that a tile has given up are dropped. This happens synchronously with each change of
- * the catalog, so code that reads both within one turn finds them in agreement.
+ * Keeps the memory store's generations in sync with the tile index: it opens the generations that
+ * tiles have, and drops those that they no longer have. This happens synchronously with each
+ * catalog change, so code that reads both within one tick sees them consistent.
  */
 import type { Catalog } from '../catalog/api.ts';
 import { generationsOf, shardOf } from '../tiles/api.ts';
@@ -21,7 +21,7 @@ export function openGenerations(memory: MemoryStore, { state }: Catalog, shards:
   }
 }
 
-/** Applies later changes of the catalog. Returns a function that ends this. */
+/** Applies later changes of the catalog. Returns a function that unsubscribes. */
 export function followCatalog(memory: MemoryStore, catalog: Catalog, shards: number): () => void {
   return catalog.onChange((change) => {
     if (!('tiles' in change)) return;
@@ -29,8 +29,8 @@ export function followCatalog(memory: MemoryStore, catalog: Catalog, shards: num
     for (const { generation, tile, table } of opened) {
       memory.openGeneration(generation, table, shardOf(tile, shards));
     }
-    // Freezing only has to begin here; a caller that needs the generation at rest waits for
-    // freeze() itself.
+    // Freezing only needs to start here; a caller that needs the writes drained awaits freeze()
+    // itself.
     for (const generation of frozen) void memory.freeze(generation);
     for (const generation of dropped) memory.drop(generation);
   });

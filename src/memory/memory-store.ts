@@ -1,12 +1,12 @@
 /**
- * All hot tiles of the process, by generation. This file finds the generation and enforces the
- * memory limit; tile-writer.ts writes to one generation, and snapshot.ts reads it.
+ * Holds all hot tiles of the process, by generation. This file looks up the generation and enforces
+ * the memory limit; tile-writer.ts writes to a generation, and snapshot.ts reads it.
  *
- *     generation ──► shard ──► log        owned here, or followed (shard.ts)
+ *     generation ──► shard ──► WAL        owned locally, or replicated (shard.ts)
  *          └───────► arena                one for all shards
  *
- * Other folders decide the rest: ingest checks records and finds the tile and generation of a row,
- * and tasks decide when tiles are sealed, split or dropped.
+ * Other modules decide the rest: ingest validates records and routes each row to its tile and
+ * generation, and maintenance decides when tiles are sealed, split or dropped.
  */
 
 import type { Registry } from 'prom-client';
@@ -48,19 +48,19 @@ import { meets } from './tile/tile-meeting.ts';
 import { TileWriter } from './tile/tile-writer.ts';
 
 export interface MemoryStoreOptions {
-  /** Writes are refused while more memory than this is used. Rows from logs may go beyond it. */
+  /** Writes are throttled once this much memory is in use. Rows read from WALs may exceed it. */
   readonly memoryLimitBytes: number;
   readonly registry?: Registry;
   /**
-   * Opens and drops generations according to the current metadata. It is called when a log has an
-   * entry of an unknown generation, or has been trimmed beyond what was applied. Without this
+   * Opens and drops generations according to the current metadata. It is called when a WAL has an
+   * entry of an unknown generation, or has been truncated past the applied position. Without this
    * function the generations are assumed to be up to date.
    */
   readonly catchUp?: () => Promise<void>;
   /**
-   * Called when the log of a shard takes no more entries from this process, because another process
-   * has taken it over or it has failed. The caller should disown() the shard, and follow it or own
-   * it anew.
+   * Called when a shard's WAL stops accepting entries from this process, because it has failed or
+   * another process has taken it over. The caller should disown() the shard, then follow it or own
+   * it again.
    */
   readonly onLost?: (shard: ShardId) => void;
 }
@@ -76,8 +76,8 @@ export function createMemoryStore(options: MemoryStoreOptions): MemoryStore {
 
 class HotTiles implements MemoryStore {
   readonly #arena = new SharedArena();
-  /** Memory of rows that `bring()` made readable, which does not count as the store's own. */
-  readonly #broughtArena = new SharedArena(this.#arena);
+  /** Memory of remote rows and cached objects, which does not count against the store's limit. */
+  readonly #remoteArena = new SharedArena(this.#arena);
   readonly #limitBytes: number;
   readonly #shardOptions: ShardOptions;
   readonly #shards = new Map<ShardId, Shard>();
@@ -109,9 +109,9 @@ class HotTiles implements MemoryStore {
   }
 
   openGeneration(id: GenerationId, table: TableId, shardId: ShardId): void {
-    const known = this.#generations.get(id);
-    if (known !== undefined) {
-      const { tile } = known.writer;
+    const existing = this.#generations.get(id);
+    if (existing !== undefined) {
+      const { tile } = existing.writer;
       assert(tile.table === table, `generation ${id} belongs to table ${tile.table}`);
       return;
     }
@@ -190,11 +190,11 @@ class HotTiles implements MemoryStore {
   }
 
   snapshot(generation: GenerationId, request: SnapshotRequest): TileSnapshot {
-    return takeSnapshot(this.#arena, this.#whole(generation).writer.tile, request);
+    return takeSnapshot(this.#arena, this.#getComplete(generation).writer.tile, request);
   }
 
   snapshotWithin(generation: GenerationId, rectangle: Rectangle): TileSnapshot {
-    const { tile } = this.#whole(generation).writer;
+    const { tile } = this.#getComplete(generation).writer;
     const times = {
       fromTime: rectangle.timeLo,
       untilTime: smaller(rectangle.timeHi, ALL_TIMES.untilTime) as Nanos,
@@ -203,18 +203,18 @@ class HotTiles implements MemoryStore {
   }
 
   lend(bytes: number): LentMemory {
-    return this.#broughtArena.lend(bytes);
+    return this.#remoteArena.lend(bytes);
   }
 
   takeBack(lent: LentMemory, image?: TileImage): void {
-    this.#broughtArena.takeBack(lent, image?.filledUnits);
+    this.#remoteArena.takeBack(lent, image?.filledUnits);
   }
 
   async bring(image: TileImage): Promise<RemoteTile> {
-    const tile = await tileOf(image, this.#broughtArena);
+    const tile = await tileOf(image, this.#remoteArena);
     return {
       bytes: tile.chunks.bytes,
-      snapshot: snapshotsOf(this.#broughtArena, tile, image.statistics.rows),
+      snapshot: snapshotsOf(this.#remoteArena, tile, image.statistics.rows),
       outcomeOf: (row) => {
         const { series, chunks, dictionary } = tile;
         return outcomeIn({ series, chunks, dictionary, isSealed: true }, row);
@@ -254,7 +254,7 @@ class HotTiles implements MemoryStore {
     this.#replacedBefore += writer.tile.chunks.replaced;
     writer.tile.drop();
     writer.refuseWaiting(tableIsGone());
-    // Rows that a lost log has refused would keep a freeze waiting for ever.
+    // Otherwise, rows rejected by a lost WAL would block a freeze forever.
     writer.forgetInFlight();
   }
 
@@ -286,7 +286,7 @@ class HotTiles implements MemoryStore {
     return {
       usedBytes: this.#arena.usedBytes,
       limboBytes: this.#arena.limboBytes,
-      remoteBytes: this.#broughtArena.usedBytes,
+      remoteBytes: this.#remoteArena.usedBytes,
       reservedBytes: this.#arena.reservedBytes,
       limitBytes: this.#limitBytes,
       generations: this.#generations.size,
@@ -310,7 +310,7 @@ class HotTiles implements MemoryStore {
   }
 
   extentOf(generation: GenerationId): TimeExtent | undefined {
-    return extentOf(this.#whole(generation).writer.tile);
+    return extentOf(this.#getComplete(generation).writer.tile);
   }
 
   meets(generation: GenerationId, times: SeriesTimes): boolean {
@@ -337,10 +337,9 @@ class HotTiles implements MemoryStore {
   }
 
   /**
-   * Returns a generation whose rows are all in memory, which is not certain while a log is being
-   * read.
+   * Returns a generation whose rows are all in memory, which is not guaranteed during WAL replay.
    */
-  #whole(generation: GenerationId): OpenTile {
+  #getComplete(generation: GenerationId): OpenTile {
     const open = this.#get(generation);
     assert(!open.shard.isPutOff(generation), `generation ${generation} has not been read yet`);
     return open;
@@ -363,8 +362,7 @@ class HotTiles implements MemoryStore {
 }
 
 /**
- * The answer when a generation is missing: its table may be deleted between any two steps of a
- * request.
+ * The error for a missing generation: its table may be deleted between any two steps of a request.
  */
 function tableIsGone(): ServiceError {
   return new ServiceError('ResourceNotFoundException', 'The table does not exist.');

@@ -19,10 +19,10 @@ export function createMemoryMetrics(
     ['series', 'Time series known to the memory store.', 'series'],
     ['generations', 'Generations of hot rows in the memory store.', 'generations'],
     ['used_bytes', 'Shared memory in blocks that hold rows or may still be read.', 'usedBytes'],
-    ['limbo_bytes', 'Of those, replaced or sealed rows that queries may still read.', 'limboBytes'],
-    ['brought_bytes', 'Besides: sealed rows, and those of other members.', 'remoteBytes'],
-    ['reserved_bytes', 'Shared memory taken from the system.', 'reservedBytes'],
-    ['limit_bytes', 'Used memory from which writes are refused.', 'limitBytes'],
+    ['limbo_bytes', 'Used bytes of replaced or sealed rows that queries still pin.', 'limboBytes'],
+    ['brought_bytes', 'Cached objects and remote rows; not part of used bytes.', 'remoteBytes'],
+    ['reserved_bytes', 'Shared memory allocated from the operating system.', 'reservedBytes'],
+    ['limit_bytes', 'Used memory at which writes are throttled.', 'limitBytes'],
   ];
   for (const [name, help, value] of gauges) {
     new Gauge({
@@ -38,7 +38,7 @@ export function createMemoryMetrics(
   return {
     rows: new Counter({
       name: 'tessera_memory_rows_written_total',
-      help: 'Rows accepted by the memory store, without repeated ones.',
+      help: 'Rows accepted by the memory store, excluding duplicates.',
       registers,
     }),
     waits: new Counter({

@@ -1,17 +1,17 @@
 /**
- * One shard: the generations of its tiles, and the log that all their rows go through. Either this
- * process owns the log and writes it, or it follows the log that another process writes.
+ * A shard: the generations of its tiles, and the WAL that all their rows go through. This process
+ * either owns and writes the WAL, or follows it as a replica.
  *
  *     replica ────── own(): applies what is missing ──────► owner
  *     applies the                                           applies what it appended
- *     log's entries ◄──── disown(): nothing in flight ◄──── once that is durable
+ *     WAL's entries ◄──── disown(): nothing in flight ◄──── once that is durable
  *
- * `applied` is the index of the entry that is applied next. Only one source at a time advances it:
- * a follower, a log that is being taken over, or the owner's own writes. Each source has a turn; a
- * source that was overtaken finds at the next entry that its turn is over, and ends.
+ * `applied` is the index of the next entry to apply. Only one source advances it at a time: a
+ * follower, the replay of a WAL that is being taken over, or the owner's own writes. Each source
+ * has an epoch; a superseded source notices at its next entry that its epoch is stale, and stops.
  *
- * The log decides who owns it: an owner learns from a refused append that another process has taken
- * over (StaleWriter). What became of its rows in flight is then up to the new owner's log: rows
+ * The WAL does the fencing: an owner learns from a rejected append (StaleWriter) that another
+ * process has taken over. The new owner's WAL then decides the outcome of the rows in flight: rows
  * that it contains come back with its entries, and the others were never stored.
  */
 import { assert } from '../base/assert.ts';
@@ -31,7 +31,7 @@ import { RecoveryProgress } from './log/recovery-progress.ts';
 import { SeriesBinding } from './series/series-binding.ts';
 import type { LoggedBytes, TileLog, TileWriter } from './tile/tile-writer.ts';
 
-/** Thrown when a write was refused because another process owns the shard, or is about to. */
+/** Thrown when a write is rejected because another process owns the shard, or is about to. */
 export class NotOwner extends Error {
   override readonly name = 'NotOwner';
   readonly shard: ShardId;
@@ -45,11 +45,9 @@ export class NotOwner extends Error {
 export interface ShardOptions {
   /** Updates the open generations to the current metadata. */
   readonly catchUp: (() => Promise<void>) | undefined;
-  /**
-   * Called when another process has taken over the log, or the log has failed; once for each own().
-   */
+  /** Called when another process has taken over the WAL, or the WAL has failed; once per own(). */
   readonly onLost: ((shard: ShardId) => void) | undefined;
-  /** Whether there is no more room in memory for rows. */
+  /** Whether the memory for rows is full. */
   readonly isFull: () => boolean;
   /** Drops the rows of a generation, which stays open. */
   readonly empty: (generation: GenerationId) => void;
@@ -65,7 +63,7 @@ export class Shard implements TileLog {
   readonly logged: LoggedBytes = { bytes: 0 };
   readonly #options: ShardOptions;
   readonly #writers = new Map<GenerationId, TileWriter>();
-  /** Series bindings of the generations whose entries are read from the log. */
+  /** Series bindings of the generations whose entries are read from the WAL. */
   readonly #bindings = new Map<GenerationId, SeriesBinding>();
   /**
    * The last placeholder for a lost entry. Later entries may refer to definitions that were lost
@@ -77,18 +75,20 @@ export class Shard implements TileLog {
   #follower: LogFollower | undefined;
   #refusal: Error | undefined;
   #applied = 0 as LogIndex;
-  /** Number of sources of entries that there have been; the latest one has the turn. */
-  #turn = 0;
-  /** The turn of the log that is being taken over. */
-  #taking: number | undefined;
-  /** Set while taking over a log whose rows may not all fit in memory. */
-  #portions: LogPortions | undefined;
-  #isMakingRoom = false;
+  /**
+   * Incremented for each new source of entries. Only the source with this epoch may apply entries.
+   */
+  #epoch = 0;
+  /** The epoch of the takeover in progress. */
+  #takeoverEpoch: number | undefined;
+  /** Set during the replay of a WAL whose rows may not all fit in memory. */
+  #passes: LogPortions | undefined;
+  #isFreeingMemory = false;
   /** All generations up to this id are open or dropped, because ids ascend. */
-  #known = 0 as GenerationId;
+  #lastKnownGeneration = 0 as GenerationId;
   #waiters: AppliedWaiter[] = [];
   #appending = 0;
-  /** Functions to call when no append is under way any more. */
+  /** Callbacks to run when no append is in flight. */
   readonly #settled: (() => void)[] = [];
 
   constructor(id: ShardId, options: ShardOptions) {
@@ -97,23 +97,21 @@ export class Shard implements TileLog {
     this.#refusal = new NotOwner(id);
   }
 
-  /** The error with which writes are refused; undefined while they are accepted. */
+  /** The error with which writes are rejected; undefined while they are accepted. */
   get refusal(): Error | undefined {
     return this.#refusal;
   }
 
-  /**
-   * Also true while the shard's log has failed, because then no other process is known to own it.
-   */
+  /** Also true after the shard's WAL has failed, because no other process is known to own it. */
   get isOwned(): boolean {
-    return this.#isMakingRoom || !(this.#refusal instanceof NotOwner);
+    return this.#isFreeingMemory || !(this.#refusal instanceof NotOwner);
   }
 
   /**
-   * Whether rows of the generation are only in the log so far, because there was no room for them.
+   * Whether replay has deferred the generation for lack of memory, so its rows are only in the WAL.
    */
   isPutOff(generation: GenerationId): boolean {
-    return this.#portions?.isPutOff(generation) === true;
+    return this.#passes?.isPutOff(generation) === true;
   }
 
   get log(): Log {
@@ -128,7 +126,7 @@ export class Shard implements TileLog {
   add(writer: TileWriter): void {
     const { id } = writer.tile;
     this.#writers.set(id, writer);
-    if (id > this.#known) this.#known = id;
+    if (id > this.#lastKnownGeneration) this.#lastKnownGeneration = id;
   }
 
   remove(generation: GenerationId): void {
@@ -138,27 +136,27 @@ export class Shard implements TileLog {
 
   // --- as a replica ---
 
-  /** Applies entries until the follower is closed, or another source has taken the turn. */
+  /** Applies entries until the follower is closed, or another source supersedes it. */
   async replicate(follower: LogFollower): Promise<void> {
-    if (this.#log !== undefined || this.#taking !== undefined) return;
+    if (this.#log !== undefined || this.#takeoverEpoch !== undefined) return;
     this.#follower = follower;
-    const turn = ++this.#turn;
-    while (turn === this.#turn) {
+    const epoch = ++this.#epoch;
+    while (epoch === this.#epoch) {
       try {
-        await this.#applyAll(follower.entries(this.#applied), turn);
+        await this.#applyAll(follower.entries(this.#applied), epoch);
         return;
       } catch (error) {
         if (!(error instanceof LogTrimmed)) throw error;
-        await this.#skipTrimmed(follower, turn, error);
+        await this.#skipTrimmed(follower, epoch, error);
       }
     }
   }
 
-  /** Skips trimmed entries. They belong to dropped generations, once the catalog is up to date. */
-  async #skipTrimmed(follower: LogFollower, turn: number, trimmed: LogTrimmed): Promise<void> {
+  /** Skips truncated entries. Once the catalog is up to date, their generations are dropped. */
+  async #skipTrimmed(follower: LogFollower, epoch: number, trimmed: LogTrimmed): Promise<void> {
     const { first } = await follower.bounds();
     await this.#options.catchUp?.();
-    if (turn !== this.#turn) return;
+    if (epoch !== this.#epoch) return;
     if (first <= this.#applied) throw trimmed;
     this.advance(first);
   }
@@ -190,8 +188,8 @@ export class Shard implements TileLog {
    * Resets the shard as if no entry had been read. Returns false when it is owned, or about to be.
    */
   forget(): boolean {
-    if (this.#log !== undefined || this.#taking !== undefined) return false;
-    this.#turn += 1;
+    if (this.#log !== undefined || this.#takeoverEpoch !== undefined) return false;
+    this.#epoch += 1;
     this.#applied = 0 as LogIndex;
     this.#lost = undefined;
     this.#bindings.clear();
@@ -201,27 +199,27 @@ export class Shard implements TileLog {
   // --- as an owner ---
 
   /**
-   * Takes over the log. Writes are accepted when the promise resolves; it does so at once if no
+   * Takes over the WAL. Writes are accepted once the promise resolves, which is immediate if no
    * entry is missing.
    */
   async own(log: Log, options: RecoveryOptions): Promise<RecoverySummary> {
     if (this.#log !== undefined) await this.disown();
-    const turn = ++this.#turn;
+    const epoch = ++this.#epoch;
     const progress = new RecoveryProgress(options);
-    this.#taking = turn;
+    this.#takeoverEpoch = epoch;
     try {
       const { first, durable } = log;
-      // Another process has taken the log over since it was opened, and has written to it.
+      // Another process has taken over the WAL since it was opened, and has written to it.
       if (this.#applied > durable) throw new NotOwner(this.id);
       if (this.#applied < first) this.advance(first);
-      if (this.#applied < durable) await this.#applyLog(log, turn, { ...options, progress });
-      if (turn !== this.#turn) throw new NotOwner(this.id);
+      if (this.#applied < durable) await this.#applyLog(log, epoch, { ...options, progress });
+      if (epoch !== this.#epoch) throw new NotOwner(this.id);
       assert(this.#applied === durable, `shard ${this.id} is not where its log ends`);
     } finally {
-      if (this.#taking === turn) this.#taking = undefined;
+      if (this.#takeoverEpoch === epoch) this.#takeoverEpoch = undefined;
     }
     this.#bindings.clear();
-    // The entries of this owner have to make sense without the definitions of earlier owners.
+    // This owner's entries must be readable without the series definitions of earlier owners.
     for (const { tile } of this.#writers.values()) tile.series.isLogged.fill(0);
     this.#log = log;
     this.#refusal = undefined;
@@ -229,13 +227,13 @@ export class Shard implements TileLog {
   }
 
   /**
-   * Refuses new writes, and resolves when all writes under way are decided and the refused ones
+   * Rejects new writes. Resolves when all writes in flight have settled and failed ones are
    * dropped.
    */
   async disown(): Promise<void> {
     const log = this.#log;
     if (log === undefined) return;
-    this.#refuse(new NotOwner(this.id));
+    this.#rejectWrites(new NotOwner(this.id));
     if (this.#appending > 0) await new Promise<void>((resolve) => this.#settled.push(resolve));
     if (this.#log !== log) return;
     this.#log = undefined;
@@ -245,7 +243,7 @@ export class Shard implements TileLog {
     }
   }
 
-  /** Lets the log delete the entries that no open generation needs. */
+  /** Truncates the WAL up to the oldest entry that an open generation needs. */
   async trim(): Promise<void> {
     if (this.#log === undefined || this.#refusal !== undefined) return;
     let needed = this.#log.durable;
@@ -256,8 +254,8 @@ export class Shard implements TileLog {
   }
 
   /**
-   * Has all entries of now deleted as soon as no generation needs them. Resolves with a function
-   * that tells whether they are.
+   * Rotates the WAL, so that its current entries are deleted as soon as no generation needs them.
+   * Resolves with a function that reports whether they are gone.
    */
   async giveUpEntries(): Promise<() => boolean> {
     const log = this.#log;
@@ -284,59 +282,58 @@ export class Shard implements TileLog {
     for (const { resolve } of due) resolve();
   }
 
-  /** Refuses all further writes, and returns the error for the writes under way. */
+  /** Rejects all further writes, and returns the error for the writes in flight. */
   failed(cause: Error): Error {
     if (this.#refusal === undefined) {
-      this.#refuse(cause instanceof StaleWriter ? new NotOwner(this.id) : cause);
+      this.#rejectWrites(cause instanceof StaleWriter ? new NotOwner(this.id) : cause);
       this.#options.onLost?.(this.id);
     }
     return this.#refusal ?? cause;
   }
 
-  #refuse(refusal: Error): void {
+  #rejectWrites(refusal: Error): void {
     this.#refusal = refusal;
     for (const writer of this.#writers.values()) writer.refuseWaiting(refusal);
   }
 
-  // --- entries of the log ---
+  // --- WAL entries ---
 
   /**
-   * Applies all missing entries, in several passes if they do not fit in memory (log-portions.ts).
+   * Replays all missing entries, in several passes if they do not fit in memory (replay-passes.ts).
    */
   async #applyLog(
     log: Log,
-    turn: number,
+    epoch: number,
     { makeSpace, progress }: RecoveryOptions & { readonly progress: RecoveryProgress },
   ): Promise<void> {
     const [first, loggedBytes] = [this.#applied, this.logged.bytes];
-    if (makeSpace === undefined) return await this.#applyAll(log.read(first), turn, progress);
-    const portions = new LogPortions();
-    this.#portions = portions;
+    if (makeSpace === undefined) return await this.#applyAll(log.read(first), epoch, progress);
+    const passes = new LogPortions();
+    this.#passes = passes;
     try {
-      await this.#applyAll(log.read(first), turn, progress);
-      while (!portions.isComplete && turn === this.#turn) {
-        this.#isMakingRoom = true;
+      await this.#applyAll(log.read(first), epoch, progress);
+      while (!passes.isComplete && epoch === this.#epoch) {
+        this.#isFreeingMemory = true;
         await makeSpace();
-        this.#isMakingRoom = false;
-        portions.next();
+        this.#isFreeingMemory = false;
+        passes.next();
         progress.readAgain();
         this.#applied = first;
         this.logged.bytes = loggedBytes;
-        await this.#applyAll(log.read(first), turn, progress);
+        await this.#applyAll(log.read(first), epoch, progress);
       }
     } finally {
-      this.#isMakingRoom = false;
-      this.#portions = undefined;
+      this.#isFreeingMemory = false;
+      this.#passes = undefined;
     }
   }
 
   /**
-   * Once memory is full, drops the youngest generations of this pass and leaves them to the next
-   * one.
+   * While memory is full, drops the newest generations of this pass and defers them to the next.
    */
-  #putOff(portions: LogPortions, progress: RecoveryProgress | undefined): void {
+  #deferWhileFull(passes: LogPortions, progress: RecoveryProgress | undefined): void {
     while (this.#options.isFull()) {
-      const generation = portions.putOff();
+      const generation = passes.putOff();
       if (generation === undefined) return;
       progress?.forget(this.#writers.get(generation)?.tile.chunks.rows ?? 0);
       this.#bindings.delete(generation);
@@ -346,7 +343,7 @@ export class Shard implements TileLog {
 
   async #applyAll(
     entries: AsyncIterable<LogEntry>,
-    turn: number,
+    epoch: number,
     progress?: RecoveryProgress,
   ): Promise<void> {
     for await (const { index, payload } of entries) {
@@ -358,13 +355,13 @@ export class Shard implements TileLog {
         continue;
       }
       const { generation } = readEntryOwner(payload);
-      if (generation > this.#known) await this.#getToKnow(generation);
-      if (turn !== this.#turn) return;
+      if (generation > this.#lastKnownGeneration) await this.#catchUpTo(generation);
+      if (epoch !== this.#epoch) return;
       assert(index === this.#applied, `entry ${index} instead of ${this.#applied}`);
       const rows = this.#apply(index, payload);
       this.advance((index + 1) as LogIndex);
       progress?.add(payload.length, rows);
-      if (this.#portions !== undefined) this.#putOff(this.#portions, progress);
+      if (this.#passes !== undefined) this.#deferWhileFull(this.#passes, progress);
     }
   }
 
@@ -372,9 +369,9 @@ export class Shard implements TileLog {
    * Updates the catalog. A generation is recorded there before its first entry is written, so after
    * this call it is either known or dropped.
    */
-  async #getToKnow(generation: GenerationId): Promise<void> {
+  async #catchUpTo(generation: GenerationId): Promise<void> {
     await this.#options.catchUp?.();
-    if (generation > this.#known) this.#known = generation;
+    if (generation > this.#lastKnownGeneration) this.#lastKnownGeneration = generation;
   }
 
   /**
@@ -383,12 +380,12 @@ export class Shard implements TileLog {
   #apply(index: LogIndex, payload: Uint8Array): number | undefined {
     const { generation, table } = readEntryOwner(payload);
     const writer = this.#writers.get(generation);
-    if (writer === undefined || this.#portions?.takes(generation) === false) {
+    if (writer === undefined || this.#passes?.takes(generation) === false) {
       this.logged.bytes += payload.length;
       return undefined;
     }
-    // The log keeps the placeholder as long as this entry, so that a later start knows why series
-    // lack their definitions.
+    // Retain the placeholder in the WAL as long as this entry, so that a later recovery knows why
+    // series lack their definitions.
     if (this.#lost !== undefined) writer.countEntry(this.#lost, 0);
     writer.countEntry(index, payload.length);
     const { tile } = writer;

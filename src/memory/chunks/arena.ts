@@ -1,36 +1,36 @@
 /**
- * The shared memory of all tiles of a process, and how its blocks are allocated and reused.
+ * The slab allocator for the shared memory of all tiles in a process.
  *
  *   slab 0 (16 MiB SharedArrayBuffer)     slab 1                      …
  *   ┌────┬──────┬──────────┬─────────┐    ┌──────┬─ ─ ─ ─ ─ ─ ─ ─┐
  *   │null│ block│ block    │ block   │    │ block│ not yet used  │
  *   └────┴──────┴──────────┴─────────┘    └──────┴─ ─ ─ ─ ─ ─ ─ ─┘
  *
- * An address is one number, the count of 64-byte units before the block over all slabs:
- * `slab = address >>> 18`, `unit = address & (2^18 − 1)`. It is below 2^31, so it fits an
- * Int32Array. Address 0 is never handed out and means "nothing".
+ * An address is the offset of a block in 64-byte units across all slabs: `slab = address >>> 18`,
+ * `unit = address & (2^18 − 1)`. It is below 2^31, so it fits an Int32Array. Address 0 is never
+ * allocated and serves as the null address.
  *
- * Blocks have size classes (four steps per power of two, so at most a quarter is lost to rounding)
- * with a free list for each class. Blocks are never merged. A slab in which no block is in use any
- * more is divided anew before another slab is allocated.
+ * Blocks have size classes (four steps per power of two, so at most a quarter is lost to rounding),
+ * each with a free list. Blocks are never coalesced. A slab with no live blocks is reused from its
+ * start before another slab is allocated.
  *
- * Readers hold no locks, so a block that was replaced may still be read: `retire()` keeps it in
- * limbo while there is a snapshot that can see it. Each snapshot sets a pin, pins are numbered, and
- * a pin sees the blocks that were allocated before it was set and retired after that:
+ * Readers take no locks, so a replaced block may still be read. As in epoch-based reclamation,
+ * `retire()` keeps it in limbo while a snapshot can see it. Each snapshot sets a numbered pin,
+ * which sees the blocks that were allocated before it was set and retired afterwards:
  *
  *   pins      1       2       3       4      block a is kept for pins 2 and 3, block b for none:
- *   block a       ├───────────────┤          a chunk that is rewritten again and again leaves one
- *   block b               ├──┤               version for each snapshot, not one for each write
+ *   block a       ├───────────────┤          a chunk that is rewritten repeatedly leaves one
+ *   block b               ├──┤               version per snapshot, not one per write
  *
- * This rule holds for chunks, whose addresses a snapshot has copied. A block that readers find
+ * This rule applies to chunks, whose addresses a snapshot has copied. A block that readers reach
  * through other blocks is kept for every pin that was set before the block was retired.
  *
- * Memory that nothing uses can be lent to another thread, which fills it with the chunks of a tile
+ * Unused memory can be lent to another thread, which fills it with the chunks of a tile
  * (lent-chunks.ts).
  *
- * Otherwise only the writer allocates. Each reader owns a `Slabs`, the same buffers under views,
- * which a `SlabFeed` keeps up to date. A new block holds leftovers of earlier ones; a caller that
- * needs zeros calls `clear()`.
+ * Apart from that, only the writer allocates. Each reader has its own `Slabs`, a set of views over
+ * the same buffers, which a `SlabFeed` keeps up to date. New blocks are not zeroed; call `clear()`
+ * if they must be.
  */
 import { assert } from '../../base/assert.ts';
 import { MEMORY_SLAB_BYTES, MEMORY_SLABS_MAX } from '../../base/limits/store.ts';
@@ -82,9 +82,7 @@ export class Slabs {
   }
 }
 
-/**
- * Remembers which slabs one receiver has been sent. `take()` goes with every snapshot posted to it.
- */
+/** Tracks which slabs a receiver has been sent. Send `take()` with every snapshot posted to it. */
 export class SlabFeed {
   readonly #slabs: Slabs;
   #sent = 0;
@@ -116,7 +114,7 @@ interface Limbo {
   afterPin: number;
 }
 
-/** The slabs, and the blocks in them that are free. */
+/** The slabs and their free lists. */
 class FreeBlocks {
   readonly slabs = new Slabs();
   /** For each slab, the number of units in blocks that are in use or in limbo. */
@@ -125,8 +123,8 @@ class FreeBlocks {
   #slab = 0;
   #nextUnit = 0;
   /**
-   * For slabs that have been lent, the first unit that was never used. Only the next loans get what
-   * follows: other blocks there would outlive the chunks, and keep the slab from being lent again.
+   * For slabs that have been lent, the first unit that was never used. The rest is reserved for
+   * later loans: other blocks there would outlive the chunks and prevent lending the slab again.
    */
   readonly #lentEnds = new Map<number, number>();
   readonly #free: Address[][] = Array.from({ length: CLASSES }, () => []);
@@ -147,7 +145,7 @@ class FreeBlocks {
   }
 
   take(sizeClass: number): Address {
-    const address = this.#free[sizeClass]!.pop() ?? this.#cut(CLASS_UNITS[sizeClass]!);
+    const address = this.#free[sizeClass]!.pop() ?? this.#bumpAllocate(CLASS_UNITS[sizeClass]!);
     this.#usedUnits[slabOf(address)]! += CLASS_UNITS[sizeClass]!;
     return address;
   }
@@ -155,8 +153,8 @@ class FreeBlocks {
   /** Marks the block as a chunk: only snapshots that have copied its address can find it. */
   isChunk(address: Address): void {
     if (this.#pins.length === 0) return;
-    // While series grow, the same address is used and retired thousands of times. To delete and add
-    // it each time would make a Map slower and slower, as it keeps room for what was deleted.
+    // While series grow, the same address is allocated and retired thousands of times. Deleting and
+    // re-adding it each time would degrade the Map, which retains the slots of deleted entries.
     if (this.#unseenBy.get(address) !== -this.#lastPin) this.#unseenBy.delete(address);
     this.#unseenBy.set(address, this.#lastPin);
   }
@@ -188,7 +186,7 @@ class FreeBlocks {
     this.#pins.splice(at, 1);
     const limbo = this.#limbo.get(pin);
     this.#limbo.delete(pin);
-    if (limbo !== undefined) this.#keepOn(limbo, pin, this.#pins[at]);
+    if (limbo !== undefined) this.#handOver(limbo, pin, this.#pins[at]);
     if (at > 0) return;
     const oldest = this.#pins[0] ?? Number.POSITIVE_INFINITY;
     for (const [address, unseenBy] of this.#unseenBy) {
@@ -198,10 +196,11 @@ class FreeBlocks {
   }
 
   /**
-   * Keeps what the given pin has seen for the next one. Usually that sees all of it: a statement
-   * takes snapshots of dozens of tiles, while thousands of blocks may be in limbo.
+   * Hands a released pin's limbo blocks over to the next pin. That pin usually sees all of them, so
+   * they move in bulk: a statement snapshots dozens of tiles while thousands of blocks may be in
+   * limbo.
    */
-  #keepOn(limbo: Limbo, pin: number, next: number | undefined): void {
+  #handOver(limbo: Limbo, pin: number, next: number | undefined): void {
     if (next === undefined || next > limbo.afterPin) {
       for (const block of limbo.blocks) this.#keep(block, pin);
       return;
@@ -214,8 +213,7 @@ class FreeBlocks {
   }
 
   /**
-   * Keeps the block for the oldest pin above the given one that sees it. Without such a pin its
-   * memory is free.
+   * Keeps the block for the oldest pin above `abovePin` that sees it. Frees it if there is none.
    */
   #keep(block: RetiredBlock, abovePin: number): void {
     const { address, sizeClass, afterPin, onRelease } = block;
@@ -234,7 +232,7 @@ class FreeBlocks {
     this.#free[sizeClass]!.push(address);
   }
 
-  /** Returns the beginnings of free ends of slabs, with so many units in all. */
+  /** Returns the start addresses of free slab tails that total at least `units` units. */
   lend(units: number): readonly Address[] {
     const lent: Address[] = [];
     let left = units;
@@ -259,7 +257,7 @@ class FreeBlocks {
     return lent;
   }
 
-  /** So many units behind the address have been filled with chunks. */
+  /** Returns a lent region, of which the first `filledUnits` units now hold chunks. */
   takeBack(address: Address, filledUnits: number): void {
     const slab = slabOf(address);
     const end = (address & UNIT_MASK) + filledUnits;
@@ -269,10 +267,10 @@ class FreeBlocks {
     }
   }
 
-  #cut(units: number): Address {
+  #bumpAllocate(units: number): Address {
     if (units > SLAB_UNITS - this.#nextUnit) {
-      this.#keepRest();
-      // The first slab has no room for the largest blocks, because address 0 is reserved in it.
+      this.#recycleTail();
+      // The largest blocks do not fit in the first slab, because address 0 is reserved in it.
       const unused = this.#usedUnits.indexOf(0, 1);
       if (unused >= 0) this.#forget(new Set([unused]));
       this.#startIn(unused < 0 ? this.#newSlab() : unused);
@@ -283,7 +281,7 @@ class FreeBlocks {
   }
 
   /** Puts the end of a slab, too short for the next block, on the free lists of smaller classes. */
-  #keepRest(): void {
+  #recycleTail(): void {
     let sizeClass = CLASSES - 1;
     for (let unit = this.#nextUnit; unit < SLAB_UNITS; unit += CLASS_UNITS[sizeClass]!) {
       while (CLASS_UNITS[sizeClass]! > SLAB_UNITS - unit) sizeClass -= 1;
@@ -291,7 +289,7 @@ class FreeBlocks {
     }
   }
 
-  /** Forgets what was free in these slabs, in which nothing is used. */
+  /** Removes the blocks of these entirely unused slabs from the free lists. */
   #forget(slabs: ReadonlySet<number>): void {
     if (slabs.size === 0) return;
     for (const slab of slabs) this.#lentEnds.delete(slab);
@@ -326,10 +324,10 @@ function indexAbove(numbers: readonly number[], above: number): number {
   return from;
 }
 
-/** Addresses of pieces, each of which is the rest of its slab. */
+/** Start addresses of lent regions, each of which extends to the end of its slab. */
 export type LentMemory = readonly Address[];
 
-/** Where the chunks of a tile lie. */
+/** The allocator for the chunks of a tile. */
 export type ChunkMemory = Pick<SharedArena, 'slabs' | 'allocateChunk' | 'retire' | 'isSeen'>;
 
 export class SharedArena {
@@ -341,7 +339,7 @@ export class SharedArena {
     this.#limboUnits -= CLASS_UNITS[sizeClass]!;
   };
 
-  /** With a neighbour, both arenas share their slabs, but each counts its own memory. */
+  /** With a neighbour, both arenas share their slabs, but each accounts for its own memory. */
   constructor(neighbour?: SharedArena) {
     this.#blocks = neighbour === undefined ? new FreeBlocks() : neighbour.#blocks;
   }
@@ -371,7 +369,7 @@ export class SharedArena {
     return this.#blocks.take(sizeClass);
   }
 
-  /** Allocates a block whose address snapshots copy, and which they find in no other way. */
+  /** Allocates a block that snapshots reach only through their own copy of its address. */
   allocateChunk(bytes: number): Address {
     const address = this.allocate(bytes);
     this.#blocks.isChunk(address);
@@ -383,14 +381,17 @@ export class SharedArena {
     return this.#blocks.lend(Math.ceil(bytes / UNIT_BYTES));
   }
 
-  /** Says how many units of each piece have been filled with chunks; none by default. */
+  /**
+   * Returns lent memory. `filledUnits` is the number of units of each region that hold chunks; none
+   * by default.
+   */
   takeBack(lent: LentMemory, filledUnits: readonly number[] = []): void {
     for (const [at, address] of lent.entries()) {
       this.#blocks.takeBack(address, filledUnits[at] ?? 0);
     }
   }
 
-  /** Counts a chunk with which lent memory came back. */
+  /** Accounts for a chunk that the borrower built in lent memory. */
   adoptChunk(address: Address, bytes: number): void {
     this.#usedUnits += unitsFor(bytes);
     this.#blocks.isChunk(address);
@@ -404,8 +405,8 @@ export class SharedArena {
   }
 
   /**
-   * Whether there are readers, here or at neighbours. Then only blocks that no reader can see may
-   * be changed.
+   * Whether this arena or a neighbour has readers. If so, only blocks that no reader can see may be
+   * changed.
    */
   get isPinned(): boolean {
     return this.#blocks.isPinned;
@@ -418,7 +419,7 @@ export class SharedArena {
     return this.#blocks.isSeen(address);
   }
 
-  /** Keeps all blocks that are in use now, here and at neighbours, readable until `unpin()`. */
+  /** Keeps all live blocks of this arena and its neighbours readable until `unpin()`. */
   pin(): number {
     return this.#blocks.pin();
   }
@@ -442,7 +443,7 @@ const CLASS_UNITS = Int32Array.from({ length: CLASSES }, (_, sizeClass) => {
   return Math.ceil(2 ** power * (1 + (sizeClass & 3) / 4));
 });
 
-/** The units that a block of so many bytes takes. */
+/** The number of units that a block of this size occupies. */
 export function unitsFor(bytes: number): number {
   return CLASS_UNITS[classOf(bytes)]!;
 }

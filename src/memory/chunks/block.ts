@@ -1,5 +1,5 @@
 /**
- * Reads and writes the cells and NULL bits of one block, which layout.ts places. Chunks are blocks.
+ * Reads and writes the cells and NULL bits of a block, laid out by layout.ts. Chunks are blocks.
  */
 import { type Address, byteOf, type Slabs, slabOf } from './arena.ts';
 import type { ChunkLayout } from './layout.ts';
@@ -26,7 +26,7 @@ interface Memories {
 /** For fewer integers than this a loop is faster than creating views and copying between them. */
 const LOOP_INTS_MAX = 128;
 
-/** The buffers that blocks lie in. */
+/** The buffers that hold the blocks. */
 export type BlockMemory = Pick<Slabs, 'i32' | 'u8'>;
 
 export function isNull(slabs: BlockMemory, block: Block, slot: number, row: number): boolean {
@@ -43,7 +43,7 @@ export function setNull(slabs: BlockMemory, block: Block, slot: number, row: num
   slabs.i32[slab]![(base >>> 2) + slot]! += 1;
 }
 
-/** Takes the marks of all cells of a row that are NULL. */
+/** Clears the NULL bits of all cells in a row. */
 export function clearNulls(slabs: BlockMemory, block: Block, row: number): void {
   const { address, capacity, layout } = block;
   const slab = slabOf(address);

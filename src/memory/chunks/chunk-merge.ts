@@ -1,20 +1,20 @@
 /**
- * Stores late rows and upserts, which do not go behind the last row of their series.
+ * Stores out-of-order rows and upserts, which cannot be appended to their series.
  *
- * If a chunk has no readers, a row takes the place of the one with its time. One that is only a
- * little late, which is common when clients write over several connections, is inserted: the few
- * rows behind it move up. All other late rows are merged into the chunks of their series:
+ * If a chunk has no readers, an upsert overwrites its row in place. A slightly late row, which is
+ * common when clients write over several connections, is inserted by shifting the few rows after
+ * it. All other late rows are merged into the chunks of their series:
  *
  *   chunk   10 20 30 40 50          late  25  30'  55
  *           ─────▼───────
  *   merged  10 20 25 30' 40 50 55   in one new block, or several if it is more than a block holds
  *
- * A history that comes backwards would have its first chunk copied again and again. So rows before
- * that chunk get one of their own once it has LATE_CHUNK_ROWS.
+ * A backfill in reverse time order would copy the first chunk repeatedly. So once that chunk has
+ * LATE_CHUNK_ROWS rows, earlier rows start a new chunk.
  *
- * Rows of an entry that belong to the same chunk are merged together. Of rows with the same time
- * the last one wins, because the version rule has been applied before the rows got into the log. A
- * row belongs to the last chunk that starts at or before it, or to the first chunk if none does.
+ * Rows of an entry that belong to the same chunk are merged together. On equal timestamps the last
+ * row wins, because the version rule was applied before the rows entered the WAL. A row belongs to
+ * the last chunk that starts at or before it, or to the first chunk if none does.
  */
 
 import { assertDefined } from '../../base/assert.ts';
@@ -96,8 +96,7 @@ function newestOfEachTime(rows: LateRow[], time: Int32Array): LateRow[] {
 }
 
 /**
- * Index behind the last of the sorted rows that belongs to this chunk, which ends where the next
- * one starts.
+ * The index after the last sorted row that belongs to this chunk, which ends where the next starts.
  */
 function endOfChunk(
   chunks: Chunks,
@@ -123,7 +122,7 @@ interface ChunkMerge {
   readonly source: RowSource;
 }
 
-/** Rows of a merged chunk from `at` on: stored ones from `row` on, or a late one, as ~index. */
+/** A run of output rows starting at `at`: stored rows from `row` on, or one late row, as ~index. */
 interface Run {
   readonly at: number;
   readonly row: number;
@@ -174,7 +173,7 @@ function isBeforeChunk(chunks: Chunks, { chunk, rows, source }: ChunkMerge): boo
   return isLess(lo, hi, records[chunk * STRIDE + FIRST_LO]!, records[chunk * STRIDE + FIRST_HI]!);
 }
 
-/** Returns the late rows among the first `stored` ones of the chunk, in order. */
+/** Returns the runs that interleave the late rows with the first `stored` rows of the chunk. */
 function runsOf(chunks: Chunks, merge: ChunkMerge, stored: number): readonly Run[] {
   const { chunk, rows, source } = merge;
   const runs: Run[] = [];
@@ -196,7 +195,7 @@ function runsOf(chunks: Chunks, merge: ChunkMerge, stored: number): readonly Run
   return runs;
 }
 
-/** Returns what is between two rows of the merged chunk. */
+/** Clips the runs to the rows [from, until) of the merged chunk. */
 function within(runs: readonly Run[], from: number, until: number): readonly Run[] {
   return runs.flatMap(({ at, row, rows }) => {
     const first = Math.max(at, from);
@@ -205,7 +204,7 @@ function within(runs: readonly Run[], from: number, until: number): readonly Run
   });
 }
 
-/** A chunk that probably gets more rows has room to grow in place; others get only what they need. */
+/** A chunk that is likely to get more rows has spare capacity; others get only what they need. */
 function capacityFor(rows: number, rowsMax: number, isOpen: boolean): number {
   if (!isOpen) return (rows + 7) & ~7;
   let capacity = 8;

@@ -1,17 +1,18 @@
 /**
- * The rows of a tile: per series a list of chunks, each a block of shared memory (layout.ts).
+ * Stores the rows of a tile: each series has a list of chunks, and each chunk is a block of shared
+ * memory (layout.ts).
  *
  *   series ──first──► chunk ◄──next/previous──► chunk ◄──► chunk ◄──last── series
  *                     times ascending and unique; chunks do not overlap and are in order
  *
- * A row that is newer than all others of its series is written in place, beyond the published
- * length of the last chunk, where no snapshot reads. Where a snapshot may read, every other change
- * makes a new block: a full block is copied to one of twice the capacity, or followed by a new
- * chunk, and late rows and upserts are merged (chunk-merge.ts). The arena keeps replaced blocks for
- * the snapshots that can see them.
+ * A row that is newer than the rest of its series is written in place, beyond the published length
+ * of the last chunk, where no snapshot reads. Every other change that a snapshot could see is
+ * copy-on-write: a full block is copied to one of twice the capacity, or followed by a new chunk,
+ * and late rows and upserts are merged (chunk-merge.ts). The arena keeps replaced blocks for the
+ * snapshots that can see them.
  *
- * The writer keeps a record of ten integers for each chunk (below), so that neither a walk along a
- * series nor a snapshot reads the chunks themselves.
+ * The writer keeps a record of ten integers for each chunk (below), so that neither traversing a
+ * series nor taking a snapshot reads the chunks themselves.
  */
 
 import type { SeriesTable } from '../series/series-table.ts';
@@ -87,7 +88,7 @@ export class Chunks {
     return this.layouts.get(this.records[chunk * STRIDE + LAYOUT]!);
   }
 
-  /** Returns a chunk with the layout that has room for one more row at the end of the series. */
+  /** Returns a chunk with this layout and capacity for one more row at the end of the series. */
   roomAtEnd(series: number, layout: ChunkLayout): number {
     const last = this.#series.lastChunk[series]!;
     if (last < 0) return this.append(series, this.allocate(layout, CAPACITY_FIRST));
@@ -105,7 +106,7 @@ export class Chunks {
     return last;
   }
 
-  /** Writes the row behind the last one of the chunk, which has room for it and only older rows. */
+  /** Appends the row to the chunk, which must have spare capacity and only older rows. */
   appendRow(chunk: number, mapping: ShapeMapping, source: RowSource): void {
     const at = chunk * STRIDE;
     const { records } = this;
@@ -170,7 +171,7 @@ export class Chunks {
     return { address, capacity, layout };
   }
 
-  /** Counts a block that another thread has filled. Returns its size. */
+  /** Accounts for a block that another thread has filled. Returns its size. */
   adopt({ layout, capacity }: Block): number {
     const bytes = layout.bytesFor(capacity);
     this.bytes += bytes;
@@ -232,7 +233,7 @@ export class Chunks {
    */
   chunkFor(series: number, lo: number, hi: number): number {
     const { records } = this;
-    // A history that comes backwards has all of its rows here.
+    // Fast path for a backfill in reverse time order.
     const first = this.#series.firstChunk[series]!;
     if (first >= 0 && this.#isBefore(lo, hi, first)) return first;
     let chunk = this.#series.lastChunk[series]!;
@@ -326,9 +327,7 @@ export class Chunks {
     this.#setBlock(chunk, to);
   }
 
-  /**
-   * Adds a block behind the series' last chunk. Call `publish()` when the block has been filled.
-   */
+  /** Adds a block after the series' last chunk. Call `publish()` when the block has been filled. */
   append(series: number, block: Block): number {
     const last = this.#series.lastChunk[series]!;
     if (last >= 0) return this.insertAfter(series, last, block);

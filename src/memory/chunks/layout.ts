@@ -1,5 +1,5 @@
 /**
- * How the columns of a chunk lie in its block, for a given set of measure columns.
+ * Defines the layout of a chunk's columns in its block, for a given set of measure columns.
  *
  *   ┌────────────────────────────┐ 0
  *   │ NULL counts, 4 bytes each  │      one per column: lets a reader skip the bits
@@ -17,8 +17,8 @@
  * while a chunk lives, and the bits of rows that a snapshot holds never change, so readers need no
  * lock.
  *
- * A slot is a column's place in its layout; slots are ordered by cell size, then by column id.
- * Layouts belong to a tile, are never changed and never removed.
+ * A slot is a column's position in its layout; slots are ordered by cell size, then by column id.
+ * Layouts belong to a tile, and are never changed or removed.
  */
 import { assert, assertNever } from '../../base/assert.ts';
 import { CHUNK_BYTES_MAX, CHUNK_ROWS_MAX } from '../../base/limits/store.ts';
@@ -119,8 +119,8 @@ export class Layouts {
   of(columns: Iterable<ColumnDefinition>): ChunkLayout {
     const layout = new ChunkLayout(this.#layouts.length, columns);
     const key = layout.columns.map((column) => column.id).join(' ');
-    const known = this.#byKey.get(key);
-    if (known !== undefined) return known;
+    const existing = this.#byKey.get(key);
+    if (existing !== undefined) return existing;
     this.#byKey.set(key, layout);
     this.#layouts.push(layout);
     return layout;

@@ -1,9 +1,9 @@
 /**
- * Memory in which another thread than the writer builds the chunks of a tile, so that they need not
- * be copied when the tile becomes readable for all:
+ * Memory lent to a worker thread, which builds the chunks of a tile in it. The chunks then need no
+ * copying when the tile is published to all threads:
  *
- *     writer ── lend() ──► ends of slabs that nothing uses ──► chunks, one behind the other ─┐
- *            ◄── takeBack() ── how many units of each end are filled ────────────────────────┘
+ *     writer ── lend() ──► unused tails of slabs ──► chunks, allocated in sequence ─┐
+ *            ◄── takeBack() ── the number of filled units in each tail ─────────────┘
  */
 import { assert } from '../../base/assert.ts';
 import {
@@ -17,7 +17,7 @@ import {
 
 export class LentChunks implements ChunkMemory {
   readonly slabs: Slabs;
-  /** How many units of each piece are filled. */
+  /** The number of filled units in each lent region. */
   readonly filledUnits: number[];
   readonly #lent: LentMemory;
   #current = 0;
@@ -28,7 +28,7 @@ export class LentChunks implements ChunkMemory {
     this.filledUnits = lent.map(() => 0);
   }
 
-  /** Whether there is room for blocks of these sizes in this order. */
+  /** Whether blocks of these sizes fit when they are allocated in this order. */
   hasCapacity(sizes: Iterable<number>): boolean {
     let [piece, filled] = [0, 0];
     for (const bytes of sizes) {
@@ -53,7 +53,7 @@ export class LentChunks implements ChunkMemory {
     return address;
   }
 
-  /** The memory goes back as a whole. */
+  /** Does nothing: lent memory is returned as a whole. */
   retire(): void {}
 
   isSeen(): boolean {

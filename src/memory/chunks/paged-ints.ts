@@ -20,7 +20,7 @@ export class PagedInts {
   readonly #width: number;
   #directory: Address = 0;
   #directoryPages = 0;
-  /** The writer's own views of the pages, which save it the way through the directory. */
+  /** The writer's own views of the pages, which save it the directory lookup. */
   readonly #pages: (Int32Array | undefined)[] = [];
   readonly #addresses: Address[] = [];
 

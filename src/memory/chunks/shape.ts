@@ -8,7 +8,7 @@
 import { STORED_TYPES } from '../../base/types.ts';
 import type { ChunkLayout, ColumnDefinition, Layouts } from './layout.ts';
 
-/** A column and its type in one number, as log entries hold it. */
+/** Packs a column id and its type into one number, as stored in WAL entries. */
 export function packColumn(column: ColumnDefinition): number {
   return (column.id << 3) | STORED_TYPES.indexOf(column.type);
 }
@@ -36,7 +36,7 @@ export class Shape {
   readonly packed: Int32Array;
   /** The layout that has exactly these columns. */
   readonly layout: ChunkLayout;
-  /** Indexes of the cells that hold texts. */
+  /** Indexes of the cells that hold strings. */
   readonly textCells: Int32Array;
   /** Mappings by layout id; null when the layout lacks a column. */
   readonly #mappings: (ShapeMapping | null | undefined)[] = [];
@@ -49,8 +49,8 @@ export class Shape {
   }
 
   mapping(layout: ChunkLayout): ShapeMapping | null {
-    const known = this.#mappings[layout.id];
-    if (known !== undefined) return known;
+    const cached = this.#mappings[layout.id];
+    if (cached !== undefined) return cached;
     while (this.#mappings.length < layout.id) this.#mappings.push(undefined);
     const mapping = this.#map(layout);
     this.#mappings[layout.id] = mapping;

@@ -1,17 +1,18 @@
 /**
- * Applies the version rule to the rows of a batch, in their order, before they go to the log.
+ * The conflict check: applies the version rule to the rows of a batch, in order, before they are
+ * appended to the WAL.
  *
  *   newer than anything its series has seen ──► accept
  *   else ──► an accepted row of this batch for the same point?  ──► decide against that
  *            a stored one?                                      ──► decide against that
  *            neither                                            ──► accept
  *
- * A row of an import or batch load never replaces a stored one here, where that would be lost.
+ * A row of an import or batch load never replaces a stored row here, as that row would be lost.
  *
- * Rows that amend others go to the log as completed rows (amendments.ts).
+ * Rows that amend others are written to the WAL as complete rows (amendments.ts).
  *
- * The checks run without a pause before the append, and only while no row with the same series and
- * time as one of the batch is in flight (tile-writer.ts ensures both).
+ * The check and the append run in the same tick, and only while no in-flight row has the same
+ * series and time as a row of the batch (tile-writer.ts ensures both).
  */
 
 import type { Chunks } from '../chunks/chunk.ts';
@@ -38,8 +39,8 @@ import {
 import type { ColumnTypes, WriteBatch } from './write-batch.ts';
 
 /**
- * Thrown when none of the rows was taken, because one of a load would replace a stored row. The
- * next generation can take them, and the seal of both keeps what they replace.
+ * Thrown, with no rows written, if a row of a load would replace a stored row. The next generation
+ * can accept the batch, and sealing both preserves the replaced rows.
  */
 export class WouldReplace extends Error {
   override readonly name = 'WouldReplace';
@@ -54,11 +55,11 @@ export interface TileRows {
 }
 
 export interface CheckedBatch {
-  /** The rows that go to the log: the batch itself, or another one if rows amend others. */
+  /** The rows to append to the WAL: the batch itself, or a new one if it has amendments. */
   readonly batch: WriteBatch;
   /** Numbers of the accepted rows of `batch`, ascending. The array is reused for the next batch. */
   readonly accepted: Int32Array;
-  /** Indexes of the records of the rows that repeat a stored one. */
+  /** Record indexes of the rows that duplicate a stored row. */
   readonly repeated: readonly number[];
   readonly rejected: readonly RejectedRow[];
 }
@@ -76,7 +77,7 @@ export function needsLookup(series: SeriesTable, batch: WriteBatch, row: number)
  * the check itself.
  */
 let scratch = new Int32Array(128);
-/** Stands for the repeated rows of most batches. It is never changed. */
+/** The shared empty list for batches without duplicates. It is never modified. */
 const NONE: number[] = [];
 
 export function checkBatch(tile: TileRows, batch: WriteBatch, types: ColumnTypes): CheckedBatch {
@@ -122,7 +123,7 @@ export function checkBatch(tile: TileRows, batch: WriteBatch, types: ColumnTypes
   return amendments === undefined ? checked : { ...checked, ...amendments.applied(checked) };
 }
 
-/** Judges a row of a batch by the rows of a tile that the batch does not go to. */
+/** Runs the conflict check for a row against a tile that the row is not written to. */
 export function outcomeIn(tile: TileRows, { batch, row, series }: RowOfBatch): RowOutcome {
   const id = tile.series.find(series);
   const stored = id < 0 ? undefined : storedRow(tile, id, { batch, row });
@@ -176,7 +177,7 @@ function decideRow(
   const { tile, batch, types } = context;
   const incoming = versionOf(batch, row);
   if (amends(incoming)) {
-    // Even equal values take the row away from its load, as they do when the row is sealed.
+    // Even equal values detach the row from its load, as they do when the row is sealed.
     if (typeof earlier === 'number' || belongsToLoad(earlier, tile)) return 'amend';
     return hasStoredCells(earlier, { batch, row }, tile) ? 'repeat' : 'amend';
   }

@@ -1,8 +1,8 @@
 /**
- * The bytes of one log entry: the rows of one request that were accepted for one tile, in its
- * active generation.
+ * The binary format of a WAL entry, which holds the accepted rows of one request for the active
+ * generation of one tile.
  *
- * Little-endian, every section on a multiple of 8 bytes, in this order:
+ * It is little-endian, with every section aligned to 8 bytes, in this order:
  *
  *   offset  bytes
  *        0      4  magic "TSRB"
@@ -30,9 +30,9 @@
  *             4 × texts        bytes of each
  *                              UTF-8 of all texts
  *
- * A series id refers to the nearest earlier definition of it in this generation; the first entry of
- * a series carries its definition. The log adds a checksum to each entry. An entry that passes the
- * checksum but is inconsistent is refused here with MalformedEntry.
+ * A series id refers to its nearest earlier definition in this generation; the first entry of a
+ * series carries its definition. The WAL adds a checksum to each entry. An entry that passes the
+ * checksum but is inconsistent is rejected here with MalformedEntry.
  */
 import { Buffer } from 'node:buffer';
 import { assert } from '../../base/assert.ts';
@@ -76,7 +76,7 @@ export interface EntrySections {
   readonly definitions: Int32Array;
   readonly dimensions: Int32Array;
   readonly textLengths: Int32Array;
-  /** Byte of the entry at which the UTF-8 of the texts begins. */
+  /** Byte offset in the entry of the UTF-8 strings. */
   readonly textsAt: number;
 }
 
@@ -132,7 +132,7 @@ export function sectionsOf(
   };
 }
 
-/** Writes the header; `textBytes` is known once the texts have been written. */
+/** Writes the header; `textBytes` is known once the strings have been written. */
 export function writeHeader(
   buffer: ArrayBuffer,
   header: {
@@ -177,7 +177,7 @@ export function readEntrySize(payload: Uint8Array): { generation: GenerationId; 
   return { generation: idAt(header, 8) as GenerationId, rows: header.getInt32(24, true) };
 }
 
-/** The views lie over `payload` itself if it is aligned, and over a copy otherwise. */
+/** The result has views of `payload` itself if it is aligned, and of a copy otherwise. */
 export function decodeEntry(payload: Uint8Array): Entry {
   const header = headerOf(payload);
   const count = (at: number, what: string): number => {
@@ -281,11 +281,11 @@ function checkSections(entry: EntrySections): void {
 
 /** Checks that a column has the same type in all shapes. */
 function checkTypes(columns: Int32Array): void {
-  const known = new Map<number, number>();
+  const seenColumns = new Map<number, number>();
   for (const column of columns) {
     const id = column >>> 3;
-    check((known.get(id) ?? column) === column, `column ${id} with two types`);
-    known.set(id, column);
+    check((seenColumns.get(id) ?? column) === column, `column ${id} with two types`);
+    seenColumns.set(id, column);
   }
 }
 

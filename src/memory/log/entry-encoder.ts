@@ -1,8 +1,8 @@
 /**
- * Makes the log entry of the accepted rows of a batch (batch-format.ts).
+ * Encodes the accepted rows of a batch as a WAL entry (batch-format.ts).
  *
- * After the append, the tile applies the bytes of this buffer: recovery and today's readers get
- * their rows from the same bytes. The buffers come from a small pool.
+ * After the append, the tile applies this same buffer, so live readers and recovery get their rows
+ * from identical bytes. The buffers come from a small pool.
  */
 import { Buffer } from 'node:buffer';
 import type { GenerationId, TableId } from '../../base/brand.ts';
@@ -173,7 +173,7 @@ function hasSameColumns(batch: WriteBatch, row: number, other: number): boolean 
   return true;
 }
 
-/** The series of accepted rows that the log does not define yet, each once. */
+/** The distinct series of accepted rows that are not yet defined in the WAL. */
 function undefinedSeries(request: EncodeRequest): readonly number[] {
   const { batch, accepted, series } = request;
   let found: Set<number> | undefined;
@@ -187,8 +187,8 @@ function undefinedSeries(request: EncodeRequest): readonly number[] {
 }
 
 /**
- * Encodes the definitions. Their texts follow those of the batch, because varchar cells hold the
- * numbers of the latter.
+ * Encodes the definitions. Their strings come after the batch's, so that the string indexes in
+ * varchar cells stay valid.
  */
 function definitionsOf(defined: readonly number[], request: EncodeRequest): Definitions {
   if (defined.length === 0) return { ints: NONE, dimensions: NONE, texts: request.batch.texts };

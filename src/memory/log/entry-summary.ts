@@ -1,6 +1,6 @@
 /**
- * Summarizes a log entry of the memory store for people who inspect a log: its table and
- * generation, its numbers of rows and series, its columns, and the time range of its rows.
+ * Summarizes a WAL entry for inspection: its table and generation, its row and series counts, its
+ * columns, and the time range of its rows.
  */
 import type { GenerationId, Nanos, TableId } from '../../base/brand.ts';
 import type { StoredType } from '../../base/types.ts';

@@ -1,55 +1,56 @@
 /**
- * Chooses which generations to read while replaying a log that has more rows than fit in memory.
+ * Plans the multi-pass replay of a WAL that has more rows than fit in memory, by choosing the
+ * generations that each pass reads.
  *
- *   log        a  b  a  c  b  c  d        full at c, and again at b
- *   1st pass   a  b  a  ×  b  ×  ×        the youngest is put off, and loses what it had
+ *   WAL        a  b  a  c  b  c  d        full at c, and again at b
+ *   1st pass   a  b  a  ×  b  ×  ×        the newest is deferred, and its rows are dropped
  *              └─ sealed: their memory is free
  *   2nd pass            c     c  d
  *
- * The youngest generation is put off first, because older ones are more likely to be complete. The
+ * The newest generation is deferred first, because older ones are more likely to be complete. The
  * oldest generation of a pass is always read to its end, so that each pass makes progress.
  */
 import type { GenerationId } from '../../base/brand.ts';
 
 export class LogPortions {
   /** Generations that this pass reads; undefined when it reads all of them. */
-  #wanted: ReadonlySet<GenerationId> | undefined;
-  readonly #begun = new Set<GenerationId>();
-  #later = new Set<GenerationId>();
+  #selected: ReadonlySet<GenerationId> | undefined;
+  readonly #started = new Set<GenerationId>();
+  #deferred = new Set<GenerationId>();
 
   /** Whether an entry of the generation has to be applied in this pass. */
   takes(generation: GenerationId): boolean {
-    if (this.#later.has(generation)) return false;
-    if (this.#wanted?.has(generation) === false) return false;
-    this.#begun.add(generation);
+    if (this.#deferred.has(generation)) return false;
+    if (this.#selected?.has(generation) === false) return false;
+    this.#started.add(generation);
     return true;
   }
 
-  /** Whether rows of the generation are missing in memory because it was put off. */
+  /** Whether rows of the generation are missing from memory because it was deferred. */
   isPutOff(generation: GenerationId): boolean {
-    return this.#later.has(generation);
+    return this.#deferred.has(generation);
   }
 
   /**
-   * Frees memory: returns the generation whose rows have to be dropped, or undefined if only one is
-   * left.
+   * Defers a generation to free memory. Returns the one whose rows must be dropped, or undefined if
+   * only one is left.
    */
   putOff(): GenerationId | undefined {
-    if (this.#begun.size < 2) return undefined;
-    const youngest = Math.max(...this.#begun) as GenerationId;
-    this.#begun.delete(youngest);
-    this.#later.add(youngest);
-    return youngest;
+    if (this.#started.size < 2) return undefined;
+    const newest = Math.max(...this.#started) as GenerationId;
+    this.#started.delete(newest);
+    this.#deferred.add(newest);
+    return newest;
   }
 
   get isComplete(): boolean {
-    return this.#later.size === 0;
+    return this.#deferred.size === 0;
   }
 
-  /** Begins the next pass over the log, which reads the generations that were put off. */
+  /** Starts the next pass over the WAL, which reads the deferred generations. */
   next(): void {
-    this.#wanted = this.#later;
-    this.#later = new Set();
-    this.#begun.clear();
+    this.#selected = this.#deferred;
+    this.#deferred = new Set();
+    this.#started.clear();
   }
 }

@@ -1,4 +1,4 @@
-/** Counts applied entries and rows while a log is taken over, and reports them at intervals. */
+/** Counts applied entries and rows during WAL replay, and reports them at intervals. */
 import type { RecoveryOptions, RecoverySummary } from '../contract.ts';
 
 /** Bytes between two reports: often enough for a progress bar, and rare enough to cost nothing. */
@@ -8,9 +8,7 @@ export class RecoveryProgress {
   readonly #options: RecoveryOptions;
   readonly #summary = { entries: 0, rows: 0, bytes: 0, skippedEntries: 0 };
   #reportedBytes = 0;
-  /**
-   * Whether a further pass is reading entries that have been counted, for rows that were put off.
-   */
+  /** Whether a later pass is rereading counted entries for deferred generations. */
   #isReadAgain = false;
 
   constructor(options: RecoveryOptions) {
@@ -33,7 +31,7 @@ export class RecoveryProgress {
     this.#options.onProgress?.({ ...summary });
   }
 
-  /** Subtracts counted rows of a generation that was put off. */
+  /** Subtracts the counted rows of a deferred generation. */
   forget(rows: number): void {
     this.#summary.rows -= rows;
   }

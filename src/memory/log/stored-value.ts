@@ -1,11 +1,10 @@
 /**
- * Compares the values of two rows: they are the same if both have the same measures, each equal by
- * type.
+ * Compares the values of two rows. They are equal if both have the same measures with equal values.
  *
- * Rows that were stored by different loads count as equal, too.
+ * The load that stored a row is ignored.
  *
- * Doubles are compared by their bits: ingest refuses NaN, and 0 and −0 differ. Sealed rows have
- * lost the sign of their zeros, so there both are equal.
+ * Doubles are compared bitwise: ingest rejects NaN, and 0 and −0 differ. Sealed rows have lost the
+ * sign of their zeros, so there the two are equal.
  */
 import { LOAD_COLUMN_ID } from '../../base/load-column.ts';
 import { byteOf, slabOf } from '../chunks/arena.ts';
@@ -46,7 +45,7 @@ export function isStoredValue(
     if (!isNull(chunks.arena.slabs, block, slot, stored.row)) filled += 1;
   }
   let cells = batch.cellStart[row + 1]! - batch.cellStart[row]!;
-  // The load is the last cell of its row.
+  // The load id is the last cell of its row.
   if (batch.cellColumn[batch.cellStart[row + 1]! - 1] === LOAD_COLUMN_ID) cells--;
   return filled === cells && hasStoredCells(stored, incoming, tile);
 }

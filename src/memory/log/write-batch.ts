@@ -1,19 +1,19 @@
 /**
- * The rows of one request for one tile, as columns. Ingest fills them and the memory store reads
- * them.
+ * The rows of one request for one tile, in columnar form. Ingest fills the batch and the memory
+ * store reads it.
  *
  *   row r      seriesId[r]  recordIndex[r]  time[r]  version[r]
  *   its cells  cellStart[r] … cellStart[r+1]  of  cellColumn[], cells[]
  *
- * A cell is 8 bytes, little-endian, under three views of one buffer (`Cells`). Its content depends
- * on its column's type: double → f64, bigint and timestamp → i64, boolean → 0 or 1 in the low half,
- * varchar → an index into `texts` in the low half.
+ * A cell is 8 bytes, little-endian, accessed through three views of one buffer (`Cells`). Its
+ * content depends on its column's type: double → f64, bigint and timestamp → i64, boolean → 0 or 1
+ * in the low half, varchar → an index into `texts` in the low half.
  *
  * A batch is reused: `clear()` keeps its memory. From the call of `MemoryStore.write()` until its
- * promise settles the batch belongs to the store and must not be changed.
+ * promise settles, the batch belongs to the store and must not be changed.
  *
- * Texts must be well-formed, without lone surrogates, because they are stored as UTF-8. Ingest has
- * checked the contents of the records, including that no column occurs twice in a row.
+ * Strings must be well-formed, without lone surrogates, because they are stored as UTF-8. Ingest
+ * has validated the records, including that no column occurs twice in a row.
  */
 import type { StoredType } from '../../base/types.ts';
 
@@ -41,7 +41,7 @@ export class Cells {
     return this.f64.length;
   }
 
-  /** Copies the cells to twice the memory, which threads share if they shared the old one. */
+  /** Doubles the capacity. The new buffer is shared between threads if the old one was. */
   grow(): void {
     const old = this.i32;
     const Memory = old.buffer instanceof ArrayBuffer ? ArrayBuffer : SharedArrayBuffer;
@@ -65,7 +65,7 @@ export class WriteBatch {
   cellColumn: Int32Array;
   readonly cells: Cells;
   readonly texts: string[] = [];
-  /** Where `texts` has the id of the load that the rows belong to. */
+  /** The index in `texts` of the id of the load that the rows belong to. */
   loadText: number | undefined = undefined;
 
   constructor(rowsHint = 128, cellsHint = 2048) {
@@ -111,8 +111,8 @@ export class WriteBatch {
   }
 
   /**
-   * Adds a cell for each column to the last row. The values are the cells of `source` from cell
-   * `from` on, as halves of 32 bits. Texts cannot be added this way.
+   * Adds a cell for each column to the last row. The values are the cells of `source` starting at
+   * cell `from`, as 32-bit halves. Strings cannot be added this way.
    */
   addCells(columnIds: Int32Array, source: Int32Array, from: number): void {
     const first = this.cellCount;

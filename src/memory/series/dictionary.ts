@@ -1,14 +1,14 @@
 /**
- * The texts of one tile, each under a code: dimension values, measure names, varchar measures.
+ * The string dictionary of one tile: dimension values, measure names and varchar measures.
  *
- * Codes are 0, 1, 2 … in order of appearance. A text keeps its code, and its bytes keep their
- * place, as long as the tile lives. The bytes (UTF-8) lie in blocks of shared memory, and an entry
- * holds their position:
+ * Codes are 0, 1, 2 … in order of appearance. A string keeps its code and its address for the
+ * lifetime of the tile. The UTF-8 bytes are stored in blocks of shared memory, and an entry holds
+ * their position:
  *
  *   code ──► entry (2 ints): [address of the 64-byte unit it starts in, length << 6 | byte therein]
  *
- * Only the writer can look up the code of a text. No text is ever removed: a tile with a varchar
- * measure of unbounded variety grows until it is dropped.
+ * Only the writer can look up the code of a string. Strings are never removed, so a tile with a
+ * high-cardinality varchar measure grows until it is dropped.
  */
 import { assert } from '../../base/assert.ts';
 import { hash32Range } from '../../base/hash.ts';
@@ -61,8 +61,8 @@ export class Dictionary {
   }
 
   intern(text: string): number {
-    const known = this.#codes.get(text);
-    if (known !== undefined) return known;
+    const existing = this.#codes.get(text);
+    if (existing !== undefined) return existing;
 
     const code = this.#codes.size;
     this.#store(code, text);
@@ -107,9 +107,9 @@ export class Dictionary {
   }
 }
 
-/** A tile's texts at the time of a snapshot. It works on any thread. */
+/** A tile's dictionary as of a snapshot. It works on any thread. */
 export class DictionaryReader {
-  /** Number of texts; all codes are below it. */
+  /** Number of strings; all codes are below it. */
   readonly size: number;
   readonly #slabs: Slabs;
   readonly #directory: Address;
@@ -120,7 +120,7 @@ export class DictionaryReader {
     this.size = root.size;
   }
 
-  /** The UTF-8 of a text, as a view of shared memory. */
+  /** The UTF-8 bytes of a string, as a view of shared memory. */
   bytes(code: number): Uint8Array {
     assert(code >= 0 && code < this.size, `no text has the code ${code}`);
     const [unit, rest] = [this.#unit(code), this.#rest(code)];
@@ -128,14 +128,14 @@ export class DictionaryReader {
     return this.#slabs.u8[slabOf(unit)]!.subarray(from, from + lengthOf(rest));
   }
 
-  /** A hash of the text's bytes, which is the same in all tiles. */
+  /** A hash of the string's bytes, which is the same in all tiles. */
   hash(code: number): number {
     const [unit, rest] = [this.#unit(code), this.#rest(code)];
     const from = startOf(unit, rest);
     return hash32Range(this.#slabs.u8[slabOf(unit)]!, from, from + lengthOf(rest)) | 0;
   }
 
-  /** Whether the text equals the one that has the other code in another tile. */
+  /** Whether the string equals the one with `otherCode` in another tile's dictionary. */
   isSame(code: number, other: DictionaryReader, otherCode: number): boolean {
     const [rest, otherRest] = [this.#rest(code), other.#rest(otherCode)];
     const length = lengthOf(rest);
@@ -164,7 +164,7 @@ export class DictionaryReader {
   }
 }
 
-/** Byte of its slab at which the text of an entry begins. */
+/** Byte offset in its slab of an entry's string. */
 function startOf(unit: Address, rest: number): number {
   return byteOf(unit) + (rest & OFFSET_MASK);
 }

@@ -1,6 +1,6 @@
 /**
- * Finds the last row of a batch for a point, which is a pair of series and time. It is made only
- * for batches that need it.
+ * Finds the last row of a batch for a point, that is, a (series, time) pair. It is built only for
+ * batches that need it.
  */
 import type { WriteBatch } from '../log/write-batch.ts';
 

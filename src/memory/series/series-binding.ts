@@ -1,16 +1,16 @@
 /**
- * Translates the series ids of a log's entries into the ids of this process, for one generation.
+ * Maps the series ids in WAL entries to the ids of this process, for one generation.
  *
- * Series ids in the log are those of the process that wrote it. Each definition in the log binds
- * such an id to a series of this process, and a new owner of the log defines every series anew.
- * Entries that this process wrote itself, before another owner took over, contain its own ids.
+ * Series ids in the WAL are those of the process that wrote it. Each definition in the WAL binds
+ * such an id to a local series, and a new owner of the WAL defines every series again. Entries that
+ * this process wrote itself, before another owner took over, contain its own ids.
  */
 import { DEFINITION_INTS, type Entry, MalformedEntry } from '../log/batch-format.ts';
 import type { HotTile } from '../tile/hot-tile.ts';
 
 export class SeriesBinding {
   readonly #tile: HotTile;
-  /** Has this process's id + 1 at the place of the id in the log, or 0 while none is defined. */
+  /** The local id + 1, indexed by WAL id; 0 if the series is not defined yet. */
   #ids = new Int32Array(256);
 
   constructor(tile: HotTile) {

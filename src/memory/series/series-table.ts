@@ -1,18 +1,18 @@
 /**
- * The series of one tile: dense ids, their keys, and what the write path keeps for each series.
+ * The series of one tile: dense ids, their keys, and the write path's state for each series.
  *
  *   definition ──hash of codes──► id ──► in shared memory: code of its measure name, codes of its
  *                                        dimensions (a PagedInts per dimension, code + 1, 0 = NULL)
  *                                   └──► on the writer's side: coordinate, last time seen, rows in
- *                                        flight, first and last chunk, whether the log
+ *                                        flight, first and last chunk, whether the WAL
  *                                        has its definition
  *
- * Two definitions are the same series when they have equal measure names and equal sets of
- * (dimension id, value); the order of the dimensions does not matter. Ids are never reused.
+ * Two definitions are the same series if they have equal measure names and equal sets of (dimension
+ * id, value); the order of the dimensions does not matter. Ids are never reused.
  *
- * `lastSeen` is the newest time of any accepted row, in the tile or still on its way through the
- * log: a row with a later time cannot have a predecessor. It may be too high, if the log refused
- * the row, but is never too low.
+ * `lastSeen` is the newest time of any accepted row, whether applied or still in flight to the WAL,
+ * so a row with a later time cannot conflict. It may be too high, if the WAL rejected the row, but
+ * is never too low.
  */
 import type { SharedArena } from '../chunks/arena.ts';
 import { isLess, LOWEST_HI } from '../chunks/halves.ts';
@@ -42,8 +42,8 @@ export class SeriesTable {
   firstChunk = new Int32Array(64);
   lastChunk = new Int32Array(64);
   /**
-   * 1 when an entry that carries the series' definition has been given to the log, 2 when the next
-   * one has to carry it again.
+   * 1 once an entry with the series' definition has been submitted to the WAL; 2 if the next entry
+   * must carry it again.
    */
   isLogged = new Uint8Array(64);
   spaceHigh = new Uint32Array(64);
@@ -72,8 +72,10 @@ export class SeriesTable {
   resolve(definition: SeriesDefinition): number {
     const coded = this.#coded(definition);
     const hash = hashOf(coded);
-    const known = this.#find(coded, hash);
-    return known >= 0 ? known : this.#add(coded, hash, definition.space ?? spaceOf(definition));
+    const existing = this.#find(coded, hash);
+    return existing >= 0
+      ? existing
+      : this.#add(coded, hash, definition.space ?? spaceOf(definition));
   }
 
   /** The series with this measure name and these dimensions, or -1. */
@@ -87,8 +89,8 @@ export class SeriesTable {
 
   resolveCoded(coded: CodedSeries, space: SpaceCoordinate): number {
     const hash = hashOf(coded);
-    const known = this.#find(coded, hash);
-    return known >= 0 ? known : this.#add(coded, hash, space);
+    const existing = this.#find(coded, hash);
+    return existing >= 0 ? existing : this.#add(coded, hash, space);
   }
 
   measureCode(series: number): number {
@@ -131,8 +133,8 @@ export class SeriesTable {
 
   /** Ascending ids of the series that match; undefined when all series match. */
   select(selection: SeriesSelection): Int32Array | undefined {
-    const wanted: { column: number; codes: Set<number>; count: number }[] = [];
-    const want = (column: number, values: readonly string[]): void => {
+    const conditions: { column: number; codes: Set<number>; count: number }[] = [];
+    const addCondition = (column: number, values: readonly string[]): void => {
       const codes = new Set<number>();
       let count = 0;
       for (const value of values) {
@@ -141,14 +143,14 @@ export class SeriesTable {
         codes.add(code);
         count += this.#index.count(column, code);
       }
-      wanted.push({ column, codes, count });
+      conditions.push({ column, codes, count });
     };
-    if (selection.measureNames !== undefined) want(MEASURE, selection.measureNames);
-    for (const [id, values] of selection.dimensions ?? []) want(1 + id, values);
-    if (wanted.length === 0) return undefined;
+    if (selection.measureNames !== undefined) addCondition(MEASURE, selection.measureNames);
+    for (const [id, values] of selection.dimensions ?? []) addCondition(1 + id, values);
+    if (conditions.length === 0) return undefined;
 
-    wanted.sort((a, b) => a.count - b.count);
-    const [fewest, ...others] = wanted;
+    conditions.sort((a, b) => a.count - b.count);
+    const [fewest, ...others] = conditions;
     const candidates = this.#index.union(fewest!.column, fewest!.codes);
     if (others.length === 0) return candidates;
     return candidates.filter((series) =>

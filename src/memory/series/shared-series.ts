@@ -1,6 +1,6 @@
 /**
  * Finds the series that occur in more than one of several tiles. Each tile has its own ids and
- * codes, so series are compared by the texts of their keys.
+ * codes, so series are compared by their key strings.
  */
 import { GroupTable } from '../../base/group-table.ts';
 import type { TileReader } from '../snapshot/tile-reader.ts';
@@ -35,12 +35,12 @@ export function sharedSeries(tiles: readonly TileReader[]): readonly (readonly S
         key[column] = texts.of(tile, code);
       }
       const slot = keys.slotOf(key);
-      // Most series are often in the largest tile alone.
+      // Often, most series occur only in the largest tile.
       if (found[slot] !== undefined) found[slot].push({ tile, from, until });
       else if (!isLargest) found[slot] = [{ tile, from, until }];
     }
   }
   return found
-    .filter((places) => places.length > 1)
-    .map((places) => places.sort((a, b) => a.tile - b.tile));
+    .filter((occurrences) => occurrences.length > 1)
+    .map((occurrences) => occurrences.sort((a, b) => a.tile - b.tile));
 }

@@ -1,4 +1,4 @@
-/** Copies rows out of memory that will soon be used for others. */
+/** Copies rows out of memory that is about to be reused. */
 import { ALL_TIMES } from '../../base/types.ts';
 import { SharedArena } from '../chunks/arena.ts';
 import { imageOf, tileOf } from '../tile/tile-image.ts';

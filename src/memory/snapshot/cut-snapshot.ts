@@ -1,16 +1,14 @@
 /**
- * Makes smaller snapshots of one: pieces that several threads can read at the same time, and what
- * is left without the slices that nobody wants. They refer to the same memory, so they are valid
- * for as long as the snapshot is.
+ * Derives smaller snapshots from a snapshot: pieces that several threads can read in parallel, and
+ * filtered subsets. They refer to the same memory, so they are valid as long as the original is.
  */
 import type { SnapshotDescriptor } from '../contract.ts';
 import { SLICE, SLICE_INTS } from './snapshot.ts';
 import type { SliceFilter } from './tile-cursor.ts';
 
 /**
- * Cuts a snapshot into pieces of whole slices, in their order, which together have each of its rows
- * once. The first piece has at least `first` rows, and the others have at least `rows`, as long as
- * there are so many.
+ * Partitions a snapshot into pieces of whole slices, in order. The first piece has at least `first`
+ * rows and the others at least `rows`, except that the last piece may be smaller.
  */
 export function cutSnapshot(
   descriptor: SnapshotDescriptor,
@@ -32,8 +30,8 @@ export function cutSnapshot(
 }
 
 /**
- * Returns the snapshot without the slices that have no wanted row, and without the rows before the
- * first wanted one of a slice and after its last. Others that are not wanted may be left.
+ * Removes the slices without a selected row, and trims the others to their first and last selected
+ * rows. Unselected rows in between remain.
  */
 export function trimmedSnapshot(
   descriptor: SnapshotDescriptor,
@@ -44,10 +42,10 @@ export function trimmedSnapshot(
   let length = 0;
   let rows = 0;
   for (let at = 0; at < slices.length; at += SLICE_INTS) {
-    const wanted = filter.rowsOf(at / SLICE_INTS);
-    if (wanted === undefined) continue;
-    const first = wanted.order[wanted.from]!;
-    const end = wanted.order[wanted.until - 1]! + 1;
+    const selected = filter.rowsOf(at / SLICE_INTS);
+    if (selected === undefined) continue;
+    const first = selected.order[selected.from]!;
+    const end = selected.order[selected.until - 1]! + 1;
     kept.set(slices.subarray(at, at + SLICE_INTS), length);
     kept[length + SLICE.rowFrom] = first;
     kept[length + SLICE.rowUntil] = end;
@@ -57,10 +55,7 @@ export function trimmedSnapshot(
   return pieceOf(descriptor, kept.slice(0, length), rows);
 }
 
-/**
- * Returns one row of every `step`. The distances between them vary, so that they follow no rhythm
- * that the values may have.
- */
+/** Samples one row in every `step`. The stride varies, to avoid aliasing with periodic values. */
 export function sampledSnapshot(descriptor: SnapshotDescriptor, step: number): SnapshotDescriptor {
   const { slices } = descriptor;
   const sample: number[] = [];
@@ -104,7 +99,7 @@ export function dividedSlices(
   return { ...descriptor, slices: divided, statistics: own };
 }
 
-/** The range of times stays that of the whole snapshot: readers treat it as an outer bound only. */
+/** The time range stays that of the whole snapshot: readers treat it only as an outer bound. */
 function pieceOf(
   descriptor: SnapshotDescriptor,
   slices: Int32Array,

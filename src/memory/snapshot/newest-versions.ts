@@ -1,20 +1,19 @@
 /**
- * Removes duplicates from tiles that have rows of the same series and time: each row stays only in
- * the tile that has its newest version.
+ * Deduplicates tiles that have rows with the same series and time: each row remains only in the
+ * tile that has its newest version.
  *
  *     an object      ├─ t1 ── t2 ── t3 ── t4 ─┤            ├─ t1 ─┤    ├─ t3 ── t4 ─┤
  *     late rows              ├─ t2 ─┤             ──►              ├─ t2 ─┤
  *                            (newer)
  *
- * The row with the highest version stays as a whole; of equal versions the row in the earliest tile
- * stays. Rows that amend others (version-rule.ts) are combined with these into one row; unless the
- * newest of them has all measures of the others, the combined row lies in a tile made for it
- * (united-tile.ts). The magnetic store follows the same rules when it merges objects
- * (magnetic/merge-sources.ts).
+ * The row with the highest version wins as a whole; on equal versions the earliest tile wins. Rows
+ * that amend others (version-rule.ts) are combined with them into one row. Unless the newest of
+ * them has all measures of the others, the combined row goes into an extra tile (united-tile.ts).
+ * Compaction follows the same rules (magnetic/merge-sources.ts).
  *
- * Slices are divided where a row is left out, so readers may rely on a slice's length and ends.
- * Only the list of slices is copied, and only for tiles that lose a row. A series that only one
- * tile has costs one look at its key.
+ * Slices are split where a row is removed, so readers may rely on a slice's length and ends. Only
+ * the list of slices is copied, and only for tiles that lose a row. A series that occurs in only
+ * one tile costs one key lookup.
  */
 import { LOAD_COLUMN_ID } from '../../base/load-column.ts';
 import { isNull } from '../chunks/block.ts';
@@ -36,8 +35,8 @@ export function newestVersions(tiles: readonly TileReader[]): readonly TileReade
     united ??= new UnitedTile(tiles[0]!.descriptor.table);
     return united;
   };
-  for (const places of sharedSeries(tiles)) {
-    const all = places.map((slices) => new SeriesRows(replaced[slices.tile]!, slices));
+  for (const occurrences of sharedSeries(tiles)) {
+    const all = occurrences.map((slices) => new SeriesRows(replaced[slices.tile]!, slices));
     const amended: bigint[] = [];
     for (const [at, earlier] of all.entries()) {
       for (const later of all.slice(at + 1)) compare(earlier, later, amended);
@@ -49,23 +48,23 @@ export function newestVersions(tiles: readonly TileReader[]): readonly TileReade
 }
 
 /**
- * Separates the rows of which one of the others may have another version. Both parts lie in the
- * memory of the tile. `shared` is undefined if there are no such rows.
+ * Splits a tile into the rows that may have another version in `others` (`shared`, undefined if
+ * there are none) and the rest. Both refer to the tile's memory.
  */
 export function rowsApart(
   tile: TileReader,
   others: readonly TileReader[],
 ): { readonly own: TileReader; readonly shared: TileReader | undefined } {
-  const [marked, ...rivals] = [tile, ...others].map((reader) => new ReplacedRows(reader));
+  const [marked, ...otherMarks] = [tile, ...others].map((reader) => new ReplacedRows(reader));
   for (const [first, ...later] of sharedSeries([tile, ...others])) {
     if (first?.tile !== 0) continue;
     const rows = new SeriesRows(marked!, first);
     for (const slices of later) {
-      const rival = new SeriesRows(rivals[slices.tile - 1]!, slices);
+      const otherRows = new SeriesRows(otherMarks[slices.tile - 1]!, slices);
       rows.begin();
-      rival.begin();
-      while (rival.seek(rows) && rows.seek(rival)) {
-        if (!rows.isAtTimeOf(rival)) continue;
+      otherRows.begin();
+      while (otherRows.seek(rows) && rows.seek(otherRows)) {
+        if (!rows.isAtTimeOf(otherRows)) continue;
         rows.setReplaced(true);
         if (!rows.next()) break;
       }
@@ -75,8 +74,8 @@ export function rowsApart(
 }
 
 /**
- * Finds the rows of equal time, and marks the replaced one of each two. Where the later row amends
- * the earlier one, the time is added to `amended`.
+ * Finds pairs of rows with equal times and marks the loser of each. If the later row amends the
+ * earlier one, its time is added to `amended`.
  */
 function compare(earlier: SeriesRows, later: SeriesRows, amended: bigint[]): void {
   earlier.begin();
@@ -94,8 +93,8 @@ function inOrder(times: readonly bigint[]): readonly bigint[] {
 }
 
 /**
- * Leaves the row for each time to one tile: the newest tile that has such a row, if it has all
- * measures, or else the tile that is made for combined rows.
+ * Assigns the row of each time to one tile: the newest tile that has it, if that row has all
+ * measures, or else the extra tile for combined rows.
  */
 function unite(
   all: readonly SeriesRows[],
@@ -106,26 +105,26 @@ function unite(
   for (const rows of all) rows.begin();
   for (const time of times) {
     const present = all.filter((rows) => rows.seekTime(time));
-    const counting = countingRows(present);
-    const newest = counting[0]!;
-    const isWhole = counting.every((rows) => newest.hasMeasuresOf(rows));
+    const contributing = contributingRows(present);
+    const newest = contributing[0]!;
+    const isWhole = contributing.every((rows) => newest.hasMeasuresOf(rows));
     for (const rows of present) rows.setReplaced(!isWhole || rows !== newest);
     if (isWhole) continue;
     if (series < 0) series = newest.seriesIn(unitedTile());
-    const rows = counting.map(({ row }) => row);
+    const rows = contributing.map(({ row }) => row);
     unitedTile().add(series, time, rows);
   }
 }
 
-/** The rows from which the measures of one time are taken, the newest first. */
-function countingRows(present: readonly SeriesRows[]): readonly SeriesRows[] {
-  let counting: SeriesRows[] = [];
+/** The rows that contribute measures to one timestamp, newest first. */
+function contributingRows(present: readonly SeriesRows[]): readonly SeriesRows[] {
+  let contributing: SeriesRows[] = [];
   for (const rows of present) {
-    const first = counting.at(-1);
-    if (first === undefined || amends(rows.version)) counting.unshift(rows);
-    else if (first.isReplacedBy(rows)) counting = [rows];
+    const first = contributing.at(-1);
+    if (first === undefined || amends(rows.version)) contributing.unshift(rows);
+    else if (first.isReplacedBy(rows)) contributing = [rows];
   }
-  return counting;
+  return contributing;
 }
 
 /** A cursor over the rows of one series in one tile, in order of time. */
@@ -186,8 +185,7 @@ class SeriesRows {
   #seek(low: number, high: number): boolean {
     while (this.#isBefore(this.#until - 1, low, high)) if (!this.#nextSlice()) return false;
     if (!this.#isBefore(this.#row, low, high)) return true;
-    // The wanted row is usually the next one or far away, so the steps double until one goes too
-    // far.
+    // Galloping search, because the target row is usually either the next one or far away.
     let before = this.#row;
     let step = 1;
     while (before + step < this.#until && this.#isBefore(before + step, low, high)) {
@@ -260,7 +258,7 @@ class SeriesRows {
   }
 }
 
-/** The rows of one tile of which another tile has a newer version. */
+/** The rows of one tile that have a newer version in another tile. */
 class ReplacedRows {
   readonly reader: TileReader;
   /** Marks by slice: 1 for each replaced row, counted from the slice's first row. */
@@ -289,7 +287,7 @@ class ReplacedRows {
     let next = 0;
     for (const [slice, marks] of [...this.#marks].sort(([a], [b]) => a - b)) {
       const own = descriptor.slices.subarray(slice * SLICE_INTS, (slice + 1) * SLICE_INTS);
-      const kept = partsMarked(own, marks, 0);
+      const kept = slicesMarked(own, marks, 0);
       pieces.push(descriptor.slices.subarray(next * SLICE_INTS, slice * SLICE_INTS), kept);
       rows -= marks.length - rowsOf(kept);
       next = slice + 1;
@@ -304,7 +302,7 @@ class ReplacedRows {
     const marked = [...this.#marks].sort(([a], [b]) => a - b);
     const pieces = marked.map(([slice, marks]) => {
       const own = slices.subarray(slice * SLICE_INTS, (slice + 1) * SLICE_INTS);
-      return partsMarked(own, marks, 1);
+      return slicesMarked(own, marks, 1);
     });
     const all = joined(pieces);
     return all.length === 0 ? undefined : readerOf(this.reader, all, rowsOf(all));
@@ -319,7 +317,7 @@ function readerOf({ slabs, descriptor }: TileReader, slices: Int32Array, rows: n
 }
 
 /** Returns a slice for each run of rows with this mark. */
-function partsMarked(slice: Int32Array, marks: Uint8Array, mark: 0 | 1): Int32Array {
+function slicesMarked(slice: Int32Array, marks: Uint8Array, mark: 0 | 1): Int32Array {
   const parts: number[] = [];
   const first = slice[SLICE.rowFrom]!;
   for (let from = marks.indexOf(mark); from >= 0; ) {

@@ -1,5 +1,5 @@
 /**
- * Takes a snapshot for readers: which rows match a request, and where they lie at this moment.
+ * Takes a snapshot for readers: the rows that match a request, and their current addresses.
  *
  *   request ──► series (inverted index) ──► chunks that overlap [from, until) ──► slices of rows
  *
@@ -58,13 +58,13 @@ export function takeSnapshot(
   return pinned(arena, describe(tile, request, series));
 }
 
-/** What all snapshots have in common that are taken of the same rows. */
+/** The data that all snapshots of the same rows share. */
 type Description = Omit<TileSnapshot, 'release'>;
 
 /**
- * Returns a function that takes snapshots of a tile whose `rows` do not change any more. Those
- * that want all rows share a description, as finding the slices of many series takes milliseconds
- * for some dozens of tiles.
+ * Returns a function that takes snapshots of an immutable tile with `rows` rows. Snapshots of all
+ * rows share one description, because collecting the slices of many series takes milliseconds for a
+ * few dozen tiles.
  */
 export function snapshotsOf(
   arena: SharedArena,
@@ -86,7 +86,7 @@ export function snapshotsOf(
   };
 }
 
-/** Other threads then get the slices without a copy, however many there are. */
+/** Moves the slices to shared memory, so that posting them to another thread copies nothing. */
 function withSharedSlices(description: Description): Description {
   const { descriptor } = description;
   const slices = new Int32Array(new SharedArrayBuffer(descriptor.slices.byteLength));
@@ -267,8 +267,8 @@ class SliceCollector {
   }
 
   #layoutNumber(id: number): number {
-    const assertDefined = this.layoutIds.indexOf(id);
-    return assertDefined >= 0 ? assertDefined : this.layoutIds.push(id) - 1;
+    const index = this.layoutIds.indexOf(id);
+    return index >= 0 ? index : this.layoutIds.push(id) - 1;
   }
 
   #widen(chunk: number, firstRow: number, lastRow: number): void {

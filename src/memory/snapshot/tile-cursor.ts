@@ -15,17 +15,17 @@ import type { TileReader } from './tile-reader.ts';
 /** For fewer rows than this a loop is faster than creating views and copying between them. */
 const LOOP_ROWS_MAX = 24;
 
-/** The rows that `order` has at the places [from, until), which ascend. */
-interface WantedRows {
+/** A selection vector: the ascending row numbers in `order` at the positions [from, until). */
+interface SelectedRows {
   readonly order: Int32Array;
   readonly from: number;
   readonly until: number;
 }
 
-/** Selects rows of a slice. It is asked once for each slice. */
+/** Selects rows of a slice. It is called once per slice. */
 export interface SliceFilter {
-  /** Returns undefined when no row is wanted. The rows are valid until the next call. */
-  rowsOf(slice: number): WantedRows | undefined;
+  /** Returns undefined if no row is selected. The result is valid until the next call. */
+  rowsOf(slice: number): SelectedRows | undefined;
 }
 
 export interface NullSink {
@@ -39,8 +39,11 @@ export class TileCursor {
   readonly #reader: TileReader;
   readonly #filter: SliceFilter | undefined;
   #slice = 0;
-  #wanted: WantedRows | undefined;
-  /** The next row within the slice, or its place among the wanted ones; -1 when the slice has not been begun. */
+  #selected: SelectedRows | undefined;
+  /**
+   * The next row within the slice, or its position in the selection; -1 before the slice is
+   * started.
+   */
   #row = -1;
   #runSlice = new Int32Array(64);
   #runRow = new Int32Array(64);
@@ -78,15 +81,15 @@ export class TileCursor {
   #nextFiltered(filter: SliceFilter, rowsMax: number, runsMax: number): number {
     while (this.rows < rowsMax && this.runs < runsMax && this.#slice < this.#reader.sliceCount) {
       if (this.#row < 0) {
-        this.#wanted = filter.rowsOf(this.#slice);
-        this.#row = this.#wanted?.from ?? 0;
+        this.#selected = filter.rowsOf(this.#slice);
+        this.#row = this.#selected?.from ?? 0;
       }
-      if (this.#wanted === undefined || this.#row === this.#wanted.until) {
+      if (this.#selected === undefined || this.#row === this.#selected.until) {
         this.#slice += 1;
         this.#row = -1;
         continue;
       }
-      const { order, until } = this.#wanted;
+      const { order, until } = this.#selected;
       const first = order[this.#row]!;
       const most = Math.min(until - this.#row, rowsMax - this.rows);
       let taken = order[this.#row + most - 1] === first + most - 1 ? most : 1;

@@ -1,11 +1,11 @@
 /**
- * Reads a snapshot on any thread that has the slabs: codes of series, places of columns, texts.
+ * Reads a snapshot on any thread that has the slabs: series codes, column offsets and strings.
  *
  * There are two ways to read the rows:
- *   kernels   slice by slice: `columnByte()` and friends say where a column lies in its slab
+ *   kernels   slice by slice: `columnByte()` and friends give the offset of a column in its slab
  *   cursors   TileCursor gathers rows of many slices into vectors of up to 2048 (tile-cursor.ts)
  *
- * The reader copies nothing and keeps nothing between calls.
+ * The reader copies nothing and keeps no state between calls.
  */
 import { byteOf, type Slabs, slabOf } from '../chunks/arena.ts';
 import type { Block } from '../chunks/block.ts';

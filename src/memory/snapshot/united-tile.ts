@@ -1,11 +1,11 @@
 /**
- * A tile for rows that were combined because one amends the other (version-rule.ts), while each of
- * several tiles has a part of them:
+ * A temporary tile for rows that are combined from several tiles because one amends another
+ * (version-rule.ts):
  *
  *     an object   t1  total=8 used=3  ┐
  *     late rows   t1  used=4          ┴─►  t1  used=4 total=8
  *
- * The tile is made where the tiles are read, in memory of its own that is freed with the reader.
+ * The reading thread builds it in private memory, which is freed with the reader.
  */
 
 import type { GenerationId, TableId } from '../../base/brand.ts';
@@ -27,7 +27,7 @@ export interface TileRow {
   readonly row: number;
 }
 
-/** The memory store gives no generation this number. */
+/** The memory store never assigns this generation id. */
 const NO_GENERATION = 0 as GenerationId;
 const NOWHERE = { high: 0, low: 0 };
 /** Number of rows that are added to the tile at once. */
@@ -44,7 +44,7 @@ export class UnitedTile {
     this.#tile = new HotTile(this.#arena, { generation: NO_GENERATION, table });
   }
 
-  /** The id in this tile of a series of another one. */
+  /** Returns this tile's id for a series of another tile. */
   series(reader: TileReader, series: number): number {
     const text = (code: number): string => reader.dictionary.text(code);
     const dimensions = [];

@@ -1,6 +1,6 @@
 /**
- * Completes rows that amend others (version-rule.ts): the log and the tile get one row for a point,
- * with every measure that the point has by then.
+ * Completes rows that amend others (version-rule.ts): the WAL and the tile get one row per point,
+ * with every measure that the point has so far.
  *
  *   stored      t1  total=8 used=3
  *   batch       t1  used=4          ──►   t1  used=4 total=8
@@ -10,7 +10,7 @@
  * The load id is not inherited: an amended row no longer belongs to the import that stored it, so
  * undoing the import leaves the row alone.
  *
- * Readers of the log and of the tile therefore never need to know which row another one amended.
+ * Readers of the WAL and of the tile therefore never need to know which row another one amended.
  */
 import { LOAD_COLUMN_ID } from '../../base/load-column.ts';
 import { byteOf, type Slabs, slabOf } from '../chunks/arena.ts';
@@ -21,10 +21,7 @@ import { WriteBatch } from '../log/write-batch.ts';
 import type { Dictionary } from '../series/dictionary.ts';
 import type { VersionHalves } from './version-rule.ts';
 
-/**
- * The row that a row of the batch comes after: another row of the batch (its number), or a stored
- * one.
- */
+/** The predecessor of a row of the batch: another row of the batch (its index), or a stored row. */
 export type EarlierRow = number | StoredRow;
 
 export class Amendments {

@@ -1,13 +1,13 @@
 /**
- * The recent rows of one tile: its dictionary, series and chunks, and how log entries change them.
+ * The recent rows of one tile: its dictionary, series and chunks, and how WAL entries change them.
  *
  *   entry ──► row by row: newer than its series?  yes ──► appended in place
- *                                                 no  ──► put in its place if it is a little late,
+ *                                                 no  ──► inserted in place if slightly late,
  *                                                         or else merged per series at the end
  *
- * Rows come in only through `apply()`, both live and at recovery. It is synchronous, so a snapshot
- * sees all of an entry or nothing, and a restart rebuilds the same rows. The version rule was
- * applied before the entry was written: here, later rows win.
+ * Rows enter only through `apply()`, both live and during recovery. It is synchronous, so a
+ * snapshot sees all of an entry or none of it, and a restart rebuilds the same rows. The version
+ * rule was applied before the entry was written, so here later rows win.
  */
 import type { GenerationId, TableId } from '../../base/brand.ts';
 import type { ChunkMemory, SharedArena } from '../chunks/arena.ts';
@@ -27,8 +27,8 @@ let lastNumber = 0;
 
 export class HotTile {
   /**
-   * Number of the tile in this process. When the rows of a generation are read again they get a new
-   * number, because their texts get new codes.
+   * The id of the tile within this process. A generation that is replayed again gets a new one,
+   * because its strings get new codes.
    */
   readonly number = ++lastNumber;
   readonly id: GenerationId;
@@ -37,7 +37,7 @@ export class HotTile {
   readonly series: SeriesTable;
   readonly layouts = new Layouts();
   readonly chunks: Chunks;
-  /** The number of entries that were applied. As long as it stays, so do the rows. */
+  /** The number of applied entries. The rows are unchanged as long as it is. */
   entries = 0;
   #isDropped = false;
   readonly #shapes = new Shapes(this.layouts);
@@ -139,7 +139,7 @@ export class HotTile {
   }
 }
 
-/** Dictionary codes of an entry's texts, none of which has been looked up yet. */
+/** Dictionary codes for an entry's strings, all initially unresolved. */
 function newCodes(count: number): Int32Array {
   return new Int32Array(count).fill(-1);
 }

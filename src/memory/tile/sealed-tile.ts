@@ -4,9 +4,8 @@
  *     series in the order of the object, each with its number of rows ──► chunks
  *     vectors of each column, in the same order ──► the chunks, filled ──► image()
  *
- * The tile has memory of its own, which is freed with it, or lies in memory that the main thread
- * has lent. The image goes to the main thread, which makes the rows readable for all threads
- * (`MemoryStore.bring`).
+ * The tile is built either in private memory, which is freed with it, or in memory that the main
+ * thread has lent. The image goes to the main thread, which publishes the rows to all threads.
  */
 
 import { assert, assertDefined } from '../../base/assert.ts';
@@ -42,14 +41,14 @@ export interface SealedRows {
 /** The times of the rows, their versions, or a measure column by its id. */
 export type SealedColumn = 'time' | 'version' | number;
 
-/** Rows of a vector, from one to before another. */
+/** A half-open range of rows in a vector. */
 interface RowRange {
   readonly from: number;
   readonly until: number;
 }
 
 /** A chunk that is being filled. */
-interface Place {
+interface PendingChunk {
   readonly chunk: number;
   readonly block: Block;
   readonly rows: number;
@@ -61,18 +60,18 @@ interface Progress {
   row: number;
 }
 
-/** The memory store gives no generation this number. */
+/** The memory store never assigns this generation id. */
 const NO_GENERATION = 0 as GenerationId;
 
 /** Coordinates matter only for cutting tiles of a table, which does not happen to this one. */
 const NOWHERE = { high: 0, low: 0 };
 
 /**
- * A tile of at most so many bytes uses memory that others of its thread have used before. The
- * collector would free that of many tiles too late.
+ * Tiles up to this size reuse a per-thread arena. The garbage collector would free the memory of
+ * many separate tiles too late.
  */
 const REUSED_BYTES_MAX = 64 * 1024 * 1024;
-/** It takes milliseconds to make, as its first slab is filled with zeros. */
+/** Creating an arena takes milliseconds, because its first slab is zero-filled. */
 let reusedArena: SharedArena | undefined;
 
 export class SealedTile {
@@ -80,10 +79,10 @@ export class SealedTile {
   readonly #lent: LentChunks | undefined;
   readonly #tile: HotTile;
   readonly #layout: ChunkLayout;
-  readonly #places: Place[] = [];
+  readonly #pendingChunks: PendingChunk[] = [];
   readonly #progress = new Map<SealedColumn, Progress>();
 
-  /** `bytes` is about what the rows take, if the tile is dropped soon. */
+  /** `bytes` is the estimated size of the rows. Pass it if the tile is short-lived. */
   constructor(
     table: TableId,
     columns: readonly ColumnDefinition[],
@@ -97,7 +96,7 @@ export class SealedTile {
     this.#layout = this.#tile.layouts.of(columns);
   }
 
-  /** Makes room for the rows of all series. */
+  /** Allocates chunks for the rows of all series. */
   begin(series: readonly SealedSeries[]): void {
     const { chunks } = this.#tile;
     for (const [at, { definition, rows }] of series.entries()) {
@@ -105,33 +104,33 @@ export class SealedTile {
       assert(id === at, 'the rows of a series follow each other');
       for (const own of chunksOf(rows, this.#layout)) {
         const block = chunks.allocate(this.#layout, roomFor(own));
-        this.#places.push({ chunk: chunks.append(id, block), block, rows: own });
+        this.#pendingChunks.push({ chunk: chunks.append(id, block), block, rows: own });
       }
     }
   }
 
   /**
-   * Gives the next rows their values in one of the columns. Times are BIGINT nanoseconds. Versions
-   * may be left out if nobody will read them.
+   * Fills the next rows of one column. Times are BIGINT nanoseconds. Versions may be omitted if
+   * they will not be read.
    */
   fill(column: SealedColumn, vector: VectorView, { from, until }: RowRange): void {
     const progress = this.#progress.get(column) ?? { place: 0, row: 0 };
     this.#progress.set(column, progress);
     for (let row = from; row < until; ) {
-      const place = assertDefined(this.#places[progress.place], 'room for the row');
-      const taken = Math.min(until - row, place.rows - progress.row);
-      this.#copy(column, vector, { block: place.block, at: progress.row, row, taken });
+      const pending = assertDefined(this.#pendingChunks[progress.place], 'a chunk for the row');
+      const taken = Math.min(until - row, pending.rows - progress.row);
+      this.#copy(column, vector, { block: pending.block, at: progress.row, row, taken });
       row += taken;
       progress.row += taken;
-      if (progress.row < place.rows) continue;
+      if (progress.row < pending.rows) continue;
       progress.place += 1;
       progress.row = 0;
     }
   }
 
   /**
-   * Returns the wanted rows for readers in this thread, once all columns have been filled. They are
-   * readable until they are dropped, which ends the tile.
+   * Returns the requested rows for readers in this thread, once all columns have been filled. They
+   * are readable until `drop()`, which also frees the tile.
    */
   open(rows: SnapshotRequest): SealedRows {
     this.#publish();
@@ -160,9 +159,12 @@ export class SealedTile {
   }
 
   #publish(): void {
-    const isFilled = this.#progress.get('time')?.place === this.#places.length;
-    assert(isFilled || this.#places.length === 0, 'a sealed tile has all rows of its series');
-    for (const { chunk, rows } of this.#places) this.#tile.chunks.publish(chunk, rows);
+    const isFilled = this.#progress.get('time')?.place === this.#pendingChunks.length;
+    assert(
+      isFilled || this.#pendingChunks.length === 0,
+      'a sealed tile has all rows of its series',
+    );
+    for (const { chunk, rows } of this.#pendingChunks) this.#tile.chunks.publish(chunk, rows);
   }
 
   /** Copies `taken` values from row `row` of the vector to row `at` of the block. */

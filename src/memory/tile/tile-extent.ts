@@ -1,6 +1,6 @@
 /**
- * The time range of a hot tile's rows, and their distribution in space, from which tasks decide
- * where to cut the tile. Each function walks once over the series.
+ * Computes the time range of a hot tile's rows and their distribution in space, from which
+ * maintenance decides where to cut the tile. Each function makes one pass over the series.
  */
 
 import type { Nanos } from '../../base/brand.ts';

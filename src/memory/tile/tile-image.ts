@@ -1,12 +1,12 @@
 /**
- * Converts the rows of a snapshot to plain data, which another process reads as a tile of its own.
+ * Converts the rows of a snapshot to plain data, which another process loads as a local tile.
  *
- *     snapshot ──► texts, series, blocks of just the wanted rows and columns ──► a tile there
+ *     snapshot ──► strings, series, blocks of only the requested rows and columns ──► a remote tile
  *
- * Blocks have the layout of chunks (layout.ts) and lie as in an arena, so rows are copied into an
- * image and out of it in the same way. Texts are numbered anew, in the order in which an empty
- * dictionary numbers them. Any thread that has the slabs can make an image; the thread that writes
- * tiles reads it.
+ * Blocks have the layout of chunks (layout.ts) and are addressed as in an arena, so the same code
+ * copies rows into and out of an image. Strings are renumbered in the order in which an empty
+ * dictionary would number them. Any thread that has the slabs can create an image; the writer
+ * thread loads it.
  */
 import { assert } from '../../base/assert.ts';
 import { TILE_COPY_BYTES_PER_TURN } from '../../base/limits/query.ts';
@@ -34,10 +34,10 @@ export function imageOf(reader: TileReader, columns: ReadonlySet<number>): TileI
   const { generation, table, statistics } = reader.descriptor;
   const texts = new Texts(reader.dictionary);
   const layouts = reader.layouts.map((layout) => {
-    const wanted = layout.columns.filter(({ id }) => columns.has(id));
-    return new ChunkLayout(layout.id, wanted);
+    const projected = layout.columns.filter(({ id }) => columns.has(id));
+    return new ChunkLayout(layout.id, projected);
   });
-  const { series, chunks, slabUnits } = placed(reader, layouts, texts);
+  const { series, chunks, slabUnits } = planImage(reader, layouts, texts);
   const memory = memoryOf(
     slabUnits.map((units) => movable(new Int32Array((units * UNIT_BYTES) / 4))),
   );
@@ -61,8 +61,8 @@ export function imageOf(reader: TileReader, columns: ReadonlySet<number>): TileI
 }
 
 /**
- * Makes an image of all that a tile has, in the memory of the tile. The blocks must have room for
- * their rows and no more, and the tile must not be changed afterwards.
+ * Makes an image of a whole tile without copying its blocks. Their capacities must be the minimum
+ * for their rows, and the tile must not be changed afterwards.
  */
 export function wholeImageOf(reader: TileReader): TileImage {
   const { generation, table, statistics } = reader.descriptor;
@@ -93,9 +93,8 @@ export function wholeImageOf(reader: TileReader): TileImage {
 }
 
 /**
- * Makes a tile of this process from the image. Drop it when no more snapshots of it will be taken.
- * Rows that do not lie in the arena already are copied in portions, so that writes can be handled
- * in between.
+ * Loads the image as a local tile. Drop it when no more snapshots of it will be taken. Rows that
+ * are not already in the arena are copied in batches, so that writes can be handled in between.
  */
 export async function tileOf(image: TileImage, arena: SharedArena): Promise<HotTile> {
   const tile = new HotTile(arena, image);
@@ -128,7 +127,7 @@ export async function tileOf(image: TileImage, arena: SharedArena): Promise<HotT
 /**
  * Plans the image: numbers the series in the order of the slices, and places blocks slab by slab.
  */
-function placed(reader: TileReader, layouts: readonly ChunkLayout[], texts: Texts) {
+function planImage(reader: TileReader, layouts: readonly ChunkLayout[], texts: Texts) {
   const series: number[] = [];
   const chunks = new Int32Array(reader.sliceCount * CHUNK_INTS);
   const slabUnits: number[] = [0];
@@ -182,7 +181,7 @@ function memoryOf(slabs: readonly Int32Array[]): BlockMemory & { readonly i32: I
   return { i32: [...slabs], u8: slabs.map(bytesOf) };
 }
 
-/** Replaces the codes of a block's texts. Cells of NULL rows do not refer to a text. */
+/** Remaps the string codes of a block. Cells of NULL rows refer to no string. */
 function renumber(
   memory: BlockMemory,
   { block, rows }: Pick<PlacedChunk, 'block' | 'rows'>,
@@ -206,10 +205,7 @@ function seriesInts(reader: TileReader, series: number, texts: Texts): readonly 
   return [texts.numberOf(reader.measureCode(series)), dimensions.length / 2, ...dimensions];
 }
 
-/**
- * Adds the series in the order of their ids in the new tile. Their places in space are never
- * needed.
- */
+/** Adds the series in the order of their ids in the new tile. Space coordinates are not needed. */
 function addSeries(tile: HotTile, series: Int32Array): void {
   for (let at = 0; at < series.length; ) {
     const measureCode = series[at]!;
@@ -225,7 +221,7 @@ function addSeries(tile: HotTile, series: Int32Array): void {
   }
 }
 
-/** The texts that the rows use, numbered in order of appearance. */
+/** The strings that the rows use, numbered in order of appearance. */
 class Texts {
   readonly all: string[] = [];
   readonly #dictionary: DictionaryReader;
@@ -236,8 +232,8 @@ class Texts {
   }
 
   numberOf(code: number): number {
-    const known = this.#numbers.get(code);
-    if (known !== undefined) return known;
+    const existing = this.#numbers.get(code);
+    if (existing !== undefined) return existing;
     const number = this.all.push(this.#dictionary.text(code)) - 1;
     this.#numbers.set(code, number);
     return number;

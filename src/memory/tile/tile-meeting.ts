@@ -1,12 +1,11 @@
 /**
- * Finds out whether a tile has a row at a time at which something else, such as an object, has rows
- * of the same series.
+ * Checks whether a tile overlaps another source, such as an object: whether it has a row within a
+ * time range in which that source has rows of the same series.
  *
- *     elsewhere   ├── stretch ──┤                 ├── stretch ──┤
- *     tile                         ├─ chunk ─┤ ├─ chunk ─┤              no row in a stretch: no
+ *     other source  ├─── range ───┤                 ├─── range ───┤
+ *     tile                           ├─ chunk ─┤ ├─ chunk ─┤          no row in a range: no overlap
  *
- * Each stretch counts as full of rows. So the answer may be yes although no row is in both places,
- * but never no if one is.
+ * Each range is treated as full of rows, so there can be false positives but no false negatives.
  */
 import {
   type Chunks,
@@ -22,23 +21,23 @@ import { bigintOf, hiOf, INT64_MAX, loOf } from '../chunks/halves.ts';
 import type { SeriesTimes } from '../contract.ts';
 import type { HotTile } from './hot-tile.ts';
 
-export function meets(tile: HotTile, { places, starts, times }: SeriesTimes): boolean {
+export function meets(tile: HotTile, { places: hashes, starts, times }: SeriesTimes): boolean {
   const { series } = tile;
   for (let id = 0; id < series.count; id++) {
-    const at = positionOf(places, series.spaceLow[id]!);
+    const at = positionOf(hashes, series.spaceLow[id]!);
     if (at < 0) continue;
     if (hasRowWithin(tile, id, times.subarray(starts[at]! * 2, starts[at + 1]! * 2))) return true;
   }
   return false;
 }
 
-/** Whether there may be a row of a series, which is given by its place, at the time. */
+/** Whether the series with this hash may have a row at the time. */
 export function mayHaveRow(
-  { places, starts, times }: SeriesTimes,
-  place: number,
+  { places: hashes, starts, times }: SeriesTimes,
+  hash: number,
   time: bigint,
 ): boolean {
-  const at = positionOf(places, place);
+  const at = positionOf(hashes, hash);
   if (at < 0) return false;
   let from = starts[at]!;
   let until = starts[at + 1]!;
@@ -50,26 +49,26 @@ export function mayHaveRow(
   return from < starts[at + 1]! && times[2 * from]! <= time;
 }
 
-/** Returns the position of a place among ascending ones, or -1. */
-function positionOf(places: Uint32Array, place: number): number {
+/** Returns the index of a hash in an ascending list, or -1. */
+function positionOf(hashes: Uint32Array, hash: number): number {
   let from = 0;
-  let until = places.length;
+  let until = hashes.length;
   while (from < until) {
     const middle = (from + until) >>> 1;
-    if (places[middle]! < place) from = middle + 1;
+    if (hashes[middle]! < hash) from = middle + 1;
     else until = middle;
   }
-  return places[from] === place ? from : -1;
+  return hashes[from] === hash ? from : -1;
 }
 
-/** Walks along the chunks of the series and the stretches, both in the order of time. */
-function hasRowWithin({ series, chunks }: HotTile, id: number, stretches: BigInt64Array): boolean {
+/** Walks the chunks of the series and the time ranges together, both in time order. */
+function hasRowWithin({ series, chunks }: HotTile, id: number, ranges: BigInt64Array): boolean {
   const { records } = chunks;
   let chunk = series.firstChunk[id]!;
-  for (let at = 0; chunk >= 0 && at < stretches.length; ) {
+  for (let at = 0; chunk >= 0 && at < ranges.length; ) {
     const record = chunk * STRIDE;
-    const from = stretches[at]!;
-    const to = stretches[at + 1]!;
+    const from = ranges[at]!;
+    const to = ranges[at + 1]!;
     const last = bigintOf(records[record + LAST_LO]!, records[record + LAST_HI]!);
     if (last < from) {
       chunk = records[record + NEXT]!;

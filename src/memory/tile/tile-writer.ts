@@ -1,20 +1,20 @@
 /**
- * Passes batches through the version rule and the log into one tile, in a fair order.
+ * Passes batches through the version rule and the WAL into one tile, in a fair order.
  *
- *   write ──► must wait? ──no──► check ─► encode ─► log.append … durable ─► apply ─► answer
+ *   write ──► must wait? ──no──► check ─► encode ─► log.append … durable ─► apply ─► respond
  *               │yes                                                   │
  *               ▼                                                      ▼
- *            waiting ◄─────────────── look again, in order ─────────── in flight − rows
+ *            waiting ◄──────────────── recheck, in order ───────────── in flight − rows
  *
- * A row is in flight from its append to the log until it is applied. While a row is in flight, the
- * version rule cannot judge another row of the same series and time, so the batch of the latter
- * waits. A batch that shares a series with a waiting one waits as well, because otherwise newer
- * batches could overtake it for ever. Rows that are merely out of order do not wait, because
- * clients that load old data over many connections send many of them.
+ * A row is in flight from its append to the WAL until it is applied. Meanwhile, the version rule
+ * cannot check another row of the same series and time, so the batch of the latter waits. A batch
+ * that shares a series with a waiting one waits as well, because newer batches could otherwise
+ * starve it. Rows that are merely out of order do not wait, because clients that backfill over many
+ * connections send many of them.
  *
- * Nothing is awaited between the check and the append. When the log fails, rows in flight are
- * neither applied nor forgotten, and all waiting and later writes are refused, until the shard
- * gives up the log (shard.ts).
+ * Nothing is awaited between the check and the append. When the WAL fails, rows in flight are
+ * neither applied nor forgotten, and all waiting and later writes are rejected, until the shard
+ * releases the WAL (shard.ts).
  */
 import type { LogIndex } from '../../base/brand.ts';
 import { ServiceError } from '../../base/errors.ts';
@@ -30,8 +30,8 @@ import { PointIndex } from '../series/point-index.ts';
 import type { HotTile } from './hot-tile.ts';
 
 /**
- * Thrown when none of the rows was taken, because they may belong to another tile or generation by
- * now. The caller has to route them again.
+ * Thrown, with no rows written, if they may now belong to another tile or generation. The caller
+ * must route them again.
  */
 export class TileChanged extends Error {
   override readonly name = 'TileChanged';
@@ -49,9 +49,9 @@ export interface LoggedBytes {
   bytes: number;
 }
 
-/** The shard as its tiles see it: the log to write to, and calls that report progress. */
+/** The shard as its tiles see it: the WAL to write to, and callbacks that report progress. */
 export interface TileLog {
-  /** The log, which is there only while writes are accepted. */
+  /** The WAL, which is available only while writes are accepted. */
   readonly log: Log;
   readonly logged: LoggedBytes;
   /** Reports that an append has begun. `ended()` follows, whatever the result. */
@@ -59,10 +59,7 @@ export interface TileLog {
   ended(): void;
   /** Records that all entries below `next` are applied. */
   advance(next: LogIndex): void;
-  /**
-   * Reports a failure of the log, which refuses the writes to all tiles. Returns the error for this
-   * write.
-   */
+  /** Reports a WAL failure, which stops writes to all tiles. Returns the error for this write. */
   failed(cause: Error): Error;
 }
 
@@ -99,7 +96,7 @@ export class TileWriter {
     return this.#isFrozen;
   }
 
-  /** The oldest entry of the log that has rows of the tile. */
+  /** The oldest WAL entry that has rows of the tile. */
   get firstEntry(): LogIndex | undefined {
     return this.#first?.entry;
   }
@@ -112,7 +109,7 @@ export class TileWriter {
   /** Counts an entry of the log that has rows of the tile. */
   countEntry(entry: LogIndex, bytes: number): void {
     const { logged } = this.#shard;
-    // The log may have refused the one that was counted first, and another owner's come before it.
+    // The WAL may have rejected the first counted entry, and another owner's entry may precede it.
     const isFirst = this.#first === undefined || entry < this.#first.entry;
     if (isFirst) this.#first = { entry, bytesBefore: logged.bytes };
     logged.bytes += bytes;
@@ -145,13 +142,13 @@ export class TileWriter {
     this.refuseWaiting(new TileChanged());
   }
 
-  /** Forgets the rows in flight, because the shard has given up its log, or the tile is dropped. */
+  /** Forgets the rows in flight, because the shard has released its WAL or the tile is dropped. */
   forgetInFlight(): void {
     this.#inFlight.clear();
-    this.#tellDrained();
+    this.#notifyDrained();
   }
 
-  /** Refuses all waiting batches, because the tile was dropped or the log has failed. */
+  /** Rejects all waiting batches, because the tile was dropped or the WAL has failed. */
   refuseWaiting(error: Error): void {
     for (const { reject } of this.#waiting.splice(0)) reject(error);
     this.#waitingRows.clear();
@@ -205,8 +202,7 @@ export class TileWriter {
   }
 
   /**
-   * Defines the series again at intervals, so that after a loss of entries the later ones still
-   * make sense.
+   * Periodically repeats the series definitions, so that entries after a lost one remain readable.
    */
   #defineAgain(): void {
     const { series } = this.tile;
@@ -233,7 +229,7 @@ export class TileWriter {
     try {
       await appended;
     } catch (error) {
-      // The log's queue is full. Nothing was appended, so only this write fails.
+      // The WAL's queue is full. Nothing was appended, so only this write fails.
       if (!isRefused || !(error instanceof ServiceError)) throw shard.failed(errorOf(error));
       this.#encoder.release(encoded);
       throw error;
@@ -242,18 +238,18 @@ export class TileWriter {
     }
     if (!this.tile.isDropped) this.tile.apply(encoded.entry, encoded.entry.series);
     shard.advance((next + 1) as LogIndex);
-    this.#land(encoded);
+    this.#complete(encoded);
   }
 
   /** Completes an entry that is durable and applied. */
-  #land(encoded: EncodedEntry): void {
+  #complete(encoded: EncodedEntry): void {
     this.#inFlight.delete(encoded);
     this.#encoder.release(encoded);
     if (this.#waiting.length > 0) this.#wake();
-    if (this.#inFlight.size === 0) this.#tellDrained();
+    if (this.#inFlight.size === 0) this.#notifyDrained();
   }
 
-  #tellDrained(): void {
+  #notifyDrained(): void {
     for (const resolve of this.#drained.splice(0)) resolve();
   }
 

@@ -30,7 +30,7 @@ export function amends({ lo, hi }: VersionHalves): boolean {
   return lo === 0 && hi === 0;
 }
 
-/** The stored version as rows that do not amend compare themselves with it. */
+/** The effective stored version, which rows other than amendments are compared with. */
 export function versionToBeat(stored: VersionHalves): VersionHalves {
   return amends(stored) ? FIRST_VERSION : stored;
 }
