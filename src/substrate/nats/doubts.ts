@@ -40,11 +40,11 @@ export async function doubtsAbout(
         'power loss; set sync_interval: always in the jetstream block of its configuration',
     );
   }
-  const unreachable = monitors.filter((_, at) => responses[at] === undefined);
-  if (unreachable.length > 0) {
+  const failed = monitors.filter((_, at) => responses[at] === undefined);
+  if (failed.length > 0) {
     warnings.push(
       `whether NATS has rows on its disks before it acknowledges them is not known, as nothing ` +
-        `answers at ${unreachable.join(', ')}; make sure that its servers have sync_interval: always`,
+        `answers at ${failed.join(', ')}; make sure that its servers have sync_interval: always`,
     );
   }
   return warnings;

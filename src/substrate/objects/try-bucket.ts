@@ -1,7 +1,7 @@
 /**
- * Tries at the start all actions that a member needs with its bucket. Otherwise missing permissions
- * would only be noticed when the first rows are sealed. The guide for clusters lists the same
- * actions as a policy.
+ * Checks at startup that a member has every permission it needs on its bucket. Otherwise a missing
+ * permission would surface only at the first seal. The cluster guide lists the same actions as a
+ * policy.
  */
 import {
   AbortMultipartUploadCommand,
@@ -28,15 +28,15 @@ const WRONG_KEYS = ['SignatureDoesNotMatch', 'InvalidAccessKeyId'];
 export interface TriedBucket {
   readonly requests: S3Requests;
   readonly bucket: string;
-  /** The beginning of the keys of all objects of the cell. */
+  /** The key prefix of all objects of the cell. */
   readonly prefix: string;
-  /** Name of an existing object that was created for this purpose. */
+  /** The key of the probe object, which must exist. */
   readonly name: string;
 }
 
-/** Tries all actions except putting an object, which has already succeeded. Throws UnusableDependency. */
-export async function tryBucket(tried: TriedBucket): Promise<void> {
-  const { requests, bucket: Bucket, prefix, name } = tried;
+/** Checks all actions but PutObject, which has already succeeded. Throws UnusableDependency. */
+export async function tryBucket(probe: TriedBucket): Promise<void> {
+  const { requests, bucket: Bucket, prefix, name } = probe;
   const { client } = requests;
   // This object never exists. A store checks the permission to delete it first.
   const absent = { Bucket, Key: `${name}-none` };
@@ -50,16 +50,16 @@ export async function tryBucket(tried: TriedBucket): Promise<void> {
     await client.send(new AbortMultipartUploadCommand({ ...absent, UploadId }));
   };
   await Promise.all([
-    allowed(tried, 's3:GetObject', () => requests.try(read)),
-    allowed(tried, 's3:ListBucket', () => requests.try(list)),
-    allowed(tried, 's3:DeleteObject', () =>
+    allowed(probe, 's3:GetObject', () => requests.try(read)),
+    allowed(probe, 's3:ListBucket', () => requests.try(list)),
+    allowed(probe, 's3:DeleteObject', () =>
       requests.try(() => client.send(new DeleteObjectCommand(absent))),
     ),
-    allowed(tried, 's3:AbortMultipartUpload', () => requests.try(upload)),
+    allowed(probe, 's3:AbortMultipartUpload', () => requests.try(upload)),
   ]);
 }
 
-/** Throws UnusableDependency when the request is refused for lack of this permission. */
+/** Throws UnusableDependency if the request fails, naming `action` if it was denied. */
 export async function allowed<T>(
   { bucket }: Pick<TriedBucket, 'bucket'>,
   action: Action,
