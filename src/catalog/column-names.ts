@@ -11,7 +11,7 @@ const RESERVED: ReadonlySet<string> = new Set(['measure_value', 'ts_non_existent
 const RESERVED_PREFIXES = ['ts_', 'measure_value', 'measure_name'] as const;
 
 /** Characters that are hard to quote in a column name. */
-// biome-ignore lint/suspicious/noControlCharactersInRegex: the expression refuses these characters
+// biome-ignore lint/suspicious/noControlCharactersInRegex: the expression rejects these characters
 const UNQUOTABLE = /["\u0000-\u001f\u2028\u2029]/;
 
 export function dimensionNameError(name: string): string | undefined {
