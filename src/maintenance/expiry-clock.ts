@@ -93,7 +93,7 @@ export class ExpiryClock {
         waitMinutes: Math.ceil(waitMs / 60_000),
       },
       'the clock is ahead of the time that has passed since it was last believed: rows that would ' +
-        `expire by it are kept for another ${formatDuration(waitMs)}. If it is wrong, set it right ` +
+        `expire by it are kept for another ${formatWait(waitMs)}. If it is wrong, set it right ` +
         'before then; if the server or the machine was only off, nothing needs to be done',
     );
   }
@@ -169,7 +169,7 @@ function isTime(ms: unknown): ms is number {
   return typeof ms === 'number' && ms >= 0 && ms <= 8.64e15;
 }
 
-function formatDuration(ms: number): string {
+function formatWait(ms: number): string {
   const minutes = Math.ceil(ms / 60_000);
   return minutes < 120 ? `${minutes} minutes` : `${Math.ceil(minutes / 60)} hours`;
 }

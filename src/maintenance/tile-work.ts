@@ -168,7 +168,7 @@ export class TileWork {
 
   /**
    * Merges rows that lie above their tile into the objects of the tiles that they belong to.
-   * Releases before the commit protocol could write such rows after a cut that was not answered.
+   * Releases before the commit protocol could write such rows after an unacknowledged cut.
    * Resolves with false after a conflict. Moving the same rows twice changes nothing.
    */
   async #moveMisplacedRows({ table, tile }: TileRead): Promise<boolean> {
