@@ -1,4 +1,4 @@
-/** Sums, and what Math does not do for bigints. */
+/** Sums, and bigint equivalents of Math functions. */
 
 export function sumOf<T>(items: readonly T[], amountOf: (item: T) => number): number {
   let sum = 0;

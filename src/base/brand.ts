@@ -22,7 +22,7 @@ export type TileId = Brand<number, 'TileId'>;
  */
 export type GenerationId = Brand<number, 'GenerationId'>;
 
-/** A part of all tiles whose hot rows share one log and one owner: 0, 1, 2 … */
+/** A subset of the tiles, whose hot rows share one WAL and one owner: 0, 1, 2 … */
 export type ShardId = Brand<number, 'ShardId'>;
 
 /** Position of an entry in a log: 0, 1, 2 …, without gaps. */

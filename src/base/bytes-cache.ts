@@ -92,7 +92,7 @@ export class BytesCache<Item> {
   }
 
   #keep(item: Item, hash: number, bytes: Uint8Array): Entry<Item> | undefined {
-    const young = this.#youngWithRoom(bytes.length);
+    const young = this.#youngWithCapacity(bytes.length);
     const sameHash = young.byHash.get(hash);
     const depth = sameHash === undefined ? 1 : sameHash.depth + 1;
     if (depth > SAME_HASH_MAX) return undefined;
@@ -101,13 +101,13 @@ export class BytesCache<Item> {
     young.used += bytes.length;
     young.bytes += bytes.length;
     young.entries++;
-    const place = { view, offset, length: bytes.length };
-    const entry: Entry<Item> = { item, ...place, sameHash, depth, follower: undefined };
+    const location = { view, offset, length: bytes.length };
+    const entry: Entry<Item> = { item, ...location, sameHash, depth, follower: undefined };
     young.byHash.set(hash, entry);
     return entry;
   }
 
-  #youngWithRoom(length: number): Generation<Item> {
+  #youngWithCapacity(length: number): Generation<Item> {
     const { entries, bytes } = this.#young;
     const { entriesMax, bytesMax } = this.#limits;
     if (entries >= entriesMax || bytes >= bytesMax) {

@@ -1,8 +1,8 @@
 /**
- * Who makes a request, as every part of the server sees it. `access/` decides what callers may do.
+ * The principal behind a request. `access/` decides what callers are authorized to do.
  *
- * An action is one of IAM's. A resource is the end of its ARN, so that neither the region nor the
- * account in a request can make it look like another one:
+ * Actions are IAM actions. A resource is the last component of its ARN, so that the region and
+ * account in a request cannot disguise it as another resource:
  *
  *     timestream:Select      database/NAME/table/NAME      (tableResource, databaseResource)
  *     s3:GetObject           BUCKET/KEY
@@ -62,28 +62,28 @@ export type Action =
   | `s3:${string}`
   | `iam:${string}`;
 
-/** What a request says about itself, for conditions of policies. */
+/** Request attributes that policy conditions can test. */
 export interface AskedWith {
   /** Tags that the request gives to the resource. */
   readonly tags?: readonly { readonly key: string; readonly value: string }[] | undefined;
   /** Keys of the tags that the request removes. */
   readonly tagKeys?: readonly string[];
-  /** The beginning of the keys that are to be listed in a bucket. */
+  /** The key prefix of a bucket listing. */
   readonly prefix?: string;
 }
 
 export interface Caller {
   readonly accountId: string;
-  /** Empty for a request without a signature, which only `--auth none` lets in. */
+  /** Empty for an unsigned request, which only `--auth none` allows. */
   readonly accessKeyId: string;
   readonly arn: string;
-  /** Undefined for one who may do everything in the account. */
+  /** Undefined for a caller with full access to the account. */
   readonly userId: string | undefined;
   /**
-   * Throws AccessDeniedException unless the caller may do this. To be called before the resource is
-   * looked up, so that a refusal does not tell whether it exists.
+   * Throws AccessDeniedException unless the action is allowed. Call it before looking up the
+   * resource, so that a denial does not reveal whether the resource exists.
    */
-  require(action: Action, resource: string, asked?: AskedWith): void;
+  require(action: Action, resource: string, context?: AskedWith): void;
 }
 
 /**
@@ -101,9 +101,9 @@ export function isAdministrator(caller: Pick<Caller, 'require'>): boolean {
 }
 
 /**
- * Finds the one for whom the server does something later: the user with this id, as far as its
- * policies go at that time, or the account's owner if there is no id. `accessKeyId` is what the
- * caller is to be known by. Throws AccessDeniedException if there is no such user any more.
+ * Resolves the principal for deferred work: the user with this id, under the policies in effect at
+ * that time, or the account's owner if there is no id. `accessKeyId` identifies the resulting
+ * caller. Throws AccessDeniedException if the user no longer exists.
  */
 export type CreatorOf = (
   accountId: string,
@@ -125,7 +125,7 @@ export function tableResource({
   return `database/${database}/table/${table}`;
 }
 
-/** The end of an ARN, by which policies know the resource. */
+/** The resource component of an ARN, which policies match against. */
 export function arnResource(arn: string): string {
   return arn.split(':').slice(5).join(':');
 }

@@ -128,9 +128,9 @@ function divideLong(high: number, low: number, lowDigits: number, power: number)
   const back = quotient * divisor;
   const remainder = mantissa - back - productError(quotient, divisor, back) + mantissaRest;
   const second = remainder / divisor;
-  const doubt = quotient * UNCERTAINTY;
-  const value = quotient + (second - doubt);
-  return value === quotient + (second + doubt) ? value : Number.NaN;
+  const errorBound = quotient * UNCERTAINTY;
+  const value = quotient + (second - errorBound);
+  return value === quotient + (second + errorBound) ? value : Number.NaN;
 }
 
 /** Returns a × b − product exactly, where `product` is the rounded a × b. */

@@ -4,7 +4,7 @@
  * There are two kinds of failure, and only two:
  *
  *   ServiceError     a mistake of the caller, or a condition outside the program. It is thrown in
- *                    any folder, and http/respond.ts turns it into an AWS error body and status.
+ *                    any module, and http/respond.ts turns it into an AWS error body and status.
  *   AssertionError   a bug in Tessera (base/assert.ts). It is not caught: the process logs it and
  *                    exits.
  *
@@ -48,7 +48,7 @@ export const SERVICE_ERRORS = {
   RejectedRecordsException: {
     status: 419,
     scope: 'service',
-    when: 'some records were not stored: RejectedRecords says which and why',
+    when: 'some records were not stored: RejectedRecords lists them with reasons',
   },
   ResourceNotFoundException: {
     status: 404,
@@ -58,17 +58,17 @@ export const SERVICE_ERRORS = {
   ServiceQuotaExceededException: {
     status: 402,
     scope: 'service',
-    when: 'a number of databases, tables or tags would be exceeded',
+    when: 'the quota of databases, tables or tags would be exceeded',
   },
   ThrottlingException: {
     status: 429,
     scope: 'service',
-    when: 'too little room, or too much at once: retry later, as SDKs do',
+    when: 'the server is overloaded or out of capacity; retry with backoff, as SDKs do',
   },
   ValidationException: {
     status: 400,
     scope: 'service',
-    when: 'a request or a statement that cannot be right as it stands',
+    when: 'the request or statement is invalid',
   },
   UnknownOperationException: {
     status: 404,
@@ -78,12 +78,12 @@ export const SERVICE_ERRORS = {
   SerializationException: {
     status: 400,
     scope: 'framework',
-    when: 'the body is not JSON of the shape of the operation',
+    when: 'the body is not JSON that matches the schema of the operation',
   },
   MalformedHttpRequestException: {
     status: 400,
     scope: 'framework',
-    when: 'the request is not HTTP that can be read',
+    when: 'the request is not valid HTTP',
   },
   RequestEntityTooLargeException: {
     status: 413,
@@ -98,12 +98,12 @@ export const SERVICE_ERRORS = {
   RequestAbortedException: {
     status: 400,
     scope: 'framework',
-    when: 'the client hung up before it had sent all',
+    when: 'the client disconnected before sending the whole request',
   },
   ServiceUnavailableException: {
     status: 503,
     scope: 'framework',
-    when: 'the server is starting, or cannot reach enough of its cluster; repeat the request',
+    when: 'the server is starting, or cannot reach enough of its cluster; retry the request',
   },
   MissingAuthenticationTokenException: {
     status: 403,
@@ -118,12 +118,12 @@ export const SERVICE_ERRORS = {
   UnrecognizedClientException: {
     status: 403,
     scope: 'framework',
-    when: 'the access key is not known here',
+    when: 'the access key is unknown',
   },
   InvalidSignatureException: {
     status: 403,
     scope: 'framework',
-    when: 'the signature does not match: wrong secret, or a clock far off',
+    when: 'the signature does not match: wrong secret, or too much clock skew',
   },
 } as const satisfies Record<string, ErrorTraits>;
 

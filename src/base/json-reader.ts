@@ -6,7 +6,7 @@
  * If an object has a name twice, the last value counts, at the position of the first.
  */
 
-/** How values are represented, and how invalid text is refused. */
+/** Defines how values are represented, and which errors invalid input causes. */
 export interface JsonForm<Value> {
   /** Levels of arrays and objects, which are limited because reading is recursive. */
   readonly depthMax: number;
@@ -34,18 +34,18 @@ const ESCAPES: Readonly<Record<string, string>> = {
   t: '\t',
 };
 
-export function readJsonAs<Value>(text: string, form: JsonForm<Value>): Value {
-  return new JsonReader(text, form).read();
+export function readJsonAs<Value>(text: string, builder: JsonForm<Value>): Value {
+  return new JsonReader(text, builder).read();
 }
 
 class JsonReader<Value> {
   readonly #text: string;
-  readonly #form: JsonForm<Value>;
+  readonly #builder: JsonForm<Value>;
   #at = 0;
 
-  constructor(text: string, form: JsonForm<Value>) {
+  constructor(text: string, builder: JsonForm<Value>) {
     this.#text = text;
-    this.#form = form;
+    this.#builder = builder;
   }
 
   read(): Value {
@@ -63,7 +63,7 @@ class JsonReader<Value> {
       case '[':
         return this.#array(depth);
       case '"':
-        return this.#form.scalar(this.#string());
+        return this.#builder.scalar(this.#string());
       case 't':
         return this.#word('true', true);
       case 'f':
@@ -71,15 +71,15 @@ class JsonReader<Value> {
       case 'n':
         return this.#word('null', null);
       default:
-        return this.#form.number(this.#match(NUMBER));
+        return this.#builder.number(this.#match(NUMBER));
     }
   }
 
   #object(depth: number): Value {
-    if (depth > this.#form.depthMax) throw this.#form.tooDeep(this.#text);
+    if (depth > this.#builder.depthMax) throw this.#builder.tooDeep(this.#text);
     const members = new Map<string, Value>();
     this.#at++;
-    if (this.#take('}')) return this.#form.object(members);
+    if (this.#take('}')) return this.#builder.object(members);
     do {
       this.#skip();
       const name = this.#string();
@@ -87,18 +87,18 @@ class JsonReader<Value> {
       members.set(name, this.#value(depth + 1));
     } while (this.#take(','));
     if (!this.#take('}')) throw this.#invalid();
-    return this.#form.object(members);
+    return this.#builder.object(members);
   }
 
   #array(depth: number): Value {
-    if (depth > this.#form.depthMax) throw this.#form.tooDeep(this.#text);
+    if (depth > this.#builder.depthMax) throw this.#builder.tooDeep(this.#text);
     const items: Value[] = [];
     this.#at++;
-    if (this.#take(']')) return this.#form.array(items);
+    if (this.#take(']')) return this.#builder.array(items);
     do items.push(this.#value(depth + 1));
     while (this.#take(','));
     if (!this.#take(']')) throw this.#invalid();
-    return this.#form.array(items);
+    return this.#builder.array(items);
   }
 
   #string(): string {
@@ -117,9 +117,9 @@ class JsonReader<Value> {
   #escape(): string {
     const char = this.#text[this.#at++] ?? '';
     if (char !== 'u') {
-      const meant = Object.hasOwn(ESCAPES, char) ? ESCAPES[char] : undefined;
-      if (meant === undefined) throw this.#invalid();
-      return meant;
+      const unescaped = Object.hasOwn(ESCAPES, char) ? ESCAPES[char] : undefined;
+      if (unescaped === undefined) throw this.#invalid();
+      return unescaped;
     }
     const digits = this.#text.slice(this.#at, this.#at + 4);
     if (!/^[0-9a-fA-F]{4}$/.test(digits)) throw this.#invalid();
@@ -130,7 +130,7 @@ class JsonReader<Value> {
   #word(word: string, value: null | boolean): Value {
     if (!this.#text.startsWith(word, this.#at)) throw this.#invalid();
     this.#at += word.length;
-    return this.#form.scalar(value);
+    return this.#builder.scalar(value);
   }
 
   /** Consumes the next token if it is the given character, and returns whether it was. */
@@ -158,6 +158,6 @@ class JsonReader<Value> {
   }
 
   #invalid(): Error {
-    return this.#form.invalid(this.#text, this.#at);
+    return this.#builder.invalid(this.#text, this.#at);
   }
 }

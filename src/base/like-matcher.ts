@@ -17,7 +17,7 @@ export function likeMatcher(like: LikePattern | undefined): (text: string) => bo
   if (escapeChar !== undefined && [...escapeChar].length !== 1) {
     throw validation('Escape string must be a single character');
   }
-  const parts: Part[] = [];
+  const tokens: Token[] = [];
   let escaped = false;
   for (const char of like.pattern) {
     if (!escaped && char === escapeChar) {
@@ -25,17 +25,17 @@ export function likeMatcher(like: LikePattern | undefined): (text: string) => bo
       continue;
     }
     if (escaped && !['%', '_', escapeChar].includes(char)) throw badEscape();
-    parts.push(escaped ? { char } : partOf(char));
+    tokens.push(escaped ? { char } : tokenOf(char));
     escaped = false;
   }
   if (escaped) throw badEscape();
-  return (text) => matches(parts, [...text]);
+  return (text) => matches(tokens, [...text]);
 }
 
-/** A part of the pattern: any text, any character, or a certain character. */
-type Part = 'run' | 'one' | { readonly char: string };
+/** A pattern token: any string (`%`), any character (`_`), or a literal character. */
+type Token = 'run' | 'one' | { readonly char: string };
 
-function partOf(char: string): Part {
+function tokenOf(char: string): Token {
   if (char === '%') return 'run';
   return char === '_' ? 'one' : { char };
 }
@@ -44,12 +44,12 @@ function partOf(char: string): Part {
  * When the text does not match, the last `%` is tried with one more character. Longer matches of
  * earlier ones could not help.
  */
-function matches(parts: readonly Part[], text: readonly string[]): boolean {
+function matches(tokens: readonly Token[], text: readonly string[]): boolean {
   let at = 0;
   let part = 0;
   let run: { readonly part: number; at: number } | undefined;
   while (at < text.length) {
-    const expected = parts[part];
+    const expected = tokens[part];
     if (expected === 'run') {
       run = { part: part++, at };
     } else if (expected === 'one' || (expected !== undefined && expected.char === text[at])) {
@@ -60,8 +60,8 @@ function matches(parts: readonly Part[], text: readonly string[]): boolean {
       part = run.part + 1;
     } else return false;
   }
-  while (parts[part] === 'run') part++;
-  return part === parts.length;
+  while (tokens[part] === 'run') part++;
+  return part === tokens.length;
 }
 
 function badEscape(): Error {

@@ -1,18 +1,18 @@
 /**
- * The columns by which an import or batch load is taken back. Both are measures of type varchar.
+ * The hidden columns that make it possible to undo an import or batch load. Both are varchar
+ * measures.
  *
  *     ts_load          the id of the load that has stored the row; NULL once line protocol or an
  *                      UPDATE has changed it
  *     ts_replaced_by   the id of the load that has stored another row in its place; such rows are
  *                      kept like deleted ones
  *
- * No schema has them, so SELECT does not show them, and they count neither against limits nor when
- * two rows are compared. DELETE and UNDELETE can name them. Clients cannot give these names to
- * columns of their own.
+ * They are in no schema, so SELECT does not return them, they do not count against limits, and row
+ * comparisons ignore them. DELETE and UNDELETE can reference them. Their names are reserved.
  */
 export const LOAD_COLUMN_NAME = 'ts_load';
 export const REPLACED_COLUMN_NAME = 'ts_replaced_by';
-/** No table has as many measure columns. */
+/** The ids are higher than that of any real measure column. */
 export const LOAD_COLUMN_ID = 800_000;
 export const REPLACED_COLUMN_ID = 800_001;
 

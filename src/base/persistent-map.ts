@@ -49,7 +49,7 @@ interface Branch<K, V> {
 type Trie<K, V> = Bucket<K, V> | Branch<K, V>;
 
 /** A key, and the bits of its hash that select the next child. */
-interface Place<K> {
+interface KeyPath<K> {
   readonly key: K;
   readonly hash: number;
   readonly shift: number;
@@ -198,25 +198,25 @@ function trieOf<K extends string | number, V>(
 
 function withEntry<K extends string | number, V>(
   node: Trie<K, V> | undefined,
-  place: Place<K>,
+  keyPath: KeyPath<K>,
   value: V,
   change: Change,
 ): Trie<K, V> {
-  const { key, hash, shift } = place;
+  const { key, hash, shift } = keyPath;
   if (node === undefined) {
     change.added++;
     return { kind: 'bucket', keys: [key], values: [value] };
   }
   if (node.kind === 'branch') {
-    const own = ownBranch(node, change);
+    const mutable = mutableBranch(node, change);
     const slot = slotAt(hash, shift);
     const below = { key, hash, shift: shift + BITS };
-    own.children[slot] = withEntry(own.children[slot], below, value, change);
-    return own;
+    mutable.children[slot] = withEntry(mutable.children[slot], below, value, change);
+    return mutable;
   }
   const at = node.keys.indexOf(key);
   if (at < 0 && node.keys.length >= BUCKET_MAX && shift < HASH_BITS) {
-    return withEntry(spread(node, shift, change), place, value, change);
+    return withEntry(splitBucket(node, shift, change), keyPath, value, change);
   }
   if (at >= 0) return { ...node, values: node.values.with(at, value) };
   change.added++;
@@ -224,7 +224,7 @@ function withEntry<K extends string | number, V>(
 }
 
 /** Makes a branch from a full bucket. */
-function spread<K extends string | number, V>(
+function splitBucket<K extends string | number, V>(
   bucket: Bucket<K, V>,
   shift: number,
   change: Change,
@@ -242,18 +242,20 @@ function spread<K extends string | number, V>(
 /** Undefined when no entry is left. */
 function withoutKey<K extends string | number, V>(
   node: Trie<K, V>,
-  place: Place<K>,
+  keyPath: KeyPath<K>,
   change: Change,
 ): Trie<K, V> | undefined {
-  const { key, hash, shift } = place;
+  const { key, hash, shift } = keyPath;
   if (node.kind === 'branch') {
     const slot = slotAt(hash, shift);
     const child = node.children[slot];
     const left = child && withoutKey(child, { key, hash, shift: shift + BITS }, change);
     if (left === child) return node;
-    const own = ownBranch(node, change);
-    own.children[slot] = left;
-    return left === undefined && own.children.every((one) => one === undefined) ? undefined : own;
+    const mutable = mutableBranch(node, change);
+    mutable.children[slot] = left;
+    return left === undefined && mutable.children.every((one) => one === undefined)
+      ? undefined
+      : mutable;
   }
   const at = node.keys.indexOf(key);
   if (at < 0) return node;
@@ -266,7 +268,7 @@ function without<T>(list: readonly T[], at: number): readonly T[] {
   return [...list.slice(0, at), ...list.slice(at + 1)];
 }
 
-function ownBranch<K, V>(node: Branch<K, V>, change: Change): Branch<K, V> {
+function mutableBranch<K, V>(node: Branch<K, V>, change: Change): Branch<K, V> {
   if (node.madeBy === change) return node;
   return { kind: 'branch', madeBy: change, children: [...node.children] };
 }

@@ -1,32 +1,34 @@
 /**
- * Runs a limited number of tasks at once, and lets the others wait.
+ * A semaphore that queues tasks fairly across accounts.
  *
- *   account A   ● ● ● ●   waiting: ○ ○ ○ ○ ○ ○      ● has a place
+ *   account A   ● ● ● ●   waiting: ○ ○ ○ ○ ○ ○      ● holds a permit
  *   account B   ●         waiting: ○
  *
- * A free place goes to the account that has the fewest, and of several to the one whose turn is the
- * longest ago. Tasks of one account keep their order. How many places and how much of the line one
- * account can have, shares.ts decides.
+ * A free permit goes to the account that holds the fewest; ties go to the least recently served.
+ * Tasks of one account run in FIFO order. shares.ts decides how many permits and how much of the
+ * queue one account may take.
  */
 import { ServiceError } from './errors.ts';
 import { Shares } from './shares.ts';
 
 export interface SemaphoreOptions {
-  /** Tasks that may wait. Further ones are refused with ThrottlingException. */
+  /** Maximum queue length. Further tasks are throttled with ThrottlingException. */
   readonly lineMax?: number;
-  /** How many places one account may have, however many are free. */
+  /** Maximum number of permits for one account, even if more are free. */
   readonly maxOf?: (account: string) => number;
 }
 
-/** Takes a task out of the line, whose run() then throws the reason; no more when it has begun. */
+/**
+ * Removes a task from the queue, so that its run() throws `reason`. No effect once it has started.
+ */
 export type LeaveLine = (reason: Error) => void;
 
 export class Semaphore {
   readonly #running: Shares;
   readonly #waiting: Shares;
   readonly #lineMax: number;
-  /** What waits, by account. The account whose turn is the longest ago comes first. */
-  readonly #lines = new Map<string, (() => void)[]>();
+  /** The waiting tasks by account. The least recently served account comes first. */
+  readonly #queues = new Map<string, (() => void)[]>();
 
   constructor(count: number, options: SemaphoreOptions = {}) {
     const { lineMax = Number.POSITIVE_INFINITY, maxOf } = options;
@@ -39,21 +41,24 @@ export class Semaphore {
     return this.#waiting.total;
   }
 
-  /** Tasks for which nobody competes need no account. `onWait` is called if the task has to wait. */
+  /**
+   * `account` can be omitted where fairness does not matter. `onWait` is called if the task is
+   * queued.
+   */
   async run<T>(
     work: () => Promise<T>,
     account = '',
     onWait?: (leave: LeaveLine) => void,
   ): Promise<T> {
-    const mustWait = this.#lines.has(account) || !this.#running.isOpenFor(account);
+    const mustWait = this.#queues.has(account) || !this.#running.isOpenFor(account);
     if (mustWait) await this.#wait(account, onWait);
     else this.#running.take(account);
     try {
       return await work();
     } finally {
-      // The place goes to the next in line without becoming free in between.
+      // The permit passes directly to the next waiter, so a new task cannot jump the queue.
       this.#running.giveBack(account);
-      this.#letIn();
+      this.#admit();
     }
   }
 
@@ -65,43 +70,43 @@ export class Semaphore {
       );
     }
     this.#waiting.take(account);
-    await new Promise<void>((enter, refuse) => {
-      const line = this.#lines.get(account);
-      if (line) line.push(enter);
-      else this.#lines.set(account, [enter]);
+    await new Promise<void>((enter, reject) => {
+      const queue = this.#queues.get(account);
+      if (queue) queue.push(enter);
+      else this.#queues.set(account, [enter]);
       onWait?.((reason) => {
-        if (this.#leave(account, enter)) refuse(reason);
+        if (this.#leave(account, enter)) reject(reason);
       });
     });
   }
 
   /** Returns false if the task has begun. */
   #leave(account: string, enter: () => void): boolean {
-    const line = this.#lines.get(account) ?? [];
-    const at = line.indexOf(enter);
+    const queue = this.#queues.get(account) ?? [];
+    const at = queue.indexOf(enter);
     if (at < 0) return false;
-    line.splice(at, 1);
-    if (line.length === 0) this.#lines.delete(account);
+    queue.splice(at, 1);
+    if (queue.length === 0) this.#queues.delete(account);
     this.#waiting.giveBack(account);
     return true;
   }
 
-  #letIn(): void {
+  #admit(): void {
     for (let next = this.#next(); next !== undefined; next = this.#next()) {
-      const line = this.#lines.get(next) ?? [];
-      const enter = line.shift();
-      this.#lines.delete(next);
-      if (line.length > 0) this.#lines.set(next, line);
+      const queue = this.#queues.get(next) ?? [];
+      const enter = queue.shift();
+      this.#queues.delete(next);
+      if (queue.length > 0) this.#queues.set(next, queue);
       this.#waiting.giveBack(next);
       this.#running.take(next);
       enter?.();
     }
   }
 
-  /** The account that gets the next place; undefined if none may have one now. */
+  /** The account that gets the next permit; undefined if none is eligible. */
   #next(): string | undefined {
     let next: string | undefined;
-    for (const account of this.#lines.keys()) {
+    for (const account of this.#queues.keys()) {
       if (next !== undefined && this.#running.of(account) >= this.#running.of(next)) continue;
       if (this.#running.isOpenFor(account)) next = account;
     }

@@ -1,11 +1,11 @@
 /**
- * Divides something scarce (places, memory for results, writes under way) among accounts.
+ * Shares a scarce resource (permits, result memory, in-flight writes) fairly among accounts.
  *
- *   fewer than `max` are taken   any account may take another, so one alone may have them all
- *   `max` or more are taken      only an account that has less than its share may, up to 2 × `max`
+ *   fewer than `max` are taken   any account may take another, so a single one may hold them all
+ *   `max` or more are taken      only an account below its fair share may, up to 2 × `max`
  *
- * The share is `max` divided by the number of accounts that have any. So an account that comes late
- * gets its share at once, and those that have more give back what they have too much as they go on.
+ * The fair share is `max` divided by the number of accounts that hold any. A newly active account
+ * therefore gets its share immediately, and accounts above theirs shrink as their work completes.
  */
 export class Shares {
   readonly #max: number;
@@ -13,7 +13,7 @@ export class Shares {
   readonly #taken = new Map<string, number>();
   #total = 0;
 
-  /** `maxOf` returns how many one account may have, however many are free. */
+  /** `maxOf` returns the cap for one account, which applies even if more units are free. */
   constructor(max: number, maxOf: (account: string) => number = () => max) {
     this.#max = max;
     this.#maxOf = maxOf;
@@ -29,11 +29,11 @@ export class Shares {
 
   /** Whether the account may take another one now. */
   isOpenFor(account: string): boolean {
-    const own = this.of(account);
-    if (own > 0 && own >= this.#maxOf(account)) return false;
+    const held = this.of(account);
+    if (held > 0 && held >= this.#maxOf(account)) return false;
     if (this.#total < this.#max) return true;
-    const accounts = this.#taken.size + (own === 0 ? 1 : 0);
-    return own < this.#max / accounts && this.#total < 2 * this.#max;
+    const accounts = this.#taken.size + (held === 0 ? 1 : 0);
+    return held < this.#max / accounts && this.#total < 2 * this.#max;
   }
 
   take(account: string): void {

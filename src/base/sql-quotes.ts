@@ -1,4 +1,4 @@
-/** Names and texts as SQL has them, which is the same here, in DuckDB and in Trino. */
+/** Quotes SQL identifiers and string literals. Tessera, DuckDB and Trino use the same rules. */
 
 export function quotedName(name: string): string {
   return `"${name.replaceAll('"', '""')}"`;
@@ -9,15 +9,15 @@ export function quotedText(text: string): string {
 }
 
 const NUL = '\u0000';
-const TROUBLE = new RegExp(`(${NUL}|tile_scan(?=\\())`);
+const UNSAFE_TOKEN = new RegExp(`(${NUL}|tile_scan(?=\\())`);
 
 /**
- * Returns a text from a user as a literal in a statement for DuckDB. Its parser ends a statement at
- * a NUL wherever it stands, so that is written as chr(0). `tile_scan(` is broken up, as those who
- * run the statement replace that word in its text.
+ * Returns a user-supplied string as a DuckDB expression. DuckDB's parser ends a statement at any
+ * NUL, so NUL is written as chr(0). `tile_scan(` is split, because the executor substitutes that
+ * token in the statement's text.
  */
 export function textLiteral(text: string): string {
-  const pieces = text.split(TROUBLE).filter((piece) => piece !== '');
+  const pieces = text.split(UNSAFE_TOKEN).filter((piece) => piece !== '');
   if (pieces.length <= 1 && text !== NUL) return quotedText(text);
   const texts = pieces.map((piece) => (piece === NUL ? 'chr(0)' : quotedText(piece)));
   return `concat(${texts.join(', ')})`;

@@ -1,21 +1,23 @@
-/** Lets tasks that concern the same thing run one after the other, and all others at once. */
+/**
+ * A keyed mutex: tasks with the same key run serially, and tasks with different keys concurrently.
+ */
 export class Turns {
-  /** The last task of each thing that has one. */
+  /** The most recently queued task for each active key. */
   readonly #last = new Map<string, Promise<unknown>>();
 
-  /** Runs the task when all earlier ones of this thing have ended, whatever their outcome. */
-  async take<T>(thing: string, task: () => Promise<T>): Promise<T> {
-    const before = this.#last.get(thing);
+  /** Runs the task after all earlier tasks with this key have settled. */
+  async take<T>(key: string, task: () => Promise<T>): Promise<T> {
+    const before = this.#last.get(key);
     const running = (async () => {
-      // The failure of another task concerns only the one who has asked for that.
+      // An earlier task's error is reported to its own caller.
       await before?.catch(() => {});
       return await task();
     })();
-    this.#last.set(thing, running);
+    this.#last.set(key, running);
     try {
       return await running;
     } finally {
-      if (this.#last.get(thing) === running) this.#last.delete(thing);
+      if (this.#last.get(key) === running) this.#last.delete(key);
     }
   }
 }

@@ -8,5 +8,5 @@ export type StoredType = (typeof STORED_TYPES)[number];
 /** The type that a measure name gets with its first record in a table, and keeps. */
 export type MeasureType = Exclude<StoredType, 'timestamp'> | 'multi';
 
-/** A range that has all times. */
+/** The unbounded time range. */
 export const ALL_TIMES = { fromTime: -(2n ** 63n) as Nanos, untilTime: (2n ** 63n) as Nanos };

@@ -8,11 +8,11 @@ export const BATCH_LOAD_FILES_MAX = 100;
 export const BATCH_LOAD_FILE_BYTES_MAX = 5 * 1024 ** 3;
 /** Size of all files of one task. @public */
 export const BATCH_LOAD_BYTES_MAX = 100 * 1024 ** 3;
-/** Tasks of one table that have not ended. @public */
+/** Active tasks per table. @public */
 export const BATCH_LOADS_PER_TABLE_MAX = 5;
-/** Tasks of one account that have not ended. @public */
+/** Active tasks per account. @public */
 export const BATCH_LOADS_ACTIVE_MAX = 10;
-/** Tasks that can be described, with those that have ended. The oldest are forgotten. @public */
+/** Tasks kept in the history, including finished ones. The oldest are dropped. @public */
 export const BATCH_LOADS_KEPT_MAX = 1000;
 /** Tasks on one page of a list. @public */
 export const BATCH_LOADS_PAGE_MAX = 100;
@@ -32,7 +32,7 @@ export const BATCH_LOAD_DEFINITION_CHARS_MAX = 256 * 1024;
 export const BATCH_LOAD_REPORT_CHARS_MAX = 256 * 1024;
 /** Characters of a value that a reason quotes. */
 export const BATCH_LOAD_QUOTED_CHARS_MAX = 64;
-/** Interval at which the progress of a task is recorded. After a crash a task goes on from there. */
+/** Interval at which a task checkpoints its progress. After a crash it resumes from there. */
 export const BATCH_LOAD_STEP_MS = 2000;
 /** Time for which a task waits for a full store or a bucket before it stops. */
 export const BATCH_LOAD_WAIT_MS_MAX = 10 * 60_000;

@@ -1,4 +1,4 @@
-/** Limits of what an account can have: databases, tables, tags, settings and scheduled queries. */
+/** Account quotas: databases, tables, tags, settings and scheduled queries. */
 
 // --- databases, tables and tags ---
 
@@ -67,26 +67,25 @@ export const SCHEDULED_FAILURES_KEPT = 5;
  * @public
  */
 export const SCHEDULED_RUNS_AT_ONCE_MAX = 2;
-/** Missed runs that a server makes up for: the latest ones. @public */
+/** Missed runs that a server catches up on, counting back from the latest. @public */
 export const SCHEDULED_RUNS_MISSED_MAX = 100;
 /**
- * Attempts to make a scheduled run while the server is busy or cut off, one every half minute. Then
- * it has failed, and the next one is due.
- * @public
+ * Attempts of a scheduled run while the server is overloaded or partitioned, 30 seconds apart.
+ * After that the run fails, and the next one is due. @public
  */
 export const SCHEDULED_RUN_TRIES_MAX = 10;
 /** Runs that clients have requested and that have not begun. @public */
 export const SCHEDULED_RUNS_WAITING_MAX = 100;
-/** Errors listed in the report of one run. Each has the records that were refused. @public */
+/** Errors listed in the report of one run, each with its rejected records. @public */
 export const SCHEDULED_ERRORS_REPORTED_MAX = 1000;
 
 // --- notifications of scheduled queries ---
 
-/** Notifications that wait for one receiver, of about 1 KB each. The oldest ones give way. @public */
+/** Queued notifications per receiver, at about 1 KB each. The oldest are dropped. @public */
 export const NOTIFICATIONS_WAITING_MAX = 10_000;
-/** Time in which a receiver has to answer. @public */
+/** Timeout for a receiver's response. @public */
 export const NOTIFICATION_ATTEMPT_MS_MAX = 10_000;
-/** Time for which a notification is tried again. It outlasts the restart of a receiver. @public */
+/** Time for which a notification is retried. It outlasts a restart of the receiver. @public */
 export const NOTIFICATION_RETRY_MS_MAX = 3_600_000;
 /** Longest pause between two attempts. @public */
 export const NOTIFICATION_PAUSE_MS_MAX = 30_000;
@@ -96,8 +95,7 @@ export const NOTIFICATION_PAUSE_MS_MAX = 30_000;
  */
 export const NOTIFICATIONS_AT_ONCE_MAX = 4;
 /**
- * Time for what is still waiting when a server stops. All parts of a server together have a second
- * and a half to stop.
+ * Time to flush queued notifications at shutdown. The whole shutdown has a budget of 1.5 seconds.
  */
 export const NOTIFICATIONS_STOP_MS_MAX = 500;
 /** Regions of SNS topics with open connections. */

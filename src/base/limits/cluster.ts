@@ -1,25 +1,27 @@
-/** Limits of what the processes of a cluster do for each other. */
+/** Limits and timeouts of communication within a cluster. */
 
 // --- members of a cluster ---
 
-/** Interval at which each member of a cell announces that it is alive. */
+/** Interval between the heartbeats of a member. */
 export const MEMBER_BEAT_MS = 100;
 /**
- * Other members take over the shards of a member that has been silent for this long, so writes stop
- * for less than a second when a zone is lost. A member that was merely busy for so long loses its
- * shards, but no data.
+ * Heartbeat timeout, after which other members take over a member's shards. Writes therefore stall
+ * for less than a second when a zone is lost. A member that was merely busy loses its shards, but
+ * no data.
  */
 export const MEMBER_SILENCE_MS = 600;
 /** Interval at which a member checks whether a shard needs an owner. */
 export const SHARD_WATCH_MS = 50;
-/** Time without arriving or leaving members after which shards move away from a healthy owner. */
+/**
+ * Time for which membership must be stable before shards are rebalanced away from a healthy owner.
+ */
 export const SHARD_MOVE_AFTER_MS = 5000;
 /**
- * Load that counts as much as a shard itself when members share out the shards: bytes written per
- * second, which is about a thousand rows of ten values.
+ * Write load that weighs as much as one shard during rebalancing, in bytes per second. That is
+ * about a thousand rows of ten values.
  */
 export const SHARD_LOAD_BYTES = 128 * 1024;
-/** Time that a new owner has until it accepts rows. Then another member tries. */
+/** Time within which a new owner must accept rows before another member tries. */
 export const SHARD_HELD_MS = 3000;
 /** Pause between two attempts to find an owner for a shard. */
 export const SHARD_RETRY_MS = 200;
@@ -35,31 +37,30 @@ export const GATEWAY_CONNECT_MS_MAX = 1000;
 export const GATEWAY_BREAKS_MAX = 2;
 /** Time for which a gateway avoids a member that did not accept a request. */
 export const GATEWAY_AVOIDS_MS = 500;
-/** Time that an owner has to store a forwarded request, which usually takes milliseconds. */
+/** Timeout for an owner to store a forwarded write, which usually takes milliseconds. */
 export const FORWARDED_WRITE_MS_MAX = 2000;
 /**
- * Time that an owner has to answer, which usually takes less than a millisecond. Then it is asked
- * again, or its successor is.
+ * Timeout for an owner's response, which usually takes less than a millisecond. The request is then
+ * retried, at the same owner or its successor.
  */
 export const OWNER_ANSWER_MS_MAX = 500;
 /** Time that a request for the next page waits for a member that has become silent. */
 export const QUERY_SILENCE_MS_MAX = 5000;
 /**
- * Time that a query waits for the newest rows to arrive in this member's copy, which usually takes
- * milliseconds. Then it reads them at another member. A copy lags for many seconds after the NATS
- * server from which it is read was cut off.
+ * Time that a query waits for the local replica to catch up, which usually takes milliseconds. It
+ * then reads from another member. A replica lags for many seconds after its NATS server is
+ * partitioned.
  */
 export const COPY_LAG_MS_MAX = 1000;
 /**
- * Time that a query waits for rows whose owner has failed or cannot make sure that it still is the
- * owner. NATS servers take up to nine seconds to choose new leaders, and meanwhile no owner can.
- * Writes wait as long.
+ * Time that a query waits for rows whose owner has failed or cannot confirm its ownership. A NATS
+ * leader election takes up to nine seconds, during which no owner can. Writes wait equally long.
  */
 export const READ_BARRIER_MS_MAX = 12_000;
 
 /**
- * Difference from the clocks of most members at which a member's clock counts as wrong. Clocks that
- * NTP keeps differ by milliseconds, and signatures are refused from 15 minutes on.
+ * Clock skew from most members at which a member's clock counts as wrong. NTP keeps clocks within
+ * milliseconds, and signatures are rejected at 15 minutes.
  */
 export const CLOCK_OFF_MS_MAX = 60_000;
 /** Interval at which a member compares its clock with those of the others. */
@@ -68,8 +69,8 @@ export const CLOCK_LOOK_MS = 1000;
 // --- queries of a cluster ---
 
 /**
- * Requests of one query that another process has at once: enough to keep two threads at work while
- * answers are on their way, and other queries get their turn.
+ * Concurrent fragment requests of one query per remote process. This keeps two threads busy while
+ * responses are in transit, without starving other queries.
  */
 export const FRAGMENTS_PER_PROCESS_MAX = 4;
 /**
@@ -79,19 +80,18 @@ export const FRAGMENTS_PER_PROCESS_MAX = 4;
  */
 export const REMOTE_ROWS_BYTES_MAX = 512 * 1024 * 1024;
 /**
- * If another process wants to group fewer cells than this, it gets the rows themselves, which are
- * about 200 KB. It then has all that a small statement needs in its own main thread.
+ * Below this number of cells, a process returns raw rows (about 200 KB) instead of groups, so that
+ * the requester can run a small statement entirely in its main thread.
  */
 export const ROWS_GROUPED_CELLS_MIN = 25_000;
 /**
- * Attempts of a statement whose tiles change each time its rows have been brought, which rarely
- * happens even once.
+ * Attempts of a statement whose tiles change while it fetches remote rows. Even one retry is rare.
  */
 export const GATHER_TRIES_MAX = 10;
 
 /**
- * Interval at which a worker removes its copies of objects that are gone from the bucket, as after
- * a permanent DELETE. Each look lists the objects, which costs a request for every thousand.
+ * Interval at which a worker removes local copies of deleted objects, such as after a permanent
+ * DELETE. Each sweep lists the bucket, at one request per thousand objects.
  */
 export const STRAY_COPIES_MS_MAX = 10 * 60_000;
 

@@ -1,4 +1,4 @@
-/** Limits of the files that are read into tables. */
+/** Limits of imported files. */
 
 // --- CSV files ---
 
@@ -20,24 +20,26 @@ export const JSON_ROW_DEPTH_MAX = 32;
 // --- line protocol files ---
 
 /**
- * A point of a line protocol file, in characters. One with texts of 2048 bytes and 256 long names
- * has less.
+ * Characters of a point in a line protocol file. This fits 2048 bytes of strings and 256 long
+ * names.
  */
 export const POINT_CHARS_MAX = 256 * 1024;
 /**
- * Points of one series whose fields stand on several lines, which are kept until its last line: a
- * week of seconds has 604,800, which is what InfluxDB keeps in a file. Each takes some 700 bytes.
+ * Points of one series that are buffered because their fields span several lines, at about 700
+ * bytes each. An InfluxDB file holds one week, which is 604,800 points at one per second.
  */
 export const SERIES_POINTS_MAX = 1_000_000;
-/** Such points that are kept when other series have followed: more than one request writes. */
+/** Buffered points that are kept after other series have followed: more than one request writes. */
 export const NEAR_POINTS_MAX = 100_000;
 
 // --- workbooks ---
 
-/** An Excel workbook. It is read as a whole, and some million cells take a gigabyte. @public */
+/**
+ * Size of an Excel workbook. It is loaded whole, and a few million cells take a gigabyte. @public
+ */
 export const WORKBOOK_BYTES_MAX = 64 * 1024 * 1024;
 /**
- * A Parquet file within an archive. Its end is read first, so that all of it has to be in memory.
+ * Size of a Parquet file inside an archive. Its footer is read first, so it must fit in memory.
  * @public
  */
 export const PACKED_PARQUET_BYTES_MAX = 512 * 1024 * 1024;

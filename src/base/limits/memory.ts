@@ -1,10 +1,10 @@
-/** Limits of the memory of the whole process, and of its parts. */
+/** Memory limits of the process and its components. */
 
 // --- memory of the process ---
 
 /**
- * Memory that a server needs besides rows, queries and decoded objects: the program, its threads
- * and their JavaScript objects, requests under way, and memory that allocators hold back.
+ * Fixed overhead of a server besides rows, queries and the object cache: code, threads and their
+ * heaps, in-flight requests, and memory retained by allocators.
  */
 export const SERVER_MEMORY_BYTES = 320 * 1024 * 1024;
 /**
@@ -12,21 +12,17 @@ export const SERVER_MEMORY_BYTES = 320 * 1024 * 1024;
  * memory would ever be freed.
  */
 export const SEAL_ENGINE_BYTES_MIN = 128 * 1024 * 1024;
-/**
- * Part of the memory that is shared among rows and queries, even if the server itself then gets
- * less than it needs.
- */
+/** Minimum share of memory for rows and queries, even if it cuts into the fixed overhead. */
 export const DIVIDED_MEMORY_SHARE_MIN = 0.25;
-/** Memory that a server needs. With less it does not start. @public */
+/** Minimum memory that a server needs to start. @public */
 export const PROCESS_MEMORY_BYTES_MIN = 512 * 1024 * 1024;
 
 // --- unread results ---
 
 /**
- * Rows that were replaced or sealed stay in the memory store while an open result can still show
- * them. When they take this share of the store's limit, and the store is half full, results are
- * closed that no client has requested for a while, the longest unused first. Their page tokens
- * expire.
+ * Replaced or sealed rows stay in the memory store while an open result pins them. When they reach
+ * this share of the store's limit and the store is half full, idle results are closed, least
+ * recently used first. Their page tokens expire.
  */
 export const RESULTS_HELD_SHARE_MAX = 0.1;
 /** Share of the memory store's limit that must be in use before unread results are closed. */

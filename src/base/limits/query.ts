@@ -17,36 +17,35 @@ export const SPARE_PAGES_MAX = 4;
 /** Time that a statement may run before it is stopped with QueryExecutionException. @public */
 export const QUERY_DURATION_MS_MAX = 3_600_000;
 /**
- * Statements whose plans are remembered for others that differ only in constants: those of a few
- * dashboards, at about 20 KB each. Longer statements, or with more constants, are seldom repeated.
+ * Entries in the plan cache, at about 20 KB each: enough for a few dashboards. Statements that
+ * differ only in constants share an entry. Longer statements, or those with more constants, rarely
+ * repeat.
  */
 export const FORMS_KEPT_MAX = 500;
-/** Characters of a statement whose plan is remembered. */
+/** Maximum characters of a statement in the plan cache. */
 export const FORM_CHARS_MAX = 8192;
-/** Constants of a statement whose plan is remembered. */
+/** Maximum constants of a statement in the plan cache. */
 export const FORM_CONSTANTS_MAX = 100;
 /**
- * Time after which the request of a running query is answered with an empty page and a token.
- * The Java SDK closes a connection after 30 seconds. @public
+ * Time after which a request for a running query returns an empty page and a token. The Java SDK
+ * closes a connection after 30 seconds. @public
  */
 export const QUERY_CALL_WAIT_MS_MAX = 20_000;
 /**
- * The shortest such time for clients that have closed their connections before it, because even
- * shorter times would make them send very many requests.
+ * Lower bound of that time for clients that disconnect earlier. A shorter time would make them poll
+ * too often.
  */
 export const QUERY_CALL_WAIT_MS_MIN = 1000;
 /**
- * Time for which a query continues after its client has closed the connection, if the client can
- * ask for it again. SDKs repeat a request within 20 seconds, with the same ClientToken. @public
+ * Time for which a query keeps running after its client disconnects, if a retry can resume it. SDKs
+ * retry within 20 seconds, with the same ClientToken. @public
  */
 export const QUERY_RETURN_MS_MAX = 60_000;
-/**
- * Queries that run at once in one worker. More queries would only take turns on its thread. @public
- */
+/** Concurrent queries per worker. More would only share the same thread. @public */
 export const QUERIES_RUNNING_PER_WORKER = 2;
 /**
- * Time that a query waits for a worker. Then it is refused with ThrottlingException, which SDKs
- * answer by sending it again. A query that has begun is not cut off. @public
+ * Time that a query may queue for a worker before it fails with ThrottlingException, which SDKs
+ * retry. It does not apply once the query is running. @public
  */
 export const QUERY_LINE_MS_MAX = 2000;
 /** Queries that wait for a worker. @public */
@@ -55,20 +54,18 @@ export const QUERIES_WAITING_MAX = 256;
  * Results that are open at once. Each holds its last page (1 MiB) and memory of the engine. @public
  */
 export const QUERIES_OPEN_MAX = 256;
-/**
- * Last pages of ended queries that are kept for clients which repeat a request: 64 of the largest.
- */
+/** Final pages of finished queries that are kept for client retries: 64 of the largest size. */
 export const QUERIES_ENDED_BYTES_MAX = 64 * 1024 * 1024;
 /**
  * Time after which an unread result is closed and its page tokens expire, as in Timestream. @public
  */
 export const QUERY_IDLE_MS_MAX = 3_600_000;
 /**
- * Time that a worker has to end a cancelled query before the client is answered and the worker
- * replaced. DuckDB reacts to an interrupt between two vectors, but not while it plans.
+ * Time for a worker to stop a cancelled query before the client gets a response and the worker is
+ * replaced. DuckDB checks for interrupts between vectors, but not during planning.
  */
 export const QUERY_CANCEL_MS_MAX = 10_000;
-/** Time that a worker has for any answer at all, once it seems to hang. */
+/** Timeout for any response from a worker that appears to hang. */
 export const WORKER_SILENCE_MS_MAX = 10_000;
 /** Time for which a stopping server waits for its workers, after it has cancelled their queries. */
 export const WORKER_POOL_STOP_MS_MAX = 15_000;
@@ -152,18 +149,18 @@ export const NAMED_QUERIES_MAX = 1000;
 export const COMBINATIONS_MAX = 100_000;
 /** Entries that sequence() and repeat() return, as in Presto. @public */
 export const SEQUENCE_ENTRIES_MAX = 10_000;
-/** Text that a function returns. It is four times what fits on a page of a result. @public */
+/** Size of a string that a function returns: four times the size of a result page. @public */
 export const TEXT_BYTES_MAX = 4 * 1024 * 1024;
 /**
  * Array that a function returns. It is 4 million numbers, such as one for each second of a month
  * and a half. @public
  */
 export const ARRAY_BYTES_MAX = 64 * 1024 * 1024;
-/** Bytes of texts that a function in TypeScript makes for the 2048 rows of one step, together. */
+/** Total bytes of the strings that a TypeScript function produces for one vector of 2048 rows. */
 export const STEP_TEXT_BYTES_MAX = 256 * 1024 * 1024;
 /**
- * Bytes of a value that is made without checking the free memory. The 2048 values of one step then
- * take at most 32 MB.
+ * Size up to which a value is built without checking free memory. One vector of 2048 such values
+ * takes at most 32 MB.
  */
 export const VALUE_BYTES_UNASKED = 16 * 1024;
 /**
@@ -188,30 +185,30 @@ export const ARRAY_COMPARED_MAX = 5_000;
  * computes. Far fewer are admitted, so this only protects the process from errors in the admission.
  */
 export const ENGINE_STATEMENTS_MAX = 64;
-/** Rows from which on a scan is read as runs, because it would take several hand-overs otherwise. */
+/** Minimum rows for which a scan is read as runs, which saves several hand-offs. */
 export const SCAN_RUN_ROWS_MIN = 8192;
-/** Rows that the engine gets of a scan at a time. More would not fit the caches of a processor. */
+/** Rows that a scan passes to the engine at a time. More would not fit in the CPU caches. */
 export const SCAN_RUN_ROWS_MAX = 32_768;
-/** Values that it gets at a time, which are 2 MB, or 4 MB of texts, for each thread that waits. */
+/** Values that a scan passes at a time: 2 MB, or 4 MB of strings, per waiting thread. */
 export const SCAN_CELLS_MAX = 262_144;
 
 // --- reading rows ---
 
 /**
- * Cells that a statement has decoded although SQL could read them, so that later ones find them in
- * memory: about a second. More are decoded while SQL answers.
+ * Cells that a statement waits to have decoded into the object cache although SQL could read them:
+ * about a second's work. Any more are decoded in the background while SQL runs the statement.
  */
 export const DECODED_CELLS_MAX = 20_000_000;
 /**
- * Cells up to which SQL computes percentiles and numbers of different values, although it keeps all
- * values for that: some hundred megabytes.
+ * Cells up to which SQL computes percentiles and distinct counts, for which it buffers all values:
+ * a few hundred megabytes.
  */
 export const SQL_VALUES_MAX = 20_000_000;
-/** Number of statements that must have read an object before it is decoded and kept in memory. */
+/** Number of statements that must read an object before it enters the object cache. */
 export const OBJECT_CACHE_USES_MIN = 2;
 /**
- * Bytes of rows that are copied into the memory store before the thread handles its messages: one
- * or two milliseconds, as the copy is the first use of its memory.
+ * Bytes copied into the memory store before yielding to the event loop: one or two milliseconds,
+ * because the copy first touches that memory.
  */
 export const TILE_COPY_BYTES_PER_TURN = 1024 * 1024;
 /**
@@ -228,58 +225,58 @@ export const OVERLAP_SERIES_MAX = 2000;
 export const OBJECTS_COUNTED_MAX = 10_000;
 
 /**
- * Cells that a statement may read in the main thread: about a millisecond. Waking a worker and
- * receiving its answer takes a fifth of that on a quiet machine, and several times as long on a
- * busy one.
+ * Cells that a statement may read in the main thread: about a millisecond. A round trip to a worker
+ * takes a fifth of that on an idle machine, and several times as long on a busy one.
  */
 export const IN_PLACE_CELLS_MAX = 400_000;
-/** Cells that it may read there if the estimate was wrong: 5 ms, in several turns. */
+/**
+ * Cells that a statement may read in the main thread if the estimate was wrong: 5 ms, with yields.
+ */
 export const IN_PLACE_CELLS_GUESSED_MAX = 2_000_000;
-/** Cells of a result that may be converted to text there: about a millisecond. */
+/** Result cells that may be formatted in the main thread: about a millisecond. */
 export const IN_PLACE_RESULT_CELLS_MAX = 10_000;
 /**
- * Cells that a kernel reads before the thread handles its messages: one or two milliseconds. SQL in
- * the same thread waits for as long, several times in each statement.
+ * Cells that a kernel reads before yielding to the event loop: one or two milliseconds. SQL in the
+ * same thread waits that long several times per statement.
  */
 export const KERNEL_CELLS_PER_TURN = 500_000;
 /**
- * Rows that are read of an object although nobody wants them, if they lie between wanted ones: that
- * takes as long as another statement for what comes after them.
+ * Largest gap between requested rows of an object that is read rather than skipped. Reading it
+ * takes as long as issuing another statement.
  */
 export const EXTRACT_GAP_ROWS_MAX = 20_000;
 /**
- * Rows that a statement may extract of objects instead of leaving them to SQL, which takes ten
- * milliseconds before it has read any.
+ * Rows that a statement may extract from objects directly instead of using SQL, which has a startup
+ * cost of ten milliseconds.
  */
 export const EXTRACTED_ROWS_MAX = 100_000;
-/** Cells of summaries that are merged before the thread handles its messages: a millisecond. */
+/** Summary cells that are merged before yielding to the event loop: a millisecond. */
 export const SUMMARY_CELLS_PER_TURN = 10_000;
 /**
- * Memory for the summaries that a thread keeps from statement to statement, and its largest share
- * of the memory for decoded objects. A column of an object of a million rows takes up to 100 KB,
- * and a fifth of that packed.
+ * Size of a thread's summary cache, and its largest share of the object cache's budget. One column
+ * of an object with a million rows takes up to 100 KB, or a fifth of that when packed.
  */
 export const SUMMARIES_KEPT_BYTES_MAX = 64 * 1024 * 1024;
 export const SUMMARIES_KEPT_SHARE_MAX = 1 / 8;
 /**
- * Rows from which SQL uses all processors: some ten milliseconds of work. Starting the threads and
- * ending them takes one.
+ * Minimum rows for which SQL uses all cores: tens of milliseconds of work. Starting and stopping
+ * the threads takes one millisecond.
  */
 export const LARGE_SQL_ROWS_MIN = 300_000;
 /**
- * Cells from which a second thread reads a share: about three milliseconds. Asking a thread and
- * merging its groups takes half a millisecond.
+ * Minimum cells for which a fragment goes to a second thread: about three milliseconds. Dispatching
+ * it and merging its groups takes half a millisecond.
  */
 export const FRAGMENT_CELLS_MIN = 1_500_000;
 /**
- * Cells of one share at most. Threads change between statements after each share, so this is how
- * long the statements wait for each other: about 40 ms. Smaller shares take longer together, as
- * each has groups of its own.
+ * Maximum cells per fragment. Threads switch statements between fragments, so this bounds how long
+ * statements wait for each other: about 40 ms. Smaller fragments cost more in total, because each
+ * has its own groups.
  */
 export const FRAGMENT_CELLS_MAX = 16_000_000;
 /**
- * Rows that a thread finds for a statement before it leaves the rest of its share to the thread
- * that returns them: ten pages.
+ * Matching rows that a thread collects before it leaves the rest of its fragment to the thread that
+ * returns the result: ten pages.
  */
 export const SEARCHED_ROWS_MAX = 10_000;
 /**
@@ -294,13 +291,13 @@ export const SUMMED_CELLS = 10;
 export const KERNEL_STATES_MAX = 4 * 1024 * 1024;
 
 /**
- * Parts of the expressions that a kernel computes, each of which takes up to 20 KB. Longer ones are
+ * Nodes in the expressions that a kernel evaluates, at up to 20 KB each. Larger expressions are
  * left to DuckDB.
  */
 export const KERNEL_FRAGMENTS_MAX = 200;
 
 /**
- * Series, counted in each tile, of which the main thread looks at the times to see that no two of a
- * partition alternate. This takes up to 5 ms. With more of them DuckDB sorts the rows.
+ * Series, counted per tile, whose time ranges the main thread checks to prove that no two of a
+ * partition interleave. This takes up to 5 ms. With more series, DuckDB sorts the rows.
  */
 export const ORDERED_SERIES_MAX = 20_000;

@@ -3,8 +3,8 @@
 // --- requests ---
 
 /**
- * Time for which a server that is starting asks AWS's SDKs to wait. They try three times, so that
- * a program may be started 4 seconds before the server is ready. They wait 5 seconds at most.
+ * Retry delay that a starting server suggests to AWS SDKs. They make three attempts, so a client
+ * may start 4 seconds before the server is ready. They wait at most 5 seconds.
  */
 export const STARTING_RETRY_AFTER_MS = 2000;
 
@@ -13,12 +13,11 @@ export const STARTING_RETRY_AFTER_MS = 2000;
  * overhead; AWS publishes no limit. @public
  */
 export const REQUEST_BODY_BYTES_MAX = 5 * 1024 * 1024;
-/** Bytes that are read of a body that is too large, so that its sender can read the answer. */
-export const REQUEST_DISCARD_BYTES_MAX = 16 * 1024 * 1024;
 /**
- * Bytes of buffers that are kept for the bodies of later requests: enough for 128 common ones at
- * once.
+ * Bytes of an oversized body that are read and discarded, so that the client can read the response.
  */
+export const REQUEST_DISCARD_BYTES_MAX = 16 * 1024 * 1024;
+/** Size of the pool of request body buffers: enough for 128 typical concurrent requests. */
 export const BODY_BUFFERS_BYTES_MAX = 16 * 1024 * 1024;
 /**
  * Headers of a request. Signed headers of the SDKs take about 1 KB, and session tokens up to 4 KB
@@ -31,28 +30,24 @@ export const JSON_DEPTH_MAX = 32;
 export const SIGNATURE_SKEW_MS = 15 * 60_000;
 
 /**
- * Requests under way up to which accounts take no turns. Taking them costs the smallest requests a
- * tenth of their time.
+ * In-flight requests up to which fair queueing is skipped. It adds 10% to the smallest requests.
  */
 export const REQUESTS_WITHOUT_TURNS = 4;
 
 /**
- * Time that a request waits for others before its body is read, and again until it begins. Then it
- * is refused, with ThrottlingException, SlowDown or 503. Common clients give up after five seconds,
- * and send it again. @public
+ * Time that a request may queue before its body is read, and again before it starts. It is then
+ * throttled with ThrottlingException, SlowDown or 503. Common clients time out after five seconds
+ * and retry. @public
  */
 export const REQUEST_WAIT_MS_MAX = 2000;
-/**
- * WriteRecords requests that may be under way before the next one begins: more than a group commit
- * on a slow disk makes durable together.
- */
+/** Concurrent WriteRecords requests: more than one group commit covers on a slow disk. */
 export const WRITES_BEGUN_MAX = 256;
 /**
- * Time after which a client of Trino is answered without rows when its query still runs. It can
- * cancel the query only between two answers, and shows its progress with each. @public
+ * Time after which a Trino client gets an empty response while its query still runs. The client can
+ * only cancel, or show progress, between responses. @public
  */
 export const TRINO_CALL_WAIT_MS_MAX = 1000;
-/** Requests of S3 clients that are answered at once, at about 200 KB each. @public */
+/** Concurrent S3 requests, at about 200 KB each. @public */
 export const BUCKET_REQUESTS_BEGUN_MAX = 512;
 
 // --- before authentication ---
@@ -78,23 +73,25 @@ export const IAM_BODY_BYTES_MAX = 512 * 1024;
 // --- wrong signatures ---
 
 /**
- * Requests with one access key from one address whose signature may be wrong. Further ones are
- * refused with ThrottlingException, without being checked. A fleet behind one address, whose clocks
- * are all off, corrects them with the answers that it gets before. @public
+ * Invalid signatures allowed per access key and client address. Further requests fail with
+ * ThrottlingException without being verified. The allowance lets a fleet with skewed clocks behind
+ * one address correct them from the earlier responses. @public
  */
 export const SIGNATURES_WRONG_MAX = 100;
-/** Requests a second that are checked again after that. Ten take a thousandth of a core. @public */
+/**
+ * Requests per second that are still verified beyond that limit. Ten use 0.1% of a core. @public
+ */
 export const SIGNATURES_WRONG_PER_SECOND = 10;
 /** Pairs of an address and a key whose wrong signatures are counted, at about 200 bytes each. */
 export const WRONG_SIGNERS_MAX = 10_000;
 
-// --- log of refusals ---
+// --- logging of rejected requests ---
 
-/** Interval at which a refusal that repeats itself is logged. */
+/** Minimum interval between log lines for the same rejection. */
 export const REFUSAL_LOG_INTERVAL_MS = 60_000;
-/** Lines about refusals in this time, however different these are. */
+/** Total log lines about rejections per interval. */
 export const REFUSALS_LOGGED_MAX = 100;
-/** Refusals that are recognised when they repeat themselves. */
+/** Distinct rejections that are tracked to suppress repeats. */
 export const REFUSALS_REMEMBERED_MAX = 1000;
 
 // --- connections ---
@@ -102,13 +99,13 @@ export const REFUSALS_REMEMBERED_MAX = 1000;
 /** Open connections of clients. An idle one takes about 15 KB. @public */
 export const CONNECTIONS_MAX = 10_000;
 /**
- * Connections that the system may hold until the server takes them. It loses others without telling
- * their clients, whose requests then come seconds late. Linux allows 4096 by default.
+ * The listen backlog. The kernel silently drops further connections, which delays their requests by
+ * seconds. Linux allows 4096 by default.
  */
 export const CONNECTIONS_PENDING_MAX = 4096;
 /**
- * Part of the process's limit of open files that client connections may use. The rest is for the
- * log, objects, DuckDB's files and, at a gateway, connections to members. @public
+ * Share of the open-file limit that client connections may use. The rest is for the WAL, objects,
+ * DuckDB's files and, on a gateway, connections to members. @public
  */
 export const CONNECTIONS_SHARE_MAX = 0.5;
 /**
@@ -135,8 +132,8 @@ export const INFLUXQL_BODY_BYTES_MAX = 64 * 1024;
  */
 export const REMOTE_WRITE_BODY_BYTES_MAX = 32 * 1024 * 1024;
 /**
- * Samples in the answer to one remote read request. They take about 100 MB to send, and ten times
- * as much while they are collected. @public
+ * Samples in one remote read response. They take about 100 MB to send, and ten times as much while
+ * they are collected. @public
  */
 export const REMOTE_READ_SAMPLES_MAX = 5_000_000;
 /**
@@ -145,46 +142,44 @@ export const REMOTE_READ_SAMPLES_MAX = 5_000_000;
  */
 export const BATCHES_IN_FLIGHT_MAX = 16;
 /**
- * Requests of lines or samples that may be under way before the next one begins. Their batches take
- * half of WRITES_IN_FLIGHT_MAX.
+ * Concurrent line protocol and remote write requests. Their batches take half of
+ * WRITES_IN_FLIGHT_MAX.
  */
 export const LINE_REQUESTS_BEGUN_MAX = 32;
-/** Batches that are read before the thread handles its messages: a millisecond. */
+/** Batches that are parsed before yielding to the event loop: a millisecond. */
 export const BATCHES_PER_TURN = 3;
 /** Tables for which one request fills batches at the same time, at about 60 KB each. */
 export const BATCHES_OPEN_MAX = 64;
-/** Refused lines or samples that an answer lists. The others are only counted. @public */
+/** Rejected lines or samples that a response lists. The others are only counted. @public */
 export const WRITE_ERRORS_LISTED_MAX = 20;
 /** Bytes of an invalid line that the error message repeats. */
 export const LINE_QUOTED_BYTES_MAX = 100;
-/**
- * Value of Retry-After when there is no room for a write; the log frees some within milliseconds.
- */
+/** Value of Retry-After for a throttled write. The WAL queue drains within milliseconds. */
 export const RETRY_AFTER_SECONDS = 1;
 
 // --- tables for other engines ---
 
 /**
- * Time by which snapshots are dated back. An engine whose transaction has begun before it asks for
- * the table finds no younger ones. @public
+ * Time by which snapshots are backdated. An engine ignores snapshots newer than its transaction,
+ * which may have started before it loads the table. @public
  */
 export const SNAPSHOT_DATED_BACK_MS = 5 * 60_000;
 /**
- * Time for which a snapshot, and the credentials for its files, can be used. The rows that it has
- * take room on the disk for so long, even if they are replaced or deleted. @public
+ * Lifetime of a snapshot and of the credentials for its files. Its rows occupy disk space for that
+ * long, even if they are replaced or deleted. @public
  */
 export const SNAPSHOT_TTL_MS = 6 * 3_600_000;
 /**
- * Time after which an engine that asks for a table is told to ask again, while its files are made.
- * DuckDB waits for 30 seconds.
+ * Time after which an engine is told to retry while a table's files are still being written. DuckDB
+ * times out after 30 seconds.
  */
 export const SNAPSHOT_WAIT_MS_MAX = 25_000;
-/** How often snapshots are looked for whose time is over. */
+/** Interval at which expired snapshots are removed. */
 export const SNAPSHOT_CHECK_MS = 60_000;
 /**
  * Files in a snapshot of one table, each with about a million rows. Their statistics take a
  * kilobyte each in an engine's memory. @public
  */
 export const SNAPSHOT_FILES_MAX = 50_000;
-/** Names in one answer of the catalog. @public */
+/** Names per page of a catalog listing. @public */
 export const CATALOG_PAGE_MAX = 1000;

@@ -22,14 +22,11 @@ export const CHUNK_BYTES_MAX = 512 * 1024;
  */
 export const LATE_ROWS_MOVED_MAX = 128;
 /**
- * Rows of a series that come backwards are in chunks of about this size. Larger ones are read a
- * little faster, and copied more often.
+ * Approximate chunk size for rows that arrive in reverse time order. Larger chunks are slightly
+ * faster to read, but are copied more often.
  */
 export const LATE_CHUNK_ROWS = 256;
-/**
- * Writes to one tile that wait for rows in flight. The next one is refused with
- * ThrottlingException.
- */
+/** Writes to one tile that may wait for in-flight rows. Further ones get ThrottlingException. */
 export const TILE_WAITING_WRITES_MAX = 1024;
 
 // --- magnetic store ---
@@ -54,15 +51,13 @@ export const OBJECT_FETCHES_AT_ONCE_MAX = 8;
  * buffer of 1 MB.
  */
 export const OBJECT_CHECKS_AT_ONCE_MAX = 4;
-/**
- * Interval at which an object is checked for damage: disks decay in months, not in days.
- */
+/** Interval at which each object is scrubbed. Bit rot takes months, not days. */
 export const OBJECT_RECHECK_MS = 7 * 24 * 3_600_000;
 /** Objects that are deleted at once. A dropped table can have thousands. */
 export const OBJECT_DELETIONS_AT_ONCE_MAX = 16;
 /**
- * Time for which expired objects are kept whose rows are nowhere else, so that the effects of a
- * wrong clock or of a lost log can be noticed and undone after a weekend.
+ * Grace period for expired objects whose rows exist nowhere else, so that the effects of a wrong
+ * clock or a lost log can still be undone after a weekend.
  */
 export const UNIQUE_OBJECT_KEPT_MS = 7 * 24 * 3_600_000;
 /**
@@ -93,15 +88,15 @@ export const REPORT_SEGMENT_BYTES_MAX = 200;
 // --- disk ---
 
 /**
- * Free space on the disk that spilling queries leave for the log and for objects. It is enough for
- * minutes of writes, in which an operator is warned.
+ * Disk space that spilling queries leave free for the WAL and objects. It covers minutes of writes,
+ * during which the operator is warned.
  */
 export const DISK_RESERVE_BYTES = 1024 * 1024 * 1024;
 /** Largest part of a disk that is kept free in this way, which matters for small disks. */
 export const DISK_RESERVE_SHARE_MAX = 0.1;
 /**
- * Part of this free space below which writes are refused. The rest is for writes under way, and for
- * sealing, which needs room for objects before it frees segments of the log.
+ * Share of that reserve below which writes are throttled. The rest is for in-flight writes, and for
+ * sealing, which must write objects before it can truncate the WAL.
  */
 export const DISK_WRITES_SHARE_MIN = 0.5;
 /**
@@ -109,7 +104,7 @@ export const DISK_WRITES_SHARE_MIN = 0.5;
  * fill the reserve.
  */
 export const DISK_LOOK_MS = 100;
-/** Step in which the limit of spilling changes, because DuckDB has to be told of each change. */
+/** Granularity of the spill limit, because each change has to be applied to DuckDB. */
 export const SPILL_STEP_BYTES = 4 * 1024 * 1024;
 
 // --- Parquet pages ---

@@ -1,4 +1,4 @@
-/** Limits of the log, of objects, of metadata, of messages between processes and of backups. */
+/** Limits of the WAL, objects, metadata, and messaging between processes. */
 
 // --- log, objects and metadata ---
 
@@ -8,8 +8,8 @@
  */
 export const LOG_ENTRY_BYTES_MAX = 16 * 1024 * 1024;
 /**
- * Bytes of durable entries that are applied before the thread handles its messages: those of a few
- * hundred rows, which take a millisecond.
+ * Bytes of durable entries that are applied before yielding to the event loop: a few hundred rows,
+ * or about a millisecond.
  */
 export const LOG_BYTES_PER_TURN = 32 * 1024;
 /** Bytes of entries that are written and synced together, which takes about 30 ms at 300 MB/s. */
@@ -21,15 +21,15 @@ export const LOG_GROUP_BYTES_MAX = 8 * 1024 * 1024;
  */
 export const LOG_GATHER_MS = 2;
 /**
- * Bytes that may wait for the disk: 0.2 s at 300 MB/s. More is refused with ThrottlingException.
+ * Bytes that may be queued for the disk: 0.2 s at 300 MB/s. Further writes get ThrottlingException.
  */
 export const LOG_QUEUE_BYTES_MAX = 64 * 1024 * 1024;
-/** Size at which a new segment of the log begins. A log is trimmed by whole segments. */
+/** Size at which a log rolls over to a new segment. Logs are truncated by whole segments. */
 export const LOG_SEGMENT_BYTES = 64 * 1024 * 1024;
 /**
- * Bytes of the rows' log after which all series are defined again, so that a lost segment makes few
- * later rows unreadable. For a tile with many series it is LOG_SERIES_BYTES for each of them. A
- * definition takes about 128 bytes, so this costs at most 3 % of the log.
+ * WAL bytes after which all series definitions are repeated, so that a lost segment makes few later
+ * rows unreadable. A tile with many series uses LOG_SERIES_BYTES per series instead. A definition
+ * takes about 128 bytes, so the overhead is at most 3 %.
  */
 export const LOG_DEFINITIONS_BYTES = 16 * 1024 * 1024;
 /** See LOG_DEFINITIONS_BYTES. */
@@ -50,15 +50,14 @@ export const LOG_MESSAGE_BYTES_MAX = 4 * 1024 * 1024;
  */
 export const LOG_FLIGHT_BYTES_MAX = 4 * 1024 * 1024;
 /**
- * Bytes of each lane that are announced and not read yet: all that can be in flight, and one
- * message more. A slow reader requests the messages that it has missed.
+ * Bytes per lane that are announced but not yet read: everything that can be in flight, plus one
+ * message. A slow reader fetches the messages that it has missed.
  */
 export const LOG_HEARD_BYTES_MAX = 8 * 1024 * 1024;
 /**
- * For this time after its last entry, the owner of a cluster's log can be sure that it still is the
- * owner. A new owner waits for the same time before it acknowledges a write, which is about as long
- * as a take-over takes anyway. While there are queries but no writes, an empty message is stored at
- * this interval.
+ * Ownership lease of a cluster's WAL, counted from the owner's last entry. A new owner waits this
+ * long before it acknowledges a write, which is about as long as a failover takes anyway. While
+ * there are queries but no writes, an empty message renews the lease at this interval.
  */
 export const LOG_LEASE_MS = 200;
 /** Number of empty messages at which they are removed, unless earlier entries are still needed. */
@@ -74,14 +73,9 @@ export const OBJECT_PART_BYTES = 8 * 1024 * 1024;
  * Time that the object store has to accept a connection. It is expected to be in the same region.
  */
 export const OBJECT_CONNECT_MS_MAX = 3000;
-/**
- * Time for which the object store may be silent. Ceph takes 8 s to continue without a failed zone.
- */
+/** Idle timeout of requests to the object store. Ceph takes 8 s to fail over from a lost zone. */
 export const OBJECT_SILENCE_MS_MAX = 20_000;
-/**
- * Time for which a request to the object store is repeated. A store that restarts is back within 20
- * s.
- */
+/** Time for which a request to the object store is retried. A store restarts within 20 s. */
 export const OBJECT_RETRY_MS_MAX = 60_000;
 /**
  * Size of a metadata record, which describes a small change. Larger data belongs into an object.
@@ -93,8 +87,8 @@ export const METADATA_RECORD_BYTES_MAX = 1024 * 1024;
  */
 export const METADATA_SNAPSHOT_RECORDS = 10_000;
 /**
- * A snapshot is also written after this time, if anything has changed. It is what is left of the
- * metadata if all disks with their log are lost.
+ * A snapshot is also written after this time if anything has changed. It is all that remains of the
+ * metadata if every disk that holds the metadata log is lost.
  */
 export const METADATA_SAVE_MS = 10 * 60_000;
 /**
@@ -108,13 +102,12 @@ export const METADATA_KEPT_RECORDS = 5000;
  */
 export const METADATA_CACHED_BYTES_MAX = 16 * 1024 * 1024;
 /**
- * Interval at which a follower asks for the end of a log, in case it missed a message. It is the
- * longest delay in that case.
+ * Interval at which a follower polls the end of a log, which bounds its lag after a missed message.
  */
 export const METADATA_FOLLOW_CHECK_MS = 1000;
 /**
- * Attempts of a change of metadata while other processes change them too. If all fail, there must
- * be an error.
+ * Attempts of a metadata change that conflicts with other processes. Exhausting them indicates a
+ * fault.
  */
 export const METADATA_CHANGE_TRIES_MAX = 100;
 /** Requests to other processes that wait for a reply, which limits their memory. */
@@ -124,14 +117,11 @@ export const BUS_REQUESTS_MAX = 10_000;
  */
 export const NATS_START_MS_MAX = 30_000;
 /**
- * Time for which JetStream may leave a request without an answer. A stream whose leader has failed
- * takes up to nine seconds to choose another, and longer only when two of three zones are down.
+ * Total timeout of a JetStream request. A leader election takes up to nine seconds, and longer only
+ * when two of three zones are down.
  */
 export const NATS_SILENCE_MS_MAX = 30_000;
-/**
- * Time for one attempt of such a request. Answers take milliseconds, and creating a stream takes a
- * second.
- */
+/** Timeout of one attempt. Responses take milliseconds, and creating a stream takes a second. */
 export const NATS_ATTEMPT_MS_MAX = 2000;
 /**
  * The oldest version of nats-server that is known to keep acknowledged messages when servers
@@ -142,17 +132,16 @@ export const NATS_VERSION_SAFE = [2, 12, 15] as const;
 /** Message size (`max_payload`) that the NATS servers must allow. @public */
 export const NATS_PAYLOAD_BYTES_MIN = 8 * 1024 * 1024;
 
-// --- room of NATS servers ---
+// --- capacity of NATS servers ---
 
-/** Interval at which members look how full the NATS servers and their streams are. */
+/** Interval at which members poll the storage usage of the NATS servers and their streams. */
 export const NATS_CAPACITY_POLL_MS = 10_000;
-/** The interval of these looks when a server or stream has used NATS_NEARLY_FULL_SHARE of its limit. */
+/** The polling interval once a server or stream has used NATS_NEARLY_FULL_SHARE of its limit. */
 export const NATS_NEARLY_FULL_POLL_MS = 1000;
 export const NATS_NEARLY_FULL_SHARE = 0.5;
 /**
- * Part of their limit from which on writes are refused when two NATS servers, or a stream with a
- * limit of its own, have reached it. The rest is for metadata, with which rows leave the store.
- * @public
+ * Writes are throttled when two NATS servers, or a stream with its own limit, reach this share of
+ * their storage limit. The rest is reserved for the metadata that moves rows out of NATS. @public
  */
 export const NATS_USED_SHARE_MAX = 0.95;
 /** Pause before a metadata record whose outcome is unknown is sent again after a further failure. */

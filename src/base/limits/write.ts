@@ -38,23 +38,20 @@ export const PAST_SLACK_MS = 25 * 60_000;
 // --- statements that change rows ---
 
 /**
- * Bytes by which the metadata describe what one statement changes. An object takes about 400 of
- * them, so this is enough for 2,000 objects, which have two billion rows.
+ * Size of the metadata record of one mutation. An object takes about 400 bytes, so this is enough
+ * for 2,000 objects, or two billion rows.
  */
 export const CHANGE_BYTES_MAX = 900_000;
-/**
- * How often a statement looks for objects that others have replaced while it ran, before it gives
- * up.
- */
+/** Attempts of a mutation whose objects are replaced concurrently. */
 export const CHANGE_TRIES_MAX = 20;
 /**
- * Statements by whose ClientToken a repeated call is recognised, also after a restart, and for how
- * long. Clients repeat a call within minutes.
+ * Number of mutations whose ClientToken is kept to deduplicate retries, also across restarts, and
+ * for how long. Clients retry within minutes.
  */
 export const CHANGES_REMEMBERED_MAX = 1000;
 export const CHANGE_REPEATED_MS_MAX = 3_600_000;
 
-/** How often an erasure checks what it waits for, and how soon it is retried after an error. */
+/** Polling interval of a waiting erasure, and its retry delay after an error. */
 export const PURGE_POLL_MS = 1000;
 export const PURGE_RETRY_MS = 10_000;
 
@@ -62,26 +59,23 @@ export const PURGE_RETRY_MS = 10_000;
 export const REPAIR_WAIT_MS_MAX = 60_000;
 export const REPAIR_POLL_MS = 500;
 
-// --- decoding: what is remembered between requests ---
+// --- decoding: caches between requests ---
 
-/** Series whose decoded dimensions are remembered, in each of two generations. */
+/** Entries in each of the two generations of the series cache. */
 export const SERIES_CACHE_ENTRIES_MAX = 400_000;
-/** Heap that is reserved for each remembered series; with ten dimensions it takes a sixth of it. */
+/** Heap reserved per cached series. A series with ten dimensions uses a sixth of it. */
 export const SERIES_CACHE_HEAP_BYTES = 10_000;
 /** Bytes of a request's text that are kept for each series, on average. */
 export const SERIES_CACHE_TEXT_BYTES = 1000;
-/**
- * Remembered measure and attribute names, of at most 256 bytes each. A table can have 8192 + 1024.
- */
+/** Cached measure and attribute names, of at most 256 bytes each. A table can have 8192 + 1024. */
 export const NAMES_CACHED_MAX = 65_536;
-/** Remembered beginnings of MeasureValues: 64 kinds of full records, which take 50 MB at worst. */
+/** Nodes in the trie of MeasureValues prefixes: 64 shapes of full records, or 50 MB at worst. */
 export const MEASURE_TRIE_NODES_MAX = 16_384;
 /**
- * Spellings of the next measure that are compared before it is parsed, which costs a few bytes
- * each.
+ * Byte templates that the next measure is compared with before it is parsed, at a few bytes each.
  */
 export const ELEMENT_TEMPLATES_MAX = 8;
-/** Spellings of whole records that are compared before one is parsed. */
+/** Byte templates that a whole record is compared with before it is parsed. */
 export const RECORD_TEMPLATES_MAX = 8;
 
 /** Characters of a record's series that an error message repeats, and as many of its values. */
@@ -94,7 +88,7 @@ export const RECORD_QUOTED_CHARS_MAX = 200;
  * ten small records.
  */
 export const WRITE_THREAD_BODY_BYTES_MIN = 8 * 1024;
-/** Largest body that is decoded in a thread, which keeps as much memory for each place. */
+/** Largest body that is decoded in a thread, which reserves this much memory per slot. */
 export const WRITE_THREAD_BODY_BYTES_MAX = 1024 * 1024;
 /**
  * Requests that wait for a thread, about ten milliseconds' work. The main thread decodes any
@@ -107,13 +101,13 @@ export const WRITE_THREAD_SLOTS_MAX = 64;
 // --- writes under way ---
 
 /**
- * Writes that are decoded and not yet durable; more are refused with ThrottlingException. A write
- * takes a few milliseconds, so this is enough for more than 100,000 requests a second. @public
+ * Writes that are decoded but not yet durable; further ones get ThrottlingException. A write takes
+ * a few milliseconds, so this is enough for more than 100,000 requests a second. @public
  */
 export const WRITES_IN_FLIGHT_MAX = 1024;
 /**
- * Time after which a write is answered with an error if it could not be stored. A cluster needs
- * nine seconds at most to recover from a failure. @public
+ * Timeout after which a write that could not be stored returns an error. A cluster needs at most
+ * nine seconds to recover from a failure. @public
  */
 export const WRITE_ANSWER_MS_MAX = 12_000;
 /**
@@ -132,8 +126,8 @@ export const SEAL_REJECTED_ROWS_MAX = 100_000;
  */
 export const PARTITION_KEYS_PRUNED_MAX = 64;
 /**
- * Attempts to route the rows of one request before it is refused with ThrottlingException. Each of
- * 100 late records may be the first of its tile, and a few tiles may change in the meantime.
+ * Attempts to route the rows of one request before it fails with ThrottlingException. Each of 100
+ * late records may be the first of its tile, and a few tiles may change in the meantime.
  */
 export const ROUTING_ATTEMPTS_MAX = 128;
 /**
