@@ -1,7 +1,9 @@
 /** Ranges of IP addresses in the notation of CIDR: `10.0.0.0/8`, `2001:db8::/32`, `192.0.2.7`. */
 import { BlockList, isIP } from 'node:net';
 
-/** Tells whether an address is in any of the ranges; undefined if one of them is not valid. */
+/**
+ * Returns a predicate that tests an address against the ranges; undefined if a range is invalid.
+ */
 export function addressRanges(
   ranges: readonly string[],
 ): ((address: string) => boolean) | undefined {

@@ -1,12 +1,12 @@
 /**
- * Time is read through a Clock, so that tests, and users with the manual clock, can move it.
- * `nowMs` is the time by which records and retention are judged. `elapsedMs` measures durations and
- * never jumps.
+ * All time is read through a Clock, so that tests and users of the manual clock can control it.
+ * `nowMs` is the wall-clock time used for record validation and retention. `elapsedMs` is monotonic
+ * and measures durations.
  */
 import type { Nanos } from '../base/brand.ts';
 
 export interface Clock {
-  /** How far the machine's clock is ahead of `nowMs()`, if this one does not believe it yet. */
+  /** How far the system clock is ahead of `nowMs()` while the clock-skew guard distrusts it. */
   skewMs?(): number;
   /** Milliseconds since the Unix epoch, UTC, with a fraction if the clock has one. */
   nowMs(): number;

@@ -1,23 +1,22 @@
 /**
- * How V8, which is made for small programs, is to treat a server.
+ * Tunes V8 for a long-running server.
  *
- * Code that V8 has compiled is kept in a folder beside the program, for the next start
- * (bin/tessera.cjs). V8 takes none of it, nor what is built into Node.js, when its flags have
- * changed. So the flags are set when the server has started.
+ * The compile cache is stored in a directory next to the program (bin/tessera.cjs). V8 rejects both
+ * that cache and the one built into Node.js if its flags have changed, so the flags are set only
+ * after startup.
  */
 import module from 'node:module';
 import { setFlagsFromString } from 'node:v8';
 
-/** Versions of Node.js before 22 keep no compiled code. */
+/** Node.js has no compile cache before version 22. */
 const { flushCompileCache } = module as typeof module & { flushCompileCache?: () => void };
 
 export function tuneForServing(): void {
-  // The process may end by a signal, at which Node.js would not write anything.
+  // Flush now, because Node.js does not write the cache if a signal terminates the process.
   flushCompileCache?.();
-  // Code is compiled when it first runs rather than interpreted for a while, for the first queries.
+  // Skip the interpreter tier, which speeds up the first queries.
   setFlagsFromString('--always-sparkplug');
-  // The heap may grow to three times what is alive before all of it is collected: request bodies lie
-  // outside the heap and count against its limit, so that a small one was collected every hundred
-  // writes.
+  // Let the heap grow to three times its live size before a major GC. Request bodies are off-heap
+  // but count against the heap limit, so a small heap would be collected every hundred writes.
   setFlagsFromString('--heap-growing-percent=200');
 }

@@ -1,11 +1,11 @@
 /**
- * The access keys that a server accepts, kept in its data folder or in a file that several share:
+ * The access keys that a server accepts, stored in its data directory or in a shared file:
  *
  *   credentials.json   { "keys": [ { "accessKeyId": "TSRA…", "secretAccessKey": "…" } ] }
  *
- * A key may name its account ("accountId": "123456789012"); keys without one belong to the server's
- * own account (`--account-id`). The first start makes one key, and more keys may be added by hand.
- * The file is readable only by its owner: mode 0600 is restored at each start.
+ * A key may name its account ("accountId": "123456789012"); keys without one belong to the default
+ * account (`--account-id`). The first start generates one key, and operators may add more. Only the
+ * owner can read the file: mode 0600 is restored at each start.
  */
 import { randomBytes } from 'node:crypto';
 import { chmodSync, existsSync, readFileSync } from 'node:fs';
@@ -39,7 +39,7 @@ export function credentialsFileOf(dataDir: string): string {
 }
 
 /**
- * Reads the keys of a data folder, and creates the first one if there is none. Throws
+ * Reads the keys in a data directory, and generates the first one if there is none. Throws
  * InvalidCredentials.
  */
 export function openCredentials(dataDir: string): Credentials {
@@ -55,7 +55,7 @@ export function readCredentials(file: string): Credentials {
   if (!existsSync(file)) {
     throw new InvalidCredentials(`there is no file of access keys at ${file}`);
   }
-  narrow(file);
+  restrictToOwner(file);
   return { keys: parseKeys(readFileSync(file, 'utf8'), file), file };
 }
 
@@ -63,7 +63,7 @@ export function readCredentials(file: string): Credentials {
  * Makes the file readable only by its owner. This is not possible for a file that was mounted into
  * a container, which its provider has to protect.
  */
-function narrow(file: string): void {
+function restrictToOwner(file: string): void {
   try {
     chmodSync(file, OWNER_ONLY);
   } catch (error) {
@@ -74,10 +74,10 @@ function narrow(file: string): void {
 
 /** Reads the keys of a file, after creating one for each account that has none. */
 export function keysForAccounts(file: string, accounts: readonly string[]): readonly AccessKey[] {
-  const there = existsSync(file) ? readCredentials(file).keys : [];
-  const without = accounts.filter((id) => !there.some(({ accountId }) => accountId === id));
-  if (without.length === 0) return there;
-  const keys = [...there, ...without.map((accountId) => ({ ...newAccessKey(), accountId }))];
+  const existing = existsSync(file) ? readCredentials(file).keys : [];
+  const without = accounts.filter((id) => !existing.some(({ accountId }) => accountId === id));
+  if (without.length === 0) return existing;
+  const keys = [...existing, ...without.map((accountId) => ({ ...newAccessKey(), accountId }))];
   writeKeys(file, keys);
   return keys;
 }
@@ -108,8 +108,8 @@ function parseKeys(text: string, file: string): readonly AccessKey[] {
 }
 
 /**
- * Undefined when the text does not have this form. Editors on Windows put a byte-order mark before
- * it, which JSON.parse() refuses.
+ * Returns undefined if the text is malformed. Strips the byte-order mark that Windows editors add
+ * and JSON.parse() rejects.
  */
 function keysIn(text: string): unknown {
   try {

@@ -1,30 +1,30 @@
 /**
- * Ensures that only one process uses a data folder.
+ * Ensures that only one process uses a data directory.
  *
- * Each process puts a file `lock-<token>` into the folder, and then reads all lock files. If
- * another one belongs to a living process, it withdraws; files of dead processes are removed.
- * Because each process writes before it reads, at least one of two simultaneous processes sees the
- * other: both may withdraw, but never do both stay. The file of a killed process no longer blocks
- * anyone.
+ * Each process creates a file `lock-<token>` in the directory, and then reads all lock files. If
+ * another one belongs to a live process, it backs off; files of dead processes are removed. Because
+ * each process writes before it reads, at least one of two concurrent processes sees the other:
+ * both may back off, but they never both proceed. The file of a killed process blocks nobody.
  *
- * A process counts as alive:
- *   same machine, same process space   the process exists and started when the file says, exactly
- *   otherwise (containers, network     the beat in the file moved within BEAT_SILENCE_MS; holders
- *   disks), or if that is unknown      advance theirs every BEAT_PERIOD_MS, durably, as other
- *                                      machines see only then what is written to a network disk
- *   the file names another folder      the same: the folder of a running server was copied, and the
- *                                      beat of the copied lock never moves
+ *   Liveness of a holder:
+ *   same machine, same PID namespace   the process exists, with exactly the recorded start time
+ *   otherwise (containers, network     its heartbeat advanced within HEARTBEAT_TIMEOUT_MS; holders
+ *   disks), or if that is unknown      write one every HEARTBEAT_PERIOD_MS, durably, because other
+ *                                      machines only see synced writes on a network disk
+ *   the file names another directory   also by heartbeat: the directory of a running server was
+ *                                      copied, and the heartbeat of the copy never advances
  *
- * File: one JSON line, padded to LOCK_FILE_BYTES so that a beat is one write in place.
+ * A lock file is one JSON line, padded to LOCK_FILE_BYTES so that a heartbeat is one in-place
+ * write.
  *
- * A holder that was suspended (a paused container, a sleeping machine) may have been silent for too
- * long. Before it writes anything, it checks whether the folder is still its own, and ends if
- * another process has taken over. Both decide correctly, however late they are:
+ * A holder that was suspended (a paused container, a sleeping machine) may have timed out. Before
+ * it writes anything, it checks that it still holds the lock, and exits if another process has
+ * taken over. The protocol is correct however long either side is delayed:
  *
- *   contender   lock-x ─rename─► lock-x.claimed ─► has the beat moved?  yes: renames it back
- *                                                                       no: removes it, has taken
- *   holder      moves its beat ─► is lock-x there?  yes: held; a later claim sees the beat
- *                                                   no: renames it back, or it is gone: lost
+ *   contender   lock-x ─rename─► lock-x.claimed ─► heartbeat advanced?  yes: renames it back
+ *                                                                       no: removes it, takes over
+ *   holder      writes a heartbeat ─► lock-x exists?  yes: held; a later claim sees the heartbeat
+ *                                                     no: renames it back; if it is gone: lost
  */
 
 import {
@@ -39,19 +39,15 @@ import type { ProcessIdentity, ProcessTable } from './process-table.ts';
 import { type Random, randomHex } from './random.ts';
 import type { Timers } from './timers.ts';
 
-/** A beat is one small write, so one every two seconds has no measurable cost. */
-const BEAT_PERIOD_MS = 2_000;
+/** A heartbeat is one small write, so one every two seconds has no measurable cost. */
+const HEARTBEAT_PERIOD_MS = 2_000;
 /**
- * Five beats, because a busy machine may miss one or two. A restarted container has to wait this
- * long.
+ * Five heartbeats, as a busy machine may miss one or two. A restarted container waits this long.
  */
-const BEAT_SILENCE_MS = 10_000;
-/**
- * The holder stops trusting its lock earlier than others do, by more than clocks drift in this
- * time.
- */
-const BEAT_TRUST_MS = 8_000;
-/** Processes that see each other withdraw, and try again after different delays. */
+const HEARTBEAT_TIMEOUT_MS = 10_000;
+/** The holder's lease expires before others may take over, by a margin that exceeds clock drift. */
+const LEASE_MS = 8_000;
+/** Processes that see each other back off, and retry after random delays. */
 const TRIES_MAX = 5;
 const RETRY_DELAY_MS_MAX = 100;
 const LOCK_FILE_BYTES = 512;
@@ -59,7 +55,7 @@ const LOCK_PREFIX = 'lock-';
 const CLAIMED_SUFFIX = '.claimed';
 
 /**
- * Tells whether this process may still write. It returns a promise when the lock has to be checked
+ * Reports whether this process may still write. Returns a promise if the lock must be verified
  * first.
  */
 export interface WriterLease {
@@ -78,13 +74,13 @@ export interface DirectoryLockOptions {
   readonly timers: Timers;
   readonly random: Random;
   readonly logger?: Pick<Logger, 'info' | 'warn'>;
-  /** Called when the lock is lost. The process must stop writing and end. */
+  /** Called when the lock is lost. The process must stop writing and exit. */
   onLost(cause: Error): void;
 }
 
 interface LockFile extends ProcessIdentity {
   readonly beat: number;
-  /** Disk.directoryId() of the folder that is locked. Files of version 0.2.0 lack it. */
+  /** Disk.directoryId() of the locked directory. Lock files of version 0.2.0 lack it. */
   readonly directoryId: string | undefined;
 }
 
@@ -94,11 +90,11 @@ export async function lockDirectory(options: DirectoryLockOptions): Promise<Dire
   let isWaiting = false;
   for (let attempt = 1; ; ) {
     const lock = await DirectoryLock.place(options);
-    const rival = await livingRival(options, lock.name);
-    if (rival === undefined) return lock;
+    const other = await findLiveHolder(options, lock.name);
+    if (other === undefined) return lock;
     await lock.release();
-    const { pid, space } = rival;
-    if (rival.isEnding && clock.elapsedMs() < endingUntilMs) {
+    const { pid, space } = other;
+    if (other.isEnding && clock.elapsedMs() < endingUntilMs) {
       if (!isWaiting) logger?.info({ folder, pid }, 'waiting for a killed process to be gone');
       isWaiting = true;
       await timers.sleep(LOCK_LOOK_EVERY_MS);
@@ -121,10 +117,10 @@ export class DirectoryLock implements WriterLease {
   readonly #directoryId: string;
   #beat = 0;
   /**
-   * The time is compared with both clocks, because one stops while a machine sleeps, and the other
-   * can be set.
+   * Checked against both clocks: the monotonic one stops during sleep, and the wall clock can be
+   * set.
    */
-  #trustedUntil: Moment;
+  #trustedUntil: ClockReading;
   #beatsFailed = 0;
   #stopBeating: () => void = () => {};
   #beating: Promise<void> = Promise.resolve();
@@ -138,7 +134,7 @@ export class DirectoryLock implements WriterLease {
     this.name = name;
     this.#file = file;
     this.#directoryId = directoryId;
-    this.#trustedUntil = momentOf(options.clock, BEAT_TRUST_MS);
+    this.#trustedUntil = readClocks(options.clock, LEASE_MS);
   }
 
   /** The file is written under another name first, so that no other process reads half of it. */
@@ -146,19 +142,19 @@ export class DirectoryLock implements WriterLease {
     const { disk, folder, processes, random } = options;
     const token = randomHex(random, 8);
     const directoryId = await disk.directoryId(folder);
-    const draft = `${folder}/new-${LOCK_PREFIX}${token}`;
-    const file = await disk.open(draft, 'journal');
+    const stagingPath = `${folder}/new-${LOCK_PREFIX}${token}`;
+    const file = await disk.open(stagingPath, 'journal');
     const name = `${LOCK_PREFIX}${token}`;
     const lock = new DirectoryLock(options, { name, file, directoryId });
     await file.write([lockBytes({ ...processes.self(), beat: 0, directoryId })], 0);
-    await disk.rename(draft, `${folder}/${name}`);
-    lock.#stopBeating = options.timers.every(BEAT_PERIOD_MS, () => lock.#advance());
+    await disk.rename(stagingPath, `${folder}/${name}`);
+    lock.#stopBeating = options.timers.every(HEARTBEAT_PERIOD_MS, () => lock.#advance());
     return lock;
   }
 
   stillHeld(): boolean | Promise<boolean> {
     if (this.#lost) return false;
-    return this.#isTrusted() || this.#findOut();
+    return this.#isTrusted() || this.#verify();
   }
 
   async release(): Promise<void> {
@@ -170,7 +166,7 @@ export class DirectoryLock implements WriterLease {
   }
 
   #isTrusted(): boolean {
-    const now = momentOf(this.#options.clock, 0);
+    const now = readClocks(this.#options.clock, 0);
     const { elapsedMs, clockMs } = this.#trustedUntil;
     return now.elapsedMs < elapsedMs && now.clockMs < clockMs;
   }
@@ -179,7 +175,7 @@ export class DirectoryLock implements WriterLease {
    * Checks the lock after a silence in which others may have taken it over. Returns only when the
    * answer is certain.
    */
-  async #findOut(): Promise<boolean> {
+  async #verify(): Promise<boolean> {
     for (;;) {
       await this.#advance();
       if (this.#lost) return false;
@@ -196,13 +192,12 @@ export class DirectoryLock implements WriterLease {
   async #beatOnce(): Promise<void> {
     if (this.#lost) return;
     const { folder, processes, clock } = this.#options;
-    const trustedUntil = momentOf(clock, BEAT_TRUST_MS);
+    const trustedUntil = readClocks(clock, LEASE_MS);
     this.#beat += 1;
     const directoryId = this.#directoryId;
     const bytes = lockBytes({ ...processes.self(), beat: this.#beat, directoryId });
     const failure = await this.#file.write([bytes], 0).catch((error: unknown) => ({ error }));
-    // The open file outlives its name, so only the folder shows whether another process has removed
-    // it.
+    // An open file outlives its name, so only a listing shows whether another process removed it.
     if (!(await this.#isNamed()) && !(await this.#takeBack()) && !(await this.#isNamed())) {
       throw new DirectoryLocked(`another process took over ${folder}`);
     }
@@ -223,7 +218,7 @@ export class DirectoryLock implements WriterLease {
   }
 
   /**
-   * A beat that fails for another reason, such as a full disk, does not mean that the lock is lost.
+   * A heartbeat that fails for another reason, such as a full disk, does not lose the lock at once.
    */
   #miss(cause: unknown): void {
     this.#beatsFailed++;
@@ -244,19 +239,18 @@ export class DirectoryLock implements WriterLease {
   }
 }
 
-interface Moment {
+interface ClockReading {
   readonly elapsedMs: number;
   readonly clockMs: number;
 }
 
-function momentOf(clock: Clock, afterMs: number): Moment {
+function readClocks(clock: Clock, afterMs: number): ClockReading {
   return { elapsedMs: clock.elapsedMs() + afterMs, clockMs: clock.nowMs() + afterMs };
 }
 
 /**
- * Finds a process that uses the folder. It is not certain if the process belongs to another machine
- * or container, or has left its file there. Changes nothing; undefined when there is no such
- * process.
+ * Finds a process that holds the directory, without changing anything; undefined if there is none.
+ * `certain` is false for a lock from another machine or container, which may be stale.
  */
 export async function directoryHolder(
   options: Pick<DirectoryLockOptions, 'disk' | 'folder' | 'processes'>,
@@ -274,66 +268,66 @@ export async function directoryHolder(
   return undefined;
 }
 
-/** Whether the lock was copied, together with its folder. */
+/** Whether the lock file was copied along with its directory. */
 function isCopied(lock: LockFile, directoryId: string): boolean {
   return lock.directoryId !== undefined && lock.directoryId !== directoryId;
 }
 
-interface Rival extends LockFile {
+interface LiveHolder extends LockFile {
   readonly isEnding: boolean;
 }
 
 /**
- * Reads all other lock files, removes those of dead processes, and returns a living one. It reads
- * the folder twice, because a list may lack a file that is being renamed.
+ * Reads all other lock files, removes those of dead processes, and returns a live holder. It lists
+ * the directory twice, because a listing can miss a file that is being renamed.
  */
-async function livingRival(
+async function findLiveHolder(
   options: DirectoryLockOptions,
   ownName: string,
-): Promise<Rival | undefined> {
+): Promise<LiveHolder | undefined> {
   const { disk, folder } = options;
   const directoryId = await disk.directoryId(folder);
-  for (let look = 0; look < 2; look++) {
+  for (let pass = 0; pass < 2; pass++) {
     for (const { name } of await disk.list(folder)) {
       if (!name.startsWith(LOCK_PREFIX) || name === ownName) continue;
       const path = `${folder}/${name}`;
-      const rival = await readLock(disk, path);
-      if (rival === undefined) continue;
-      const judged = options.processes.verdict(rival);
-      // Some network disks give one folder several ids. So a lock that seems to be copied may still
-      // have a living owner, which shows by renewing it.
-      const verdict = judged !== 'dead' && isCopied(rival, directoryId) ? 'unknown' : judged;
+      const other = await readLock(disk, path);
+      if (other === undefined) continue;
+      const liveness = options.processes.verdict(other);
+      // Some network disks report several ids for one directory. A lock that looks copied may
+      // therefore still have a live owner, which its heartbeat will show.
+      const verdict = liveness !== 'dead' && isCopied(other, directoryId) ? 'unknown' : liveness;
       const isEnding = verdict === 'ending';
-      if (isEnding || verdict === 'alive') return { ...rival, isEnding };
+      if (isEnding || verdict === 'alive') return { ...other, isEnding };
       if (verdict === 'dead') await didFind(disk.remove(path));
-      else if (!(await takeFromSilent(options, path, rival))) return { ...rival, isEnding };
+      else if (!(await breakStaleLock(options, path, other))) return { ...other, isEnding };
     }
   }
   return undefined;
 }
 
 /**
- * Removes the lock of a silent process. Returns false when its beat advances. The number of checks
- * counts, not the time, which also passes while this process is suspended.
+ * Removes a lock whose heartbeat has stopped, and returns false if it advances. It counts polls
+ * rather than time, which also passes while this process is suspended.
  */
-async function takeFromSilent(
+async function breakStaleLock(
   options: DirectoryLockOptions,
   path: string,
-  rival: LockFile,
+  other: LockFile,
 ): Promise<boolean> {
   const { disk, timers, folder, logger } = options;
-  const seconds = BEAT_SILENCE_MS / 1000;
-  logger?.info({ folder, pid: rival.pid, seconds }, 'looking whether another process is alive');
-  for (let silentMs = 0; silentMs < BEAT_SILENCE_MS; silentMs += LOCK_LOOK_EVERY_MS) {
+  const seconds = HEARTBEAT_TIMEOUT_MS / 1000;
+  logger?.info({ folder, pid: other.pid, seconds }, 'looking whether another process is alive');
+  for (let silentMs = 0; silentMs < HEARTBEAT_TIMEOUT_MS; silentMs += LOCK_LOOK_EVERY_MS) {
     await timers.sleep(LOCK_LOOK_EVERY_MS);
     const now = await readLock(disk, path);
     if (now === undefined) return true;
-    if (now.beat !== rival.beat) return false;
+    if (now.beat !== other.beat) return false;
   }
   const claimed = path.endsWith(CLAIMED_SUFFIX) ? path : `${path}${CLAIMED_SUFFIX}`;
   if (claimed !== path && !(await didFind(disk.rename(path, claimed)))) return true;
   const last = await readLock(disk, claimed);
-  if (last?.beat === rival.beat) return await didFind(disk.remove(claimed));
+  if (last?.beat === other.beat) return await didFind(disk.remove(claimed));
   if (claimed !== path) await didFind(disk.rename(claimed, path));
   return false;
 }

@@ -1,13 +1,12 @@
 /**
- * Watches the free space of the disk that holds the data folder, and divides it:
+ * Monitors the free space on the disk that holds the data directory, and budgets it:
  *
- *     used │ queries spill here, up to their limit │ reserve: log, objects │ last of it: sealing │
+ *     used │ queries spill here, up to their limit │ reserve: WAL, objects │ last of it: sealing │
  *                                                  ▲                       ▲
- *                             spilling queries fail                       writes are refused
+ *                             spilling queries fail                       writes are throttled
  *
- * It checks the space several times a second, so that a write only has to read a field. The space
- * for spilling queries is in shared memory, from which each engine reads its limit: an equal part
- * of the whole.
+ * It polls several times a second, so that a write only has to read a field. The spill limit is
+ * published in shared memory, and each engine gets an equal share of the total.
  */
 import { readdir, stat, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -53,8 +52,8 @@ export class DiskSpace {
   #isLow = false;
   /** Whether the last check failed. The failure is logged once, not at every check. */
   #isUnread = false;
-  #stopLooking: (() => void) | undefined;
-  #looking: Promise<void> | undefined;
+  #stopPolling: (() => void) | undefined;
+  #polling: Promise<void> | undefined;
 
   private constructor(options: DiskSpaceOptions) {
     this.#options = options;
@@ -62,31 +61,31 @@ export class DiskSpace {
 
   static async watch(options: DiskSpaceOptions): Promise<DiskSpace> {
     const space = new DiskSpace(options);
-    await space.#look();
-    space.#stopLooking = options.timers.every(DISK_LOOK_MS, () => {
-      space.#looking ??= space.#look().finally(() => {
-        space.#looking = undefined;
+    await space.#poll();
+    space.#stopPolling = options.timers.every(DISK_LOOK_MS, () => {
+      space.#polling ??= space.#poll().finally(() => {
+        space.#polling = undefined;
       });
     });
     return space;
   }
 
-  /** Whether there is so little space that new writes are refused. */
+  /** Whether space is so low that new writes are throttled. */
   get isShort(): boolean {
     return this.#isShort;
   }
 
-  /** Whether only the reserve is left, so that nothing may stay that can go. */
+  /** Whether only the reserve is left, so that everything dispensable should be deleted. */
   get isLow(): boolean {
     return this.#isLow;
   }
 
   async stop(): Promise<void> {
-    this.#stopLooking?.();
-    await this.#looking;
+    this.#stopPolling?.();
+    await this.#polling;
   }
 
-  async #look(): Promise<void> {
+  async #poll(): Promise<void> {
     const { spillDir, spillBytesMax, engines, logger, metrics } = this.#options;
     try {
       const [disk, spilled] = await Promise.all([freeSpace(spillDir), bytesWithin(spillDir)]);
@@ -98,7 +97,7 @@ export class DiskSpace {
       metrics.size.set(disk.totalBytes);
       metrics.free.set(free);
       metrics.spilled.set(spilled);
-      this.#judge(free, reserve);
+      this.#updateState(free, reserve);
       this.#isUnread = false;
     } catch (err) {
       // The last known values stay valid, because a failed check is no reason to stop.
@@ -108,10 +107,9 @@ export class DiskSpace {
   }
 
   /**
-   * Writes are accepted again only with 25 % more space than the limit, so that the state does not
-   * change at every check.
+   * Hysteresis: writes resume only at 25 % above the threshold, so that the state does not flap.
    */
-  #judge(free: number, reserve: number): void {
+  #updateState(free: number, reserve: number): void {
     this.#isLow = free < reserve;
     const least = reserve * DISK_WRITES_SHARE_MIN * (this.#isShort ? 1.25 : 1);
     if (free < least === this.#isShort) return;
@@ -129,10 +127,10 @@ function setLimit(limit: SharedArrayBuffer, bytes: number): void {
   new Float64Array(limit)[0] = Math.floor(bytes / SPILL_STEP_BYTES) * SPILL_STEP_BYTES;
 }
 
-async function bytesWithin(folder: string): Promise<number> {
+async function bytesWithin(directory: string): Promise<number> {
   let bytes = 0;
-  for (const entry of await readdir(folder, { withFileTypes: true })) {
-    const path = join(folder, entry.name);
+  for (const entry of await readdir(directory, { withFileTypes: true })) {
+    const path = join(directory, entry.name);
     try {
       bytes += entry.isDirectory() ? await bytesWithin(path) : (await stat(path)).blocks * 512;
     } catch (error) {
@@ -150,7 +148,7 @@ export interface FreeSpace {
 }
 
 /** Free space in the file system of a folder. */
-export async function freeSpace(folder: string): Promise<FreeSpace> {
-  const { bavail, blocks, bsize } = await statfs(folder);
+export async function freeSpace(directory: string): Promise<FreeSpace> {
+  const { bavail, blocks, bsize } = await statfs(directory);
   return { freeBytes: bavail * bsize, totalBytes: blocks * bsize };
 }

@@ -1,13 +1,14 @@
 /**
- * The interface to the disk. Everything in a data folder is read and written through a Disk, so
- * that tests can replace node-disk.ts by a disk that fails or loses power (test/support/faulty-disk.ts).
+ * The file system interface. Everything in a data directory is read and written through a Disk, so
+ * that tests can replace node-disk.ts with one that injects faults and power loss
+ * (test/support/faulty-disk.ts).
  *
- * Bytes survive a power failure after datasync() of their file. A created, renamed or removed name
- * survives after syncDirectory() of its folder. Nothing else is guaranteed; in particular, writes that
- * were not synced may survive in any order.
+ * Data survives a power failure after datasync() of its file. A create, rename or remove survives
+ * after syncDirectory() of its directory. Nothing else is guaranteed; in particular, unsynced
+ * writes may be persisted in any order.
  *
- * Callers join paths with `/`. A missing file or folder causes an Error with `code: 'ENOENT'`, as
- * in node:fs, which isMissing() recognizes.
+ * Callers join paths with `/`. A missing file or directory causes an Error with `code: 'ENOENT'`,
+ * as in node:fs, which isMissing() recognizes.
  */
 
 /**
@@ -44,15 +45,15 @@ export interface Disk {
   /** Removes a file. Fails with ENOENT if it is not there. */
   remove(path: string): Promise<void>;
   /**
-   * Creates the folder and its missing parents, which are durable after syncDirectory() of their
-   * parents.
+   * Creates the directory and any missing parents. Each is durable after syncDirectory() of its
+   * parent.
    */
   makeDirectory(path: string): Promise<void>;
-  /** Entries of a folder, sorted by name. */
-  list(folder: string): Promise<readonly DiskEntry[]>;
-  syncDirectory(folder: string): Promise<void>;
-  /** Tells the folder from its copies, however it is named. */
-  directoryId(folder: string): Promise<string>;
+  /** Entries of a directory, sorted by name. */
+  list(directory: string): Promise<readonly DiskEntry[]>;
+  syncDirectory(directory: string): Promise<void>;
+  /** An id that distinguishes the directory from copies of it, regardless of its path. */
+  directoryId(directory: string): Promise<string>;
 }
 
 export interface DiskEntry {
@@ -64,7 +65,7 @@ export function isMissing(error: unknown): boolean {
   return hasCode(error, 'ENOENT');
 }
 
-/** For a call whose file or folder need not exist: `await disk.list(folder).catch(ifMissing)`. */
+/** Ignores ENOENT: `await disk.list(directory).catch(ifMissing)`. */
 export function ifMissing(error: unknown): undefined {
   if (!isMissing(error)) throw error;
 }
@@ -95,8 +96,8 @@ export async function readWhole(disk: Disk, path: string): Promise<Uint8Array> {
 }
 
 /**
- * Creates a file with the durable bytes that `fill` writes. Its name is durable after syncDirectory().
- * If this fails, the file is removed, because there may be no room for it.
+ * Creates and syncs a file with the contents that `fill` writes. Its name is durable after
+ * syncDirectory(). On failure the file is removed, because the disk may be full.
  */
 export async function createWhole<T>(
   disk: Disk,
@@ -164,10 +165,10 @@ export async function removeIfThere(disk: Disk, path: string): Promise<boolean> 
  * the new one.
  */
 export async function replaceWhole(disk: Disk, path: string, bytes: Uint8Array): Promise<void> {
-  const draft = `${path}.new`;
-  await removeIfThere(disk, draft);
-  await writeWhole(disk, draft, bytes);
-  await disk.rename(draft, path);
+  const stagingPath = `${path}.new`;
+  await removeIfThere(disk, stagingPath);
+  await writeWhole(disk, stagingPath, bytes);
+  await disk.rename(stagingPath, path);
   await disk.syncDirectory(parentDirectory(path));
 }
 
@@ -177,7 +178,7 @@ export function parentDirectory(path: string): string {
   return slash === 0 ? '/' : path.slice(0, slash);
 }
 
-/** Creates the folder so that it and its parents up to `root` survive a power failure. */
+/** Creates the directory so that it and its parents up to `root` survive a power failure. */
 export async function makeDurableDirectory(disk: Disk, path: string, root: string): Promise<void> {
   await disk.makeDirectory(path);
   for (let at = path; at.length >= root.length; at = parentDirectory(at)) {

@@ -1,7 +1,7 @@
-/** Creates folders for files, and remembers which ones are durable already. */
+/** Creates directories durably, and caches which ones already exist. */
 import { type Disk, makeDurableDirectory } from './disk.ts';
 
-/** Folders that are remembered. With more of them all are checked again. */
+/** Size of the cache. It is cleared when full. */
 const KNOWN_MAX = 10_000;
 
 export class DurableDirectories {
@@ -14,15 +14,15 @@ export class DurableDirectories {
     this.#root = root;
   }
 
-  /** Creates the folder so that it survives a power failure. */
-  async ensure(folder: string): Promise<void> {
-    if (this.#known.has(folder)) return;
-    await makeDurableDirectory(this.#disk, folder, this.#root);
+  /** Creates the directory so that it survives a power failure. */
+  async ensure(directory: string): Promise<void> {
+    if (this.#known.has(directory)) return;
+    await makeDurableDirectory(this.#disk, directory, this.#root);
     if (this.#known.size >= KNOWN_MAX) this.#known.clear();
-    this.#known.add(folder);
+    this.#known.add(directory);
   }
 
-  /** To be called when folders may have been removed. */
+  /** Call this when directories may have been removed. */
   forget(): void {
     this.#known.clear();
   }

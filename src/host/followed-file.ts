@@ -1,12 +1,11 @@
 /**
- * Follows small files that people or programs replace while processes use them. They are read again
- * every second.
+ * Watches small files that are replaced while the process runs, by polling them every second.
  *
- * The texts are compared, because events and modification times are not reliable for files that are
- * replaced, mounted from a config map, or on a network disk.
+ * It compares contents, because file events and modification times are unreliable for files that
+ * are replaced, mounted from a ConfigMap, or on a network disk.
  *
- * A change counts when two readings agree. So files that belong together may be replaced one after
- * the other, and a file that is being written is not taken for a damaged one.
+ * A change is reported only when two consecutive reads agree. Related files can therefore be
+ * replaced one after the other, and a half-written file is not mistaken for a corrupt one.
  */
 import { type Disk, readWhole } from './disk.ts';
 import type { Timers } from './timers.ts';
@@ -23,34 +22,34 @@ export interface FollowedFilesOptions {
   readonly failed: (error: unknown) => void;
 }
 
-const LOOK_PERIOD_MS = 1000;
+const POLL_MS = 1000;
 
 export async function readText(disk: Disk, path: string): Promise<string> {
   return new TextDecoder().decode(await readWhole(disk, path));
 }
 
-/** Returns a function that ends the following. */
+/** Returns a function that stops watching. */
 export function followFiles(options: FollowedFilesOptions): () => void {
   const { disk, paths, changed, failed } = options;
-  let told = options.texts.join('\0');
-  let seen = told;
-  let isLooking = false;
-  const look = async (): Promise<void> => {
+  let reported = options.texts.join('\0');
+  let seen = reported;
+  let isPolling = false;
+  const poll = async (): Promise<void> => {
     const reading = Promise.all(paths.map((path) => readText(disk, path)));
     const found = await reading.catch((error: Error) => error);
     const now = found instanceof Error ? found.message : found.join('\0');
     const isSettled = now === seen;
     seen = now;
-    if (!isSettled || now === told) return;
-    told = now;
+    if (!isSettled || now === reported) return;
+    reported = now;
     if (found instanceof Error) failed(found);
     else changed(found);
   };
-  return options.timers.every(LOOK_PERIOD_MS, () => {
-    if (isLooking) return;
-    isLooking = true;
-    void look().finally(() => {
-      isLooking = false;
+  return options.timers.every(POLL_MS, () => {
+    if (isPolling) return;
+    isPolling = true;
+    void poll().finally(() => {
+      isPolling = false;
     });
   });
 }

@@ -1,6 +1,6 @@
 /**
- * A new file to which small records are appended within the call, in some microseconds. A record
- * survives the end of the process at once, and a power failure some seconds later.
+ * A new file to which small records are appended synchronously, in a few microseconds. A record
+ * survives a process crash immediately, and a power failure after a few seconds.
  */
 import { closeSync, openSync, writeSync } from 'node:fs';
 

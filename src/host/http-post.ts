@@ -9,7 +9,7 @@ export interface HttpAnswer {
   readonly body: Buffer;
 }
 
-/** Rejects when no complete answer arrives, or when the signal is aborted first. */
+/** Rejects if no complete response arrives, or if the signal is aborted first. */
 export type HttpPost = (url: string, body: Uint8Array, signal: AbortSignal) => Promise<HttpAnswer>;
 
 /** The headers are sent with each request. */

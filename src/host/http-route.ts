@@ -1,7 +1,7 @@
 /**
- * A route of the HTTP server that is not an AWS operation: health, metrics, console, other write
- * protocols. The type is declared in this low layer, so that the folders which serve routes and
- * those which define them need not know each other.
+ * An HTTP route that is not an AWS operation: health, metrics, console, other write protocols. The
+ * type is declared in this low layer, so that the modules that define routes and the one that
+ * serves them do not depend on each other.
  */
 
 export interface HttpPage {
@@ -50,8 +50,8 @@ export interface HttpRoute {
     signal: () => AbortSignal,
   ): Promise<HttpPage> | HttpPage;
   /**
-   * Converts an error of `handle`, or of reading the body, into an answer. Without it the answer is
-   * an AWS error.
+   * Converts an error from `handle`, or from reading the body, into a response. Defaults to an AWS
+   * error.
    */
   refuse?(thrown: unknown): HttpPage;
 }

@@ -1,6 +1,6 @@
 /**
- * Warns of a Node that gets no fixes. Those that are too old for the program do not come this far
- * (bin/node-version.cjs).
+ * Warns about an end-of-life Node.js version. Versions that are too old to run the program are
+ * rejected earlier (bin/node-version.cjs).
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -9,7 +9,7 @@ import { PROGRAM_DIRECTORY } from './program-directory.ts';
 export interface NodeVersions {
   /** The oldest version with which the program runs. */
   readonly oldest: string;
-  /** The version that users should take. */
+  /** The recommended version. */
   readonly madeFor: string;
   /** The last day on which each version with long-term support gets fixes. */
   readonly fixedUntil: Readonly<Record<string, string>>;

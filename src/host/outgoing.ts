@@ -1,9 +1,9 @@
 /**
- * Sends requests to other processes of the cluster. Their addresses say whether they speak HTTP or
- * HTTPS, so that a cluster may have both while it changes over.
+ * The HTTP client for other processes of the cluster. Each URL selects HTTP or HTTPS, so a cluster
+ * can mix both while it migrates to TLS.
  *
- * With HTTPS the other process has to show a certificate for the host in its address, or for the
- * name that all processes have in common, signed by an authority that is trusted here.
+ * With HTTPS, the peer must present a certificate from a trusted CA, issued for the host in its URL
+ * or for the name that all processes share.
  */
 import { Agent, type ClientRequest, type RequestOptions, request } from 'node:http';
 import { Agent as SecureAgent, request as secureRequest } from 'node:https';
@@ -11,11 +11,11 @@ import type { TLSSocket } from 'node:tls';
 import { secureContext } from './tls/authorities.ts';
 
 export interface OutgoingOptions {
-  /** Returns authorities that are trusted besides those of the system, in PEM form. */
+  /** Returns the CA certificates, as PEM, that are trusted in addition to the system's. */
   readonly authorities: () => string;
   /** The name that certificates are for; undefined when it is the host in each address. */
   readonly name: string | undefined;
-  /** Called for each certificate that is refused. */
+  /** Called for each rejected certificate. */
   readonly onRefusal: (origin: string, error: Error) => void;
 }
 
@@ -31,7 +31,7 @@ export class Outgoing {
     this.#options = options;
   }
 
-  /** With `single` the request gets a connection of its own, and otherwise one that is kept. */
+  /** `single` gives the request a dedicated connection; `kept` uses a keep-alive pool. */
   request(url: string, use: 'kept' | 'single', options: RequestOptions): ClientRequest {
     if (!url.startsWith('https:')) return request(url, { ...options, agent: this.#plain[use] });
     this.#trust(this.#options?.authorities() ?? '');

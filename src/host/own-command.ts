@@ -1,21 +1,21 @@
 /**
- * What to type to run this program once more, from where its user stands, for messages that suggest
- * a command:
+ * The command that invokes this program from the user's working directory, for use in hints:
  *
  *   npx tessera                      in a checkout
  *   npx tessera-db                   in a project that depends on it
  *   tessera                          where it is installed globally
  *   /opt/tessera/bin/tessera.cjs     anywhere else
  *
- * Outside a checkout `npx tessera` can mean another package, which has that name on npm. So can `npx
- * tessera-db` outside of the project, where npx would fetch what has the name.
+ * Outside a checkout, `npx tessera` could run an unrelated npm package of that name. The same goes
+ * for `npx tessera-db` outside the project, where npx would download whichever package has the
+ * name.
  */
 import { dirname, join, relative, sep } from 'node:path';
 import { PROGRAM_DIRECTORY } from './program-directory.ts';
 
 export interface Place {
   readonly programDir: string;
-  /** The file that Node was told to run, which for a global program is a link. */
+  /** The script path passed to Node.js, which is a symlink for a global installation. */
   readonly called: string;
   readonly workingDir: string;
 }
@@ -33,7 +33,7 @@ function isInPackages(path: string): boolean {
   return path.split(sep).includes('node_modules');
 }
 
-/** For a shell, to which spaces and some other characters have a meaning. */
+/** Quotes the path for a shell if it contains special characters. */
 function quoted(path: string): string {
   return /^[\w/.:\\-]+$/.test(path) ? path : `'${path.replaceAll("'", "'\\''")}'`;
 }

@@ -1,19 +1,19 @@
-/** The program's folder, which contains package.json, and dist/ or src/. */
+/** The installation directory, which contains package.json, and dist/ or src/. */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 
-function findFolder(from: string): string {
-  return existsSync(join(from, 'package.json')) ? from : findFolder(dirname(from));
+function findPackageRoot(from: string): string {
+  return existsSync(join(from, 'package.json')) ? from : findPackageRoot(dirname(from));
 }
 
-export const PROGRAM_DIRECTORY = findFolder(import.meta.dirname);
+export const PROGRAM_DIRECTORY = findPackageRoot(import.meta.dirname);
 
-/** A file of the built program, named by its place in dist/. */
-export function readBuiltFile(...place: readonly string[]): Buffer {
-  return readFileSync(join(PROGRAM_DIRECTORY, 'dist', ...place));
+/** Reads a build artifact by its path in dist/. */
+export function readBuiltFile(...segments: readonly string[]): Buffer {
+  return readFileSync(join(PROGRAM_DIRECTORY, 'dist', ...segments));
 }
 
-/** Names of the files in a folder of the built program. */
-export function builtFiles(folder: string): readonly string[] {
-  return readdirSync(join(PROGRAM_DIRECTORY, 'dist', folder)).sort();
+/** Lists the files in a subdirectory of dist/. */
+export function builtFiles(directory: string): readonly string[] {
+  return readdirSync(join(PROGRAM_DIRECTORY, 'dist', directory)).sort();
 }

@@ -1,4 +1,4 @@
-/** Replaces whole files, so that no part of a file is ever read or lost. */
+/** Replaces files atomically and durably. */
 import { closeSync, fsyncSync, openSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 
@@ -7,14 +7,14 @@ import { dirname } from 'node:path';
  * the new file; when the function returns, it is the new one. `mode` applies to the new file.
  */
 export function replaceFile(path: string, text: string, mode: number): void {
-  const draft = `${path}.new`;
-  rmSync(draft, { force: true });
-  writeFileSync(draft, text, { mode, flag: 'wx', flush: true });
-  renameSync(draft, path);
-  const folder = openSync(dirname(path), 'r');
+  const stagingPath = `${path}.new`;
+  rmSync(stagingPath, { force: true });
+  writeFileSync(stagingPath, text, { mode, flag: 'wx', flush: true });
+  renameSync(stagingPath, path);
+  const directory = openSync(dirname(path), 'r');
   try {
-    fsyncSync(folder);
+    fsyncSync(directory);
   } finally {
-    closeSync(folder);
+    closeSync(directory);
   }
 }

@@ -64,9 +64,9 @@ test('a request is refused when it has waited for too long', async () => {
   const late = send('late');
   await turn();
   giveUp();
-  await expect(late).rejects.toThrow('More is sent than the server can take in time');
+  await expect(late).rejects.toThrow('Server overloaded');
   // The last request that was let in has waited for as long, and is refused as well.
-  await expect(waiting[2]).rejects.toThrow('More is sent than the server can take in time');
+  await expect(waiting[2]).rejects.toThrow('Server overloaded');
   await Promise.allSettled([...waiting, finish(1)]);
   await Promise.all([send('again'), finish(1)]);
   expect(done).toEqual(['first', 'a', 'again']);

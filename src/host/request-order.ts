@@ -1,17 +1,16 @@
 /**
- * Lets requests begin one after the other, and refuses those that would wait for too long. Their
- * clients would give up and send them again, and the server would be busy with requests that nobody
- * waits for any more.
+ * Admission control: starts requests one at a time, and throttles those that would queue for too
+ * long. Their clients would time out and retry, leaving the server busy with abandoned requests.
  *
- *   head ─► admit(), up to two seconds ─► body ─► enter() ─► begins ─► next() ─► is done, leave()
- *              └► refused                            └► left, if the client has gone
+ *   head ─► admit(), up to two seconds ─► body ─► enter() ─► starts ─► next() ─► done, leave()
+ *              └► throttled                          └► dropped if the client has disconnected
  *
- * Most wait before their body is read, where they cost nothing but a connection. How long it takes
- * until a request begins is known from the size of those before it, and from how long the last ones
- * have taken.
+ * Most requests wait in the admission queue, before their body is read, where they cost only a
+ * connection. The queueing delay is estimated from the size of the requests ahead and from recent
+ * throughput.
  *
- * Requests of an account begin in the order in which their bodies were complete. Accounts take
- * turns (semaphore.ts), so one with few requests does not wait for the hundreds of another.
+ * Requests of one account start in the order in which their bodies arrived. Accounts are served
+ * round-robin (semaphore.ts), so a quiet account does not wait behind a busy one.
  */
 import { ServiceError } from '../base/errors.ts';
 import { REQUEST_WAIT_MS_MAX } from '../base/limits/requests.ts';
@@ -22,43 +21,43 @@ import type { Timers } from './timers.ts';
 export interface RequestOrderOptions {
   readonly clock: Pick<Clock, 'elapsedMs'>;
   readonly timers: Pick<Timers, 'after'>;
-  /** Requests that may have begun without being done; without it any number. */
+  /** Maximum number of requests in progress; unlimited by default. */
   readonly underWayMax?: number;
 }
 
 export interface OrderedRequest {
   readonly account: string;
   readonly bytes: number;
-  /** Whether nobody waits for the answer any more. */
+  /** Whether the client has disconnected. */
   readonly isGone: () => boolean;
 }
 
 /** A request that has begun. */
 export interface BegunRequest {
-  /** To be called when the next request may begin, which may be before this one is done. */
+  /** Lets the next request start. May be called before this one is done. */
   next(): void;
   /** To be called when the request is done, or has failed. */
   leave(): void;
 }
 
-/** What a request costs beside its body, as the bytes that take as long. */
+/** Fixed cost of a request, expressed as the body size that takes equally long. */
 const REQUEST_BYTES = 16 * 1024;
 /**
- * Bodies are sent as long as it takes less time to work off those that are there or on their way. A
- * body that takes longer to come than this does not count any more, as others can go before it.
+ * Requests are admitted while the backlog of received and incoming bodies takes less than this to
+ * process. A body that takes longer to arrive stops counting, because others can overtake it.
  */
 const SENT_MS_MAX = 100;
-/** An account may have this many requests at the door, however slow the last ones were. */
-const DOOR_LINE_MIN = 500;
-/** Interval at which requests are let in when none begins. */
-const LOOK_MS = 50;
-/** The speed is that of about so many milliseconds. */
+/** Minimum capacity of an account's admission queue, however slow recent requests were. */
+const ADMISSION_QUEUE_MIN = 500;
+/** Interval at which the admission queue is polled while no request starts. */
+const POLL_MS = 50;
+/** Approximate window of the throughput estimate. */
 const MEASURED_MS = 1000;
 
-/** Shared by all refusals, as recording its stack would take a twentieth of their time. */
-const CROWDED = new ServiceError(
+/** Shared by all throttled requests, because capturing a stack trace would add 5% to their cost. */
+const OVERLOADED = new ServiceError(
   'ThrottlingException',
-  'More is sent than the server can take in time. Retry the request later.',
+  'Server overloaded: the request cannot be started in time. Retry with backoff.',
 );
 
 export class RequestOrder {
@@ -66,69 +65,70 @@ export class RequestOrder {
   readonly #turns = new Semaphore(1);
   /** Bytes of all requests that wait to begin. */
   #waiting = 0;
-  /** How many requests of each account wait to begin, or are on their way. */
+  /** Number of requests per account that are waiting to start or still sending their bodies. */
   readonly #inside = new Map<string, number>();
-  /** Sizes and times of the last requests, of which older ones count less. */
+  /** Exponentially decayed sizes and durations of recent requests. */
   readonly #taken = { bytes: 0, ms: 0, requests: 0 };
   /** Requests that were admitted and whose bodies are on their way. */
   readonly #sending: { readonly account: string; readonly fromMs: number }[] = [];
-  #isLooking = false;
-  /** When the last request began, or the line was empty. */
+  #isPolling = false;
+  /** When the last request started, or the queue was last empty. */
   #movedMs = 0;
   #underWay = 0;
-  /** What lets a request begin when another one is done. */
-  readonly #onRoom: (() => void)[] = [];
-  /**
-   * What lets requests send their bodies, by account. The account whose turn is the longest ago
-   * comes first.
-   */
-  readonly #atDoor = new Map<string, Set<() => void>>();
+  /** Waiters to wake when a request finishes. */
+  readonly #onCapacity: (() => void)[] = [];
+  /** The admission queue of each account. The least recently served account comes first. */
+  readonly #admissionQueues = new Map<string, Set<() => void>>();
 
   constructor(options: RequestOrderOptions) {
     this.#options = options;
   }
 
   /**
-   * Resolves when a request may send its body, or gives undefined if it may at once. Throws
-   * ThrottlingException if it would have to wait for too long. `drop` is called at once if that is
-   * certain, so that the beginning of the body takes no memory meanwhile.
+   * Resolves when the request's body may be read, or returns undefined if it may be read now.
+   * Throws ThrottlingException if the wait would be too long. If that is certain in advance, `drop`
+   * is called immediately to free the buffered start of the body.
    */
   admit(account: string, drop?: () => unknown): Promise<void> | undefined {
-    if (this.#isHopeless(account)) return this.#refuseLater(drop);
-    if (this.#atDoor.has(account) || !this.#isOpenFor(account)) return this.#waitAtDoor(account);
+    if (this.#isHopeless(account)) return this.#throttleLater(drop);
+    if (this.#admissionQueues.has(account) || !this.#isOpenFor(account))
+      return this.#waitForAdmission(account);
     this.#letSend(account);
     return undefined;
   }
 
   #isHopeless(account: string): boolean {
-    const ahead = this.#atDoor.get(account)?.size ?? 0;
+    const ahead = this.#admissionQueues.get(account)?.size ?? 0;
     const { ms, requests } = this.#taken;
-    return ahead >= DOOR_LINE_MIN && ahead * ms > REQUEST_WAIT_MS_MAX * requests;
+    return ahead >= ADMISSION_QUEUE_MIN && ahead * ms > REQUEST_WAIT_MS_MAX * requests;
   }
 
-  /** Clients that were refused at once would send so often that refusing took all the time. */
-  #refuseLater(drop: (() => unknown) | undefined): Promise<void> {
+  /**
+   * Delays the rejection. Otherwise clients would retry so fast that rejecting them saturated the
+   * CPU.
+   */
+  #throttleLater(drop: (() => unknown) | undefined): Promise<void> {
     drop?.();
     return new Promise((_, reject) => {
-      this.#options.timers.after(REQUEST_WAIT_MS_MAX, () => reject(CROWDED));
+      this.#options.timers.after(REQUEST_WAIT_MS_MAX, () => reject(OVERLOADED));
     });
   }
 
-  async #waitAtDoor(account: string): Promise<void> {
+  async #waitForAdmission(account: string): Promise<void> {
     const isLate = await new Promise<boolean>((resolve) => {
-      const line = this.#atDoor.get(account) ?? new Set();
+      const queue = this.#admissionQueues.get(account) ?? new Set();
       const enter = (late = false): void => {
         cancel();
-        line.delete(admitted);
-        if (line.size === 0) this.#atDoor.delete(account);
+        queue.delete(admitted);
+        if (queue.size === 0) this.#admissionQueues.delete(account);
         resolve(late);
       };
       const admitted = (): void => enter();
       const cancel = this.#options.timers.after(REQUEST_WAIT_MS_MAX, () => enter(true));
-      this.#atDoor.set(account, line.add(admitted));
-      this.#look();
+      this.#admissionQueues.set(account, queue.add(admitted));
+      this.#poll();
     });
-    if (isLate && !this.#isOpenFor(account)) throw CROWDED;
+    if (isLate && !this.#isOpenFor(account)) throw OVERLOADED;
   }
 
   /** Resolves when the request begins. Throws ThrottlingException if that takes too long. */
@@ -136,9 +136,9 @@ export class RequestOrder {
     const { account, bytes } = request;
     const sent = this.#sending.findIndex((admitted) => admitted.account === account);
     if (sent >= 0) this.#forgetSending(sent);
-    // Many can have been admitted while nobody waited.
+    // A burst may have been admitted while the queue was empty.
     if (this.#waitMs > REQUEST_WAIT_MS_MAX && this.#inside.has(account)) {
-      return Promise.reject(CROWDED);
+      return Promise.reject(OVERLOADED);
     }
     const size = bytes + REQUEST_BYTES;
     if (this.#waiting === 0) this.#movedMs = this.#options.clock.elapsedMs();
@@ -148,13 +148,13 @@ export class RequestOrder {
       let isLate = false;
       const cancel = this.#options.timers.after(REQUEST_WAIT_MS_MAX, () => {
         isLate = true;
-        reject(CROWDED);
+        reject(OVERLOADED);
       });
       const isGone = () => isLate || request.isGone();
       const turn = async (): Promise<void> => {
         const startMs = this.#options.clock.elapsedMs();
         while (!isGone() && this.#isFull)
-          await new Promise<void>((room) => this.#onRoom.push(room));
+          await new Promise<void>((wake) => this.#onCapacity.push(wake));
         cancel();
         if (isGone()) {
           reject(gone());
@@ -163,7 +163,7 @@ export class RequestOrder {
         await new Promise<void>((next) => resolve(this.#begin(next)));
         this.#learn(size, this.#options.clock.elapsedMs() - startMs);
       };
-      void this.#turns.run(turn, account).finally(() => this.#leaveLine(account, size));
+      void this.#turns.run(turn, account).finally(() => this.#dequeue(account, size));
     });
   }
 
@@ -179,7 +179,7 @@ export class RequestOrder {
     return Math.max(expectedMs, this.#options.clock.elapsedMs() - this.#movedMs);
   }
 
-  /** An account without requests in the line is no reason for it to be long. */
+  /** An account with no queued requests is always admitted: it did not cause the backlog. */
   #isOpenFor(account: string): boolean {
     if (!this.#inside.has(account)) return true;
     const { ms, requests } = this.#taken;
@@ -197,28 +197,28 @@ export class RequestOrder {
         if (isDone) return;
         isDone = true;
         this.#underWay--;
-        this.#onRoom.shift()?.();
+        this.#onCapacity.shift()?.();
       },
     };
   }
 
-  #leaveLine(account: string, size: number): void {
+  #dequeue(account: string, size: number): void {
     this.#waiting -= size;
     this.#movedMs = this.#options.clock.elapsedMs();
     this.#count(account, -1);
-    this.#letIn();
+    this.#admitWaiting();
   }
 
-  #letIn(): void {
+  #admitWaiting(): void {
     const fromMs = this.#options.clock.elapsedMs() - SENT_MS_MAX;
     while ((this.#sending[0]?.fromMs ?? fromMs) < fromMs) this.#forgetSending(0);
-    for (const [account, line] of this.#atDoor) {
+    for (const [account, queue] of this.#admissionQueues) {
       if (!this.#isOpenFor(account)) continue;
       this.#letSend(account);
-      const [enter] = line;
+      const [enter] = queue;
       enter?.();
-      // The account goes to the end of the line, so that all others have their turn before it.
-      if (this.#atDoor.delete(account)) this.#atDoor.set(account, line);
+      // Move the account to the back, for round-robin order.
+      if (this.#admissionQueues.delete(account)) this.#admissionQueues.set(account, queue);
     }
   }
 
@@ -237,14 +237,14 @@ export class RequestOrder {
     else this.#inside.delete(account);
   }
 
-  /** Lets requests in although none begins, as long as any wait. */
-  #look(): void {
-    if (this.#isLooking || this.#atDoor.size === 0) return;
-    this.#isLooking = true;
-    this.#options.timers.after(LOOK_MS, () => {
-      this.#isLooking = false;
-      this.#letIn();
-      this.#look();
+  /** Keeps polling the admission queue while it is not empty, even if no request starts. */
+  #poll(): void {
+    if (this.#isPolling || this.#admissionQueues.size === 0) return;
+    this.#isPolling = true;
+    this.#options.timers.after(POLL_MS, () => {
+      this.#isPolling = false;
+      this.#admitWaiting();
+      this.#poll();
     });
   }
 
@@ -256,7 +256,7 @@ export class RequestOrder {
   }
 }
 
-/** No client gets this error. It tells the log that the server has not failed. */
+/** No client receives this error. It shows in the log that the server was not at fault. */
 function gone(): ServiceError {
   return new ServiceError('RequestAbortedException', 'The client did not wait for the answer.');
 }

@@ -1,18 +1,18 @@
-/** Keeps a message that many requests may cause from filling the log. */
+/** Rate-limits a log message that many requests can trigger. */
 import type { Clock } from './clock.ts';
 
 const PERIOD_MS = 60_000;
 
-/** Returns a function that calls `tell` at most once a minute, and otherwise does nothing. */
+/** Returns a function that calls `report` at most once a minute, and drops other calls. */
 export function seldom<T extends readonly unknown[]>(
   clock: Clock,
-  tell: (...what: T) => void,
-): (...what: T) => void {
+  report: (...args: T) => void,
+): (...args: T) => void {
   let untilMs = Number.NEGATIVE_INFINITY;
-  return (...what) => {
+  return (...args) => {
     const nowMs = clock.elapsedMs();
     if (nowMs < untilMs) return;
     untilMs = nowMs + PERIOD_MS;
-    tell(...what);
+    report(...args);
   };
 }

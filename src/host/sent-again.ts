@@ -1,9 +1,8 @@
 /**
- * Tells requests that a client sends again, because it had no answer to them, from new ones. AWS's
- * SDKs and Prometheus say which attempt it is:
+ * Detects client retries. The AWS SDKs and Prometheus send the attempt number in a header:
  *
  *     amz-sdk-request: attempt=2; max=3        SDKs, which count from 1
- *     Retry-Attempt: 1                         Prometheus, for repeats alone
+ *     Retry-Attempt: 1                         Prometheus, on retries only
  */
 export function isSentAgain(
   headers: Readonly<Record<string, string | readonly string[] | undefined>>,

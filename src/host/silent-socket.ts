@@ -1,7 +1,7 @@
-/** Connections on which nothing moves any more. */
+/** Idle timeouts of connections. */
 import type { Socket } from 'node:net';
 
-/** Has the HTTP server close the connection after such a time; 0 stands for never. */
+/** Makes the HTTP server close the connection after `ms` of inactivity; 0 disables the timeout. */
 export function closeWhenSilent(socket: Socket, ms: number): void {
   socket.setTimeout(ms);
 }

@@ -1,18 +1,18 @@
 /**
- * Sends messages to other threads. Memory that was made for one message moves there, and everything
- * else is copied:
+ * Posts messages to other threads. Buffers allocated for a single message are transferred, and
+ * everything else is copied:
  *
- *     const bytes = movable(new Uint8Array(size))      its maker says that nothing else will use it
- *     post(port, { kind: 'page', bytes }, [bytes])     it moves, and is gone in this thread
+ *     const bytes = movable(new Uint8Array(size))      declares that nothing else uses the buffer
+ *     post(port, { kind: 'page', bytes }, [bytes])     transfers it, and detaches it in this thread
  *
- * Nobody makes a constant or memory that is kept for later movable, so it never moves, even if a
- * message lists it. Shared memory stays where it is: both threads use it from then on.
+ * Constants and reused buffers are never marked movable, so they are not transferred even if a
+ * message lists them. Shared memory is neither copied nor transferred.
  */
 import * as threads from 'node:worker_threads';
 
 const made = new WeakSet<ArrayBufferLike>();
 
-/** Node 20 lacks this function, and copies memory of its pool by itself. Later versions refuse. */
+/** Node 20 lacks this function and copies pooled buffers itself. Later versions throw instead. */
 const { isMarkedAsUntransferable: isPooled = () => false } = threads as {
   readonly isMarkedAsUntransferable?: (memory: ArrayBuffer) => boolean;
 };
@@ -35,7 +35,7 @@ export function post<Message>(
   to.postMessage(message, [...new Set(moved)]);
 }
 
-/** Memory that has moved before has no bytes left, and a part without bytes is not worth moving. */
+/** A buffer that was already transferred is empty, and an empty one is not worth transferring. */
 function moves(buffer: ArrayBufferLike): buffer is ArrayBuffer {
   if (!(buffer instanceof ArrayBuffer) || buffer.byteLength === 0) return false;
   return made.has(buffer) && !isPooled(buffer);

@@ -1,7 +1,7 @@
 /**
- * Lowers the priority of threads that compute for long, so that the main thread can acknowledge
- * writes and answer small queries. It only has an effect when there is more work than processors.
- * DuckDB's statements run in threads of Node's pool, whose priority does not change.
+ * Lowers the priority of CPU-bound threads, so that the main thread can acknowledge writes and
+ * serve small queries. It only matters when all cores are busy. DuckDB statements run in the libuv
+ * thread pool, whose priority is unchanged.
  */
 import { setPriority } from 'node:os';
 
@@ -9,10 +9,10 @@ import { setPriority } from 'node:os';
  * When two threads share a processor, one with this priority gets a third of it, and one with
  * priority 0 the rest.
  */
-const BEHIND = 5;
+const NICE = 5;
 
 /** Call this in the thread before it starts other threads, which inherit the priority. */
 export function giveWay(): void {
   // On other systems this would change the priority of the whole process.
-  if (process.platform === 'linux') setPriority(0, BEHIND);
+  if (process.platform === 'linux') setPriority(0, NICE);
 }

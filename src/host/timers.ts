@@ -14,10 +14,7 @@ export interface Timers {
 
 const LATE = Symbol('late');
 
-/**
- * Settles as `running` does. If that takes longer than the limit, it settles as `late` does, and
- * `running` goes on.
- */
+/** Settles like `running`, or like `late` on timeout. A timeout does not cancel `running`. */
 export async function within<T, Late>(
   timers: Pick<Timers, 'after'>,
   { limitMs, late }: { readonly limitMs: number; readonly late: () => Late },
@@ -52,7 +49,7 @@ export const systemTimers: Timers = {
   sleep: (delayMs) => new Promise((resolve) => setTimeout(resolve, delayMs)),
 };
 
-/** Lets a thread handle its messages and timers during long work. */
+/** Yields to the event loop, so that messages and timers are handled during long work. */
 export function nextTurn(): Promise<void> {
   return new Promise((resolve) => {
     setImmediate(resolve);

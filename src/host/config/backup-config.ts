@@ -16,7 +16,7 @@ export type BackupLocation = {
         /** Undefined for Amazon S3. */
         readonly endpoint: string | undefined;
         readonly region: string;
-        /** Undefined to find them as the AWS SDKs do. */
+        /** Undefined to use the AWS SDK credential chain. */
         readonly credentials:
           | { readonly accessKeyId: string; readonly secretAccessKey: string }
           | undefined;
@@ -25,7 +25,7 @@ export type BackupLocation = {
 );
 
 export interface BackupConfig {
-  /** The place as the user has written it. */
+  /** The location as the user wrote it. */
   readonly target: string;
   readonly place: BackupLocation;
   /** How long restore points are kept. */
@@ -35,7 +35,7 @@ export interface BackupConfig {
   readonly restoresIfEmpty: boolean;
 }
 
-/** Shorter ones can be guessed. */
+/** Minimum length of a passphrase. Shorter ones can be guessed. */
 const KEY_CHARACTERS_MIN = 16;
 const PREFIX = /^[A-Za-z0-9_=-][A-Za-z0-9._=-]*(\/[A-Za-z0-9_=-][A-Za-z0-9._=-]*)*$/;
 
@@ -67,7 +67,7 @@ function retentionMs(text: string): number {
   throw new ConfigError(`backup-keep is '${text}'; expected hours or days, such as 12h or 30d`);
 }
 
-/** Reads a target as users write it: a folder, or `s3://bucket/prefix`. Throws ConfigError. */
+/** Parses a backup target: a directory, or `s3://bucket/prefix`. Throws ConfigError. */
 export function backupLocation(
   target: string,
   value: (name: OptionName) => string,
@@ -96,7 +96,7 @@ export function backupLocation(
   return { kind: 's3', bucket, prefix, access, passphrase };
 }
 
-/** Refuses a folder that is lost together with the data folder. Throws ConfigError. */
+/** Rejects a backup directory that would be lost with the data directory. Throws ConfigError. */
 export function checkLocation(place: BackupLocation, dataDir: string): void {
   if (place.kind !== 'folder') return;
   const [backup, data] = [`${place.folder}/`, `${resolve(dataDir)}/`];

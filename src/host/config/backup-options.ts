@@ -1,4 +1,4 @@
-/** The settings of backups, which are a part of the table in options.ts. */
+/** The backup section of the option table in options.ts. */
 export const BACKUP_OPTIONS = [
   {
     opens: 'Backups',
@@ -49,7 +49,7 @@ export const BACKUP_OPTIONS = [
     type: 'text',
     default: '',
     secret: true,
-    description: 'access key id for this store; without it, keys are found as in the AWS SDKs',
+    description: 'access key id for this store; defaults to the AWS SDK credential chain',
   },
   {
     name: 'backup-secret-key',

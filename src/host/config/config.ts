@@ -1,7 +1,6 @@
 /**
- * Turns flags and environment variables into a checked Config. It refuses what cannot be served
- * safely: an unknown choice, a port out of range, or `--auth none` on an address that others can
- * reach.
+ * Turns flags and environment variables into a validated Config. It rejects invalid or unsafe
+ * settings: an unknown choice, a port out of range, or `--auth none` on a non-loopback address.
  */
 import { readFileSync } from 'node:fs';
 import type { AccessKey } from '../credentials.ts';
@@ -26,14 +25,17 @@ export interface Config extends MemoryPlan {
   readonly publicUrl: string | undefined;
   /** Absent for a server that speaks plain HTTP. */
   readonly tls: CertificateFiles | undefined;
-  /** File of authorities that sign certificates of other members. */
+  /** File with the CA certificates used to verify other members. */
   readonly authoritiesFile: string | undefined;
-  /** The name that all these certificates are for; absent when each is for its own address. */
+  /**
+   * Host name expected in the certificates of all members; absent to verify each against its
+   * address.
+   */
   readonly membersName: string | undefined;
   readonly accountId: string;
   /**
-   * The only access key to accept; absent when the keys are in the credentials file or the data
-   * folder.
+   * The only access key to accept; absent when keys come from the credentials file or data
+   * directory.
    */
   readonly accessKey: AccessKey | undefined;
   readonly readyFile: string | undefined;
@@ -46,13 +48,13 @@ export interface Config extends MemoryPlan {
    * discovery.
    */
   readonly cell: string | undefined;
-  /** Absent for a server on its own. */
+  /** Absent for a single server. */
   readonly cluster: ClusterConfig | undefined;
-  /** For the objects of a cluster, and for users' buckets. Absent for a server that has both. */
+  /** Holds a cluster's objects and users' buckets. Absent when both are stored locally. */
   readonly store: StoreConfig | undefined;
   readonly accountBuckets: readonly BucketGrant[];
   readonly notifications: NotificationConfig;
-  /** Absent when no backup is wanted. */
+  /** Absent when no backup is configured. */
   readonly backup: BackupConfig | undefined;
   readonly region: string;
   readonly objectFilesBytesMax: number;
@@ -90,7 +92,7 @@ export interface ClusterConfig {
 export interface StoreConfig {
   /** Undefined for Amazon S3. */
   readonly endpoint: string | undefined;
-  /** Undefined to find them as the AWS SDKs do. */
+  /** Undefined to use the AWS SDK credential chain. */
   readonly credentials:
     | { readonly accessKeyId: string; readonly secretAccessKey: string }
     | undefined;
@@ -99,7 +101,7 @@ export interface StoreConfig {
 /** Lets an account use buckets of the store. */
 export interface BucketGrant {
   readonly accountId: string;
-  /** The name of a bucket, or the beginning of names and a `*`. */
+  /** A bucket name, or a name prefix followed by `*`. */
   readonly bucket: string;
 }
 
@@ -170,10 +172,10 @@ export function readConfig(sources: ConfigSources): Config {
     const given = `account-buckets is '${value('account-buckets')}'`;
     throw new ConfigError(`${given}; it is for an S3 store, which needs s3-endpoint or nats`);
   }
-  const refusal = keepsRows(config)
+  const memoryProblem = keepsRows(config)
     ? memoryRefusal(config.processBytesMax, config.cells)
     : undefined;
-  if (refusal !== undefined) throw new ConfigError(refusal);
+  if (memoryProblem !== undefined) throw new ConfigError(memoryProblem);
   return config;
 }
 
@@ -182,7 +184,7 @@ function keepsRows({ cluster, cellsFile, cell }: Config): boolean {
   return cluster?.role !== 'gateway' && (cellsFile === undefined || cell !== undefined);
 }
 
-/** Refuses a server that is open to everybody by accident, and access keys from two places. */
+/** Rejects accidentally unauthenticated access, and two sources of access keys. */
 function checkAccess(config: Config, isPublishedOnLoopback: boolean): void {
   const { auth, host, credentialsFile } = config;
   if (auth === 'none' && !isLoopback(host) && !isPublishedOnLoopback) {
@@ -199,7 +201,7 @@ function checkAccess(config: Config, isPublishedOnLoopback: boolean): void {
   }
 }
 
-/** Refuses an address at which clients would speak plain HTTP to a port with TLS. */
+/** Rejects a public URL that would make clients send plain HTTP to a TLS port. */
 function checkPublicUrl({ tls, publicUrl }: Config): void {
   if (tls === undefined || !publicUrl?.startsWith('http:')) return;
   throw new ConfigError(
@@ -207,7 +209,7 @@ function checkPublicUrl({ tls, publicUrl }: Config): void {
   );
 }
 
-/** Refuses a backup that would lack something, so that nobody relies on it. */
+/** Rejects configurations in which the backup would be incomplete. */
 function checkBackup({ backup, cluster, inMemory, cells, dataDir }: Config): void {
   if (backup === undefined) return;
   if (cluster !== undefined && backup.place.kind === 'folder') {
@@ -226,7 +228,7 @@ function checkBackup({ backup, cluster, inMemory, cells, dataDir }: Config): voi
   checkLocation(backup.place, dataDir);
 }
 
-/** Refuses combinations in which a setting has no effect, or is ambiguous. */
+/** Rejects combinations in which a setting has no effect or is ambiguous. */
 function checkCells(config: Config): void {
   const { cells, cellsFile, cell } = config;
   if (cell !== undefined && cellsFile === undefined) {
@@ -333,14 +335,14 @@ export function isLoopback(host: string): boolean {
   return host === 'localhost' || host === '::1' || /^127\.\d+\.\d+\.\d+$/.test(host);
 }
 
-/** Returns a function that gives settings as texts, for commands that need only some of them. */
+/** Returns a getter of raw setting strings, for commands that need only a few settings. */
 export function settingsOf(
   sources: Pick<ConfigSources, 'flags' | 'environment'>,
 ): (name: OptionName) => string {
   return (name) => rawValue(name, sources);
 }
 
-/** Reads a secret that is no setting of the server, from a variable or from a file. */
+/** Reads a secret that is not a server option from an environment variable or a file. */
 export function secretVariable(name: string, environment: Environment): string {
   return secretInFile(name, environment[name], environment) ?? environment[name] ?? '';
 }
@@ -387,7 +389,9 @@ function readSecret(variable: string, file: string): string {
   }
 }
 
-/** Messages do not repeat secrets, nor key ids, because a user may have exchanged the two. */
+/**
+ * Error messages include neither secrets nor key ids, because the user may have swapped the two.
+ */
 function accessKey(accessKeyId: string, secretAccessKey: string): AccessKey | undefined {
   if (accessKeyId === '' && secretAccessKey === '') return undefined;
   if (accessKeyId === '')

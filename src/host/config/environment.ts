@@ -29,7 +29,7 @@ export function settingIn(environment: Environment, option: OptionName): string 
   return value !== undefined && SERVICE_VALUE.test(value) ? undefined : value;
 }
 
-/** A sentence for each variable that looks like a setting but is not one. */
+/** Returns a warning for each variable that looks like a setting but is not one. */
 export function unknownSettings(environment: Environment): readonly string[] {
   const settings = [
     NEW_BACKUP_KEY,
@@ -45,7 +45,7 @@ export function unknownSettings(environment: Environment): readonly string[] {
     .map(([name]) => `${name} is no setting and has no effect${suggestion(name, settings)}`);
 }
 
-/** A sentence for each given setting that no longer has any effect. */
+/** Returns a warning for each deprecated setting that is set. */
 export function retiredSettings(
   flags: Readonly<Partial<Record<OptionName, string | boolean>>>,
   environment: Environment,

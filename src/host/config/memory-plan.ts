@@ -1,13 +1,13 @@
 /**
- * Divides the memory of the process. The server's own needs come first, and settings in percent
- * refer to the rest:
+ * Budgets the memory of the process. The server's fixed overhead is subtracted first, and
+ * percentage settings refer to the rest:
  *
  *   memory-limit ─┬─ the server itself: threads, requests, memory held by allocators
  *                 ├─ sealing, without which no rows leave the memory store
- *                 └─ rest ─┬─ memory store      50 %
- *                          ├─ queries           25 %
- *                          ├─ decoded objects   10 %, and half of what the memory store has free
- *                          └─ memory that cannot be counted, and more for sealing
+ *                 └─ rest ─┬─ memory store   50 %
+ *                          ├─ queries        25 %
+ *                          ├─ object cache   10 %, plus half of the memory store's free space
+ *                          └─ untracked memory, and more for sealing
  */
 import {
   DIVIDED_MEMORY_SHARE_MIN,
@@ -17,13 +17,13 @@ import {
 } from '../../base/limits/memory.ts';
 import { SEAL_MEMORY_BYTES_MIN } from '../../base/limits/write.ts';
 
-/** Bytes that each part of the process may take. */
+/** Memory budget of each component, in bytes. */
 export interface MemoryPlan {
   readonly processBytesMax: number;
   readonly memoryStoreBytesMax: number;
   readonly queryMemoryBytesMax: number;
   readonly objectCacheBytesMax: number;
-  /** Whether decoded objects may also take memory that the memory store leaves free. */
+  /** Whether the object cache may also borrow free space of the memory store. */
   readonly objectCacheGrows: boolean;
   readonly sealMemoryBytesMax: number;
 }
@@ -36,11 +36,13 @@ export function dividedBytes(processBytesMax: number, servers: number): number {
 
 /** Memory of the DuckDB instance that seals tiles, which queries do not use. */
 export function sealMemoryBytes(dividedBytesMax: number, queryBytesMax: number): number {
-  const wanted = Math.max(SEAL_MEMORY_BYTES_MIN, Math.floor(queryBytesMax / 4));
-  return Math.max(SEAL_ENGINE_BYTES_MIN, Math.min(wanted, Math.floor(dividedBytesMax / 10)));
+  const preferred = Math.max(SEAL_MEMORY_BYTES_MIN, Math.floor(queryBytesMax / 4));
+  return Math.max(SEAL_ENGINE_BYTES_MIN, Math.min(preferred, Math.floor(dividedBytesMax / 10)));
 }
 
-/** Why the memory is too small for a server, with the needed size; undefined when it is enough. */
+/**
+ * Returns an error message with the required size if the memory limit is too low, else undefined.
+ */
 export function memoryRefusal(processBytesMax: number, servers: number): string | undefined {
   const bytesMin = servers * PROCESS_MEMORY_BYTES_MIN;
   if (processBytesMax >= bytesMin) return undefined;
@@ -66,7 +68,7 @@ export function plannedBytes(plan: MemoryPlan): number {
   return Math.min(plan.processBytesMax, usedBytes(plan));
 }
 
-/** Memory of the whole process when every part takes as much as it may. */
+/** Memory of the whole process when every component uses its full budget. */
 function usedBytes(plan: MemoryPlan): number {
   return (
     SERVER_MEMORY_BYTES +
@@ -77,7 +79,7 @@ function usedBytes(plan: MemoryPlan): number {
   );
 }
 
-/** The parts of the memory as the server logs them at its start. */
+/** The memory budgets, formatted for the startup log. */
 export function memoryShares(plan: MemoryPlan): Readonly<Record<string, string>> {
   return {
     process: megabytes(plannedBytes(plan)),

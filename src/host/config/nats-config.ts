@@ -1,6 +1,6 @@
 /**
- * The NATS servers of a cluster, and the login of a process there. Messages do not repeat what may
- * be a password.
+ * The addresses of a cluster's NATS servers, and the credentials for them. Error messages never
+ * include anything that could be a password.
  */
 import { ConfigError } from './config-error.ts';
 import type { OptionName } from './options.ts';
@@ -8,26 +8,26 @@ import type { OptionName } from './options.ts';
 export interface NatsConfig {
   /** Addresses in the form `host:port`. */
   readonly servers: readonly string[];
-  /** Whether servers without TLS are refused. */
+  /** Whether TLS is required. */
   readonly needsTls: boolean;
   readonly login: NatsLogin;
   /** Addresses of the servers' monitoring in the form `host:port`. */
   readonly monitors: readonly string[];
 }
 
-/** What servers with users ask for: a user with a password, or a token. Empty for others. */
+/** A user and password, or a token. Empty for servers without authentication. */
 export type NatsLogin =
   | { readonly user: string; readonly pass: string }
   | { readonly token: string }
   | Readonly<Record<never, never>>;
 
-/** A login in an address is that of all servers. */
+/** Credentials in any one address apply to all servers. */
 const ADDRESS = /^(?:(nats|tls):\/\/)?(?:([^/@]*)@)?([^/@]+)\/?$/i;
 
 /** The port for monitoring in deploy/nats-server.conf. */
 const MONITOR_PORT = 8222;
 
-/** Undefined for a server on its own. */
+/** Returns undefined for a single server. */
 export function natsConfig(value: (name: OptionName) => string): NatsConfig | undefined {
   const addresses = wordsOf(value('nats'));
   const [user, password] = [value('nats-user'), value('nats-password')];
@@ -43,7 +43,7 @@ export function natsConfig(value: (name: OptionName) => string): NatsConfig | un
   return {
     servers,
     monitors: monitorsOf(value('nats-monitors'), servers),
-    // One is enough, because the servers tell their clients the addresses of the others.
+    // One `tls://` address requires TLS for all, because servers advertise their peers to clients.
     needsTls: parsed.some(({ scheme }) => scheme === 'tls'),
     login:
       password === ''
@@ -88,7 +88,7 @@ function addressOf(text: string): {
   return { scheme: scheme.toLowerCase(), server, login };
 }
 
-/** Reads `user:password`, or a token, as it stands in a URL. */
+/** Parses the userinfo of a URL: `user:password`, or a token. */
 function writtenLogin(text: string): NatsLogin {
   const { username, password } = new URL(`http://${text}@host`);
   const [user, pass] = [username, password].map(decodeURIComponent);

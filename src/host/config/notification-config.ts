@@ -1,6 +1,6 @@
 /**
- * Where notifications of scheduled queries go. Messages do not repeat the address of a webhook,
- * which may be a secret.
+ * Destinations for notifications of scheduled queries. Error messages never include the webhook
+ * URL, which may be a secret.
  */
 import { ConfigError } from './config-error.ts';
 import type { OptionName } from './options.ts';
@@ -10,7 +10,7 @@ export interface NotificationConfig {
     | {
         /** Undefined for Amazon SNS. */
         readonly endpoint: string | undefined;
-        /** Undefined to find them as the AWS SDKs do, which only Amazon SNS allows. */
+        /** Undefined to use the AWS SDK credential chain, which is only allowed for Amazon SNS. */
         readonly credentials:
           | { readonly accessKeyId: string; readonly secretAccessKey: string }
           | undefined;
@@ -44,7 +44,7 @@ function snsConfig(value: (name: OptionName) => string): NotificationConfig['sns
         'https://',
     );
   }
-  // The SDK would ask Amazon for them.
+  // Without explicit credentials, the SDK would request them from AWS.
   if (credentials === undefined) {
     throw new ConfigError(
       `sns-endpoint is '${endpoint}'; that needs sns-access-key and sns-secret-key`,

@@ -13,14 +13,17 @@ interface OptionBase {
    */
   readonly name: string;
   readonly description: string;
-  /** Heading of a group that begins here, in `--help` and in the reference. */
+  /** Heading of the section that starts with this option, in `--help` and in the reference. */
   readonly opens?: string;
   /**
    * The setting is a secret, or part of an access key, and may be in a file: `s3-secret-key` →
    * `TESSERA_S3_SECRET_KEY_FILE`.
    */
   readonly secret?: true;
-  /** The setting is accepted, with a warning, because an earlier release had it. */
+  /**
+   * The option has no effect. It is accepted with a warning, for compatibility with earlier
+   * releases.
+   */
   readonly isRetired?: true;
 }
 
@@ -60,31 +63,31 @@ export const OPTIONS = [
     name: 'public-url',
     type: 'text',
     default: '',
-    description: 'address given to SDKs by endpoint discovery, when it is not the one they used',
+    description: 'URL that endpoint discovery advertises, if it differs from the one clients use',
   },
   {
     name: 'data',
     type: 'folder',
     default: './tessera-data',
-    description: 'folder of all durable state',
+    description: 'data directory, which holds all durable state',
   },
   {
     name: 'in-memory',
     type: 'switch',
     default: false,
-    description: 'keep everything in memory: nothing survives the process',
+    description: 'keep all data in memory; it is lost when the process exits',
   },
   {
     name: 'accept-loss',
     type: 'switch',
     default: false,
-    description: 'start although stored data is missing or damaged, and serve what is left',
+    description: 'start even if stored data is missing or corrupt, and serve the remaining data',
   },
   {
     name: 'region',
     type: 'text',
     default: 'us-east-1',
-    description: 'region used in ARNs when a request names none',
+    description: 'region used in ARNs when a request does not specify one',
   },
   {
     name: 'ready-file',
@@ -99,7 +102,7 @@ export const OPTIONS = [
     type: 'choice',
     choices: ['debug', 'info', 'warn', 'error', 'silent'],
     default: 'info',
-    description: 'least important level that is logged',
+    description: 'minimum log level',
   },
   {
     name: 'log-format',
@@ -129,21 +132,21 @@ export const OPTIONS = [
     type: 'text',
     default: '',
     secret: true,
-    description: 'id of the only access key to accept, instead of those in the data folder',
+    description: 'id of the only access key to accept; overrides the keys in the data directory',
   },
   {
     name: 'secret-key',
     type: 'text',
     default: '',
     secret: true,
-    description: 'secret key that belongs to access-key',
+    description: 'secret key for access-key',
   },
   {
     name: 'credentials-file',
     type: 'file',
     default: '',
     description:
-      'file of access keys that several servers share, instead of those in the data folder',
+      'file of access keys shared by several servers; overrides the keys in the data directory',
   },
   {
     name: 'account-id',
@@ -157,29 +160,29 @@ export const OPTIONS = [
     type: 'file',
     default: '',
     description:
-      'file of the certificate and of those that it is signed by, in PEM form: the port then speaks ' +
-      'HTTPS only; read again when it changes',
+      'PEM file with the certificate chain; the port then serves ' +
+      'HTTPS only; reloaded when it changes',
   },
   {
     name: 'tls-key',
     type: 'file',
     default: '',
-    description: 'file of the private key that belongs to tls-cert, in PEM form and not encrypted',
+    description: 'PEM file with the unencrypted private key for tls-cert',
   },
   {
     name: 'tls-ca',
     type: 'file',
     default: '',
     description:
-      'file of authorities, in PEM form, that sign certificates of other members, besides those ' +
-      'that this system trusts',
+      'PEM file with the CA certificates used to verify other members, in addition to ' +
+      'the system trust store',
   },
   {
     name: 'tls-name',
     type: 'text',
     default: '',
     description:
-      'host name that certificates of other members are for, when it is not the host in their ' +
+      'host name to verify in the certificates of other members, if not the host in their ' +
       'addresses',
   },
   {
@@ -188,36 +191,36 @@ export const OPTIONS = [
     type: 'bytes',
     default: '100%',
     description:
-      'most memory for the whole process; bytes, or % of the memory of its container or machine',
+      'maximum memory for the whole process; bytes, or % of the memory of its container or machine',
   },
   {
     name: 'memory-store-limit',
     type: 'bytes',
     default: '50%',
     description:
-      'most memory for recent rows before writes are throttled; bytes, or % of memory-limit ' +
-      "without the server's own needs, as for the next two",
+      'size of the memory store at which writes are throttled; bytes, or % of memory-limit ' +
+      "minus the server's fixed overhead (also for the next two options)",
   },
   {
     name: 'query-memory-limit',
     type: 'bytes',
     default: '25%',
-    description: 'most memory for all running queries together before they spill to disk',
+    description: 'maximum memory for all running queries together before they spill to disk',
   },
   {
     name: 'object-cache-limit',
     type: 'bytes',
     default: 'auto',
     description:
-      'most memory for decoded objects of the magnetic store; auto: 10%, and half of what the ' +
-      'memory store has free',
+      'maximum size of the in-memory cache of magnetic store objects; auto: 10%, plus half of the ' +
+      'free space in the memory store',
   },
   {
     name: 'object-files-limit',
     type: 'bytes',
     default: '32G',
     description:
-      'most disk space for copies of older data that is stored elsewhere; it has to hold all that ' +
+      'maximum disk space for local copies of remote objects; it must fit all the objects that ' +
       'one query reads',
   },
   {
@@ -225,7 +228,7 @@ export const OPTIONS = [
     type: 'bytes',
     default: '32G',
     description:
-      'most disk space for all running queries together; some space always stays free for the log',
+      'maximum disk space that all running queries may spill to; some is always reserved for the WAL',
   },
   {
     name: 'keep-deleted',
@@ -233,7 +236,7 @@ export const OPTIONS = [
     min: 0,
     max: 8760,
     default: 24,
-    description: 'hours for which UNDELETE can bring deleted rows and tables back',
+    description: 'hours for which UNDELETE can restore deleted rows and tables',
   },
   {
     name: 'write-threads',
@@ -241,7 +244,7 @@ export const OPTIONS = [
     min: 0,
     max: 16,
     default: 1,
-    description: 'threads that check and decode writes before the main thread stores them',
+    description: 'threads that validate and decode writes before the main thread stores them',
   },
   {
     name: 'query-workers',
@@ -257,15 +260,15 @@ export const OPTIONS = [
     type: 'text',
     default: '',
     description:
-      'address of an S3-compatible store: for a cluster, which has its objects in Amazon S3 when ' +
-      'this is not given; for a server alone, to have the buckets of its users there',
+      'URL of an S3-compatible store; a cluster keeps its objects there (by default in Amazon S3), ' +
+      'and a single server keeps the buckets of its users there',
   },
   {
     name: 's3-access-key',
     type: 'text',
     default: '',
     secret: true,
-    description: 'access key id for this store; without it, keys are found as in the AWS SDKs',
+    description: 'access key id for this store; defaults to the AWS SDK credential chain',
   },
   {
     name: 's3-secret-key',
@@ -279,44 +282,44 @@ export const OPTIONS = [
     type: 'text',
     default: '',
     description:
-      'buckets of this store that accounts beside the own one may use, as ACCOUNT:BUCKET,…; a * at ' +
-      'the end of a name stands for any characters',
+      'buckets of this store that accounts other than account-id may use, as ACCOUNT:BUCKET,…; a * at ' +
+      'the end of a name is a wildcard',
   },
   {
     name: 'sns-endpoint',
     type: 'text',
     default: '',
     description:
-      'where notifications of scheduled queries are published to their topics: aws for Amazon SNS, ' +
-      'or the address of a service with the same API; without it none are',
+      'where to publish notifications of scheduled queries: aws for Amazon SNS, ' +
+      'or the URL of an SNS-compatible service; if unset, nothing is published to topics',
   },
   {
     name: 'sns-access-key',
     type: 'text',
     default: '',
     secret: true,
-    description: 'access key id for it; Amazon SNS needs none if the AWS SDKs find keys themselves',
+    description: 'access key id for SNS; Amazon SNS defaults to the AWS SDK credential chain',
   },
   {
     name: 'sns-secret-key',
     type: 'text',
     default: '',
     secret: true,
-    description: 'secret access key for it',
+    description: 'secret access key for SNS',
   },
   {
     name: 'notify-webhook',
     type: 'text',
     default: '',
     secret: true,
-    description: 'address to which notifications of scheduled queries are posted',
+    description: 'URL to which notifications of scheduled queries are posted',
   },
   {
     name: 'notify-webhook-key',
     type: 'text',
     default: '',
     secret: true,
-    description: 'key that signs these requests: whsec_ and 24 to 64 bytes in base64',
+    description: 'key that signs webhook requests: whsec_ followed by 24 to 64 bytes in base64',
   },
   {
     opens: 'Other engines',
@@ -325,8 +328,7 @@ export const OPTIONS = [
     min: 0,
     max: 3600,
     default: 300,
-    description:
-      'seconds for which engines that ask for a table by Iceberg get the same snapshot of its rows',
+    description: 'seconds for which the Iceberg catalog reuses the snapshot of a table',
   },
   ...BACKUP_OPTIONS,
   {
@@ -335,29 +337,29 @@ export const OPTIONS = [
     type: 'text',
     default: '',
     description:
-      'NATS servers as host:port,host:port; makes this process part of the cluster that uses them; ' +
-      'with tls:// before the first, servers without TLS are refused',
+      'NATS servers as host:port,host:port; this process joins the cluster that uses them; ' +
+      'prefix the first with tls:// to require TLS',
   },
   {
     name: 'nats-user',
     type: 'text',
     default: '',
-    description: 'user of the NATS servers, if they ask for one',
+    description: 'NATS user name, if the servers require authentication',
   },
   {
     name: 'nats-password',
     type: 'text',
     default: '',
     secret: true,
-    description: 'password of this user; without a user, the token that the servers ask for',
+    description: 'NATS password, or the authentication token if nats-user is not set',
   },
   {
     name: 'nats-monitors',
     type: 'text',
     default: '',
     description:
-      'monitoring of the NATS servers (http in their configuration) as host:port,host:port; ' +
-      'without it, port 8222 of the servers in nats',
+      'monitoring endpoints of the NATS servers (http in their configuration) as host:port,host:port; ' +
+      'defaults to port 8222 of the servers in nats',
   },
   {
     name: 'role',
@@ -372,21 +374,19 @@ export const OPTIONS = [
     name: 'zone',
     type: 'text',
     default: '',
-    description:
-      'zone of this process, which is the name of a NATS server; a gateway may have none',
+    description: 'zone of this process, which is the name of a NATS server; optional for a gateway',
   },
   {
     name: 'member',
     type: 'text',
     default: '',
-    description: 'name of this member, unique in its cluster; host and port when it is not given',
+    description: 'name of this member, unique in its cluster; defaults to its host and port',
   },
   {
     name: 'member-url',
     type: 'text',
     default: '',
-    description:
-      'address at which other members reach this one, when it is not the one it listens on',
+    description: 'URL advertised to other members, if it differs from the listen address',
   },
   {
     name: 'shards',
@@ -395,7 +395,7 @@ export const OPTIONS = [
     max: 64,
     default: 6,
     description:
-      'number of parts that a new cluster divides its hot rows into; it cannot be changed later',
+      'number of shards that a new cluster divides its hot rows into; it cannot be changed later',
   },
   {
     name: 'bucket',
@@ -411,20 +411,21 @@ export const OPTIONS = [
     max: 8,
     default: 1,
     description:
-      'number of cells to run on this machine; with more than 1, also a server for their discovery',
+      'number of cells to run on this machine; more than 1 also starts a discovery server',
   },
   {
     name: 'cells-file',
     type: 'file',
     default: '',
-    description: 'file of the cells with their addresses and accounts; read again when it changes',
+    description:
+      'file that lists the cells with their addresses and accounts; reloaded when it changes',
   },
   {
     name: 'cell',
     type: 'text',
     default: '',
     description:
-      'which cell of the cells file this server is; without it, it only answers DescribeEndpoints',
+      'name of this server in cells-file; if unset, the server only serves DescribeEndpoints',
   },
   {
     opens: 'Tests and fine tuning',
@@ -432,7 +433,7 @@ export const OPTIONS = [
     type: 'choice',
     choices: ['system', 'manual'],
     default: 'system',
-    description: 'with manual, time stands still until it is advanced, which is meant for tests',
+    description: 'for tests: a manual clock is frozen until it is advanced',
   },
   {
     name: 'tile-rows',
@@ -440,7 +441,7 @@ export const OPTIONS = [
     min: 16,
     max: 100_000_000,
     default: 2_000_000,
-    description: 'rows in a tile of the memory store before the next tile is begun',
+    description: 'rows in a tile of the memory store before a new tile is started',
   },
   {
     name: 'fragment-cells',
@@ -449,14 +450,14 @@ export const OPTIONS = [
     max: 1_000_000_000,
     default: 8_000_000,
     description:
-      'number of older values from which a cluster divides a query; each part reads about as many',
+      'magnetic store values per query fragment; a cluster distributes queries that read more',
   },
   {
     name: 'fragment-groups-limit',
     type: 'bytes',
     default: '128M',
     description:
-      'most memory for the groups of a divided query; a query with more groups is not divided',
+      'maximum memory for the groups of a distributed query; a larger one is not distributed',
   },
   {
     name: 'query-parts',
@@ -465,13 +466,13 @@ export const OPTIONS = [
     max: 64,
     default: 1,
     isRetired: true,
-    description: 'without effect; accepted because an earlier release had it',
+    description: 'deprecated and ignored; accepted for compatibility with earlier releases',
   },
   {
     name: 'crash-at',
     type: 'text',
     default: '',
-    description: 'for tests: step of background work at which the process kills itself',
+    description: 'for tests: crash point in background work at which the process kills itself',
   },
 ] as const satisfies readonly Option[];
 

@@ -1,14 +1,14 @@
 /**
- * The authorities that this system trusts to sign certificates of servers.
+ * The system's trusted CA certificates.
  *
- * Node.js has a list of its own, and lacks what an administrator has added to the system's. It is
- * used only where the system has none, such as in small containers.
+ * The list bundled with Node.js lacks CAs that an administrator has added, so it is used only where
+ * the system has no trust store, such as in minimal containers.
  */
 import { readFileSync } from 'node:fs';
 import { createSecureContext, rootCertificates, type SecureContext } from 'node:tls';
 import type { Certificate } from './certificate.ts';
 
-/** Where systems keep the list, the first one that exists counts. */
+/** Locations of the system trust store. The first one that exists is used. */
 const SYSTEM_FILES = [
   // Debian, Ubuntu, Arch Linux
   '/etc/ssl/certs/ca-certificates.crt',
@@ -20,7 +20,7 @@ const SYSTEM_FILES = [
   '/etc/ssl/cert.pem',
 ];
 
-/** Variables by which Node.js and the AWS SDKs are told of further authorities. */
+/** Environment variables that give Node.js and the AWS SDKs additional CA certificates. */
 const FURTHER_FILES = ['NODE_EXTRA_CA_CERTS', 'AWS_CA_BUNDLE'];
 
 /** In PEM form, as `node:tls` takes them. */
@@ -31,8 +31,8 @@ function systemAuthorities(): readonly string[] {
 }
 
 /**
- * For connections to servers that are signed by an authority of the system, or one of these. The
- * certificate is for servers that ask for one. This takes a tenth of a second.
+ * Returns a client context that trusts the system's CAs and `authorities`. `certificate` is the
+ * client certificate for mutual TLS. Creating a context takes about 100 ms.
  */
 export function secureContext(authorities = '', certificate?: Certificate): SecureContext {
   const ca = [...systemAuthorities(), authorities].filter(Boolean);

@@ -1,10 +1,9 @@
 /**
- * The certificate by which a server shows who it is, and the private key that belongs to it, in two
- * PEM files. The server's own certificate comes first, then those of the authorities in between.
+ * The server's TLS certificate and private key, in two PEM files. The leaf certificate comes first,
+ * followed by the intermediates.
  *
- * A pair is accepted as a whole or not at all. The error message names the setting and its file,
- * and what has to be in it. Whether clients trust the certificate, and whether it has expired, is
- * not judged here.
+ * The pair is accepted or rejected as a whole. Errors name the setting, its file, and the expected
+ * contents. Trust and expiry are not checked on loading.
  */
 import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
@@ -26,7 +25,7 @@ export interface Certificate {
 /** The certificate of a server, which may be renewed while it runs. */
 export interface OwnCertificate {
   current(): Certificate;
-  /** Calls back with each later one. */
+  /** Calls back with each renewed certificate. */
   onRenewal(callback: (certificate: Certificate) => void): void;
 }
 
@@ -103,7 +102,7 @@ export function expiryOf({ own }: Certificate): number {
   return Date.parse(own.validTo) / 1000;
 }
 
-/** Whether the certificate is valid at this time, whoever has signed it. */
+/** Whether the time is within the certificate's validity period. The signature is not checked. */
 export function isTimely({ own }: Certificate, nowMs: number): boolean {
   return Date.parse(own.validFrom) <= nowMs && nowMs <= Date.parse(own.validTo);
 }
