@@ -1,16 +1,16 @@
 /**
  * Opens the buckets through which users exchange files with the server:
  *
- *   a server alone                    in its data folder; its own port answers clients of S3
- *   a server alone, --s3-endpoint     in that store
- *   a member of a cluster             in the store that has the cluster's objects
+ *   single server                  in its data directory; it serves the S3 API on its own port
+ *   single server, --s3-endpoint   in that store
+ *   cluster member                 in the store that holds the cluster's objects
  *
- * Each account has the buckets in the data folder to itself. Those of a store are the same for all
- * accounts, so an account reaches only what the rule of the store allows it (access/store-rule.ts).
+ * Buckets in the data directory are private to each account. Buckets in a store are shared, so an
+ * account can access only those that the store rule allows (access/store-rule.ts).
  *
- * Only --s3-endpoint moves the buckets of a server alone to a store. AWS's own variables
- * (AWS_ENDPOINT_URL and others) are often set for other programs of the same shell, and may even
- * name this server. They only tell the keys for a store that was chosen.
+ * Only --s3-endpoint moves a single server's buckets to a store. AWS variables such as
+ * AWS_ENDPOINT_URL are often set for other programs in the same shell, and may even point to this
+ * server. They only supply the credentials for a store that was configured explicitly.
  */
 import type { StoreRule } from '../access/api.ts';
 import { assertDefined } from '../base/assert.ts';
@@ -28,7 +28,7 @@ import type { Storage } from './storage.ts';
 
 export interface OpenBuckets {
   readonly buckets: BucketsOf;
-  /** The same, if they are in the data folder. */
+  /** The same buckets, if they are in the data directory. */
   readonly ownBuckets: DirectoryBucketsOf | undefined;
   close(): void;
 }

@@ -1,6 +1,6 @@
 /**
- * The cells that this process knows: itself alone, or those of the cells file, which it follows
- * while it runs. A version of the file that cannot be used changes nothing.
+ * The cells known to this process: just itself, or those in the cells file, which is reloaded when
+ * it changes. An invalid version of the file is ignored.
  */
 import {
   type CellDirectory,

@@ -1,9 +1,10 @@
 /**
- * The certificate of this process, and the authorities by which it knows others. Their files are
- * read again when they change. What cannot be used then changes nothing, and is logged once.
+ * This process's TLS certificate, and the CAs with which it verifies peers. The files are reloaded
+ * when they change; invalid contents are logged once and ignored.
  *
- * A start accepts an expired certificate: clients refuse it and say why, and a server that did not
- * start would help nobody. Later an expired one does not replace one that is valid.
+ * An expired certificate is accepted at startup, because clients then reject it with a clear
+ * reason, which helps more than a server that is down. On reload, an expired certificate never
+ * replaces a valid one.
  */
 import { systemClock } from '../host/clock.ts';
 import type { Config } from '../host/config/config.ts';
@@ -25,7 +26,7 @@ import {
 export interface Certificates {
   /** Undefined for a process that speaks plain HTTP. */
   readonly own: OwnCertificate | undefined;
-  /** Returns authorities that are trusted besides those of the system, in PEM form. */
+  /** Returns the CA certificates, as PEM, that are trusted in addition to the system's. */
   readonly authorities: () => string;
 }
 
@@ -74,7 +75,7 @@ function later(current: Certificate, next: Certificate): Certificate {
   throw new InvalidCertificate(`the new certificate is valid from ${validFrom} until ${validTo}`);
 }
 
-/** A server on its own has nobody to know. */
+/** A single server has no peers to verify. */
 function openAuthorities({ cluster, authoritiesFile: path }: Config, logger: Logger): () => string {
   if (cluster === undefined || path === undefined) return () => '';
   const check = (text: string) => firstCertificate('tls-ca', path, text);

@@ -1,6 +1,6 @@
 /**
- * Where a member of a cluster keeps its state: logs, metadata and bus are on the NATS servers,
- * objects in a bucket. Its data folder holds only copies.
+ * Storage of a cluster member: WALs, metadata and the message bus are in NATS, and objects are in a
+ * bucket. The data directory holds only cached copies.
  */
 
 import { BackupWatermark } from '../backup/api.ts';
@@ -30,11 +30,8 @@ import { JetStreamLogs, type LogObserver } from '../substrate/wal/api.ts';
 import { bucketDirOf, METADATA_LOG, magneticDirOf, spillDirOf } from './data-directory.ts';
 import type { ClusterSubstrate, Storage } from './storage.ts';
 
-/**
- * Time after which the last answer about the NATS servers says nothing any more. They choose
- * another leader within nine seconds.
- */
-const ANSWER_MS_MAX = 15_000;
+/** Age at which the last known NATS status is stale. A leader election takes up to nine seconds. */
+const STATUS_AGE_MS_MAX = 15_000;
 
 export interface ClusterStorageOptions {
   readonly cluster: ClusterConfig;
@@ -44,12 +41,14 @@ export interface ClusterStorageOptions {
   readonly dataDir: string;
   readonly observer: LogObserver;
   readonly onLockLost: (cause: Error) => void;
-  /** Called with a sentence when the NATS servers may lose acknowledged rows, or the store is away. */
+  /**
+   * Called with a message if NATS may lose acknowledged rows, or the object store is unreachable.
+   */
   readonly onWarning: (sentence: string) => void;
   readonly security: NatsSecurity;
   /** Whether a backup copies what is stored. */
   readonly hasBackup: boolean;
-  /** Whether logs of rows begin anew that are gone. */
+  /** Whether to recreate missing WALs as empty. */
   readonly acceptLoss?: boolean;
 }
 
@@ -145,14 +144,14 @@ function lostLog(open: Storage['openMetadataLog']): NonNullable<Storage['lostMet
       await log.close();
       return records;
     },
-    // The NATS servers give the next record its place, whatever was lost.
+    // NATS assigns the index of the next record, regardless of what was lost.
     replace: async () => {},
   };
 }
 
 /**
- * Throws the error. If NATS is silent, it says which of the servers are the reason: while some do
- * not answer, others may complain of that.
+ * Rethrows the error. If NATS is unresponsive, it names the servers at fault, preferring
+ * unreachable ones, because the others may only be reporting their absence.
  */
 function explain(error: unknown, { servers }: ServersState): never {
   if (!(error instanceof NatsSilent)) throw error;
@@ -168,24 +167,24 @@ function explain(error: unknown, { servers }: ServersState): never {
 }
 
 /**
- * Remembers what was last heard of the servers, so that metrics need not wait for an answer. While
- * nobody leads the metadata, each server is judged by what it says of itself.
+ * Caches the last known status of the NATS servers, so that metrics need not wait for a response.
+ * While the metadata stream has no leader, each server's self-reported health is used.
  */
 function watchServers(
-  ask: () => Promise<StreamServers>,
+  fetchStatus: () => Promise<StreamServers>,
   state: () => ServersState,
 ): Pick<ClusterSubstrate, 'metadataZone' | 'natsServers'> {
   let last: StreamServers | undefined;
   let lastMs = 0;
   return {
     async metadataZone() {
-      last = await ask();
+      last = await fetchStatus();
       lastMs = systemClock.elapsedMs();
       return last.leader;
     },
     natsServers() {
       const { leader, ready = [], behind = [] } = last ?? {};
-      const isKnown = leader !== undefined && systemClock.elapsedMs() - lastMs < ANSWER_MS_MAX;
+      const isKnown = leader !== undefined && systemClock.elapsedMs() - lastMs < STATUS_AGE_MS_MAX;
       const { servers } = state();
       const fit = leader === undefined ? ready : [leader, ...ready];
       const isFit = (name: string) =>

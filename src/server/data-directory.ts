@@ -1,21 +1,21 @@
 /**
- * The files of a data folder. The server fills it, and `tessera inspect` reads it.
+ * The layout of a data directory. The server writes it, and `tessera inspect` reads it.
  *
- *   <data>/lock-*            held while a server uses the folder
- *   <data>/log/<name>/       logs: `metadata`, `shard-0`
- *   <data>/extents/          how far each log reaches, in case that files of it are lost
- *   <data>/set-aside/<time>/ files that a start has replaced because it was told to accept a loss
- *   <data>/objects/          snapshots of the metadata, sealed rows, reports
+ *   <data>/lock-*            held while a server uses the directory
+ *   <data>/log/<name>/       the metadata log (`metadata`) and the WAL (`shard-0`)
+ *   <data>/extents/          how far each log extends, to detect lost segment files
+ *   <data>/set-aside/<time>/ files that were replaced at a start with --accept-loss
+ *   <data>/objects/          metadata snapshots, sealed rows, reports
  *   <data>/buckets/<name>/   files that users exchange with the server
- *   <data>/magnetic/drafts/  objects that are being written; emptied by each start
- *   <data>/magnetic/files/   copies of objects that are kept elsewhere
- *   <data>/backup/           what was copied to the backup, and what was not yet
- *   <data>/spill/<worker>/   data for which running queries have no memory; emptied by each start
+ *   <data>/magnetic/drafts/  staging files of objects being written; emptied at startup
+ *   <data>/magnetic/files/   local copies of remote objects
+ *   <data>/backup/           progress of the backup
+ *   <data>/spill/<worker>/   spill files of running queries; emptied at startup
  */
 
-/** The name of the log of databases, tables, schemas and tiles. Its snapshots' keys begin so. */
+/** Name of the log of databases, tables, schemas and tiles, and the key prefix of its snapshots. */
 export const METADATA_LOG = 'metadata';
-/** The name of the log of rows of a server alone, which has one shard. */
+/** Name of the WAL of a single server, which has one shard. */
 export const SHARD_LOG = shardLogName(0);
 
 export function shardLogName(shard: number): string {
@@ -30,7 +30,7 @@ export function extentDirOf(dataDir: string): string {
   return `${dataDir}/extents`;
 }
 
-/** The folder for files that a start sets aside; `time` is that of the start. */
+/** The directory for files that are set aside at startup; `time` is the start time. */
 export function asideDirOf(dataDir: string, time: Date): string {
   return `${dataDir}/set-aside/${time.toISOString().replaceAll(':', '-')}`;
 }

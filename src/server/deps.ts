@@ -1,4 +1,4 @@
-/** What every part of a server needs, and how the server ends when a part has failed for good. */
+/** The dependencies shared by all server components, and the handling of fatal errors. */
 
 import type { Readiness } from '../api/admin/api.ts';
 import type { Clock } from '../host/clock.ts';
@@ -19,8 +19,8 @@ export interface ServerDeps {
 }
 
 /**
- * Ends the process, as it could not keep what it acknowledges from now on. A restart recovers
- * everything that was acknowledged before.
+ * Terminates the process, because it can no longer guarantee durability. A restart recovers
+ * everything that was acknowledged.
  */
 export function fatal(
   { logger, platform }: Pick<ServerDeps, 'logger' | 'platform'>,

@@ -1,7 +1,7 @@
 /**
- * A server that only gives addresses: it answers DescribeEndpoints for every account, like the
- * service's regional hosts, and UnknownOperationException to everything else. It keeps nothing, so
- * several of them may share one name. Every cell gives the same answers, too.
+ * A server for endpoint discovery only. Like Timestream's regional hosts, it serves
+ * DescribeEndpoints for every account, and returns UnknownOperationException otherwise. It is
+ * stateless, so several can share one host name. Every cell returns the same endpoints, too.
  */
 import { resolve } from 'node:path';
 import { operateRoutes, Readiness } from '../api/admin/api.ts';
@@ -19,11 +19,11 @@ import { explainStart } from './start-failure.ts';
 
 export interface DiscoveryServer {
   readonly url: string;
-  /** Answers the requests that have begun, then ends. */
+  /** Drains in-flight requests, then stops. */
   stop(): Promise<void>;
 }
 
-/** The longest that an answer under way may take once the server has been told to stop. */
+/** Timeout for draining in-flight requests at shutdown. */
 const DRAIN_MS_MAX = 5_000;
 
 /** Throws StartFailure. */
@@ -37,7 +37,7 @@ export async function startDiscovery(config: Config, logger: Logger): Promise<Di
     const routes = operateRoutes(operate);
     const callers = callersOf(config, credentials, logger);
     const guard = newGuard({ registry, logger }, callers);
-    const door = newHttpServer({
+    const httpServer = newHttpServer({
       config,
       certificates: openCertificates(config, logger),
       callers,
@@ -47,15 +47,15 @@ export async function startDiscovery(config: Config, logger: Logger): Promise<Di
       routes,
     });
     const cells = await openCells(config, logger);
-    door.open([{ name: 'DescribeEndpoints', run: describeEndpoints({ cells }) }]);
-    const { port, url } = await listenAt(door, config);
+    httpServer.open([{ name: 'DescribeEndpoints', run: describeEndpoints({ cells }) }]);
+    const { port, url } = await listenAt(httpServer, config);
     readiness.ready();
     logger.info({ port }, 'ready, for discovery only');
     return {
       url,
       async stop() {
         readiness.draining();
-        await door.drain(AbortSignal.timeout(DRAIN_MS_MAX));
+        await httpServer.drain(AbortSignal.timeout(DRAIN_MS_MAX));
       },
     };
   } catch (error) {

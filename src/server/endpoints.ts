@@ -1,4 +1,4 @@
-/** Makes the HTTP server for clients, with the access keys that it accepts. */
+/** Builds the HTTP server for clients, its endpoints, and the access keys that it accepts. */
 import { AuditLog, Callers, KeyGuard, refusalCounter, StoreRule } from '../access/api.ts';
 import {
   clockRoutes,
@@ -82,7 +82,7 @@ export function newWriteThreads(
   return new WriteThreads({ threads: config.writeThreads, secretOf, logger, requests });
 }
 
-/** Refuses those who send many wrong signatures, at all doors of a process together. */
+/** Throttles clients that send many invalid signatures, across all endpoints of the process. */
 export function newGuard(
   { registry, logger }: Pick<EndpointOptions, 'registry' | 'logger'>,
   callers: Callers,
@@ -116,22 +116,22 @@ export function newHttpServer({ config, callers, ...deps }: EndpointOptions): Ap
   });
 }
 
-/** This member as the others know it. With a certificate it has no address without TLS. */
+/** The identity that this member advertises. With a certificate, its URL is always HTTPS. */
 export function memberOf({ member, memberUrl, zone }: ClusterConfig, url: string) {
   const isSecure = url.startsWith('https:');
   const reached = (isSecure ? memberUrl?.replace(/^http:/, 'https:') : memberUrl) ?? url;
   return { name: member ?? new URL(reached).host, zone, url: reached };
 }
 
-/** Lets clients connect, and returns the port and the URL by which those of this machine do so. */
+/** Starts listening, and returns the port and the URL for local clients. */
 export async function listenAt(
-  door: ApiServer,
-  { host, port: wanted }: Pick<Config, 'host' | 'port'>,
+  httpServer: ApiServer,
+  { host, port: requestedPort }: Pick<Config, 'host' | 'port'>,
 ): Promise<{ readonly port: number; readonly url: string }> {
-  const port = await door.listen(wanted, host);
-  const certificate = door.certificate?.current();
+  const port = await httpServer.listen(requestedPort, host);
+  const certificate = httpServer.certificate?.current();
   if (certificate === undefined) return { port, url: urlOf('http', host, port) };
-  // Many certificates for this machine are for its name alone.
+  // Local certificates are often issued only for the name `localhost`.
   const isNamed = isLoopback(host) && !isFor(certificate, host) && isFor(certificate, 'localhost');
   return { port, url: urlOf('https', isNamed ? 'localhost' : host, port) };
 }
@@ -152,7 +152,7 @@ export function newProtocolEndpoints(
   });
 }
 
-/** What engines beside this one read tables by (docs/guides/iceberg.md). */
+/** The endpoints through which other engines read tables (docs/guides/iceberg.md). */
 export interface IcebergEndpoints {
   readonly catalog: IcebergCatalog;
   readonly files: GivenFiles;
@@ -189,7 +189,7 @@ export interface ServiceEndpoints {
   readonly all: readonly ServiceEndpoint[];
 }
 
-/** Answers clients of S3, IAM and STS, who use the same access keys. */
+/** Builds the S3, IAM and STS endpoints, which share the server's access keys. */
 export function newServiceEndpoints(
   { config, logger }: ServerDeps,
   callers: Callers,
@@ -201,26 +201,26 @@ export function newServiceEndpoints(
   const hosts = ['localhost', ...(publicUrl === undefined ? [] : [new URL(publicUrl).hostname])];
   const s3 = new S3Endpoint({ secretOf, callerOf, guard, serves, region, hosts, logger, given });
   const deps = { secretOf, callerOf, guard, region, logger };
-  const queryDoors = [STS, iamApi(callers)].map((api) => new QueryApiEndpoint(api, deps));
-  return { s3, all: [s3, ...queryDoors] };
+  const queryEndpoints = [STS, iamApi(callers)].map((api) => new QueryApiEndpoint(api, deps));
+  return { s3, all: [s3, ...queryEndpoints] };
 }
 
 export function openHttpServer(
-  parts: ServerDeps,
+  context: ServerDeps,
   deps: {
     readonly callers: Callers;
     readonly guard: KeyGuard;
     readonly routes: readonly HttpRoute[];
     readonly serviceEndpoints: readonly ServiceEndpoint[];
-    /** Gives what a reset of the server needs; undefined until it serves. */
+    /** Returns the components that a reset needs; undefined until the server is ready. */
     readonly server: () => ResettableServer | undefined;
   },
 ): ApiServer {
-  const { clock, config, readiness, registry } = parts;
+  const { clock, config, readiness, registry } = context;
   const { callers, guard, serviceEndpoints, server } = deps;
   const operate = operateRoutes({ readiness, registry, clock: systemClock, version: VERSION });
   const { inMemory } = config;
   const moving = clock instanceof ManualClock ? clockRoutes({ clock, inMemory, server }) : [];
   const routes = [...operate, ...consoleRoutes(), ...deps.routes, ...moving];
-  return newHttpServer({ ...parts, callers, guard, routes, serviceEndpoints });
+  return newHttpServer({ ...context, callers, guard, routes, serviceEndpoints });
 }

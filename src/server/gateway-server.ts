@@ -1,10 +1,10 @@
 /**
- * A gateway of a cluster. Clients connect to it, so that they need not know the members.
+ * A cluster gateway. Clients connect to it, so that they need not know the members.
  *
- *   NATS servers ──► who is there ─┐
- *   client ──► its request ────────┴─► a member that is well
+ *   NATS servers ──► membership ───┐
+ *   client ──► request ────────────┴─► a healthy member
  *
- * A gateway keeps nothing, on disk or in memory, and knows no keys, so there may be any number.
+ * A gateway is stateless and has no access keys, so any number of them can run.
  */
 
 import { operateRoutes, Readiness } from '../api/admin/api.ts';
@@ -29,11 +29,11 @@ import { stopInOrder } from './stop-in-order.ts';
 
 export interface GatewayServer {
   readonly url: string;
-  /** Answers the requests that have begun, then ends. */
+  /** Drains in-flight requests, then stops. */
   stop(): Promise<void>;
 }
 
-/** The longest that an answer under way may take once the gateway has been told to stop. */
+/** Timeout for draining in-flight requests at shutdown. */
 const DRAIN_MS_MAX = 10_000;
 /** A gateway needs no keys, as members verify signatures. */
 const NO_KEYS = { keys: [], file: undefined };
@@ -69,14 +69,14 @@ async function start(config: Config, logger: Logger): Promise<GatewayServer> {
   const gateway = new Gateway({ members, clock, timers, outgoing, metrics });
   const readiness = new Readiness();
   const routes = operateRoutes({ readiness, registry, clock, version: VERSION });
-  const door = newHttpServer({
+  const httpServer = newHttpServer({
     ...deps,
     callers: callersOf(config, NO_KEYS, logger),
     registry,
     routes,
     gateway,
   });
-  const { port, url } = await listenAt(door, config);
+  const { port, url } = await listenAt(httpServer, config);
   readiness.starting({ step: 'waiting for a member' });
   logger.info({ port }, 'waiting for a member');
   while (members.isEmpty) await timers.sleep(SHARD_WATCH_MS);
@@ -86,7 +86,7 @@ async function start(config: Config, logger: Logger): Promise<GatewayServer> {
     url,
     async stop() {
       readiness.draining();
-      await door.drain(AbortSignal.timeout(DRAIN_MS_MAX));
+      await httpServer.drain(AbortSignal.timeout(DRAIN_MS_MAX));
       outgoing.close();
       members.stop();
       await stopInOrder({ bus: () => bus.close(), nats: () => connection.close() }, logger);

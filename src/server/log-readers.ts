@@ -1,6 +1,6 @@
 /**
- * Reads logs that other members write, in turns. Each reader stays open between two turns, because
- * it notices only by the next entries when a server had given it wrong ones.
+ * Reads the WALs of other members incrementally. A reader stays open between calls, because only
+ * later entries reveal that a server has given it wrong ones.
  */
 import type { LogIndex } from '../base/brand.ts';
 import type { FollowedLogs, LogEntry, LogFollower } from '../substrate/wal/api.ts';
@@ -19,7 +19,7 @@ export class LogReaders {
     this.#logs = logs;
   }
 
-  /** Yields the entries from this one on, and waits where there are no more. */
+  /** Yields the entries starting at `from`, and waits for more at the end of the log. */
   async *read(log: string, from: LogIndex): AsyncGenerator<LogEntry> {
     const reader = await this.#readerAt(log, from);
     for (;;) {

@@ -1,4 +1,4 @@
-/** Opens the magnetic store, and tells it which objects the catalog has given up. */
+/** Opens the magnetic store, and notifies it of objects that the catalog no longer references. */
 import {
   type Catalog,
   type CatalogChange,
@@ -45,7 +45,7 @@ export async function openMagneticStore(
     folder: storage.magneticDir,
     fileBytesMax: config.objectFilesBytesMax,
     timers,
-    // Objects that are set aside are deleted after a time, which a clock that is ahead would cut.
+    // Set-aside objects are deleted after a grace period, which a clock jump must not shorten.
     clock: await trustedClock({ clock, logger, ...keptIn }),
     disk,
     random,
@@ -97,7 +97,7 @@ function referencesOf(
   };
 }
 
-/** The reason why objects are given up: those of a tile that still has objects were replaced. */
+/** Why objects were retired. If their tile still has objects, they were replaced. */
 function reasonOf(
   { kind, tiles: { touched } }: Extract<CatalogChange, { readonly tiles: TileChanges }>,
   { tiles }: CatalogState,

@@ -40,7 +40,7 @@ export interface ListenerDeps {
   readonly callers: Callers;
   /** Whether the account of this access key belongs to this cell. */
   readonly serves: (accessKeyId?: string) => boolean;
-  /** The routes for other members, which answer already while this one recovers. */
+  /** Routes for other members, which are served even during recovery. */
   readonly memberRoutes: readonly HttpRoute[];
 }
 
@@ -110,14 +110,20 @@ export async function startMember<L extends Listener>(
   await callers.open(catalog, rows.catalogBarrier);
 
   const reading = openReading(context, stores, storage, disk);
-  const { room, objectCache, rivals } = reading;
-  const warm = platform.warmUp({ room, magnetic });
+  const { room: workerPool, objectCache, rivals: overlaps } = reading;
+  const warm = platform.warmUp({ room: workerPool, magnetic });
   const queries = newQueries(context, stores, { ...reading, later: () => ({ backup, writing }) });
-  const deps = { queries, objectCache, rivals, disk, notifying: await openNotifications(context) };
+  const deps = {
+    queries,
+    objectCache,
+    rivals: overlaps,
+    disk,
+    notifying: await openNotifications(context),
+  };
   const writing = startWriting(context, storage, { ...stores, callers, ...deps });
   Object.assign(forMembers, { readFragments: reading.readFragments, ingest: writing.ingest });
   const recovered = await recover(context, stores, writing);
-  await room.started();
+  await workerPool.started();
   await warm;
   await writing.begin();
   await backup.start({ ...stores, metrics: metrics.backup, disk });
@@ -151,7 +157,7 @@ async function stop(context: ServerDeps, storage: Storage, running: Running): Pr
   snapshots.close();
   const { logger, platform } = context;
   const isQuiet = await stopInOrder({ writing: () => writing.stop() }, logger, platform.timers);
-  // The backup has a timeout of its own, and gets its turn even if background work has not ended.
+  // The backup has its own timeout, and runs even if background work has not stopped.
   const isBackedUp = await backup.stop();
   const components = {
     queries: () => Promise.all([reading.objectCache.stop(), reading.room.stop()]),
@@ -163,10 +169,12 @@ async function stop(context: ServerDeps, storage: Storage, running: Running): Pr
 }
 
 /** Handles requests between members for the cases in which this member is itself the target. */
-function localHandlers(doors: MemberHandlers): Pick<SharedRowsOptions, 'takeHere' | 'readHere'> {
+function localHandlers(handlers: MemberHandlers): Pick<SharedRowsOptions, 'takeHere' | 'readHere'> {
   return {
-    takeHere: (decoded, rows) => assertDefined(doors.ingest, 'ingest').writeShards(decoded, rows),
-    readHere: (request, signal) => assertDefined(doors.readFragments, 'a reader')(request, signal),
+    takeHere: (decoded, rows) =>
+      assertDefined(handlers.ingest, 'ingest').writeShards(decoded, rows),
+    readHere: (request, signal) =>
+      assertDefined(handlers.readFragments, 'a reader')(request, signal),
   };
 }
 

@@ -1,7 +1,4 @@
-/**
- * Metrics of the disk that a server's data folder is on, of its backup, and of a member's place in
- * its cluster.
- */
+/** Metrics of the data directory's disk, of the backup, and of cluster membership. */
 import { Counter, Gauge } from 'prom-client';
 import type { BackupMetrics, BackupStatus } from '../backup/api.ts';
 import type { DiskMetrics } from '../host/disk-space.ts';
@@ -22,7 +19,7 @@ export function diskMetrics(
   return {
     withoutBackup: new Gauge({
       name: 'tessera_backup_missing',
-      help: 'Whether the server could have a backup, and has none that it writes itself.',
+      help: '1 if a single, durable server has no continuous backup configured.',
       registers,
     }),
     backup: {
@@ -35,17 +32,17 @@ export function diskMetrics(
     },
     size: new Gauge({
       name: 'tessera_disk_size_bytes',
-      help: 'Size of the disk that the data folder is on.',
+      help: 'Size of the disk that holds the data directory.',
       registers,
     }),
     free: new Gauge({
       name: 'tessera_disk_free_bytes',
-      help: 'Free space of the disk that the data folder is on.',
+      help: 'Free space of the disk that holds the data directory.',
       registers,
     }),
     spilled: new Gauge({
       name: 'tessera_disk_spilled_bytes',
-      help: 'Disk space that running queries take because they have no memory left.',
+      help: 'Disk space used by the spill files of running queries.',
       registers,
     }),
     full: new Gauge({
@@ -55,7 +52,7 @@ export function diskMetrics(
     }),
     short: new Counter({
       name: 'tessera_disk_short_total',
-      help: 'How often the disk was almost full, so that writes were refused.',
+      help: 'How often the disk was almost full, so that writes were throttled.',
       registers,
     }),
   };
@@ -99,11 +96,11 @@ function copiedBytes(registry: Registry): BackupMetrics['bytes'] {
 /** What a member knows of its cluster, read when metrics are requested. */
 export interface ClusterUsage {
   readonly clockAheadMs: number;
-  /** Members that are there, by zone; 0 for a zone whose members have fallen silent. */
+  /** Live members by zone; 0 for a zone whose members have stopped sending heartbeats. */
   readonly members: ReadonlyMap<string, number>;
   /** Whether each NATS server has all metadata. */
   readonly natsServers: ReadonlyMap<string, boolean>;
-  /** What the NATS servers say of themselves. */
+  /** The status that the NATS servers report. */
   readonly natsState: ServersState;
   readonly shardsOwned: number;
   readonly shardsWithoutOwner: number;
@@ -116,23 +113,23 @@ export function clusterMetrics(registry: Registry, usage: () => ClusterUsage): v
   const numbers: readonly (readonly [name: string, help: string, value: () => number])[] = [
     [
       'clock_ahead_seconds',
-      "What this machine's clock is ahead of the clocks of most members; negative if behind.",
+      "How far this machine's clock is ahead of most members; negative if behind.",
       () => usage().clockAheadMs / 1000,
     ],
-    ['shards_owned', 'Shards whose rows this member takes.', () => usage().shardsOwned],
+    ['shards_owned', 'Shards that this member owns.', () => usage().shardsOwned],
     [
       'shards_without_owner',
-      'Shards whose rows no member takes, as this one hears the others.',
+      'Shards without an owner, as seen by this member.',
       () => usage().shardsWithoutOwner,
     ],
     [
       'copies_missing',
-      'Shards that this member should hold for its zone, and has not read yet.',
+      'Shards that this member should replicate for its zone, but has not loaded yet.',
       () => usage().copiesMissing,
     ],
     [
       'copies_behind_entries',
-      'Writes of other members that the copy here lacks which is the furthest behind.',
+      'Largest replication lag among the replicas on this member, in WAL entries.',
       () => usage().copiesBehind,
     ],
   ];
@@ -163,20 +160,20 @@ function labelledMetrics(registry: Registry, usage: () => ClusterUsage): void {
       [
         'members',
         'zone',
-        'Members that this one hears, with itself, by zone.',
+        'Live members by zone, as seen by this member and including it.',
         () => usage().members,
       ],
       [
         'nats_server_ready',
         'server',
-        '1 for a NATS server that has all metadata; 0 if it is away, behind, or has no majority.',
+        '1 for a NATS server that has all metadata; 0 if it is down, lagging, or has no quorum.',
         () =>
           new Map([...usage().natsServers].map(([server, isReady]) => [server, isReady ? 1 : 0])),
       ],
       [
         'nats_store_used_ratio',
         'server',
-        "Part of its limit (max_file) that a NATS server's store takes; none if not known.",
+        'Fraction of its storage limit (max_file) that a NATS server uses; absent if unknown.',
         () => ofServers(({ used }) => used),
       ],
       [
@@ -188,7 +185,7 @@ function labelledMetrics(registry: Registry, usage: () => ClusterUsage): void {
       [
         'nats_stream_used_ratio',
         'stream',
-        'Part of its limit (max_bytes) that a NATS stream takes; none if it has no limit.',
+        'Fraction of its limit (max_bytes) that a NATS stream uses; absent if it has no limit.',
         () => usage().natsState.streams,
       ],
     ];

@@ -1,13 +1,13 @@
 /**
- * Makes what tells others about scheduled queries: a queue for each receiver that the operator has
- * named. Without one nothing is sent, so that a server contacts nobody by itself.
+ * Builds the notification queues of scheduled queries, one per configured receiver. Without a
+ * receiver nothing is sent, so the server makes no outbound connections by default.
  */
 import { NotificationQueue, notificationCounter, QueryNotifications } from '../jobs/api.ts';
 import type { ServerDeps } from './deps.ts';
 
 export interface Notifying {
   readonly notifications: QueryNotifications;
-  /** Sends what is waiting, if that takes no longer than a moment. */
+  /** Flushes queued notifications, with a short timeout. */
   stop(): Promise<void>;
 }
 

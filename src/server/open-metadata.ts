@@ -1,9 +1,9 @@
 /**
- * Opens the metadata of the catalog. When some or all of them are lost, and the operator accepts
- * the loss, they start anew with what is left: the log as far as it can be read, and snapshots.
+ * Opens the catalog's metadata. If some or all of it is lost and the operator accepts the loss, it
+ * is rebuilt from the snapshots and the readable part of the log.
  *
- * Ids that lost records may have given to tables and tiles are not given again. So rows in the log,
- * and objects, never appear in a table that they do not belong to.
+ * Ids that lost records may have assigned to tables and tiles are never reused, so WAL rows and
+ * objects cannot appear in the wrong table.
  */
 import { type CatalogRecord, type CatalogState, catalogModel } from '../catalog/api.ts';
 import {
@@ -18,7 +18,7 @@ import { METADATA_LOG } from './data-directory.ts';
 import { fatal, type ServerDeps } from './deps.ts';
 import type { Storage } from './storage.ts';
 
-/** Ids to skip: more than the records between two snapshots can have given. */
+/** Ids to skip: more than the records between two snapshots can have assigned. */
 const IDS_SKIPPED = 1_000_000;
 
 const shape = { model: catalogModel, prefix: METADATA_LOG };

@@ -1,4 +1,4 @@
-/** What this process uses to talk to others of its cluster: members, and the NATS servers. */
+/** Configures outgoing connections within a cluster: to members and to the NATS servers. */
 import { assertDefined } from '../base/assert.ts';
 import { systemClock } from '../host/clock.ts';
 import type { Config } from '../host/config/config.ts';
@@ -8,13 +8,13 @@ import { seldom } from '../host/seldom.ts';
 import type { NatsSecurity } from '../substrate/nats/api.ts';
 import type { Certificates } from './certificate.ts';
 
-interface Parts {
+interface OutgoingDeps {
   readonly config: Config;
   readonly certificates: Certificates;
   readonly logger: Logger;
 }
 
-export function newOutgoing({ config, certificates, logger }: Parts): Outgoing {
+export function newOutgoing({ config, certificates, logger }: OutgoingDeps): Outgoing {
   const onRefusal = seldom(systemClock, (url: string, { message }: Error) => {
     logger.warn({ url, reason: message }, 'the certificate of a member is refused; see tls-ca');
   });
@@ -25,7 +25,7 @@ export function newOutgoing({ config, certificates, logger }: Parts): Outgoing {
   });
 }
 
-export function natsSecurity({ config, certificates, logger }: Parts): NatsSecurity {
+export function natsSecurity({ config, certificates, logger }: OutgoingDeps): NatsSecurity {
   const { needsTls, login } = assertDefined(config.cluster, 'a cluster').nats;
   return {
     needsTls,

@@ -29,7 +29,7 @@ export type QueryWorkers = Pick<WorkerPool, keyof WorkerPool>;
 export type ObjectWriter = Pick<ThreadSealer, keyof ThreadSealer>;
 
 export interface Platform {
-  /** The machine's clock. Rows and retention go by `Parts.clock`, which may be a manual one. */
+  /** The system clock. Rows and retention use `ServerDeps.clock`, which may be a manual clock. */
   readonly clock: Clock;
   readonly timers: Timers;
   readonly random: Random;

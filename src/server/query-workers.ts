@@ -1,6 +1,6 @@
 /**
- * Opens the engine room of a process as its settings say, its decoded objects, and the reader of
- * parts for other processes.
+ * Opens the worker pool, the object cache, and the reader that runs query fragments for other
+ * processes.
  */
 import { availableParallelism } from 'node:os';
 import { SUMMARIES_KEPT_BYTES_MAX, SUMMARIES_KEPT_SHARE_MAX } from '../base/limits/query.ts';
@@ -26,8 +26,8 @@ import type { DiskUsage, Platform, QueryWorkers } from './platform.ts';
 /** How many engines there are besides those of query workers: the sealing thread has one. */
 const SEALING_ENGINES = 1;
 /**
- * The share of the memory store's free memory that decoded objects may take. The rest is for writes
- * that come before they have given it back.
+ * Share of the memory store's free space that the object cache may borrow. The rest absorbs writes
+ * that arrive before the cache has shrunk.
  */
 const SPARE_MEMORY_SHARE = 1 / 2;
 
@@ -90,7 +90,7 @@ export function openWorkerPool(context: WorkerPoolDeps): QueryWorkers {
 
 export function openObjectCache(
   { config, logger, memory, magnetic, platform }: WorkerPoolDeps,
-  room: QueryWorkers,
+  workerPool: QueryWorkers,
 ): ObjectCache {
   return new ObjectCache({
     memory,
@@ -99,8 +99,8 @@ export function openObjectCache(
     ...(config.objectCacheGrows && {
       spare: { bytes: () => memory.freeBytes * SPARE_MEMORY_SHARE, timers: platform.timers },
     }),
-    decode: (object, lent) => room.decode(object, lent),
-    isIdle: () => room.isIdle,
+    decode: (object, lent) => workerPool.decode(object, lent),
+    isIdle: () => workerPool.isIdle,
     onFailed: (err) => logger.warn({ err }, 'an object could not be decoded; SQL reads it'),
   });
 }
@@ -111,11 +111,11 @@ export function fragmentReader(
     readonly room: QueryWorkers;
   },
 ): ReadFragments {
-  const { room } = deps;
+  const { room: workerPool } = deps;
   const runner = new FragmentRunner({
     ...deps,
-    read: (part, signal) => room.read(part, signal),
-    threads: room.workers,
+    read: (fragment, signal) => workerPool.read(fragment, signal),
+    threads: workerPool.workers,
     timers: platform.timers,
     metrics: fragmentRunnerMetrics(registry),
   });

@@ -1,7 +1,4 @@
-/**
- * Makes the parts of a server that read rows: query workers, decoded objects, the reader
- * of parts and the query service.
- */
+/** Builds the read path: worker pool, object cache, fragment reader and query service. */
 
 import { queriesAtMembers } from '../api/api.ts';
 import type { ShardId } from '../base/brand.ts';
@@ -28,26 +25,26 @@ import { fragmentReader, openObjectCache, openWorkerPool } from './query-workers
 import type { Storage } from './storage.ts';
 import type { Stores } from './stores.ts';
 
-/** The query workers and decoded objects that all queries of a process use. */
+/** The worker pool and object cache that all queries of a process share. */
 export interface Reading {
   readonly room: QueryWorkers;
   readonly objectCache: ObjectCache;
   readonly rivals: Overlaps;
-  /** Reads parts of queries, those of other members included. */
+  /** Runs query fragments, including those of other members. */
   readonly readFragments: ReadFragments;
-  /** Counts what other processes read for this one; absent for a server alone. */
+  /** Metrics of fragments sent to other processes; absent for a single server. */
   readonly sent: RemoteFragmentMetrics | undefined;
 }
 
 export function openReading(
-  parts: ServerDeps,
+  context: ServerDeps,
   { catalog, magnetic, rows: { memory, others } }: Stores,
   { spillDir }: Storage,
   disk: DiskUsage,
 ): Reading {
-  const deps = { ...parts, magnetic, memory, spillDir, disk };
-  const room = openWorkerPool(deps);
-  const objectCache = openObjectCache(deps, room);
+  const deps = { ...context, magnetic, memory, spillDir, disk };
+  const workerPool = openWorkerPool(deps);
+  const objectCache = openObjectCache(deps, workerPool);
   catalog.onChange((change) => {
     if (!('tiles' in change)) return;
     objectCache.forget([...change.tiles.retired].map((key) => magnetic.path(key)));
@@ -55,14 +52,27 @@ export function openReading(
   const hot = others && { catalog, isHeld: (shard: ShardId) => others.isHeld(shard) };
   const threadsOf = (accountId: string): number =>
     queryConcurrencyOf(catalog.forAccount(accountId).state.settings);
-  const readers = { room, objectCache, memory, magnetic, threadsOf, ...(hot && { hot }) };
-  const rivals = new Overlaps({ catalog, memory, magnetic, disk: parts.platform.disk });
-  const sent = others && remoteFragmentMetrics(parts.registry);
-  return { room, objectCache, rivals, sent, readFragments: fragmentReader(parts, readers) };
+  const readers = {
+    room: workerPool,
+    objectCache,
+    memory,
+    magnetic,
+    threadsOf,
+    ...(hot && { hot }),
+  };
+  const overlaps = new Overlaps({ catalog, memory, magnetic, disk: context.platform.disk });
+  const sent = others && remoteFragmentMetrics(context.registry);
+  return {
+    room: workerPool,
+    objectCache,
+    rivals: overlaps,
+    sent,
+    readFragments: fragmentReader(context, readers),
+  };
 }
 
-/** Parts of the server that are made after the query service. */
-interface LaterParts {
+/** Components that are built after the query service. */
+interface LateBoundDeps {
   readonly backup: { reportsFor(caller: Caller): readonly BackupReport[] };
   readonly writing: { readonly changeRows: ChangeRows; readonly changeTable: ChangeTable };
 }
@@ -71,19 +81,19 @@ export function newQueries(
   { config, logger, clock, registry, platform }: ServerDeps,
   { catalog, rows, magnetic, buckets }: Stores,
   {
-    room,
+    room: workerPool,
     objectCache,
-    rivals,
+    rivals: overlaps,
     readFragments,
     sent,
     later,
   }: Reading & {
-    readonly later: () => LaterParts;
+    readonly later: () => LateBoundDeps;
   },
 ): QueryService {
   const { memory, others, idPrefix, members } = rows;
   const queries = createQueryService({
-    rivals,
+    rivals: overlaps,
     catalog,
     memory,
     magnetic,
@@ -91,7 +101,7 @@ export function newQueries(
     objectCache,
     readFragments,
     groupsBytesMax: config.fragmentGroupsBytesMax,
-    room,
+    room: workerPool,
     clock,
     timers: platform.timers,
     logger,

@@ -1,6 +1,6 @@
 /**
- * Opens the hot rows of a server. A single server owns all of them, with one log. In a cluster each
- * member owns some of the shards and has replicas of others (docs/internals/shards.md).
+ * Opens the hot rows of a server. A single server owns all of them, with one WAL. In a cluster each
+ * member owns some shards and has replicas of others (docs/internals/shards.md).
  */
 
 import type { LogIndex, ShardId } from '../base/brand.ts';
@@ -57,11 +57,11 @@ export interface Rows {
   /** Describes the processes that store rows. */
   members(): readonly MemberReport[];
   /**
-   * What this machine's clock is ahead of those of most members, negative if it is behind;
-   * undefined for a single server.
+   * How far this machine's clock is ahead of most members, negative if it is behind; undefined for
+   * a single server.
    */
   readonly clockAheadMs: (() => number) | undefined;
-  /** How far the logs of all shards are; undefined for a single server. */
+  /** The end positions of all shards' WALs; undefined for a single server. */
   readonly written: WrittenRows | undefined;
   /** The ids of all queries that this process runs begin with this. */
   readonly idPrefix: string;
@@ -73,7 +73,7 @@ export interface Rows {
 }
 
 export interface WrittenRows {
-  /** Returns a text that is another one soon after rows were stored. */
+  /** Returns a token that changes soon after rows are written. */
   changeToken(): string;
   /**
    * Returns for each shard the index after its last entry: all that was acknowledged before the
@@ -92,7 +92,7 @@ interface RowsOptions {
 /** The only shard of a single server. */
 const FIRST_SHARD = 0 as ShardId;
 
-/** Whether this process does what one process does for all: it owns the first shard. */
+/** Whether this process runs the cluster-wide singleton tasks, as the owner of the first shard. */
 export function isFirst(memory: MemoryStore): boolean {
   return memory.isOwned(FIRST_SHARD);
 }
@@ -119,7 +119,7 @@ export async function ownRows(
     idPrefix: '',
     async recover(options) {
       openGenerations(memory, catalog, shards);
-      // Tiles may be sealed while the log is read, to make room for the rest of it.
+      // Tiles may be sealed during WAL replay, to free memory for the remaining entries.
       followCatalog(memory, catalog, shards);
       return await memory.own(FIRST_SHARD, log, options);
     },
@@ -177,7 +177,7 @@ export async function shareRows(
     olderMembers: (format = MUTATIONS_FORMAT) => members.olderThan(format),
     members: () => members.all.map(reportOf),
     clockAheadMs: () => members.clockAheadMs,
-    written: { changeToken: () => glanceAt(members, clock), ends: pass },
+    written: { changeToken: () => changeTokenOf(members, clock), ends: pass },
     peers: new Peers({ members, catalog, timers, post, takeHere }),
     idPrefix: memberTag(self.name),
     async recover({ onProgress }) {
@@ -185,7 +185,7 @@ export async function shareRows(
       followCatalog(memory, catalog, shards);
       copies.start();
       scheduler.start();
-      // A new copy first has to read all rows that are not sealed yet.
+      // A new replica must first read all unsealed rows.
       while (!copies.isComplete || !(await isPassed(pass()))) {
         onProgress?.({ ...NO_ROWS, rows: memory.usage().rows });
         await timers.sleep(SHARD_WATCH_MS);
@@ -204,10 +204,7 @@ export async function shareRows(
   };
 }
 
-/**
- * Makes what knows the members, the shards that this one owns and holds, and how much of their logs
- * these have applied.
- */
+/** Builds membership tracking, shard ownership, replication, and the read barriers. */
 function shareShards(
   { bus, logs, metadataZone }: ClusterSubstrate,
   options: SharedRowsOptions & { readonly memory: MemoryStore },
@@ -249,9 +246,9 @@ function shareShards(
   return { members, copies: ownCopies, scheduler, barrier, catalogBarrier, isHeld };
 }
 
-function glanceAt({ present }: Members, clock: Clock): string {
+function changeTokenOf({ present }: Members, clock: Clock): string {
   const ends = present.flatMap(({ owns, applied }) => {
-    // Members of older versions do not tell how far they are.
+    // Members of older versions do not report their applied positions.
     if (applied.size < owns.size) return `${clock.nowMs()}`;
     return [...applied].map(([shard, index]) => `${shard}:${index}`);
   });
@@ -288,10 +285,12 @@ function usageOf({
   };
 }
 
-/** How many entries the copy here lacks that is the furthest behind what its owner has told. */
+/** The largest lag of a local replica behind the position that its owner reported, in entries. */
 function entriesBehind(members: Members, memory: MemoryStore, copies: ShardCopies): number {
   const behind = members.present.flatMap(({ applied }) =>
-    [...applied].map(([shard, told]) => (copies.isHeld(shard) ? told - memory.applied(shard) : 0)),
+    [...applied].map(([shard, reported]) =>
+      copies.isHeld(shard) ? reported - memory.applied(shard) : 0,
+    ),
   );
   return Math.max(0, ...behind);
 }

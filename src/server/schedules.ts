@@ -1,4 +1,7 @@
-/** Makes what runs scheduled queries. They query and write in the same way as clients. */
+/**
+ * Builds the scheduler of scheduled queries, which query and write through the same paths as
+ * clients.
+ */
 
 import { writeRecords } from '../api/api.ts';
 import type { CreatorOf } from '../base/caller.ts';
@@ -19,7 +22,7 @@ export interface ScheduleDeps {
   readonly catalog: Catalog;
   readonly ingest: Ingest;
   readonly queries: QueryService;
-  /** Whether this process runs what is due. */
+  /** Whether this process is responsible for running them. */
   readonly isOurs: () => boolean;
   readonly reports: ReportSink;
   readonly notifications: QueryNotifications;

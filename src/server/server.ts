@@ -44,16 +44,16 @@ import { openStorage } from './stores.ts';
 export interface RunningServer {
   readonly url: string;
   readonly dataDir: string;
-  /** A key of an account that it serves; undefined if there is none, or any credentials will do. */
+  /** A key of an account that it serves; undefined if there is none, or authentication is off. */
   readonly accessKey: AccessKey | undefined;
   readonly recovered: RecoverySummary;
   /** Undefined for plain HTTP. */
   readonly certificate: OwnCertificate | undefined;
-  /** Answers the requests that have begun, then ends all parts in order. */
+  /** Drains in-flight requests, then stops all components in order. */
   stop(): Promise<StopOutcome>;
 }
 
-/** The longest a request may take to be answered once the server has been told to stop. */
+/** Timeout for draining in-flight requests at shutdown. */
 const DRAIN_MS_MAX = 10_000;
 
 /** Resolves when the server can serve. Throws StartFailure. */
@@ -76,7 +76,7 @@ export async function startServer(config: Config, logger: Logger): Promise<Runni
   }
 }
 
-/** Refuses a backup that belongs to another database, or that needs another passphrase. */
+/** Rejects a backup that belongs to another database, or that needs another passphrase. */
 async function openCheckedStorage(context: ServerDeps, dataDir: string): Promise<Storage> {
   const { config, logger } = context;
   if (!config.inMemory && !config.cluster) await prepareDataDirectory(config, dataDir, logger);

@@ -1,9 +1,9 @@
 /**
- * Explains why a server cannot start, in one sentence that says what the operator can do about it.
+ * Turns a startup error into one sentence that says what the operator can do about it.
  *
- * Only failures that an operator can mend are explained: a port or address that is not free, a data
- * folder that cannot be used or is in use, damage, credentials that cannot be read. Any other error
- * is a bug of Tessera's and keeps its stack.
+ * Only failures that an operator can fix are translated: an unavailable port or address, an
+ * unusable or locked data directory, corruption, unreadable credentials. Any other error is a bug
+ * in Tessera and keeps its stack trace.
  */
 import { BackupDamaged } from '../backup/api.ts';
 import { UnusableDependency } from '../base/unusable-dependency.ts';
@@ -25,7 +25,7 @@ export type StartSettings = Pick<Config, 'host' | 'port' | 'dataDir' | 'inMemory
 
 const FULL = new Set(['ENOSPC', 'EDQUOT']);
 const DENIED = new Set(['EACCES', 'EPERM']);
-/** Codes of errors that come from a file in the place of a folder, or the other way round. */
+/** Error codes for a file where a directory is expected, or vice versa. */
 const MISPLACED = new Set(['EEXIST', 'ENOTDIR', 'EISDIR']);
 const EXPLAINED = [
   BackupDamaged,
@@ -40,7 +40,7 @@ const EXPLAINED = [
 /** Errors that mean that stored data are lost or damaged. */
 const LOSSES = [LogCorruption, LogIncomplete, MalformedEntry, MetadataDamaged];
 
-/** A StartFailure for an error that the operator can mend; else the error itself. */
+/** Returns a StartFailure if the operator can fix the error, and otherwise the error itself. */
 export function explainStart(error: unknown, settings: StartSettings): unknown {
   if (!(error instanceof Error)) return error;
   if (EXPLAINED.some((kind) => error instanceof kind)) return new StartFailure(error.message);
@@ -58,11 +58,11 @@ export function explainStart(error: unknown, settings: StartSettings): unknown {
   if (settings.inMemory) return error;
   return new StartFailure(
     `the data folder ${settings.dataDir} cannot be used: ${error.message}; ` +
-      `${wayOut(code)}choose another folder with --data`,
+      `${remedyFor(code)}choose another folder with --data`,
   );
 }
 
-function wayOut(code: string): string {
+function remedyFor(code: string): string {
   if (FULL.has(code)) return 'free some space, or ';
   if (DENIED.has(code)) return 'let the user of this process read and write all of it, or ';
   if (MISPLACED.has(code)) return 'restore what was there from a backup, or ';

@@ -1,21 +1,21 @@
 /**
- * Ends the parts of a server one after the other, within a second and a half in all.
+ * Stops the components of a server in order, within 1.5 seconds in total.
  *
- * DuckDB may compute for an hour in a thread that nobody can interrupt, and a supervisor waits for
- * the process. So parts that do not stop in time, and those after them, end with the process. That
- * loses nothing: the next start does as after a crash.
+ * DuckDB may compute for an hour in an uninterruptible thread, while a supervisor waits for the
+ * process to exit. A component that does not stop in time is therefore abandoned, along with those
+ * after it. No data is lost: the next start performs crash recovery.
  */
 import type { Logger } from '../host/logger.ts';
 import { systemTimers, type Timers } from '../host/timers.ts';
 
 const STOP_MS_MAX = 1500;
 
-/** Functions that stop each part, under the part's name for the log. */
+/** The stop function of each component, keyed by its name for the log. */
 export type ComponentsToStop = Readonly<Record<string, () => Promise<unknown>>>;
 
-/** Resolves with whether all parts have stopped in time. */
+/** Resolves with whether all components stopped in time. */
 export async function stopInOrder(
-  parts: ComponentsToStop,
+  components: ComponentsToStop,
   logger: Logger,
   timers: Timers = systemTimers,
 ): Promise<boolean> {
@@ -23,7 +23,7 @@ export async function stopInOrder(
   const late = new Promise<'late'>((resolve) => {
     cancel = timers.after(STOP_MS_MAX, () => resolve('late'));
   });
-  for (const [part, stop] of Object.entries(parts)) {
+  for (const [part, stop] of Object.entries(components)) {
     const stopped = stop().catch((err: unknown) =>
       logger.warn({ part, err }, 'a part failed to stop'),
     );

@@ -1,6 +1,6 @@
 /**
- * Where a server alone keeps its state: in a locked data folder with logs and objects
- * (data-directory.ts), or in memory.
+ * Storage of a single server: a locked data directory with logs and objects (data-directory.ts), or
+ * memory.
  */
 
 import { type BackupWatermark, directoryIdentity } from '../backup/api.ts';
@@ -44,15 +44,15 @@ import {
 } from './data-directory.ts';
 import { traceInDirectory } from './traces.ts';
 
-/** What the members of a cluster share beside logs and objects. */
+/** What the members of a cluster share, in addition to logs and objects. */
 export interface ClusterSubstrate {
   readonly bus: Bus;
   readonly logs: FollowedLogs;
   /** The zone whose loss would stop the metadata for some seconds; undefined when not known. */
   metadataZone(): Promise<string | undefined>;
-  /** Whether each NATS server had all metadata when metadataZone() was last asked for. */
+  /** Whether each NATS server had all metadata at the last call of metadataZone(). */
   natsServers(): ReadonlyMap<string, boolean>;
-  /** What the NATS servers say of themselves, as far as that is known. */
+  /** The last status that the NATS servers reported. */
   natsState(): ServersState;
   /** What the logs retain for the backup; absent when there is none. */
   readonly backupWatermark?: BackupWatermark;
@@ -72,16 +72,16 @@ export interface Storage {
   /** The number of metadata records between two snapshots, if not the default. */
   readonly snapshotRecords?: number;
   readonly logs: Logs;
-  /** What the members of a cluster share; absent for a server alone. */
+  /** What the members of a cluster share; absent for a single server. */
   readonly cluster?: ClusterSubstrate;
   readonly objects: Objects;
-  /** The folder for objects that are being written, on the file system of the objects. */
+  /** The staging directory for new objects, on the same file system as the objects. */
   readonly magneticDir: string;
-  /** The folder of the buckets through which users exchange files with the server. */
+  /** The directory of the buckets through which users exchange files with the server. */
   readonly bucketDir: string;
-  /** The folder to which queries spill. It is empty at the start. */
+  /** The directory to which queries spill. It is emptied at startup. */
   readonly spillDir: string;
-  /** The logs, where they are in the data folder. */
+  /** The logs, if they are in the data directory. */
   readonly localLogs?: LocalLogs;
   /** What was copied to the backup; absent when there is none. */
   readonly backup?: BackupState;
@@ -90,8 +90,8 @@ export interface Storage {
 }
 
 export async function memoryStorage(observer: LogObserver): Promise<Storage> {
-  const folder = await newTemporaryDirectory();
-  const [magneticDir, spillDir] = [`${folder}/magnetic`, `${folder}/spill`];
+  const directory = await newTemporaryDirectory();
+  const [magneticDir, spillDir] = [`${directory}/magnetic`, `${directory}/spill`];
   await emptyDirectory(magneticDir);
   await emptyDirectory(spillDir);
   const logs = new InMemoryLogs(observer);
@@ -100,14 +100,14 @@ export async function memoryStorage(observer: LogObserver): Promise<Storage> {
     logs,
     objects: new InMemoryObjects(nodeDisk),
     magneticDir,
-    bucketDir: bucketDirOf(folder),
+    bucketDir: bucketDirOf(directory),
     spillDir,
-    release: () => removeDirectory(folder),
+    release: () => removeDirectory(directory),
   };
 }
 
 export interface DirectoryStorageOptions {
-  /** The absolute path of the data folder. */
+  /** The absolute path of the data directory. */
   readonly dataDir: string;
   readonly observer: LogObserver;
   /** Whether to start without what is missing or damaged. */
@@ -115,11 +115,13 @@ export interface DirectoryStorageOptions {
   readonly logger: Logger;
   /** Whether a backup copies what is stored. */
   readonly hasBackup: boolean;
-  /** Called when another process has taken the folder: nothing may be written any more. */
+  /**
+   * Called when another process has taken over the directory. Nothing may be written afterwards.
+   */
   readonly onLockLost: (cause: Error) => void;
 }
 
-/** Throws DirectoryLocked when another process uses the folder. */
+/** Throws DirectoryLocked if another process uses the directory. */
 export async function directoryStorage(options: DirectoryStorageOptions): Promise<Storage> {
   const { dataDir, acceptLoss } = options;
   const machine = { disk: nodeDisk, clock: systemClock, random: systemRandom };
@@ -132,18 +134,18 @@ export async function directoryStorage(options: DirectoryStorageOptions): Promis
     logger: options.logger,
     onLost: options.onLockLost,
   });
-  const logFolder = logDirOf(dataDir);
+  const logDir = logDirOf(dataDir);
   const extents = extentDirOf(dataDir);
-  const objectFolder = objectDirOf(dataDir);
+  const objectDir = objectDirOf(dataDir);
   const magneticDir = magneticDirOf(dataDir);
   const spillDir = spillDirOf(dataDir);
   const trace = await traceInDirectory(nodeDisk, dataDir);
-  await makeDurableDirectory(nodeDisk, logFolder, dataDir);
+  await makeDurableDirectory(nodeDisk, logDir, dataDir);
   await makeDurableDirectory(nodeDisk, extents, dataDir);
-  await makeDurableDirectory(nodeDisk, objectFolder, dataDir);
+  await makeDurableDirectory(nodeDisk, objectDir, dataDir);
   await makeDurableDirectory(nodeDisk, magneticDir, dataDir);
   await emptyDirectory(spillDir);
-  const objects = await DirectoryObjects.open({ ...machine, folder: objectFolder });
+  const objects = await DirectoryObjects.open({ ...machine, folder: objectDir });
   const aside = asideDirOf(dataDir, new Date(systemClock.nowMs()));
   // Every directory has an identity, so that `tessera backup create` need not write to it.
   await directoryIdentity(nodeDisk, dataDir).readOrCreate(systemRandom);
@@ -151,7 +153,7 @@ export async function directoryStorage(options: DirectoryStorageOptions): Promis
   let hasMetadata = false;
   const logs = new LocalLogs({
     ...machine,
-    folder: logFolder,
+    folder: logDir,
     extents,
     lease: lock,
     observer: backup === undefined ? options.observer : both(backup, options.observer),
@@ -169,7 +171,7 @@ export async function directoryStorage(options: DirectoryStorageOptions): Promis
       return guardOwnLog(log);
     },
     lostMetadataLog: {
-      records: () => storedRecords(`${logFolder}/${METADATA_LOG}`),
+      records: () => storedRecords(`${logDir}/${METADATA_LOG}`),
       replace: (next) => logs.replace(METADATA_LOG, next, `${aside}/log/${METADATA_LOG}`),
     },
     logs,
@@ -198,8 +200,8 @@ function both({ index: { observer } }: BackupState, other: LogObserver): LogObse
   };
 }
 
-async function storedRecords(folder: string): Promise<ReadonlyMap<number, Uint8Array>> {
-  const log = await examineLog(nodeDisk, folder);
+async function storedRecords(directory: string): Promise<ReadonlyMap<number, Uint8Array>> {
+  const log = await examineLog(nodeDisk, directory);
   const records = new Map<number, Uint8Array>();
   for await (const { index, payload } of readStoredLog(nodeDisk, log, log.first)) {
     records.set(index, payload);

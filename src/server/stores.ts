@@ -26,7 +26,7 @@ export interface Stores {
   readonly magneticMetrics: MagneticMetrics;
   /** The buckets through which users exchange files with the server. */
   readonly buckets: BucketsOf;
-  /** The same, if they are in the data folder. */
+  /** The same buckets, if they are in the data directory. */
   readonly ownBuckets: DirectoryBucketsOf | undefined;
   close(): Promise<void>;
 }
@@ -52,7 +52,7 @@ export async function openStores(
     metadata,
     clock,
     accountId: config.accountId,
-    // What is in memory alone is for tests, which make many tables.
+    // In-memory servers skip soft deletion: they are for tests, which create many tables.
     keepsTables: () => config.keepDeletedMs > 0 && !config.inMemory && !olderMembers?.().length,
   });
   const metrics = newMagneticMetrics(registry, catalog);
@@ -101,7 +101,7 @@ function openRows(
     ...options,
     ...cluster,
     self: memberOf(cluster, member.url),
-    // The clock of members is the machine's, even if that of their users is moved by hand.
+    // Membership uses the system clock, even if the user-facing clock is manual.
     clock: platform.clock,
     timers: platform.timers,
     post: platform.memberClient({ [MEMBER_TOKEN_HEADER]: member.token }),
@@ -125,7 +125,7 @@ export async function openStorage(deps: ServerDeps, dataDir: string): Promise<St
     fatal(deps, cause, 'the lock of the data folder is lost; stopping');
   const { cluster, region, store, acceptLoss } = config;
   if (cluster !== undefined && store !== undefined) {
-    // Another member takes over a log that cannot be written, or this one opens it again.
+    // Not fatal in a cluster: another member takes over the log, or this one reopens it.
     const failed = (log: string, err: Error): void => logger.error({ err, log }, 'a log failed');
     const onWarning = (sentence: string): void => logger.warn(sentence);
     const security = natsSecurity(deps);

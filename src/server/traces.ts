@@ -1,14 +1,14 @@
 /**
- * Looks for signs that a data folder was used before, when a log is not there: a backup that was
- * restored without some of the files must not be taken for a new installation.
+ * When a log is missing, looks for evidence that the data directory was used before. A partially
+ * restored directory must not be mistaken for a new installation.
  *
- * A first start makes the metadata log before all files that are looked for here, and the log of
- * rows before the metadata get their first record.
+ * The first start creates the metadata log before any of the files checked here, and the WAL before
+ * the first metadata record.
  */
 import { type Disk, ifMissing } from '../host/disk.ts';
 import { logDirOf, magneticDirOf, shardLogName } from './data-directory.ts';
 
-/** The first sign of metadata among the files of a data folder, apart from objects, if any. */
+/** Returns the first evidence, other than objects, that the directory once had metadata. */
 export async function traceInDirectory(disk: Disk, dataDir: string): Promise<string | undefined> {
   const logs = await namesIn(disk, logDirOf(dataDir));
   const rows = logs.find((name) => name.startsWith(shardLogName(0).slice(0, -1)));

@@ -1,9 +1,9 @@
 /**
- * Runs statements like those of dashboards, over a small table of its own in memory, while a server
- * starts. Otherwise the first panel of a dashboard would take as long as dozens of later ones,
- * mostly to compile code. The warm-up takes no longer than the query workers do to start.
+ * Warms up the JIT at startup by running dashboard-like queries on a small private in-memory table.
+ * Otherwise the first dashboard panel would take as long as dozens of later ones, mostly compiling
+ * code. The warm-up takes no longer than starting the query workers.
  *
- * It touches no data, metrics or files of the server.
+ * It touches none of the server's data, metrics or files.
  */
 
 import { Registry } from 'prom-client';
@@ -26,7 +26,7 @@ import { METADATA_LOG, SHARD_LOG } from './data-directory.ts';
 import type { QueryWorkers } from './platform.ts';
 
 export interface WarmUpDeps {
-  /** Neither the room nor the magnetic store has anything to do, as all rows are few and hot. */
+  /** The worker pool and the magnetic store stay idle, because the few rows are all hot. */
   readonly room: QueryWorkers;
   readonly magnetic: MagneticStore;
   readonly logger: Logger;
@@ -36,7 +36,7 @@ export interface WarmUpDeps {
 const ROUNDS = 8;
 const ROWS = 100;
 
-/** Never rejects, as a server that is slow at first can serve, too. */
+/** Never rejects: without a warm-up the server is only slower at first. */
 export async function warmUp(deps: WarmUpDeps): Promise<void> {
   try {
     await run(deps);
@@ -46,7 +46,7 @@ export async function warmUp(deps: WarmUpDeps): Promise<void> {
 }
 
 async function run(deps: WarmUpDeps): Promise<void> {
-  const { write, ask } = await newWorld(deps);
+  const { write, ask } = await newSandbox(deps);
   const nowMs = systemClock.nowMs();
   const Records = recordsUntil(nowMs);
   await call(write, { DatabaseName: 'warm', TableName: 'panels', Records });
@@ -95,8 +95,8 @@ const NEVER = new AbortController().signal;
 const ACCOUNT = '000000000000';
 const REGION = 'us-east-1';
 
-/** A catalog, a memory store and queries in memory, of which nothing stays. */
-async function newWorld({ room, magnetic, logger }: WarmUpDeps) {
+/** Builds a throwaway in-memory catalog, memory store and query service. */
+async function newSandbox({ room, magnetic, logger }: WarmUpDeps) {
   const logs = new InMemoryLogs();
   const writer = { writer: 'warm-up' };
   const metadata = await openMetadata({

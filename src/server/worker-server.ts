@@ -1,10 +1,10 @@
 /**
- * Starts a worker of a cluster, which reads objects for the members' queries and does nothing else.
+ * Starts a cluster worker, which only runs query fragments over objects on behalf of members.
  *
- *   bucket ──► copies on this machine ──► decoded objects ──► groups, to the member that asked
+ *   bucket ──► local copies ──► object cache ──► groups, returned to the requesting member
  *
- * A worker holds no hot rows and reads no metadata, because each part has all that it needs to
- * know. So workers can come and go at any time. Clients do not talk to them.
+ * A worker holds no hot rows and reads no metadata, because each fragment is self-contained.
+ * Workers can therefore join and leave at any time. Clients do not connect to them.
  */
 import { resolve } from 'node:path';
 import { operateRoutes, Readiness } from '../api/admin/api.ts';
@@ -36,11 +36,11 @@ import type { Storage } from './storage.ts';
 
 export interface WorkerServer {
   readonly url: string;
-  /** Answers the requests that have begun, and then ends the worker. */
+  /** Drains in-flight requests, then stops the worker. */
   stop(): Promise<void>;
 }
 
-/** The longest that an answer under way may take once the worker has been told to stop. */
+/** Timeout for draining in-flight requests at shutdown. */
 const DRAIN_MS_MAX = 10_000;
 
 /** Throws StartFailure. */
@@ -73,7 +73,7 @@ export async function startWorker(config: Config, logger: Logger): Promise<Worke
   }
 }
 
-interface Parts {
+interface WorkerDeps {
   readonly config: Config;
   readonly certificates: Certificates;
   readonly cluster: ClusterConfig;
@@ -83,14 +83,14 @@ interface Parts {
   readonly platform: Platform;
 }
 
-async function startOn(storage: Storage, parts: Parts): Promise<WorkerServer> {
+async function startOn(storage: Storage, parts: WorkerDeps): Promise<WorkerServer> {
   const { config, certificates, cluster, dataDir, logger, registry } = parts;
   const readiness = new Readiness();
   const credentials = credentialsOf(config, dataDir);
-  const doors: Pick<MemberHandlers, 'readFragments'> = {};
+  const handlers: Pick<MemberHandlers, 'readFragments'> = {};
   const operate = operateRoutes({ readiness, registry, clock: systemClock, version: VERSION });
-  const routes = [...operate, fragmentsRoute(doors, memberToken(credentials.keys))];
-  const door = newHttpServer({
+  const routes = [...operate, fragmentsRoute(handlers, memberToken(credentials.keys))];
+  const httpServer = newHttpServer({
     config,
     certificates,
     callers: callersOf(config, credentials, logger),
@@ -98,17 +98,22 @@ async function startOn(storage: Storage, parts: Parts): Promise<WorkerServer> {
     registry,
     routes,
   });
-  const { port, url } = await listenAt(door, config);
+  const { port, url } = await listenAt(httpServer, config);
   const magnetic = await openObjects(storage, parts);
-  // This memory only has decoded objects, as a worker holds no hot rows.
+  // This store only backs the object cache, because a worker holds no hot rows.
   const memory = createMemoryStore({ memoryLimitBytes: 0, registry });
   const { spillDir } = storage;
   const disk = await watchDisk(parts, spillDir);
   const deps = { ...parts, memory, magnetic, spillDir, disk };
-  const room = openWorkerPool(deps);
-  const objectCache = openObjectCache(deps, room);
-  await room.started();
-  doors.readFragments = fragmentReader(parts, { room, objectCache, magnetic, memory });
+  const workerPool = openWorkerPool(deps);
+  const objectCache = openObjectCache(deps, workerPool);
+  await workerPool.started();
+  handlers.readFragments = fragmentReader(parts, {
+    room: workerPool,
+    objectCache,
+    magnetic,
+    memory,
+  });
   const { bus } = assertDefined(storage.cluster, 'a cluster');
   const announcing = { bus, clock: systemClock, timers: systemTimers };
   const leave = announceWorker(announcing, memberOf(cluster, url));
@@ -121,9 +126,9 @@ async function startOn(storage: Storage, parts: Parts): Promise<WorkerServer> {
       readiness.draining();
       leave();
       stopSweeping();
-      await door.drain(AbortSignal.timeout(DRAIN_MS_MAX));
+      await httpServer.drain(AbortSignal.timeout(DRAIN_MS_MAX));
       const parts = {
-        queries: () => Promise.all([objectCache.stop(), room.stop()]),
+        queries: () => Promise.all([objectCache.stop(), workerPool.stop()]),
         objects: () => magnetic.settled(),
         storage: () => storage.release(),
       };
@@ -132,7 +137,10 @@ async function startOn(storage: Storage, parts: Parts): Promise<WorkerServer> {
   };
 }
 
-/** Removes copies of objects that are gone from the bucket: now, and until the result is called. */
+/**
+ * Removes local copies of deleted objects, now and periodically until the returned function is
+ * called.
+ */
 function sweepCopies(magnetic: MagneticStore, logger: Logger): () => void {
   const sweep = (): void => {
     magnetic.dropStrayCopies().catch((err) => {
@@ -145,7 +153,7 @@ function sweepCopies(magnetic: MagneticStore, logger: Logger): () => void {
 
 async function openObjects(
   { objects, magneticDir: folder }: Storage,
-  { config, logger, registry }: Parts,
+  { config, logger, registry }: WorkerDeps,
 ): Promise<MagneticStore> {
   return await MagneticStore.open({
     objects,

@@ -1,4 +1,7 @@
-/** Makes what stores rows, and the background work that moves them on. */
+/**
+ * Builds the write path, and the background work: maintenance, scheduled queries, loads and
+ * erasures.
+ */
 import { AuditLog, type Callers } from '../access/api.ts';
 import type { WriteThreads } from '../api/api.ts';
 import { tableResource } from '../base/caller.ts';
@@ -46,7 +49,7 @@ export interface Writing {
   readonly changeRows: ChangeRows;
   readonly changeTable: ChangeTable;
   readonly tableRestores: TableRestores;
-  /** Seals rows until there is room in memory, also before background work begins. */
+  /** Seals rows until the memory store has free space. Works even before background work starts. */
   makeSpace(): Promise<void>;
   /**
    * Begins the background work, which needs all rows to be recovered. Resolves when queries would
@@ -59,7 +62,7 @@ export interface Writing {
 }
 
 export function startWriting(
-  parts: ServerDeps,
+  context: ServerDeps,
   storage: Storage,
   stores: Stores & {
     readonly callers: Callers;
@@ -73,22 +76,22 @@ export function startWriting(
   const { catalog, rows, callers, queries, buckets, notifying } = stores;
   const { notifications } = notifying;
   const { memory } = rows;
-  const sink = bucketReports({ ...parts, ...storage, buckets: stores.buckets });
-  const reports = newReports(parts, sink, stores);
-  const losses = new ReportQueue(reports, parts.platform.timers);
-  const ingest = newIngest(parts, storage, { ...stores, losses });
-  const sealer = newSealer(parts, storage, stores);
-  const scheduler = newKeeper(parts, { ...stores, memory, ingest, reports, sealer });
-  const writeThreads = newWriteThreads(parts, callers);
+  const sink = bucketReports({ ...context, ...storage, buckets: stores.buckets });
+  const reports = newReports(context, sink, stores);
+  const losses = new ReportQueue(reports, context.platform.timers);
+  const ingest = newIngest(context, storage, { ...stores, losses });
+  const sealer = newSealer(context, storage, stores);
+  const scheduler = newTileScheduler(context, { ...stores, memory, ingest, reports, sealer });
+  const writeThreads = newWriteThreads(context, callers);
   const isOurs = (): boolean => isFirst(memory);
-  const deps = { ...parts, creatorOf: callers.creatorOf, catalog, ingest, isOurs };
+  const deps = { ...context, creatorOf: callers.creatorOf, catalog, ingest, isOurs };
   const schedules = newSchedules({ ...deps, queries, notifications, reports: sink });
   const hasCapacity = (): boolean => !memory.isFull(BATCH_LOAD_MEMORY_SHARE);
-  const purges = newPurges(parts, stores, scheduler);
+  const erasures = newErasures(context, stores, scheduler);
   const loads = new BatchLoadScheduler({
     ...deps,
     buckets,
-    timers: parts.platform.timers,
+    timers: context.platform.timers,
     hasCapacity,
   });
   return {
@@ -98,30 +101,38 @@ export function startWriting(
     tileScheduler: scheduler,
     schedules,
     notifications,
-    changeRows: newRowChanges(parts, stores, scheduler),
-    changeTable: newTableChanges(parts, stores),
-    tableRestores: newTableRestores(parts, storage, stores),
+    changeRows: newRowChanges(context, stores, scheduler),
+    changeTable: newTableChanges(context, stores),
+    tableRestores: newTableRestores(context, storage, stores),
     makeSpace: () => scheduler.makeSpace(),
     async begin() {
       scheduler.start();
       schedules.start();
       loads.start();
-      purges.start();
-      await waitForRepair({ catalog, memory, timers: parts.platform.timers });
+      erasures.start();
+      await waitForRepair({ catalog, memory, timers: context.platform.timers });
     },
     async settle() {
       await loads.settle();
       await schedules.settle();
-      await purges.settle();
+      await erasures.settle();
       await scheduler.settle();
       await losses.flush();
     },
     stop: () =>
-      stopWriting({ loads, schedules, notifying, writeThreads, losses, purges, scheduler }),
+      stopWriting({
+        loads,
+        schedules,
+        notifying,
+        writeThreads,
+        losses,
+        purges: erasures,
+        scheduler,
+      }),
   };
 }
 
-interface WritingParts {
+interface WritingComponents {
   readonly loads: BatchLoadScheduler;
   readonly schedules: QueryScheduler;
   readonly notifying: Notifying;
@@ -131,12 +142,12 @@ interface WritingParts {
   readonly scheduler: TileScheduler;
 }
 
-async function stopWriting(all: WritingParts): Promise<void> {
+async function stopWriting(all: WritingComponents): Promise<void> {
   await all.loads.stop();
   await all.schedules.stop();
   const notified = all.notifying.stop();
   await all.writeThreads.stop();
-  // A seal that is under way may take longer than the server waits.
+  // Flush reports first: a seal in progress may outlast the shutdown timeout.
   await all.losses.flush();
   await notified;
   await all.purges.stop();
@@ -179,8 +190,8 @@ function newIngest(
 }
 
 /**
- * The log of a cluster is on the disks of the NATS servers, of which any two keep all rows. Each
- * stream holds rows of many tables, or the metadata.
+ * A cluster's WAL is on the disks of the NATS servers, any two of which hold all rows. Each stream
+ * holds either the rows of many tables or the metadata.
  */
 function natsDisk({ natsState }: ClusterSubstrate) {
   return {
@@ -230,8 +241,8 @@ export function tileSettingsOf({ config }: ServerDeps, { rows }: Stores): TileSe
   });
 }
 
-function newKeeper(
-  parts: ServerDeps,
+function newTileScheduler(
+  context: ServerDeps,
   stores: Stores & {
     readonly memory: MemoryStore;
     readonly ingest: Ingest;
@@ -240,50 +251,50 @@ function newKeeper(
     readonly sealer: ObjectWriter;
   },
 ): TileScheduler {
-  const { config, clock, logger, registry } = parts;
+  const { config, clock, logger, registry } = context;
   const { memory, rows } = stores;
   return new TileScheduler({
     ...stores,
-    ...(!config.inMemory && { keptIn: { disk: parts.platform.disk, folder: config.dataDir } }),
+    ...(!config.inMemory && { keptIn: { disk: context.platform.disk, folder: config.dataDir } }),
     isOwned: (tile) => memory.isOwned(shardOf(tile, rows.shards)),
-    settings: tileSettingsOf(parts, stores),
-    reached: crashingAt(parts),
+    settings: tileSettingsOf(context, stores),
+    reached: crashingAt(context),
     clock,
-    timers: parts.platform.timers,
+    timers: context.platform.timers,
     logger,
     registry,
   });
 }
 
-function newPurges(parts: ServerDeps, stores: Stores, scheduler: TileScheduler): Erasures {
+function newErasures(context: ServerDeps, stores: Stores, scheduler: TileScheduler): Erasures {
   const { name, memory, members, catalogBarrier } = stores.rows;
   const running = () => members().filter(({ state }) => state === 'running' || state === 'leaving');
   return new Erasures({
-    ...parts,
+    ...context,
     ...stores,
     memory,
     scheduler,
     member: name,
     runningMembers: () => running().map((member) => member.name),
-    timers: parts.platform.timers,
-    keptMs: parts.config.keepDeletedMs,
+    timers: context.platform.timers,
+    keptMs: context.config.keepDeletedMs,
     isOurs: () => isFirst(memory),
     told: async () => await catalogBarrier?.pass(),
   });
 }
 
-function newRowChanges(parts: ServerDeps, stores: Stores, scheduler: TileScheduler): ChangeRows {
+function newRowChanges(context: ServerDeps, stores: Stores, scheduler: TileScheduler): ChangeRows {
   const { memory, shards, catalogBarrier, olderMembers } = stores.rows;
-  const auditLog = new AuditLog({ ...parts, clock: parts.platform.clock });
+  const auditLog = new AuditLog({ ...context, clock: context.platform.clock });
   const changeRows = rowChanges({
     ...stores,
-    clock: parts.clock,
+    clock: context.clock,
     memory,
     scheduler,
-    timers: parts.platform.timers,
-    reached: crashingAt(parts),
-    keepsDeleted: parts.config.keepDeletedMs > 0,
-    keepDeletedMs: parts.config.keepDeletedMs,
+    timers: context.platform.timers,
+    reached: crashingAt(context),
+    keepsDeleted: context.config.keepDeletedMs > 0,
+    keepDeletedMs: context.config.keepDeletedMs,
     isOwned: (tile) => memory.isOwned(shardOf(tile, shards)),
     olderMembers,
     told: async () => await catalogBarrier?.pass(),
@@ -300,9 +311,9 @@ function newRowChanges(parts: ServerDeps, stores: Stores, scheduler: TileSchedul
   };
 }
 
-function newTableChanges(parts: ServerDeps, { catalog, rows }: Stores): ChangeTable {
+function newTableChanges(context: ServerDeps, { catalog, rows }: Stores): ChangeTable {
   const { catalogBarrier, olderMembers } = rows;
-  const auditLog = new AuditLog({ ...parts, clock: parts.platform.clock });
+  const auditLog = new AuditLog({ ...context, clock: context.platform.clock });
   const told = async () => await catalogBarrier?.pass();
   const changeTable = tableChanges({ catalog, olderMembers, told });
   return async (request, { caller, sentBy }) => {
@@ -324,7 +335,7 @@ function newTableRestores(
   return new TableRestores({ catalog, magnetic, objects, disk, clock, olderMembers });
 }
 
-/** Ends the process where a test wants it. */
+/** Kills the process at the crash point that a test has selected. */
 function crashingAt({ config }: ServerDeps): ReachCrashPoint {
   return (point) => {
     if (point === config.crashAt) process.kill(process.pid, 'SIGKILL');
