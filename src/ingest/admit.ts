@@ -1,12 +1,12 @@
 /**
- * Decides which of the merged records the table accepts. Each record is judged by itself, in the
- * order of the request, and rejected with the first reason that applies:
+ * Validates merged records against their table. Each record is checked independently, in request
+ * order, and rejected with the first reason that applies:
  *
  *   size  →  partition key  →  types, names and counts of the schema  →  time window
  *
- * The columns and measure names that accepted records add to the schema are returned, and have to
- * be durable before the records are stored. Once the schema contains them, the same call with the
- * new schema returns undefined. The version rule comes later, in the memory store.
+ * Returns the columns and measure names that accepted records add to the schema. These must be
+ * durable before the records are stored; the same call with the extended schema then returns
+ * undefined. The version rule is applied later, in the memory store.
  */
 import { SERIES_BYTES_MAX } from '../base/limits/write.ts';
 import type { MeasureType } from '../base/types.ts';
@@ -36,18 +36,18 @@ export function admitRecords(
   const draft = new SchemaDraft(table.schema, dimensionsMax);
   const deps = { table, window, draft };
   for (let row = 0; row < rows.count; row++) {
-    rows.rejection[row] = judge(rows, row, deps);
+    rows.rejection[row] = checkRecord(rows, row, deps);
   }
   return draft.additions;
 }
 
-interface Circumstances {
+interface AdmissionContext {
   readonly table: TableEntry;
   readonly window: TimeWindow;
   readonly draft: SchemaDraft;
 }
 
-function judge(rows: MergedRows, row: number, deps: Circumstances): Rejection | undefined {
+function checkRecord(rows: MergedRows, row: number, deps: AdmissionContext): Rejection | undefined {
   const { table, window, draft } = deps;
   const dimensions = rows.dimensions[row]!;
   if (dimensions.bytes > SERIES_BYTES_MAX) return SERIES_TOO_LARGE;
@@ -68,8 +68,8 @@ function judge(rows: MergedRows, row: number, deps: Circumstances): Rejection | 
     // A record that is rejected for its time must not change the schema.
     const taker =
       placement === 'outside' ? new SchemaDraft(draft.schema, draft.dimensionsMax) : draft;
-    const fault = taker.take(shapeOf(rows, row));
-    if (fault !== undefined) return schemaRejection(fault);
+    const error = taker.take(shapeOf(rows, row));
+    if (error !== undefined) return schemaRejection(error);
   }
   return placement === 'outside' ? window.rejection() : undefined;
 }

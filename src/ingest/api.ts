@@ -1,6 +1,6 @@
 /**
- * Ingest as `wire` uses it: the columns that a request is decoded into, and the call that stores
- * them.
+ * The public interface of ingest: the columns that a request is decoded into, and the call that
+ * stores them.
  *
  *   api/timestream/write-records ── DecodedWrite ──► Ingest.write() ──► ingested | rejected
  */

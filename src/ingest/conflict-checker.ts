@@ -1,18 +1,17 @@
 /**
- * Tells callers that want to know it what becomes of rows that meet others outside the generation
- * which takes them:
+ * Checks incoming rows for conflicts with rows outside the active generation, for callers that
+ * request exact per-record outcomes:
  *
- *     rows for a tile ──► its objects and frozen generations, as far as they were not asked yet
+ *     rows for a tile ──► its objects and frozen generations that have not been checked yet
  *                             │ none left: the rows are written
- *                             └ EarlierRows ──► repeat a row or lose to it: done with
+ *                             └ EarlierRows ──► duplicates a row or loses to it: finished
  *                                          └──► all others are routed again
  *
- * Rows that a client sends again, as it had no answer, are also compared with deleted ones. Those
- * that are equal to one stay deleted, and count as stored.
+ * Rows of a retried request are also compared with deleted rows. A row that equals a deleted one
+ * stays deleted, and counts as stored.
  *
- * Without a question these rows are stored, and drop out in silence when their tile is merged. The
- * tile may be sealed while rows are judged. They are then judged by its new objects as well, so no
- * row is missed.
+ * Without this check, conflicting rows are stored and then dropped when their tile is compacted. If
+ * the tile is sealed during the check, its new objects are checked too, so no conflict is missed.
  */
 import type { GenerationId, TileId } from '../base/brand.ts';
 import type { TableEntry } from '../catalog/api.ts';
@@ -27,20 +26,22 @@ export interface CheckedRow extends RowOfBatch {
   readonly series: SeriesDefinition;
 }
 
-/** What rows are judged by. */
+/** The existing data that rows are checked against. */
 export interface EarlierSources {
   readonly table: TableEntry;
   readonly tile: TileId;
   readonly objects: readonly TileObject[];
   /** Frozen generations. */
   readonly generations: readonly GenerationId[];
-  /** The generation that takes the rows, which matters to those that repeat a row elsewhere. */
+  /**
+   * The generation that receives the rows, which matters for rows that duplicate an earlier one.
+   */
   readonly active: GenerationId;
 }
 
-/** Reads sealed rows and those that are being sealed, as ingest sees it. */
+/** Ingest's interface for reading rows that are sealed or being sealed. */
 export interface EarlierRows {
-  /** Resolves with the fates of the rows, in their order. */
+  /** Resolves with the outcome of each row, in order. */
   outcomesOf(rows: readonly CheckedRow[], sources: EarlierSources): Promise<readonly RowOutcome[]>;
 }
 
@@ -51,29 +52,29 @@ interface OpenBatch {
   readonly areDeleted: boolean;
 }
 
-/** What the caller wants to know, and how its request came. */
-type Question = Pick<DecodedWrite, 'isTold' | 'isSentAgain'>;
+/** Whether the caller wants exact outcomes, and whether the request is a retry. */
+type CheckMode = Pick<DecodedWrite, 'isTold' | 'isSentAgain'>;
 
 export class ConflictChecker {
   readonly #earlier: EarlierRows;
-  readonly #question: Question;
-  readonly #asked = new Set<string | GenerationId>();
+  readonly #mode: CheckMode;
+  readonly #checked = new Set<string | GenerationId>();
 
-  constructor(earlier: EarlierRows, { isTold, isSentAgain }: Question) {
+  constructor(earlier: EarlierRows, { isTold, isSentAgain }: CheckMode) {
     this.#earlier = earlier;
-    this.#question = { isTold, isSentAgain };
+    this.#mode = { isTold, isSentAgain };
   }
 
   /**
-   * Judges the rows in the batches, which have to be filled again afterwards. Returns undefined if
-   * there is nothing left to judge them by.
+   * Checks the batched rows; the batches must be refilled afterwards. Returns undefined if there
+   * are no unchecked sources.
    */
   judge(rows: MergedRows, table: TableEntry): Promise<void> | undefined {
-    const { isTold, isSentAgain } = this.#question;
+    const { isTold, isSentAgain } = this.#mode;
     const open = rows.batches.used.flatMap(({ tile, generation: active, batch }): OpenBatch[] => {
       const opened = (objects: Tile['objects'], frozen: Tile['frozen'], areDeleted: boolean) => {
-        const left = objects.filter(({ key }) => !this.#asked.has(key));
-        const generations = frozen.filter((id) => !this.#asked.has(id));
+        const left = objects.filter(({ key }) => !this.#checked.has(key));
+        const generations = frozen.filter((id) => !this.#checked.has(id));
         if (left.length + generations.length === 0) return [];
         const sources = { table, tile: tile.id, objects: left, generations, active };
         return [{ batch, sources, areDeleted }];
@@ -86,28 +87,28 @@ export class ConflictChecker {
       ];
     });
     if (open.length === 0) return undefined;
-    return this.#ask(rows, open);
+    return this.#check(rows, open);
   }
 
-  async #ask(rows: MergedRows, open: readonly OpenBatch[]): Promise<void> {
+  async #check(rows: MergedRows, open: readonly OpenBatch[]): Promise<void> {
     for (const { batch, sources, areDeleted } of open) {
-      const judged: CheckedRow[] = [];
+      const candidates: CheckedRow[] = [];
       for (let row = 0; row < batch.rows; row++) {
-        // Rows that amend others lose to none.
+        // Rows that amend existing rows (version 0) never lose a conflict.
         if (batch.version.i64[row] === 0n) continue;
         const series = seriesDefinition(rows, batch.recordIndex[row]!, sources.table);
-        judged.push({ batch, row, series });
+        candidates.push({ batch, row, series });
       }
-      const fates = await this.#earlier.outcomesOf(judged, sources);
-      for (const [at, fate] of fates.entries()) {
-        const record = batch.recordIndex[judged[at]!.row]!;
-        if (fate === 'repeat') rows.noteRepeat(record);
-        else if (fate !== undefined && !areDeleted) {
-          rows.rejection[record] = versionRejection(fate);
+      const outcomes = await this.#earlier.outcomesOf(candidates, sources);
+      for (const [at, outcome] of outcomes.entries()) {
+        const record = batch.recordIndex[candidates[at]!.row]!;
+        if (outcome === 'repeat') rows.noteRepeat(record);
+        else if (outcome !== undefined && !areDeleted) {
+          rows.rejection[record] = versionRejection(outcome);
         }
       }
-      for (const { key } of sources.objects) this.#asked.add(key);
-      for (const id of sources.generations) this.#asked.add(id);
+      for (const { key } of sources.objects) this.#checked.add(key);
+      for (const id of sources.generations) this.#checked.add(id);
     }
   }
 }

@@ -50,7 +50,7 @@ export function decodedMemory(
   return { columns: new Memory(COLUMN_BYTES), cells: new Memory(CELLS_BYTES) };
 }
 
-/** A value that does not fit its type. It refuses the request, once the table is known to exist. */
+/** A value that does not fit its type. It fails the request, once the table is known to exist. */
 export interface ValueError {
   readonly row: number;
   readonly message: string;
@@ -67,20 +67,20 @@ export class DecodedWrite {
   versionMin: 0 | 1 = 1;
   /** The number of dimensions up to which records may extend their table. */
   dimensionsMax = DIMENSIONS_PER_TABLE_MAX;
-  /** The records come from a batch load. Late ones are taken whatever the table says. */
+  /** The records come from a batch load. Late ones are accepted even if magnetic writes are off. */
   isLoad = false;
   /** The id of the import or batch load that the records belong to; empty if there is none. */
   load = '';
   /**
-   * The caller wants to know what becomes of each record: late ones that lose by the version rule
-   * are rejected, to sealed rows as well, and repeats of stored rows are counted.
+   * The caller wants exact per-record outcomes: late records that lose by the version rule are
+   * rejected, also against sealed rows, and duplicates of stored rows are counted.
    */
   isTold = false;
-  /** The client sends the request again, as it had no answer. Deleted rows stay deleted then. */
+  /** The request is a client retry, so it must not resurrect deleted rows. */
   isSentAgain = false;
   /**
-   * When the request came, by the clock of the process that got it. Other processes judge the times
-   * of its records by this, too, as their own clocks may be wrong.
+   * Arrival time by the clock of the receiving process. Other processes also validate record times
+   * against it, because their clocks may be wrong.
    */
   takenMs: number | undefined = undefined;
   /** The UTF-8 of the request, in which scalar values are ranges. */
@@ -181,7 +181,7 @@ export class DecodedWrite {
     return this.request.subarray(this.writtenFrom[row], this.writtenTo[row]);
   }
 
-  /** Makes room for one more cell and returns its number. */
+  /** Allocates a cell and returns its index. */
   addCell(): number {
     const cell = this.cellCount++;
     if (cell === this.cells.capacity) this.cells.grow();

@@ -51,12 +51,12 @@ export class DimensionGroup {
   readonly common: DimensionSet | undefined;
   readonly names: readonly string[];
   readonly values: readonly string[];
-  /** Why a request with these dimensions is refused; undefined when they are valid. */
+  /** The validation error of these dimensions; undefined if they are valid. */
   readonly fault: string | undefined;
   /** Size of names and values in UTF-8. */
   readonly bytes: number;
   readonly #series = new Map<string, KnownSeries>();
-  /** The measure name that was asked for last, which is nearly always the only one. */
+  /** The most recently looked-up measure name, which is nearly always the only one. */
   #lastName: string | undefined;
   #last: KnownSeries | undefined;
   readonly next: DimensionGroup | undefined;
@@ -116,13 +116,13 @@ function checked(names: readonly string[]): CheckedNames {
   let found = CHECKED.get(names);
   if (found === undefined) {
     const bytes = names.reduce((sum, name) => sum + utf8Length(name), 0);
-    found = { fault: dimensionsFault(names), bytes };
+    found = { fault: dimensionsError(names), bytes };
     CHECKED.set(names, found);
   }
   return found;
 }
 
-function dimensionsFault(names: readonly string[]): string | undefined {
+function dimensionsError(names: readonly string[]): string | undefined {
   if (names.length === 0) return 'At least one dimension is required for a record.';
   const seen = new Set<string>();
   for (const name of names) {

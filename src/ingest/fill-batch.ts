@@ -59,7 +59,8 @@ export function fillBatches(
     }
     const generation = tile.active;
     if (generation === undefined || target.isHeld(tile)) return tile;
-    if (series.generation !== generation) placeSeries(series, generation, { rows, row, target });
+    if (series.generation !== generation)
+      resolveSeriesId(series, generation, { rows, row, target });
     addRow(decoded, rows, row, { series, batch: rows.batches.of(tile, generation), target });
   }
   return undefined;
@@ -89,7 +90,7 @@ function addRow(decoded: DecodedWrite, rows: MergedRows, row: number, into: RowT
   if (decoded.load !== '') addLoad(decoded.load, batch);
 }
 
-/** All rows of the batch share one text. */
+/** All rows of the batch share one string. */
 function addLoad(load: string, batch: WriteBatch): void {
   batch.loadText ??= batch.texts.push(load) - 1;
   batch.addHalves(LOAD_COLUMN_ID, batch.loadText, 0);
@@ -164,7 +165,7 @@ export function seriesDefinition(
 }
 
 /** Looks up the number of the series in the generation. */
-function placeSeries(
+function resolveSeriesId(
   series: KnownSeries,
   generation: GenerationId,
   where: { readonly rows: MergedRows; readonly row: number; readonly target: BatchTarget },

@@ -1,23 +1,22 @@
 /**
- * Takes a decoded WriteRecords request through these steps into the memory store:
+ * The write path, from a decoded WriteRecords request to the memory store:
  *
- *   room?  →  table  →  merge and validate all  →  admit each  ⇄  extend the schema
- *          →  batch  →  memory store (version rule, log, hot tile)  →  outcome
+ *   backpressure  →  table  →  merge and validate all  →  admit each  ⇄  extend the schema
+ *                 →  batch  →  memory store (version rule, WAL, hot tile)  →  outcome
  *
- * A request is refused as a whole (ServiceError) only before any of it is stored. After that each
- * record is judged by itself: rejected records are listed, and all others are durable when the
- * promise resolves. Nothing is awaited between the check of the schema and the store's accepting
- * the batch.
+ * A request fails as a whole (ServiceError) only before any of it is stored. After that, each
+ * record has its own outcome: rejected records are listed, and all others are durable when the
+ * promise resolves. Nothing is awaited between the schema check and the store accepting the batch.
  *
  * Late records, which are older than the memory store's window but within the magnetic store's, are
  * written to the tile that covers their time in the same way. They are counted for the magnetic
- * store, which they reach together with that tile. As Timestream does, the answer does not mention
- * late records that lose by the version rule: they are dropped and listed in the table's reports of
- * rejected records (late-losses.ts). Callers that ask for it are told what becomes of each record
- * instead (`DecodedWrite.isTold`), which takes longer where rows meet sealed ones (conflict-checker.ts).
+ * store, which they reach with that tile. As in Timestream, the response omits late records that
+ * lose by the version rule: they are dropped and listed in the table's rejected-records reports
+ * (late-losses.ts). Callers can request exact per-record outcomes instead (`DecodedWrite.isTold`),
+ * which is slower where rows overlap sealed ones (conflict-checker.ts).
  *
- * Where several processes share the tiles, each stores the rows of its own tiles, and the request
- * is forwarded to the owners of the others (`OtherOwners`) until every record has been handled.
+ * In a cluster, each process stores the rows of its own tiles, and forwards the request to the
+ * owners of the others (`OtherOwners`) until every record has been handled.
  */
 
 import type { ShardId, TableId, TileId } from '../base/brand.ts';
@@ -62,9 +61,9 @@ export interface IngestOptions {
    * Receives late records that lose by the version rule at once. Without it they are only counted.
    */
   readonly losses?: LateLosses;
-  /** Judges rows by sealed ones, for callers that want to know what becomes of each. */
+  /** Checks rows against sealed rows, for callers that request exact per-record outcomes. */
   readonly earlier?: EarlierRows;
-  /** The disk that holds the log, or those of NATS servers. Without it there is always room. */
+  /** The disk that holds the WAL, or those of the NATS servers. If absent, space is not checked. */
   readonly disk?: LogDisk;
   /** Whether there are members that do not know LOAD_COLUMN_ID; never by default. */
   readonly hasOlderMembers?: () => boolean;
@@ -131,7 +130,7 @@ export class Ingest {
    */
   write(decoded: DecodedWrite, accountId: string): Promise<IngestOutcome> {
     decoded.takenMs = this.#clock.nowMs();
-    return this.#inRoom(accountId, async () => {
+    return this.#withBackpressure(accountId, async () => {
       let outcomes = await this.#take(decoded, this.#tableOf(decoded, accountId), undefined);
       for (let attempt = 1; ; attempt++) {
         const records = recordsLeft(outcomes);
@@ -155,7 +154,7 @@ export class Ingest {
   ): Promise<readonly RecordOutcome[]> {
     const owner = this.#catalog.tableById(table)?.account;
     const { accountId } = owner === undefined ? this.#catalog.own : this.#catalog.forAccount(owner);
-    return this.#inRoom(accountId, async () => {
+    return this.#withBackpressure(accountId, async () => {
       if (this.#catalog.tableById(table) === undefined) await this.#catalog.catchUp();
       const entry = presentTable(this.#catalog, table);
       if (entry === undefined) throw missingTable(decoded.tableName);
@@ -166,8 +165,8 @@ export class Ingest {
     });
   }
 
-  async #inRoom<T>(accountId: string, write: () => Promise<T>): Promise<T> {
-    this.#checkRoom(accountId);
+  async #withBackpressure<T>(accountId: string, write: () => Promise<T>): Promise<T> {
+    this.#checkCapacity(accountId);
     const startedMs = this.#clock.elapsedMs();
     this.#inFlight.take(accountId);
     try {
@@ -193,8 +192,8 @@ export class Ingest {
   }
 
   /**
-   * Runs a change of a tile while writes to it are held back. Writes that are already under way are
-   * either refused or included in the usage of the tile's generation.
+   * Runs a change of a tile while writes to it are blocked. Writes already in flight are either
+   * turned away or included in the usage of the tile's generation.
    */
   holding<T>(tile: TileId, change: () => Promise<T>): Promise<T> {
     return this.#holds.during(tile, change);
@@ -205,13 +204,13 @@ export class Ingest {
     return this.#tables.get(table)?.rejections ?? NO_REJECTIONS;
   }
 
-  /** What is remembered of records belongs to the names that columns had. */
+  /** Invalidates the table's caches, which are keyed by the old column names. */
   #forgetNames(table: TableId): void {
     const before = this.#tables.get(table);
     if (before !== undefined) this.#tables.set(table, before.renewed());
   }
 
-  #checkRoom(accountId: string): void {
+  #checkCapacity(accountId: string): void {
     if (this.#memory.isFull()) {
       this.#metrics?.throttled.inc({ reason: 'memory' });
       throw new ServiceError(
@@ -260,14 +259,14 @@ export class Ingest {
     let additions = admitRecords(rows, table, deps);
     for (let attempt = 1; additions !== undefined; attempt++) {
       if (attempt > SCHEMA_ATTEMPTS_MAX) throw schemaBusy();
-      // The records are judged again by the current schema whatever the result, because a refusal
-      // means that another request has changed the schema first.
+      // Revalidate against the current schema whatever the result: a failure means that another
+      // request changed the schema first.
       await this.#catalog.extendSchema(table.id, additions);
-      table = this.#stillThere(table);
+      table = this.#refetchTable(table);
       additions = admitRecords(rows, table, deps);
     }
 
-    const refused = await storeRows(
+    const losers = await storeRows(
       decoded,
       rows,
       { table, writes, only },
@@ -279,11 +278,11 @@ export class Ingest {
         earlier: this.#earlier,
       },
     );
-    if (decoded.isTold) for (const { recordIndex } of refused) rows.isLate[recordIndex] = 0;
-    const lost = refused.filter(({ recordIndex }) => rows.isLate[recordIndex] === 1);
+    if (decoded.isTold) for (const { recordIndex } of losers) rows.isLate[recordIndex] = 0;
+    const lost = losers.filter(({ recordIndex }) => rows.isLate[recordIndex] === 1);
     if (lost.length > 0) this.#losses?.add(lateLossesOf({ decoded, rows, table, lost }));
-    const told = { lateDropped: lost.length, isTold: decoded.isTold };
-    return this.#outcomes({ rows, writes }, refused, told);
+    const reporting = { lateDropped: lost.length, isTold: decoded.isTold };
+    return this.#outcomes({ rows, writes }, losers, reporting);
   }
 
   #tableOf(
@@ -293,7 +292,7 @@ export class Ingest {
     return this.#catalog.forAccount(accountId).table({ database, table });
   }
 
-  #stillThere(table: TableEntry): TableEntry {
+  #refetchTable(table: TableEntry): TableEntry {
     const now = presentTable(this.#catalog, table.id);
     if (now !== undefined) return now;
     throw missingTable(table.name);
@@ -310,10 +309,10 @@ export class Ingest {
 
   #outcomes(
     { rows, writes }: { readonly rows: MergedRows; readonly writes: TableWrites },
-    refused: readonly RejectedRow[],
+    losers: readonly RejectedRow[],
     { lateDropped, isTold }: { readonly lateDropped: number; readonly isTold: boolean },
   ): readonly RecordOutcome[] {
-    for (const rejected of refused) {
+    for (const rejected of losers) {
       const row = rejected.recordIndex;
       if (rows.isLate[row] === 0) rows.rejection[row] = versionRejection(rejected);
     }
@@ -363,16 +362,15 @@ function ownersBusy(): ServiceError {
 }
 
 /**
- * Forwards rows to other processes, as ingest sees it. The layers above implement it, because they
- * know which process owns which shard, and how to reach it.
+ * Ingest's interface for forwarding rows to other processes. Higher layers implement it, because
+ * they know which process owns each shard and how to reach it.
  */
 export interface OtherOwners {
   /**
-   * Asks the owners of the shards to store these records of the request, by Ingest.writeShards() in
-   * their processes, or in this one if a shard has come back. Resolves with the outcomes at each
-   * owner; if a shard is changing its owner, it waits for a limited time. Rejects when an owner
-   * refuses the request as a whole. Rows that others have stored then stay, and are accepted as
-   * repeats when the request is sent again.
+   * Sends these records to the owners of their shards, which call Ingest.writeShards(); that may be
+   * this process if it has regained a shard. Resolves with each owner's outcomes, and waits a
+   * limited time for a shard that is changing owner. Rejects if an owner fails the whole request.
+   * Rows stored by other owners then remain, and are accepted as duplicates on retry.
    */
   write(decoded: DecodedWrite, left: RecordsLeft): Promise<readonly PartOutcomes[]>;
 }

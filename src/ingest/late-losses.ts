@@ -1,8 +1,7 @@
 /**
- * Reports late records that lose by the version rule as soon as they are written. The writer has
- * been told that they are in the magnetic store, so their rejection goes into the table's reports
- * instead of the answer. Records that lose when their tile is sealed are reported by the task that
- * seals it.
+ * Reports late records that lose by the version rule at write time. The response counts them for
+ * the magnetic store, so their rejection goes to the table's reports instead. Records that lose
+ * when their tile is sealed are reported by the sealing task.
  */
 import { assertDefined } from '../base/assert.ts';
 import type { StoredType } from '../base/types.ts';
@@ -27,7 +26,7 @@ export interface LostRows {
   readonly lost: readonly RejectedRow[];
 }
 
-/** Call this while the request is still there, because its texts are copied. */
+/** Call this before the request is released, because it copies the request's strings. */
 export function lateLossesOf({ decoded, rows, table, lost }: LostRows): RejectedOf {
   const records = lost.map((row) => recordOf(decoded, rows, row));
   return rejectedOf(table, records);

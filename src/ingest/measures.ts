@@ -67,7 +67,7 @@ export class MeasureGroup {
     }));
     this.hasTimestamps = common.timestamps.length + shape.timestamps.length > 0;
     this.isCopied = !this.types.some((type) => type === VARCHAR || type === TIMESTAMP);
-    this.fault = measuresFault(names);
+    this.fault = measuresError(names);
     this.next = (shape.memo?.depth ?? 0) < GROUPS_PER_SHAPE_MAX ? shape.memo : undefined;
     this.depth = 1 + (this.next?.depth ?? 0);
   }
@@ -82,7 +82,7 @@ export class MeasureGroup {
       if (index === undefined || schema.attributes[index]!.type !== type) return undefined;
       columns[i] = ATTRIBUTE_COLUMN_FIRST + index;
     }
-    // Different names may be those of one column.
+    // After a rename, two names can refer to the same column.
     if (schema.formerNames.size > 0 && new Set(columns).size < columns.length) return undefined;
     this.columns = columns;
     return columns;
@@ -103,7 +103,7 @@ export function measureGroup(
   return shape.memo;
 }
 
-function measuresFault(names: readonly string[]): string | undefined {
+function measuresError(names: readonly string[]): string | undefined {
   const seen = new Set<string>();
   for (const name of names) {
     const fault = attributeNameError(name);

@@ -1,6 +1,6 @@
 /**
- * Merges records with CommonAttributes and checks everything that refuses the whole request with a
- * ValidationException, so that none of it is stored:
+ * Merges records with CommonAttributes, and runs every check that fails the whole request with a
+ * ValidationException before any of it is stored:
  *
  *   dimensions, MeasureValues     common ones first, then the record's
  *   all other members             the record's, else the common one, else the default
@@ -39,8 +39,8 @@ const INVALID_TIME = 'Invalid time for record.';
 
 /** Throws the ValidationException of the first invalid record. */
 export function mergeRecords(decoded: DecodedWrite, writes: TableWrites, rows: MergedRows): void {
-  const fault = decoded.faults[0];
-  if (fault !== undefined) throw validation(fault.message);
+  const valueError = decoded.faults[0];
+  if (valueError !== undefined) throw validation(valueError.message);
   rows.begin(decoded.records);
   const merge = { decoded, writes, rows };
   for (let row = 0; row < decoded.records; row++) {
@@ -70,8 +70,8 @@ function mergeDimensions({ decoded, writes, rows }: Merge, row: number): void {
   const name = decoded.measureName[row] ?? decoded.measureName[COMMON_ROW];
   if (name === undefined) throw validation('Measure name is required for a record.');
   if (group.seriesOf(name) === undefined) {
-    const nameFault = measureNameError(name);
-    if (nameFault !== undefined) throw validation(nameFault);
+    const nameError = measureNameError(name);
+    if (nameError !== undefined) throw validation(nameError);
   }
   rows.measureName[row] = name;
 }

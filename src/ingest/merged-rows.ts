@@ -1,7 +1,7 @@
 /**
  * The records of one request after the merge with CommonAttributes, as columns. merge.ts fills
- * them, admit.ts judges them, and fill-batch.ts copies them into batches. The object is reused, as
- * is the request's own.
+ * them, admit.ts validates them, and fill-batch.ts copies them into batches. Like DecodedWrite, the
+ * object is reused.
  */
 import type { GenerationId, ShardId } from '../base/brand.ts';
 import { RECORDS_PER_WRITE_MAX } from '../base/limits/write.ts';
@@ -38,7 +38,9 @@ export class MergedRows {
 
   /** 1 when the record is stored while others of the request still have to be. */
   readonly isStored = new Uint8Array(ROWS);
-  /** 1 when the record repeats a stored one. It is noted for callers that want to know it. */
+  /**
+   * 1 if the record duplicates a stored one. Reported only to callers that request exact outcomes.
+   */
   readonly isRepeat = new Uint8Array(ROWS);
   /** The shard of the record, if another process has to store it. */
   readonly elsewhere: (ShardId | undefined)[] = new Array(ROWS).fill(undefined);
@@ -52,7 +54,7 @@ export class MergedRows {
     this.batches.clear();
   }
 
-  /** The record needs no more storing. */
+  /** Marks the record as a duplicate, which need not be stored. */
   noteRepeat(record: number): void {
     this.isRepeat[record] = 1;
     this.isStored[record] = 1;

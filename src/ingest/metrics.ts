@@ -24,7 +24,7 @@ export function ingestMetrics(registry: Registry, inFlight: () => number): Inges
   return {
     records: new Counter({
       name: 'tessera_ingest_records_total',
-      help: 'Records of write requests that were not refused as a whole, by outcome.',
+      help: 'Records of write requests that did not fail as a whole, by outcome.',
       labelNames: ['outcome'],
       registers,
     }),
@@ -36,7 +36,7 @@ export function ingestMetrics(registry: Registry, inFlight: () => number): Inges
     }),
     throttled: new Counter({
       name: 'tessera_ingest_requests_throttled_total',
-      help: 'Write requests refused for lack of room, by the kind of room.',
+      help: 'Write requests throttled by backpressure, by the exhausted resource.',
       labelNames: ['reason'],
       registers,
     }),

@@ -60,44 +60,44 @@ export function versionRejection({ version, existingVersion }: RejectedRow): Rej
   return { kind: 'version', reason: versionReason(version, existingVersion), existingVersion };
 }
 
-export function schemaRejection(fault: SchemaError): Rejection {
-  switch (fault.kind) {
+export function schemaRejection(error: SchemaError): Rejection {
+  switch (error.kind) {
     case 'measure-type-conflict':
-      return typeConflict('Measure name', fault);
+      return typeConflict('Measure name', error);
     case 'attribute-type-conflict':
-      return typeConflict('Multi-measure attribute name', fault);
+      return typeConflict('Multi-measure attribute name', error);
     case 'name-conflict':
       return {
         kind: 'type-conflict',
         reason:
-          `The name ${fault.name} cannot be used both for a dimension and for a ` +
+          `The name ${error.name} cannot be used both for a dimension and for a ` +
           'multi-measure attribute of one table.',
       };
     case 'repeated-column':
       return {
         kind: 'type-conflict',
         reason:
-          `The record has ${fault.former} and ${fault.name}, which are one column since ` +
-          `${fault.former} was renamed.`,
+          `The record has ${error.former} and ${error.name}, which are one column since ` +
+          `${error.former} was renamed.`,
       };
     case 'too-many':
       return {
         kind: 'limit',
-        reason: `The record would exceed the limit of ${fault.max} ${fault.what} of its table.`,
+        reason: `The record would exceed the limit of ${error.max} ${error.what} of its table.`,
       };
     default:
-      return assertNever(fault, 'schema fault');
+      return assertNever(error, 'schema fault');
   }
 }
 
 function typeConflict(
   what: string,
-  fault: { readonly name: string; readonly existing: string; readonly wanted: string },
+  error: { readonly name: string; readonly existing: string; readonly wanted: string },
 ): Rejection {
   return {
     kind: 'type-conflict',
     reason:
-      `${what} ${fault.name} already exists with type ${fault.existing.toUpperCase()}; ` +
-      `cannot write type ${fault.wanted.toUpperCase()}.`,
+      `${what} ${error.name} already exists with type ${error.existing.toUpperCase()}; ` +
+      `cannot write type ${error.wanted.toUpperCase()}.`,
   };
 }

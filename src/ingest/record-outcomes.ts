@@ -1,21 +1,21 @@
 /**
  * The outcome of each record of a request, in one process or combined from several.
  *
- *     here:   memory  elsewhere  rejected  elsewhere      each process takes the rows of its shards
- *     there:  elsewhere  magnetic  rejected  elsewhere    and leaves out the others
- *     ─────────────────────────────────────────────
- *     both:   memory  magnetic  rejected  elsewhere       still to be brought to an owner
+ *     local:     memory     elsewhere  rejected  elsewhere    each process stores the rows of its
+ *     remote:    elsewhere  magnetic   rejected  elsewhere    own shards and skips the others
+ *     ────────────────────────────────────────────────────
+ *     combined:  memory     magnetic   rejected  elsewhere    still to be forwarded to an owner
  *
- * Every process judges every record by its own clock and schema, but only the owner of a record's
- * tile can store it. So a record that one process has stored counts as stored, even if others would
- * have rejected it.
+ * Every process validates every record itself, but only the owner of a record's tile can store it.
+ * A record that one process has stored therefore counts as stored, even if others would have
+ * rejected it.
  */
 import type { ShardId } from '../base/brand.ts';
 
 export type RecordOutcome =
   | { readonly kind: 'memory' }
   | { readonly kind: 'magnetic' }
-  /** The record is equal to a stored one. Only callers that want to know it are told. */
+  /** The record duplicates a stored one. Reported only to callers that request exact outcomes. */
   | { readonly kind: 'repeated' }
   | { readonly kind: 'rejected'; readonly reason: string; readonly existingVersion?: bigint }
   /**
@@ -35,7 +35,7 @@ export type IngestOutcome =
       readonly kind: 'ingested';
       readonly memoryStore: number;
       readonly magneticStore: number;
-      /** How many records are equal to stored ones, for callers that want to know it. */
+      /** Number of duplicates of stored records, for callers that request exact outcomes. */
       readonly repeated: number;
     }
   /** The rejected records, ascending by index. All others are stored. */
@@ -93,7 +93,7 @@ export function recordsLeft(
   return left;
 }
 
-/** The answer to the client, once all records have been handled. */
+/** The overall result for the client, once all records have been handled. */
 export function ingestOutcome(outcomes: readonly RecordOutcome[]): IngestOutcome {
   const rejected: RejectedRecord[] = [];
   let magneticStore = 0;

@@ -1,21 +1,20 @@
 /**
  * Writes the accepted rows of a request to the memory store:
  *
- *     route each row ──► a tile of another process?  left out (record-outcomes.ts)
- *          │        └──► a tile held or without a generation?  wait for its change, route again
+ *     route each row ──► tile owned by another process?  skip it (record-outcomes.ts)
+ *          │        └──► tile held or without a generation?  wait for its change, reroute
  *          ▼
- *     one batch per generation ──► judged, if the caller wants to know (conflict-checker.ts)
+ *     one batch per generation ──► conflict check, if requested (conflict-checker.ts)
  *          │
  *          ▼
- *     store ──► refused because its tile or owner has changed?  route again
- *          └──► refused because a load would replace hot rows?  open a generation, route again
+ *     store ──► failed because the tile or its owner changed?  reroute
+ *          └──► failed because a load would replace hot rows?  open a generation, reroute
  *
- * Nothing is awaited between routing a row and the store's accepting it, so a row never gets into a
- * tile that it does not belong to.
+ * Nothing is awaited between routing a row and the store accepting it, so a row never lands in the
+ * wrong tile.
  *
- * If the rows of a request belong to several generations, they become several entries of the log.
- * When one of them fails, the others stay stored. A client that sends the request again then
- * repeats stored rows, which the version rule accepts.
+ * Rows for different generations become separate WAL entries. If one of them fails, the others stay
+ * stored. A client retry then writes duplicates, which the version rule accepts.
  */
 
 import { assert } from '../base/assert.ts';
@@ -49,7 +48,7 @@ export interface RowStoreOptions {
   readonly holds: TileHolds;
   /** Number of shards. */
   readonly shards: number;
-  /** Absent where nobody wants to know about rows that meet sealed ones. */
+  /** Absent if no caller needs conflict checks against sealed rows. */
   readonly earlier?: EarlierRows | undefined;
 }
 
@@ -63,7 +62,7 @@ export interface RowTarget {
   readonly only: ReadonlySet<ShardId> | undefined;
 }
 
-/** Resolves with the rows that the version rule refused. */
+/** Resolves with the rows that the version rule rejected. */
 export async function storeRows(
   decoded: DecodedWrite,
   rows: MergedRows,
@@ -74,9 +73,9 @@ export async function storeRows(
   const { catalog, memory, holds, earlier } = store;
   const types = writes.columnTypes(table.schema);
   let rejected: readonly RejectedRow[] = [];
-  const isJudged = decoded.isTold || decoded.isSentAgain;
-  const judge =
-    isJudged && earlier !== undefined ? new ConflictChecker(earlier, decoded) : undefined;
+  const needsCheck = decoded.isTold || decoded.isSentAgain;
+  const checker =
+    needsCheck && earlier !== undefined ? new ConflictChecker(earlier, decoded) : undefined;
   for (let attempt = 1; attempt <= ROUTING_ATTEMPTS_MAX; attempt++) {
     // The table may be deleted while an attempt waits.
     if (presentTable(catalog, table.id) === undefined) throw missingTable(table.name);
@@ -92,9 +91,9 @@ export async function storeRows(
       await (holds.released(unready.id) ?? openGeneration(catalog, unready.id));
       continue;
     }
-    const judging = judge?.judge(rows, table);
-    if (judging !== undefined) {
-      await judging;
+    const checking = checker?.judge(rows, table);
+    if (checking !== undefined) {
+      await checking;
       continue;
     }
     const { used } = rows.batches;
@@ -113,7 +112,7 @@ export async function storeRows(
       const { tile, generation } = used[at]!;
       if (outcome.reason instanceof WouldReplace)
         await openGeneration(catalog, tile.id, generation);
-      else if (!isToRouteAgain(outcome.reason)) throw outcome.reason;
+      else if (!shouldReroute(outcome.reason)) throw outcome.reason;
     }
     if (isComplete) return rejected;
   }
@@ -128,7 +127,7 @@ function renamedMeanwhile(): ServiceError {
   return new ServiceError('ThrottlingException', text);
 }
 
-/** Undefined also for a deleted table that can be had back. */
+/** Also returns undefined for a soft-deleted table. */
 export function presentTable(
   catalog: Pick<Catalog, 'tableById'>,
   id: TableId,
@@ -137,7 +136,7 @@ export function presentTable(
   return table?.droppedMs === undefined ? table : undefined;
 }
 
-function isToRouteAgain(reason: unknown): boolean {
+function shouldReroute(reason: unknown): boolean {
   return reason instanceof TileChanged || reason instanceof NotOwner;
 }
 
@@ -167,7 +166,7 @@ async function openGeneration(catalog: Catalog, tile: TileId, after?: Generation
     const generation = state.next.tile as number as GenerationId;
     return { v: 1, kind: 'generation-opened', tile, generation };
   };
-  // The write fails if the log does not answer, and an empty generation does no harm.
+  // The write fails if the metadata log does not respond, and an empty generation is harmless.
   await catalog.changeTiles(decide, { leavesUnknown: true });
 }
 

@@ -1,7 +1,6 @@
 /**
- * What ingest remembers about a table between requests: the types of its columns, the tiles to
- * which its rows went, and how many records it has rejected. The memos of dimensions and measures
- * refer to it.
+ * Per-table state that ingest caches between requests: column types, tile routes, and the count of
+ * rejected records. The memos of dimensions and measures refer to it.
  */
 
 import { assertDefined } from '../base/assert.ts';
@@ -19,7 +18,7 @@ interface DimensionIds {
   readonly ids: readonly number[];
 }
 
-/** Records that a table did not take since this process has begun to write to it. */
+/** Records that the table has rejected since this process started writing to it. */
 export interface Rejections {
   readonly records: number;
   /** Why the last one was rejected, and when. */
@@ -36,19 +35,19 @@ export class TableWrites {
   #columnTypes: ColumnTypes | undefined;
   #tiles: TileIndex | undefined;
   #routes: TileRoutes | undefined;
-  /** Ids for the names that were asked for last, because similar series share one list of names. */
+  /** Ids for the most recently used list of names, which similar series share. */
   #ids: DimensionIds | undefined;
 
   constructor(table: TableId) {
     this.table = table;
   }
 
-  /** Whether columns have been renamed since, so that names may mean others. */
+  /** Whether columns have been renamed, so that cached names may refer to other columns. */
   get isOutdated(): boolean {
     return this.#isOutdated;
   }
 
-  /** What takes the place of this one, and remembers no names. */
+  /** Returns a replacement with empty caches, and marks this object as outdated. */
   renewed(): TableWrites {
     const next = new TableWrites(this.table);
     next.#rejections = this.#rejections;

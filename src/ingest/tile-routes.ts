@@ -21,7 +21,7 @@ export class TileRoutes {
   readonly #table: TableId;
   readonly #tiles: TileIndex;
   /** The last tiles, the newest first. */
-  readonly #recent: Place[] = [];
+  readonly #recent: TileBounds[] = [];
 
   constructor(table: TableId, tiles: TileIndex) {
     this.#table = table;
@@ -36,10 +36,10 @@ export class TileRoutes {
     }
     const time = (BigInt(hi) << 32n) | BigInt(lo >>> 0);
     const tile = this.#tiles.at(this.#table, coordinateOf(space), time);
-    const place = new Place(assertDefined(tile, `a tile of table ${this.#table}`));
-    recent.unshift(place);
+    const bounds = new TileBounds(assertDefined(tile, `a tile of table ${this.#table}`));
+    recent.unshift(bounds);
     if (recent.length > RECENT_TILES_MAX) recent.pop();
-    return place.tile;
+    return bounds.tile;
   }
 }
 
@@ -48,7 +48,7 @@ function coordinateOf({ high, low }: SpaceCoordinate): bigint {
 }
 
 /** A tile and its rectangle. An upper bound at the end of the plane is left out. */
-class Place {
+class TileBounds {
   readonly tile: Tile;
   readonly #timeFrom: { readonly lo: number; readonly hi: number };
   readonly #timeUntil: { readonly lo: number; readonly hi: number } | undefined;
