@@ -1,8 +1,8 @@
 /**
- * The entry of the `tessera` command: parses the command line and runs one command.
+ * Entry point of the `tessera` command: parses the command line and runs one subcommand.
  *
- * A failed assertion, or any other unexpected error, ends the process with a line in the log: a
- * server that may be wrong must not go on. A mistake of the user only prints one sentence.
+ * A failed assertion or any other unexpected error is logged and terminates the process, because a
+ * server in an unknown state must not continue. A usage error prints only a one-line message.
  */
 import { runProgram } from './cli/program.ts';
 

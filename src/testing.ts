@@ -1,14 +1,14 @@
 /**
- * The part of the package that programs import. It gives a test suite a server of its own, which
- * keeps its data in memory and whose clock the suite moves, and other programs one with a folder.
+ * The package's programmatic API. It starts a private in-memory server with a manual clock for a
+ * test suite, or a durable server with a data directory for other programs.
  *
  *     import { startServer } from 'tessera-db';
  *     const server = await startServer();
  *     const lasting = await startServer({ port: 8453, dataDir: './tessera-data' });
  *
- * The server is the program that users run, as a child process. It ends with the process that has
- * started it, however that ends, since it stops when the channel between the two closes; and it
- * does not keep that process from ending.
+ * The server is the regular executable, run as a child process. It stops when its IPC channel
+ * closes, so it exits with its parent however the parent terminates. It does not keep the parent
+ * alive.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
@@ -20,8 +20,8 @@ export interface ServerOptions {
   /** A free port when absent. */
   readonly port?: number;
   /**
-   * Folder of all durable state. When absent, the server is one for tests: it keeps everything in
-   * memory, and its clock stands still until it is moved.
+   * The data directory. When absent, a test server is started: it keeps everything in memory, and
+   * its clock is frozen until it is advanced.
    */
   readonly dataDir?: string;
 }
@@ -33,25 +33,25 @@ export interface Server {
   readonly accessKeyId: string;
   readonly secretAccessKey: string;
   /**
-   * The same as variables that AWS SDKs and command lines read: for `process.env`, or for the
-   * environment of programs that the tests start.
+   * The same settings as environment variables for the AWS SDKs and CLI. Assign them to
+   * `process.env`, or pass them to child processes.
    */
   readonly environment: Readonly<Record<string, string>>;
-  /** Ends the server. */
+  /** Stops the server. */
   stop(): Promise<void>;
 }
 
 /** A server for tests. */
 export interface TestServer extends Server {
   /**
-   * Deletes all databases, tables, rows and scheduled queries, and sets account settings back and
-   * the clock to the time of the machine. Resolves with that time.
+   * Deletes all databases, tables, rows and scheduled queries, restores the default account
+   * settings, and resets the clock to the system time. Resolves with that time.
    */
   reset(): Promise<Date>;
   /**
-   * Moves the clock, which stands still otherwise, by a duration such as `'90s'`, `'6h'` or `'30d'`
-   * (units are ms, s, m, h and d). Resolves with the new time when all that has become due is done:
-   * rows moved to the magnetic store or expired, scheduled queries run.
+   * Advances the frozen clock by a duration such as `'90s'`, `'6h'` or `'30d'` (units are ms, s, m,
+   * h and d). Resolves with the new time once all work that became due has finished: moving rows to
+   * the magnetic store, retention, and scheduled queries.
    */
   advance(by: string): Promise<Date>;
 }
@@ -60,7 +60,7 @@ const PROGRAM = join(import.meta.dirname, '..', 'bin', 'tessera.cjs');
 const START_MS_MAX = 60_000;
 const REGION = 'us-east-1';
 
-/** Starts a server on this machine; resolves when it serves. */
+/** Starts a local server, and resolves when it is ready. */
 export async function startServer(options: ServerOptions & { dataDir: string }): Promise<Server>;
 export async function startServer(
   options?: ServerOptions & { dataDir?: never },
@@ -73,9 +73,9 @@ export async function startServer(options: ServerOptions = {}): Promise<Server> 
   const ended = new Promise<void>((resolve) => child.once('close', () => resolve()));
   const banner = await bannerOf(child);
   release(child);
-  const url = found(/API\s+(http:\/\/\S+)/, banner);
-  const accessKeyId = found(/AWS_ACCESS_KEY_ID=(\S+)/, banner);
-  const secretAccessKey = found(/AWS_SECRET_ACCESS_KEY=(\S+)/, banner);
+  const url = extract(/API\s+(http:\/\/\S+)/, banner);
+  const accessKeyId = extract(/AWS_ACCESS_KEY_ID=(\S+)/, banner);
+  const secretAccessKey = extract(/AWS_SECRET_ACCESS_KEY=(\S+)/, banner);
   const server: Server = {
     url,
     region: REGION,
@@ -104,22 +104,22 @@ export async function startServer(options: ServerOptions = {}): Promise<Server> 
 }
 
 function argumentsOfServer({ port = 0, dataDir }: ServerOptions): readonly string[] {
-  const place = ['serve', '--host', '127.0.0.1', '--port', String(port), '--region', REGION];
+  const serve = ['serve', '--host', '127.0.0.1', '--port', String(port), '--region', REGION];
   const quiet = ['--log-level', 'warn'];
-  if (dataDir !== undefined) return [...place, ...quiet, '--data', dataDir];
-  // Nothing is written to this folder. Commands find a server by its folder, and should find the
-  // developer's server rather than this one.
-  const folder = join(tmpdir(), `tessera-test-${randomUUID()}`);
-  return [...place, ...quiet, '--data', folder, '--in-memory', '--clock', 'manual'];
+  if (dataDir !== undefined) return [...serve, ...quiet, '--data', dataDir];
+  // Nothing is written to this directory. CLI commands locate a server by its data directory, and
+  // should find the developer's server rather than this one.
+  const directory = join(tmpdir(), `tessera-test-${randomUUID()}`);
+  return [...serve, ...quiet, '--data', directory, '--in-memory', '--clock', 'manual'];
 }
 
-/** The environment without settings, which may be there for another server. */
+/** The environment without `TESSERA_` variables, which may be intended for another server. */
 function environmentOfServer(): NodeJS.ProcessEnv {
-  const own = Object.entries(process.env).filter(([name]) => !name.startsWith('TESSERA_'));
-  return Object.fromEntries(own);
+  const inherited = Object.entries(process.env).filter(([name]) => !name.startsWith('TESSERA_'));
+  return Object.fromEntries(inherited);
 }
 
-/** The text that the server prints when it serves. */
+/** Resolves with the banner that the server prints when it is ready. */
 async function bannerOf(child: ChildProcess): Promise<string> {
   let banner = '';
   let log = '';
@@ -142,22 +142,23 @@ async function bannerOf(child: ChildProcess): Promise<string> {
   });
 }
 
-/** Lets this process end while the server runs. */
+/** Unrefs the child, so that this process can exit while the server runs. */
 function release(child: ChildProcess): void {
   child.unref();
   child.channel?.unref();
   for (const stream of [child.stdout, child.stderr]) (stream as Socket | null)?.unref();
 }
 
-function found(pattern: RegExp, banner: string): string {
+function extract(pattern: RegExp, banner: string): string {
   const [, text] = pattern.exec(banner) ?? [];
-  if (text === undefined) throw new Error(`The Tessera server did not tell ${pattern}: ${banner}`);
+  if (text === undefined) throw new Error(`The Tessera server did not print ${pattern}: ${banner}`);
   return text;
 }
 
 async function post(url: string, body: object): Promise<Date> {
-  const answer = await fetch(url, { method: 'POST', body: JSON.stringify(body) });
-  const text = await answer.text();
-  if (!answer.ok) throw new Error(`The Tessera server answered ${answer.status}: ${text.trim()}`);
+  const response = await fetch(url, { method: 'POST', body: JSON.stringify(body) });
+  const text = await response.text();
+  if (!response.ok)
+    throw new Error(`The Tessera server answered ${response.status}: ${text.trim()}`);
   return new Date((JSON.parse(text) as { readonly now: string }).now);
 }
