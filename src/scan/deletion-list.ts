@@ -2,7 +2,7 @@
  * Applies a deletion list (positional deletes) to the row ranges decoded from a base file:
  *
  *     series      ├── a: 6 rows ──┤├─ b: 4 ─┤        ├ a: 4 ┤ ├ b: 3 ┤
- *     stretches   [0 ...................... 10)  ──►  [0, 2) [4, 9)
+ *     ranges      [0 ...................... 10)  ──►  [0, 2) [4, 9)
  *     list              2 3               9
  */
 import { assertDefined } from '../base/assert.ts';

@@ -1,4 +1,4 @@
-/** Tests which sources a scan reads, and which are in a contest. Times are small numbers. */
+/** Tests which sources a scan reads, and which of them overlap. Times are small numbers. */
 import { describe, expect, test } from 'vitest';
 import type { GenerationId, Nanos, TableId, TileId } from '../base/brand.ts';
 import { hash32 } from '../base/hash.ts';

@@ -1,5 +1,5 @@
 /**
- * Tests that FRAGMENT_FORMAT is raised when the form of parts changes. An example is kept with its
+ * Tests that FRAGMENT_FORMAT is raised when the wire format changes. An example is kept with its
  * number: the types of requests and answers, and the groups that each aggregate makes of some rows.
  * When the number has been raised, the test writes the new example, and fails once.
  */

@@ -1,4 +1,4 @@
-/** Tests how the parts of several statements share the threads of a process. */
+/** Tests how the fragments of several statements share the threads of a process. */
 import { expect, test } from 'vitest';
 import { createRegistry } from '../../host/metrics.ts';
 import { fragmentRunnerMetrics } from '../metrics.ts';
@@ -8,7 +8,7 @@ import { FragmentRunner } from './fragment-runner.ts';
 
 const THREADS = 2;
 
-/** A part without sources. The number of its scan serves as its name. */
+/** A fragment without sources. Its scan id serves as its name. */
 const partNamed = (scanId: number): Fragment => ({
   kind: 'part',
   scanId,

@@ -1,4 +1,4 @@
-/** Tests that parts have all rows once, and that rows which may be versions stay together. */
+/** Tests that fragments cover each row once, and that overlapping sources stay together. */
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { GenerationId, Nanos, TableId } from '../../base/brand.ts';
@@ -16,7 +16,7 @@ const KERNEL: ScanKernel = {
 };
 const SLICE_INTS = 6;
 
-/** A tile whose slices have so many rows. Each slice has an address of its own. */
+/** A tile whose slices have these row counts. Each slice has an address of its own. */
 function tileOf(number: number, rows: readonly number[]): SnapshotDescriptor {
   const slices = rows.flatMap((count, at) => [at >> 1, number * 1000 + at, count, 0, 0, count]);
   const sum = rows.reduce((all, count) => all + count, 0);
@@ -39,7 +39,7 @@ function tileOf(number: number, rows: readonly number[]): SnapshotDescriptor {
   };
 }
 
-/** `contested` are the positions of tiles that compete. */
+/** `contested` are the positions of the overlapping tiles. */
 function partOf(tiles: readonly SnapshotDescriptor[], contested: readonly number[] = []): Fragment {
   const all = tiles.map((tile, place) => ({ kind: 'tile' as const, tile, place }));
   const competing = all.filter(({ place }) => contested.includes(place));

@@ -24,7 +24,7 @@ export interface TimeRange {
 
 export type KernelComparison = '=' | '<>' | '<' | '<=' | '>' | '>=';
 
-/** Compares a text with constants. Texts are ordered by their UTF-8 bytes. */
+/** Compares a string with constants. Strings are ordered by their UTF-8 bytes. */
 export type TextCondition =
   | { readonly kind: 'compare'; readonly operator: KernelComparison; readonly text: string }
   | { readonly kind: 'in'; readonly texts: readonly string[] }

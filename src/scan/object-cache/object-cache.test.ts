@@ -131,7 +131,7 @@ async function sealed(): Promise<(...names: string[]) => DecodableObject> {
   return (...names) => decodableObject(file, { table, magnetic, columns: columnsOf(names) });
 }
 
-/** Returns the rows as texts. Both zeros have one text, as objects do not tell them apart. */
+/** Returns the rows as strings. 0 and -0 print alike, as objects do not distinguish them. */
 function texts(rows: readonly object[], without: readonly string[] = []): string[] {
   return rows
     .map((row) =>

@@ -1,4 +1,4 @@
-/** Tests parts whose processes are lost, refuse, or answer too much. */
+/** Tests fragments whose processes are lost, reject them, or return too much data. */
 import { expect, test } from 'vitest';
 import type { GenerationId, LogIndex, Nanos, ShardId, TableId } from '../../base/brand.ts';
 import { createRegistry } from '../../host/metrics.ts';

@@ -285,8 +285,8 @@ class SummedCells {
   }
 
   /**
-   * Returns the number of values that a column of texts or times has in each cell. This is the
-   * number of rows, or 0 if the series has no such text.
+   * Returns the number of values that a column of strings or times has in each cell. This is the
+   * number of rows, or 0 if the series has no such string.
    */
   #countOf(column: KernelColumn): SharedState {
     const counts = this.#doubles(this.#object.summary.rows);
@@ -296,7 +296,7 @@ class SummedCells {
     return { counts };
   }
 
-  /** Returns the texts that a column has, each in one of the cells that have it. */
+  /** Returns the strings that a column has, each in one of the cells that have it. */
   #distinct(column: KernelColumn): DistinctTextState {
     const { codes, texts } = this.#texts(column);
     const slots = Int32Array.from(codes.keys()).filter((cell) => codes[cell]! >= 0);

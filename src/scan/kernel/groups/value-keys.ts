@@ -24,7 +24,7 @@ const NULL_NUMBER = 0;
 /** Numbers the distinct values of a key. */
 export class KeyValues {
   readonly #type: ColumnType;
-  /** The texts by their numbers. */
+  /** The strings by their numbers. */
   readonly #texts = [''];
   readonly #numbers = new Map<string, number>();
   readonly #cells = new GroupTable(2);

@@ -14,13 +14,13 @@ import type { ColumnType, ScanColumn, ScanDictionary, VectorView } from '../../.
 export class FilledColumn implements ScanColumn {
   readonly type: ColumnType;
   readonly #vectorRows: number;
-  /** The number of rows that are kept. Those that are being filled come behind them. */
+  /** The number of rows that are kept. Those that are being filled come after them. */
   #rows = 0;
-  /** Two ints for each row. Booleans lie in its bytes, and the numbers of texts in its ints. */
+  /** Two ints for each row. Booleans use it as bytes, and strings as int indexes. */
   #cells: Int32Array = NOTHING;
   /** 1 for rows that are NULL; undefined where none is. */
   isNull: Uint8Array | undefined;
-  /** The first is the text of rows that have none. */
+  /** The first is the string of rows that have none. */
   readonly #texts = [''];
   #lastDictionary: ScanDictionary | undefined;
   #lastCode = -1;
@@ -127,7 +127,7 @@ export class FilledColumn implements ScanColumn {
     return this.#cells;
   }
 
-  /** Rows of a series follow each other, so the last text is often the next one. */
+  /** Rows of a series follow each other, so the last string is often the next one. */
   #numberOf(dictionary: ScanDictionary, code: number): number {
     if (dictionary !== this.#lastDictionary || code !== this.#lastCode) {
       this.#lastDictionary = dictionary;

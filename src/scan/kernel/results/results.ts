@@ -201,7 +201,7 @@ function textColumn(
 }
 
 /**
- * Writes texts. Each slot has a code in the dictionary of a tile, which may differ from slot to
+ * Writes strings. Each slot has a code in the dictionary of a tile, which may differ from slot to
  * slot.
  */
 export function textResults(

@@ -58,7 +58,7 @@ function compareRows(a: number, b: number, order: readonly RowOrder[]): number {
   return 0;
 }
 
-/** Compares two rows as SQL does: NaN is above all numbers, and texts are compared as UTF-8. */
+/** Compares two rows as SQL does: NaN is above all numbers, and strings are compared as UTF-8. */
 export function compareValues(column: VectorView, a: number, b: number): number {
   switch (column.kind) {
     case 'varchar':

@@ -24,7 +24,7 @@ export interface OpenTile {
   /** The position among all sources of the scan, including those that other threads read. */
   readonly place: number;
   readonly reader: TileReader;
-  /** The texts of the tile, in the form in which columns take them. */
+  /** The strings of the tile, in the form in which columns take them. */
   readonly dictionary: ScanDictionary;
   /** Undefined if the memory of the tile may change. */
   readonly ranges: KnownRanges | undefined;

@@ -13,7 +13,7 @@ export function seriesTest(filters: readonly SeriesFilter[]): SeriesTest {
   return filters.length === 0 ? () => true : testOf({ kind: 'and', operands: filters });
 }
 
-/** Returns the code of the series' text in the dictionary of its source, or -1 for NULL. */
+/** Returns the code of the series' string in the dictionary of its source, or -1 for NULL. */
 export function seriesCode(tile: SeriesSource, series: number, column: KernelColumn): number {
   switch (column.kind) {
     case 'measure_name':
@@ -72,7 +72,7 @@ function combined(tests: readonly SeriesTest[], deciding: boolean): SeriesTest {
 export const NO_MATCH = 1;
 export const MATCH = 2;
 
-/** Tests texts against a condition, once for each code of a tile's dictionary. */
+/** Tests strings against a condition, once for each code of a tile's dictionary. */
 export class TextTest {
   readonly #matches: (text: string) => boolean;
   /** The cached results for each tile, by dictionary code. */

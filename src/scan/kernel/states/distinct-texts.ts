@@ -16,7 +16,7 @@ import type { MergingAccumulator, Runs } from './accumulator.ts';
 /** With more pairs, of some 30 bytes each, a block of results is complete. */
 const PAIRS_MAX = 2 ** 20;
 
-/** Pairs of a slot and the number of a text. */
+/** Pairs of a slot and the number of a string. */
 export type DistinctTextState = {
   readonly slots: Int32Array;
   readonly numbers: Int32Array;
@@ -29,7 +29,7 @@ export class DistinctTexts implements MergingAccumulator {
   #pairs = new GroupTable(2);
   readonly #pair = new Int32Array(2);
   #counts: Int32Array = new Int32Array(0);
-  /** The number of the current series' text, or -1 if it has none. */
+  /** The number of the current series' string, or -1 if it has none. */
   #number = -1;
 
   constructor(column: KernelColumn) {
