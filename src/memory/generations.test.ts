@@ -75,7 +75,7 @@ describe('a generation that is frozen', () => {
   it('refuses what waits for its turn, of which nothing is stored', async () => {
     const bench = new Bench();
     const first = bench.begin(TILE, row('a', 5, 1));
-    // The version rule cannot judge this row while the first one is in flight.
+    // The version rule cannot check this row while the first one is in flight.
     const waiting = bench.begin(TILE, row('a', 5, 2, 2));
     const refused = expect(waiting).rejects.toThrow(TileChanged);
     const frozen = bench.store.freeze(TILE);

@@ -33,7 +33,7 @@ const ROWS: readonly ModelRow[] = [
   { series: seriesNamed('a'), time: 3n, version: 1n, cells: new Map([[2, 'grün']]) },
 ];
 
-/** The log entries that a store writes for the given rows, one per write. */
+/** The WAL entries that a store writes for the given rows, one per write. */
 async function entriesOf(...writes: (readonly ModelRow[])[]): Promise<Uint8Array[]> {
   const log = new HandLog();
   const store = createMemoryStore({ memoryLimitBytes: 2 ** 30 });
@@ -152,7 +152,7 @@ describe('a log entry', () => {
           return;
         }
         // Damage in a number that may have any value (a time, a measure, a hash, an id) goes
-        // unnoticed here; the log's checksum finds it.
+        // unnoticed here; the WAL's checksum finds it.
         await recovered(damaged).catch((error: unknown) => {
           expect(error).toBeInstanceOf(MalformedEntry);
         });

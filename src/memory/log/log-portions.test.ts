@@ -82,7 +82,7 @@ test('generations that do not fit are read once others have been sealed, each as
     expect(times).toEqual(Array.from({ length: ROWS }, (_, time) => BigInt(time)));
   }
   expect(summary.rows).toBe(ROWS * GENERATIONS.length);
-  // The remaining generation can be written to, and keeps its part of the log.
+  // The remaining generation can be written to, and keeps its part of the WAL.
   const [generation] = left as [GenerationId];
   expect(after.usageOf(generation)?.logBytes).toBe(before.usageOf(generation)?.logBytes);
   const rows = rowsFrom(ROWS, generation);

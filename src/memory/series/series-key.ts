@@ -5,7 +5,7 @@
  *   low 32 bits    hash32(canonical form)    spreads the series of one key
  *
  * The canonical form lists the dimensions by name (in the order of UTF-16 code units), then the
- * measure name, each text preceded by its length, so that no two series have the same form. Data on
+ * measure name, each one preceded by its length, so that no two series have the same form. Data on
  * disk depends on these hashes, so they must never change.
  */
 import { hash32 } from '../../base/hash.ts';

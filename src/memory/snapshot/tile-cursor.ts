@@ -2,7 +2,7 @@
  * Gathers the rows of a snapshot into vectors, column by column.
  *
  *   next(2048) ──►  runs:  slice 4 rows 10…500 → 0…490 · slice 5 rows 0…7 → 490…497 · …
- *   readTime(out), readCells(id, out, nulls), …   copy each run to its place in `out`
+ *   readTime(out), readCells(id, out, nulls), …   copy each run to its offset in `out`
  *
  * Measure name and dimensions belong to the series and are constant within a run. Callers get them
  * per run: `runSeries(i)`, `runFrom(i)`, `runUntil(i)`, then reader.dimensionCode(). Outputs are

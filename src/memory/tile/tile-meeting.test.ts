@@ -15,7 +15,7 @@ const HOSTS = ['a', 'b', 'c'];
 const PLACES = new Map(HOSTS.map((host) => [host, spaceOf(seriesNamed(host)).low]));
 
 const rows = fc.array(fc.tuple(fc.constantFrom(...HOSTS), fc.nat({ max: 60 })), { maxLength: 20 });
-/** For each host some stretches, by the times at which they begin and end in turn. */
+/** Time ranges for each host, as alternating start and end times. */
 const stretches = fc.record({
   a: fc.uniqueArray(fc.nat({ max: 60 }), { maxLength: 6 }),
   c: fc.uniqueArray(fc.nat({ max: 60 }), { maxLength: 6 }),
@@ -56,7 +56,7 @@ test('a tile meets stretches in which it has a row, and no others', async () => 
       });
       const isWithin = (host: string, time: number): boolean =>
         all.some((one) => {
-          // A time within a stretch comes after an odd number of its ends, or is one.
+          // A time within a range comes after an odd number of its ends, or is one.
           const before = one.times.filter((end) => end < time).length;
           return one.host === host && (one.times.includes(time) || before % 2 === 1);
         });

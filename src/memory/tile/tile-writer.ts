@@ -44,7 +44,7 @@ interface WaitingWrite {
   readonly reject: (error: Error) => void;
 }
 
-/** Bytes of all entries that were written to the log or read from it. */
+/** Bytes of all entries that were written to the WAL or read from it. */
 export interface LoggedBytes {
   bytes: number;
 }
@@ -101,12 +101,12 @@ export class TileWriter {
     return this.#first?.entry;
   }
 
-  /** Bytes of the log from that entry on. */
+  /** Bytes of the WAL from that entry on. */
   get logBytes(): number {
     return this.#first === undefined ? 0 : this.#shard.logged.bytes - this.#first.bytesBefore;
   }
 
-  /** Counts an entry of the log that has rows of the tile. */
+  /** Counts a WAL entry that has rows of the tile. */
   countEntry(entry: LogIndex, bytes: number): void {
     const { logged } = this.#shard;
     // The WAL may have rejected the first counted entry, and another owner's entry may precede it.
