@@ -1,10 +1,10 @@
-/** Reads the settings of a server from the flags and variables of a command. */
+/** Reads the server configuration from a command's flags and environment variables. */
 import { type Config, type ConfigSources, readConfig } from '../host/config/config.ts';
 import { ConfigError } from '../host/config/config-error.ts';
 import { machineMemory } from '../host/memory-limit.ts';
 import { CommandError, EXIT, exitWith } from './exit.ts';
 
-/** Ends the process with one sentence when a setting is wrong. */
+/** Exits with a usage error if a setting is invalid. */
 export function checkedConfig(flags: ConfigSources['flags']): Config {
   try {
     return readConfig({

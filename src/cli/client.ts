@@ -37,16 +37,18 @@ const REAL_SERVICE = 'aws';
 
 export interface ServerAddress {
   readonly url: string;
-  /** The flag or setting that gave the address, as people know it; undefined when none did. */
+  /**
+   * The flag or setting that supplied the address, for messages. Undefined for the default address.
+   */
   readonly namedBy: string | undefined;
-  /** Whether the SDK reads the address by itself, and asks there for the cell of the account. */
+  /** Whether the SDK reads the address itself and runs endpoint discovery against it. */
   readonly isDiscovered: boolean;
-  /** The announcement of the server, if it runs on the data folder. */
+  /** The contents of running.json, if this is the server running on the data directory. */
   readonly running: RunningServer | undefined;
   readonly dataDir: string;
 }
 
-/** Finds the server that offers this API. Throws CommandError if none runs on the named folder. */
+/** Finds the server for an API. Throws CommandError if none is running on an explicit `--data`. */
 export function findServer(
   { endpoint, data }: EndpointFlags,
   api: 'QUERY' | 'WRITE',
@@ -73,7 +75,7 @@ export function findServer(
   return { url, namedBy, isDiscovered, running: isFound ? found : undefined, dataDir };
 }
 
-/** Says on stderr where a command writes to, before it does so. */
+/** Prints on stderr which server the command is about to write to. */
 export function tellTarget({ url, namedBy }: ServerAddress): void {
   const address = url === REAL_SERVICE ? 'Amazon Timestream' : url;
   const why = namedBy === undefined || namedBy === '--endpoint' ? '' : ` (${namedBy})`;
@@ -95,14 +97,14 @@ export function writeClient(
   return client;
 }
 
-/** A client for the server's users, who are at the same address as everything else. */
+/** Creates an IAM client. The IAM API is served at the same address as the others. */
 export function iamClient(server: ServerAddress): IAMClient {
   const client = new IAMClient({ ...settings(server), endpoint: server.url });
   signAnyway(client.config, server);
   return client;
 }
 
-/** Adds the scheme, which people often leave out: that of the running server if it is there. */
+/** Adds a missing scheme: the running server's if the address matches it, otherwise http. */
 function withScheme(endpoint: string, found: RunningServer | undefined): string {
   if (endpoint === REAL_SERVICE || endpoint.includes('://')) return endpoint;
   const url = `https://${endpoint}`;
@@ -144,7 +146,7 @@ function settings(server: ServerAddress) {
   };
 }
 
-/** The host and port of the address, with one spelling for all names of the loopback address. */
+/** Returns the URL's host and port, with loopback names normalised. */
 function addressOf(url: string): string {
   return URL.canParse(url)
     ? new URL(url).host.replace(/^(localhost|0\.0\.0\.0)\b/, '127.0.0.1')
@@ -159,9 +161,8 @@ function keyInFolder(dataDir: string): AccessKey | undefined {
 }
 
 /**
- * Signs requests with a made-up key when there are no credentials. A server with `--auth none`
- * accepts it, and if no server is there, the user is told so instead of being asked for
- * credentials.
+ * Falls back to a dummy key if there are no credentials. A server with `--auth none` accepts it,
+ * and if no server is running, the user sees a connection error instead of a credentials error.
  */
 function signAnyway(
   config: Pick<TimestreamQueryClient['config'], 'credentials'>,

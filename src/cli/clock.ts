@@ -17,15 +17,15 @@ export async function advanceClock(by: string, flags: EndpointFlags): Promise<vo
     const sent = send(url, { method: 'POST', agent: agentFor(server) });
     sent.end(JSON.stringify({ by }));
     const [response] = (await once(sent, 'response')) as [IncomingMessage];
-    const answer = (await json(response)) as { now?: string; message?: string };
+    const result = (await json(response)) as { now?: string; message?: string };
     if (response.statusCode === 404) {
       throw new CommandError(
         EXIT.failed,
         `the server at ${server.url} does not run with --clock manual`,
       );
     }
-    if (!answer.now) throw new CommandError(EXIT.failed, answer.message ?? 'no answer');
-    process.stdout.write(`${answer.now}\n`);
+    if (!result.now) throw new CommandError(EXIT.failed, result.message ?? 'no answer');
+    process.stdout.write(`${result.now}\n`);
   } catch (error) {
     exitWith(explainFailure(error, server));
   }

@@ -1,4 +1,4 @@
-/** `tessera create plant.sensors`: makes a database, and a table in it. What is there stays. */
+/** `tessera create plant.sensors`: creates a database and a table, unless they already exist. */
 import { CreateTableCommand } from '@aws-sdk/client-timestream-write';
 import { findServer, tellTarget, writeClient } from './client.ts';
 import { ensureDatabase, unlessThere } from './demo/write.ts';
@@ -14,19 +14,20 @@ export async function create(name: string, flags: EndpointFlags): Promise<void> 
   try {
     tellTarget(server);
     const isNewDatabase = await ensureDatabase(client, database);
-    if (table === undefined) return tell(`database ${database}`, isNewDatabase);
+    if (table === undefined) return report(`database ${database}`, isNewDatabase);
     const command = new CreateTableCommand({
       DatabaseName: database,
       TableName: table,
-      // Rows of any age within the retention are taken, as people mostly have some already.
+      // Accepts rows of any age within the retention period, because most users start with a
+      // backfill.
       MagneticStoreWriteProperties: { EnableMagneticStoreWrites: true },
     });
-    tell(`table ${table} in database ${database}`, await unlessThere(client.send(command)));
+    report(`table ${table} in database ${database}`, await unlessThere(client.send(command)));
   } catch (error) {
     exitWith(explainFailure(error, server));
   }
 }
 
-function tell(what: string, isNew: boolean): void {
+function report(what: string, isNew: boolean): void {
   process.stdout.write(isNew ? `created ${what}\n` : `there is already a ${what}\n`);
 }

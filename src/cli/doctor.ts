@@ -72,15 +72,17 @@ function isShared(problem: Problem): boolean {
   return problem.isShared === true;
 }
 
-/** Asks a process what is wrong with it. */
-async function examine(place: Pick<ServerAddress, 'url' | 'running'>): Promise<readonly Problem[]> {
-  const response = await get(place);
+/** Fetches a process's health findings. */
+async function examine(
+  target: Pick<ServerAddress, 'url' | 'running'>,
+): Promise<readonly Problem[]> {
+  const response = await get(target);
   const page = JSON.parse(await textOf(response)) as ReadyPage;
   const { findings = [] } = page;
-  return [...statusFaults(page), ...clockFaults(response), ...findings];
+  return [...statusProblems(page), ...clockProblems(response), ...findings];
 }
 
-function statusFaults({ status, step, reason, findings = [] }: ReadyPage): readonly Problem[] {
+function statusProblems({ status, step, reason, findings = [] }: ReadyPage): readonly Problem[] {
   if (status === 'starting') {
     return [{ text: `It is starting: ${step}.`, advice: 'Wait until that is done.' }];
   }
@@ -92,7 +94,7 @@ function statusFaults({ status, step, reason, findings = [] }: ReadyPage): reado
   return [{ text: `It gets no requests: ${reason}.`, advice: 'Its log has more about that.' }];
 }
 
-function clockFaults({ headers }: IncomingMessage): readonly Problem[] {
+function clockProblems({ headers }: IncomingMessage): readonly Problem[] {
   const seconds = Math.round((Date.parse(headers.date ?? '') - Date.now()) / 1000);
   if (!(Math.abs(seconds) > CLOCK_SECONDS_MAX)) return [];
   const where = seconds > 0 ? 'ahead of' : 'behind';
@@ -105,7 +107,7 @@ function clockFaults({ headers }: IncomingMessage): readonly Problem[] {
   ];
 }
 
-/** The other members of its cluster. A server alone has no zone. */
+/** The other members of the server's cluster. A single server has no zone. */
 async function membersOf(server: ServerAddress): Promise<readonly Member[]> {
   const client = queryClient(server);
   const { Rows = [] } = await client.send(new QueryCommand({ QueryString: 'SHOW MEMBERS' }));
@@ -129,13 +131,13 @@ async function examineMember({ url, state }: Member): Promise<readonly Problem[]
   }
 }
 
-function get(place: Pick<ServerAddress, 'url' | 'running'>): Promise<IncomingMessage> {
-  const agent = agentFor(place);
-  const ask = agent === undefined ? getPlainly : getSecurely;
+function get(target: Pick<ServerAddress, 'url' | 'running'>): Promise<IncomingMessage> {
+  const agent = agentFor(target);
+  const send = agent === undefined ? getPlainly : getSecurely;
   const signal = AbortSignal.timeout(DOCTOR_WAIT_MS_MAX);
   return new Promise((resolve, reject) => {
-    const url = new URL('ready', `${place.url}/`);
-    ask(url, { signal, ...(agent && { agent }) }, resolve).on('error', reject);
+    const url = new URL('ready', `${target.url}/`);
+    send(url, { signal, ...(agent && { agent }) }, resolve).on('error', reject);
   });
 }
 

@@ -1,6 +1,6 @@
 /**
- * `tessera env`: what a start has printed for other terminals, once more, as long as the server runs.
- * Only the lines for the shell go to stdout, so that `eval "$(tessera env)"` takes them.
+ * `tessera env`: prints the running server's environment variables again. Only shell commands go to
+ * stdout, so that `eval "$(tessera env)"` works.
  */
 import { resolve } from 'node:path';
 import { OWN_COMMAND } from '../host/own-command.ts';

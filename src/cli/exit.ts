@@ -1,4 +1,4 @@
-/** How commands end: exit codes that scripts can rely on, and failures that are one sentence. */
+/** Stable exit codes, and the error type for failures that are reported as a one-line message. */
 
 import { endProcess } from '../host/end-process.ts';
 
@@ -21,7 +21,7 @@ export class CommandError extends Error {
   }
 }
 
-/** Prints the sentence on stderr and ends the process with the failure's code. */
+/** Prints the message on stderr and exits with the error's code. */
 export function exitWith(error: CommandError): never {
   process.stderr.write(`tessera: ${error.message}\n`);
   endProcess(error.exitCode);

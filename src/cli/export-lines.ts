@@ -1,4 +1,4 @@
-/** The lines that a start prints for a user to paste: what AWS's SDKs read from the environment. */
+/** The `export` lines in the startup banner, which set the AWS SDK environment variables. */
 import type { AccessKey } from '../host/credentials.ts';
 
 export function endpointLines(url: string): readonly string[] {
@@ -8,7 +8,7 @@ export function endpointLines(url: string): readonly string[] {
   ];
 }
 
-/** An address that signs in by itself. The part behind the `#` never leaves the browser. */
+/** A console URL that signs in automatically. The fragment after `#` never leaves the browser. */
 export function consoleLink(url: string, key: AccessKey | undefined, region: string): string {
   if (key === undefined) return `${url}/console`;
   const parts = [key.accessKeyId, key.secretAccessKey, region].map(encodeURIComponent);
@@ -24,7 +24,7 @@ export function keyText({ accessKeyId, secretAccessKey }: AccessKey): string {
   return `AWS_ACCESS_KEY_ID=${accessKeyId} AWS_SECRET_ACCESS_KEY=${secretAccessKey}`;
 }
 
-/** A server that listens at all addresses, as in a container, is reached by that of this machine. */
+/** Replaces a wildcard listen address, as used in containers, with localhost. */
 export function fromHere(url: string): string {
   return url.replace(/\/\/(?:0\.0\.0\.0|\[::\])(?=:|$)/, '//localhost');
 }

@@ -1,4 +1,4 @@
-/** The flags of commands, as commander hands them over. Values with choices are checked by it. */
+/** The types of command flags as parsed by commander, which also validates choices. */
 import type { ClockFormat, FileKind, TimeFormat } from '../formats/api.ts';
 
 /** How rows are printed. */
@@ -7,7 +7,7 @@ export type RowFormat = (typeof ROW_FORMATS)[number];
 
 export interface EndpointFlags {
   readonly endpoint?: string;
-  /** Undefined stands for the default folder. */
+  /** Undefined means the default data directory. */
   readonly data?: string | undefined;
 }
 

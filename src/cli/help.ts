@@ -1,10 +1,9 @@
-/** What `--help` of all commands has in common. */
+/** Helpers for the `--help` output of all commands. */
 import { type Argument, Option } from 'commander';
 import { OWN_COMMAND } from '../host/own-command.ts';
 
 /**
- * Command lines to stand above everything else that `--help` says of a command. They begin as they
- * have to be typed here.
+ * Formats the examples at the top of a command's help, using the name the program was invoked by.
  */
 export function examples(...lines: readonly string[]): string {
   const typed = lines.map((line) => line.replace(/(?<=^|\$\()tessera\b/, OWN_COMMAND));
@@ -16,7 +15,7 @@ export function choice(flags: string, text: string, choices: readonly string[]):
   return new Option(flags, text).choices(choices);
 }
 
-/** The text beside a flag or an argument: `form of the files [csv | json] [default: csv]`. */
+/** The help text of a flag or argument: `file format [csv | json] [default: csv]`. */
 export function valueText(value: Option | Argument): string {
   const { description, argChoices, defaultValue, defaultValueDescription } = value;
   const standard = defaultValueDescription ?? defaultValue;

@@ -1,6 +1,6 @@
 /**
- * The last line of a start's banner. It names the folder of the server, because people go on in
- * another terminal, and commands find the server by the data folder below this one.
+ * The last line of the startup banner. It names the working directory, because commands in another
+ * terminal find the server through the data directory under it.
  */
 import { OWN_COMMAND } from '../host/own-command.ts';
 

@@ -1,6 +1,6 @@
 /**
- * `tessera query SQL`: runs one statement and prints its rows. Parquet is made in a temporary file,
- * because its end says where the rows are.
+ * `tessera query SQL`: runs one statement and prints its rows. Parquet output is staged in a
+ * temporary file, because the footer holds the row offsets.
  */
 import { createReadStream } from 'node:fs';
 import { mkdtemp, rm } from 'node:fs/promises';
@@ -31,15 +31,15 @@ async function writeParquet(sql: string, flags: QueryFlags): Promise<void> {
     throw new CommandError(EXIT.usage, 'Parquet is for files; add > rows.parquet');
   }
   const server = findServer(flags, 'QUERY');
-  const folder = await mkdtemp(join(tmpdir(), 'tessera-query-'));
+  const directory = await mkdtemp(join(tmpdir(), 'tessera-query-'));
   try {
-    const path = join(folder, 'rows.parquet');
+    const path = join(directory, 'rows.parquet');
     const rows = { client: queryClient(server), sql, path, kind: 'parquet' } as const;
     await exportFile({ ...rows, isCompressed: false, mapping: undefined, onRows: () => {} });
     await pipeline(createReadStream(path), process.stdout);
   } catch (error) {
     throw explainQueryFailure(error, sql, server);
   } finally {
-    await rm(folder, { recursive: true, force: true });
+    await rm(directory, { recursive: true, force: true });
   }
 }

@@ -1,6 +1,6 @@
 /**
- * The file of `--ready-file`, for scripts and CI: it is there while the server can be used, and
- * says how, as lines that shells, Docker's `--env-file` and CI systems read:
+ * The `--ready-file`, for scripts and CI. It exists while the server is ready, and holds connection
+ * settings in a format that shells, Docker's `--env-file` and CI systems read:
  *
  *   AWS_ENDPOINT_URL_TIMESTREAM_WRITE=http://127.0.0.1:8453
  *   AWS_ENDPOINT_URL_TIMESTREAM_QUERY=http://127.0.0.1:8453
@@ -9,7 +9,7 @@
  *   AWS_ACCESS_KEY_ID=…
  *   AWS_SECRET_ACCESS_KEY=…
  *
- * It appears whole, and only its owner can read it. Each server needs one of its own.
+ * It is written atomically and is readable only by its owner. Each server needs its own path.
  */
 import { rmSync } from 'node:fs';
 import type { Config } from '../host/config/config.ts';

@@ -16,14 +16,14 @@ import { styleText } from 'node:util';
 import widthOfAny from 'string-width';
 import { type ColumnHead, isNumberType, type TextRow } from '../formats/api.ts';
 
-/** Texts in narrower lines are harder to read than rows from top to bottom. */
+/** Below this column width, vertical output is easier to read. */
 const TEXT_WIDTH_MIN = 16;
 /** A line and two blanks beside each value. */
 const FRAME = 3;
-/** Most texts are such, whose width is their length. */
+/** Printable ASCII, whose display width equals its length. */
 const PLAIN = /^[ -~]*$/;
 
-/** How wide each column is; undefined when rows stand from top to bottom. */
+/** The column widths, or undefined for vertical output. */
 type Widths = readonly number[] | undefined;
 
 export class TableText {
@@ -105,7 +105,7 @@ export class TableText {
     return text;
   }
 
-  /** Writes a row as #line() does if its texts are plain and fit, as most of a large result do. */
+  /** A fast path of #line() for ASCII values that fit their columns. */
   #shortLine(row: TextRow, widths: readonly number[]): string {
     let line = '';
     for (let at = 0; at < widths.length; at++) {
@@ -213,7 +213,7 @@ function folded(text: string, width: number): readonly string[] {
     });
 }
 
-/** A terminal takes control characters in the data for commands, so their codes are shown. */
+/** Escapes control characters, which a terminal would interpret. */
 function visible(text: string): string {
   return text.replaceAll(/(?!\n)\p{Cc}/gu, (character) => {
     return `\\x${character.charCodeAt(0).toString(16).padStart(2, '0')}`;

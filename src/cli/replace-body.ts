@@ -1,4 +1,4 @@
-/** Gives a request of the SDK a body that is JSON already, instead of the one the SDK would write. */
+/** Replaces the body of an SDK request with pre-serialised JSON. */
 import type { WriteRecordsCommand } from '@aws-sdk/client-timestream-write';
 
 /** Commands differ in the types of what they send and get, which do not matter here. */

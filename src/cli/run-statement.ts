@@ -1,6 +1,5 @@
 /**
- * Runs statements for `tessera query` and `tessera sql`. Data goes to stdout, everything said about
- * it to stderr.
+ * Runs statements for `tessera query` and `tessera sql`. Rows go to stdout, and messages to stderr.
  */
 
 import {
@@ -59,7 +58,7 @@ export class StatementRunner {
     }
   }
 
-  /** The mistake in a statement that was refused, with the names that are like a wrong one. */
+  /** Locates the error in a rejected statement, with suggestions for a misspelt name. */
   async #adviceOn(sql: string, error: unknown): Promise<Mistake | undefined> {
     if (placeNamed(sql, (error as Error).message) === undefined) return undefined;
     const schema = new ShellSchema((text) => this.rows(text));
@@ -100,9 +99,9 @@ export class StatementRunner {
 }
 
 /**
- * Lets queries end when their connection is closed, as Ctrl+C does. The SDK gives each request a
- * token, and a server continues for a client that may come back with it. UNLOAD keeps the token, so
- * that a repeated request does not write its files twice.
+ * Makes queries cancel when their connection closes, as on Ctrl+C, by removing the SDK's client
+ * token. With a token, the server keeps running the query in case the client retries. UNLOAD keeps
+ * its token, so that a retry does not write the files twice.
  */
 function endWithConnection({ middlewareStack }: TimestreamQueryClient): void {
   middlewareStack.add(

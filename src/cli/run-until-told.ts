@@ -23,7 +23,7 @@ export async function runUntilTold(start: () => Promise<Started>, logger: Logger
   try {
     const started = await start();
     tuneForServing();
-    // Whoever has seen the banner may send a signal, and expects an orderly stop.
+    // Install the handlers first: a caller may send a signal as soon as it sees the banner.
     const stopOnce = stopOnSignal(started);
     process.stdout.write(`${started.banner.join('\n')}\n`);
     void npmIsGone.then(stopOnce);
@@ -33,7 +33,7 @@ export async function runUntilTold(start: () => Promise<Started>, logger: Logger
   }
 }
 
-/** Returns a function that ends the server in order, unless that has begun. */
+/** Returns a function that starts a graceful shutdown, unless one is in progress. */
 function stopOnSignal(started: Started): () => void {
   let stopping = false;
   const stop = (): void => {

@@ -1,14 +1,14 @@
 /**
- * How commands find the server that uses a data folder: while it serves, a file says where, and has
- * a key that it accepts.
+ * Lets commands find the server that runs on a data directory. While it runs, a file holds its URL
+ * and an access key.
  *
  *   <data>/running.json             { "url": "http://127.0.0.1:8453", "accessKey": { … },
  *                                     "certificate": "<SHA-256>",
  *                                     "pid": 4711, "startedAt": "…", "space": "…" }
  *   <tmp>/tessera-user-<id>/<hash>  the same, of a server that keeps its data in memory
  *
- * Only the owner can read it. A server that was killed leaves the file behind; it does not count,
- * as its process is gone.
+ * Only the owner can read the file. One left behind by a killed server is ignored, because its
+ * process no longer exists.
  */
 import { createHash } from 'node:crypto';
 import { mkdirSync, readFileSync, rmSync, statSync } from 'node:fs';
@@ -45,7 +45,7 @@ export function announceServer(
   { url, accessKey, certificate: own }: ServerToAnnounce,
   logger: Logger,
 ): () => void {
-  const file = inMemory ? fileInMemory(dataDir) : fileInFolder(dataDir);
+  const file = inMemory ? fileInMemory(dataDir) : fileInDirectory(dataDir);
   const self = systemProcesses.self();
   let isWithdrawn = false;
   const announce = (): void => {
@@ -72,12 +72,12 @@ export function announceServer(
  */
 export function findRunningServer(dataDir: string): RunningServer | undefined {
   const firstCell = join(dataDir, 'cells', 'cell1');
-  return [fileInFolder(dataDir), fileInFolder(firstCell), ownFileInMemory(dataDir)]
+  return [fileInDirectory(dataDir), fileInDirectory(firstCell), ownFileInMemory(dataDir)]
     .map(read)
     .find((found) => found !== undefined && systemProcesses.verdict(found) !== 'dead');
 }
 
-function fileInFolder(dataDir: string): string {
+function fileInDirectory(dataDir: string): string {
   return join(resolve(dataDir), 'running.json');
 }
 
@@ -87,8 +87,8 @@ function fileInMemory(dataDir: string): string {
 }
 
 /**
- * The file for a server that keeps its data in memory. Everybody may create files in the temporary
- * folder, so only those of this user count.
+ * The file of an in-memory server. The temporary directory is world-writable, so only files owned
+ * by this user are trusted.
  */
 function ownFileInMemory(dataDir: string): string {
   const file = fileInMemory(dataDir);

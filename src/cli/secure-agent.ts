@@ -1,30 +1,30 @@
 /**
- * How commands check whom they talk to over HTTPS.
+ * TLS certificate verification for commands.
  *
- * A server on this machine tells in its announcement which certificate it has. Exactly this one is
- * accepted, whoever has signed it, and whatever name it is for. All other servers have to show a
- * certificate for their address, signed by an authority that this system trusts.
+ * A local server publishes its certificate's fingerprint in running.json. Commands pin that
+ * certificate, regardless of its issuer and host name. Any other server must present a certificate
+ * for its address from a CA that the system trusts.
  */
 import { Agent } from 'node:https';
 import { type ConnectionOptions, connect } from 'node:tls';
 import { secureContext } from '../host/tls/authorities.ts';
 import type { RunningServer } from './running-server.ts';
 
-interface PlaceToConnect {
+interface ConnectTarget {
   readonly url: string;
   readonly running: RunningServer | undefined;
 }
 
 /** Undefined for plain HTTP. `running` is the announcement of the server at this address. */
-export function agentFor({ url, running }: PlaceToConnect): Agent | undefined {
+export function agentFor({ url, running }: ConnectTarget): Agent | undefined {
   if (!url.startsWith('https:')) return undefined;
   const fingerprint = running?.certificate;
-  if (fingerprint !== undefined) return new KnownServerAgent(fingerprint);
+  if (fingerprint !== undefined) return new PinnedCertificateAgent(fingerprint);
   return new Agent({ secureContext: secureContext() });
 }
 
 /** Sends a request only when the server has shown the certificate with this fingerprint. */
-class KnownServerAgent extends Agent {
+class PinnedCertificateAgent extends Agent {
   readonly #fingerprint: string;
 
   constructor(fingerprint: string) {

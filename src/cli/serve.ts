@@ -1,9 +1,8 @@
 /**
- * `tessera serve`: starts a server, and says in ten lines how to use it.
+ * `tessera serve`: starts a server and prints a short usage banner.
  *
- * What is started is one of five: a server, alone or as a cell of several; the discovery of cells
- * that run elsewhere; several cells of this machine, in processes of their own; a worker or a
- * gateway of a cluster.
+ * It starts one of: a server (single, or one cell of several), endpoint discovery for remote cells,
+ * several local cells as child processes, a cluster worker, or a cluster gateway.
  */
 import type { Config } from '../host/config/config.ts';
 import { retiredSettings, unknownSettings } from '../host/config/environment.ts';
@@ -69,7 +68,7 @@ async function startOne(config: Config, logger: Logger): Promise<Started & Ready
     const { url } = gateway;
     return { url, banner: gatewayBanner(config, url), stop: () => gateway.stop() };
   }
-  tellMemory(config, logger);
+  logMemoryBudgets(config, logger);
   if (config.cluster?.role === 'worker') {
     const { startWorker } = await import('../server/worker-server.ts');
     const worker = await startWorker(config, logger);
@@ -92,8 +91,8 @@ async function startOne(config: Config, logger: Logger): Promise<Started & Ready
   };
 }
 
-/** Logs the memory that each part may take, in case the system kills the process for it. */
-function tellMemory(config: Config, logger: Logger): void {
+/** Logs each component's memory budget, to help diagnose an OOM kill. */
+function logMemoryBudgets(config: Config, logger: Logger): void {
   logger.info({ memory: memoryShares(config) }, 'memory is divided');
   const warning = memoryWarning(config);
   if (warning !== undefined) logger.warn(warning);
@@ -171,7 +170,7 @@ function isSecretShown({ readyFile, accessKey }: Config): boolean {
   return readyFile === undefined && accessKey === undefined;
 }
 
-/** On this machine the address signs in by itself, if the banner shows the secret in any case. */
+/** A local console URL includes the credentials, if the banner shows the secret anyway. */
 function consoleAddress(config: Config, { url, accessKey }: RunningServer): string {
   const isLocal = /^https?:\/\/(127\.|localhost|\[::1\])/.test(url);
   const isSigned = isLocal && isSecretShown(config);

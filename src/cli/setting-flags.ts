@@ -1,8 +1,10 @@
-/** The flags of `tessera serve`, which the option table describes, for the commands that take them. */
+/** Builds the `tessera serve` flags from the option table, for all commands that accept them. */
 import { Option as Flag } from 'commander';
 import { environmentName, type Option, type OptionName } from '../host/config/options.ts';
 
-/** The default is only shown here: an environment variable goes before it, and behind the flag. */
+/**
+ * The default is only displayed here. Precedence is flag, then environment variable, then default.
+ */
 export function flagOf(option: Option): Flag {
   const takes = option.type === 'switch' ? '' : ` <${option.type}>`;
   const environment = environmentName(option.name as OptionName);

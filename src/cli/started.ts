@@ -1,4 +1,4 @@
-/** What all kinds of server have in common that `tessera serve` starts. */
+/** Types shared by all kinds of server that `tessera serve` starts. */
 import type { Config } from '../host/config/config.ts';
 import type { OptionName } from '../host/config/options.ts';
 import type { Logger } from '../host/logger.ts';

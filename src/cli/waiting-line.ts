@@ -1,4 +1,4 @@
-/** Tells on a terminal that a statement still runs, until its first rows come. */
+/** Shows on a terminal that a statement is still running, until its first rows arrive. */
 const FIRST_SECONDS = 2;
 const CLEAR_LINE = '\r\u001b[K';
 

@@ -1,6 +1,4 @@
-/**
- * Writes data to stdout. Waits for a slow reader, and ends quietly when `| head` has had enough.
- */
+/** Writes data to stdout with backpressure, and exits quietly on EPIPE, as after `| head`. */
 import { EXIT } from './exit.ts';
 
 export async function writeOut(text: string): Promise<void> {

@@ -65,11 +65,11 @@ export async function createBackup(target: string, flags: CreateBackupFlags): Pr
     bytes += copied;
   };
   const create = async (scratch: string): Promise<void> => {
-    const place = locationOf(target, flags);
+    const location = locationOf(target, flags);
     const source = isOfCluster(flags)
       ? await clusterSource(flags, { scratch, onCopied })
-      : await directorySource(flags, { place, onCopied });
-    const { atMs, metadata, timeline } = await copy(source, { place, onCopied }).finally(
+      : await directorySource(flags, { place: location, onCopied });
+    const { atMs, metadata, timeline } = await copy(source, { place: location, onCopied }).finally(
       source.close,
     );
     const objects = `${countText(metadata.objects.length, 'object')}, ${sizeText(bytes)} of them new`;
@@ -82,11 +82,16 @@ export async function createBackup(target: string, flags: CreateBackupFlags): Pr
 
 function copy(
   { capture, copies, identity, bucketDirectory: directory }: Source,
-  { place, onCopied }: Copied & { readonly place: BackupLocation },
+  { place: location, onCopied }: Copied & { readonly place: BackupLocation },
 ): Promise<SourceState & { readonly timeline: string }> {
-  return writeTarget(place, async (target, stagingDir) => {
+  return writeTarget(location, async (target, stagingDir) => {
     const writer = { identity, hasData: true };
-    const repository = await openRepository(target, { ...MACHINE, ...place, stagingDir, writer });
+    const repository = await openRepository(target, {
+      ...MACHINE,
+      ...location,
+      stagingDir,
+      writer,
+    });
     return await withRetries(async () => {
       const source = await capture();
       const clock = { nowMs: () => source.atMs, elapsedMs: () => 0 };
@@ -107,7 +112,7 @@ function copy(
   });
 }
 
-/** The variables of a member say where its cluster is, too, unless a folder is named. */
+/** A member's environment variables also select its cluster, unless `--data` is given. */
 function isOfCluster({ data, nats }: CreateBackupFlags): boolean {
   if (nats !== undefined) return true;
   return data === undefined && (process.env[environmentName('nats')] ?? '') !== '';
@@ -128,7 +133,7 @@ async function clusterSource(
       ...MACHINE,
       source: objects,
       onCopied,
-      onLost: refuseLoss,
+      onLost: failOnLoss,
       fetch: (key, path) => objects.getFile(key, path),
     }),
   };
@@ -136,16 +141,16 @@ async function clusterSource(
 
 async function directorySource(
   { data = defaultDirectory() }: CreateBackupFlags,
-  { place, onCopied }: Copied & { readonly place: BackupLocation },
+  { place: location, onCopied }: Copied & { readonly place: BackupLocation },
 ): Promise<Source> {
-  const folder = await StoredDirectory.open(data);
-  checkLocation(place, folder.dataDir);
+  const stored = await StoredDirectory.open(data);
+  checkLocation(location, stored.dataDir);
   return {
-    name: folder.dataDir,
-    copies: copiesOf(folder, onCopied),
-    identity: await directoryIdentity(nodeDisk, folder.dataDir).read(),
-    bucketDirectory: bucketDirOf(folder.dataDir),
-    capture: () => captureDirectory(folder),
+    name: stored.dataDir,
+    copies: copiesOf(stored, onCopied),
+    identity: await directoryIdentity(nodeDisk, stored.dataDir).read(),
+    bucketDirectory: bucketDirOf(stored.dataDir),
+    capture: () => captureDirectory(stored),
     close: async () => {},
   };
 }
@@ -163,11 +168,11 @@ function copiesOf({ dataDir }: StoredDirectory, onCopied: (bytes: number) => voi
       const paths = [key, asideKeyOf(key)].map((one) => objects.localPath(one));
       return copyFromAny(nodeDisk, paths, path);
     },
-    onLost: refuseLoss,
+    onLost: failOnLoss,
   });
 }
 
-function refuseLoss(key: string, what: string): never {
+function failOnLoss(key: string, what: string): never {
   throw new CommandError(EXIT.failed, `${key} ${what}; see tessera inspect objects`);
 }
 
@@ -182,12 +187,13 @@ async function withRetries<T>(attempt: () => Promise<T>): Promise<T> {
 }
 
 /**
- * Finds the ends of both logs at one point in time. A metadata record can move rows into an object,
- * so the end of the rows' log counts only if the metadata have not changed meanwhile.
+ * Captures the ends of the WAL and the metadata log at one point in time. A metadata record can
+ * move rows into an object, so the WAL's end is valid only if the metadata did not change
+ * meanwhile.
  */
-async function captureDirectory(folder: StoredDirectory): Promise<SourceState> {
-  const logs = logDirOf(folder.dataDir);
-  const { state, position, damage } = await folder.catalog();
+async function captureDirectory(stored: StoredDirectory): Promise<SourceState> {
+  const logs = logDirOf(stored.dataDir);
+  const { state, position, damage } = await stored.catalog();
   if (damage !== undefined) throw new CommandError(EXIT.failed, `${damage.file}: ${damage.why}`);
   const rows = await readLogBounds(nodeDisk, `${logs}/${SHARD_LOG}`);
   const atMs = Date.now();
@@ -199,6 +205,6 @@ async function captureDirectory(folder: StoredDirectory): Promise<SourceState> {
     metadata: captureMetadata({ state, position }),
     metadataLog: METADATA_LOG,
     logs: new Map([[SHARD_LOG, { first: rows.first, durable: rows.next, entries }]]),
-    credentials: await readCredentialsFile(nodeDisk, folder.dataDir),
+    credentials: await readCredentialsFile(nodeDisk, stored.dataDir),
   };
 }

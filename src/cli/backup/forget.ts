@@ -20,9 +20,9 @@ export async function forgetBackup(
           'if you are sure that it is not needed, add --force',
       );
     }
-    const place = locationOf(target, flags);
-    await writeTarget(place, async (opened, stagingDir) => {
-      const options = { ...MACHINE, ...place, stagingDir, writer: undefined };
+    const location = locationOf(target, flags);
+    await writeTarget(location, async (opened, stagingDir) => {
+      const options = { ...MACHINE, ...location, stagingDir, writer: undefined };
       await forgetTimeline((await openRepository(opened, options)).objects, timeline, METADATA_LOG);
     });
     await writeOut(`deleted the timeline ${timeline}\n`);

@@ -1,4 +1,4 @@
-/** Opens the target of a backup for commands, and explains what is wrong with it. */
+/** Opens backup targets for commands, and turns their errors into user-facing messages. */
 import { BackupDamaged, openTarget, RepositoryChanged } from '../../backup/api.ts';
 import { UnusableDependency } from '../../base/unusable-dependency.ts';
 import { type BackupLocation, backupLocation } from '../../host/config/backup-config.ts';
@@ -55,10 +55,10 @@ export async function readBackup(
 
 /** Opens a target for writing, with a local directory for staging files. */
 export async function writeTarget<T>(
-  place: BackupLocation,
+  location: BackupLocation,
   use: (target: Awaited<ReturnType<typeof openTarget>>, stagingDir: string) => Promise<T>,
 ): Promise<T> {
-  const target = await openTarget(place, MACHINE);
+  const target = await openTarget(location, MACHINE);
   return await withTemporaryDirectory((directory) => use(target, directory)).finally(target.close);
 }
 

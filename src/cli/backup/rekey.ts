@@ -17,12 +17,12 @@ export interface RekeyFlags extends BackupFlags {
 
 export async function rekeyBackup(target: string, flags: RekeyFlags): Promise<void> {
   await withExplanation(async () => {
-    const place = locationOf(target, flags);
+    const location = locationOf(target, flags);
     const newPassphrase = passphraseOf(NEW_BACKUP_KEY, secretVariable(NEW_BACKUP_KEY, process.env));
     if ((newPassphrase === undefined) !== (flags.remove === true)) {
       throw usageError(`either set ${NEW_BACKUP_KEY} to the new passphrase, or give --remove`);
     }
-    const existing = await readTarget(place, MACHINE);
+    const existing = await readTarget(location, MACHINE);
     if (!(await isRepository(existing.objects).finally(existing.close))) throw noBackup(target);
     let progress: Progress | undefined;
     const onProgress = (total: number): void => {
@@ -30,8 +30,8 @@ export async function rekeyBackup(target: string, flags: RekeyFlags): Promise<vo
       progress.add({ bytes: 1 });
     };
     const reencrypts = flags.reencrypt === true;
-    const options = { ...MACHINE, ...place, newPassphrase, reencrypts, onProgress };
-    const { isConverted, damaged } = await writeTarget(place, ({ objects }, stagingDir) =>
+    const options = { ...MACHINE, ...location, newPassphrase, reencrypts, onProgress };
+    const { isConverted, damaged } = await writeTarget(location, ({ objects }, stagingDir) =>
       rekey(objects, { ...options, stagingDir }),
     ).finally(() => progress?.end());
     const setting = flags.remove ? 'without TESSERA_BACKUP_KEY' : 'with the new TESSERA_BACKUP_KEY';

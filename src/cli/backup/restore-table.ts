@@ -45,7 +45,7 @@ export async function restoreTables(backup: OpenBackup, flags: RestoreFlags): Pr
   await withTemporaryDirectory(async (stagingDir) => {
     const select = async (state: CatalogState) => {
       const tables = selectTables(state, flags, time);
-      for (const table of tables) await refuseExisting({ client, server }, newNameOf(table, flags));
+      for (const table of tables) await rejectExisting({ client, server }, newNameOf(table, flags));
       return tables;
     };
     const sealed = await sealTables(selected, select, `${stagingDir}/data`);
@@ -104,7 +104,7 @@ async function createDatabase(
   });
 }
 
-async function refuseExisting(
+async function rejectExisting(
   { client, server }: Pick<Upload, 'client' | 'server'>,
   name: TableName,
 ): Promise<void> {

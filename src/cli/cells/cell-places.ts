@@ -16,7 +16,7 @@ export interface CellPlace {
 }
 
 export const DISCOVERY_HOST = '127.0.0.1';
-/** Number of ports that are tried when any port will do. */
+/** The number of attempts to find a free port. */
 const PORT_TRIES_MAX = 20;
 
 export function cellPlaces(count: number, port: number, hasAddresses: boolean): CellPlace[] {
@@ -27,7 +27,7 @@ export function cellPlaces(count: number, port: number, hasAddresses: boolean): 
   }));
 }
 
-/** Finds an address for each cell. Port 0 stands for a port that is free at all of them. */
+/** Finds an address for each cell. Port 0 selects a port that is free on all the addresses. */
 export async function findPlaces(
   count: number,
   port: number,

@@ -1,12 +1,12 @@
 /**
- * The data folder of several cells:
+ * The data directory of a multi-cell server:
  *
- *   <data>/cells.json         who is served by which; its accounts may be edited at any time
+ *   <data>/cells.json         maps accounts to cells; the accounts may be edited at any time
  *   <data>/credentials.json   the access keys of all accounts
- *   <data>/cells/<cell>/      a data folder for each
+ *   <data>/cells/<cell>/      one data directory per cell
  *
- * The first start gives each cell an account and the account a key. Later ones keep what the files
- * say, but for the addresses, which are those of this start.
+ * The first start creates an account with an access key for each cell. Later starts keep the files'
+ * contents and update only the addresses.
  */
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -30,12 +30,11 @@ export interface CellAccount {
 }
 
 /**
- * Clients ask for the address of their cell again after this time. It is short, so that accounts
- * can be seen to move.
+ * How long clients cache their cell's address. It is short, so that account moves show up quickly.
  */
 const CACHE_PERIOD_MINUTES = 1;
 const ACCOUNT_DIGITS = 12;
-/** Everybody may read the file, because it has addresses and no secrets. */
+/** The file is world-readable, because it contains no secrets. */
 const READABLE = 0o644;
 
 /** The account that a cell has from the start: 000000000001 for the first. */

@@ -43,14 +43,14 @@ export async function serveCells(deps: StartDeps): Promise<Started> {
     const own = { ...config, port, host: DISCOVERY_HOST, cellsFile, credentialsFile };
     const discovery = await startDiscovery(own, logger);
     running.push(discovery);
-    const starts = places.map(async (place, at) => {
+    const starts = places.map(async (address, at) => {
       const flags = {
         ...deps.flags,
-        ...cellFlags(config, { folder: folder.path, files, place, at }),
+        ...cellFlags(config, { folder: folder.path, files, place: address, at }),
       };
       running.push(
         await KeptProcess.start({
-          name: place.name,
+          name: address.name,
           kind: serverProcess(flags),
           restartPauseMs: RESTART_PAUSE_MS,
           logger,
@@ -72,7 +72,7 @@ function schemeOf({ tls }: Config): 'http' | 'https' {
   return tls === undefined ? 'http' : 'https';
 }
 
-/** Locks the folder, so that nobody else starts cells or a server in it. */
+/** Locks the data directory against other servers. */
 async function holdCells(config: Config, logger: Logger): Promise<HeldDirectory> {
   if (config.inMemory) {
     const path = await newTemporaryDirectory();
@@ -95,17 +95,17 @@ function cellFlags(
     readonly at: number;
   },
 ): ServeFlags {
-  const { files, place } = cell;
+  const { files, place: address } = cell;
   const share = (bytes: number): string => String(Math.floor(bytes / config.cells));
   return {
     cells: '1',
-    cell: place.name,
+    cell: address.name,
     'cells-file': files.cellsFile,
     'credentials-file': files.credentialsFile,
     'account-id': firstAccountOf(cell.at),
-    host: place.host,
-    port: String(place.port),
-    data: `${cell.folder}/cells/${place.name}`,
+    host: address.host,
+    port: String(address.port),
+    data: `${cell.folder}/cells/${address.name}`,
     'memory-limit': share(config.processBytesMax),
     'memory-store-limit': share(config.memoryStoreBytesMax),
     'query-memory-limit': share(config.queryMemoryBytesMax),

@@ -70,7 +70,7 @@ export async function clusterDev(flags: ClusterDevFlags): Promise<void> {
   await runUntilTold(() => startZones(resolve(flags.data), port, logger), logger);
 }
 
-/** The settings that all parts have in common. */
+/** The settings shared by all processes. */
 interface Plan {
   readonly folder: string;
   readonly nats: ReadonlyMap<Zone, NatsPorts>;
@@ -112,8 +112,8 @@ async function startZones(folder: string, port: number, logger: Logger): Promise
       banner: clusterBanner(plan, keys[0]!, { endpoint, readyMs }),
       async stop() {
         await Promise.all(gateways.map((gateway) => gateway.stop()));
-        // Members hand over their shards and finish their requests, for which they need the other
-        // parts.
+        // Members stop before NATS and the store, which they need to hand over shards and drain
+        // requests.
         await Promise.all(members.map((member) => member.stop()));
         await Promise.all(servers.map((server) => server.stop()));
         await store.stop();

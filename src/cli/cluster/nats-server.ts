@@ -1,8 +1,7 @@
 /**
- * A NATS server of a zone on this machine, with JetStream, as a process beside this one.
+ * Runs a zone's NATS server, with JetStream, as a child process.
  *
- * For trying clusters out, and for tests. The servers of a real cluster are configured by
- * deploy/nats-server.conf.
+ * For development clusters and tests. Production servers are configured by deploy/nats-server.conf.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { accessSync, constants } from 'node:fs';
@@ -19,12 +18,12 @@ export interface NatsPorts {
 }
 
 /** Three servers find each other within a second, but a busy machine may take much longer. */
-const ANSWER_MS_MAX = 45_000;
-const SILENCE_MS_MAX = 1000;
+const STARTUP_MS_MAX = 45_000;
+const REQUEST_MS_MAX = 1000;
 const POLL_MS = 20;
 
 /**
- * The text of a configuration file. `home` is the folder of the streams; `servers` are the ports of
+ * Generates the configuration file. `home` is the JetStream directory; `servers` has the ports of
  * all zones.
  */
 export function natsConfiguration(
@@ -61,7 +60,7 @@ export function spawnNats(
   configuration: string,
   stderr: 'inherit' | 'pipe' | number,
 ): ChildProcess {
-  // On Linux, setpriv has the system kill the server when this process ends, however that happens.
+  // On Linux, setpriv makes the kernel kill the server when this process exits for any reason.
   const guard = findProgram('setpriv');
   const ending = guard === undefined ? [] : [guard, '--pdeathsig', 'KILL', '--'];
   const [first, ...rest] = [...ending, program, '-c', configuration];
@@ -69,17 +68,17 @@ export function spawnNats(
 }
 
 /**
- * Whether the server answers on the path before it ends or takes too long: `/healthz` when its
- * streams are available, `/varz` when it takes connections.
+ * Polls `path` until the server responds, exits or times out. `/healthz` succeeds once streams are
+ * available, `/varz` once it accepts connections.
  */
 export async function natsAnswers(
   server: ChildProcess,
   { monitor }: NatsPorts,
   path: '/healthz' | '/varz',
 ): Promise<boolean> {
-  const untilMs = performance.now() + ANSWER_MS_MAX;
+  const untilMs = performance.now() + STARTUP_MS_MAX;
   while (server.exitCode === null && server.signalCode === null && performance.now() < untilMs) {
-    const signal = AbortSignal.timeout(SILENCE_MS_MAX);
+    const signal = AbortSignal.timeout(REQUEST_MS_MAX);
     const url = `http://127.0.0.1:${monitor}${path}`;
     // The connection is refused until the server has started.
     const response = await fetch(url, { signal }).catch(() => undefined);
@@ -91,9 +90,9 @@ export async function natsAnswers(
 }
 
 function findProgram(name: string): string | undefined {
-  // Debian puts servers into a folder that is only in the PATH of root.
-  const folders = [...(process.env['PATH'] ?? '').split(delimiter), '/usr/sbin'];
-  return folders.map((folder) => join(folder, name)).find(isExecutable);
+  // Debian installs servers in /usr/sbin, which is only in root's PATH.
+  const directories = [...(process.env['PATH'] ?? '').split(delimiter), '/usr/sbin'];
+  return directories.map((directory) => join(directory, name)).find(isExecutable);
 }
 
 function isExecutable(path: string): boolean {

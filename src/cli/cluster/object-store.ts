@@ -1,7 +1,6 @@
 /**
- * The S3-compatible store of a cluster on one machine: the buckets of a server alone
- * (substrate/buckets), behind a port of their own. It has the objects of the cluster, and the files
- * that users exchange with it.
+ * The S3-compatible store of a development cluster: a single server's bucket implementation
+ * (substrate/buckets) on its own port. It holds the cluster's objects and users' files.
  *
  *   <folder>/buckets/<bucket>/…
  *
@@ -26,7 +25,7 @@ export interface ObjectStore {
 }
 
 export interface ObjectStoreOptions {
-  /** A folder may have one store at a time. */
+  /** Only one store may use a directory at a time. */
   readonly folder: string;
   readonly region: string;
   /** The bucket of the cluster, which is created. */
@@ -44,11 +43,11 @@ export async function openObjectStore(options: ObjectStoreOptions): Promise<Obje
     hasCapacity: () => true,
   });
   await buckets.create(bucket);
-  // Version 0.2 kept objects in another folder, in a slightly different form.
+  // Version 0.2 kept objects in another directory, with a slightly different layout.
   const earlier = join(folder, 'objects');
   await buckets.adoptOnce('objects', earlierFiles(earlier));
   await removeDirectory(earlier);
-  const door = new S3Endpoint({
+  const s3 = new S3Endpoint({
     region,
     logger,
     hosts: ['localhost'],
@@ -56,11 +55,11 @@ export async function openObjectStore(options: ObjectStoreOptions): Promise<Obje
     callerOf: new Callers({ keys: [], accountId: '000000000000', areVerified: false }).callerOf,
     serves: () => true,
   });
-  door.open(() => buckets);
-  const server = createServer((request, answer) => {
-    door.serve(request, answer).catch((err: unknown) => {
+  s3.open(() => buckets);
+  const server = createServer((request, response) => {
+    s3.serve(request, response).catch((err: unknown) => {
       logger.error({ err, method: request.method, url: request.url }, 'the store failed');
-      answer.destroy();
+      response.destroy();
     });
   }).listen(0, '127.0.0.1');
   await once(server, 'listening');

@@ -13,16 +13,16 @@ import { differencesOf, type WholeResult } from './differences.ts';
 
 export interface Comparison {
   readonly statement: string;
-  /** Sentences; none if both answers are equal. */
+  /** One message per difference; empty if the results are equal. */
   readonly differences: readonly string[];
 }
 
-/** `written` is the input as JSON, if it has to arrive as it is. */
+/** `written` is the raw JSON input, if it must be sent unchanged. */
 type Send = (operation: string, input: object, written?: string) => Promise<object>;
 
 /** Longer results are compared by their first rows alone. */
 const ROWS_MAX = 100_000;
-/** Statements whose pages clients have not fetched to the end. */
+/** Maximum number of partially fetched queries to track. */
 const OPEN_MAX = 1000;
 
 export class BothSides {
@@ -45,11 +45,11 @@ export class BothSides {
     this.#onCompared = onCompared;
   }
 
-  /** Takes the input as JSON. Throws what the SDK throws. */
+  /** Takes the input as JSON. Throws SDK errors. */
   async call(operation: string, written: string): Promise<object> {
     const input = JSON.parse(written) as object;
     const isWrite = operation === 'WriteRecords';
-    // JavaScript would round the versions of records that are counts of nanoseconds.
+    // Writes are forwarded as raw JSON, because JavaScript would round nanosecond record versions.
     const response = await this.#first(operation, input, isWrite ? written : undefined);
     if (isWrite) this.#written = this.#write(input, written);
     if (operation === 'Query')

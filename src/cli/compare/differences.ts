@@ -1,6 +1,6 @@
 /**
- * Compares two results of one statement. Numbers may differ in the last digits, because sums depend
- * on the order of adding, and rows may have any order that the statement leaves open.
+ * Compares two results of one statement. Numbers may differ in their last digits, because
+ * floating-point sums depend on order. Row order matters only as far as ORDER BY specifies it.
  */
 import type { ColumnInfo, Row } from '@aws-sdk/client-timestream-query';
 import { datumText, typeName } from '../datum.ts';
@@ -14,7 +14,7 @@ const DIGITS = 12;
 /** The last ORDER BY, unless it is within a part of the statement in brackets. */
 const ORDERED = /\border\s+by\b([^)]*)$/i;
 
-/** Sentences about what differs; none if the results are equal. */
+/** Returns one message per difference. */
 export function differencesOf(
   sql: string,
   expected: WholeResult,
@@ -42,22 +42,24 @@ export function differencesOf(
 }
 
 /**
- * The places of the columns by which the whole result is ordered, up to the first one that it does
- * not have. Rows that are equal there may have any order.
+ * Returns the indexes of the ORDER BY columns, up to the first one that is not in the result. Ties
+ * may be in any order.
  */
 function orderOf(sql: string, columns: readonly ColumnInfo[]): readonly number[] {
   const terms = ORDERED.exec(sql)?.[1]?.replace(/\b(limit|offset)\b.*$/is, '') ?? '';
-  const places = terms.split(',').map((term) => {
+  const indexes = terms.split(',').map((term) => {
     const [name = ''] = term.trim().split(/\s+/);
     const plain = name.replace(/^.*\./, '').replaceAll('"', '').toLowerCase();
-    const isPlace = /^\d+$/.test(plain);
-    return isPlace ? Number(plain) - 1 : columns.findIndex((c) => c.Name?.toLowerCase() === plain);
+    const isOrdinal = /^\d+$/.test(plain);
+    return isOrdinal
+      ? Number(plain) - 1
+      : columns.findIndex((c) => c.Name?.toLowerCase() === plain);
   });
-  const unknown = places.findIndex((at) => at < 0);
-  return unknown < 0 ? places : places.slice(0, unknown);
+  const unknown = indexes.findIndex((at) => at < 0);
+  return unknown < 0 ? indexes : indexes.slice(0, unknown);
 }
 
-/** What the first list has more often than the second. */
+/** The multiset difference of the two lists. */
 function without(rows: readonly string[], others: readonly string[]): readonly string[] {
   const counts = new Map<string, number>();
   for (const row of others) counts.set(row, (counts.get(row) ?? 0) + 1);

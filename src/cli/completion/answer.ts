@@ -1,11 +1,11 @@
 /**
- * Answers a shell that asks what can follow on a command line (scripts.ts):
+ * Handles a completion request from one of the shell scripts (scripts.ts):
  *
  *   tessera __complete bash LINE REPLACED            as bash-line.ts explains it
  *   tessera __complete zsh|fish tessera WORD… WORD   without quotes; the last is at the cursor
  *
- * The first line of the answer says whether paths complete as well: `files`, `folders` or `none`.
- * Each other line is a candidate, in the form of the shell.
+ * The first output line says whether paths complete too: `files`, `folders` or `none`. Each further
+ * line is a candidate in the shell's format.
  */
 import type { Command } from 'commander';
 import { writeOut } from '../write-out.ts';
@@ -13,8 +13,8 @@ import { readLine, repliesFor } from './bash-line.ts';
 import { type Candidate, candidatesFor } from './candidates.ts';
 import type { Shell } from './scripts.ts';
 
-export async function answer(program: Command, asked: readonly string[]): Promise<void> {
-  const [shell = '', ...typed] = asked;
+export async function answer(program: Command, args: readonly string[]): Promise<void> {
+  const [shell = '', ...typed] = args;
   const [line = '', replaced = ''] = typed;
   const words = shell === 'bash' ? readLine(line).words : typed;
   // Variables can be set in front of the program's name.
@@ -27,12 +27,12 @@ export async function answer(program: Command, asked: readonly string[]): Promis
   const values = candidates.map(({ value }) => prefix + value);
   // Bash completes paths only when there are no replies.
   const isForPaths = paths !== 'none' && replaced === '';
-  const forms: Readonly<Record<string, () => readonly string[]>> = {
+  const formatters: Readonly<Record<string, () => readonly string[]>> = {
     bash: () => (isForPaths ? [] : repliesFor({ line, replaced }, values)),
     zsh: () => candidates.map(zshLine),
     fish: () => candidates.map(({ description = '' }, at) => `${values[at]}\t${description}`),
   } satisfies Record<Shell, unknown>;
-  await writeOut(`${[paths, ...(forms[shell]?.() ?? [])].join('\n')}\n`);
+  await writeOut(`${[paths, ...(formatters[shell]?.() ?? [])].join('\n')}\n`);
   process.exit();
 }
 
@@ -41,7 +41,7 @@ function isOneLine({ value }: Candidate): boolean {
   return !/\p{Cc}/u.test(value);
 }
 
-/** Zsh divides at the first colon, and has the prefix taken off itself. */
+/** Zsh splits at the first colon, and strips the prefix itself. */
 function zshLine({ value, description = '' }: Candidate): string {
   const escaped = value.replaceAll(/[\\:]/g, '\\$&');
   return description === '' ? escaped : `${escaped}:${description}`;

@@ -1,12 +1,12 @@
 /**
- * Reads and writes words as Bash does, without running anything.
+ * Splits and quotes words as Bash does, without evaluating anything.
  *
- * Bash hands over the line as it was typed, and the end of it that a reply takes the place of:
+ * Bash passes the line as typed, and the suffix that a reply replaces:
  *
  *   line      tessera export --database "my pl     tessera compare --source http://127
  *   replaced                             my pl                                    //127
  *
- * Other shells take quotes away, and put them back, by themselves.
+ * Other shells handle quoting themselves.
  */
 
 type Quote = '"' | "'" | '';
@@ -33,7 +33,7 @@ export function readLine(line: string): Line {
   return { words, quote };
 }
 
-/** What to write instead of the end of the line, for each of the words that begin like its last. */
+/** Returns the replacement suffix for each word that starts with the line's last word. */
 export function repliesFor(
   { line, replaced }: { readonly line: string; readonly replaced: string },
   words: readonly string[],

@@ -12,7 +12,7 @@ export interface Candidate {
   readonly description?: string;
 }
 
-/** Values of which some may be known here, some be paths, and some be looked up (names.ts). */
+/** The sources of a value's candidates: a fixed list, paths, or a lookup (names.ts). */
 export interface Values {
   readonly fixed?: readonly Candidate[];
   readonly paths?: 'files' | 'folders';
@@ -20,7 +20,7 @@ export interface Values {
 }
 
 export interface Candidates extends Values {
-  /** What stands before the value in the same word: `--format=`, or nothing. */
+  /** The text before the value in the same word, such as `--format=`. */
   readonly prefix: string;
   /** The value of another flag or argument of the command, or its default. */
   readonly given: (name: string) => string | undefined;
@@ -39,7 +39,7 @@ const KINDS: Readonly<Record<string, Values>> = {
   'database.table': { names: 'qualified tables' },
 };
 
-/** `words` are those behind the name of the program. The last one is at the cursor. */
+/** `words` follow the program name. The last one is at the cursor. */
 export function candidatesFor(program: Command, words: readonly string[]): Candidates {
   const state = new ParserState(program);
   for (const word of words.slice(0, -1)) state.pass(word);
@@ -117,7 +117,7 @@ class ParserState {
         .filter((flag) => !this.#flags.has(flag.attributeName()))
         .map(({ long, description }) => ({
           value: long ?? '',
-          // Behind it are defaults and variables, which `--help` has room for.
+          // Strips the default and the environment variable, which only `--help` has space for.
           description: description.replace(/ \[.*$/s, ''),
         })),
     };

@@ -20,18 +20,18 @@ export async function namesFrom(
   names: NonNullable<Values['names']>,
   given: Candidates['given'],
 ): Promise<readonly string[]> {
-  // A key that is pressed must not look for credentials in the network.
+  // Completion must not query the network for credentials.
   process.env['AWS_EC2_METADATA_DISABLED'] = 'true';
-  // Whatever goes wrong, the command itself will say it.
+  // Errors are ignored; the command itself reports them when it runs.
   const found = namesOf(names, given).catch(() => []);
   return await Promise.race([found, setTimeout(WAIT_MS_MAX, [])]);
 }
 
-/** Commands without `--endpoint` look into a folder, and only its own server has the same names. */
+/** A command that takes a data directory completes names only from that directory's server. */
 function serverFor(given: Candidates['given']): ServerAddress | undefined {
   const folder = given('folder');
   const named = folder ?? given('data');
-  const data = named === undefined ? undefined : folderMeant(named);
+  const data = named === undefined ? undefined : expandPath(named);
   const isOwn = folder !== undefined && data !== undefined;
   const endpoint = isOwn ? findRunningServer(data)?.url : given('endpoint');
   if (folder !== undefined && endpoint === undefined) return undefined;
@@ -70,8 +70,8 @@ async function namesOf(
   return [...new Set(tables.flat())];
 }
 
-/** The shell has not replaced `~` and variables in words that are only being completed. */
-function folderMeant(text: string): string {
+/** Expands `~` and variables, which the shell leaves alone during completion. */
+function expandPath(text: string): string {
   return text
     .replace(/^~(?=\/|$)/, homedir())
     .replaceAll(/\$(\w+)|\$\{(\w+)\}/g, (all, name, other) => process.env[name ?? other] ?? all);

@@ -1,8 +1,8 @@
 /**
- * What `tessera completion` prints: how each shell asks this program (answer.ts) what can follow on
- * the command line. The scripts know no command and no flag, so a stored copy never gets old.
+ * The scripts printed by `tessera completion`. Each calls this program (answer.ts) for candidates.
+ * They contain no commands or flags, so a saved copy never goes stale.
  *
- * Nothing that was typed, and nothing that the program answers, is evaluated by the shell.
+ * The shell evaluates neither the typed text nor the program's output.
  */
 
 /** The command that the scripts call. `--help` does not show it. */

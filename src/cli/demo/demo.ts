@@ -1,9 +1,8 @@
 /**
- * `tessera demo`: makes a running server interesting. Loads tables of the shapes that AWS's own
- * sample databases have and one sample of this very host, then returns. With `--live` it goes on
- * and samples the host every second until stopped (Ctrl+C).
+ * `tessera demo`: loads tables shaped like AWS's sample databases, plus one sample of this host's
+ * metrics. With `--live` it keeps sampling the host every second until Ctrl+C.
  *
- * Everything goes through the write API, as any program's data would.
+ * All data goes through the regular write API.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { TimestreamWriteClient } from '@aws-sdk/client-timestream-write';

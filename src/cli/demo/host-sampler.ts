@@ -1,5 +1,5 @@
 /**
- * What this very host is doing, as multi-measure records:
+ * Samples this host's metrics as multi-measure records:
  *
  *   measure name   dimensions beside host   attributes
  *   cpu            core                     user_percent, system_percent, idle_percent
@@ -9,7 +9,7 @@
  *   network        interface                received_bytes, sent_bytes, received_per_s, sent_per_s
  *   processes                               processes_all, processes_running, processes_blocked
  *
- * What the platform does not tell is left out of the record.
+ * Values that the platform does not report are omitted.
  */
 import { hostname, loadavg } from 'node:os';
 import type { Dimension } from '@aws-sdk/client-timestream-write';

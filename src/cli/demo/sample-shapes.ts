@@ -1,7 +1,7 @@
 /**
- * What is measured in the sample tables. Names and values are those that queries of AWS's guide,
- * console and tools ask for, and of the sample dashboard of Grafana's data source: a query that is
- * copied from there finds rows.
+ * The dimensions and measures of the sample tables. They match the example queries in AWS's guide,
+ * console and tools, and the sample dashboard of Grafana's data source, so copied queries return
+ * rows.
  */
 export type Thing = Readonly<{ [dimension: string]: string }>;
 
@@ -14,10 +14,7 @@ export interface Measure {
    * The dimension that holds the largest possible value. `low` and `high` are then shares of it.
    */
   readonly capacity?: string;
-  /**
-   * The values of a VARCHAR measure, if it is not a location. `low` and `high` are places in this
-   * list.
-   */
+  /** The values of a VARCHAR measure other than a location. `low` and `high` index this list. */
   readonly texts?: readonly string[];
 }
 

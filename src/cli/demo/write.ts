@@ -1,7 +1,4 @@
-/**
- * Writes through the SDK: makes databases and tables unless they exist, and sends records in
- * requests of 100.
- */
+/** SDK helpers that create missing databases and tables, and write records in batches of 100. */
 import {
   ConflictException,
   CreateDatabaseCommand,
@@ -35,7 +32,7 @@ const RETENTION = {
   MagneticStoreRetentionPeriodInDays: 365,
 };
 
-/** Returns whether there was none. */
+/** Returns whether the database was created. */
 export async function ensureDatabase(
   client: TimestreamWriteClient,
   name: string,
@@ -52,7 +49,7 @@ export async function ensureTable(client: TimestreamWriteClient, name: TableName
   await unlessThere(client.send(command));
 }
 
-/** Returns whether something was made; false when it was there already. */
+/** Returns true if the resource was created, and false if it already existed. */
 export async function unlessThere(creation: Promise<unknown>): Promise<boolean> {
   try {
     await creation;

@@ -1,6 +1,7 @@
 /**
- * `tessera inspect catalog`: databases and tables with retention, schema and tiles, folded from the
- * stored metadata. Of a damaged metadata log it shows what was before the damage, and fails.
+ * `tessera inspect catalog`: shows databases and tables with their retention, schema and tiles,
+ * replayed from the stored metadata. If the metadata log is corrupt, it shows the state before the
+ * corruption and fails.
  */
 import { isDeepStrictEqual } from 'node:util';
 import type {
@@ -23,8 +24,8 @@ export async function inspectCatalog(path: string, flags: InspectCatalogFlags): 
 }
 
 async function* catalogItems(path: string, flags: InspectCatalogFlags): AsyncGenerator<Item> {
-  const folder = await StoredDirectory.open(path);
-  const { state, position, damage } = await folder.catalog();
+  const directory = await StoredDirectory.open(path);
+  const { state, position, damage } = await directory.catalog();
   const databases = databasesOf(state).filter(
     ({ database: { name } }) => (flags.database ?? name) === name,
   );

@@ -1,6 +1,6 @@
 /**
- * What one entry of a log holds: of a shard's log a batch of rows, of the metadata log a record.
- * Ids become names where the catalog still knows them.
+ * Describes one log entry: a batch of rows in a shard's WAL, or a record in the metadata log. IDs
+ * are resolved to names if the catalog still has them.
  */
 import type { LogIndex, TableId } from '../../base/brand.ts';
 import { LOAD_COLUMN_ID, LOAD_COLUMN_NAME } from '../../base/load-column.ts';

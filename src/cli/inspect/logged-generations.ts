@@ -1,6 +1,6 @@
 /**
- * What the logs of a data folder hold of each generation of hot rows. Entries of generations that
- * were sealed stay until their segment is trimmed, so there may be more than the tiles have.
+ * Summarises the WAL entries of each generation of hot rows. Entries of sealed generations remain
+ * until their segment is truncated, so the WAL may have generations that no tile references.
  */
 import type { GenerationId, Nanos } from '../../base/brand.ts';
 import { MalformedEntry, summarizeEntry } from '../../memory/api.ts';
@@ -8,7 +8,7 @@ import { METADATA_LOG } from '../../server/data-directory.ts';
 import { LogCorruption, lossOf } from '../../substrate/wal/api.ts';
 import type { StoredDirectory } from './stored-directory.ts';
 
-/** What the logs hold of a generation. */
+/** The WAL entries of one generation. */
 interface LoggedGeneration {
   readonly log: string;
   entries: number;
@@ -22,15 +22,15 @@ interface LoggedGeneration {
 
 export type LoggedGenerations = ReadonlyMap<GenerationId, Readonly<LoggedGeneration>>;
 
-/** Reads all logs of shards. Errors are added to `failures`. */
+/** Reads the WALs of all shards. Errors are added to `failures`. */
 export async function loggedGenerations(
-  folder: StoredDirectory,
+  directory: StoredDirectory,
   failures: string[],
 ): Promise<LoggedGenerations> {
   const found = new Map<GenerationId, LoggedGeneration>();
-  for (const name of folder.logNames.filter((log) => log !== METADATA_LOG)) {
-    const log = await folder.log(name);
-    for await (const { index, payload } of folder.entries(log, log.first)) {
+  for (const name of directory.logNames.filter((log) => log !== METADATA_LOG)) {
+    const log = await directory.log(name);
+    for await (const { index, payload } of directory.entries(log, log.first)) {
       if (lossOf(payload) !== undefined) continue;
       try {
         const { generation, rows, times } = summarizeEntry(payload);

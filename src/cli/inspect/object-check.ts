@@ -1,7 +1,6 @@
 /**
- * Reads a Parquet object of the magnetic store as any other reader would, by its file alone: its
- * checksum and its footer. It uses an engine of its own, which may read the folder and write
- * nothing.
+ * Verifies a magnetic store Parquet object from its file alone, by reading its checksum and footer.
+ * It uses a separate engine that only reads the object directory.
  */
 
 import { stat } from 'node:fs/promises';

@@ -1,6 +1,6 @@
 /**
- * How `tessera inspect` says things: each found thing is one item, printed as text for people or,
- * with --json, as one line of JSON. Items are data and go to stdout; remarks go to stderr.
+ * The output of `tessera inspect`. Each item is printed as text or, with --json, as one JSON line.
+ * Items go to stdout and remarks to stderr.
  */
 
 import { MetadataDamaged, UnknownRecord } from '../../substrate/metadata/api.ts';
@@ -15,7 +15,7 @@ export interface Item {
   readonly json: { readonly kind: string; readonly [member: string]: unknown };
 }
 
-/** Runs an inspection, and ends the process with one sentence when it cannot be done. */
+/** Runs an inspection, and exits with a one-line message if it fails. */
 export async function report(flags: InspectFlags, inspect: () => AsyncIterable<Item>) {
   try {
     for await (const { text, json } of inspect()) {
@@ -30,9 +30,7 @@ export function remark(text: string): void {
   process.stderr.write(`${text}\n`);
 }
 
-/**
- * The sentence for an error that is about the folder. Errors of the program itself are thrown on.
- */
+/** Converts an error about the data directory to a CommandError. Internal errors are rethrown. */
 export function explain(error: unknown): CommandError {
   if (error instanceof CommandError) return error;
   const damage =
@@ -42,7 +40,7 @@ export function explain(error: unknown): CommandError {
     error instanceof MetadataDamaged ||
     error instanceof UnknownRecord;
   // Errors of the operating system, such as EACCES and EIO, name the file and the reason.
-  const refusal = error instanceof Error && 'syscall' in error;
-  if (damage || refusal) return new CommandError(EXIT.failed, error.message);
+  const isSystemError = error instanceof Error && 'syscall' in error;
+  if (damage || isSystemError) return new CommandError(EXIT.failed, error.message);
   throw error;
 }

@@ -1,6 +1,6 @@
 /**
- * A data folder as `tessera inspect` reads it: without the lock, without changing anything. Beside
- * a running server it shows what was there at the moment of looking, and says so.
+ * Read-only, lock-free access to a data directory for `tessera inspect`. If a server is running, it
+ * prints a note that the output is a point-in-time view.
  */
 import { stat } from 'node:fs/promises';
 import { resolve } from 'node:path';
@@ -36,7 +36,7 @@ export interface StoredCatalog {
 export class StoredDirectory {
   readonly dataDir: string;
   readonly logNames: readonly string[];
-  /** Whether a server uses the folder, or may use it. */
+  /** Whether a server is, or may be, using the directory. */
   readonly inUse: boolean;
 
   private constructor(dataDir: string, logNames: readonly string[], inUse: boolean) {
@@ -45,11 +45,11 @@ export class StoredDirectory {
     this.inUse = inUse;
   }
 
-  /** Throws CommandError when there is no data in the folder. */
+  /** Throws CommandError if the path is not a data directory. */
   static async open(path: string): Promise<StoredDirectory> {
     const dataDir = resolve(path);
-    await requireFolder(dataDir);
-    const logNames = await foldersIn(logDirOf(dataDir));
+    await requireDirectory(dataDir);
+    const logNames = await directoriesIn(logDirOf(dataDir));
     if (logNames === undefined) {
       throw new CommandError(EXIT.failed, `${dataDir} is not a data folder: it holds no logs`);
     }
@@ -74,10 +74,7 @@ export class StoredDirectory {
     return await examineLog(nodeDisk, `${logDirOf(this.dataDir)}/${name}`);
   }
 
-  /**
-   * Logs that lack entries although none of their files is damaged, so that a start would refuse
-   * them.
-   */
+  /** Finds logs that have no corrupt file but lack entries, which would prevent startup. */
   async missing(): Promise<readonly LogIncomplete[]> {
     // Entries that a running server is writing would look like a loss.
     if (this.inUse) return [];
@@ -125,7 +122,7 @@ export class StoredDirectory {
   }
 }
 
-async function requireFolder(path: string): Promise<void> {
+async function requireDirectory(path: string): Promise<void> {
   try {
     if ((await stat(path)).isDirectory()) return;
   } catch (error) {
@@ -147,7 +144,7 @@ async function filesIn(path: string): Promise<readonly string[]> {
   }
 }
 
-async function foldersIn(path: string): Promise<readonly string[] | undefined> {
+async function directoriesIn(path: string): Promise<readonly string[] | undefined> {
   let entries: readonly DiskEntry[];
   try {
     entries = await nodeDisk.list(path);

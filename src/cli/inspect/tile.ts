@@ -1,9 +1,8 @@
 /**
- * `tessera inspect tile`: the tiles of tables, and where the rows of each are: in which entries of
- * the log, by generation, and in which objects. Objects are shown as the tile index knows them;
- * `inspect objects` compares that with the files.
+ * `tessera inspect tile`: shows tiles and where their rows are stored: WAL entries by generation,
+ * and objects. Objects are shown as recorded in the tile index; `inspect objects` checks the files.
  *
- * Rows of the log are counted as they were written: one that was replaced since counts twice.
+ * WAL rows are counted as written, so an overwritten row counts twice.
  */
 import type { GenerationId, Nanos } from '../../base/brand.ts';
 import { LogCorruption } from '../../substrate/wal/api.ts';
@@ -21,14 +20,14 @@ export async function inspectTile(path: string, flags: InspectTileFlags): Promis
 }
 
 async function* tileItems(path: string, flags: InspectTileFlags): AsyncGenerator<Item> {
-  const folder = await StoredDirectory.open(path);
-  const catalog = await folder.catalog();
+  const directory = await StoredDirectory.open(path);
+  const catalog = await directory.catalog();
   const tiles = tilesOf(catalog, flags);
   const failures: string[] = [];
   if (catalog.damage !== undefined) {
     failures.push(new LogCorruption(catalog.damage, catalog.damage.why).message);
   }
-  const found = await loggedGenerations(folder, failures);
+  const found = await loggedGenerations(directory, failures);
   const names = new NameBook(catalog.state);
   for (const { table, tile } of tiles) {
     yield tileItem(table, tile);

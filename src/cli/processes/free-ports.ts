@@ -1,10 +1,9 @@
-/** Finds free ports of this machine, for servers that have to know theirs before they start. */
+/** Finds free local ports for servers that need theirs before they start. */
 import { createServer, type Server } from 'node:net';
 import { systemRandom } from '../../host/random.ts';
 
 /**
- * These ports lie below those that the system gives to outgoing connections, which could take the
- * port of a server that is being restarted.
+ * Below the ephemeral range, where an outgoing connection could take a restarting server's port.
  */
 const PORTS = { from: 12_000, count: 20_000 };
 

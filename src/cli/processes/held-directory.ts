@@ -1,6 +1,5 @@
 /**
- * Locks the folder of several servers that one command starts, so that no other command starts any
- * in it.
+ * Locks the parent directory of a group of servers, so that no other command starts servers in it.
  */
 import { systemClock } from '../../host/clock.ts';
 import { lockDirectory } from '../../host/directory-lock.ts';
@@ -12,7 +11,7 @@ import { systemRandom } from '../../host/random.ts';
 import { systemTimers } from '../../host/timers.ts';
 
 export interface HeldDirectory {
-  /** The absolute path of the folder. */
+  /** The absolute path of the directory. */
   readonly path: string;
   release(): Promise<void>;
 }

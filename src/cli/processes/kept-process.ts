@@ -28,10 +28,7 @@ export interface KeptProcessOptions {
   readonly name: string;
   readonly kind: ProcessKind;
   readonly restartPauseMs: number;
-  /**
-   * Path without ending for the process' output (`.log`) and process id (`.pid`). When absent, the
-   * process writes to the terminal of this one.
-   */
+  /** The base path for the `.log` and `.pid` files. If absent, the child inherits stderr. */
   readonly record?: string;
   readonly logger: Logger;
 }

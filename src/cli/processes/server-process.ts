@@ -1,6 +1,6 @@
 /**
- * Runs `tessera serve` as a process beside this one. The process reports by a message that it is
- * ready, and stops by itself when this one has ended.
+ * Runs `tessera serve` as a child process. It signals readiness over IPC and stops when its parent
+ * exits.
  */
 import { fork } from 'node:child_process';
 import { once } from 'node:events';

@@ -26,7 +26,10 @@ export function readHistory(): string[] {
   }
 }
 
-/** Comments to the end of a line would make one of all that follows. Quoted texts stay as they are. */
+/**
+ * Removes `--` comments, which would swallow the rest of a joined line. Quoted strings are
+ * preserved.
+ */
 export function onOneLine(sql: string): string {
   const piece = /('(?:[^']|'')*'|"(?:[^"]|"")*"|\/\*[\s\S]*?\*\/)|--[^\n]*|\s*\n\s*/g;
   return sql.replaceAll(piece, (found, kept?: string) => {

@@ -1,12 +1,11 @@
 /**
- * `tessera sql`: statements one after the other, with history, proposals for the Tab key, and
- * commands that begin with a backslash.
+ * `tessera sql`: an interactive SQL shell with history, tab completion and backslash commands.
  *
  *   line ─► InputLines ─┬─► command   \d \l \watch \format \?
  *                       └─► statement ─► runStatement() ─► rows
  *
- * Ctrl+C ends the query that runs, or else drops the line; Ctrl+D leaves. Statements also come from
- * a pipe, and the first one that fails then ends the program.
+ * Ctrl+C cancels the running query or discards the current line; Ctrl+D exits. Statements can also
+ * be piped in, and then the first failure exits the program.
  */
 import { createInterface, type Interface } from 'node:readline';
 import { setTimeout as wait } from 'node:timers/promises';
@@ -56,8 +55,8 @@ class Shell {
     const lines = createInterface({
       input: process.stdin,
       ...(this.#isTerminal && { output: process.stdout, prompt: PROMPT }),
-      completer: (line: string, answer: (error: null, found: [string[], string]) => void) =>
-        void this.#complete(line).then((found) => answer(null, found)),
+      completer: (line: string, callback: (error: null, found: [string[], string]) => void) =>
+        void this.#complete(line).then((found) => callback(null, found)),
       history: this.#isTerminal ? readHistory() : [],
     });
     lines.on('SIGINT', () => this.#interrupt(lines));
@@ -98,7 +97,7 @@ class Shell {
     this.#prompt(lines);
   }
 
-  /** Throws CommandError if a statement of a pipe fails. At a terminal one goes on. */
+  /** Throws CommandError if a piped statement fails. An interactive session continues. */
   async #take(input: Input | undefined): Promise<'leave' | undefined> {
     try {
       if (input?.kind === 'command') return await this.#command(input.name, input.argument);

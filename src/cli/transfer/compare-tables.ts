@@ -1,6 +1,6 @@
 /**
- * Compares a table with its copy, by one question to both: how many rows there are, in which span
- * of time, and for each column how many values it has, and for numbers their sum.
+ * Compares a table with its copy by running one query on both: row count, time range, the value
+ * count of each column, and the sum of each numeric column.
  */
 import type { TimestreamQueryClient } from '@aws-sdk/client-timestream-query';
 import { quotedName } from '../../base/sql-quotes.ts';
@@ -13,7 +13,7 @@ export interface Comparison {
   /** Rows on both sides. */
   readonly source: number;
   readonly target: number;
-  /** What is not the same. */
+  /** The names of the aggregates that differ. */
   readonly differences: readonly string[];
 }
 
@@ -34,7 +34,7 @@ export async function compareTables(
   const [first, last] = [files[0]?.from, files.at(-1)?.until];
   if (first === undefined || last === undefined) return { source: 0, target: 0, differences: [] };
   const measures = Object.entries(mapping?.measures ?? {});
-  const questions = [
+  const aggregates = [
     ['rows', 'count(*)'] as const,
     ['first time', 'min(time)'] as const,
     ['last time', 'max(time)'] as const,
@@ -47,14 +47,14 @@ export async function compareTables(
       .map(([name]) => [`sum of ${name}`, `sum(CAST(${quotedName(name)} AS double))`] as const),
   ];
   const sqlOf = (name: TableName): string =>
-    `SELECT ${questions.map(([, expression]) => expression).join(', ')} ` +
+    `SELECT ${aggregates.map(([, expression]) => expression).join(', ')} ` +
     `FROM ${quotedName(name.database)}.${quotedName(name.table)} ` +
     `WHERE time >= ${timeLiteral(BigInt(first))} AND time < ${timeLiteral(BigInt(last))}`;
   const [[source = []], [target = []]] = await Promise.all([
     rowsOf(sides.source, sqlOf(name)),
     rowsOf(sides.target, sqlOf(sides.targetName ?? name)),
   ]);
-  const differences = questions.flatMap(([what], at) =>
+  const differences = aggregates.flatMap(([what], at) =>
     isSame(source[at] ?? '', target[at] ?? '', what.startsWith('sum')) ? [] : [what],
   );
   return { source: Number(source[0]), target: Number(target[0]), differences };

@@ -1,4 +1,4 @@
-/** Copies what belongs to databases and tables beside rows: their tags, and scheduled queries. */
+/** Copies the tags of databases and tables, and scheduled queries. */
 import {
   ConflictException,
   CreateScheduledQueryCommand,
@@ -19,7 +19,7 @@ import type { TableName } from '../demo/write.ts';
 import { printable } from '../inspect/text.ts';
 import { findTable } from './target-table.ts';
 
-/** What is copied. A database is among them that has no tables. */
+/** The databases and tables to copy. Databases without tables are included. */
 export interface Names {
   readonly databases: readonly string[];
   readonly tables: readonly TableName[];
@@ -51,8 +51,8 @@ export async function copyTags(
 }
 
 /**
- * Returns how many are there now. Those that the target has stay as they are. It refuses queries
- * about tables that were not copied, which are told.
+ * Returns how many of the queries now exist in the target. Existing ones are left unchanged.
+ * Queries on tables that were not copied are rejected by the target and reported.
  */
 export async function copyScheduledQueries(
   source: TimestreamQueryClient,

@@ -1,5 +1,5 @@
 /**
- * Shows people how files are going to be read, and asks them what the files leave open.
+ * Describes to the user how files will be parsed, and formats the questions about ambiguities.
  *
  *   plant.csv: CSV with semicolons, windows-1252 (guessed; --encoding says another)
  *     time         Datum    the day first, in UTC (--zone says another)
@@ -112,14 +112,14 @@ const FLAGS: Readonly<Record<Question['about'], string>> = {
   place: '',
   columns: '',
 };
-/** What makes a column the choice. */
+/** The flag that assigns each role to a column. */
 const PLACE_FLAGS: Readonly<Record<string, (column: string) => string>> = {
   dimension: (column) => `--dimensions ${quoted(column)}`,
   measure: (column) => `--measures ${quoted(`${column}:varchar`)}`,
   'left out': (column) => `--skip ${quoted(column)}`,
 };
 
-/** The place, the cause, and the flag that settles it. */
+/** Formats a question: the location, the cause, and the flag that resolves it. */
 export function describeQuestion({ about, column, place, why, choices }: Question): string {
   const where =
     place === undefined ? '' : `line ${place.line}, column ${column}: '${place.text}'. `;

@@ -1,7 +1,4 @@
-/**
- * Writes the rows of a query into one file. It has its name when it is complete; until then it ends
- * with `.part`.
- */
+/** Writes a query result to one file. The file has a `.part` suffix until it is complete. */
 import { createWriteStream } from 'node:fs';
 import { rename, rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
@@ -100,16 +97,16 @@ async function toParquet(csv: string, path: string, columns: readonly ColumnHead
   const types = columns.map(
     ({ type }, at) => `${quotedText(names[at] ?? '')}: '${PARQUET_TYPES[type] ?? 'VARCHAR'}'`,
   );
-  const draft = `${csv}.parquet`;
+  const stagingFile = `${csv}.parquet`;
   await withEngine(dirname(path), async (engine) => {
     await readRows(
       engine,
       `COPY (SELECT * FROM read_csv(${quotedText(csv)}, header = true, auto_detect = false,
          delim = ',', quote = '"', escape = '"', nullstr = '', allow_quoted_nulls = false,
          columns = {${types.join(', ')}}))
-       TO ${quotedText(draft)} (FORMAT parquet, COMPRESSION zstd)`,
+       TO ${quotedText(stagingFile)} (FORMAT parquet, COMPRESSION zstd)`,
     );
   });
-  await rename(draft, path);
+  await rename(stagingFile, path);
   await rm(csv);
 }

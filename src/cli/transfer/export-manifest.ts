@@ -1,7 +1,6 @@
 /**
- * What an export writes beside its files, `tessera-export.json`: what their columns are, how the table
- * was set up, and which slices of time are done. So an import needs no flags, and an interrupted
- * export goes on.
+ * The export manifest, `tessera-export.json`: the columns, the table settings, and the completed
+ * time slices. It lets an import run without flags, and an interrupted export resume.
  */
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
@@ -36,7 +35,7 @@ export interface TableSettings {
 
 export interface ExportManifest {
   readonly version: 1;
-  /** What was asked for, which has to be the same for an export to go on. */
+  /** The query. It must be the same for an export to resume. */
   readonly query: string;
   readonly kind: FileKind;
   readonly isCompressed: boolean;
@@ -51,16 +50,16 @@ export interface ExportManifest {
 const NAME = 'tessera-export.json';
 const FILE_MODE = 0o644;
 
-export function manifestPath(folder: string): string {
-  return join(folder, NAME);
+export function manifestPath(directory: string): string {
+  return join(directory, NAME);
 }
 
-export function saveManifest(folder: string, manifest: ExportManifest): void {
-  replaceFile(manifestPath(folder), `${JSON.stringify(manifest, null, 1)}\n`, FILE_MODE);
+export function saveManifest(directory: string, manifest: ExportManifest): void {
+  replaceFile(manifestPath(directory), `${JSON.stringify(manifest, null, 1)}\n`, FILE_MODE);
 }
 
-export function readManifest(folder: string): ExportManifest | undefined {
-  const path = manifestPath(folder);
+export function readManifest(directory: string): ExportManifest | undefined {
+  const path = manifestPath(directory);
   if (!existsSync(path)) return undefined;
   const manifest = JSON.parse(readFileSync(path, 'utf8')) as ExportManifest;
   if (manifest.version === 1) return manifest;
@@ -77,15 +76,15 @@ export function isDirectory(path: string): boolean {
 }
 
 /**
- * Takes files and folders of exports, and returns the files with the manifest that all of them have
- * in common; undefined if they have none. Other folders stay as they are.
+ * Expands export directories to their files, and returns the manifest that all files share, if any.
+ * Other directories are returned unchanged.
  */
 export function findExported(paths: readonly string[]): ExportedFiles {
   const manifests = new Set<ExportManifest | undefined>();
   const known = new Map<string, ExportManifest | undefined>();
-  const manifestOf = (folder: string) => {
-    if (!known.has(folder)) known.set(folder, readManifest(folder));
-    return known.get(folder);
+  const manifestOf = (directory: string) => {
+    if (!known.has(directory)) known.set(directory, readManifest(directory));
+    return known.get(directory);
   };
   const files = paths.flatMap((path) => {
     if (!isDirectory(path)) {

@@ -1,6 +1,6 @@
 /**
- * Divides the rows of a table into slices of time with about as many rows each, which are exported
- * side by side, each into a file of its own.
+ * Splits a table into time slices with similar row counts, which are exported concurrently, one
+ * file each.
  */
 import type { TimestreamQueryClient } from '@aws-sdk/client-timestream-query';
 import type { Nanos } from '../../base/brand.ts';
@@ -9,13 +9,13 @@ import { nanosText } from '../inspect/text.ts';
 import { rowsOf } from './target-table.ts';
 
 /**
- * Files of a table, and rows of one of them at least and at most, unless more rows have nearly the
- * same time. A file that is not complete is written again after an interruption.
+ * The target number of files, and the bounds on rows per file. The maximum is exceeded if more rows
+ * have nearly the same time. An incomplete file is rewritten after an interruption.
  */
 const FILES = 50;
 const SLICE_ROWS_MIN = 50_000;
 const SLICE_ROWS_MAX = 1_000_000;
-/** Spans that are counted at most, to find slices of them. */
+/** Maximum number of histogram bins used to find the slices. */
 const BINS_MAX = 3000n;
 const SECOND = 1_000_000_000n;
 const BINS = [

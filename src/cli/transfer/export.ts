@@ -1,13 +1,13 @@
 /**
- * `tessera export --database D --table T --to FOLDER`, or with a query: writes rows into files, slice
- * of time by slice of time, several at once.
+ * `tessera export --database D --table T --to DIR`, or with a query: writes rows to files, several
+ * time slices concurrently.
  *
  *   plant-export/
- *   ├── tessera-export.json     what the columns are, how the table was set up, what is done
- *   ├── 0001.csv  0002.csv …    a slice of time each
+ *   ├── tessera-export.json     columns, table settings and progress
+ *   ├── 0001.csv  0002.csv …    one time slice each
  *
- * A run that was interrupted goes on with the slices that are not complete. It keeps their ends, so
- * that rows which came since then belong to none.
+ * An interrupted export resumes with the incomplete slices. It keeps their original bounds, so
+ * newer rows are not included.
  */
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
@@ -49,7 +49,7 @@ const EXTENSIONS: Readonly<Record<FileKind, string>> = {
 const ATTEMPTS_MAX = 5;
 const WAIT_MS = 2000;
 /** Errors after which a slice is read again from its beginning. */
-const PASSING = /^(?:Throttling|InternalServer|ServiceUnavailable|Timeout)/;
+const TRANSIENT = /^(?:Throttling|InternalServer|ServiceUnavailable|Timeout)/;
 
 interface ExportJob {
   readonly client: TimestreamQueryClient;
@@ -79,11 +79,11 @@ export async function writeFiles(
   if (isCompressed && kind === 'parquet') throw usage('Parquet is compressed without --gzip');
   const job = { client: queryClient(server), folder: flags.to, kind, isCompressed };
   mkdirSync(job.folder, { recursive: true });
-  const manifest = await beginOrGoOn(job, sql, flags);
+  const manifest = await startOrResume(job, sql, flags);
   await exportSlices(manifest, { ...job, connections });
 }
 
-async function beginOrGoOn(
+async function startOrResume(
   job: ExportJob,
   sql: string | undefined,
   flags: ExportFlags,
@@ -93,7 +93,7 @@ async function beginOrGoOn(
   const { kind, isCompressed } = job;
   const isSame =
     begun?.query === query && begun.kind === kind && begun.isCompressed === isCompressed;
-  // One that failed before its first file, as by an error in the query, is in nobody's way.
+  // An export that failed before its first file, e.g. on a query error, can be overwritten.
   const isEmpty = begun?.files.every(({ rows }) => rows === undefined) === true;
   if (begun === undefined || (isEmpty && !isSame)) {
     const manifest = await (sql === undefined
@@ -250,8 +250,8 @@ async function exportSlice(
       const path = join(job.folder, name);
       return await exportFile({ ...job, sql: sql + span, path, mapping, onRows });
     } catch (error) {
-      const isPassing = isSilence(error) || PASSING.test((error as Error).name);
-      if (!isPassing || attempt === ATTEMPTS_MAX) throw error;
+      const isTransient = isSilence(error) || TRANSIENT.test((error as Error).name);
+      if (!isTransient || attempt === ATTEMPTS_MAX) throw error;
       progress.add({ rows: -seen, bytes: -seen });
       await sleep(WAIT_MS * attempt);
     }

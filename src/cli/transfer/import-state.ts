@@ -12,13 +12,13 @@ import type { ImportPosition, SourceFile } from '../../formats/import/api.ts';
 import { replaceFile } from '../../host/replace-file.ts';
 import type { TableName } from '../demo/write.ts';
 
-/** What has to be the same for a run to go on. */
+/** The properties that must match for an import to resume. */
 export interface ImportJob {
   readonly table: string;
   readonly createdAt: string;
   readonly files: readonly Pick<SourceFile, 'path' | 'bytes' | 'modifiedMs'>[];
   readonly flags: unknown;
-  /** The one that was given, which may have been mended since. */
+  /** The user-supplied mapping, whose file may have been edited since. */
   readonly mapping: Mapping | undefined;
 }
 

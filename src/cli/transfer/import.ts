@@ -1,10 +1,10 @@
 /**
- * `tessera import FILES… --database D --table T`: stores the rows of files in a table.
+ * `tessera import FILES… --database D --table T`: imports files into a table.
  *
- *   look at the files ─► read them once ─► guess the mapping ─► show it ─► write, in batches
- *                        └─────────── plan-import.ts ───────────────┘      run-import.ts
+ *   detect formats ─► scan the files ─► infer the mapping ─► show it ─► write in batches
+ *                     └────────────── plan-import.ts ──────────────┘    run-import.ts
  *
- * A run that was interrupted goes on where it was (import-state.ts).
+ * An interrupted import resumes where it stopped (import-state.ts).
  */
 import { resolve } from 'node:path';
 import type { TimestreamWriteClient } from '@aws-sdk/client-timestream-write';
@@ -119,14 +119,14 @@ async function openAll(
   const opened: SourceFile[] = [];
   for (const path of paths) {
     if (manifest !== undefined) opened.push(await exportedFile(path, manifest));
-    else if (isDirectory(path)) opened.push(...(await filesOfFolder(path, hints)));
+    else if (isDirectory(path)) opened.push(...(await filesOfDirectory(path, hints)));
     else opened.push(...(await openFile(path, hints)));
   }
   const { fileDimension } = flags;
   return fileDimension === undefined ? opened : withFileNames(opened, fileDimension);
 }
 
-/** Refuses to write over a file that is to be imported, such as mended rows of an earlier run. */
+/** Prevents overwriting an input file, such as the corrected rejected rows of an earlier run. */
 function keepSources(sources: readonly SourceFile[], written: Readonly<Record<string, string>>) {
   const paths = new Set(sources.map(({ path }) => resolve(path)));
   for (const [flag, path] of Object.entries(written)) {
@@ -153,7 +153,7 @@ function targetOf(flags: ImportFlags, manifest: ExportManifest | undefined): Tab
   );
 }
 
-/** The time as the version makes rows replace all that were written before without a version. */
+/** `--replace` uses the current time as the version, which beats all rows written without one. */
 function versionOf({ recordVersion, replace }: ImportFlags): number | undefined {
   if (recordVersion === undefined) return replace ? Date.now() : undefined;
   if (replace) throw usage('--replace chooses the version itself; leave out --record-version');
@@ -164,14 +164,17 @@ async function shapeOf(flags: ImportFlags, target: TableName): Promise<TableShap
   return await tableShape(queryClient(findServer(flags, 'QUERY')), target);
 }
 
-/** Results of UNLOAD, or else all files of the folder that may have rows. */
-async function filesOfFolder(folder: string, hints: SourceHints): Promise<readonly SourceFile[]> {
-  const unloaded = await openUnloaded(folder);
+/** Opens the UNLOAD results in a directory, or else all its data files. */
+async function filesOfDirectory(
+  directory: string,
+  hints: SourceHints,
+): Promise<readonly SourceFile[]> {
+  const unloaded = await openUnloaded(directory);
   if (unloaded !== undefined) return unloaded;
   const opened: SourceFile[] = [];
-  for (const path of filesWithRows(folder)) opened.push(...(await openFile(path, hints)));
+  for (const path of filesWithRows(directory)) opened.push(...(await openFile(path, hints)));
   if (opened.length > 0) return opened;
-  throw usage(`${folder} has no files with rows, such as .csv, .json or .parquet`);
+  throw usage(`${directory} has no files with rows, such as .csv, .json or .parquet`);
 }
 
 /** A file of an export is read as it was written. */

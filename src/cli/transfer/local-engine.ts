@@ -1,7 +1,4 @@
-/**
- * Opens an engine that writes Parquet files into one folder, and nothing else but what does not fit
- * into its memory.
- */
+/** Opens an engine that may write only to one output directory and to its spill directory. */
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { type Engine, openEngine } from '../../engine/api.ts';
@@ -9,10 +6,10 @@ import { type Engine, openEngine } from '../../engine/api.ts';
 const ENGINE_BYTES = 512 * 1024 * 1024;
 
 export async function withEngine<Result>(
-  folder: string,
+  directory: string,
   use: (engine: Engine) => Promise<Result>,
 ): Promise<Result> {
-  const engine = await openEngineOn(folder);
+  const engine = await openEngineOn(directory);
   try {
     return await use(engine);
   } finally {
@@ -20,11 +17,11 @@ export async function withEngine<Result>(
   }
 }
 
-async function openEngineOn(folder: string): Promise<Engine> {
+async function openEngineOn(directory: string): Promise<Engine> {
   return await openEngine({
     memoryLimitBytes: ENGINE_BYTES,
     threads: 1,
     tempDirectory: join(tmpdir(), `tessera-transfer-${process.pid}`),
-    allowedDirectories: [resolve(folder)],
+    allowedDirectories: [resolve(directory)],
   });
 }

@@ -1,4 +1,4 @@
-/** The disk of this machine, as imports read it. */
+/** The local file system as a FileStore for imports. */
 import { open, stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { Readable } from 'node:stream';
@@ -16,9 +16,9 @@ const CHUNK_BYTES = 256 * 1024;
 
 export const localFiles: FileStore = {
   async open(path) {
-    const { size, mtimeMs: modifiedMs } = await stat(path).catch((error) => refuse(path, error));
+    const { size, mtimeMs: modifiedMs } = await stat(path).catch((error) => fail(path, error));
     const read = async (from: number, until: number): Promise<ArrayBuffer> => {
-      const file = await open(path).catch((error) => refuse(path, error));
+      const file = await open(path).catch((error) => fail(path, error));
       try {
         const bytes = new Uint8Array(until - from);
         for (let at = 0; at < bytes.length; ) {
@@ -49,7 +49,7 @@ export const localFiles: FileStore = {
   },
 };
 
-function refuse(path: string, { code }: NodeJS.ErrnoException): never {
+function fail(path: string, { code }: NodeJS.ErrnoException): never {
   const what = code === 'ENOENT' ? 'does not exist' : `cannot be read: ${code}`;
   throw new FileFault(`${path} ${what}.`);
 }

@@ -1,7 +1,4 @@
-/**
- * The files that an import is given in other ways than by their names: by their folder, or as its
- * standard input.
- */
+/** Resolves import inputs that are not plain file names: directories and standard input. */
 import { createWriteStream, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -11,16 +8,16 @@ const INPUT = '-';
 /** Endings of files that may have rows. The last one stands for files that are packed. */
 const ENDINGS = /\.(?:csv|tsv|tab|txt|dat|json|jsonl|ndjson|lp|line|parquet|xlsx|zip|gz|zst)$/i;
 
-/** What an import itself leaves in a folder. */
+/** Files that an import itself writes. */
 const OWN_FILES = /\.(?:rejected\.csv|import\.json)$/;
 
-/** All files below the folder that may have rows, without hidden ones. */
-export function filesWithRows(folder: string): readonly string[] {
-  return readdirSync(folder, { withFileTypes: true })
+/** Recursively lists the data files in a directory, skipping hidden ones. */
+export function filesWithRows(directory: string): readonly string[] {
+  return readdirSync(directory, { withFileTypes: true })
     .filter(({ name }) => !name.startsWith('.'))
     .sort((a, b) => (a.name < b.name ? -1 : 1))
     .flatMap((entry) => {
-      const path = join(folder, entry.name);
+      const path = join(directory, entry.name);
       if (entry.isDirectory()) return filesWithRows(path);
       return ENDINGS.test(entry.name) && !OWN_FILES.test(entry.name) ? [path] : [];
     });
@@ -32,12 +29,12 @@ export async function withInput<Result>(
   use: (paths: readonly string[]) => Promise<Result>,
 ): Promise<Result> {
   if (!paths.includes(INPUT)) return await use(paths);
-  const folder = mkdtempSync(join(tmpdir(), 'tessera-import-'));
+  const directory = mkdtempSync(join(tmpdir(), 'tessera-import-'));
   try {
-    const file = join(folder, 'input');
+    const file = join(directory, 'input');
     await pipeline(process.stdin, createWriteStream(file));
     return await use(paths.map((path) => (path === INPUT ? file : path)));
   } finally {
-    rmSync(folder, { recursive: true, force: true });
+    rmSync(directory, { recursive: true, force: true });
   }
 }

@@ -1,4 +1,4 @@
-/** Finds out how the files of an import are to be read, and what becomes of their columns. */
+/** Plans an import: how its files are parsed and how their columns are mapped. */
 import { writeFileSync } from 'node:fs';
 import { type Mapping, type MappingHints, mappedColumns } from '../../formats/api.ts';
 import {
@@ -46,7 +46,7 @@ function checkColumns(mapping: Mapping, files: readonly SourceFile[]): void {
   );
 }
 
-/** Reads the files, guesses what their columns become, and shows it; or throws the questions. */
+/** Scans the files, infers the mapping and prints it. Throws a usage error if it is ambiguous. */
 export async function planOf(
   opened: readonly SourceFile[],
   context: {
@@ -57,10 +57,10 @@ export async function planOf(
   },
 ): Promise<ImportPlan> {
   const { flags, target, manifest, shape } = context;
-  const told = toldMapping(flags, manifest);
-  if (told !== undefined) {
-    checkColumns(told, opened);
-    return { files: opened, mapping: told };
+  const explicit = toldMapping(flags, manifest);
+  if (explicit !== undefined) {
+    checkColumns(explicit, opened);
+    return { files: opened, mapping: explicit };
   }
   const progress = new Progress(
     'reading',

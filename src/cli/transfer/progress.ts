@@ -1,5 +1,5 @@
 /**
- * Tells on stderr how far a transfer is: by a bar on a terminal, and elsewhere by a line every ten
+ * Reports transfer progress on stderr: as a bar on a terminal, otherwise as a line every ten
  * seconds.
  *
  *   importing  ████████░░░░░░░░  48%  1,440,000 rows  52,300 rows/s  0:30 left
@@ -31,7 +31,7 @@ export class Progress {
     this.#bar = new SingleBar(options, Presets.shades_classic);
   }
 
-  /** What an earlier run has done, which says nothing about the speed of this one. */
+  /** Sets the work done by an earlier run, which is excluded from the rate. */
   begin(done: { readonly bytes: number }): void {
     this.#firstBytes = done.bytes;
     this.#doneBytes = done.bytes;
@@ -46,7 +46,7 @@ export class Progress {
       this.#shownMs = now;
       const percent = Math.floor((100 * this.#doneBytes) / this.#bytes);
       const part = this.#bytes > 0 ? `${percent}%  ` : '';
-      process.stderr.write(`${this.#what}  ${part}${this.#told(now)}\n`);
+      process.stderr.write(`${this.#what}  ${part}${this.#statusText(now)}\n`);
     }
   }
 
@@ -62,10 +62,10 @@ export class Progress {
     if (!this.#isShown && now - this.#startedMs < SHOWN_AFTER_MS) return;
     if (!this.#isShown) this.#bar?.start(this.#bytes, 0, { told: '' });
     this.#isShown = true;
-    this.#bar?.update(Math.min(this.#doneBytes, this.#bytes), { told: this.#told(now) });
+    this.#bar?.update(Math.min(this.#doneBytes, this.#bytes), { told: this.#statusText(now) });
   }
 
-  #told(now: number): string {
+  #statusText(now: number): string {
     const seconds = (now - this.#startedMs) / 1000;
     const rate = this.#doneRows / seconds;
     const speed = (this.#doneBytes - this.#firstBytes) / seconds;

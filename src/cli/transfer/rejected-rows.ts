@@ -12,7 +12,7 @@ export class RejectedRows {
   readonly path: string;
   bytes: number;
 
-  /** Keeps so many bytes of the file, which an earlier run had noted. */
+  /** Truncates the file to `bytes`, the size recorded by an earlier run. */
   constructor(path: string, bytes: number) {
     this.path = path;
     this.bytes = bytes;

@@ -1,8 +1,8 @@
 /**
- * Sends records by WriteRecords, to servers that do not take rows.
+ * Sends records with WriteRecords, to servers that do not support LoadRows.
  *
- * WriteRecords refuses a whole request when one record is malformed. Its halves are then sent by
- * themselves, until that record is alone.
+ * WriteRecords rejects a whole request if one record is malformed, so the request is bisected until
+ * that record is isolated.
  */
 import {
   type _Record,
@@ -33,7 +33,7 @@ export class RequestSender {
     this.#backoff = backoff;
   }
 
-  /** Resolves when all records are stored, but for the refused ones. */
+  /** Resolves when every record is stored or rejected. */
   async send(records: readonly BuiltRecord[]): Promise<Sent> {
     const refused: Sent['refused'][number][] = [];
     for (let from = 0; from < records.length; from += RECORDS_PER_WRITE_MAX) {

@@ -161,7 +161,7 @@ function doneIn({ stored, repeated = 0, rejected, empty = 0 }: ImportState): num
   return stored + repeated + rejected + empty;
 }
 
-/** An import that has not ended is taken back together with its progress file. */
+/** Prints the undo command. For an unfinished import, it also removes the progress file. */
 function printUndoHint(
   { load, stored }: ImportState,
   { target, progressFile }: { readonly target: TableName; readonly progressFile?: string },
@@ -174,8 +174,8 @@ function printUndoHint(
 }
 
 /**
- * Says how many rows are new, as `SELECT count(*)` shows it. A run that went on sends some rows
- * again that are its own, so that none of them counts as new or as known.
+ * Prints the number of new rows, consistent with `SELECT count(*)`. A resumed run resends some of
+ * its own rows, so it does not distinguish new rows from duplicates.
  */
 function summarise(
   state: ImportState,
@@ -223,7 +223,7 @@ const LOST_ROWS =
   'different series, --dimensions or --file-dimension says what tells these apart. If they are\n' +
   'corrections, --replace stores them over the old ones.\n';
 
-/** To replace a point that has other fields would take these away. */
+/** Replacing a point that has other fields would drop those fields. */
 const LOST_POINTS =
   'Each point is one row, and others are there already. If fields of a point stand on lines that\n' +
   "are far apart, or in several files, write these to the server's door for line protocol, which\n" +

@@ -1,6 +1,6 @@
 /**
- * `tessera import --dry-run`: makes the records of all rows without sending any, shows the first ones
- * as JSON on stdout, and tells which rows would be rejected.
+ * `tessera import --dry-run`: builds all records without sending them, prints the first few as JSON
+ * on stdout, and reports the rows that would be rejected.
  */
 import { type Fault, importBatches } from '../../formats/import/api.ts';
 import { EXIT } from '../exit.ts';

@@ -1,4 +1,4 @@
-/** The table that an import writes to: what it looks like, and how it is made. */
+/** Describes and creates the target table of an import. */
 
 import { paginateQuery, type TimestreamQueryClient } from '@aws-sdk/client-timestream-query';
 import {
@@ -33,7 +33,7 @@ export async function findTable(
   }
 }
 
-/** Refuses names that the server would refuse, before files are read for minutes. */
+/** Rejects invalid names up front, before minutes are spent reading files. */
 export function checkNames(target: TableName): void {
   for (const [what, name] of Object.entries(target)) {
     const { length } = name;
@@ -48,8 +48,8 @@ export function checkNames(target: TableName): void {
 }
 
 /**
- * Makes the table, and its database if there is none. It takes records of any age within its
- * retention, as imported rows are mostly older than the memory store.
+ * Creates the table, and its database if needed. Magnetic store writes are enabled, because
+ * imported rows are usually older than the memory store's retention.
  */
 export async function makeTable(
   client: TimestreamWriteClient,
@@ -85,7 +85,7 @@ function columnsOf({ dimensions, measures }: Mapping) {
   ];
 }
 
-/** Gives the table its own setting for late records again, when all rows are there. */
+/** Restores the table's original magnetic store write setting after the import. */
 export async function finishTable(
   client: TimestreamWriteClient,
   { database, table }: TableName,

@@ -32,14 +32,14 @@ const FILE_MODE = 0o644;
 
 export async function importTimestream(flags: TimestreamFlags): Promise<void> {
   const from = { endpoint: flags.source, data: flags.data };
-  let asked = findServer(from, 'WRITE');
+  let server = findServer(from, 'WRITE');
   try {
-    const source = writeClient(asked);
+    const source = writeClient(server);
     const { databases, tables } = await namesOf(source, flags.only);
-    process.stderr.write(`${tables.length} tables are copied from ${asked.url}.\n`);
-    asked = findServer(flags, 'WRITE');
-    tellTarget(asked);
-    const target = writeClient(asked);
+    process.stderr.write(`${tables.length} tables are copied from ${server.url}.\n`);
+    server = findServer(flags, 'WRITE');
+    tellTarget(server);
+    const target = writeClient(server);
     const compared: (readonly [TableName, Comparison])[] = [];
     for (const name of databases) await ensureDatabase(target, name);
     for (const name of tables) compared.push([name, await copyTable(name, flags)]);
@@ -53,22 +53,23 @@ export async function importTimestream(flags: TimestreamFlags): Promise<void> {
     const isEqual = compared.every(([, { differences }]) => differences.length === 0);
     process.exitCode = isEqual ? EXIT.ok : EXIT.failed;
   } catch (error) {
-    exitWith(explainFailure(error, asked));
+    exitWith(explainFailure(error, server));
   }
 }
 
 /** All databases with their tables, or those that `only` names, as `database` or `database.table`. */
 async function namesOf(client: TimestreamWriteClient, only: string | undefined): Promise<Names> {
-  const wanted = only?.split(',').map((name) => name.trim());
+  const requested = only?.split(',').map((name) => name.trim());
   const databases: string[] = [];
   const tables: TableName[] = [];
   for await (const page of paginateListDatabases({ client }, {})) {
     for (const { DatabaseName: database = '' } of page.Databases ?? []) {
-      const isWhole = wanted === undefined || wanted.includes(database);
+      const isWhole = requested === undefined || requested.includes(database);
       const before = tables.length;
       for await (const { Tables } of paginateListTables({ client }, { DatabaseName: database })) {
         for (const { TableName: table = '' } of Tables ?? []) {
-          if (isWhole || wanted.includes(`${database}.${table}`)) tables.push({ database, table });
+          if (isWhole || requested.includes(`${database}.${table}`))
+            tables.push({ database, table });
         }
       }
       if (isWhole || tables.length > before) databases.push(database);
@@ -81,13 +82,13 @@ async function namesOf(client: TimestreamWriteClient, only: string | undefined):
 
 async function copyTable(name: TableName, flags: TimestreamFlags): Promise<Comparison> {
   const { database, table } = name;
-  const folder = join(flags.work, `${database}.${table}`);
-  const result = join(folder, 'compared.json');
+  const directory = join(flags.work, `${database}.${table}`);
+  const result = join(directory, 'compared.json');
   if (existsSync(result)) return JSON.parse(readFileSync(result, 'utf8')) as Comparison;
   process.stderr.write(`${database}.${table}\n`);
   const { connections, data } = flags;
   const source = { endpoint: flags.source, data };
-  const begun = readManifest(folder);
+  const begun = readManifest(directory);
   if (begun === undefined || begun.files.some(({ rows }) => rows === undefined)) {
     const { from } = flags;
     const limits = { connections, ...(from !== undefined && { from }) };
@@ -95,7 +96,7 @@ async function copyTable(name: TableName, flags: TimestreamFlags): Promise<Compa
       ...name,
       ...source,
       ...limits,
-      to: folder,
+      to: directory,
       format: 'csv',
       gzip: true,
     } as const;
@@ -105,18 +106,18 @@ async function copyTable(name: TableName, flags: TimestreamFlags): Promise<Compa
     ...flags,
     ...name,
     connections: String(2 * Number(connections)),
-    progress: join(folder, 'import.json'),
-    rejected: join(folder, 'rejected.csv'),
+    progress: join(directory, 'import.json'),
+    rejected: join(directory, 'rejected.csv'),
   };
-  await storeFiles([folder], input, findServer(flags, 'WRITE'));
-  const manifest = readManifest(folder)!;
+  await storeFiles([directory], input, findServer(flags, 'WRITE'));
+  const manifest = readManifest(directory)!;
   const comparison = await compareTables(name, manifest, {
     source: queryClient(findServer(source, 'QUERY')),
     target: queryClient(findServer(flags, 'QUERY')),
   });
   if (comparison.differences.length > 0) return comparison;
   replaceFile(result, JSON.stringify(comparison), FILE_MODE);
-  for (const file of manifest.files) rmSync(join(folder, file.name), { force: true });
+  for (const file of manifest.files) rmSync(join(directory, file.name), { force: true });
   return comparison;
 }
 

@@ -1,12 +1,12 @@
 /**
- * Finds what `UNLOAD` has written, in a folder with the same files as its bucket:
+ * Finds `UNLOAD` output in a local copy of its bucket:
  *
  *   climate/
  *   ├── <query>_metadata.json             names of all columns
  *   ├── <query>_manifest.json             its result files
  *   └── results/room=north/<query>.gz     a partition, whose columns are not in the file
  *
- * CSV files of UNLOAD have no names, and escape with a backslash.
+ * UNLOAD's CSV files have no header and escape with a backslash.
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join, relative, sep } from 'node:path';
@@ -18,27 +18,27 @@ interface UnloadedMetadata {
   readonly ColumnInfo: readonly { readonly Name: string }[];
 }
 
-/** What Hive calls a partition of no value. */
+/** Hive's name for the NULL partition. */
 const NO_VALUE = '__HIVE_DEFAULT_PARTITION__';
 
-/** Undefined when the folder has no results of UNLOAD. */
-export async function openUnloaded(folder: string): Promise<readonly SourceFile[] | undefined> {
-  const names = readdirSync(folder);
+/** Returns undefined if the directory has no UNLOAD results. */
+export async function openUnloaded(directory: string): Promise<readonly SourceFile[] | undefined> {
+  const names = readdirSync(directory);
   const metadata = names.filter((name) => name.endsWith('_metadata.json'));
-  const [columns] = metadata.map((name) => columnsOf(join(folder, name)));
+  const [columns] = metadata.map((name) => columnsOf(join(directory, name)));
   if (columns === undefined || !names.includes('results')) return undefined;
-  const other = metadata.find((name) => !isSame(columnsOf(join(folder, name)), columns));
+  const other = metadata.find((name) => !isSame(columnsOf(join(directory, name)), columns));
   if (other !== undefined) {
-    const message = `${folder} has results with other columns, too, as ${other} says; part them first.`;
+    const message = `${directory} has results with other columns, too, as ${other} says; part them first.`;
     throw new CommandError(EXIT.failed, message);
   }
   const files: SourceFile[] = [];
-  const results = join(folder, 'results');
+  const results = join(directory, 'results');
   for (const entry of readdirSync(results, { recursive: true, withFileTypes: true })) {
-    const place = relative(results, join(entry.parentPath, entry.name));
+    const relativePath = relative(results, join(entry.parentPath, entry.name));
     // Hidden files are those of a store, or of a system.
-    if (!entry.isFile() || place.split(sep).some((name) => name.startsWith('.'))) continue;
-    const fixed = partitionOf(place);
+    if (!entry.isFile() || relativePath.split(sep).some((name) => name.startsWith('.'))) continue;
+    const fixed = partitionOf(relativePath);
     const own = columns.filter((name) => !(name in fixed));
     const path = join(entry.parentPath, entry.name);
     const hints = { kind: 'csv', encoding: 'utf-8', columns: own, escape: '\\' } as const;

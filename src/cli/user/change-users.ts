@@ -30,7 +30,7 @@ export async function createUser(name: string, flags: UserFlags): Promise<void> 
     try {
       if (policy !== undefined) await give(client, name, policy);
     } catch (error) {
-      // A policy with a mistake leaves no user behind who is in the way of the next attempt.
+      // Roll back, so that an invalid policy does not leave a user that blocks the next attempt.
       await client.send(new DeleteUserCommand({ UserName: name }));
       throw error;
     }
@@ -74,7 +74,7 @@ export async function detachPolicy(
   });
 }
 
-/** A user has two keys at most. A third one takes the place of one that does not work any more. */
+/** A user has at most two keys. A third one replaces an inactive key. */
 export async function rotateKey(name: string, flags: UserFlags): Promise<void> {
   await changeUsers(flags, async (client) => {
     const keys = await keysOf(client, name);

@@ -1,11 +1,11 @@
-/** Talks to a server about its users, by the API of AWS's IAM. */
+/** Manages a server's users through the IAM API. */
 import type { IAMClient } from '@aws-sdk/client-iam';
 import { findServer, iamClient, type ServerAddress, tellTarget } from '../client.ts';
 import { CommandError, EXIT, exitWith } from '../exit.ts';
 import { explainFailure } from '../explain-failure.ts';
 import type { EndpointFlags } from '../flags.ts';
 
-/** Does something with users, and ends the process with one sentence if that fails. */
+/** Runs an IAM operation, and exits with a one-line message if it fails. */
 export async function withUsers(
   flags: EndpointFlags,
   act: (client: IAMClient, server: ServerAddress) => Promise<void>,
