@@ -8,13 +8,13 @@ export interface TimeZone {
   /** As in the IANA database, e.g. `Europe/Berlin`, or an offset, e.g. `+01:00`. */
   readonly name: string;
   /**
-   * Takes and returns seconds since 1970; undefined for times that do not exist. Of two equal times
-   * the first is meant, or the second where `isSecond` says so.
+   * Takes and returns epoch seconds, or undefined for a nonexistent local time. An ambiguous time
+   * resolves to the first occurrence unless `isSecond` is set.
    */
   toUtc(local: number, isSecond?: boolean): number | undefined;
-  /** What clocks show at a time in UTC, also in seconds. */
+  /** Converts UTC to local wall-clock time, both in seconds. */
   toLocal(utc: number): number;
-  /** Whether clocks have shown this time twice. */
+  /** Whether this local time occurs twice. */
   isRepeated?(local: number): boolean;
 }
 
@@ -28,7 +28,7 @@ export const UTC: TimeZone = {
 const STEP_SECONDS = 900;
 /** No zone is further from UTC. */
 const OFFSET_SECONDS_MAX = 15 * 3600;
-/** Steps whose result is remembered: ten years of them. */
+/** The cache size: ten years of steps. */
 const STEPS_KEPT_MAX = 400_000;
 
 /** Returns undefined when there is no zone of that name. */

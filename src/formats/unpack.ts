@@ -1,6 +1,6 @@
 /**
- * Reads packed files (packed-file.ts) with the libraries for them. Archives are unpacked while they
- * are read; a workbook has to fit into memory.
+ * Unpacks container files (packed-file.ts). Archives are streamed, but a workbook must fit in
+ * memory.
  */
 import {
   type Entry,

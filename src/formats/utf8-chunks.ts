@@ -1,6 +1,6 @@
 /**
- * Decodes chunks of UTF-8 and notices bytes that are none, which become U+FFFD. A row with such a
- * character is then refused, as one letter of it is lost.
+ * Decodes UTF-8 chunks and detects invalid bytes, which become U+FFFD. A row that contains one is
+ * rejected, because it has lost a character.
  */
 const REPLACEMENT = '\ufffd';
 
