@@ -34,7 +34,7 @@ export const BATCH_LOAD_REPORT_CHARS_MAX = 256 * 1024;
 export const BATCH_LOAD_QUOTED_CHARS_MAX = 64;
 /** Interval at which a task checkpoints its progress. After a crash it resumes from there. */
 export const BATCH_LOAD_STEP_MS = 2000;
-/** Time for which a task waits for a full store or a bucket before it stops. */
+/** Time for which a task waits for a full store or an unavailable bucket before it stops. */
 export const BATCH_LOAD_WAIT_MS_MAX = 10 * 60_000;
 /**
  * Share of the memory store above which loads wait. Sealing begins at 75%, and the rest is for
