@@ -53,7 +53,7 @@ describe('openCredentials', () => {
   ])('refuses a file that is %s, and says what it must hold', (_, text) => {
     writeFileSync(join(folder, 'credentials.json'), text);
     expect(() => openCredentials(folder)).toThrow(InvalidCredentials);
-    expect(() => openCredentials(folder)).toThrow(/credentials\.json must hold .*mend it/);
+    expect(() => openCredentials(folder)).toThrow(/credentials\.json must hold .*fix it/);
   });
 });
 

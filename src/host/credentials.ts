@@ -101,7 +101,7 @@ function parseKeys(text: string, file: string): readonly AccessKey[] {
   if (!Array.isArray(keys) || keys.length === 0 || !keys.every(isAccessKey)) {
     throw new InvalidCredentials(
       `${file} must hold {"keys": [{"accessKeyId": "…", "secretAccessKey": "…"}, …]}, an ` +
-        '"accountId" being 12 digits; mend it, or remove it to have a new key made',
+        '"accountId" being 12 digits; fix it, or remove it to generate a new key',
     );
   }
   return keys;

@@ -95,7 +95,7 @@ export async function lockDirectory(options: DirectoryLockOptions): Promise<Dire
     await lock.release();
     const { pid, space } = other;
     if (other.isEnding && clock.elapsedMs() < endingUntilMs) {
-      if (!isWaiting) logger?.info({ folder, pid }, 'waiting for a killed process to be gone');
+      if (!isWaiting) logger?.info({ folder, pid }, 'waiting for a killed process to exit');
       isWaiting = true;
       await timers.sleep(LOCK_LOOK_EVERY_MS);
       continue;
@@ -317,7 +317,7 @@ async function breakStaleLock(
 ): Promise<boolean> {
   const { disk, timers, folder, logger } = options;
   const seconds = HEARTBEAT_TIMEOUT_MS / 1000;
-  logger?.info({ folder, pid: other.pid, seconds }, 'looking whether another process is alive');
+  logger?.info({ folder, pid: other.pid, seconds }, 'checking whether another process is alive');
   for (let silentMs = 0; silentMs < HEARTBEAT_TIMEOUT_MS; silentMs += LOCK_LOOK_EVERY_MS) {
     await timers.sleep(LOCK_LOOK_EVERY_MS);
     const now = await readLock(disk, path);

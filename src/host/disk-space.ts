@@ -118,8 +118,8 @@ export class DiskSpace {
     metrics.full.set(this.#isShort ? 1 : 0);
     if (this.#isShort) {
       metrics.short.inc();
-      logger.error({ free }, 'the disk is almost full; refusing writes until there is room');
-    } else logger.warn({ free }, 'the disk has room again; taking writes');
+      logger.error({ free }, 'the disk is almost full; throttling writes until space is freed');
+    } else logger.warn({ free }, 'the disk has free space again; accepting writes');
   }
 }
 
@@ -147,7 +147,7 @@ export interface FreeSpace {
   readonly totalBytes: number;
 }
 
-/** Free space in the file system of a folder. */
+/** Free space in the file system that holds a directory. */
 export async function freeSpace(directory: string): Promise<FreeSpace> {
   const { bavail, blocks, bsize } = await statfs(directory);
   return { freeBytes: bavail * bsize, totalBytes: blocks * bsize };

@@ -237,7 +237,7 @@ function checkCells(config: Config): void {
   if (cells === 1 && cellsFile === undefined) return;
   const which = cells > 1 ? `cells is '${cells}'` : `cells-file is '${cellsFile}'`;
   if (config.auth === 'none') {
-    throw new ConfigError(`${which}; that needs auth sigv4: its access key tells an account`);
+    throw new ConfigError(`${which}; that needs auth sigv4: the access key identifies the account`);
   }
   if (config.publicUrl !== undefined) {
     throw new ConfigError(`${which}; the addresses of cells are not set by public-url`);
@@ -250,7 +250,7 @@ function checkCells(config: Config): void {
     throw new ConfigError(`${which}; there is no ready-file for several cells`);
   }
   if (cellsFile !== undefined || config.credentialsFile !== undefined) {
-    throw new ConfigError(`${which}; these cells have files of their own in the data folder`);
+    throw new ConfigError(`${which}; these cells keep their own files in the data directory`);
   }
   if (config.host !== '127.0.0.1') {
     throw new ConfigError(

@@ -36,7 +36,7 @@ test('what Kubernetes says of a service named tessera is neither a setting nor m
 });
 
 test('a setting of an earlier release that has no effect any more is told, however it is given', () => {
-  const told = ['the setting query-parts has no effect any more; leave it out'];
+  const told = ['the setting query-parts has no effect any more; remove it'];
   expect(retiredSettings({ 'query-parts': '4' }, {})).toEqual(told);
   expect(retiredSettings({}, { TESSERA_QUERY_PARTS: '4' })).toEqual(told);
   expect(retiredSettings({ 'query-workers': '2' }, { TESSERA_PORT: '1' })).toEqual([]);

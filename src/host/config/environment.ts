@@ -52,7 +52,7 @@ export function retiredSettings(
 ): readonly string[] {
   return OPTIONS.filter((option: Option) => option.isRetired)
     .filter(({ name }) => (flags[name] ?? settingIn(environment, name)) !== undefined)
-    .map(({ name }) => `the setting ${name} has no effect any more; leave it out`);
+    .map(({ name }) => `the setting ${name} has no effect any more; remove it`);
 }
 
 function suggestion(name: string, settings: readonly string[]): string {
