@@ -26,7 +26,7 @@ export async function openCells(config: Config, logger: Logger): Promise<CellDir
   });
   const cells = new MappedCells(readMap(text, { path, cell }), cell);
   const failed = (err: unknown): void => {
-    logger.error({ err, path }, 'the cells file cannot be used; its last good version counts');
+    logger.error({ err, path }, 'the cells file cannot be used; keeping the last valid version');
   };
   followFiles({
     disk: nodeDisk,

@@ -44,7 +44,7 @@ function openCertificate({ tls }: Config, logger: Logger): OwnCertificate | unde
     logger.warn({ ...tls, validFrom, validTo }, 'clients refuse the certificate at this time');
   }
   const failed = (err: unknown): void => {
-    logger.error({ err, ...tls }, 'the certificate cannot be renewed; the one in use stays');
+    logger.error({ err, ...tls }, 'the certificate cannot be renewed; keeping the current one');
   };
   followFiles({
     disk: nodeDisk,
@@ -82,7 +82,7 @@ function openAuthorities({ cluster, authoritiesFile: path }: Config, logger: Log
   let authorities = readPem('tls-ca', path);
   check(authorities);
   const failed = (err: unknown): void => {
-    logger.error({ err, path }, 'the file of authorities cannot be used; its last version counts');
+    logger.error({ err, path }, 'the CA file cannot be used; keeping the last valid version');
   };
   followFiles({
     disk: nodeDisk,

@@ -83,7 +83,7 @@ export async function openCopiedCluster(options: {
   };
 }
 
-/** The follower itself would wait for more. */
+/** Stops at the durable end, where the follower would wait for more entries. */
 async function* entriesIn(
   follower: LogFollower,
   { first, durable }: LogBounds,

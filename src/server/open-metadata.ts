@@ -77,7 +77,7 @@ async function renew({ logger }: ServerDeps, storage: Storage, cause: Error): Pr
       databases,
       tables: tables.size,
     },
-    'metadata are lost; going on with those that are left',
+    'metadata are lost; continuing with what remains',
   );
 }
 

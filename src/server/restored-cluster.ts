@@ -24,13 +24,16 @@ import type { ClusterSubstrate, Storage } from './storage.ts';
 export interface NewClusterOptions {
   /** The settings of any member. */
   readonly config: Config;
-  /** A folder for copies of objects. */
+  /** A scratch directory for copies of objects. */
   readonly scratch: string;
   readonly identity: Identity;
   readonly logger: Logger;
 }
 
-/** Opens what the members share, for a process that is none of them. Throws UnusableDependency. */
+/**
+ * Opens the cluster's shared storage from a process that is not a member. Throws
+ * UnusableDependency.
+ */
 export async function storageOfCluster({
   config,
   scratch,

@@ -152,7 +152,7 @@ export async function shareRows(
   const { bus, logs, natsServers, natsState } = substrate;
   const { clock, timers } = options;
   // Listing the logs takes as long as their slowest server, and members can start without it.
-  logs.list().catch((err: unknown) => logger.error({ err }, 'the logs of rows need a look'));
+  logs.list().catch((err: unknown) => logger.error({ err }, 'listing the WAL streams failed'));
   const shards = await catalog.fixShards(options.shards);
   const memory = createMemoryStore({
     memoryLimitBytes,

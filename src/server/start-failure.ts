@@ -46,7 +46,7 @@ export function explainStart(error: unknown, settings: StartSettings): unknown {
   if (EXPLAINED.some((kind) => error instanceof kind)) return new StartFailure(error.message);
   if (LOSSES.some((kind) => error instanceof kind)) {
     return new StartFailure(
-      `${error.message}; restore the data from a backup, or start with --accept-loss to go on ` +
+      `${error.message}; restore the data from a backup, or start with --accept-loss to continue ` +
         'with what is left',
     );
   }

@@ -25,10 +25,10 @@ export async function stopInOrder(
   });
   for (const [part, stop] of Object.entries(components)) {
     const stopped = stop().catch((err: unknown) =>
-      logger.warn({ part, err }, 'a part failed to stop'),
+      logger.warn({ part, err }, 'a component failed to stop'),
     );
     if ((await Promise.race([stopped, late])) !== 'late') continue;
-    logger.warn({ part }, 'a part does not stop in time; ending without it');
+    logger.warn({ part }, 'a component did not stop in time; exiting anyway');
     return false;
   }
   cancel();

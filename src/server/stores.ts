@@ -119,7 +119,10 @@ export async function openStorage(deps: ServerDeps, dataDir: string): Promise<St
       }
     },
     lost: (loss) =>
-      logger.warn(loss, `the log ${loss.log} has lost entries (${loss.entries}); going on without`),
+      logger.warn(
+        loss,
+        `the log ${loss.log} has lost entries (${loss.entries}); continuing anyway`,
+      ),
   };
   const onLockLost = (cause: Error): void =>
     fatal(deps, cause, 'the lock of the data folder is lost; stopping');

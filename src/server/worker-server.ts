@@ -144,7 +144,7 @@ async function startOn(storage: Storage, parts: WorkerDeps): Promise<WorkerServe
 function sweepCopies(magnetic: MagneticStore, logger: Logger): () => void {
   const sweep = (): void => {
     magnetic.dropStrayCopies().catch((err) => {
-      logger.warn({ err }, 'copies of deleted objects could not be looked for');
+      logger.warn({ err }, 'sweeping local copies of deleted objects failed');
     });
   };
   sweep();
