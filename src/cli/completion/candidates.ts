@@ -152,7 +152,7 @@ function partsOf(word: string): { readonly name: string; readonly value: string 
   return { name, value };
 }
 
-/** `--database <name>` is known by its own name, `--mapping <file>` by that of its value. */
+/** `--database <name>` is classified by the flag's name, `--mapping <file>` by its placeholder. */
 function valuesOfFlag(flag: Option): Values {
   const [, placeholder = ''] = /<(.*?)>/.exec(flag.flags) ?? [];
   return valuesOf(flag.argChoices, [placeholder, flag.name()]);

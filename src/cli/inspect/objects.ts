@@ -35,7 +35,7 @@ export async function inspectObjects(path: string, flags: InspectObjectsFlags): 
 }
 
 /**
- * Says how many objects of tiles are missing or have another size, if any. Throws when the catalog
+ * Returns a message if tile objects are missing or have the wrong size. Throws if the catalog
  * cannot be read.
  */
 export async function lostObjects(stored: StoredDirectory): Promise<string | undefined> {
@@ -129,11 +129,11 @@ async function* foundObjects(look: {
   const seen = new Set<string>();
   for await (const key of new ReadOnlyDirectoryObjects(nodeDisk, folder).list('')) {
     const path = `${folder}/${key}`;
-    const file = await ifThere(() => stat(path));
+    const file = await ifExists(() => stat(path));
     if (file === undefined) continue;
     seen.add(key);
     const isOfTile = key.startsWith(TILE_OBJECTS);
-    const checked = isOfTile ? await ifThere(async () => checker?.check(path)) : undefined;
+    const checked = isOfTile ? await ifExists(async () => checker?.check(path)) : undefined;
     yield classify({ key, file, known: known?.get(key), checked }, known !== undefined);
   }
   const unseen = [...(known?.values() ?? [])].filter(({ key }) => !seen.has(key));
@@ -170,7 +170,7 @@ function mismatchOf(
     return `its checksum is ${hex(checked.crc32)} instead of ${hex(known.crc32)}`;
   }
   if (typeof checked.footer === 'string') return checked.footer;
-  // A deletion list has a row for each one that the object lacks.
+  // A deletion list has one row for each row deleted from the object.
   const rows = known.base === undefined ? known.rows : known.base.rows - known.rows;
   if (checked.footer.rows === rows) return undefined;
   return `it has ${checked.footer.rows} rows instead of ${rows}`;
@@ -221,7 +221,7 @@ function hex(sum: number): string {
 }
 
 /** Undefined when a running server has deleted the file meanwhile. */
-async function ifThere<T>(look: () => Promise<T>): Promise<T | undefined> {
+async function ifExists<T>(look: () => Promise<T>): Promise<T | undefined> {
   try {
     return await look();
   } catch (error) {

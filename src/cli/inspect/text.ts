@@ -1,4 +1,4 @@
-/** Numbers, times and names as people read them on a terminal. */
+/** Formats sizes, times and names for the terminal. */
 import type { Nanos } from '../../base/brand.ts';
 
 const SIZE_UNITS = ['B', 'KiB', 'MiB', 'GiB', 'TiB'] as const;
@@ -32,10 +32,7 @@ export function nanosText(nanos: Nanos): string {
   return `${second}.${String(ofSecond).padStart(9, '0')}Z`;
 }
 
-/**
- * Escapes control characters, because names and texts come from clients and could steer the
- * terminal.
- */
+/** Escapes control characters, because client-supplied strings could control the terminal. */
 export function printable(text: string): string {
   return text.replace(
     /[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu,

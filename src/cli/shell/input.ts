@@ -14,7 +14,7 @@ export type Input =
 
 const WORDS: Readonly<Record<string, string>> = { help: '?', exit: 'q', quit: 'q' };
 
-/** Texts, quoted names and comments, in which a semicolon ends nothing. */
+/** Strings, quoted identifiers and comments, in which a semicolon does not end the statement. */
 const CLOSED = /'(?:[^']|'')*'|"(?:[^"]|"")*"|--[^\n]*|\/\*[\s\S]*?\*\//g;
 
 export class InputLines {
@@ -24,7 +24,7 @@ export class InputLines {
     return this.#text === '';
   }
 
-  /** The text without what is closed in it. */
+  /** The text without its closed strings and comments. */
   get #open(): string {
     return this.#text.replaceAll(CLOSED, '');
   }
@@ -33,7 +33,7 @@ export class InputLines {
     this.#text = '';
   }
 
-  /** Returns what is complete with this line, or undefined if more is to come. */
+  /** Returns the input that this line completes, or undefined if more lines are needed. */
   add(line: string): Input | undefined {
     const [, name, argument = ''] = /^\s*\\([^\s;]+)\s*(.*?)[\s;]*$/.exec(line) ?? [];
     if (name !== undefined && !isInText(this.#open)) return { kind: 'command', name, argument };
@@ -45,7 +45,7 @@ export class InputLines {
     return isDone && !this.isEmpty ? this.end() : undefined;
   }
 
-  /** Returns what there is when no line follows. It need not be complete. */
+  /** Returns the buffered input at the end of the stream, even if it is incomplete. */
   end(): Input {
     const text = this.#text;
     this.clear();

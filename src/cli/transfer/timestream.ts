@@ -1,11 +1,11 @@
 /**
- * `tessera import timestream`: copies databases and tables of an account of Amazon Timestream, or of
- * another server that speaks its API.
+ * `tessera import timestream`: copies databases and tables from an Amazon Timestream account, or
+ * from another Timestream-compatible server.
  *
- *   each table     export into a folder ─► import from it ─► compare both sides ─► remove the files
+ *   each table     export to a directory ─► import it ─► compare both sides ─► delete the files
  *   then           tags, scheduled queries
  *
- * All of it can be interrupted and repeated: a table that was compared is not read again.
+ * The copy can be interrupted and resumed. A table that was already verified is not read again.
  */
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
