@@ -1,6 +1,6 @@
 /**
- * Finds dates whose parts are in columns of their own: year, month and day, or the day of the year,
- * and perhaps minutes and seconds. The hour is found as a clock beside a date is (clock-column.ts).
+ * Finds dates that are split across columns: year, month and day (or day of the year), and
+ * optionally minutes and seconds. The hour is detected as a time-of-day column (clock-column.ts).
  */
 import type { ColumnProfile, SourceColumn } from './column-profile.ts';
 import { DATE_PARTS, type DatePart } from './mapping.ts';

@@ -1,13 +1,14 @@
 /**
- * Reads numbers as people and spreadsheets write them, into the spelling that programs use.
+ * Normalises numbers from human and spreadsheet notation to plain decimal strings.
  *
  *   1234.5  1,234.5  1 234.5  1'234.5     with a decimal point
  *   1234,5  1.234,5  1 234,5              with a decimal comma
  *   −12.5  (12.5)  12.5-                  negative ones
  *   1.2E+03  1,2E+03                      the mark before an exponent is always that of decimals
  *
- * `1.234` is a valid number either way, and another one. So the decimal mark is a parameter, and a
- * caller that does not know it compares what both give. Digits are never lost: the result is text.
+ * `1.234` is valid with either decimal separator but means different numbers. So the separator is a
+ * parameter, and a caller that does not know it compares both results. The result is a string, so
+ * no digits are lost.
  */
 
 export type DecimalMark = '.' | ',';

@@ -1,6 +1,6 @@
 /**
- * Rows of a result as lines of text files. Values are the texts that the server sent, so that
- * numbers and times keep all digits.
+ * Formats result rows as lines of text. Values stay the strings that the server sent, so numbers
+ * and timestamps keep all their digits.
  */
 
 /** The values of a row; null stands for NULL. */
@@ -21,8 +21,8 @@ export function isNumberType(type: string): boolean {
 }
 
 /**
- * Names for formats in which each column needs one of its own: a second `host` becomes `host_2`, or
- * `host_3` if another column is called `host_2`. As in SQL, letter case makes no other name.
+ * Makes column names unique: a second `host` becomes `host_2`, or `host_3` if `host_2` is taken. As
+ * in SQL, names are case-insensitive.
  */
 export function distinctNames(names: readonly string[]): readonly string[] {
   const lower = names.map((name) => name.toLowerCase());

@@ -1,9 +1,9 @@
 /**
- * Makes one tab of each run of blanks, for tables that people read in columns:
+ * Collapses each run of whitespace into one tab, for column-aligned text tables:
  *
  *   2026 12 18  21.5        2026→12→18→21.5
  *
- * Blanks at the beginning of a line are left out, and those within quotes are kept.
+ * Leading whitespace is dropped, and whitespace inside quotes is kept.
  */
 const [TAB, NEWLINE, RETURN, SPACE, QUOTE] = [0x09, 0x0a, 0x0d, 0x20, 0x22];
 

@@ -1,8 +1,8 @@
 /**
- * Turns times that clocks in some place have shown into UTC, and times in UTC into them.
+ * Converts between local wall-clock time and UTC.
  *
- * When clocks are put back, an hour comes twice; a caller says which of the two it means. Those of
- * the hour that is left out when clocks are put forward do not exist.
+ * When DST ends, an hour repeats, and the caller selects the occurrence. Times in the hour that is
+ * skipped when DST starts do not exist.
  */
 export interface TimeZone {
   /** As in the IANA database, e.g. `Europe/Berlin`, or an offset, e.g. `+01:00`. */

@@ -1,14 +1,14 @@
 /**
- * Finds the zone of times in words about them, such as the name of their column:
+ * Extracts a time zone from descriptive text, such as a column name:
  *
  *   time (UTC+2)    Date Time, GMT-05:00    timestamp_utc    Datum (MEZ)    time [Europe/Berlin]
  *
- * Letters for a zone stand for the offset that they name, also in the other half of the year:
- * loggers are often left in winter time. Where both are named (`CET/CEST`), clocks were changed.
+ * An abbreviation means its fixed offset all year, because data loggers are often left on standard
+ * time. A pair such as `CET/CEST` means a zone with DST.
  */
 import { type TimeZone, timeZone, UTC } from './time-zone.ts';
 
-/** Minutes ahead of UTC. Letters that several places use for different offsets are not here. */
+/** UTC offsets in minutes. Ambiguous abbreviations are omitted. */
 const OFFSETS: Readonly<Record<string, number>> = {
   WET: 0,
   WEST: 60,
@@ -48,7 +48,7 @@ const OFFSETS: Readonly<Record<string, number>> = {
   NDT: -150,
   BRT: -180,
 };
-/** Names of both halves of the year together. */
+/** Pairs of standard-time and DST abbreviations. */
 const PLACES: readonly (readonly [RegExp, string])[] = [
   [/\bME\(S\)Z\b|\bMEZ\W+MESZ\b|\bCE\(S\)T\b|\bCET\W+CEST\b/i, 'Europe/Berlin'],
   [/\bEST\W+EDT\b/i, 'America/New_York'],
@@ -72,9 +72,7 @@ export function zoneNamed(name: string): TimeZone | undefined {
   return timeZone(name) ?? lettersZone(name);
 }
 
-/**
- * The name of the zone that a column or a line says, for zoneNamed(); undefined if it says none.
- */
+/** Returns the zone named in a column name or line, for zoneNamed(), or undefined. */
 export function zoneIn(text: string): string | undefined {
   const place = PLACE.exec(text)?.[0] ?? PLACES.find(([pattern]) => pattern.test(text))?.[1];
   if (place !== undefined && timeZone(place) !== undefined) return place;

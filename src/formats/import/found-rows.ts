@@ -1,4 +1,4 @@
-/** The rows of a file with the records that a mapping makes of them. */
+/** Pairs each row of a file with the record that the mapping builds from it. */
 import { LinePoints } from '../line-points.ts';
 import { type Mapping, mappedColumns } from '../mapping.ts';
 import { type BuildResult, RecordBuilder } from '../record-builder.ts';

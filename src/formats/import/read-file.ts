@@ -1,4 +1,4 @@
-/** Reads the bytes, the text and the rows of a file to import, packed or not. */
+/** Reads an import file as bytes, text or rows, decompressing it if necessary. */
 import { PACKED_PARQUET_BYTES_MAX } from '../../base/limits/formats.ts';
 import { CsvRows } from '../csv-rows.ts';
 import { JsonRows } from '../json-rows.ts';
@@ -20,7 +20,7 @@ export async function tablesIn(store: FileStore, path: string): Promise<readonly
   }
 }
 
-/** The file's bytes, unpacked. `onBytes` is told how many of the file itself have been read. */
+/** The decompressed bytes. `onBytes` receives the number of stored bytes read. */
 export async function* bytesOf(
   store: FileStore,
   { path, inner, isCompressed }: Pick<SourceFile, 'path' | 'inner' | 'isCompressed'>,
@@ -127,7 +127,7 @@ async function parquetRows(
   return { columns, rows: read() };
 }
 
-/** Parquet is read from its end, which a packed file does not allow. */
+/** Buffers a packed Parquet file in memory, because reading the footer needs random access. */
 async function inMemory(
   store: FileStore,
   { path, inner }: { readonly path: string; readonly inner: string },

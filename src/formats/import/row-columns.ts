@@ -1,10 +1,10 @@
 /**
- * The columns that records have in common, so that they can be sent as rows of CSV:
+ * A column set shared by several records, so that they can be sent as CSV rows:
  *
  *   time, measure name, dimensions …, values …
  *
- * Columns are added as records have them. All records of a type, and in line protocol of a measure
- * name, share their columns if they can: an attribute has one type, and there is a limit to them.
+ * Columns are added as records need them. Records of one type (and, for line protocol, one measure
+ * name) share a set unless an attribute's type conflicts or the attribute limit is reached.
  */
 import { MEASURES_PER_RECORD_MAX } from '../../base/limits/write.ts';
 import type { BuiltRecord } from '../record-builder.ts';
@@ -21,7 +21,7 @@ export class RowColumns {
   readonly #dimensions: string[] = [];
   /** The attributes of multi-measure records, with their types; by their names, too. */
   readonly #values: Pick<Value, 'Name' | 'Type'>[] = [];
-  readonly #places = new Map<string, number>();
+  readonly #indexes = new Map<string, number>();
   /** The cells of the dimensions, by the list that all records of a series share. */
   readonly #series = new Map<Dimensions, string>();
   #model: string | undefined;
@@ -30,17 +30,19 @@ export class RowColumns {
     this.#type = type;
   }
 
-  /** Adds the columns that the record needs. Returns undefined if it cannot be among the others. */
+  /**
+   * Adds the columns that the record needs. Returns undefined if the record does not fit this set.
+   */
   learn({ Dimensions, MeasureValues = [] }: BuiltRecord): 'known' | 'more' | undefined {
     let found: 'known' | 'more' = 'known';
     for (const [at, { Name, Type }] of MeasureValues.entries()) {
       const same = this.#values[at];
       if (same?.Name === Name && same.Type === Type) continue;
-      const place = this.#places.get(Name);
-      if (place !== undefined && this.#values[place]?.Type !== Type) return undefined;
-      if (place !== undefined) continue;
+      const index = this.#indexes.get(Name);
+      if (index !== undefined && this.#values[index]?.Type !== Type) return undefined;
+      if (index !== undefined) continue;
       if (this.#values.length === MEASURES_PER_RECORD_MAX) return undefined;
-      this.#places.set(Name, this.#values.push({ Name, Type }) - 1);
+      this.#indexes.set(Name, this.#values.push({ Name, Type }) - 1);
       found = 'more';
     }
     if (!this.#series.has(Dimensions)) {
@@ -55,7 +57,7 @@ export class RowColumns {
     return found;
   }
 
-  /** What LoadRows has to know of the columns, as members of JSON. */
+  /** The column description for LoadRows, as JSON object members. */
   get model(): string {
     this.#model ??= JSON.stringify(this.#describe()).slice(1, -1);
     return this.#model;
@@ -122,7 +124,7 @@ export class RowColumns {
       if (at === values.length) return text;
     }
     const cells = new Array<string>(this.#values.length).fill('');
-    for (const { Name, Value } of values) cells[this.#places.get(Name)!] = csvField(Value);
+    for (const { Name, Value } of values) cells[this.#indexes.get(Name)!] = csvField(Value);
     return cells.join(',');
   }
 }

@@ -1,9 +1,9 @@
-/** A file to import, as it was found when it was opened (open-source.ts). */
+/** The detected properties of an import file (open-source.ts). */
 import type { CsvLayout } from '../csv-layout.ts';
 import type { FileKind } from '../file-kind.ts';
 import type { TimeFormat } from '../mapping.ts';
 
-/** What has been found out about a file. It is kept, so that the next run reads it the same way. */
+/** Saved in the progress file, so that a resumed import parses the file the same way. */
 export interface SourceFile {
   readonly path: string;
   /** The name of the table within a packed file. */
