@@ -1,6 +1,6 @@
 /**
- * Writes an error report for a run of a scheduled query, in the form and at the place that
- * Timestream documents:
+ * Writes the error report of a scheduled query run, in the format and location that Timestream
+ * documents:
  *
  *   <ObjectKeyPrefix>/<query>/<invocation, s>/<AUTO|MANUAL>/<trigger, ms>/<report id>
  */
@@ -39,8 +39,8 @@ export async function putReport(
       ...(records && { records: records.map(recordJson) }),
     })),
   });
-  const place = { account: report.accountId, bucket: bucketName, key: objectKey };
-  await sink.put(place, new TextEncoder().encode(text));
+  const location = { account: report.accountId, bucket: bucketName, key: objectKey };
+  await sink.put(location, new TextEncoder().encode(text));
   return { bucketName, objectKey };
 }
 
