@@ -68,8 +68,8 @@ export async function createBackup(target: string, flags: CreateBackupFlags): Pr
     const location = locationOf(target, flags);
     const source = isOfCluster(flags)
       ? await clusterSource(flags, { scratch, onCopied })
-      : await directorySource(flags, { place: location, onCopied });
-    const { atMs, metadata, timeline } = await copy(source, { place: location, onCopied }).finally(
+      : await directorySource(flags, { location, onCopied });
+    const { atMs, metadata, timeline } = await copy(source, { location, onCopied }).finally(
       source.close,
     );
     const objects = `${countText(metadata.objects.length, 'object')}, ${sizeText(bytes)} of them new`;
@@ -82,7 +82,7 @@ export async function createBackup(target: string, flags: CreateBackupFlags): Pr
 
 function copy(
   { capture, copies, identity, bucketDirectory: directory }: Source,
-  { place: location, onCopied }: Copied & { readonly place: BackupLocation },
+  { location, onCopied }: Copied & { readonly location: BackupLocation },
 ): Promise<SourceState & { readonly timeline: string }> {
   return writeTarget(location, async (target, stagingDir) => {
     const writer = { identity, hasData: true };
@@ -141,7 +141,7 @@ async function clusterSource(
 
 async function directorySource(
   { data = defaultDirectory() }: CreateBackupFlags,
-  { place: location, onCopied }: Copied & { readonly place: BackupLocation },
+  { location, onCopied }: Copied & { readonly location: BackupLocation },
 ): Promise<Source> {
   const stored = await StoredDirectory.open(data);
   checkLocation(location, stored.dataDir);

@@ -32,7 +32,7 @@ async function* logItems(path: string, flags: InspectLogFlags): AsyncGenerator<I
     yield* segmentItems(name, log, directory.inUse);
     const start = from ?? Math.max(log.first, endOf(log) - entriesMax);
     yield* entryItems({
-      folder: directory,
+      directory,
       name,
       log,
       from: start as LogIndex,
@@ -100,7 +100,7 @@ function whatStartDoes({ kind, bytes }: StoredError, inUse: boolean): string {
 }
 
 interface EntriesOptions {
-  readonly folder: StoredDirectory;
+  readonly directory: StoredDirectory;
   readonly name: string;
   readonly log: StoredLog;
   readonly from: LogIndex;
@@ -109,7 +109,7 @@ interface EntriesOptions {
 }
 
 async function* entryItems(options: EntriesOptions): AsyncGenerator<Item> {
-  const { folder: directory, name, log, from, entriesMax, failures } = options;
+  const { directory, name, log, from, entriesMax, failures } = options;
   if (entriesMax === 0) return;
   let left = entriesMax;
   const describe = name === METADATA_LOG ? describeRecord : describeBatch(await names(directory));
