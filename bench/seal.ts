@@ -18,9 +18,9 @@ import { createRegistry } from '../src/host/metrics.ts';
 import { nodeDisk } from '../src/host/node-disk.ts';
 import { systemRandom } from '../src/host/random.ts';
 import { MagneticStore, magneticMetrics } from '../src/magnetic/api.ts';
-import { planSeal } from '../src/maintenance/seal-order.ts';
+import { planSeal } from '../src/maintenance/plan-seal.ts';
 import type { WrittenFile } from '../src/maintenance/seal-protocol.ts';
-import { writeOrder } from '../src/maintenance/write-order.ts';
+import { writeSealJob } from '../src/maintenance/write-seal-job.ts';
 import { createMemoryStore, type MemoryStore, WriteBatch } from '../src/memory/api.ts';
 import { InMemoryObjects } from '../src/substrate/objects/api.ts';
 import { InMemoryLogs } from '../src/substrate/wal/api.ts';
@@ -164,7 +164,7 @@ async function seal(world: World, work: Work): Promise<readonly TileObject[]> {
     work.objects.reduce((sum, object) => sum + object.rows, 0);
   const order = plan.order(magnetic, Math.ceil(rows / work.parts));
   if (order === undefined) throw new Error('there are rows');
-  const result = await writeOrder(engine, memory.slabs, order);
+  const result = await writeSealJob(engine, memory.slabs, order);
   for (const snapshot of snapshots) snapshot.release();
   return await Promise.all(result.written.map((draft) => put(magnetic, draft)));
 }

@@ -13,10 +13,10 @@ import {
 } from '../../src/formats/api.ts';
 import {
   type DoneRows,
-  type Fault,
   findClash,
   importBatches,
   locationOf,
+  type RejectedRow,
   surveyMapping,
   withFileNames,
   writeBatches,
@@ -425,7 +425,7 @@ function Sending({ start, show, rows, ...from }: SendingProps) {
 }
 
 interface RefusedProps extends Pick<SendingProps, 'place' | 'isOneFile'> {
-  readonly rows: readonly Fault[];
+  readonly rows: readonly RejectedRow[];
 }
 
 function Refused({ rows, place, isOneFile }: RefusedProps) {

@@ -1,5 +1,5 @@
 /** Counts what became of the rows of a running import, and shows it. */
-import type { DoneRows, Fault } from '../../src/formats/import/api.ts';
+import type { DoneRows, RejectedRow } from '../../src/formats/import/api.ts';
 import { countText, rowsText } from '../texts.ts';
 
 const FAULTS_SHOWN = 20;
@@ -10,7 +10,7 @@ interface Outcome {
   readonly repeated: number;
   readonly refused: number;
   readonly empty: number;
-  readonly faults: readonly Fault[];
+  readonly faults: readonly RejectedRow[];
 }
 
 export const NOTHING: Outcome = { stored: 0, repeated: 0, refused: 0, empty: 0, faults: [] };

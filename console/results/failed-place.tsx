@@ -1,5 +1,5 @@
 /** The place in a statement that its error names, and a way there. */
-import { caretAt, placeNamed } from '../../src/query/edit/api.ts';
+import { caretAt, locateError } from '../../src/query/edit/api.ts';
 import { markIn } from '../query/check.ts';
 import { showPlace } from '../query/open-editor.ts';
 import type { Run } from '../query/run.ts';
@@ -7,7 +7,7 @@ import { tab } from '../query/tabs.ts';
 import { knownSchema } from '../server/schema.ts';
 
 export function FailedPlace({ run: { text, expanded, error } }: { run: Run }) {
-  const place = placeNamed(expanded.sql, error?.message ?? '');
+  const place = locateError(expanded.sql, error?.message ?? '');
   if (place === undefined) return null;
   const at = Math.min(expanded.origin(place.at), text.length);
   const mark = markIn(text, expanded, knownSchema);

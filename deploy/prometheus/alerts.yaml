@@ -102,7 +102,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The certificate of {{ $labels.instance }} ends within a week"
-          runbook: docs/guides/tls.md#renewal
+          runbook: docs/guides/tls.md#certificate-renewal
 
   - name: tessera-cluster
     rules:

@@ -1,5 +1,5 @@
 /** A caller that is an IAM user, authorized by that user's policies. */
-import type { Action, AskedWith, Caller } from '../base/caller.ts';
+import type { Action, Caller, ConditionContext } from '../base/caller.ts';
 import { ServiceError } from '../base/errors.ts';
 import { type AccountCatalog, resourceArn, type Tag, type UserEntry } from '../catalog/api.ts';
 import type { Clock } from '../host/clock.ts';
@@ -23,7 +23,7 @@ export interface UserCallerDeps {
 interface AccessCheck {
   readonly action: Action;
   readonly resource: string;
-  readonly asked: AskedWith;
+  readonly asked: ConditionContext;
 }
 
 export class UserCaller implements Caller {
@@ -52,7 +52,7 @@ export class UserCaller implements Caller {
     return this.#deps.user.id;
   }
 
-  require(action: Action, resource: string, asked: AskedWith = {}): void {
+  require(action: Action, resource: string, asked: ConditionContext = {}): void {
     const { accountId } = this;
     const { permissions, storeRule, account } = this.#deps;
     const facts: Facts = (key) => this.#fact(key, { action, resource, asked });

@@ -63,7 +63,7 @@ export type Action =
   | `iam:${string}`;
 
 /** Request attributes that policy conditions can test. */
-export interface AskedWith {
+export interface ConditionContext {
   /** Tags that the request gives to the resource. */
   readonly tags?: readonly { readonly key: string; readonly value: string }[] | undefined;
   /** Keys of the tags that the request removes. */
@@ -83,7 +83,7 @@ export interface Caller {
    * Throws AccessDeniedException unless the action is allowed. Call it before looking up the
    * resource, so that a denial does not reveal whether the resource exists.
    */
-  require(action: Action, resource: string, context?: AskedWith): void;
+  require(action: Action, resource: string, context?: ConditionContext): void;
 }
 
 /**

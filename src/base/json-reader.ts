@@ -7,7 +7,7 @@
  */
 
 /** Defines how values are represented, and which errors invalid input causes. */
-export interface JsonForm<Value> {
+export interface JsonBuilder<Value> {
   /** Levels of arrays and objects, which are limited because reading is recursive. */
   readonly depthMax: number;
   readonly scalar: (value: null | boolean | string) => Value;
@@ -34,16 +34,16 @@ const ESCAPES: Readonly<Record<string, string>> = {
   t: '\t',
 };
 
-export function readJsonAs<Value>(text: string, builder: JsonForm<Value>): Value {
+export function readJsonAs<Value>(text: string, builder: JsonBuilder<Value>): Value {
   return new JsonReader(text, builder).read();
 }
 
 class JsonReader<Value> {
   readonly #text: string;
-  readonly #builder: JsonForm<Value>;
+  readonly #builder: JsonBuilder<Value>;
   #at = 0;
 
-  constructor(text: string, builder: JsonForm<Value>) {
+  constructor(text: string, builder: JsonBuilder<Value>) {
     this.#text = text;
     this.#builder = builder;
   }

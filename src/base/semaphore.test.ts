@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { type LeaveLine, Semaphore, type SemaphoreOptions } from './semaphore.ts';
+import { type CancelWait, Semaphore, type SemaphoreOptions } from './semaphore.ts';
 
 /** Places whose tasks end when the test says so. */
 class Bench {
@@ -116,7 +116,7 @@ it('an account gets no more places than it may have, even if they are free', asy
 it('a task can leave the line, and only before it has begun', async () => {
   const bench = new Bench(1);
   await bench.add('a', 1);
-  const left: LeaveLine[] = [];
+  const left: CancelWait[] = [];
   const tasks = ['gone', 'late'].map((name) =>
     bench.places.run(
       async () => void bench.begun.push(name),

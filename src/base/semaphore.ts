@@ -21,7 +21,7 @@ export interface SemaphoreOptions {
 /**
  * Removes a task from the queue, so that its run() throws `reason`. No effect once it has started.
  */
-export type LeaveLine = (reason: Error) => void;
+export type CancelWait = (reason: Error) => void;
 
 export class Semaphore {
   readonly #running: Shares;
@@ -48,7 +48,7 @@ export class Semaphore {
   async run<T>(
     work: () => Promise<T>,
     account = '',
-    onWait?: (leave: LeaveLine) => void,
+    onWait?: (leave: CancelWait) => void,
   ): Promise<T> {
     const mustWait = this.#queues.has(account) || !this.#running.isOpenFor(account);
     if (mustWait) await this.#wait(account, onWait);
@@ -62,7 +62,7 @@ export class Semaphore {
     }
   }
 
-  async #wait(account: string, onWait?: (leave: LeaveLine) => void): Promise<void> {
+  async #wait(account: string, onWait?: (leave: CancelWait) => void): Promise<void> {
     if (!this.#waiting.isOpenFor(account)) {
       throw new ServiceError(
         'ThrottlingException',

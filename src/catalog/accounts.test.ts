@@ -82,10 +82,10 @@ describe('accounts', () => {
       id,
       name: 'iot',
     }));
-    await catalog.settleAccounts([ACCOUNT]);
-    await catalog.settleAccounts([ACCOUNT, OTHER]);
+    await catalog.migrateSharedDatabases([ACCOUNT]);
+    await catalog.migrateSharedDatabases([ACCOUNT, OTHER]);
     expect(namesIn(catalog.own)).toEqual(['iot']);
-    await catalog.settleAccounts([OTHER, OTHER]);
+    await catalog.migrateSharedDatabases([OTHER, OTHER]);
     expect([namesIn(catalog.own), namesIn(catalog.forAccount(OTHER))]).toEqual([[], ['iot']]);
     expect(catalog.state.accounts.has(OWN_ACCOUNT)).toBe(false);
   });
@@ -93,7 +93,7 @@ describe('accounts', () => {
   test('never get what another account has made since', async () => {
     const { catalog } = await newCatalog();
     await catalog.own.createDatabase({ name: 'iot', region });
-    await catalog.settleAccounts([OTHER]);
+    await catalog.migrateSharedDatabases([OTHER]);
     expect(namesIn(catalog.own)).toEqual(['iot']);
   });
 });

@@ -34,14 +34,14 @@ export type {
   CatalogChange,
   ChangePolicies,
   ChangeUser,
+  ChangeVeto,
   CreateDatabase,
   CreateScheduledQuery,
   CreateTable,
-  EndedRun,
+  FinishedRun,
   Page,
   PageRequest,
   PartitionKeyRequest,
-  RefuseChange,
   TableName,
   TileChanges,
   UpdateDatabase,
@@ -68,7 +68,7 @@ export type {
   Tags,
 } from './entries.ts';
 export { type Erasure, type ErasureParty, erasureOf } from './erasures.ts';
-export { joinedErrors, joinedLines } from './fold-batch-loads.ts';
+export { mergeLineRanges, mergeLoadErrors } from './fold-batch-loads.ts';
 export { type CatalogOptions, createCatalog } from './folded-catalog.ts';
 export { missingTable } from './missing.ts';
 export type { ReadSet } from './read-set.ts';
@@ -93,7 +93,7 @@ export type {
   ScheduledTarget,
 } from './scheduled-query.ts';
 export type { ExtendOutcome, SchemaError } from './schema-additions.ts';
-export { type RecordShape, SchemaDraft } from './schema-draft.ts';
+export { type RecordShape, SchemaBuilder } from './schema-builder.ts';
 export { storedObjects } from './stored-objects.ts';
 export {
   ATTRIBUTE_COLUMN_FIRST,

@@ -151,6 +151,6 @@ export interface BatchLoadStep
     'status' | 'progress' | 'place' | 'faults' | 'message' | 'resumableUntilMs'
   > {}
 
-export function isOver({ status }: Pick<BatchLoadEntry, 'status'>): boolean {
+export function isFinished({ status }: Pick<BatchLoadEntry, 'status'>): boolean {
   return status === 'SUCCEEDED' || status === 'FAILED';
 }

@@ -36,7 +36,7 @@ import { type AccountKey, OWN_ACCOUNT } from './entries.ts';
 import { foldCatalog } from './fold-catalog.ts';
 import { recordOf } from './folded-account.ts';
 import type { AccountRecord, CatalogRecord, TableChange } from './records.ts';
-import { SchemaDraft } from './schema-draft.ts';
+import { SchemaBuilder } from './schema-builder.ts';
 
 const accountId = '000000000000';
 const atMs = 1_700_000_000_000;
@@ -248,7 +248,7 @@ const request: fc.Arbitrary<Ask> = fc.oneof(
       (state) => {
         const id = state.tables.sortedKeys[pick];
         if (id === undefined) return undefined;
-        const draft = new SchemaDraft(state.tables.get(id)!.schema);
+        const draft = new SchemaBuilder(state.tables.get(id)!.schema);
         draft.take(wanted);
         const { additions } = draft;
         return additions && { v: 1, kind: 'schema-extended', table: id, additions };

@@ -62,13 +62,13 @@ export interface CatalogState extends SharedState {
   /** Whether the catalog has started to use per-account databases. */
   readonly areSeparate: boolean;
   /** Recent mutations, used to deduplicate retries. */
-  readonly changes: readonly RowsChangeDone[];
+  readonly changes: readonly CompletedMutation[];
   readonly epochs: ReadonlyMap<EpochKey, number>;
   /** The pending erasures. */
   readonly erasures: readonly Erasure[];
 }
 
-export interface RowsChangeDone {
+export interface CompletedMutation {
   /** Absent if the client gave no token. */
   readonly id?: string;
   readonly atMs: number;

@@ -80,7 +80,7 @@ export interface AlterTable extends TableName {
 }
 
 /** Vetoes a change, given the states before and after it, by returning an error. */
-export type RefuseChange = (before: AccountState, after: AccountState) => Error | undefined;
+export type ChangeVeto = (before: AccountState, after: AccountState) => Error | undefined;
 
 export interface CreateScheduledQuery {
   /** Id of the user for whom the query runs; undefined for the account's owner. */
@@ -91,7 +91,7 @@ export interface CreateScheduledQuery {
 }
 
 /** A finished run of a scheduled query. */
-export interface EndedRun {
+export interface FinishedRun {
   readonly run: ScheduledRun;
   /** Whether this run disables the query. */
   readonly disables: boolean;
@@ -188,10 +188,10 @@ export interface AccountCatalog {
 
   createTable(request: CreateTable): Promise<TableEntry>;
   updateTable(request: UpdateTable): Promise<TableEntry>;
-  alterTable(request: AlterTable, refuse?: RefuseChange): Promise<void>;
+  alterTable(request: AlterTable, refuse?: ChangeVeto): Promise<void>;
   deleteTable(name: TableName): Promise<void>;
   /** Permanently removes a soft-deleted table. */
-  forgetTable(id: TableId): Promise<void>;
+  removeDroppedTable(id: TableId): Promise<void>;
   /** Creates a hidden table for the objects of a backup (decide-table-restore.ts). */
   startTableRestore(request: StartTableRestore): Promise<TableEntry>;
   completeTableRestore(id: TableId): Promise<void>;
@@ -205,7 +205,7 @@ export interface AccountCatalog {
   deleteScheduledQuery(id: string): Promise<void>;
   listScheduledQueries(page: PageRequest): Page<ScheduledQueryEntry>;
   /** Resolves with false if another process has recorded the same run, or the query is deleted. */
-  recordScheduledRun(id: string, run: EndedRun): Promise<boolean>;
+  recordScheduledRun(id: string, run: FinishedRun): Promise<boolean>;
 
   /** Throws ResourceNotFoundException. */
   batchLoad(id: string): BatchLoadEntry;
@@ -214,7 +214,7 @@ export interface AccountCatalog {
   listBatchLoads(status: BatchLoadStatus | undefined, page: PageRequest): Page<BatchLoadEntry>;
   resumeBatchLoad(id: string): Promise<void>;
   /** Records a task's progress. Does nothing for a finished task. */
-  moveBatchLoad(id: string, step: BatchLoadStep): Promise<void>;
+  updateBatchLoad(id: string, step: BatchLoadStep): Promise<void>;
   forgetBatchLoad(id: string): Promise<void>;
 
   tagResource(arn: string, tags: readonly Tag[]): Promise<void>;
@@ -278,7 +278,7 @@ export interface Catalog {
    * Migrates databases that predate per-account databases to the only account being served. Does
    * nothing if there are none, or if that account is the default one.
    */
-  settleAccounts(served: readonly string[]): Promise<void>;
+  migrateSharedDatabases(served: readonly string[]): Promise<void>;
   /** Resolves when this process knows every change that any process recorded before the call. */
   catchUp(): Promise<void>;
 

@@ -10,7 +10,7 @@ import {
   type BatchLoadEntry,
   type BatchLoadStep,
   type CreateBatchLoad,
-  isOver,
+  isFinished,
 } from './batch-load.ts';
 import type { AccountState } from './catalog-state.ts';
 import { requireTable } from './decide-table.ts';
@@ -43,7 +43,9 @@ export function decideCreateBatchLoad(
   const { targetDatabaseName: database, targetTableName: table } = definition;
   const target = requireTable(state, { database, table });
   if (target instanceof ServiceError) return target;
-  const active = tasks.filter(({ status }) => status !== 'PROGRESS_STOPPED' && !isOver({ status }));
+  const active = tasks.filter(
+    ({ status }) => status !== 'PROGRESS_STOPPED' && !isFinished({ status }),
+  );
   const same = active.filter(
     ({ definition: other }) =>
       other.targetDatabaseName === database && other.targetTableName === table,
@@ -55,7 +57,7 @@ export function decideCreateBatchLoad(
         `${BATCH_LOADS_ACTIVE_MAX} of an account can be active. Retry when one of them has ended.`,
     );
   }
-  const finished = tasks.filter(isOver).sort((a, b) => a.updatedMs - b.updatedMs);
+  const finished = tasks.filter(isFinished).sort((a, b) => a.updatedMs - b.updatedMs);
   const surplus = Math.max(0, tasks.length + 1 - BATCH_LOADS_KEPT_MAX);
   return {
     v: 1,
@@ -92,7 +94,7 @@ export function decideBatchLoadStep(
   { step, atMs }: { readonly step: BatchLoadStep; readonly atMs: number },
 ): Decision {
   const task = state.batchLoads.get(id);
-  if (task === undefined || isOver(task)) return undefined;
+  if (task === undefined || isFinished(task)) return undefined;
   return { v: 1, kind: 'batch-load-moved', id, step, atMs };
 }
 

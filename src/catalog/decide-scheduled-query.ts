@@ -2,7 +2,7 @@
 import { ServiceError, validation } from '../base/errors.ts';
 import { SCHEDULED_QUERIES_MAX } from '../base/limits/catalog.ts';
 import { nextRun, parseSchedule } from '../base/schedule.ts';
-import type { CreateScheduledQuery, EndedRun } from './catalog.ts';
+import type { CreateScheduledQuery, FinishedRun } from './catalog.ts';
 import type { AccountState } from './catalog-state.ts';
 import type { Decision } from './decision.ts';
 import type { ScheduledQueryEntry } from './scheduled-query.ts';
@@ -86,7 +86,7 @@ export function decideDeleteScheduledQuery(state: AccountState, id: string): Dec
 export function decideScheduledRun(
   state: AccountState,
   id: string,
-  { scheduledMs, ...run }: EndedRun,
+  { scheduledMs, ...run }: FinishedRun,
 ): Decision {
   const query = state.scheduledQueries.get(id);
   if (query === undefined) return undefined;

@@ -1,7 +1,12 @@
 /** Applies records to the batch load tasks of the catalog. */
 import { assertDefined, assertNever } from '../base/assert.ts';
 import type { PersistentMap } from '../base/persistent-map.ts';
-import { type BatchLoadEntry, isOver, type LoadError, type LoadProgress } from './batch-load.ts';
+import {
+  type BatchLoadEntry,
+  isFinished,
+  type LoadError,
+  type LoadProgress,
+} from './batch-load.ts';
 import type { BatchLoadRecord } from './records.ts';
 
 /** Batch load tasks by id. */
@@ -38,7 +43,7 @@ export function foldBatchLoads(loads: BatchLoads, record: BatchLoadRecord): Batc
     case 'batch-load-moved': {
       const { message: _, resumableUntilMs: __, ...entry } = batchLoadOf(loads, id);
       const { step, atMs } = record;
-      const errors = isOver(step) ? [] : joinedErrors(entry.faults, step.faults);
+      const errors = isFinished(step) ? [] : mergeLoadErrors(entry.faults, step.faults);
       return loads.with(id, { ...entry, ...step, faults: errors, updatedMs: atMs });
     }
     case 'batch-load-forgotten':
@@ -53,7 +58,7 @@ export function batchLoadOf(loads: BatchLoads, id: string): BatchLoadEntry {
 }
 
 /** Merges two error lists, combining the line ranges of errors with the same file and reason. */
-export function joinedErrors(
+export function mergeLoadErrors(
   earlier: readonly LoadError[],
   later: readonly LoadError[],
 ): readonly LoadError[] {
@@ -61,7 +66,7 @@ export function joinedErrors(
   const errors = new Map(earlier.map((error) => [keyOf(error), error]));
   for (const error of later) {
     const before = errors.get(keyOf(error));
-    const lines = before === undefined ? error.lines : joinedLines(before.lines, error.lines);
+    const lines = before === undefined ? error.lines : mergeLineRanges(before.lines, error.lines);
     errors.set(keyOf(error), { ...error, lines });
   }
   return [...errors.values()];
@@ -74,7 +79,7 @@ function keyOf({ file = '', reason }: LoadError): string {
 type Lines = LoadError['lines'];
 
 /** Merges overlapping and adjacent line ranges. */
-export function joinedLines(...parts: readonly Lines[]): Lines {
+export function mergeLineRanges(...parts: readonly Lines[]): Lines {
   const ranges: [number, number][] = [];
   for (const [first, last] of parts.flat().sort((a, b) => a[0] - b[0])) {
     const before = ranges.at(-1);

@@ -24,13 +24,13 @@ import type {
   AlterTable,
   ChangePolicies,
   ChangeUser,
+  ChangeVeto,
   CreateDatabase,
   CreateScheduledQuery,
   CreateTable,
-  EndedRun,
+  FinishedRun,
   Page,
   PageRequest,
-  RefuseChange,
   StartTableRestore,
   TableName,
   UpdateDatabase,
@@ -184,7 +184,7 @@ export class FoldedAccount implements AccountCatalog {
     return assertDefined(findTable(state, request), 'the updated table');
   }
 
-  async alterTable(request: AlterTable, veto?: RefuseChange): Promise<void> {
+  async alterTable(request: AlterTable, veto?: ChangeVeto): Promise<void> {
     const atMs = this.#nowMs;
     await this.#change((state) => {
       const decision = decideAlterTable(state, request, atMs);
@@ -198,7 +198,7 @@ export class FoldedAccount implements AccountCatalog {
     await this.#change((state) => decideDeleteTable(state, name, keptMs));
   }
 
-  async forgetTable(id: TableId): Promise<void> {
+  async removeDroppedTable(id: TableId): Promise<void> {
     await this.#change((state) => decideForgetTable(state, id));
   }
 
@@ -254,7 +254,7 @@ export class FoldedAccount implements AccountCatalog {
     return listScheduledQueries(this.state, page);
   }
 
-  async recordScheduledRun(id: string, run: EndedRun): Promise<boolean> {
+  async recordScheduledRun(id: string, run: FinishedRun): Promise<boolean> {
     let decision: Decision;
     await this.#change((state) => {
       decision = decideScheduledRun(state, id, run);
@@ -285,7 +285,7 @@ export class FoldedAccount implements AccountCatalog {
     await this.#change((state) => decideResumeBatchLoad(state, id, atMs));
   }
 
-  async moveBatchLoad(id: string, step: BatchLoadStep): Promise<void> {
+  async updateBatchLoad(id: string, step: BatchLoadStep): Promise<void> {
     const atMs = this.#nowMs;
     await this.#change((state) => decideBatchLoadStep(state, id, { step, atMs }));
   }

@@ -161,7 +161,7 @@ class FoldedCatalog implements Catalog {
     });
   }
 
-  async settleAccounts(served: readonly string[]): Promise<void> {
+  async migrateSharedDatabases(served: readonly string[]): Promise<void> {
     const [to, ...others] = new Set(served);
     if (to === undefined || others.length > 0 || to === this.own.accountId) return;
     await this.#change(({ areSeparate, accounts }) =>

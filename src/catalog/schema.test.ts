@@ -3,7 +3,7 @@ import { newCatalog } from '../../test/support/new-catalog.ts';
 import type { TableId } from '../base/brand.ts';
 import { SCHEMA_PIECE_CHARS_MAX } from '../base/limits/catalog.ts';
 import type { MeasureType, StoredType } from '../base/types.ts';
-import { SchemaDraft } from './schema-draft.ts';
+import { SchemaBuilder } from './schema-builder.ts';
 import { type SchemaAdditions, TableSchema } from './table-schema.ts';
 
 async function withTable() {
@@ -165,7 +165,7 @@ describe('extendSchema()', () => {
   });
 });
 
-describe('SchemaDraft', () => {
+describe('SchemaBuilder', () => {
   const record = (measureName: string, measureType: MeasureType, dimensions: string[]) => ({
     measureName,
     measureType,
@@ -175,7 +175,7 @@ describe('SchemaDraft', () => {
 
   test('takes what fits and refuses the rest, record by record', async () => {
     const { catalog, table } = await withTable();
-    const draft = new SchemaDraft(table.schema);
+    const draft = new SchemaBuilder(table.schema);
     expect(draft.take(record('cpu', 'double', ['host']))).toBeUndefined();
     expect(draft.take(record('cpu', 'bigint', ['rack']))).toMatchObject({
       kind: 'measure-type-conflict',
@@ -190,7 +190,7 @@ describe('SchemaDraft', () => {
 
   test('has no additions while everything is known', () => {
     const schema = TableSchema.empty.extended(additions([measure('cpu')]));
-    const draft = new SchemaDraft(schema);
+    const draft = new SchemaBuilder(schema);
     expect(draft.take(record('cpu', 'double', ['host']))).toBeUndefined();
     expect(draft.additions).toBeUndefined();
     expect(draft.schema).toBe(schema);

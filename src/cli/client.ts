@@ -76,7 +76,7 @@ export function findServer(
 }
 
 /** Prints on stderr which server the command is about to write to. */
-export function tellTarget({ url, namedBy }: ServerAddress): void {
+export function printTarget({ url, namedBy }: ServerAddress): void {
   const address = url === REAL_SERVICE ? 'Amazon Timestream' : url;
   const why = namedBy === undefined || namedBy === '--endpoint' ? '' : ` (${namedBy})`;
   process.stderr.write(`Writing to ${address}${why}\n`);

@@ -1,7 +1,7 @@
 /** `tessera create plant.sensors`: creates a database and a table, unless they already exist. */
 import { CreateTableCommand } from '@aws-sdk/client-timestream-write';
-import { findServer, tellTarget, writeClient } from './client.ts';
-import { ensureDatabase, unlessThere } from './demo/write.ts';
+import { findServer, printTarget, writeClient } from './client.ts';
+import { ensureDatabase, unlessExists } from './demo/write.ts';
 import { exitWith } from './exit.ts';
 import { explainFailure } from './explain-failure.ts';
 import type { EndpointFlags } from './flags.ts';
@@ -12,7 +12,7 @@ export async function create(name: string, flags: EndpointFlags): Promise<void> 
   const server = findServer(flags, 'WRITE');
   const client = writeClient(server);
   try {
-    tellTarget(server);
+    printTarget(server);
     const isNewDatabase = await ensureDatabase(client, database);
     if (table === undefined) return report(`database ${database}`, isNewDatabase);
     const command = new CreateTableCommand({
@@ -22,7 +22,7 @@ export async function create(name: string, flags: EndpointFlags): Promise<void> 
       // backfill.
       MagneticStoreWriteProperties: { EnableMagneticStoreWrites: true },
     });
-    report(`table ${table} in database ${database}`, await unlessThere(client.send(command)));
+    report(`table ${table} in database ${database}`, await unlessExists(client.send(command)));
   } catch (error) {
     exitWith(explainFailure(error, server));
   }

@@ -25,7 +25,7 @@ interface Failure {
 }
 
 /** Whether the server was unreachable, as opposed to rejecting the request. */
-export function isSilence(error: unknown): boolean {
+export function isConnectionError(error: unknown): boolean {
   return connectionErrorOf(error as Failure) !== undefined;
 }
 

@@ -1,6 +1,6 @@
 /** `tessera give`: hands a database over to another account of the server. */
 import { callOperation } from './call-operation.ts';
-import { findServer, tellTarget, writeClient } from './client.ts';
+import { findServer, printTarget, writeClient } from './client.ts';
 import { exitWith } from './exit.ts';
 import { explainFailure } from './explain-failure.ts';
 import type { EndpointFlags } from './flags.ts';
@@ -13,7 +13,7 @@ export async function giveDatabase(
   const server = findServer(flags, 'WRITE');
   const client = writeClient(server);
   try {
-    tellTarget(server);
+    printTarget(server);
     const body = Buffer.from(JSON.stringify({ DatabaseName, AccountId }));
     await callOperation(client, 'GiveDatabase', body);
     process.stdout.write(`${DatabaseName} belongs to account ${AccountId} now\n`);

@@ -9,7 +9,7 @@ import {
   type TimestreamQueryClient,
 } from '@aws-sdk/client-timestream-query';
 import type { TextRow } from '../formats/api.ts';
-import { caretAt, caretUnder, type Mistake, mistakeIn, placeNamed } from '../query/edit/api.ts';
+import { caretAt, caretUnder, locateError, type Mistake, mistakeIn } from '../query/edit/api.ts';
 import { queryClient, type ServerAddress } from './client.ts';
 import { datumText, typeName } from './datum.ts';
 import { CommandError, EXIT } from './exit.ts';
@@ -60,7 +60,7 @@ export class StatementRunner {
 
   /** Locates the error in a rejected statement, with suggestions for a misspelt name. */
   async #adviceOn(sql: string, error: unknown): Promise<Mistake | undefined> {
-    if (placeNamed(sql, (error as Error).message) === undefined) return undefined;
+    if (locateError(sql, (error as Error).message) === undefined) return undefined;
     const schema = new ShellSchema((text) => this.rows(text));
     return await schema.known(() => mistakeIn(sql, schema.lookup));
   }

@@ -17,7 +17,7 @@ import { EXIT } from './exit.ts';
 import { consoleLink, endpointLines, fromHere, keyText, regionText } from './export-lines.ts';
 import { NEXT_STEPS } from './next-steps.ts';
 import { type ReadyServer, removeReadyFile, writeReadyFile } from './ready-file.ts';
-import { runUntilTold } from './run-until-told.ts';
+import { runUntilSignal } from './run-until-signal.ts';
 import { announceServer } from './running-server.ts';
 import type { ServeFlags, StartDeps, Started } from './started.ts';
 
@@ -34,7 +34,7 @@ export async function serve(flags: ServeFlags): Promise<void> {
     ...retiredSettings(flags, process.env),
   ];
   for (const warning of warnings) logger.warn(warning);
-  await runUntilTold(() => start({ config, flags, logger }), logger);
+  await runUntilSignal(() => start({ config, flags, logger }), logger);
 }
 
 async function start(deps: StartDeps): Promise<Started> {

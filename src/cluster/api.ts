@@ -2,8 +2,8 @@
  * Public interface of the cluster module: shard ownership, write forwarding, and consistent reads.
  */
 export { CatalogBarrier } from './catalog-barrier.ts';
-export { isOff } from './clock-differences.ts';
-export { answerCommonRequest, COMMON_ROWS_VERSION, MEMBER_ROWS_PATH } from './common-rows.ts';
+export { isSkewed } from './clock-differences.ts';
+export { COMMON_ROWS_VERSION, MEMBER_ROWS_PATH, serveCommonRequest } from './common-rows.ts';
 export { MemberChoice } from './member-choice.ts';
 export { memberTag } from './member-tag.ts';
 export { isMemberToken, MEMBER_TOKEN_HEADER, memberToken } from './member-token.ts';
@@ -24,5 +24,5 @@ export {
 } from './peers.ts';
 export { ReadBarrier } from './read-barrier.ts';
 export { ShardController } from './shard-controller.ts';
-export { ShardCopies } from './shard-copies.ts';
 export { ShardLoads } from './shard-loads.ts';
+export { ShardReplicas } from './shard-replicas.ts';

@@ -15,9 +15,9 @@
  */
 import { ServiceError } from '../base/errors.ts';
 import {
-  MEMBER_BEAT_MS,
+  MEMBER_HEARTBEAT_MS,
   MEMBER_SILENCE_MS,
-  OWNER_ANSWER_MS_MAX,
+  OWNER_RESPONSE_MS_MAX,
   READ_BARRIER_MS_MAX,
   SHARD_WATCH_MS,
 } from '../base/limits/cluster.ts';
@@ -30,7 +30,7 @@ import { MEMBER_ROLE, type Members } from './members.ts';
 const CATALOG_ROLE = 'memory.catalog';
 const NOTHING = new Uint8Array(0);
 /** The silence timeout, less a margin: two members can hear each other one heartbeat apart. */
-const UNHEARD_MS_MAX = MEMBER_SILENCE_MS - 2 * MEMBER_BEAT_MS;
+const UNHEARD_MS_MAX = MEMBER_SILENCE_MS - 2 * MEMBER_HEARTBEAT_MS;
 
 export interface CatalogBarrierOptions {
   readonly bus: Bus;
@@ -101,7 +101,7 @@ export class CatalogBarrier {
     const request = { role: CATALOG_ROLE, member, payload: NOTHING };
     while (members.find(member) !== undefined) {
       try {
-        await bus.request({ ...request, timeoutMs: OWNER_ANSWER_MS_MAX });
+        await bus.request({ ...request, timeoutMs: OWNER_RESPONSE_MS_MAX });
         return;
       } catch (error) {
         if (!(error instanceof BusError)) throw error;

@@ -14,11 +14,11 @@ export function clockDifferences(times: ReadonlyMap<string, number>): ReadonlyMa
   const sorted = [...times.values()].sort((a, b) => a - b);
   // Agreeing clocks are adjacent when sorted, so any majority includes the median.
   const middle = sorted[(sorted.length - 1) >> 1] ?? 0;
-  const agreeing = sorted.filter((time) => !isOff(time - middle));
+  const agreeing = sorted.filter((time) => !isSkewed(time - middle));
   if (2 * agreeing.length <= sorted.length) return new Map();
   return new Map([...times].map(([name, time]) => [name, time - middle]));
 }
 
-export function isOff(differenceMs: number): boolean {
+export function isSkewed(differenceMs: number): boolean {
   return Math.abs(differenceMs) > CLOCK_OFF_MS_MAX;
 }

@@ -11,7 +11,7 @@ import {
   readFragment,
   TileDictionaries,
 } from '../scan/api.ts';
-import { answerCommonRequest, commonRequest, fromCommonAnswer } from './common-rows.ts';
+import { commonRequest, fromCommonResponse, serveCommonRequest } from './common-rows.ts';
 
 const { request, answer } = FIRST_RELEASE;
 const { signal } = new AbortController();
@@ -27,7 +27,7 @@ const ROWS = [
 /** The request as this version understands it. */
 async function understood(): Promise<FragmentsRequest> {
   let seen: FragmentsRequest | undefined;
-  await answerCommonRequest(request, signal, async (parts) => {
+  await serveCommonRequest(request, signal, async (parts) => {
     seen = parts;
     return { kind: 'gone' };
   });
@@ -58,7 +58,7 @@ test('a request means the same to both', async () => {
 });
 
 test('rows of the first release are read, and sent as it would send them', async () => {
-  const read = fromCommonAnswer(answer, await understood());
+  const read = fromCommonResponse(answer, await understood());
   const { tiles } = assertDefined(read.kind === 'read' ? read.parts[0] : undefined, 'a part');
   const memory = createMemoryStore({ memoryLimitBytes: 2 ** 26 });
   const tile = await memory.bring(assertDefined(tiles[0]?.image, 'an image'));
@@ -75,5 +75,5 @@ test('rows of the first release are read, and sent as it would send them', async
     const rows = await readFragment({ ...parts[0]!, sources: [source] }, thread, deps);
     return { kind: 'read', parts: [assertDefined(rows, 'rows')] };
   };
-  expect(opened(await answerCommonRequest(request, signal, readHere))).toEqual(opened(answer));
+  expect(opened(await serveCommonRequest(request, signal, readHere))).toEqual(opened(answer));
 });

@@ -11,7 +11,7 @@ import { deserialize, serialize } from 'node:v8';
 import { assertDefined } from '../base/assert.ts';
 import type { GenerationId, LogIndex, ShardId } from '../base/brand.ts';
 import type { SnapshotRequest, SnapshotStatistics, TileImage } from '../memory/api.ts';
-import type { Fragment, FragmentsRequest, FragmentsResponse, Others } from '../scan/api.ts';
+import type { Fragment, FragmentsRequest, FragmentsResponse, RemoteReaders } from '../scan/api.ts';
 
 export const MEMBER_ROWS_PATH = '/member/rows';
 /** The first release only accepts requests that carry its own version. */
@@ -58,7 +58,10 @@ function requestedBy({ sources }: Fragment): readonly RequestedRows[] {
 }
 
 /** Converts a fallback response into the response to the original fragments. */
-export function fromCommonAnswer(body: Uint8Array, { parts }: FragmentsRequest): FragmentsResponse {
+export function fromCommonResponse(
+  body: Uint8Array,
+  { parts }: FragmentsRequest,
+): FragmentsResponse {
   const answer = deserialize(body) as RowsResponse;
   if (answer.kind !== 'rows') return answer;
   const tiles = answer.parts.map(({ blocks, statistics }) => {
@@ -77,10 +80,10 @@ export function fromCommonAnswer(body: Uint8Array, { parts }: FragmentsRequest):
 }
 
 /** Serves a request from a member of any version. */
-export async function answerCommonRequest(
+export async function serveCommonRequest(
   body: Uint8Array,
   signal: AbortSignal,
-  readHere: Others['readHere'],
+  readHere: RemoteReaders['readHere'],
 ): Promise<Uint8Array> {
   const { due, wanted } = deserialize(body) as RowsRequest;
   const parts = wanted.map((rows): Fragment => {

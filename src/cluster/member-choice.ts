@@ -13,7 +13,7 @@ import { GATEWAY_AVOIDS_MS, SHARD_WATCH_MS } from '../base/limits/cluster.ts';
 import type { Clock } from '../host/clock.ts';
 import type { Timers } from '../host/timers.ts';
 import type { Bus } from '../substrate/bus/api.ts';
-import { isOff } from './clock-differences.ts';
+import { isSkewed } from './clock-differences.ts';
 import { MEMBER_ROLE, type Member, memberOf } from './members.ts';
 import { Presence } from './presence.ts';
 
@@ -95,7 +95,7 @@ export class MemberChoice {
     const heard = this.#presence.present.map(memberOf);
     if (heard.length === 0) return;
     const clocks = this.#presence.clockDifferences;
-    this.#known = heard.filter(({ name }) => !isOff(clocks.get(name) ?? 0));
+    this.#known = heard.filter(({ name }) => !isSkewed(clocks.get(name) ?? 0));
     const urls = new Set(heard.map(({ url }) => url));
     for (const [url, waiting] of this.#inFlight) {
       if (!urls.has(url)) for (const { onSilence } of [...waiting]) onSilence();

@@ -10,7 +10,7 @@ import type { Clock } from '../host/clock.ts';
 import type { Timers } from '../host/timers.ts';
 import { FRAGMENT_FORMAT } from '../scan/api.ts';
 import type { Bus, Heartbeat } from '../substrate/bus/api.ts';
-import { isOff } from './clock-differences.ts';
+import { isSkewed } from './clock-differences.ts';
 import { Presence } from './presence.ts';
 
 /** The bus role that all members share. */
@@ -138,7 +138,7 @@ export class Members {
 
   /** Names of the members whose clocks are skewed from the majority. */
   get withWrongClocks(): ReadonlySet<string> {
-    const wrong = [...this.#presence.clockDifferences].filter(([, aheadMs]) => isOff(aheadMs));
+    const wrong = [...this.#presence.clockDifferences].filter(([, aheadMs]) => isSkewed(aheadMs));
     return new Set(wrong.map(([name]) => name));
   }
 

@@ -19,17 +19,17 @@ import {
   FRAGMENT_FORMAT,
   type FragmentsRequest,
   type FragmentsResponse,
-  type Others,
+  type RemoteReaders,
 } from '../scan/api.ts';
 import type { Bus } from '../substrate/bus/api.ts';
 import {
   COMMON_ROWS_VERSION,
   commonRequest,
-  fromCommonAnswer,
+  fromCommonResponse,
   MEMBER_ROWS_PATH,
 } from './common-rows.ts';
 import { formatOf, type Member, type Members } from './members.ts';
-import { postWhileThere } from './post-while-there.ts';
+import { postWhileAlive } from './post-while-alive.ts';
 import { Presence } from './presence.ts';
 
 export const MEMBER_FRAGMENTS_PATH = '/member/parts';
@@ -43,7 +43,7 @@ export type ReadFragments = (
   signal: AbortSignal,
 ) => Promise<FragmentsResponse>;
 
-export interface OtherReadersOptions extends Pick<Others, 'shards' | 'pass' | 'isHeld'> {
+export interface RemoteReadersOptions extends Pick<RemoteReaders, 'shards' | 'pass' | 'isHeld'> {
   readonly bus: Bus;
   readonly clock: Clock;
   readonly timers: Timers;
@@ -53,15 +53,15 @@ export interface OtherReadersOptions extends Pick<Others, 'shards' | 'pass' | 'i
   readonly readHere: ReadFragments;
 }
 
-export class OtherReaders implements Others {
+export class OtherReaders implements RemoteReaders {
   readonly shards: number;
-  readonly pass: Others['pass'];
-  readonly isHeld: Others['isHeld'];
+  readonly pass: RemoteReaders['pass'];
+  readonly isHeld: RemoteReaders['isHeld'];
   readonly readHere: ReadFragments;
-  readonly #options: OtherReadersOptions;
+  readonly #options: RemoteReadersOptions;
   readonly #workers: Presence;
 
-  constructor(options: OtherReadersOptions) {
+  constructor(options: RemoteReadersOptions) {
     this.#options = options;
     this.shards = options.shards;
     this.pass = options.pass;
@@ -101,7 +101,7 @@ export class OtherReaders implements Others {
     if (member !== undefined && member.partsFormat !== FRAGMENT_FORMAT) {
       const path = `${MEMBER_ROWS_PATH}?version=${COMMON_ROWS_VERSION}`;
       const answer = await this.#post(name, { path, body: commonRequest(request) }, signal);
-      return fromCommonAnswer(answer, request);
+      return fromCommonResponse(answer, request);
     }
     const path = `${MEMBER_FRAGMENTS_PATH}?format=${FRAGMENT_FORMAT}`;
     const answer = await this.#post(name, { path, body: serialize(request) }, signal);
@@ -115,7 +115,7 @@ export class OtherReaders implements Others {
   ): Promise<Uint8Array> {
     const url = this.#urlOf(name);
     if (url === undefined) throw new Error(`${name} is gone`);
-    const { status, body } = await postWhileThere(
+    const { status, body } = await postWhileAlive(
       this.#options,
       { url: `${url}${path}`, body: sent, signal },
       () => this.#urlOf(name) === url,
@@ -137,7 +137,7 @@ export class OtherReaders implements Others {
 
 /** Sends heartbeats of a worker until the returned function is called. */
 export function announceWorker(
-  deps: Pick<OtherReadersOptions, 'bus' | 'clock' | 'timers'>,
+  deps: Pick<RemoteReadersOptions, 'bus' | 'clock' | 'timers'>,
   self: { readonly name: string; readonly zone: string; readonly url: string },
 ): () => void {
   const { name: member, zone, url } = self;

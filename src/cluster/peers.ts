@@ -16,12 +16,12 @@ import {
   SHARD_WATCH_MS,
 } from '../base/limits/cluster.ts';
 import type { Catalog } from '../catalog/api.ts';
-import type { HttpAnswer, HttpPost } from '../host/http-post.ts';
+import type { HttpPost, HttpPostResponse } from '../host/http-post.ts';
 import { abortAfter, type Timers } from '../host/timers.ts';
 import type {
   DecodedWrite,
   OtherOwners,
-  PartOutcomes,
+  PartialOutcomes,
   RecordOutcome,
   RecordsLeft,
   ShardRows,
@@ -29,7 +29,7 @@ import type {
 import { forwardedWrite } from './forwarded-write.ts';
 import { memberTag, tagOf } from './member-tag.ts';
 import type { Member, Members } from './members.ts';
-import { postWhileThere } from './post-while-there.ts';
+import { postWhileAlive } from './post-while-alive.ts';
 
 export const MEMBER_WRITE_PATH = '/member/write';
 export const MEMBER_CALL_PATH = '/member/call';
@@ -73,7 +73,7 @@ export class Peers implements OtherOwners {
   async write(
     decoded: DecodedWrite,
     { table, records }: RecordsLeft,
-  ): Promise<readonly PartOutcomes[]> {
+  ): Promise<readonly PartialOutcomes[]> {
     const { catalog, timers } = this.#options;
     const byOwner = new Map<string | undefined, OwnerBatch>();
     for (const [shard, own] of records) {
@@ -142,7 +142,7 @@ export class Peers implements OtherOwners {
     owner: string | undefined,
     decoded: DecodedWrite,
     { table, shards, records: wanted }: OwnerBatch,
-  ): Promise<PartOutcomes | undefined> {
+  ): Promise<PartialOutcomes | undefined> {
     const { members, catalog, timers, takeHere } = this.#options;
     if (owner === members.self.name) {
       const outcomes = await takeHere(decoded, { table, shards: new Set(shards) });
@@ -161,7 +161,7 @@ export class Peers implements OtherOwners {
     // A hung member never responds. Abort once a shard has a new owner, and retry there.
     const isOwner = (): boolean =>
       shards.every((shard) => catalog.state.owners.get(shard) === member.name);
-    const answer = await postWhileThere(
+    const answer = await postWhileAlive(
       this.#options,
       { url, body, signal },
       () => members.find(member.name) !== undefined && isOwner(),
@@ -173,7 +173,7 @@ export class Peers implements OtherOwners {
   }
 }
 
-function hasAcceptedNothing({ outcomes }: PartOutcomes): boolean {
+function hasAcceptedNothing({ outcomes }: PartialOutcomes): boolean {
   return outcomes.every(({ kind }) => kind === 'elsewhere');
 }
 
@@ -197,7 +197,7 @@ interface ErrorJson {
 }
 
 /** Converts another member's error response into the equivalent local error. */
-function errorOf({ body }: HttpAnswer): ServiceError {
+function errorOf({ body }: HttpPostResponse): ServiceError {
   const { __type: type, message = '' } = JSON.parse(body.toString()) as ErrorJson;
   const name = type?.split('#').at(-1) ?? '';
   const known = Object.hasOwn(SERVICE_ERRORS, name) ? name : 'InternalServerException';

@@ -37,7 +37,7 @@ export function placeShards(
 
 export type Fits = (member: string, shard: ShardId) => boolean;
 
-export interface OwnersWanted {
+export interface OwnerPlacementInput {
   readonly shards: number;
   readonly members: readonly string[];
   /** The present owners. */
@@ -56,7 +56,7 @@ export interface OwnersWanted {
  */
 const GAIN_MIN = 0.2;
 
-export function placeOwners(input: OwnersWanted): ReadonlyMap<ShardId, string> {
+export function placeOwners(input: OwnerPlacementInput): ReadonlyMap<ShardId, string> {
   const { shards, members, owners } = input;
   if (members.length === 0) return new Map();
   const all = Array.from({ length: shards }, (_, shard) => newAssignment(shard as ShardId, input));
@@ -88,7 +88,7 @@ interface Assignment {
   member: string | undefined;
 }
 
-function newAssignment(shard: ShardId, { members, loadOf, fits }: OwnersWanted): Assignment {
+function newAssignment(shard: ShardId, { members, loadOf, fits }: OwnerPlacementInput): Assignment {
   const order = preferred(shard, members);
   const able = fits
     .map((isFit) => order.filter((member) => isFit(member, shard)))

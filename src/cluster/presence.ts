@@ -1,8 +1,8 @@
 /**
  * A failure detector for the processes with a given role. Each sends a heartbeat every
- * MEMBER_BEAT_MS, and counts as down after MEMBER_SILENCE_MS without one, until the next arrives.
+ * MEMBER_HEARTBEAT_MS, and counts as down after MEMBER_SILENCE_MS without one, until the next arrives.
  */
-import { MEMBER_BEAT_MS, MEMBER_SILENCE_MS } from '../base/limits/cluster.ts';
+import { MEMBER_HEARTBEAT_MS, MEMBER_SILENCE_MS } from '../base/limits/cluster.ts';
 import type { Clock } from '../host/clock.ts';
 import type { Timers } from '../host/timers.ts';
 import type { Bus, Heartbeat } from '../substrate/bus/api.ts';
@@ -38,7 +38,7 @@ export class Presence {
       bus.watch(role, (heartbeat) => {
         this.#heard.set(heartbeat.member, { heartbeat, atMs: clock.elapsedMs() });
       }),
-      timers.every(MEMBER_BEAT_MS, () => this.beat()),
+      timers.every(MEMBER_HEARTBEAT_MS, () => this.beat()),
     ];
   }
 
@@ -75,7 +75,11 @@ export class Presence {
     const { bus, role, self, clock } = this.#options;
     const sinceMs = clock.elapsedMs() - this.#beatMs;
     this.#beatMs += sinceMs;
-    this.#pausedMs = Math.max(this.#pausedMs - MEMBER_BEAT_MS, sinceMs - 2 * MEMBER_BEAT_MS, 0);
+    this.#pausedMs = Math.max(
+      this.#pausedMs - MEMBER_HEARTBEAT_MS,
+      sinceMs - 2 * MEMBER_HEARTBEAT_MS,
+      0,
+    );
     if (self !== undefined) bus.beat({ role, ...self() });
   }
 

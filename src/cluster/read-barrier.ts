@@ -4,7 +4,7 @@
  *   query ──► get each owner's applied WAL index ──► wait until it is applied locally ──► read
  *
  * A shard without a local replica is read at another member, which must have applied the same
- * index. The same happens if the local replica lags for longer than COPY_LAG_MS_MAX. The query must
+ * index. The same happens if the local replica lags for longer than REPLICA_LAG_MS_MAX. The query must
  * then know every generation that the owner knows, or it would not request their rows.
  *
  * A deposed owner that has not noticed yet would report a stale index. Each owner therefore
@@ -20,9 +20,9 @@
 import type { LogIndex, ShardId } from '../base/brand.ts';
 import { ServiceError } from '../base/errors.ts';
 import {
-  COPY_LAG_MS_MAX,
-  OWNER_ANSWER_MS_MAX,
+  OWNER_RESPONSE_MS_MAX,
   READ_BARRIER_MS_MAX,
+  REPLICA_LAG_MS_MAX,
   SHARD_WATCH_MS,
 } from '../base/limits/cluster.ts';
 import type { Catalog } from '../catalog/api.ts';
@@ -37,7 +37,7 @@ import { MEMBER_ROLE } from './members.ts';
  * Timeout for confirming ownership of one shard. It is shorter than the request timeout, so that
  * the response for the owner's other shards still arrives in time.
  */
-const CONFIRM_MS_MAX = OWNER_ANSWER_MS_MAX / 2;
+const CONFIRM_MS_MAX = OWNER_RESPONSE_MS_MAX / 2;
 
 export interface ReadBarrierOptions {
   readonly shards: number;
@@ -125,7 +125,7 @@ export class ReadBarrier {
     const { clock, timers, memory, isHeld } = this.#options;
     if (owner === undefined) return;
     const applied = await this.#appliedAt(owner, clock.elapsedMs() - startMs);
-    const signal = abortAfter(timers, COPY_LAG_MS_MAX);
+    const signal = abortAfter(timers, REPLICA_LAG_MS_MAX);
     await Promise.all(
       applied.map(async ([shard, index, nextTile]) => {
         if (!left.has(shard)) return;
@@ -142,7 +142,7 @@ export class ReadBarrier {
     const { catalog, timers } = this.#options;
     if (catalog.state.next.tile >= nextTile) return true;
     const known = catalog.catchUp().then(() => true);
-    return await within(timers, { limitMs: COPY_LAG_MS_MAX, late: () => false }, known);
+    return await within(timers, { limitMs: REPLICA_LAG_MS_MAX, late: () => false }, known);
   }
 
   /**
@@ -153,7 +153,7 @@ export class ReadBarrier {
     const { bus, self } = this.#options;
     if (owner === self) return await this.#confirmedIndexes(agoMs);
     const payload = Buffer.from(String(agoMs));
-    const request = { role: MEMBER_ROLE, member: owner, payload, timeoutMs: OWNER_ANSWER_MS_MAX };
+    const request = { role: MEMBER_ROLE, member: owner, payload, timeoutMs: OWNER_RESPONSE_MS_MAX };
     try {
       return JSON.parse(Buffer.from(await bus.request(request)).toString()) as Applied;
     } catch (error) {

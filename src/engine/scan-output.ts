@@ -36,7 +36,7 @@ export interface ScanOutput {
 }
 
 /** A table function and the layout in which it returns the rows of a source. */
-export interface ScanForm {
+export interface ScanLayout {
   readonly function: string;
   columns(source: ScanSource): readonly { readonly name: string; readonly type: VectorType }[];
   open(source: ScanSource, projected: readonly number[], cells: ScanCells): ScanOutput;
@@ -54,7 +54,7 @@ export function tableText(id: number, { columns, rowsEstimated = 0 }: ScanSource
   return `(SELECT ${names.join(', ')} FROM (SELECT ${taken.join(', ')} FROM ${RUNS.function}(${id})))`;
 }
 
-export const ROWS: ScanForm = {
+export const ROWS: ScanLayout = {
   function: 'tile_scan',
   columns: ({ columns }) => columns,
   open(source, projected, cells) {
@@ -76,7 +76,7 @@ export const ROWS: ScanForm = {
 /** Name of a dummy list column that only carries the length of each run. */
 const LENGTH = 'tile_runs_length';
 
-export const RUNS: ScanForm = {
+export const RUNS: ScanLayout = {
   function: 'tile_runs',
   columns: ({ columns }) => [
     ...columns.map(({ name, type, isOfRun }) => ({ name, type: isOfRun ? type : { list: type } })),

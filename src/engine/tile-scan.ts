@@ -15,7 +15,7 @@ import duckdb from '@duckdb/node-bindings';
 import { assertDefined } from '../base/assert.ts';
 import type { ThrownErrors } from './engine-error.ts';
 import { ScanCells } from './scan-buffer.ts';
-import { ROWS, RUNS, type ScanForm, type ScanOutput, tableText } from './scan-output.ts';
+import { ROWS, RUNS, type ScanLayout, type ScanOutput, tableText } from './scan-output.ts';
 import type { ScanSource } from './scan-source.ts';
 import { toLogicalType } from './vector.ts';
 
@@ -60,7 +60,7 @@ export class TileScans {
     for (const layout of [ROWS, RUNS]) this.#register(connection, layout);
   }
 
-  #register(connection: duckdb.Connection, layout: ScanForm): void {
+  #register(connection: duckdb.Connection, layout: ScanLayout): void {
     const handle = duckdb.create_table_function();
     duckdb.table_function_set_name(handle, layout.function);
     duckdb.table_function_add_parameter(handle, toLogicalType('bigint'));
@@ -78,7 +78,7 @@ export class TileScans {
     return assertDefined(this.#scans.get(id), `scan ${id}`);
   }
 
-  #bind(info: duckdb.TableFunctionBindInfo, layout: ScanForm): void {
+  #bind(info: duckdb.TableFunctionBindInfo, layout: ScanLayout): void {
     const id = Number(duckdb.get_int64(duckdb.bind_get_parameter(info, 0)));
     const scan = this.#scanOf(id);
     for (const { name, type } of layout.columns(scan.source)) {
@@ -92,7 +92,7 @@ export class TileScans {
     duckdb.bind_set_bind_data(info, scan);
   }
 
-  #init(info: duckdb.TableFunctionInitInfo, layout: ScanForm): void {
+  #init(info: duckdb.TableFunctionInitInfo, layout: ScanLayout): void {
     const scan = duckdb.init_get_bind_data(info) as Scan;
     const projected = Array.from({ length: duckdb.init_get_column_count(info) }, (_, k) =>
       duckdb.init_get_column_index(info, k),

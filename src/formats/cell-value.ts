@@ -8,7 +8,7 @@ import { wholeTime } from './clock-column.ts';
 import { isMissing, isMissingNumber, SHEET_DAYS } from './column-profile.ts';
 import type { TimeFormat } from './mapping.ts';
 import { type DecimalMark, mayLackDigits, readNumber, toInteger } from './number-text.ts';
-import { inZone, type ReadTime, type RowTime, readShownTime, type Shown } from './time-text.ts';
+import { inZone, type ReadTime, type RowTime, readWallClockTime, type Shown } from './time-text.ts';
 import type { TimeZone } from './time-zone.ts';
 
 /**
@@ -118,7 +118,7 @@ export function shownReader(
     return (text) => readUnits(text, decimal, UNIT_DIGITS[format]);
   }
   const order = format === 'iso' ? undefined : format;
-  return (text) => readShownTime(text, order);
+  return (text) => readWallClockTime(text, order);
 }
 
 function asValue(read: ReadTime): CellValue {

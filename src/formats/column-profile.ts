@@ -8,8 +8,8 @@ import { ClockNumbers } from './clock-numbers.ts';
 import { DateOrders, DigitDates } from './date-order.ts';
 import { DistinctCount } from './distinct-count.ts';
 import { mayLackDigits, readNumber } from './number-text.ts';
-import type { Place } from './rows.ts';
-import { readPlainTime, readShownTime, type ShownTime } from './time-text.ts';
+import type { SampleCell } from './rows.ts';
+import { readPlainTime, readWallClockTime, type WallClockTime } from './time-text.ts';
 
 /** Texts that stand for a missing value in any column. */
 const MISSING =
@@ -83,7 +83,7 @@ export interface SourceColumn {
 }
 
 export class ColumnProfile {
-  first: Place | undefined;
+  first: SampleCell | undefined;
   /** Cells that have a value. */
   filled = 0;
   /** Cells that count as missing if the column is numeric. */
@@ -100,7 +100,7 @@ export class ColumnProfile {
   /** How many of the numbers are written without a fraction. */
   readonly integers = { '.': 0, ',': 0 };
   /** The first numbers that can have only one decimal mark, and that can have both. */
-  readonly marks: Partial<Record<'.' | ',' | 'any', Place>> = {};
+  readonly marks: Partial<Record<'.' | ',' | 'any', SampleCell>> = {};
   /** The largest number that is written with digits only. */
   largestPlain = 0;
   /** Whether no number has a fraction other than zero. */
@@ -108,7 +108,7 @@ export class ColumnProfile {
   /** Whether no whole number is written with more than its digits, as `1001.0` and `1e+05` are. */
   isPlain = true;
   /** The first long number of which a spreadsheet may have kept only the first digits. */
-  shortened: Place | undefined;
+  shortened: SampleCell | undefined;
   /** Whole numbers that are one more than the number before them. */
   steps = 0;
   smallest = Number.POSITIVE_INFINITY;
@@ -123,14 +123,14 @@ export class ColumnProfile {
   readonly digits = new DigitDates();
   readonly clockNumbers = new ClockNumbers();
   /** The first time that names no zone. */
-  zoneless: Place | undefined;
+  zoneless: SampleCell | undefined;
   /** Counts distinct values, except fractional numbers, which are never identifiers. */
   readonly #distinct = new DistinctCount();
   longest = 0;
   /** Numbers with a sign for their unit, which makes texts of them. */
   quantities = 0;
   /** The first text that is neither number, time nor boolean. */
-  text: Place | undefined;
+  text: SampleCell | undefined;
   /** How often each such text comes, as long as there are few. */
   readonly texts = new Map<string, number>();
   /** A cache of values known to be plain strings, and whether each is a number with a unit. */
@@ -203,7 +203,7 @@ export class ColumnProfile {
     if (isQuantity) this.quantities++;
   }
 
-  #addEither(cell: Place): void {
+  #addEither(cell: SampleCell): void {
     this.numbers['.']++;
     this.numbers[',']++;
     this.integers[',']++;
@@ -285,13 +285,13 @@ export class ColumnProfile {
   }
 
   #addTime(text: string, line: number): boolean {
-    const read = readShownTime(text, this.orders.add(text, line));
+    const read = readWallClockTime(text, this.orders.add(text, line));
     if ('fault' in read) return false;
     this.#takeTime(read, { line, text });
     return true;
   }
 
-  #takeTime({ isDay, offset, seconds }: ShownTime, cell: Place): void {
+  #takeTime({ isDay, offset, seconds }: WallClockTime, cell: SampleCell): void {
     this.times++;
     if (isDay) this.days++;
     if (offset !== undefined) return;

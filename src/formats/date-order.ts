@@ -6,8 +6,8 @@
  * Dates without separators are checked the same way, because 2026110113 could also be epoch
  * seconds.
  */
-import type { Place } from './rows.ts';
-import { type DateOrder, readShownTime } from './time-text.ts';
+import type { SampleCell } from './rows.ts';
+import { type DateOrder, readWallClockTime } from './time-text.ts';
 
 export const DATE_ORDERS = ['dmy', 'mdy', 'ymd'] as const;
 
@@ -15,9 +15,9 @@ const NUMBERS = /^(\d{1,2})([-/.])(\d{1,2})\2(\d{4}|\d{2})(?!\d)/;
 
 export class DateOrders {
   /** The first date that reads differently in another order. */
-  first: Place | undefined;
+  first: SampleCell | undefined;
   /** The first date that excludes each order. */
-  readonly excluding: Partial<Record<DateOrder, Place>> = {};
+  readonly excluding: Partial<Record<DateOrder, SampleCell>> = {};
   readonly #firstParts = new Set<string>();
   readonly #lastParts = new Set<string>();
 
@@ -76,7 +76,7 @@ export class DigitDates {
     if (this.forms.length === 0) return undefined;
     this.forms = text.length < 6 ? [] : this.forms.filter((form) => this.#allows(form, text));
     if (this.forms[0] !== 'iso') return undefined;
-    const shown = readShownTime(text, undefined);
+    const shown = readWallClockTime(text, undefined);
     return 'fault' in shown ? undefined : shown.seconds;
   }
 

@@ -9,7 +9,7 @@ import type { StoredType } from '../base/types.ts';
 import { type ColumnProfile, SHEET_DAYS } from './column-profile.ts';
 import type { TimeFormat } from './mapping.ts';
 import type { DecimalMark } from './number-text.ts';
-import type { Place } from './rows.ts';
+import type { SampleCell } from './rows.ts';
 import type { DateOrder } from './time-text.ts';
 
 /** An ambiguity in the file, with an example and the choices that resolve it. */
@@ -29,7 +29,7 @@ export interface Question {
     | 'repeated'
     | 'zone';
   readonly column: string;
-  readonly place: Place | undefined;
+  readonly place: SampleCell | undefined;
   /** A sentence. */
   readonly why: string;
   readonly choices: readonly string[];

@@ -9,7 +9,7 @@
  *
  * Commas, array brackets and comments between objects are ignored. Numbers keep all their digits.
  */
-import { type JsonForm, readJsonAs } from '../base/json-reader.ts';
+import { type JsonBuilder, readJsonAs } from '../base/json-reader.ts';
 import { JSON_OBJECT_CHARS_MAX, JSON_ROW_DEPTH_MAX } from '../base/limits/formats.ts';
 import type { RowReader, SourceRow } from './rows.ts';
 import { Utf8Chunks } from './utf8-chunks.ts';
@@ -160,7 +160,7 @@ export class JsonRows implements RowReader {
   }
 }
 
-const FORM: JsonForm<Json> = {
+const FORM: JsonBuilder<Json> = {
   depthMax: JSON_ROW_DEPTH_MAX,
   scalar: (value) => (typeof value === 'boolean' ? String(value) : value),
   number: (digits) => new JsonNumber(digits),

@@ -9,7 +9,13 @@
 import { type CellStyle, shownReader } from './cell-value.ts';
 import { isCounted, readClockCell } from './clock-column.ts';
 import type { DatePart, RepeatedHour, TimeColumn } from './mapping.ts';
-import { inZone, type ReadTime, type RowTime, type Shown, type ShownTime } from './time-text.ts';
+import {
+  inZone,
+  type ReadTime,
+  type RowTime,
+  type Shown,
+  type WallClockTime,
+} from './time-text.ts';
 import { UTC } from './time-zone.ts';
 
 const DAY_SECONDS = 86_400;
@@ -75,7 +81,7 @@ export class RowTimes {
 }
 
 /** The time so long after midnight, whatever clocks have done since then. */
-function hourOfDay(day: ShownTime, { seconds }: ShownTime, { zone }: CellStyle): RowTime {
+function hourOfDay(day: WallClockTime, { seconds }: WallClockTime, { zone }: CellStyle): RowTime {
   const midnight = zone.toUtc(day.seconds, false);
   const next = zone.toUtc(day.seconds + DAY_SECONDS, false);
   if (midnight === undefined || next === undefined)
@@ -103,7 +109,7 @@ export class RepeatedHours {
   }
 
   /** Undefined when there are too many series to remember all of them. */
-  isSecond(series: string, { seconds }: ShownTime): boolean | undefined {
+  isSecond(series: string, { seconds }: WallClockTime): boolean | undefined {
     const order = this.#order;
     if (order === 'first' || order === 'second') return order === 'second';
     const isRising = order === 'rising';
@@ -124,7 +130,7 @@ export class RepeatedHours {
 export function toUtc(
   time: RowTime,
   { zone }: CellStyle,
-  isSecond: (shown: ShownTime) => boolean | undefined,
+  isSecond: (shown: WallClockTime) => boolean | undefined,
 ): ReadTime {
   if ('nanos' in time || 'fault' in time) return time;
   const isRepeated = time.offset === undefined && zone.isRepeated?.(time.seconds) === true;

@@ -16,7 +16,7 @@ export interface SourceRow {
 }
 
 /** A cell that is cited as evidence for a decision. */
-export interface Place {
+export interface SampleCell {
   readonly line: number;
   readonly text: string;
 }

@@ -68,7 +68,7 @@ function numbered(name: string, at: number): readonly [string, number] {
 }
 
 /** A wall-clock time: seconds since 1970, or since midnight if there is no date. */
-export interface ShownTime {
+export interface WallClockTime {
   readonly seconds: number;
   /** Digits of the fraction of a second. */
   readonly fraction: string;
@@ -77,12 +77,12 @@ export interface ShownTime {
   /** Whether it is a date without a time of the day. */
   readonly isDay?: boolean;
 }
-export type Shown = ShownTime | { readonly fault: string };
+export type Shown = WallClockTime | { readonly fault: string };
 /** Nanoseconds since 1970, where the text does not depend on a zone. */
 export type RowTime = Shown | { readonly nanos: string };
 
 export function readTime(text: string, { order, zone }: TimeStyle): ReadTime {
-  return inZone(readShownTime(text, order), zone);
+  return inZone(readWallClockTime(text, order), zone);
 }
 
 /** The day that was read last, as files have many rows of a day. */
@@ -92,7 +92,7 @@ const lastDay = { text: '', midnight: 0 };
  * Reads a time as most programs write it, without the many tests that others need. Undefined for
  * any other text: 2026-12-18 08:00:00, also with a T, a fraction or a Z.
  */
-export function readPlainTime(text: string): ShownTime | undefined {
+export function readPlainTime(text: string): WallClockTime | undefined {
   const { length } = text;
   if (length < 19 || text.charCodeAt(4) !== DASH || text.charCodeAt(13) !== COLON) return undefined;
   const middle = text.charCodeAt(10);
@@ -137,14 +137,14 @@ function pairAt(text: string, at: number): number {
 }
 
 /** Reads a date, and the clock behind it if there is one, as they are shown. */
-export function readShownTime(written: string, order: DateOrder | undefined): Shown {
+export function readWallClockTime(written: string, order: DateOrder | undefined): Shown {
   const plain = readPlainTime(written);
   if (plain !== undefined) return plain;
   const text = written.length > 20 ? written.replace(UNTIL, '$1') : written;
   const date = readDate(text, order);
   if (typeof date === 'string') {
     const [, day, time, suffix = '', last] = YEAR_LAST.exec(text) ?? [];
-    return day ? readShownTime(`${day}, ${last} ${time} ${suffix}`, order) : { fault: date };
+    return day ? readWallClockTime(`${day}, ${last} ${time} ${suffix}`, order) : { fault: date };
   }
   const { year, month, day, length } = date;
   if (!isDay(date)) return { fault: 'is no day of the calendar' };

@@ -28,9 +28,9 @@
  */
 
 import {
-  LOCK_BEATS_FAILED_MAX,
   LOCK_ENDING_MS_MAX,
-  LOCK_LOOK_EVERY_MS,
+  LOCK_HEARTBEATS_FAILED_MAX,
+  LOCK_POLL_MS,
 } from '../base/limits/time.ts';
 import type { Clock } from './clock.ts';
 import { type Disk, type DiskFile, ifMissing, isMissing, readWhole } from './disk.ts';
@@ -97,7 +97,7 @@ export async function lockDirectory(options: DirectoryLockOptions): Promise<Dire
     if (other.isEnding && clock.elapsedMs() < endingUntilMs) {
       if (!isWaiting) logger?.info({ folder, pid }, 'waiting for a killed process to exit');
       isWaiting = true;
-      await timers.sleep(LOCK_LOOK_EVERY_MS);
+      await timers.sleep(LOCK_POLL_MS);
       continue;
     }
     if (attempt++ === TRIES_MAX) {
@@ -180,7 +180,7 @@ export class DirectoryLock implements WriterLease {
       await this.#advance();
       if (this.#lost) return false;
       if (this.#isTrusted()) return true;
-      await this.#options.timers.sleep(LOCK_LOOK_EVERY_MS);
+      await this.#options.timers.sleep(LOCK_POLL_MS);
     }
   }
 
@@ -222,7 +222,7 @@ export class DirectoryLock implements WriterLease {
    */
   #miss(cause: unknown): void {
     this.#beatsFailed++;
-    if (cause instanceof DirectoryLocked || this.#beatsFailed >= LOCK_BEATS_FAILED_MAX) {
+    if (cause instanceof DirectoryLocked || this.#beatsFailed >= LOCK_HEARTBEATS_FAILED_MAX) {
       this.#lose(cause);
     }
   }
@@ -318,8 +318,8 @@ async function breakStaleLock(
   const { disk, timers, folder, logger } = options;
   const seconds = HEARTBEAT_TIMEOUT_MS / 1000;
   logger?.info({ folder, pid: other.pid, seconds }, 'checking whether another process is alive');
-  for (let silentMs = 0; silentMs < HEARTBEAT_TIMEOUT_MS; silentMs += LOCK_LOOK_EVERY_MS) {
-    await timers.sleep(LOCK_LOOK_EVERY_MS);
+  for (let silentMs = 0; silentMs < HEARTBEAT_TIMEOUT_MS; silentMs += LOCK_POLL_MS) {
+    await timers.sleep(LOCK_POLL_MS);
     const now = await readLock(disk, path);
     if (now === undefined) return true;
     if (now.beat !== other.beat) return false;

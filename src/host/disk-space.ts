@@ -11,7 +11,7 @@
 import { readdir, stat, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
 import {
-  DISK_LOOK_MS,
+  DISK_POLL_MS,
   DISK_RESERVE_BYTES,
   DISK_RESERVE_SHARE_MAX,
   DISK_WRITES_SHARE_MIN,
@@ -62,7 +62,7 @@ export class DiskSpace {
   static async watch(options: DiskSpaceOptions): Promise<DiskSpace> {
     const space = new DiskSpace(options);
     await space.#poll();
-    space.#stopPolling = options.timers.every(DISK_LOOK_MS, () => {
+    space.#stopPolling = options.timers.every(DISK_POLL_MS, () => {
       space.#polling ??= space.#poll().finally(() => {
         space.#polling = undefined;
       });

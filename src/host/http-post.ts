@@ -4,13 +4,17 @@
  */
 import type { Outgoing } from './outgoing.ts';
 
-export interface HttpAnswer {
+export interface HttpPostResponse {
   readonly status: number;
   readonly body: Buffer;
 }
 
 /** Rejects if no complete response arrives, or if the signal is aborted first. */
-export type HttpPost = (url: string, body: Uint8Array, signal: AbortSignal) => Promise<HttpAnswer>;
+export type HttpPost = (
+  url: string,
+  body: Uint8Array,
+  signal: AbortSignal,
+) => Promise<HttpPostResponse>;
 
 /** The headers are sent with each request. */
 export function httpPost(outgoing: Outgoing, headers: Readonly<Record<string, string>>): HttpPost {

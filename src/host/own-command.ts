@@ -13,14 +13,14 @@
 import { dirname, join, relative, sep } from 'node:path';
 import { PROGRAM_DIRECTORY } from './program-directory.ts';
 
-export interface Place {
+export interface Invocation {
   readonly programDir: string;
   /** The script path passed to Node.js, which is a symlink for a global installation. */
   readonly called: string;
   readonly workingDir: string;
 }
 
-export function commandFor({ programDir, called, workingDir }: Place): string {
+export function commandFor({ programDir, called, workingDir }: Invocation): string {
   const isInstalled = isInPackages(programDir);
   if (isInstalled && !isInPackages(called)) return 'tessera';
   const project = isInstalled ? dirname(dirname(programDir)) : programDir;

@@ -37,7 +37,7 @@ export class BodyBuffers {
  * Frees a chunk that is no longer read. Otherwise the chunks of many queued requests would trigger
  * repeated full garbage collections.
  */
-export function freePiece({ buffer, byteLength }: Buffer): void {
+export function freeChunk({ buffer, byteLength }: Buffer): void {
   // Node.js before 21 lacks transfer(), so the collector frees it. Small chunks share memory.
   const { transfer } = buffer as { readonly transfer?: (bytes: number) => ArrayBuffer };
   if (buffer.byteLength === byteLength) transfer?.call(buffer, 0);

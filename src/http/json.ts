@@ -11,7 +11,7 @@
  * fields are validated elsewhere (shapes/shape.ts).
  */
 import { ServiceError } from '../base/errors.ts';
-import { type JsonForm, readJsonAs } from '../base/json-reader.ts';
+import { type JsonBuilder, readJsonAs } from '../base/json-reader.ts';
 import { JSON_DEPTH_MAX } from '../base/limits/requests.ts';
 
 export type JsonValue =
@@ -36,7 +36,7 @@ const DIGITS_MAX = 40;
 const PARTS = /^-?([0-9]+)(?:\.([0-9]+))?(?:[eE](.+))?$/;
 
 /** Integers beyond 2^53 become bigints, also those written as 1.0 or 1e3; other numbers doubles. */
-const EXACT: JsonForm<JsonValue> = {
+const EXACT: JsonBuilder<JsonValue> = {
   depthMax: JSON_DEPTH_MAX,
   scalar: (value) => value,
   number: (text) => {

@@ -9,7 +9,7 @@ import { promisify } from 'node:util';
 import { gunzip } from 'node:zlib';
 import { ServiceError } from '../base/errors.ts';
 import { REQUEST_BODY_BYTES_MAX, REQUEST_DISCARD_BYTES_MAX } from '../base/limits/requests.ts';
-import { type BodyBuffers, freePiece } from './body-buffers.ts';
+import { type BodyBuffers, freeChunk } from './body-buffers.ts';
 
 export interface RequestBody {
   /** The bytes as sent, which the signature covers. */
@@ -105,7 +105,7 @@ export async function discardBody(request: IncomingMessage): Promise<void> {
   await new Promise((resolve) => {
     request.on('data', (chunk: Buffer) => {
       length += chunk.length;
-      freePiece(chunk);
+      freeChunk(chunk);
       if (length > REQUEST_DISCARD_BYTES_MAX) request.destroy();
     });
     // An aborted request needs no handling: it has already been rejected.
@@ -161,7 +161,7 @@ class BodyReader implements RequestBody {
 
   release({ isFreed = false } = {}): void {
     if (this.#pooled !== undefined) this.#buffers.giveBack(this.#pooled);
-    if (isFreed && this.#first !== undefined) freePiece(this.#first);
+    if (isFreed && this.#first !== undefined) freeChunk(this.#first);
     this.#pooled = undefined;
     this.#first = undefined;
   }
@@ -174,7 +174,7 @@ class BodyReader implements RequestBody {
     const at = this.#length;
     this.#length = at + chunk.length;
     if (this.#length > this.#bytesMax) {
-      freePiece(chunk);
+      freeChunk(chunk);
       this.release({ isFreed: true });
       if (this.#length > this.#discardedMax) this.#request.destroy(tooLarge(this.#bytesMax));
     } else if (at === 0) {
@@ -182,7 +182,7 @@ class BodyReader implements RequestBody {
     } else {
       this.#makeSpace(at);
       chunk.copy(this.#pooled as Buffer, at);
-      freePiece(chunk);
+      freeChunk(chunk);
     }
   }
 
@@ -194,7 +194,7 @@ class BodyReader implements RequestBody {
     const next = this.#buffers.take(Math.max(expected, this.#length));
     old?.copy(next, 0, 0, kept);
     if (this.#pooled !== undefined) this.#buffers.giveBack(this.#pooled);
-    if (this.#first !== undefined) freePiece(this.#first);
+    if (this.#first !== undefined) freeChunk(this.#first);
     this.#pooled = next;
     this.#first = undefined;
   }

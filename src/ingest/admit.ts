@@ -13,7 +13,7 @@ import type { MeasureType } from '../base/types.ts';
 import {
   type RecordShape,
   type SchemaAdditions,
-  SchemaDraft,
+  SchemaBuilder,
   type TableEntry,
 } from '../catalog/api.ts';
 import type { MergedRows } from './merged-rows.ts';
@@ -33,7 +33,7 @@ export function admitRecords(
   table: TableEntry,
   { window, dimensionsMax }: { readonly window: TimeWindow; readonly dimensionsMax: number },
 ): SchemaAdditions | undefined {
-  const draft = new SchemaDraft(table.schema, dimensionsMax);
+  const draft = new SchemaBuilder(table.schema, dimensionsMax);
   const deps = { table, window, draft };
   for (let row = 0; row < rows.count; row++) {
     rows.rejection[row] = checkRecord(rows, row, deps);
@@ -44,7 +44,7 @@ export function admitRecords(
 interface AdmissionContext {
   readonly table: TableEntry;
   readonly window: TimeWindow;
-  readonly draft: SchemaDraft;
+  readonly draft: SchemaBuilder;
 }
 
 function checkRecord(rows: MergedRows, row: number, deps: AdmissionContext): Rejection | undefined {
@@ -67,7 +67,7 @@ function checkRecord(rows: MergedRows, row: number, deps: AdmissionContext): Rej
   if (!isKnown(rows, row, table)) {
     // A record that is rejected for its time must not change the schema.
     const taker =
-      placement === 'outside' ? new SchemaDraft(draft.schema, draft.dimensionsMax) : draft;
+      placement === 'outside' ? new SchemaBuilder(draft.schema, draft.dimensionsMax) : draft;
     const error = taker.take(shapeOf(rows, row));
     if (error !== undefined) return schemaRejection(error);
   }

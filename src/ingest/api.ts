@@ -22,7 +22,7 @@ export { MeasureShape, NO_MEASURES } from './measures.ts';
 export { invalidValue, readValue } from './read-value.ts';
 export type {
   IngestOutcome,
-  PartOutcomes,
+  PartialOutcomes,
   RecordOutcome,
   RejectedRecord,
 } from './record-outcomes.ts';

@@ -44,7 +44,7 @@ import {
   combineOutcomes,
   type IngestOutcome,
   ingestOutcome,
-  type PartOutcomes,
+  type PartialOutcomes,
   type RecordOutcome,
   recordsLeft,
 } from './record-outcomes.ts';
@@ -372,7 +372,7 @@ export interface OtherOwners {
    * limited time for a shard that is changing owner. Rejects if an owner fails the whole request.
    * Rows stored by other owners then remain, and are accepted as duplicates on retry.
    */
-  write(decoded: DecodedWrite, left: RecordsLeft): Promise<readonly PartOutcomes[]>;
+  write(decoded: DecodedWrite, left: RecordsLeft): Promise<readonly PartialOutcomes[]>;
 }
 
 export interface RecordsLeft {

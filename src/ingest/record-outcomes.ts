@@ -55,7 +55,7 @@ const WEIGHT: Readonly<Record<RecordOutcome['kind'], number>> = {
 };
 
 /** What one process did with some of the records of a request. */
-export interface PartOutcomes {
+export interface PartialOutcomes {
   /** Indexes of the records in the request. */
   readonly records: readonly number[];
   /** The outcomes in the same order. */
@@ -68,7 +68,7 @@ export interface PartOutcomes {
  */
 export function combineOutcomes(
   earlier: readonly RecordOutcome[],
-  { records, outcomes }: PartOutcomes,
+  { records, outcomes }: PartialOutcomes,
 ): readonly RecordOutcome[] {
   const combined = [...earlier];
   for (const [at, record] of records.entries()) {

@@ -4,7 +4,7 @@
  * functions as the values of a write.
  */
 import type { MeasureType, StoredType } from '../base/types.ts';
-import { SchemaDraft, type TableSchema } from '../catalog/api.ts';
+import { SchemaBuilder, type TableSchema } from '../catalog/api.ts';
 import { Cells } from '../memory/api.ts';
 import { invalidValue, readValue } from './read-value.ts';
 import { schemaRejection } from './reasons.ts';
@@ -40,7 +40,7 @@ export function storedRowsError(schema: TableSchema, group: RowGroup): string | 
   }
   const measureType = scalarTypes[0] ?? 'multi';
   const shape = { measureName, measureType, dimensions: [], attributes: [] };
-  const conflict = new SchemaDraft(schema).take(shape);
+  const conflict = new SchemaBuilder(schema).take(shape);
   return (conflict ? schemaRejection(conflict) : totalSizeRejection(group.attributeBytesMax))
     ?.reason;
 }

@@ -15,7 +15,6 @@ export {
   type ObjectReferences,
   type SetAsideReason,
 } from './garbage-collector.ts';
-export { KeptSummaries } from './kept-summaries.ts';
 export { MagneticStore, type MagneticStoreOptions } from './magnetic-store.ts';
 export {
   type MergedSources,
@@ -36,7 +35,7 @@ export { ObjectColumns } from './object-columns.ts';
 export { type ObjectContents, objectContents } from './object-contents.ts';
 export type { ObjectPin } from './object-files.ts';
 export {
-  type Held,
+  type ColumnContent,
   type NamedColumn,
   type ObjectColumn,
   type ObjectLayout,
@@ -86,6 +85,7 @@ export {
   SUMMARY_SPANS_NANOS,
   summariseObject,
 } from './summarise-object.ts';
+export { SummaryCache } from './summary-cache.ts';
 export type { MeasureStatistics, SummaryCells } from './summary-cells.ts';
 export {
   objectOrder,

@@ -140,9 +140,9 @@ describe.each(Object.entries(implementations))('a magnetic store in %s', (_name,
     const { store, warnings } = await open(create);
     const stored = await put({ store }, 'abc');
     expect(store.pin([stored]).fetch).toBeUndefined();
-    await store.pin([stored], { isDoubted: true }).fetch?.();
+    await store.pin([stored], { forceVerify: true }).fetch?.();
     await writeFile(store.path(stored.key), 'abd');
-    expect(store.isAtHand(stored)).toBe(false);
+    expect(store.isAvailableLocally(stored)).toBe(false);
     const fetched = store.pin([stored]).fetch?.();
     // Copies are fetched again; an object that is a local file is lost.
     if (!store.path(stored.key).includes('/objects/')) return await fetched;

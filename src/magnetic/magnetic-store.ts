@@ -34,7 +34,7 @@ import {
 import type { MagneticMetrics } from './metrics.ts';
 import { ObjectChecks, type StoredFile } from './object-checks.ts';
 import { ObjectFiles, type ObjectPin } from './object-files.ts';
-import { ObjectPatrol } from './object-patrol.ts';
+import { ObjectScrubber } from './object-scrubber.ts';
 import type { ReadableObject } from './read-objects.ts';
 import { addSummary } from './read-summary.ts';
 import { spanOfSummary } from './summary-format.ts';
@@ -86,7 +86,7 @@ export class MagneticStore {
   /** This is undefined when the objects are local files themselves. */
   readonly #files: ObjectFiles | undefined;
   readonly #checks: ObjectChecks;
-  #scrubber: ObjectPatrol | undefined;
+  #scrubber: ObjectScrubber | undefined;
   readonly #collector: GarbageCollector;
   readonly #pins = new Map<string, number>();
   /** Why each retired object was retired, by key. They wait for their last pin to be released. */
@@ -190,11 +190,13 @@ export class MagneticStore {
    * `forceVerify`, every file's checksum is verified, which is required before its rows are
    * rewritten. Otherwise only files that were never verified, or have changed since, are checked.
    */
-  pin(pinned: readonly StoredFile[], { isDoubted = false } = {}): ObjectPin {
+  pin(pinned: readonly StoredFile[], { forceVerify = false } = {}): ObjectPin {
     const objects = pinned.flatMap(withBase);
-    const files = this.#files?.pin(objects, { isDoubted });
+    const files = this.#files?.pin(objects, { forceVerify });
     const unverified =
-      files === undefined ? objects.filter((one) => isDoubted || !this.isAtHand(one)) : [];
+      files === undefined
+        ? objects.filter((one) => forceVerify || !this.isAvailableLocally(one))
+        : [];
     for (const { key } of objects) {
       assert(!this.#retired.has(key), 'a retired object is not pinned again');
       this.#pins.set(key, (this.#pins.get(key) ?? 0) + 1);
@@ -214,8 +216,8 @@ export class MagneticStore {
   /**
    * Whether the engine could read the object without a pin. Its file may be removed at any time.
    */
-  isAtHand({ key, base }: StoredFile): boolean {
-    if (base !== undefined && !this.isAtHand(base)) return false;
+  isAvailableLocally({ key, base }: StoredFile): boolean {
+    if (base !== undefined && !this.isAvailableLocally(base)) return false;
     return this.#files?.isHere(key) ?? this.#checks.isTrusted(this.#localPath(key));
   }
 
@@ -314,7 +316,7 @@ export class MagneticStore {
     const { clock = systemClock, timers } = this.#options;
     if (this.#files !== undefined || timers === undefined) return;
     const pathOf = (key: string) => this.#localPath(key);
-    this.#scrubber = new ObjectPatrol({ checks: this.#checks, pathOf, live, clock, timers });
+    this.#scrubber = new ObjectScrubber({ checks: this.#checks, pathOf, live, clock, timers });
     this.#scrubber.start();
   }
 

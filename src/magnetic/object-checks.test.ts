@@ -10,7 +10,7 @@ import { ManualClock } from '../host/clock.ts';
 import { nodeDisk } from '../host/node-disk.ts';
 import { magneticMetrics } from './metrics.ts';
 import { ObjectChecks } from './object-checks.ts';
-import { ObjectPatrol } from './object-patrol.ts';
+import { ObjectScrubber } from './object-scrubber.ts';
 
 const OBJECT = { key: 'tiles/1/a', bytes: 4, crc32: crc32('rows') };
 /** This is longer than a tick of the kernel's clock, which gives files their times. */
@@ -72,7 +72,7 @@ it('the patrol finds what a disk has lost without a word', async () => {
     },
   };
   const pathOf = () => path;
-  new ObjectPatrol({ checks, pathOf, live: () => [OBJECT], clock, timers }).start();
+  new ObjectScrubber({ checks, pathOf, live: () => [OBJECT], clock, timers }).start();
   const step = async () => {
     waiting.shift()?.();
     while (waiting.length === 0) await setTimeout(1);

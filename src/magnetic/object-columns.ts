@@ -9,7 +9,7 @@ import type { VectorView } from '../engine/api.ts';
 import type { Disk, DiskFile } from '../host/disk.ts';
 import { type Decompress, decodeChunk, ROW_BYTES } from './column-chunk.ts';
 import { readTail } from './file-tail.ts';
-import { type Held, objectColumn } from './object-layout.ts';
+import { type ColumnContent, objectColumn } from './object-layout.ts';
 import { zstdDecoder } from './zstd.ts';
 
 export interface RowGroup {
@@ -54,7 +54,7 @@ export class ObjectColumns {
    * Returns the values that a column of the object has in one of its groups. They are valid until
    * the next call, or until the object is closed.
    */
-  async read({ from, until, columns }: RowGroup, held: Held): Promise<VectorView> {
+  async read({ from, until, columns }: RowGroup, held: ColumnContent): Promise<VectorView> {
     const column = assertDefined(columns.get(objectColumn(held).fieldId), 'a column of the object');
     const bytes = new Uint8Array(Number(column.total_compressed_size));
     await this.#file.read(bytes, Number(column.dictionary_page_offset ?? column.data_page_offset));

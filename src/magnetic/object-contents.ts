@@ -14,7 +14,7 @@ import {
 } from '../base/limits/store.ts';
 import { type Engine, type RunOptions, readRows } from '../engine/api.ts';
 import type { TileObject } from '../tiles/api.ts';
-import type { Held, ObjectLayout } from './object-layout.ts';
+import type { ColumnContent, ObjectLayout } from './object-layout.ts';
 import { objectsRelation } from './read-objects.ts';
 import { plainLiteral } from './sql-text.ts';
 
@@ -102,9 +102,9 @@ async function readFooter(
 async function readValues(
   engine: Engine,
   file: WrittenFile,
-  columns: readonly Held[],
+  columns: readonly ColumnContent[],
   options: RunOptions | undefined,
-): Promise<readonly (readonly [Held, readonly string[]])[]> {
+): Promise<readonly (readonly [ColumnContent, readonly string[]])[]> {
   if (columns.length === 0) return [];
   const lists = columns.map((holds) => {
     const relation = objectsRelation({ objects: [file], columns: [holds] });

@@ -87,12 +87,12 @@ export class ObjectFiles {
    * Pins the files of the objects. Throws ServiceError if the pinned files would exceed the limit.
    * With `forceVerify`, every file is verified again.
    */
-  pin(objects: Iterable<StoredFile>, { isDoubted = false } = {}): ObjectPin {
+  pin(objects: Iterable<StoredFile>, { forceVerify = false } = {}): ObjectPin {
     const requested = new Map([...objects].map((object) => [nameOf(object.key), object]));
     this.#checkCapacity([...requested.values()]);
     const pinned = [...requested.values()].map((object) => {
       const file = this.#pinned(object);
-      if (isDoubted || !this.isHere(object.key)) markUnchecked(file);
+      if (forceVerify || !this.isHere(object.key)) markUnchecked(file);
       return { object, file };
     });
     this.#makeSpace();

@@ -1,7 +1,7 @@
 /** Names and field ids of the columns of objects. */
 import { describe, expect, it } from 'vitest';
 import { TableSchema } from '../catalog/api.ts';
-import { type Held, objectColumn, objectLayout } from './api.ts';
+import { type ColumnContent, objectColumn, objectLayout } from './api.ts';
 
 function schemaOf(dimensions: readonly string[], attributes: readonly string[] = []): TableSchema {
   return TableSchema.empty.extended({
@@ -42,7 +42,7 @@ describe('objectLayout()', () => {
 
   it('gives the same column without the schema', () => {
     const [dimension] = objectLayout(schemaOf(['host']), { dimensions: [0], columns: [] });
-    const holds: Held = { kind: 'dimension', dimensionId: 0 };
+    const holds: ColumnContent = { kind: 'dimension', dimensionId: 0 };
     expect(dimension).toMatchObject(objectColumn(holds));
   });
 

@@ -28,7 +28,7 @@ import { LOAD_COLUMNS } from '../base/load-column.ts';
 import type { StoredType } from '../base/types.ts';
 import { ATTRIBUTE_COLUMN_FIRST, SCALAR_TYPES, type TableSchema } from '../catalog/api.ts';
 
-export type Held =
+export type ColumnContent =
   | { readonly kind: 'time' }
   | { readonly kind: 'version' }
   | { readonly kind: 'measure-name' }
@@ -36,7 +36,7 @@ export type Held =
   | { readonly kind: 'measure'; readonly columnId: number; readonly type: StoredType };
 
 export interface ObjectColumn {
-  readonly holds: Held;
+  readonly holds: ColumnContent;
   readonly fieldId: number;
   /** The type of the column in the file, in DuckDB's words. */
   readonly type: string;
@@ -104,7 +104,7 @@ export function objectLayout(
 }
 
 /** Describes a column without a schema, which is enough for readers. */
-export function objectColumn(holds: Held): ObjectColumn {
+export function objectColumn(holds: ColumnContent): ObjectColumn {
   switch (holds.kind) {
     case 'time':
       return TIME;

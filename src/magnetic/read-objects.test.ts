@@ -15,7 +15,7 @@ import {
 import type { Nanos } from '../base/brand.ts';
 import { readRows } from '../engine/api.ts';
 import type { ObjectPredicate } from '../tiles/api.ts';
-import { type Held, objectLayout, objectsRelation } from './api.ts';
+import { type ColumnContent, objectLayout, objectsRelation } from './api.ts';
 
 let bench: Workbench;
 beforeAll(async () => {
@@ -24,8 +24,8 @@ beforeAll(async () => {
 afterAll(() => bench.close());
 
 const ALL_TIME = { fromTime: -(2n ** 63n) as Nanos, untilTime: (2n ** 63n) as Nanos };
-const TIME: Held = { kind: 'time' };
-const HOST: Held = { kind: 'dimension', dimensionId: 1 };
+const TIME: ColumnContent = { kind: 'time' };
+const HOST: ColumnContent = { kind: 'dimension', dimensionId: 1 };
 const INT64_MAX = 2n ** 63n - 1n;
 
 describe('objectsRelation()', () => {
@@ -70,7 +70,7 @@ describe('objectsRelation()', () => {
     const second = await written(bench, [{ ...row, d0: 'r', time: 2n, c8: 7n }], {
       layout: objectLayout(SCHEMA, { dimensions: [0], columns: [8] }),
     });
-    const columns: Held[] = [
+    const columns: ColumnContent[] = [
       TIME,
       HOST,
       { kind: 'dimension', dimensionId: 0 } as const,
@@ -96,7 +96,7 @@ describe('objectsRelation()', () => {
     const layout = objectLayout(schema, { dimensions: [1, 2], columns: [] });
     const row = { d1: 'small', d2: 'large', measure_name: 'm', time: 1n, ts_version: 1n };
     const object = await written(bench, [row], { layout });
-    const columns: Held[] = [{ kind: 'dimension', dimensionId: 2 }, HOST];
+    const columns: ColumnContent[] = [{ kind: 'dimension', dimensionId: 2 }, HOST];
     const rows = await readObjects(bench.engine, { objects: [object], columns });
     expect(rows).toEqual([['large', 'small']]);
   });

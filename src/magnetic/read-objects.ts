@@ -18,7 +18,7 @@
 import { assert } from '../base/assert.ts';
 import type { ObjectPredicate } from '../tiles/api.ts';
 import { INT64_MAX, INT64_MIN } from './int64-range.ts';
-import { type Held, type ObjectColumn, objectColumn } from './object-layout.ts';
+import { type ColumnContent, type ObjectColumn, objectColumn } from './object-layout.ts';
 import { plainLiteral, textLiterals, timeLiteral } from './sql-text.ts';
 
 /** An object whose files are available locally. */
@@ -32,7 +32,7 @@ export interface ReadableObject {
 export interface ObjectsRead {
   readonly objects: readonly ReadableObject[];
   /** The columns to read, in the order that the relation has; at least one. */
-  readonly columns: readonly Held[];
+  readonly columns: readonly ColumnContent[];
   /** If given, only rows that satisfy this are read. */
   readonly where?: ObjectPredicate;
   /** Whether DuckDB is to expect that all rows satisfy it. */

@@ -7,9 +7,9 @@ import { readRows } from '../engine/api.ts';
 import { nodeDisk } from '../host/node-disk.ts';
 import {
   ALL_TIMES_NANOS,
-  KeptSummaries,
   type ObjectSummary,
   readSummary,
+  SummaryCache,
   summariseObject,
   writeObject,
 } from './api.ts';
@@ -164,7 +164,7 @@ describe('the summary of an object', () => {
 describe('the summaries that a thread keeps', () => {
   it('have all columns that were wanted, and stay within their memory', async () => {
     const one = await summarised(relationOf(0n));
-    const kept = new KeptSummaries(nodeDisk, 150_000);
+    const kept = new SummaryCache(nodeDisk, 150_000);
     const read = (path: string, columns: readonly number[]) =>
       kept.read(path, { columns }, (summary) => {
         const sums = columns.map((id) => summary?.measures.get(id)?.sums.length);
@@ -177,7 +177,7 @@ describe('the summaries that a thread keeps', () => {
     expect(both.sums).toEqual([both.cells]);
     expect((await read(one.path, [4, 5])).summary).toBe(both.summary);
     expect((await read(one.plain, [4])).summary).toBeUndefined();
-    const small = new KeptSummaries(nodeDisk, 1);
+    const small = new SummaryCache(nodeDisk, 1);
     const again = () => small.read(one.path, { columns: [4] }, (summary) => summary);
     expect(await again()).not.toBe(await again());
   });
@@ -185,7 +185,7 @@ describe('the summaries that a thread keeps', () => {
   it('need the object no more for what has been added up', async () => {
     const { path } = await summarised(relationOf(0n));
     // This has room for sums of all series, but not for those of each hour.
-    const kept = new KeptSummaries(nodeDisk, 1000);
+    const kept = new SummaryCache(nodeDisk, 1000);
     const detail = { spanNanos: ALL_TIMES_NANOS, isBySeries: true };
     const read = (statistic: 'sums' | 'maxima' | 'lasts') =>
       kept.read(path, { columns: [4], detail }, (summary) => {

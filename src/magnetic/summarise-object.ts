@@ -14,7 +14,7 @@ import {
   type VectorView,
 } from '../engine/api.ts';
 import type { ObjectContents } from './object-contents.ts';
-import { type Held, type ObjectLayout, objectColumn } from './object-layout.ts';
+import { type ColumnContent, type ObjectLayout, objectColumn } from './object-layout.ts';
 import { objectSeriesQuery } from './object-series.ts';
 import { objectsRelation } from './read-objects.ts';
 import { CellBuilder, type SummaryCells, type SummaryMeasure } from './summary-cells.ts';
@@ -33,7 +33,7 @@ export const SUMMARY_ROWS_PER_CELL_MIN = 200;
 
 /** Receives all rows of the object during aggregation, so that they are read only once. */
 export interface RowSink {
-  readonly columns: readonly Held[];
+  readonly columns: readonly ColumnContent[];
   /** Gets the series in the order of their rows, in the form of objectSeriesQuery(). */
   begin(series: readonly (readonly VectorValue[])[]): void;
   /** Gets the next rows, with a vector for each of `columns`. */
@@ -77,8 +77,8 @@ export async function summariseObject(
   if (spanNanos === undefined) return undefined;
   object.sink?.begin(series);
   const cells = await aggregateCells(engine, { ...object, counts, spanNanos }, options);
-  const fields: readonly Held[] = [
-    ...dimensions.map((dimensionId): Held => ({ kind: 'dimension', dimensionId })),
+  const fields: readonly ColumnContent[] = [
+    ...dimensions.map((dimensionId): ColumnContent => ({ kind: 'dimension', dimensionId })),
     { kind: 'measure-name' },
   ];
   const keys = fields.map((holds, at) => ({
@@ -116,11 +116,11 @@ async function aggregateCells(
   const { path, contents, counts, spanNanos, sink } = object;
   const measures = measuresOf(object);
   const builder = new CellBuilder(spanNanos, measures);
-  const columns: readonly Held[] = [
+  const columns: readonly ColumnContent[] = [
     { kind: 'time' },
-    ...measures.map(({ columnId, type }): Held => ({ kind: 'measure', columnId, type })),
+    ...measures.map(({ columnId, type }): ColumnContent => ({ kind: 'measure', columnId, type })),
   ];
-  const fieldOf = (holds: Held): number => objectColumn(holds).fieldId;
+  const fieldOf = (holds: ColumnContent): number => objectColumn(holds).fieldId;
   const summed = new Set(columns.map(fieldOf));
   const all = [...columns, ...(sink?.columns ?? []).filter((one) => !summed.has(fieldOf(one)))];
   const ordinals = new Map(all.map((holds, at) => [fieldOf(holds), at]));

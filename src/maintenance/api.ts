@@ -3,8 +3,8 @@ export { CRASH_POINTS, type CrashPoint, type ReachCrashPoint } from './crash-poi
 export { Erasures } from './erasures.ts';
 export { trustedClock } from './expiry-clock.ts';
 export { waitForRepair } from './misplaced-rows.ts';
+export { planSeal } from './plan-seal.ts';
 export { type RowChangesOptions, rowChanges } from './row-changes.ts';
-export { planSeal } from './seal-order.ts';
 export { type Sealer, ThreadSealer } from './sealer.ts';
 export { tableChanges } from './table-changes.ts';
 export { TableRestores } from './table-restores.ts';

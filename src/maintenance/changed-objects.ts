@@ -24,7 +24,7 @@ import type { CatalogState } from '../catalog/api.ts';
 import type { MagneticStore, NamedRows } from '../magnetic/api.ts';
 import type { FileOfRows, Precondition, RowsChange, SelectedRows } from '../query/execute/api.ts';
 import { type TileObject, thinned } from '../tiles/api.ts';
-import { hasReplacedRows, type Outcome, type StepInput } from './mutation-steps.ts';
+import { hasReplacedRows, type StepInput, type StepOutcome } from './mutation-steps.ts';
 import type { TileScheduler } from './tile-scheduler.ts';
 import { validateUpdate } from './update-validation.ts';
 
@@ -36,7 +36,7 @@ export interface ChangedObjectsOptions {
   readonly keepsDeleted: boolean;
 }
 
-const UNCHANGED: Outcome = { isChanged: false, rows: 0, added: [], deleted: [], written: [] };
+const UNCHANGED: StepOutcome = { isChanged: false, rows: 0, added: [], deleted: [], written: [] };
 
 export class ChangedObjects {
   readonly #options: ChangedObjectsOptions;
@@ -58,7 +58,7 @@ export class ChangedObjects {
    * Resolves with undefined if other work has replaced the object meanwhile. Throws
    * ValidationException if a precondition fails, or if an updated row is invalid.
    */
-  async outcomeOf(input: StepInput): Promise<Outcome | undefined> {
+  async outcomeOf(input: StepInput): Promise<StepOutcome | undefined> {
     const { step, object, others } = input;
     const pin = this.#options.magnetic.pin([object, ...others]);
     try {
@@ -69,7 +69,7 @@ export class ChangedObjects {
     }
   }
 
-  async #check(input: StepInput, step: Precondition): Promise<Outcome | undefined> {
+  async #check(input: StepInput, step: Precondition): Promise<StepOutcome | undefined> {
     const others = input.others.map((other) => this.#fileOf(other));
     const sql = step.sqlFor(this.#fileOf(input.object), others);
     const [found] = await this.#change.execute(sql, ['varchar']);
@@ -78,13 +78,13 @@ export class ChangedObjects {
     throw step.errorFor(found[0] ?? '');
   }
 
-  async #apply(input: StepInput, step: SelectedRows): Promise<Outcome | undefined> {
+  async #apply(input: StepInput, step: SelectedRows): Promise<StepOutcome | undefined> {
     const { magnetic } = this.#options;
     const { object } = input;
     const { kind, isPermanent } = step;
     const [positionsPath, returning] = [magnetic.newStagingPath(), magnetic.newStagingPath()];
     const written: TileObject[] = [];
-    let outcome: Outcome | undefined;
+    let outcome: StepOutcome | undefined;
     try {
       const listed = kind === 'delete' ? (object.base ?? object).rows - object.rows : 0;
       const rows = (await this.#find(step, object, positionsPath)) - listed;
@@ -128,7 +128,7 @@ export class ChangedObjects {
   }
 
   /** The file `positionsPath` lists all rows deleted from the object's base. */
-  async #deleted(change: ObjectChange, positionsPath: string): Promise<Outcome> {
+  async #deleted(change: ObjectChange, positionsPath: string): Promise<StepOutcome> {
     const { step, object, rows, write, written, deletion } = change;
     const { keepsDeleted, magnetic } = this.#options;
     const isWhole = rows === object.rows;
@@ -148,7 +148,7 @@ export class ChangedObjects {
   async #restored(
     { step, object, others, rows: matched, write, written }: ObjectChange,
     returning: string,
-  ): Promise<Outcome> {
+  ): Promise<StepOutcome> {
     const rows = await this.#find(step, object, returning, others);
     const keepsBlocked = step.namesReplaced || step.deletedBy !== undefined;
     if (rows === 0 && keepsBlocked) return UNCHANGED;
@@ -159,7 +159,7 @@ export class ChangedObjects {
     return { isChanged: true, rows, added, deleted, written };
   }
 
-  async #updated(change: ObjectChange, path: string): Promise<Outcome> {
+  async #updated(change: ObjectChange, path: string): Promise<StepOutcome> {
     const { step, object, rows, write, written } = change;
     if (!this.#isPending(change)) throw new ObjectReplaced();
     const { schema } = this.#table();

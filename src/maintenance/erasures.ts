@@ -35,7 +35,7 @@ const TABLES_MS = 60_000;
 
 export interface ErasuresOptions {
   readonly catalog: Catalog;
-  readonly memory: Pick<MemoryStore, 'usageOf' | 'trimLogs' | 'giveUpEntries' | 'isOwned'>;
+  readonly memory: Pick<MemoryStore, 'usageOf' | 'trimLogs' | 'releaseEntries' | 'isOwned'>;
   readonly magnetic: Pick<MagneticStore, 'watchReaders' | 'dropCopiesExcept' | 'beginErasure'>;
   readonly scheduler: Pick<TileScheduler, 'between'>;
   readonly metadata: Pick<Metadata<CatalogState, CatalogRecord>, 'renew'>;
@@ -80,7 +80,7 @@ export class Erasures {
     try {
       for (const { id, account, droppedMs } of catalog.state.tables.values()) {
         if (droppedMs === undefined || droppedMs > untilMs || !isOurs()) continue;
-        await catalog.forAccount(account).forgetTable(id);
+        await catalog.forAccount(account).removeDroppedTable(id);
       }
     } catch (err) {
       logger.warn({ err }, 'a deleted table could not be removed; retrying later');
@@ -157,12 +157,12 @@ export class Erasures {
       catalog.state.epochs.get(`shard ${shard}`) === epochs.get(`shard ${shard}`);
     const owned = shards.filter(isOwned);
     if (owned.length === 0) return [];
-    const areGone = await memory.giveUpEntries();
+    const areGone = await memory.releaseEntries();
     const old = new Set(this.#hotTiles().flatMap(generationsOf));
     const isTruncated = await this.#until(async () => {
       for (const tile of this.#hotTiles()) {
         if (this.#isStopped || !generationsOf(tile).some((each) => old.has(each))) continue;
-        await scheduler.between((work) => work.relieve(tile.id));
+        await scheduler.between((work) => work.flushHotRows(tile.id));
       }
       await memory.trimLogs();
       return areGone() || !owned.every(isOwned);

@@ -14,7 +14,7 @@ import { CLOCK_KEPT_EVERY_MS, CLOCK_WARNING_EVERY_MS } from '../base/limits/time
 import { type Clock, nowNanos } from '../host/clock.ts';
 import { type Disk, isMissing, readWhole, replaceWhole } from '../host/disk.ts';
 import type { Logger } from '../host/logger.ts';
-import { lookAgain, type TrustedTime, waitMsOf } from './trusted-time.ts';
+import { advanceTrustedTime, type TrustedTime, waitMsOf } from './trusted-time.ts';
 
 const FILE_NAME = 'clock.json';
 
@@ -47,7 +47,7 @@ export class ExpiryClock {
     const believedMs = persisted?.believedMs ?? newestStoredMs() ?? clockMs;
     this.#updatedMs = clock.elapsedMs();
     const last = persisted ?? { believedMs, clockMs: believedMs, steadyMs: 0 };
-    this.#time = lookAgain(last, { clockMs, passedMs: 0 });
+    this.#time = advanceTrustedTime(last, { clockMs, passedMs: 0 });
   }
 
   /** Returns the time used for retention. */
@@ -122,7 +122,7 @@ export class ExpiryClock {
     const elapsedMs = clock.elapsedMs();
     const passedMs = elapsedMs - this.#updatedMs;
     this.#updatedMs = elapsedMs;
-    this.#time = lookAgain(this.#time, { clockMs: clock.nowMs(), passedMs });
+    this.#time = advanceTrustedTime(this.#time, { clockMs: clock.nowMs(), passedMs });
     return this.#time;
   }
 

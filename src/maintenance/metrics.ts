@@ -2,9 +2,9 @@
 import { Counter, Gauge, Histogram } from 'prom-client';
 import type { Registry } from '../host/metrics.ts';
 import type { TileObject } from '../tiles/api.ts';
-import type { TileNeed } from './tile-needs.ts';
+import type { TileTask } from './tile-policy.ts';
 
-export type WorkKind = TileNeed['kind'] | 'relieve';
+export type WorkKind = TileTask['kind'] | 'relieve';
 
 export interface TileTaskMetrics {
   done(kind: WorkKind, seconds: number): void;

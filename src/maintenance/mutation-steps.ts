@@ -36,7 +36,7 @@ export interface StepInput {
   readonly deletion?: DeletedRows;
 }
 
-export interface Outcome {
+export interface StepOutcome {
   /** False if the object stays as it is. */
   readonly isChanged: boolean;
   /** How many rows the step changes. */
@@ -48,7 +48,7 @@ export interface Outcome {
   readonly written: readonly TileObject[];
 }
 
-type Outcomes = ReadonlyMap<string, Outcome>;
+type Outcomes = ReadonlyMap<string, StepOutcome>;
 type TileDifference = Extract<TileRecord, { kind: 'rows-changed' }>['tiles'][number];
 /** The time and mutation ID stored with deleted rows. */
 type Stamp = Omit<DeletedRows, 'object'>;

@@ -44,7 +44,7 @@ import { generationsOf, type Tile, tileObjectToJson } from '../tiles/api.ts';
 import { ChangedObjects, type ChangedObjectsOptions } from './changed-objects.ts';
 import type { ReachCrashPoint } from './crash-points.ts';
 import { deletedRowsOf, firstMutationId, newMutationId } from './mutation-id.ts';
-import { differenceOf, type Outcome, pendingInputs, type StepInput } from './mutation-steps.ts';
+import { differenceOf, pendingInputs, type StepInput, type StepOutcome } from './mutation-steps.ts';
 
 export interface RowChangesOptions extends ChangedObjectsOptions {
   readonly catalog: Catalog;
@@ -84,7 +84,7 @@ class Mutation {
   readonly #signal: AbortSignal;
   readonly #objects: ChangedObjects;
   /** The computed outcomes, keyed by StepInput.basis. */
-  readonly #outcomes = new Map<string, Outcome>();
+  readonly #outcomes = new Map<string, StepOutcome>();
   /** Estimated size of the commit record. */
   #recordBytes = 0;
   /** The schema and the epochs with which the outcomes were computed. */
@@ -189,7 +189,7 @@ class Mutation {
       const next = this.#tiles().filter((tile) => generationsOf(tile).some((one) => hot.has(one)));
       if (next.length === 0) return;
       for (const { id } of next) {
-        if (isOwned(id)) await scheduler.between((work) => work.relieve(id));
+        if (isOwned(id)) await scheduler.between((work) => work.flushHotRows(id));
         else await catalog.changeTiles(({ tiles }) => frozenRecord(tiles.tile(id), hot));
       }
       if (next.some(({ id }) => !isOwned(id))) await timers.sleep(SEALED_ELSEWHERE_POLL_MS);
@@ -236,7 +236,7 @@ class Mutation {
   }
 
   /** Throws ValidationException if the change is too large for one record. */
-  #measure({ added, deleted }: Outcome): void {
+  #measure({ added, deleted }: StepOutcome): void {
     const objects = [...added, ...deleted].map(tileObjectToJson);
     this.#recordBytes +=
       JSON.stringify(objects).length + TILE_BYTES + deleted.length * DELETION_BYTES;
@@ -317,7 +317,7 @@ class Mutation {
 function decide(
   state: CatalogState,
   change: RowsChange,
-  outcomes: ReadonlyMap<string, Outcome>,
+  outcomes: ReadonlyMap<string, StepOutcome>,
   atMs: number,
 ): Decision {
   const { id, kind, table, isPermanent, droppedMeasure } = change;

@@ -23,7 +23,7 @@ export interface SealedObject extends ReadableObject {
 }
 
 /** Rows to write as objects. Multiple output objects cover consecutive time ranges. */
-export interface SealOrder {
+export interface SealJob {
   readonly layout: ObjectLayout;
   /**
    * Objects that may have rows of the generations. Without generations all of them are compacted.
@@ -82,13 +82,13 @@ export interface SealResult {
   readonly rejected: readonly (readonly VectorValue[])[];
 }
 
-export type ThreadOrder =
-  | { readonly kind: 'seal'; readonly order: SealOrder }
+export type SealThreadJob =
+  | { readonly kind: 'seal'; readonly order: SealJob }
   /** A SQL statement that writes a file. */
   | { readonly kind: 'run'; readonly statement: string };
 
 export type ToSealThread =
-  | (ThreadOrder & { readonly slabs: readonly SlabHandle[] })
+  | (SealThreadJob & { readonly slabs: readonly SlabHandle[] })
   | { readonly kind: 'stop' };
 
 export type FromSealThread =

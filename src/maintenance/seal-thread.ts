@@ -9,7 +9,7 @@ import { post } from '../host/thread-messages.ts';
 import { giveWay } from '../host/thread-priority.ts';
 import { Slabs } from '../memory/api.ts';
 import type { FromSealThread, SealThreadSettings, ToSealThread } from './seal-protocol.ts';
-import { writeOrder } from './write-order.ts';
+import { writeSealJob } from './write-seal-job.ts';
 
 const port = assertDefined(parentPort, 'the port of the sealing thread');
 const settings = workerData as SealThreadSettings;
@@ -38,7 +38,7 @@ async function handle(message: ToSealThread): Promise<void> {
     if (message.kind === 'run') {
       const [[rows] = []] = await readRows(engine, message.statement);
       send({ kind: 'done', rows: Number(rows) });
-    } else send({ kind: 'sealed', result: await writeOrder(engine, slabs, message.order) });
+    } else send({ kind: 'sealed', result: await writeSealJob(engine, slabs, message.order) });
   } catch (error) {
     send({ kind: 'failed', text: String((error as Error).stack ?? error) });
   }

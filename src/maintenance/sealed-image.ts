@@ -3,10 +3,15 @@
  * as reading it again for the first queries.
  */
 import { assertDefined } from '../base/assert.ts';
-import { type Held, type ObjectContents, objectColumn, type RowSink } from '../magnetic/api.ts';
+import {
+  type ColumnContent,
+  type ObjectContents,
+  objectColumn,
+  type RowSink,
+} from '../magnetic/api.ts';
 import { type SealedColumn, SealedTile } from '../memory/api.ts';
 import { cachedBytes, type DecodedObject } from '../scan/api.ts';
-import type { SealOrder } from './seal-protocol.ts';
+import type { SealJob } from './seal-protocol.ts';
 
 export interface DecodingSink extends RowSink {
   /** Returns the decoded object, once all rows have been added. */
@@ -15,7 +20,7 @@ export interface DecodingSink extends RowSink {
 
 /** Returns undefined if no decoded object was requested, or if it would be too large. */
 export function decodingSink(
-  { decoded, layout }: Pick<SealOrder, 'decoded' | 'layout'>,
+  { decoded, layout }: Pick<SealJob, 'decoded' | 'layout'>,
   { rows, dimensions, columns }: ObjectContents,
 ): DecodingSink | undefined {
   const measures = layout.flatMap(({ holds }) =>
@@ -26,7 +31,7 @@ export function decodingSink(
     return undefined;
   }
   const tile = new SealedTile(decoded.table, definitions);
-  const held: readonly Held[] = [{ kind: 'time' }, { kind: 'version' }, ...measures];
+  const held: readonly ColumnContent[] = [{ kind: 'time' }, { kind: 'version' }, ...measures];
   const filled: readonly SealedColumn[] = ['time', 'version', ...definitions.map(({ id }) => id)];
   return {
     columns: held,

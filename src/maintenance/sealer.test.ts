@@ -1,7 +1,7 @@
 /** Tests what becomes of a seal when the thread for it cannot start: here it has not been built. */
 import { expect, test } from 'vitest';
 import { createMemoryStore } from '../memory/api.ts';
-import type { SealOrder } from './seal-protocol.ts';
+import type { SealJob } from './seal-protocol.ts';
 import { ThreadSealer } from './sealer.ts';
 
 test('a seal fails when its thread cannot start, and so does the next one', async () => {
@@ -13,7 +13,7 @@ test('a seal fails when its thread cannot start, and so does the next one', asyn
   };
   const memory = createMemoryStore({ memoryLimitBytes: 2 ** 20 });
   const sealer = new ThreadSealer({ settings, memory });
-  const order: SealOrder = {
+  const order: SealJob = {
     layout: [],
     objects: [],
     generations: [],

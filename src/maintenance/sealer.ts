@@ -5,10 +5,10 @@ import { post } from '../host/thread-messages.ts';
 import type { MemoryStore, SlabFeed } from '../memory/api.ts';
 import type {
   FromSealThread,
-  SealOrder,
+  SealJob,
   SealResult,
+  SealThreadJob,
   SealThreadSettings,
-  ThreadOrder,
   ToSealThread,
 } from './seal-protocol.ts';
 
@@ -21,7 +21,7 @@ export interface SealerOptions {
 
 /** Executes seal jobs. Simulations use an implementation that runs on the calling thread. */
 export interface Sealer {
-  seal(job: SealOrder): Promise<SealResult>;
+  seal(job: SealJob): Promise<SealResult>;
   stop(): Promise<void>;
 }
 
@@ -45,7 +45,7 @@ export class ThreadSealer implements Sealer {
     this.#options = options;
   }
 
-  async seal(job: SealOrder): Promise<SealResult> {
+  async seal(job: SealJob): Promise<SealResult> {
     const outcome = await this.#submit({ kind: 'seal', order: job });
     if (outcome.kind === 'sealed') return outcome.result;
     throw new Error(outcome.kind === 'failed' ? outcome.text : 'unexpected response to a seal job');
@@ -61,7 +61,7 @@ export class ThreadSealer implements Sealer {
   }
 
   /** Jobs run in submission order. */
-  #submit(job: ThreadOrder): Promise<Outcome> {
+  #submit(job: SealThreadJob): Promise<Outcome> {
     return this.#turns.take('thread', async () => {
       if (this.#isStopped) return { kind: 'failed', text: 'the sealing thread was stopped' };
       const thread = this.#started();

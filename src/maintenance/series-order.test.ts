@@ -11,8 +11,8 @@ import type { MagneticStore } from '../magnetic/api.ts';
 import { createMemoryStore, type MemoryStore, WriteBatch } from '../memory/api.ts';
 import { InMemoryLogs } from '../substrate/wal/api.ts';
 import { WHOLE_PLANE } from '../tiles/api.ts';
-import { planSeal } from './seal-order.ts';
-import { writeOrder } from './write-order.ts';
+import { planSeal } from './plan-seal.ts';
+import { writeSealJob } from './write-seal-job.ts';
 
 const TABLE = 1 as TableId;
 const SHARD = 0 as ShardId;
@@ -103,7 +103,7 @@ async function sealed(partitionKey: PartitionKey, objectRowsMax: number) {
     frozen: [GENERATION],
   };
   const order = planSeal({ table, tile, snapshots }).order(magnetic, objectRowsMax);
-  const { written } = await writeOrder(engine, memory.slabs, order!);
+  const { written } = await writeSealJob(engine, memory.slabs, order!);
   const rows = written.reduce((sum, one) => sum + one.rows, 0);
   expect(rows).toBe(snapshots[0]?.statistics.rows);
   snapshots[0]?.release();

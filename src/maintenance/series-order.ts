@@ -8,11 +8,11 @@
  * Strings compare bytewise and NULL sorts last, as in DuckDB's ORDER BY.
  */
 import { assertNever } from '../base/assert.ts';
-import type { Held } from '../magnetic/api.ts';
+import type { ColumnContent } from '../magnetic/api.ts';
 import { type Slabs, type SnapshotDescriptor, TileReader } from '../memory/api.ts';
 
 /** One column of a series key. */
-export type SeriesKeyPart = Extract<Held, { readonly kind: 'dimension' | 'measure-name' }>;
+export type SeriesKeyPart = Extract<ColumnContent, { readonly kind: 'dimension' | 'measure-name' }>;
 
 /** Returns a snapshot of the same rows, sorted by the key columns, most significant first. */
 export function inSeriesOrder(

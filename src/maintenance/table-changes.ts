@@ -8,7 +8,7 @@ import type {
   AccountState,
   AlterTable,
   Catalog,
-  RefuseChange,
+  ChangeVeto,
   ScheduledQueryEntry,
 } from '../catalog/api.ts';
 import { type ChangeTable, validateStatement } from '../query/execute/api.ts';
@@ -35,7 +35,7 @@ export function tableChanges(options: TableChangesOptions): ChangeTable {
   };
 }
 
-function rejectIfJobsBreak({ database, table, change }: AlterTable): RefuseChange {
+function rejectIfJobsBreak({ database, table, change }: AlterTable): ChangeVeto {
   return (before, after) => {
     if (change.kind === 'comment' || change.kind === 'undelete') return undefined;
     const isLoading = [...before.batchLoads.values()].some(

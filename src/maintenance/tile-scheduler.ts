@@ -25,7 +25,7 @@ import { RunFailure } from '../scan/api.ts';
 import { generationsOf, storedIn, type Tile, type TileObject } from '../tiles/api.ts';
 import { ExpiryClock, type ExpiryClockOptions } from './expiry-clock.ts';
 import { type TileTaskMetrics, tileTaskMetrics, type WorkKind } from './metrics.ts';
-import { horizons, type TileFacts, type TileNeed, tileNeed } from './tile-needs.ts';
+import { horizons, nextTileTask, type TileFacts, type TileTask } from './tile-policy.ts';
 import { TileWork, type TileWorkOptions } from './tile-work.ts';
 
 export interface TileSchedulerOptions
@@ -50,7 +50,7 @@ const RETRY_MS = 30_000;
 const EXTENT_MS = 10_000;
 
 /** Task kinds, most urgent first. */
-const URGENCY: readonly TileNeed['kind'][] = [
+const URGENCY: readonly TileTask['kind'][] = [
   'expire',
   'forget',
   'seal',
@@ -267,11 +267,11 @@ export class TileScheduler {
     );
   }
 
-  #mostUrgent(rests: boolean): { readonly tile: Tile; readonly need: TileNeed } | undefined {
+  #mostUrgent(rests: boolean): { readonly tile: Tile; readonly need: TileTask } | undefined {
     const { catalog, clock } = this.#options;
     const elapsedMs = clock.elapsedMs();
     const isThrottled = rests && elapsedMs < this.#throttledUntilMs;
-    let best: { readonly tile: Tile; readonly need: TileNeed } | undefined;
+    let best: { readonly tile: Tile; readonly need: TileTask } | undefined;
     for (const id of this.#watched) {
       const tile = catalog.state.tiles.tile(id);
       // The tiles of a table that is being restored must stay as they are until it is complete.
@@ -282,7 +282,7 @@ export class TileScheduler {
       if ((this.#retryMs.get(id) ?? 0) > elapsedMs) continue;
       const isOwned = this.#isOwned(id);
       if (!isOwned && generationsOf(tile).length > 0) continue;
-      const need = tileNeed(tile, this.#factsOf(tile));
+      const need = nextTileTask(tile, this.#factsOf(tile));
       if (need === undefined) {
         // Deleted rows expire by time alone, so such tiles stay watched.
         const isAtRest = generationsOf(tile).length === 0 && tile.deleted === undefined;
@@ -412,7 +412,7 @@ export class TileScheduler {
       ? this.#heaviestTile(({ bytes }) => bytes)
       : this.#heaviestTile(({ logBytes }) => (logBytes > settings.logBytesMax ? logBytes : 0));
     if (tile === undefined) return false;
-    return await this.#runTask(tile.id, 'relieve', false, () => this.#work.relieve(tile.id));
+    return await this.#runTask(tile.id, 'relieve', false, () => this.#work.flushHotRows(tile.id));
   }
 
   /** Returns the tile with the heaviest generation, or undefined if all weights are zero. */
@@ -468,6 +468,6 @@ function hasRows(tile: Tile): boolean {
   return storedIn(tile).length > 0 || generationsOf(tile).length > 0;
 }
 
-function urgencyOf({ kind }: TileNeed): number {
+function urgencyOf({ kind }: TileTask): number {
   return URGENCY.indexOf(kind);
 }

@@ -49,10 +49,10 @@ import {
 import type { CrashPoint, ReachCrashPoint } from './crash-points.ts';
 import type { TileTaskMetrics } from './metrics.ts';
 import { hasMisplacedRows } from './misplaced-rows.ts';
-import { planSeal } from './seal-order.ts';
-import type { SealOrder, SealResult } from './seal-protocol.ts';
+import { planSeal } from './plan-seal.ts';
+import type { SealJob, SealResult } from './seal-protocol.ts';
 import type { Sealer } from './sealer.ts';
-import type { TileNeed } from './tile-needs.ts';
+import type { TileTask } from './tile-policy.ts';
 import type { TileSettings } from './tile-settings.ts';
 
 export interface TileWorkOptions {
@@ -99,7 +99,7 @@ export class TileWork {
     this.#options = options;
   }
 
-  async run(id: TileId, task: TileNeed): Promise<void> {
+  async run(id: TileId, task: TileTask): Promise<void> {
     switch (task.kind) {
       case 'cut':
         return await this.#cut(id, task.parts);
@@ -122,7 +122,7 @@ export class TileWork {
    * Frees the memory of a tile that is still being written. Later rows go above a cut, so they
    * never overlap the sealed ones; out-of-order rows go into a new generation.
    */
-  async relieve(id: TileId): Promise<void> {
+  async flushHotRows(id: TileId): Promise<void> {
     await this.#cut(id, 1);
     await this.seal(id, { roll: this.#isOpenAbove(id) });
   }
@@ -223,7 +223,7 @@ export class TileWork {
     await ingest.holding(id, async () => {
       const active = catalog.state.tiles.tile(id)?.active;
       if (active === undefined) return;
-      memory.turnAway(active);
+      memory.rejectQueuedWrites(active);
       const spaceCuts = parts > 1 ? memory.spaceCuts(active, parts) : [];
       await this.#commit(id, (state) => this.#cutRecord(state, id, spaceCuts));
     });
@@ -374,7 +374,7 @@ export class TileWork {
       readonly table: TableEntry;
       readonly objects: readonly TileObject[];
       /** Undefined if there are no rows to write. */
-      readonly order: SealOrder | undefined;
+      readonly order: SealJob | undefined;
     },
     points: readonly [written: CrashPoint, put: CrashPoint],
     use: (put: PutObjects, result: SealResult | undefined) => Promise<void> | void,
@@ -384,7 +384,7 @@ export class TileWork {
     const bytesMax = objectCache?.objectBytesMax ?? 0;
     const decoded = bytesMax > 0 ? { table: table.id, bytesMax } : undefined;
     // Verify the inputs first, or a corrupt row would be rewritten with a valid checksum.
-    const pin = magnetic.pin(objects, { isDoubted: true });
+    const pin = magnetic.pin(objects, { forceVerify: true });
     try {
       await pin.fetch?.();
       const result = job && (await sealer.seal({ ...job, ...(decoded && { decoded }) }));
@@ -453,7 +453,7 @@ export class TileWork {
     return isCommitted;
   }
 
-  async #report(table: TableEntry, { layout }: SealOrder, { rejected }: SealResult): Promise<void> {
+  async #report(table: TableEntry, { layout }: SealJob, { rejected }: SealResult): Promise<void> {
     if (rejected.length === 0) return;
     const records = rejectedRecords({ schema: table.schema, layout, rows: rejected });
     await this.#options.reports.write(rejectedOf(table, records));

@@ -1,6 +1,6 @@
 /** Tests which time is believed when a clock leaps, falls back, stops, or is simply right. */
 import { describe, expect, test } from 'vitest';
-import { lookAgain, type TrustedTime, waitMsOf } from './trusted-time.ts';
+import { advanceTrustedTime, type TrustedTime, waitMsOf } from './trusted-time.ts';
 
 const MINUTE = 60_000;
 const HOUR = 60 * MINUTE;
@@ -12,13 +12,13 @@ const RIGHT: TrustedTime = { believedMs: START, clockMs: START, steadyMs: 0 };
 function runOn(from: TrustedTime, forMs: number): TrustedTime {
   let time = from;
   for (let at = 0; at < forMs; at += MINUTE) {
-    time = lookAgain(time, { clockMs: time.clockMs + MINUTE, passedMs: MINUTE });
+    time = advanceTrustedTime(time, { clockMs: time.clockMs + MINUTE, passedMs: MINUTE });
   }
   return time;
 }
 
 function leap(from: TrustedTime, byMs: number): TrustedTime {
-  return lookAgain(from, { clockMs: from.clockMs + byMs, passedMs: 0 });
+  return advanceTrustedTime(from, { clockMs: from.clockMs + byMs, passedMs: 0 });
 }
 
 describe('the believed time', () => {

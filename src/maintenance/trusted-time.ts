@@ -26,7 +26,7 @@ export interface TrustedTime {
 }
 
 /** Updates the trusted time with a new clock reading. `passedMs` is the elapsed monotonic time. */
-export function lookAgain(
+export function advanceTrustedTime(
   last: TrustedTime,
   { clockMs, passedMs }: { readonly clockMs: number; readonly passedMs: number },
 ): TrustedTime {

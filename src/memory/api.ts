@@ -66,5 +66,5 @@ export {
   sealedBytes,
 } from './tile/sealed-tile.ts';
 export { imageOf } from './tile/tile-image.ts';
-export { mayHaveRow } from './tile/tile-meeting.ts';
+export { mayHaveRow } from './tile/tile-overlap.ts';
 export { TileChanged } from './tile/tile-writer.ts';

@@ -260,7 +260,7 @@ export interface MemoryStore {
    * Rejects the queued writes with TileChanged. If the caller also holds back new writes,
    * extentOf() then covers all rows that can still enter the generation.
    */
-  turnAway(generation: GenerationId): void;
+  rejectQueuedWrites(generation: GenerationId): void;
   /**
    * Makes this process the shard's writer: replays the entries of the newly opened WAL that the
    * shard lacks (all of them after a start), then accepts writes. Any previous WAL of the shard is
@@ -326,7 +326,7 @@ export interface MemoryStore {
    * needs them, independently of later entries. Resolves with a function that reports whether they
    * are gone.
    */
-  giveUpEntries(): Promise<() => boolean>;
+  releaseEntries(): Promise<() => boolean>;
   /** Undefined when the generation is not open. */
   usageOf(generation: GenerationId): GenerationUsage | undefined;
   /**
@@ -343,7 +343,7 @@ export interface MemoryStore {
    * Runs the conflict check for a row, which must not be an amendment, against the generation. Rows
    * in flight are ignored. Also returns undefined if the generation is not open.
    */
-  fateIn(generation: GenerationId, row: RowOfBatch): RowOutcome;
+  outcomeIn(generation: GenerationId, row: RowOfBatch): RowOutcome;
   /**
    * Ascending space coordinates that cut the generation's rows into ranges of similar size. There
    * are fewer than requested if a single series is larger than a range.

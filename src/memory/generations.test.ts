@@ -91,7 +91,7 @@ describe('a generation that is frozen', () => {
     const first = bench.begin(TILE, row('a', 5, 1));
     const waiting = bench.begin(TILE, row('a', 5, 2, 2));
     const refused = expect(waiting).rejects.toThrow(TileChanged);
-    bench.store.turnAway(TILE);
+    bench.store.rejectQueuedWrites(TILE);
     await refused;
     await bench.log.settleAll();
     await first;

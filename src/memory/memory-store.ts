@@ -44,7 +44,7 @@ import { snapshotsOf, takeSnapshot } from './snapshot/snapshot.ts';
 import { HotTile } from './tile/hot-tile.ts';
 import { extentOf, seriesWithin, spaceCutsOf } from './tile/tile-extent.ts';
 import { tileOf } from './tile/tile-image.ts';
-import { meets } from './tile/tile-meeting.ts';
+import { meets } from './tile/tile-overlap.ts';
 import { TileWriter } from './tile/tile-writer.ts';
 
 export interface MemoryStoreOptions {
@@ -157,8 +157,8 @@ class HotTiles implements MemoryStore {
     await this.#generations.get(generation)?.writer.freeze();
   }
 
-  turnAway(generation: GenerationId): void {
-    this.#generations.get(generation)?.writer.turnAway();
+  rejectQueuedWrites(generation: GenerationId): void {
+    this.#generations.get(generation)?.writer.rejectQueuedWrites();
   }
 
   own(shard: ShardId, log: Log, options: RecoveryOptions = {}): Promise<RecoverySummary> {
@@ -262,8 +262,8 @@ class HotTiles implements MemoryStore {
     for (const shard of this.#shards.values()) await shard.trim();
   }
 
-  async giveUpEntries(): Promise<() => boolean> {
-    const all = await Promise.all([...this.#shards.values()].map((each) => each.giveUpEntries()));
+  async releaseEntries(): Promise<() => boolean> {
+    const all = await Promise.all([...this.#shards.values()].map((each) => each.releaseEntries()));
     return () => all.every((areGone) => areGone());
   }
 
@@ -317,7 +317,7 @@ class HotTiles implements MemoryStore {
     return meets(this.#get(generation).writer.tile, times);
   }
 
-  fateIn(generation: GenerationId, row: RowOfBatch): RowOutcome {
+  outcomeIn(generation: GenerationId, row: RowOfBatch): RowOutcome {
     const tile = this.#generations.get(generation)?.writer.tile;
     return tile && outcomeIn(tile, row);
   }
@@ -341,7 +341,7 @@ class HotTiles implements MemoryStore {
    */
   #getComplete(generation: GenerationId): OpenTile {
     const open = this.#get(generation);
-    assert(!open.shard.isPutOff(generation), `generation ${generation} has not been read yet`);
+    assert(!open.shard.isDeferred(generation), `generation ${generation} has not been read yet`);
     return open;
   }
 

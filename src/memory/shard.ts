@@ -26,8 +26,8 @@ import {
 } from '../substrate/wal/api.ts';
 import type { RecoveryOptions, RecoverySummary } from './contract.ts';
 import { decodeEntry, MalformedEntry, readEntryOwner } from './log/batch-format.ts';
-import { LogPortions } from './log/log-portions.ts';
 import { RecoveryProgress } from './log/recovery-progress.ts';
+import { ReplayPasses } from './log/replay-passes.ts';
 import { SeriesBinding } from './series/series-binding.ts';
 import type { LoggedBytes, TileLog, TileWriter } from './tile/tile-writer.ts';
 
@@ -82,7 +82,7 @@ export class Shard implements TileLog {
   /** The epoch of the takeover in progress. */
   #takeoverEpoch: number | undefined;
   /** Set during the replay of a WAL whose rows may not all fit in memory. */
-  #passes: LogPortions | undefined;
+  #passes: ReplayPasses | undefined;
   #isFreeingMemory = false;
   /** All generations up to this id are open or dropped, because ids ascend. */
   #lastKnownGeneration = 0 as GenerationId;
@@ -110,8 +110,8 @@ export class Shard implements TileLog {
   /**
    * Whether replay has deferred the generation for lack of memory, so its rows are only in the WAL.
    */
-  isPutOff(generation: GenerationId): boolean {
-    return this.#passes?.isPutOff(generation) === true;
+  isDeferred(generation: GenerationId): boolean {
+    return this.#passes?.isDeferred(generation) === true;
   }
 
   get log(): Log {
@@ -257,7 +257,7 @@ export class Shard implements TileLog {
    * Rotates the WAL, so that its current entries are deleted as soon as no generation needs them.
    * Resolves with a function that reports whether they are gone.
    */
-  async giveUpEntries(): Promise<() => boolean> {
+  async releaseEntries(): Promise<() => boolean> {
     const log = this.#log;
     await log?.divide?.();
     const end = log?.durable ?? 0;
@@ -308,7 +308,7 @@ export class Shard implements TileLog {
   ): Promise<void> {
     const [first, loggedBytes] = [this.#applied, this.logged.bytes];
     if (makeSpace === undefined) return await this.#applyAll(log.read(first), epoch, progress);
-    const passes = new LogPortions();
+    const passes = new ReplayPasses();
     this.#passes = passes;
     try {
       await this.#applyAll(log.read(first), epoch, progress);
@@ -331,9 +331,9 @@ export class Shard implements TileLog {
   /**
    * While memory is full, drops the newest generations of this pass and defers them to the next.
    */
-  #deferWhileFull(passes: LogPortions, progress: RecoveryProgress | undefined): void {
+  #deferWhileFull(passes: ReplayPasses, progress: RecoveryProgress | undefined): void {
     while (this.#options.isFull()) {
-      const generation = passes.putOff();
+      const generation = passes.deferNewest();
       if (generation === undefined) return;
       progress?.forget(this.#writers.get(generation)?.tile.chunks.rows ?? 0);
       this.#bindings.delete(generation);

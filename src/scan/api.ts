@@ -15,6 +15,7 @@ export {
   FRAGMENT_FORMAT,
   type Fragment,
   type FragmentResult,
+  type FragmentSource,
   type FragmentsRequest,
   type FragmentsResponse,
   type GroupsFragment,
@@ -23,7 +24,6 @@ export {
   type OverlapSource,
   type RowsColumn,
   type RowsFragment,
-  type Source,
   type TileSource,
 } from './fragment/fragment.ts';
 export { FragmentRunner, type FragmentRunnerOptions } from './fragment/fragment-runner.ts';
@@ -31,7 +31,7 @@ export type { GroupsSource } from './fragment/read-fragment.ts';
 export {
   openRows,
   openTile,
-  type Reading,
+  type ReadContext,
   type ReadingThread,
   readFragment,
   readGroups,
@@ -87,14 +87,14 @@ export {
   type RemoteFragmentMetrics,
   remoteFragmentMetrics,
 } from './metrics.ts';
-export { wantedTiles } from './nearest-rows.ts';
+export { openFragmentTiles } from './nearest-rows.ts';
 export {
   type CachedObject,
   cachedBytes,
   columnsIn,
   type DecodableObject,
   type DecodedObject,
-  type DecodeOrder,
+  type DecodeRequest,
   decodableObject,
   measuresOf,
 } from './object-cache/cached-object.ts';
@@ -109,8 +109,8 @@ export {
   shareObjects,
 } from './object-reading.ts';
 export { Overlaps, type OverlapsOptions } from './overlap/overlaps.ts';
-export { RemoteRows, type WantedRows } from './remote/remote-rows.ts';
-export { type Others, type SendingOptions, sendFragments } from './remote/send-fragments.ts';
+export { RemoteRows, type RequestedRows } from './remote/remote-rows.ts';
+export { type RemoteReaders, type SendingOptions, sendFragments } from './remote/send-fragments.ts';
 export { RunFailure, type RunFailureKind } from './run-failure.ts';
 export { sampledValues } from './sampled-values.ts';
 export { SIZE_THRESHOLDS, type SizeThresholds } from './size-thresholds.ts';

@@ -16,13 +16,13 @@ import { ALL_TIMES } from '../base/types.ts';
 import { type AbortSignalLike, type Engine, type RunOptions, readRows } from '../engine/api.ts';
 import { nodeDisk } from '../host/node-disk.ts';
 import {
-  type Held,
-  KeptSummaries,
+  type ColumnContent,
   ObjectColumns,
   type ObjectSummary,
   objectSeriesQuery,
   readSummary,
   type SeriesTexts,
+  SummaryCache,
 } from '../magnetic/api.ts';
 import {
   LentChunks,
@@ -35,9 +35,9 @@ import {
   sealedBytes,
   type TileImage,
 } from '../memory/api.ts';
-import { type Stretch, withoutListed } from './deletion-list.ts';
+import { type RowPositionRange, withoutDeletedRows } from './deletion-list.ts';
 import type { ObjectSource } from './fragment/fragment.ts';
-import { passingCells, wantedSeries } from './kernel/groups/summed-groups.ts';
+import { passingCells, requestedSeriesFilters } from './kernel/groups/summed-groups.ts';
 import { type CachedObject, cachedBytes } from './object-cache/cached-object.ts';
 import { RunFailure } from './run-failure.ts';
 
@@ -57,7 +57,7 @@ export async function decodeObject(
   const summary = await readSummary(nodeDisk, path, KEYS_ONLY);
   const all = summary ? summedSeries(summary, object) : await seriesOf(engine, object, options);
   const whole = { series: all, stretches: [{ from: 0, until: rows }] };
-  const { series, stretches } = await withoutListed(whole, { engine, object, options });
+  const { series, stretches } = await withoutDeletedRows(whole, { engine, object, options });
   const lent = memory && new LentChunks(memory.slabs, memory.lent);
   const fitsLentMemory = lent?.hasCapacity(sealedBytes(object.columns, series));
   const tile = new SealedTile(object.table, object.columns, lent && fitsLentMemory ? { lent } : {});
@@ -125,14 +125,14 @@ export async function fillTile(
   tile: SealedTile,
   { path, base, columns }: CachedObject,
   rows: {
-    readonly stretches: readonly Stretch[];
+    readonly stretches: readonly RowPositionRange[];
     /** Whether the versions of the rows will be read. */
     readonly hasVersions: boolean;
     readonly signal?: AbortSignalLike | undefined;
   },
 ): Promise<void> {
   const { stretches, hasVersions, signal } = rows;
-  const filled: readonly (readonly [SealedColumn, Held])[] = [
+  const filled: readonly (readonly [SealedColumn, ColumnContent])[] = [
     ['time', { kind: 'time' }],
     ...(hasVersions ? [['version', { kind: 'version' }] as const] : []),
     ...columns.map(({ id, type }) => [id, { kind: 'measure', columnId: id, type }] as const),
@@ -163,7 +163,7 @@ export async function fillTile(
 }
 
 interface Extract {
-  readonly stretches: readonly Stretch[];
+  readonly stretches: readonly RowPositionRange[];
   /** The number of rows that each series has in the ranges, in file order. */
   readonly rows: ReadonlyMap<number, number>;
 }
@@ -180,11 +180,11 @@ interface Extract {
  * An object without a summary is read in full. Throws EngineError and RunFailure.
  */
 export async function extractRows(
-  thread: { readonly engine: Engine | undefined; readonly summaries?: KeptSummaries },
+  thread: { readonly engine: Engine | undefined; readonly summaries?: SummaryCache },
   { resident: object, rows: request }: Pick<ObjectSource, 'resident' | 'rows'>,
   { hasVersions = false, ...options }: RunOptions & { readonly hasVersions?: boolean },
 ): Promise<ReturnType<SealedTile['open']>> {
-  const kept = thread.summaries ?? new KeptSummaries(nodeDisk, 0);
+  const kept = thread.summaries ?? new SummaryCache(nodeDisk, 0);
   const file = object.base ?? object;
   const found = await kept.read(file.path, { columns: [] }, (summary) => {
     if (summary === undefined) return undefined;
@@ -201,7 +201,7 @@ export async function extractRows(
     series: await seriesOf(assertDefined(engine, 'an engine'), object, options),
     stretches: [{ from: 0, until: file.rows }],
   };
-  const { series, stretches } = await withoutListed(extract, { engine, object, options });
+  const { series, stretches } = await withoutDeletedRows(extract, { engine, object, options });
   const rows = sumOf(stretches, ({ from, until }) => until - from);
   const bytes = cachedBytes({ rows, columns: object.columns });
   const tile = new SealedTile(object.table, object.columns, { bytes });
@@ -213,7 +213,7 @@ export async function extractRows(
 /** Finds the summary cells of the requested series and spans, and their row ranges. */
 function extractOf(summary: ObjectSummary, request: SnapshotRequest): Extract {
   const { series, spans, rows, spanNanos } = summary;
-  const passing = passingCells(wantedSeries(request), summary);
+  const passing = passingCells(requestedSeriesFilters(request), summary);
   let next = 0;
   const firstSpan = floorDiv(request.fromTime, spanNanos);
   const lastSpan = floorDiv(request.untilTime - 1n, spanNanos);

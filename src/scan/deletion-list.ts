@@ -11,7 +11,7 @@ import { listedRows, type ReadableObject } from '../magnetic/api.ts';
 import type { SealedSeries } from '../memory/api.ts';
 
 /** A range of consecutive row positions in an object. */
-export interface Stretch {
+export interface RowPositionRange {
   readonly from: number;
   readonly until: number;
 }
@@ -19,10 +19,10 @@ export interface Stretch {
 /** Rows of an object. The series are consecutive and cover the ranges exactly. */
 interface Extract {
   readonly series: readonly SealedSeries[];
-  readonly stretches: readonly Stretch[];
+  readonly stretches: readonly RowPositionRange[];
 }
 
-export async function withoutListed(
+export async function withoutDeletedRows(
   extract: Extract,
   from: { engine: Engine | undefined; object: ReadableObject; options: RunOptions },
 ): Promise<Extract> {
@@ -40,8 +40,8 @@ export async function withoutListed(
 }
 
 /** `gaps` must be in ascending order. */
-function without({ series, stretches }: Extract, gaps: readonly Stretch[]): Extract {
-  const kept: Stretch[] = [];
+function without({ series, stretches }: Extract, gaps: readonly RowPositionRange[]): Extract {
+  const kept: RowPositionRange[] = [];
   const counts = series.map(() => 0);
   let [gap, current, left] = [0, -1, 0];
   for (const stretch of stretches) {

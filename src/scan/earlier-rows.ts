@@ -87,12 +87,12 @@ export class EarlierRows {
       // Wait for writes that are still in flight to the frozen generation.
       await memory.freeze(generation);
       rows.forEach((row, at) => {
-        outcomes[at] = worse(outcomes[at], memory.fateIn(generation, row));
+        outcomes[at] = worse(outcomes[at], memory.outcomeIn(generation, row));
       });
     }
     return outcomes.map((outcome, at) => {
       return outcome === 'repeat'
-        ? worse(outcome, memory.fateIn(sources.active, rows[at]!))
+        ? worse(outcome, memory.outcomeIn(sources.active, rows[at]!))
         : outcome;
     });
   }

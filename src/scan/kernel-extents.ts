@@ -5,7 +5,7 @@
 import { larger, smaller, sumOf } from '../base/arithmetic.ts';
 import { KERNEL_STATES_MAX, SUMMED_CELLS } from '../base/limits/query.ts';
 import { SUMMARY_ROWS_PER_CELL_MIN } from '../magnetic/api.ts';
-import type { ObjectSource, Source } from './fragment/fragment.ts';
+import type { FragmentSource, ObjectSource } from './fragment/fragment.ts';
 import { columnsRead } from './kernel/map-columns.ts';
 import { type KernelAggregate, type ScanKernel, valueKeyOf } from './kernel/scan-kernel.ts';
 import { readsEdgesOnly } from './kernel/states/aggregate-states.ts';
@@ -16,7 +16,7 @@ import { cachedCells } from './object-cache/cached-object.ts';
 const ROWS_PER_SERIES = 1_000;
 
 /** Whether the rows are in this process's memory and will be read from there. */
-export function isInMemory(source: Source): boolean {
+export function isInMemory(source: FragmentSource): boolean {
   switch (source.kind) {
     case 'tile':
       return true;
@@ -119,12 +119,12 @@ const FILTER_CELLS = 2;
  * Estimates the cost of reading the sources, in cells read by a kernel. Tile rows are counted from
  * slice statistics, without reading them.
  */
-export function kernelCells(kernel: ScanKernel, sources: readonly Source[]): number {
+export function kernelCells(kernel: ScanKernel, sources: readonly FragmentSource[]): number {
   const { aggregated, filtered } = columnsRead(kernel);
   const bins = kernel.keys.filter(({ kind }) => kind === 'bin').length;
   const perRow = readsEdgesOnly(kernel) ? 0 : aggregated + bins + (filtered > 0 ? FILTER_CELLS : 0);
   const perSummed = (1 + kernel.keys.length + kernel.aggregates.length) * SUMMED_CELLS;
-  const cellsOf = (source: Source): number => {
+  const cellsOf = (source: FragmentSource): number => {
     switch (source.kind) {
       case 'tile': {
         const { rows, slices } = source.tile.statistics;
@@ -148,13 +148,13 @@ export function summedCells({ resident }: ObjectSource): number {
 }
 
 /** Returns an upper bound on the cells that are read to deduplicate overlapping tiles. */
-export function overlapCells(sources: readonly Source[]): number {
+export function overlapCells(sources: readonly FragmentSource[]): number {
   const tiles = sources.flatMap((source) => (source.kind === 'contest' ? source.tiles : []));
   return sumOf(tiles, ({ tile }) => tile.statistics.rows + SLICE_CELLS * tile.statistics.slices);
 }
 
 /** Returns the extents of the sources that this process reads. */
-export function extentsOf(sources: readonly Source[]): readonly Extent[] {
+export function extentsOf(sources: readonly FragmentSource[]): readonly Extent[] {
   return sources.flatMap((source) => {
     if (source.kind === 'tile') return source.tile.statistics;
     if (source.kind === 'object') return extentOf(source);

@@ -11,7 +11,7 @@
  */
 import { noOtherFields } from '../base/fast-paths.ts';
 import { TileReader, trimmedSnapshot } from '../memory/api.ts';
-import type { NearestRows, RowsFragment, Source } from './fragment/fragment.ts';
+import type { FragmentSource, NearestRows, RowsFragment } from './fragment/fragment.ts';
 import type { OpenTile } from './kernel/rows/open-tile.ts';
 import { RowSelection, type ScanFilters } from './kernel/rows/row-selection.ts';
 import { extentsOf, timesOf } from './kernel-extents.ts';
@@ -22,9 +22,9 @@ const FAR = Number.POSITIVE_INFINITY;
  * Returns the tiles of a fragment. For a top-N fragment most other rows are pruned, and sources
  * beyond the bound are not opened, which also avoids deduplicating them.
  */
-export async function wantedTiles(
+export async function openFragmentTiles(
   fragment: RowsFragment,
-  open: (sources: readonly Source[]) => Promise<readonly OpenTile[]>,
+  open: (sources: readonly FragmentSource[]) => Promise<readonly OpenTile[]>,
 ): Promise<readonly OpenTile[]> {
   const {
     sources,
@@ -38,7 +38,7 @@ export async function wantedTiles(
   noOtherFields(rest);
   if (filters === undefined || nearest === undefined) return await open(sources);
   const search = new Search(nearest);
-  const found = new Map<Source, readonly (() => OpenTile | undefined)[]>();
+  const found = new Map<FragmentSource, readonly (() => OpenTile | undefined)[]>();
   for (const source of sources.toSorted((a, b) => search.distanceOf(a) - search.distanceOf(b))) {
     if (!search.reaches(source)) break;
     const left = (await open([source])).map((tile) => search.read(tile, filters));
@@ -62,12 +62,12 @@ class Search {
     this.#sign = isNewestFirst ? -1 : 1;
   }
 
-  distanceOf(source: Source): number {
+  distanceOf(source: FragmentSource): number {
     const times = timesOf(extentsOf([source]));
     return this.#sign * Number((this.#sign > 0 ? times?.first : times?.last) ?? 0);
   }
 
-  reaches(source: Source): boolean {
+  reaches(source: FragmentSource): boolean {
     return this.#count > 0 && this.distanceOf(source) <= this.#bound;
   }
 

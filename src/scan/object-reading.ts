@@ -133,7 +133,7 @@ export function isWorthSharing(
   if (cells <= sharing.cellsMax || sharing.readers().length === 0) return false;
   if (objects.some(({ resident }) => cachedBytes(resident) > objectCache.bytesMax)) return false;
   // SQL reads only the few requested rows, whereas other processes would decode whole objects.
-  return !isSelective || objectCache.areWantedOften(objects);
+  return !isSelective || objectCache.areRequestedOften(objects);
 }
 
 /**

@@ -8,7 +8,7 @@
  * seen once (the Good-Turing estimate). At worst, each of these rows has a unique value.
  */
 import { type Slabs, sampledSnapshot } from '../memory/api.ts';
-import type { Source } from './fragment/fragment.ts';
+import type { FragmentSource } from './fragment/fragment.ts';
 import { openTile, TileDictionaries } from './fragment/read-fragment.ts';
 import { KernelRun } from './kernel/kernel-run.ts';
 import { type ScanKernel, valueKeyOf } from './kernel/scan-kernel.ts';
@@ -24,7 +24,7 @@ const SAMPLING_MARGIN_ROWS = 3;
 /** Returns undefined if there is no such key, or if the rows are few or not all in memory. */
 export function sampledValues(
   kernel: ScanKernel,
-  sources: readonly Source[],
+  sources: readonly FragmentSource[],
   slabs: Slabs,
 ): SampledValues | undefined {
   const key = valueKeyOf(kernel);

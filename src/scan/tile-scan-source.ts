@@ -17,7 +17,7 @@ import {
   type ScanCursor,
   type ScanSource,
 } from '../engine/api.ts';
-import { type Held, objectColumn } from '../magnetic/api.ts';
+import { type ColumnContent, objectColumn } from '../magnetic/api.ts';
 import { TileCursor, type TileSnapshot } from '../memory/api.ts';
 import type { RowsColumn, RowsFragment } from './fragment/fragment.ts';
 import type { OpenTile } from './kernel/rows/open-tile.ts';
@@ -76,7 +76,7 @@ export class TileScanSource implements ScanSource {
  * that read both.
  */
 export function hotRelation(
-  held: readonly Held[],
+  held: readonly ColumnContent[],
   snapshots: readonly TileSnapshot[],
   scanId: number,
 ): { readonly text: string; readonly scan: RowsFragment } {
@@ -93,7 +93,7 @@ export function hotRelation(
   };
 }
 
-function sourceOf(holds: Held): RowsColumn['source'] {
+function sourceOf(holds: ColumnContent): RowsColumn['source'] {
   return holds.kind === 'measure-name' ? { kind: 'measure_name' } : holds;
 }
 

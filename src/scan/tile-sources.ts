@@ -63,7 +63,7 @@ export interface SourcesDeps {
    */
   readonly cachedObjectOf?: (object: TileObject) => RemoteTile | undefined;
   /** Returns false only if the generation and the object certainly have no row in common. */
-  readonly mayMeet?: (generation: GenerationId, object: TileObject) => boolean;
+  readonly mayOverlap?: (generation: GenerationId, object: TileObject) => boolean;
 }
 
 /**
@@ -102,7 +102,7 @@ export function tileSources(
       const [fromTime, untilTime] = [span.from as Nanos, (span.to + 1n) as Nanos];
       return taken(deps.hotRows(generation, { ...request, fromTime, untilTime }));
     };
-    partitionByOverlap(sources, { plain, contests, mayMeet: deps.mayMeet, cut });
+    partitionByOverlap(sources, { plain, contests, mayOverlap: deps.mayOverlap, cut });
   }
   return { tiles: tiles.length, space, ...plain, contests };
 }
@@ -152,7 +152,7 @@ function inMemory(snapshot: MemorySource): readonly Source[] {
 interface Partitioning {
   readonly plain: { readonly hot: MemorySource[]; readonly objects: TileObject[] };
   readonly contests: Overlap[];
-  readonly mayMeet: SourcesDeps['mayMeet'];
+  readonly mayOverlap: SourcesDeps['mayOverlap'];
   /** Takes a snapshot of the requested rows of a generation within a time range. */
   readonly cut: (generation: GenerationId, span: TimeSpan) => MemorySource;
 }
@@ -163,7 +163,7 @@ interface Partitioning {
  */
 function partitionByOverlap(
   sources: readonly Source[],
-  { plain, contests, mayMeet = () => true, cut }: Partitioning,
+  { plain, contests, mayOverlap = () => true, cut }: Partitioning,
 ): void {
   /** For each overlapping source, the time range of the sources that it overlaps. */
   const overlapSpans = new Map<Source, TimeSpan>();
@@ -180,7 +180,7 @@ function partitionByOverlap(
     for (const other of sources) {
       const { object } = other;
       if (!intersects(generation.span, other.span) || generation === other) continue;
-      if (object !== undefined && !mayMeet(descriptor.generation, object)) continue;
+      if (object !== undefined && !mayOverlap(descriptor.generation, object)) continue;
       addOverlap(generation, other);
       addOverlap(other, generation);
     }

@@ -20,7 +20,7 @@ import {
   type BucketsOf,
   DirectoryBuckets,
   type DirectoryBucketsOf,
-  GivenBuckets,
+  RestrictedBuckets,
 } from '../substrate/buckets/api.ts';
 import type { ServerDeps } from './deps.ts';
 import type { DiskUsage } from './platform.ts';
@@ -50,7 +50,7 @@ export async function openBuckets(
     const rule = assertDefined(deps.storeRule, 'the rule of the store');
     const buckets = (account: string) => {
       const { accountId } = catalog.forAccount(account);
-      return new GivenBuckets(all, (bucket) => rule.allows(accountId, bucket));
+      return new RestrictedBuckets(all, (bucket) => rule.allows(accountId, bucket));
     };
     return { buckets, ownBuckets: undefined, close: () => all.close() };
   }

@@ -2,8 +2,8 @@
  * Reports clock skew between this member and the others, in the log and on /ready. Gateways detect
  * it independently (cluster/member-choice.ts).
  */
-import { CLOCK_LOOK_MS } from '../base/limits/cluster.ts';
-import { isOff } from '../cluster/api.ts';
+import { CLOCK_POLL_MS } from '../base/limits/cluster.ts';
+import { isSkewed } from '../cluster/api.ts';
 import type { ServerDeps } from './deps.ts';
 import type { Rows } from './rows.ts';
 
@@ -14,9 +14,9 @@ export function watchClock(
 ): () => void {
   if (clockAheadMs === undefined) return () => {};
   let wasOff = false;
-  return platform.timers.every(CLOCK_LOOK_MS, () => {
+  return platform.timers.every(CLOCK_POLL_MS, () => {
     const aheadMs = clockAheadMs();
-    const problem = isOff(aheadMs) ? skewMessage(aheadMs) : undefined;
+    const problem = isSkewed(aheadMs) ? skewMessage(aheadMs) : undefined;
     // Require two consecutive polls: after a pause, a member may receive heartbeats late once.
     const isFound = problem !== undefined && wasOff;
     wasOff = problem !== undefined;

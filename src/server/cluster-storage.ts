@@ -20,7 +20,7 @@ import {
   connectNats,
   type NatsSecurity,
   NatsSilent,
-  SERVER_SILENT,
+  SERVER_UNRESPONSIVE,
   type ServersState,
   STATE_UNKNOWN,
   type StreamServers,
@@ -156,7 +156,7 @@ function lostLog(open: Storage['openMetadataLog']): NonNullable<Storage['lostMet
 function explain(error: unknown, { servers }: ServersState): never {
   if (!(error instanceof NatsSilent)) throw error;
   const faults = [...servers].filter(([, { fault }]) => fault !== undefined);
-  const silent = faults.filter(([, { fault }]) => fault === SERVER_SILENT);
+  const silent = faults.filter(([, { fault }]) => fault === SERVER_UNRESPONSIVE);
   const named = silent.length > 0 ? silent : faults;
   const advice =
     named.length > 0

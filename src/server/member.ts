@@ -106,7 +106,7 @@ export async function startMember<L extends Listener>(
   const stores = await openStores(context, storage, self);
   const { catalog, magnetic, rows } = stores;
   const keys = credentials.keys.filter((key) => serves(key.accessKeyId));
-  await catalog.settleAccounts(keys.map((key) => callers.accountOf(key.accessKeyId)));
+  await catalog.migrateSharedDatabases(keys.map((key) => callers.accountOf(key.accessKeyId)));
   await callers.open(catalog, rows.catalogBarrier);
 
   const reading = openReading(context, stores, storage, disk);

@@ -11,7 +11,7 @@ import {
   MetadataDamaged,
   openMetadata,
   restartFromSnapshot,
-  restOfMetadata,
+  salvageMetadata,
 } from '../substrate/metadata/api.ts';
 import { LogCorruption, LogIncomplete } from '../substrate/wal/api.ts';
 import { METADATA_LOG } from './data-directory.ts';
@@ -61,7 +61,7 @@ async function renew({ logger }: ServerDeps, storage: Storage, cause: Error): Pr
   const { lostMetadataLog, objects } = storage;
   if (lostMetadataLog === undefined) throw cause;
   const records = await lostMetadataLog.records();
-  const rest = await restOfMetadata({ ...shape, records, objects });
+  const rest = await salvageMetadata({ ...shape, records, objects });
   await lostMetadataLog.replace(rest.end);
   await restartFromSnapshot(
     await storage.openMetadataLog(),

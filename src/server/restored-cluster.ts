@@ -3,7 +3,7 @@
  * started afterwards.
  */
 import { clusterIdentity, type Identity } from '../backup/api.ts';
-import { MEMBER_BEAT_MS } from '../base/limits/cluster.ts';
+import { MEMBER_HEARTBEAT_MS } from '../base/limits/cluster.ts';
 import { UnusableDependency } from '../base/unusable-dependency.ts';
 import { type CatalogState, catalogModel } from '../catalog/api.ts';
 import { MEMBER_ROLE } from '../cluster/api.ts';
@@ -117,7 +117,7 @@ async function refuseUsed(
 ): Promise<void> {
   const members = new Set<string>();
   const stop = cluster?.bus.watch(MEMBER_ROLE, ({ member }) => members.add(member));
-  await systemTimers.sleep(5 * MEMBER_BEAT_MS);
+  await systemTimers.sleep(5 * MEMBER_HEARTBEAT_MS);
   stop?.();
   if (members.size > 0) {
     const names = [...members].sort().join(', ');

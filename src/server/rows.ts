@@ -18,8 +18,8 @@ import {
   ReadBarrier,
   type ReadFragments,
   ShardController,
-  ShardCopies,
   ShardLoads,
+  ShardReplicas,
 } from '../cluster/api.ts';
 import type { Clock } from '../host/clock.ts';
 import type { HttpPost } from '../host/http-post.ts';
@@ -36,7 +36,7 @@ import {
   type RecoverySummary,
 } from '../memory/api.ts';
 import type { MemberReport } from '../query/execute/api.ts';
-import type { Others } from '../scan/api.ts';
+import type { RemoteReaders } from '../scan/api.ts';
 import type { Logs } from '../substrate/wal/api.ts';
 import { SHARD_LOG, shardLogName } from './data-directory.ts';
 import { type ClusterUsage, clusterMetrics } from './metrics.ts';
@@ -51,7 +51,7 @@ export interface Rows {
   readonly peers: Peers | undefined;
   readonly catalogBarrier: CatalogBarrier | undefined;
   /** The other processes that hold and read rows; undefined for a single server. */
-  readonly others: Others | undefined;
+  readonly others: RemoteReaders | undefined;
   /** Names of the members whose RECORDS_FORMAT is lower; by default than that of mutations. */
   olderMembers(format?: number): readonly string[];
   /** Describes the processes that store rows. */
@@ -210,7 +210,7 @@ function shareShards(
   options: SharedRowsOptions & { readonly memory: MemoryStore },
 ) {
   const { shards, memory, catalog, self, logger, clock, timers } = options;
-  let copies: ShardCopies | undefined;
+  let copies: ShardReplicas | undefined;
   const isHeld = (shard: ShardId): boolean => copies?.isHeld(shard) === true;
   const all = Array.from({ length: shards }, (_, shard) => shard as ShardId);
   const loads = new ShardLoads(memory, clock);
@@ -226,7 +226,7 @@ function shareShards(
     self: { ...self, version: VERSION },
   });
   const deps = { logs, logName: shardLogName, memory, members, clock, timers, logger };
-  const ownCopies = new ShardCopies({ shards, ...deps });
+  const ownCopies = new ShardReplicas({ shards, ...deps });
   copies = ownCopies;
   const onDiverged = (shard: ShardId): void => ownCopies.reread(shard);
   const scheduler = new ShardController({ shards, catalog, metadataZone, onDiverged, ...deps });
@@ -266,7 +266,7 @@ function usageOf({
   readonly shards: number;
   readonly memory: MemoryStore;
   readonly members: Members;
-  readonly copies: ShardCopies;
+  readonly copies: ShardReplicas;
 }): ClusterUsage {
   const byZone = new Map<string, number>();
   for (const { member, isPresent } of members.all) {
@@ -286,7 +286,7 @@ function usageOf({
 }
 
 /** The largest lag of a local replica behind the position that its owner reported, in entries. */
-function entriesBehind(members: Members, memory: MemoryStore, copies: ShardCopies): number {
+function entriesBehind(members: Members, memory: MemoryStore, copies: ShardReplicas): number {
   const behind = members.present.flatMap(({ applied }) =>
     [...applied].map(([shard, reported]) =>
       copies.isHeld(shard) ? reported - memory.applied(shard) : 0,

@@ -13,7 +13,7 @@ import { QueryCommand } from '@aws-sdk/client-timestream-query';
 import { CreateDatabaseCommand } from '@aws-sdk/client-timestream-write';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { NATS_START_MS_MAX } from '../../src/base/limits/substrate.ts';
-import { findNatsServer, natsAnswers, spawnNats } from '../../src/cli/cluster/nats-server.ts';
+import { findNatsServer, spawnNats, waitForNats } from '../../src/cli/cluster/nats-server.ts';
 import { freePorts } from '../../src/cli/processes/free-ports.ts';
 import { nodeDisk } from '../../src/host/node-disk.ts';
 import { systemRandom } from '../../src/host/random.ts';
@@ -24,7 +24,7 @@ import {
   type NatsConnection,
   type NatsSecurity,
 } from '../../src/substrate/nats/api.ts';
-import { doubtsAbout } from '../../src/substrate/nats/doubts.ts';
+import { durabilityWarnings } from '../../src/substrate/nats/durability-warnings.ts';
 import { ServerTrust } from '../../src/substrate/nats/server-trust.ts';
 import { openS3Objects } from '../../src/substrate/objects/api.ts';
 import { type Authority, newAuthority } from '../support/certificates.ts';
@@ -93,7 +93,7 @@ async function startServer(settings: string, monitoring = 'http'): Promise<NatsS
     server.stderr?.resume();
     servers.push(server);
     if (monitoring === 'http') {
-      expect(await natsAnswers(server, { client, monitor, cluster: 0 }, '/varz')).toBe(true);
+      expect(await waitForNats(server, { client, monitor, cluster: 0 }, '/varz')).toBe(true);
     }
     return server;
   };
@@ -206,7 +206,7 @@ it('the monitoring of a NATS server is found with TLS and without', async () => 
     names,
   });
   const monitors = servers.map(({ monitor }) => monitor);
-  const doubts = await doubtsAbout(monitors, { server_name: 'x', version: '9.0.0' }, trust);
+  const doubts = await durabilityWarnings(monitors, { server_name: 'x', version: '9.0.0' }, trust);
   expect(doubts).toHaveLength(2);
   expect(doubts.join()).not.toContain('nothing answers');
 });
@@ -283,7 +283,7 @@ describe('a cluster whose NATS servers have TLS and users', () => {
       );
     }
     member = await parts.startProcess('member-a', 'a', [...all, '--accept-loss']);
-    expect(member.log()).toContain('metadata are lost; going on with those that are left');
+    expect(member.log()).toContain('metadata are lost; continuing with what remains');
     await parts.startProcess('member-b', 'b', all);
     expect(await objects.get(key)).toBeDefined();
     objects.close();

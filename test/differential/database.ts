@@ -31,8 +31,8 @@ import {
   FragmentRunner,
   fragmentRunnerMetrics,
   ObjectCache,
-  type Others,
   Overlaps,
+  type RemoteReaders,
   remoteFragmentMetrics,
   SIZE_THRESHOLDS,
   type SizeThresholds,
@@ -146,7 +146,7 @@ export class Database {
     for (const tile of catalog.state.tiles.within(id)) {
       if (tile.active === undefined) continue;
       await this.#maintenance.between((work) =>
-        cut ? work.relieve(tile.id) : work.seal(tile.id, { roll: true }),
+        cut ? work.flushHotRows(tile.id) : work.seal(tile.id, { roll: true }),
       );
     }
   }
@@ -223,7 +223,8 @@ export class Database {
       metrics: fragmentRunnerMetrics(createRegistry()),
       hot: { catalog, isHeld: () => true },
     });
-    const readFragments: Others['readHere'] = (request, signal) => runner.run(request, signal);
+    const readFragments: RemoteReaders['readHere'] = (request, signal) =>
+      runner.run(request, signal);
     const alone = { ...stores, olderMembers: () => [], told: async () => {} };
     return createQueryService({
       ...stores,
@@ -249,9 +250,9 @@ export class Database {
 }
 
 /** A cluster in which this member holds no hot rows, and two other processes read for it. */
-function clusterOf(read: Others['readHere']) {
+function clusterOf(read: RemoteReaders['readHere']) {
   const readers = ['first', 'second'];
-  const others: Others = {
+  const others: RemoteReaders = {
     shards: 1,
     readers,
     pass: async () => new Map([[0 as ShardId, 0 as LogIndex]]),

@@ -16,17 +16,13 @@ import { QUERY_PAGE_BYTES_MAX } from '../../src/base/limits/query.ts';
 import { createLogger } from '../../src/host/logger.ts';
 import type { Timers } from '../../src/host/timers.ts';
 import { writeThreadCounter } from '../../src/http/metrics.ts';
-import { planSeal } from '../../src/maintenance/seal-order.ts';
-import type {
-  FromSealThread,
-  SealOrder,
-  ToSealThread,
-} from '../../src/maintenance/seal-protocol.ts';
+import { planSeal } from '../../src/maintenance/plan-seal.ts';
+import type { FromSealThread, SealJob, ToSealThread } from '../../src/maintenance/seal-protocol.ts';
 import { ThreadSealer } from '../../src/maintenance/sealer.ts';
 import type { TileSnapshot } from '../../src/memory/api.ts';
 import { QueryWorker } from '../../src/query/execute/run/query-worker.ts';
-import type { FromWorker, ToWorker } from '../../src/query/execute/run/room-protocol.ts';
 import type { SqlStatement, Work } from '../../src/query/execute/run/statement.ts';
+import type { FromWorker, ToWorker } from '../../src/query/execute/run/worker-protocol.ts';
 import type { Fragment, GroupsFragment } from '../../src/scan/api.ts';
 import { generationsOf, WHOLE_PLANE } from '../../src/tiles/api.ts';
 import { newIngest } from '../support/new-ingest.ts';
@@ -223,7 +219,7 @@ test('the sealing thread understands all, and is understood', async () => {
   };
   const plan = planSeal({ table: table(), tile, snapshots });
   for (let round = 0; round < ROUNDS; round++) {
-    const order = plan.order(magnetic, 1_000_000) as SealOrder;
+    const order = plan.order(magnetic, 1_000_000) as SealJob;
     const decoded = { table: table().id, bytesMax: 2 ** 24 };
     const { written } = await sealer.seal({ ...order, decoded });
     expect(written).toMatchObject([{ rows: 100 }]);

@@ -1,8 +1,8 @@
 /** Seals in this process and thread, with an engine that the caller provides. */
 import type { Engine } from '../../src/engine/api.ts';
-import type { SealOrder, SealResult } from '../../src/maintenance/seal-protocol.ts';
+import type { SealJob, SealResult } from '../../src/maintenance/seal-protocol.ts';
 import type { Sealer } from '../../src/maintenance/sealer.ts';
-import { writeOrder } from '../../src/maintenance/write-order.ts';
+import { writeSealJob } from '../../src/maintenance/write-seal-job.ts';
 import type { Slabs } from '../../src/memory/api.ts';
 
 export class InPlaceSealer implements Sealer {
@@ -15,8 +15,8 @@ export class InPlaceSealer implements Sealer {
     this.#slabs = slabs;
   }
 
-  async seal(order: SealOrder): Promise<SealResult> {
-    const sealing = writeOrder(this.#engine, this.#slabs, order);
+  async seal(order: SealJob): Promise<SealResult> {
+    const sealing = writeSealJob(this.#engine, this.#slabs, order);
     this.#sealing = sealing.catch(() => {});
     return await sealing;
   }

@@ -7,7 +7,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type Heartbeat, NatsBus } from '../../src/substrate/bus/api.ts';
 import { openGuardedStream } from '../../src/substrate/metadata/api.ts';
 import { connectNats, type NatsConnection } from '../../src/substrate/nats/api.ts';
-import { doubtsAbout } from '../../src/substrate/nats/doubts.ts';
+import { durabilityWarnings } from '../../src/substrate/nats/durability-warnings.ts';
 import { type ServersState, watchNatsServers } from '../../src/substrate/nats/watch-servers.ts';
 import { JetStreamLogs } from '../../src/substrate/wal/api.ts';
 import { describeBus } from '../support/bus-contract.ts';
@@ -158,7 +158,7 @@ describe('a stream that an operator has changed', () => {
 it('servers that may lose acknowledged rows are named, and those that do not tell', async () => {
   const { info } = await servers.connect();
   const silent = 'http://127.0.0.1:1';
-  const doubts = await doubtsAbout([...servers.monitors, silent], info!);
+  const doubts = await durabilityWarnings([...servers.monitors, silent], info!);
   const what = info?.version.startsWith('2.9.')
     ? /^the NATS server [abc] has version 2\.9\.\d+, which can lose .* by 2\.12\.15 or newer$/
     : /^the NATS server [abc] acknowledges rows before they are on its disk.*sync_interval: always/;

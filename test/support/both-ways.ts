@@ -13,11 +13,11 @@ import { createRegistry } from '../../src/host/metrics.ts';
 import { nodeDisk } from '../../src/host/node-disk.ts';
 import { systemTimers } from '../../src/host/timers.ts';
 import {
-  KeptSummaries,
   type MagneticStore,
   objectLayout,
   objectsRelation,
   positionsStatement,
+  SummaryCache,
   summariseObject,
   writeObject,
 } from '../../src/magnetic/api.ts';
@@ -27,30 +27,30 @@ import {
   prepareShared,
   prepareStatement,
 } from '../../src/query/execute/prepare/prepare-statement.ts';
-import { RowsElsewhere } from '../../src/query/execute/prepare/rows-elsewhere.ts';
+import { RemoteRowFetcher } from '../../src/query/execute/prepare/remote-row-fetcher.ts';
 import { ScannedTable } from '../../src/query/execute/prepare/scanned-table.ts';
+import { searchFragments } from '../../src/query/execute/run/scan-placement.ts';
 import { type Statement, withRead } from '../../src/query/execute/run/statement.ts';
 import { ThreadRun } from '../../src/query/execute/run/thread-run.ts';
-import { searchFragments } from '../../src/query/execute/run/who-reads.ts';
 import { registerFunctions } from '../../src/query/functions/register-functions.ts';
 import {
   decodableObject,
   type Fragment,
   type FragmentResult,
   FragmentRunner,
+  type FragmentSource,
   fragmentRunnerMetrics,
   type GroupsFragment,
   hotRelation,
   measuresOf,
   ObjectCache,
-  type Others,
   Overlaps,
   openRows,
   type ReadingThread,
+  type RemoteReaders,
   type RowsFragment,
   readFragment,
   remoteFragmentMetrics,
-  type Source,
   splitFragment,
   TileDictionaries,
   TileScanSource,
@@ -83,7 +83,7 @@ const EVERYTHING = { fromTime: -(2n ** 63n) as Nanos, untilTime: (2n ** 63n - 1n
 
 export class BothWays {
   readonly #engine: Engine;
-  readonly #summaries = new KeptSummaries(nodeDisk, SUMMARIES_KEPT_BYTES_MAX);
+  readonly #summaries = new SummaryCache(nodeDisk, SUMMARIES_KEPT_BYTES_MAX);
   readonly #magnetic: MagneticStore;
   readonly #objectCache = new WeakMap<IngestWorld, ObjectCache>();
 
@@ -249,13 +249,13 @@ export class BothWays {
     const parts = this.#parts(world);
     const runner = this.#runner(world, parts.objectCache);
     const happenings = [meanwhile];
-    const send: Others['readHere'] = async (request, signal) => {
+    const send: RemoteReaders['readHere'] = async (request, signal) => {
       const answer = await runner.run(request, signal);
       await happenings.pop()?.();
       return answer;
     };
     const due = new Map([[0 as ShardId, 0 as LogIndex]]);
-    const others: Others = {
+    const others: RemoteReaders = {
       shards: 1,
       readers: [],
       pass: async () => due,
@@ -264,7 +264,7 @@ export class BothWays {
       holdersOf: () => ['holder'],
       send: (_, request, signal) => send(request, signal),
     };
-    const elsewhere = new RowsElsewhere({
+    const elsewhere = new RemoteRowFetcher({
       ...world,
       others,
       due,
@@ -531,7 +531,7 @@ async function dividedScan<P extends Fragment>(
 async function groupsOf(
   thread: ReadingThread,
   part: GroupsFragment,
-  tiles: readonly Source[],
+  tiles: readonly FragmentSource[],
 ): Promise<readonly Uint8Array[]> {
   const signal = new AbortController().signal;
   const around = { turn: async () => {}, signal };

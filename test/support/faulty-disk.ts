@@ -34,7 +34,7 @@ export type DiskOperation =
   | 'link'
   | 'remove'
   | 'list'
-  | 'syncFolder';
+  | 'syncDirectory';
 
 export type Loss = 'everything' | 'nothing' | 'after-a-point' | 'torn';
 
@@ -155,7 +155,7 @@ export class FaultyDisk implements Disk {
   }
 
   syncDirectory(folder: string): Promise<void> {
-    return this.#perform('syncFolder', () => {
+    return this.#perform('syncDirectory', () => {
       const last = this.#journal.findLastIndex((change) => change.folders.includes(folder));
       this.#makeDurable(last + 1);
     });

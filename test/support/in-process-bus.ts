@@ -37,7 +37,7 @@ export class InProcessBus implements Bus {
   async request(request: BusRequest): Promise<Uint8Array> {
     this.#requireOpen();
     if (this.#pending >= BUS_REQUESTS_MAX) {
-      throw new BusError('overloaded', `${this.#pending} requests wait for a reply`);
+      throw new BusError('overloaded', `${this.#pending} requests are already in flight`);
     }
     const handler = this.#choose(request);
     this.#pending += 1;

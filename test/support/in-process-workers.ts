@@ -2,12 +2,12 @@
 import { SUMMARIES_KEPT_BYTES_MAX } from '../../src/base/limits/query.ts';
 import type { Engine } from '../../src/engine/api.ts';
 import { nodeDisk } from '../../src/host/node-disk.ts';
-import { KeptSummaries } from '../../src/magnetic/api.ts';
+import { SummaryCache } from '../../src/magnetic/api.ts';
 import type { LentMemory, MemoryStore, TileImage } from '../../src/memory/api.ts';
-import type { EncodedPage, PageSource } from '../../src/query/execute/run/room-protocol.ts';
 import type { Statement, Work } from '../../src/query/execute/run/statement.ts';
 import { ThreadRun } from '../../src/query/execute/run/thread-run.ts';
 import type { QueryPool } from '../../src/query/execute/run/worker-pool.ts';
+import type { EncodedPage, PageSource } from '../../src/query/execute/run/worker-protocol.ts';
 import {
   type DecodableObject,
   type Fragment,
@@ -35,7 +35,7 @@ export class InProcessWorkers implements QueryPool {
   readonly #options: InProcessOptions;
 
   constructor(engine: Engine, { slabs }: MemoryStore, options: InProcessOptions) {
-    const summaries = new KeptSummaries(nodeDisk, SUMMARIES_KEPT_BYTES_MAX);
+    const summaries = new SummaryCache(nodeDisk, SUMMARIES_KEPT_BYTES_MAX);
     this.workers = options.workers;
     this.#thread = { engine, slabs, dictionaries: new TileDictionaries(), summaries };
     this.#options = options;

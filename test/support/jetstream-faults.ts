@@ -8,8 +8,8 @@ import { setImmediate } from 'node:timers/promises';
 import type { Clock } from '../../src/host/clock.ts';
 import type { Random } from '../../src/host/random.ts';
 import type { Timers } from '../../src/host/timers.ts';
-import type { AnnouncedLane } from '../../src/substrate/wal/jetstream-heard.ts';
 import type { Lane, LaneView, StoredMessage } from '../../src/substrate/wal/jetstream-lane.ts';
+import type { RepublishingLane } from '../../src/substrate/wal/jetstream-lane-cache.ts';
 
 /** A clock that advances as soon as no task can continue without waiting. */
 export class VirtualTime implements Clock, Timers {
@@ -77,7 +77,7 @@ export class VirtualTime implements Clock, Timers {
   }
 }
 
-export class FaultyLane implements Lane, AnnouncedLane {
+export class FaultyLane implements Lane, RepublishingLane {
   readonly name: string;
   readonly leader: LaneView;
   readonly #time: VirtualTime;

@@ -12,9 +12,9 @@ import { promisify } from 'node:util';
 import {
   findNatsServer,
   type NatsPorts,
-  natsAnswers,
   natsConfiguration,
   spawnNats,
+  waitForNats,
 } from '../../src/cli/cluster/nats-server.ts';
 import { freePorts } from '../../src/cli/processes/free-ports.ts';
 import { connectNats, type NatsConnection } from '../../src/substrate/nats/api.ts';
@@ -196,7 +196,7 @@ class Server {
 
   async answers(path: '/healthz' | '/varz'): Promise<void> {
     const { zone, ports } = this.#options;
-    if (this.#child !== undefined && (await natsAnswers(this.#child, ports, path))) return;
+    if (this.#child !== undefined && (await waitForNats(this.#child, ports, path))) return;
     throw new Error(`the NATS server of zone ${zone} did not get ready:\n${this.log}`);
   }
 }

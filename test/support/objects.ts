@@ -5,7 +5,7 @@ import { textLiteral } from '../../src/base/sql-quotes.ts';
 import { TableSchema } from '../../src/catalog/api.ts';
 import { type Engine, openEngine, readRows, type VectorValue } from '../../src/engine/api.ts';
 import {
-  type Held,
+  type ColumnContent,
   type ObjectContents,
   type ObjectLayout,
   type ObjectsRead,
@@ -95,7 +95,7 @@ export async function written(
   return { path, rows: contents.rows, contents };
 }
 
-export function heldBy(layout: ObjectLayout): readonly Held[] {
+export function heldBy(layout: ObjectLayout): readonly ColumnContent[] {
   return layout.map(({ holds }) => holds);
 }
 

@@ -129,7 +129,7 @@ export async function startTessera(options: StartOptions = {}): Promise<Tessera>
       const code = await end('SIGTERM');
       // Node 20 loses the code if a thread still computes (src/host/end-process.ts).
       const isLost = child.signalCode === 'SIGKILL' && !('execve' in process);
-      const hasStopped = /"msg":"(stopped|a part does not stop in time; ending without it)"/;
+      const hasStopped = /"msg":"(stopped|a component did not stop in time; exiting anyway)"/;
       return isLost && hasStopped.test(output.stderr) ? 0 : code;
     },
     dispose: async () => {

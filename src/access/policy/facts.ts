@@ -10,7 +10,7 @@ export type FactKey = string & { readonly brand: 'FactKey' };
 export type Facts = (key: FactKey) => readonly string[] | undefined;
 
 /** An authorization request to evaluate against policies. */
-export interface Asked {
+export interface AccessRequest {
   readonly accountId: string;
   readonly action: string;
   /** The resource part of an ARN, or `*` (base/caller.ts). */

@@ -12,8 +12,8 @@
  */
 import { VERDICTS_REMEMBERED_MAX } from '../../base/limits/access.ts';
 import type { Condition } from './conditions.ts';
-import { type Asked, isOfRequest, isOfResource } from './facts.ts';
-import { fitsAction, type Policy, type Statement } from './policy.ts';
+import { type AccessRequest, isOfRequest, isOfResource } from './facts.ts';
+import { matchesAction, type Policy, type Statement } from './policy.ts';
 
 /** `out-of-bounds`: the policies allow it, but the user's permissions boundary does not. */
 export type Verdict = 'allowed' | 'denied' | 'not-allowed' | 'out-of-bounds';
@@ -47,14 +47,14 @@ export class Permissions {
     );
   }
 
-  judge(request: Asked): Verdict {
+  judge(request: AccessRequest): Verdict {
     const result = this.#evaluate(request);
     if (result !== 'allowed' || this.#boundary === undefined) return result;
     const within = this.#boundary.judge(request);
     return within === 'not-allowed' ? 'out-of-bounds' : within;
   }
 
-  #evaluate(request: Asked): Verdict {
+  #evaluate(request: AccessRequest): Verdict {
     const { verdict, open } = this.#decidedFor(request);
     let result = verdict;
     for (const { effect, conditions } of open) {
@@ -65,7 +65,7 @@ export class Permissions {
     return result;
   }
 
-  #decidedFor(request: Asked): Decided {
+  #decidedFor(request: AccessRequest): Decided {
     const basis = this.#usesTags ? request.state : this;
     let decided = this.#decided.get(basis);
     if (decided === undefined) {
@@ -81,7 +81,7 @@ export class Permissions {
     return now;
   }
 
-  #decide(request: Asked): Decided {
+  #decide(request: AccessRequest): Decided {
     let verdict: Verdict = 'not-allowed';
     const open: Decided['open'][number][] = [];
     for (const statement of this.#statements) {
@@ -97,9 +97,12 @@ export class Permissions {
 }
 
 /** Returns the per-request conditions, or undefined if the statement does not apply. */
-function conditionsLeft(statement: Statement, request: Asked): readonly Condition[] | undefined {
+function conditionsLeft(
+  statement: Statement,
+  request: AccessRequest,
+): readonly Condition[] | undefined {
   const { actions, isNotAction } = statement;
-  if (actions.some((pattern) => fitsAction(pattern, request.action)) === isNotAction)
+  if (actions.some((pattern) => matchesAction(pattern, request.action)) === isNotAction)
     return undefined;
   const all = [withinResources(statement, request), ...statement.conditions];
   const left = all.filter(({ keys }) => keys.some(isOfRequest));
@@ -108,7 +111,10 @@ function conditionsLeft(statement: Statement, request: Asked): readonly Conditio
 }
 
 /** Whether the resource is one of the statement's, which may have variables in their names. */
-function withinResources({ resources, isNotResource }: Statement, request: Asked): Condition {
+function withinResources(
+  { resources, isNotResource }: Statement,
+  request: AccessRequest,
+): Condition {
   const { accountId, action } = request;
   const names = namesOf(request);
   return {
@@ -121,7 +127,7 @@ function withinResources({ resources, isNotResource }: Statement, request: Asked
   };
 }
 
-function namesOf({ action, resource }: Asked): readonly string[] {
+function namesOf({ action, resource }: AccessRequest): readonly string[] {
   if (!IN_DATABASE.includes(action.toLowerCase())) return [resource];
   return [resource, resource.replace(/\/table\/.*$/s, '')];
 }

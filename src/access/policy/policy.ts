@@ -115,14 +115,14 @@ function actionPattern(action: string): TextPattern {
   }
   const pattern = new TextPattern(action.toLowerCase(), { wildcards: true, variables: false });
   const isOfTimestream = /^timestream:/i.test(action);
-  const fits = (name: string): boolean => fitsAction(pattern, `timestream:${name}`);
+  const fits = (name: string): boolean => matchesAction(pattern, `timestream:${name}`);
   if (isOfTimestream && !TIMESTREAM_ACTIONS.some(fits)) {
     throw new MalformedPolicy(`There is no action ${action}.`);
   }
   return pattern;
 }
 
-export function fitsAction(pattern: TextPattern, action: string): boolean {
+export function matchesAction(pattern: TextPattern, action: string): boolean {
   return pattern.matches(action.toLowerCase(), noFacts);
 }
 

@@ -8,7 +8,7 @@
  * a client chooses the region that it signs for. If that counted, every Deny could be evaded.
  */
 
-import type { Asked, FactKey } from './facts.ts';
+import type { AccessRequest, FactKey } from './facts.ts';
 import { MalformedPolicy } from './malformed-policy.ts';
 import { TextPattern } from './text-pattern.ts';
 
@@ -46,7 +46,10 @@ export class ResourcePattern {
     this.keys = [a, b, c].flatMap((part) => part?.keys ?? []);
   }
 
-  matches({ accountId, action, facts }: Omit<Asked, 'resource' | 'state'>, resource: string) {
+  matches(
+    { accountId, action, facts }: Omit<AccessRequest, 'resource' | 'state'>,
+    resource: string,
+  ) {
     const parts = this.#parts;
     if (parts === undefined) return true;
     if (resource === '*') return false;

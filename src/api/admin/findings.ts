@@ -11,8 +11,8 @@
 import type { Gauge } from 'prom-client';
 import {
   FINDINGS_FRESH_MS,
-  FINDINGS_LOOK_MS,
-  FINDINGS_WINDOW_LOOKS,
+  FINDINGS_POLL_MS,
+  FINDINGS_WINDOW_POLLS,
 } from '../../base/limits/time.ts';
 import { systemClock } from '../../host/clock.ts';
 import type { Registry } from '../../host/metrics.ts';
@@ -61,10 +61,10 @@ export class Findings {
   watch(timers: Pick<Timers, 'every'>): () => void {
     const look = async (): Promise<void> => {
       this.#samples.push(await this.look());
-      if (this.#samples.length > FINDINGS_WINDOW_LOOKS) this.#samples.shift();
+      if (this.#samples.length > FINDINGS_WINDOW_POLLS) this.#samples.shift();
     };
     void look();
-    return timers.every(FINDINGS_LOOK_MS, () => void look());
+    return timers.every(FINDINGS_POLL_MS, () => void look());
   }
 
   async look(): Promise<Sample> {

@@ -9,7 +9,7 @@ import { systemTimers } from '../../host/timers.ts';
 import type { Ingest } from '../../ingest/api.ts';
 import type { QueryService } from '../../query/execute/api.ts';
 import { influxEndpoints } from '../influx/endpoints.ts';
-import { questionRoutes } from '../influx/questions.ts';
+import { questionRoutes } from '../influx/ping-and-query.ts';
 import { prometheusEndpoints } from '../prometheus/endpoints.ts';
 import { trinoRoutes } from '../trino/endpoints.ts';
 import type { Access } from './access.ts';

@@ -30,7 +30,7 @@ import { planSeal, type ThreadSealer } from '../../maintenance/api.ts';
 import type { MemoryStore, TileSnapshot } from '../../memory/api.ts';
 import { generationsOf, type Tile, type TileObject } from '../../tiles/api.ts';
 import { timesIn } from './iceberg-schema.ts';
-import { RowsElsewhere, type RowsElsewhereOptions } from './rows-elsewhere.ts';
+import { RowsElsewhere, type RowsElsewhereOptions } from './remote-rows.ts';
 
 export interface TableFilesDeps {
   readonly catalog: Catalog;

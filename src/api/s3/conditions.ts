@@ -1,5 +1,5 @@
 /** Evaluates the preconditions of a conditional request. */
-import type { FileNote } from '../../substrate/buckets/api.ts';
+import type { FileMetadata } from '../../substrate/buckets/api.ts';
 import { S3Error } from './s3-error.ts';
 
 type Headers = Readonly<Record<string, string | undefined>>;
@@ -8,7 +8,7 @@ type Headers = Readonly<Record<string, string | undefined>>;
  * Returns false if the client's copy is current. Throws S3Error PreconditionFailed if the file is
  * not the expected one.
  */
-export function isWanted(headers: Headers, { etag, modifiedMs }: FileNote): boolean {
+export function isWanted(headers: Headers, { etag, modifiedMs }: FileMetadata): boolean {
   const { 'if-match': match, 'if-none-match': noneMatch } = headers;
   const seconds = Math.floor(modifiedMs / 1000);
   if (match !== undefined) {
@@ -21,7 +21,7 @@ export function isWanted(headers: Headers, { etag, modifiedMs }: FileNote): bool
 }
 
 /** Throws S3Error when the file must not be replaced or deleted. */
-export function admitChange(headers: Headers, present: FileNote | undefined): void {
+export function admitChange(headers: Headers, present: FileMetadata | undefined): void {
   const { 'if-match': match, 'if-none-match': noneMatch } = headers;
   if (noneMatch !== undefined && present !== undefined && isNamed(noneMatch, present.etag)) {
     throw failed('If-None-Match');
@@ -39,7 +39,10 @@ export function admitChange(headers: Headers, present: FileNote | undefined): vo
 }
 
 /** Whether the file is still the one that the client has partly read. */
-export function isSameFile(ifRange: string | undefined, { etag, modifiedMs }: FileNote): boolean {
+export function isSameFile(
+  ifRange: string | undefined,
+  { etag, modifiedMs }: FileMetadata,
+): boolean {
   if (ifRange === undefined) return true;
   if (/^(W\/)?"/.test(ifRange)) return ifRange === `"${etag}"`;
   return secondsOf(ifRange) === Math.floor(modifiedMs / 1000);

@@ -31,12 +31,12 @@ import { type BegunRequest, RequestOrder } from '../../host/request-order.ts';
 import { isSentAgain } from '../../host/sent-again.ts';
 import { nextTurn, systemTimers } from '../../host/timers.ts';
 import type { OwnCertificate } from '../../host/tls/certificate.ts';
-import type { MemberAnswer } from '../../http/ask-member.ts';
 import { BodyBuffers } from '../../http/body-buffers.ts';
 import { Cancellation } from '../../http/cancellation.ts';
 import { claimOf, isForRoot, originOf, signedRequest, targetOf } from '../../http/claim-of.ts';
 import { HttpServer, type HttpServerOptions } from '../../http/http-server.ts';
 import { inTime } from '../../http/in-time.ts';
+import type { MemberResponse } from '../../http/proxy-to-member.ts';
 import { decode, discardBody, encodingOf, readBody, readRawBody } from '../../http/read-body.ts';
 import {
   CONTENT_TYPE,
@@ -320,7 +320,7 @@ export class ApiServer {
     gateway: Gateway,
     request: IncomingMessage,
     response: ServerResponse,
-  ): Promise<MemberAnswer> {
+  ): Promise<MemberResponse> {
     const body = await readBody(request, this.#bodies, {
       bytesMax: request.url === '/' ? REQUEST_BODY_BYTES_MAX : REMOTE_WRITE_BODY_BYTES_MAX,
       ownEncoding: request.headers['content-encoding'],

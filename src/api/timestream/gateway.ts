@@ -21,8 +21,8 @@ import type { Member, MemberChoice } from '../../cluster/api.ts';
 import type { Clock } from '../../host/clock.ts';
 import type { Outgoing } from '../../host/outgoing.ts';
 import type { Timers } from '../../host/timers.ts';
-import { askMember, type MemberAnswer, type Outcome } from '../../http/ask-member.ts';
 import type { GatewayMetrics } from '../../http/metrics.ts';
+import { type MemberResponse, type Outcome, proxyToMember } from '../../http/proxy-to-member.ts';
 import { unknownOperation } from '../../http/respond.ts';
 import { mayRepeat } from './may-repeat.ts';
 
@@ -59,12 +59,12 @@ export class Gateway {
   }
 
   /** Throws ServiceUnavailableException if no member responds. */
-  async forward(call: Call): Promise<MemberAnswer> {
+  async forward(call: Call): Promise<MemberResponse> {
     const { members, clock, timers } = this.#options;
     if (call.request.url?.startsWith(INNER_PATHS)) throw unknownOperation();
     const untilMs = clock.elapsedMs() + WRITE_ANSWER_MS_MAX;
     const asked = new Set<string>();
-    let refusal: MemberAnswer | undefined;
+    let refusal: MemberResponse | undefined;
     let breaks = 0;
     let earlier = this.#earlier(call);
     while (!call.signal.aborted) {
@@ -116,7 +116,7 @@ export class Gateway {
     // The member may be closing a keep-alive connection right now, which would leave it unknown
     // whether the request was received.
     const use = isRepeatable ? 'kept' : 'single';
-    const { outcome, hangUp } = askMember(member.url, request, { body, outgoing, use });
+    const { outcome, hangUp } = proxyToMember(member.url, request, { body, outgoing, use });
     let isSilent = false;
     const giveUp = (): void => {
       isSilent = true;

@@ -7,7 +7,6 @@ import type { CallerOf } from '../../access/api.ts';
 import type { ShardId, TableId } from '../../base/brand.ts';
 import { ServiceError } from '../../base/errors.ts';
 import {
-  answerCommonRequest,
   COMMON_ROWS_VERSION,
   isMemberToken,
   MEMBER_CALL_PATH,
@@ -17,6 +16,7 @@ import {
   MEMBER_WRITE_PATH,
   outcomeToJson,
   type ReadFragments,
+  serveCommonRequest,
   serveFragments,
 } from '../../cluster/api.ts';
 import type { HttpPage, HttpRoute, RequestHead } from '../../host/http-route.ts';
@@ -44,7 +44,7 @@ export function memberRoutes(handlers: MemberHandlers, token: string): readonly 
     route(token, MEMBER_ROWS_PATH, async (body, { query }, signal) => {
       checkForm(query.get('version'), COMMON_ROWS_VERSION);
       return page(
-        await answerCommonRequest(body, signal(), opened(handlers.readFragments)),
+        await serveCommonRequest(body, signal(), opened(handlers.readFragments)),
         BYTES_TYPE,
       );
     }),

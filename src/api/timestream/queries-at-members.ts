@@ -5,7 +5,7 @@
 import type { Caller } from '../../base/caller.ts';
 import { ServiceError } from '../../base/errors.ts';
 import type { Peers } from '../../cluster/api.ts';
-import type { QueryAnswer, QueryRequest, QueryService } from '../../query/execute/api.ts';
+import type { QueryRequest, QueryResult, QueryService } from '../../query/execute/api.ts';
 import { queryIdOf } from './at-its-member.ts';
 
 /** Another member's response to the Query operation. */
@@ -59,7 +59,7 @@ export function queriesAtMembers(
 
 type Asking = Pick<QueryRequest, 'signal'> & { readonly caller: Pick<Caller, 'accessKeyId'> };
 
-function answerOf(body: Uint8Array): QueryAnswer {
+function answerOf(body: Uint8Array): QueryResult {
   const output = JSON.parse(Buffer.from(body).toString()) as QueryOutput;
   const { ProgressPercentage, CumulativeBytesScanned } = output.QueryStatus;
   return {

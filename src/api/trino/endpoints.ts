@@ -16,7 +16,7 @@ import { TRINO_CALL_WAIT_MS_MAX } from '../../base/limits/requests.ts';
 import type { HttpPage, HttpRoute, RequestHead } from '../../host/http-route.ts';
 import { randomId } from '../../host/random-id.ts';
 import { CATALOG } from '../../query/analyse/api.ts';
-import type { QueryAnswer, QueryService } from '../../query/execute/api.ts';
+import type { QueryResult, QueryService } from '../../query/execute/api.ts';
 import {
   admissionError,
   type EndpointContext,
@@ -207,7 +207,7 @@ async function page(call: Call, { session, sql, nextToken }: Wanted): Promise<Ht
   }
 }
 
-function answerOf(found: QueryAnswer, head: RequestHead, isPrecise: boolean): Answer {
+function answerOf(found: QueryResult, head: RequestHead, isPrecise: boolean): Answer {
   const columns = JSON.parse(found.columnInfo) as readonly { Name: string; Type: WireType }[];
   const types = columns.map(({ Type }) => trinoType(Type, isPrecise));
   const rows = JSON.parse(`[${Buffer.from(found.rows).toString()}]`) as { Data: Datum[] }[];

@@ -3,7 +3,7 @@
 // --- members of a cluster ---
 
 /** Interval between the heartbeats of a member. */
-export const MEMBER_BEAT_MS = 100;
+export const MEMBER_HEARTBEAT_MS = 100;
 /**
  * Heartbeat timeout, after which other members take over a member's shards. Writes therefore stall
  * for less than a second when a zone is lost. A member that was merely busy loses its shards, but
@@ -43,7 +43,7 @@ export const FORWARDED_WRITE_MS_MAX = 2000;
  * Timeout for an owner's response, which usually takes less than a millisecond. The request is then
  * retried, at the same owner or its successor.
  */
-export const OWNER_ANSWER_MS_MAX = 500;
+export const OWNER_RESPONSE_MS_MAX = 500;
 /** Time that a request for the next page waits for a member that has become silent. */
 export const QUERY_SILENCE_MS_MAX = 5000;
 /**
@@ -51,7 +51,7 @@ export const QUERY_SILENCE_MS_MAX = 5000;
  * then reads from another member. A replica lags for many seconds after its NATS server is
  * partitioned.
  */
-export const COPY_LAG_MS_MAX = 1000;
+export const REPLICA_LAG_MS_MAX = 1000;
 /**
  * Time that a query waits for rows whose owner has failed or cannot confirm its ownership. A NATS
  * leader election takes up to nine seconds, during which no owner can. Writes wait equally long.
@@ -64,7 +64,7 @@ export const READ_BARRIER_MS_MAX = 12_000;
  */
 export const CLOCK_OFF_MS_MAX = 60_000;
 /** Interval at which a member compares its clock with those of the others. */
-export const CLOCK_LOOK_MS = 1000;
+export const CLOCK_POLL_MS = 1000;
 
 // --- queries of a cluster ---
 

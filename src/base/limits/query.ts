@@ -21,11 +21,11 @@ export const QUERY_DURATION_MS_MAX = 3_600_000;
  * differ only in constants share an entry. Longer statements, or those with more constants, rarely
  * repeat.
  */
-export const FORMS_KEPT_MAX = 500;
+export const PLAN_CACHE_ENTRIES_MAX = 500;
 /** Maximum characters of a statement in the plan cache. */
-export const FORM_CHARS_MAX = 8192;
+export const PLAN_CACHE_CHARS_MAX = 8192;
 /** Maximum constants of a statement in the plan cache. */
-export const FORM_CONSTANTS_MAX = 100;
+export const PLAN_CACHE_CONSTANTS_MAX = 100;
 /**
  * Time after which a request for a running query returns an empty page and a token. The Java SDK
  * closes a connection after 30 seconds. @public
@@ -47,7 +47,7 @@ export const QUERIES_RUNNING_PER_WORKER = 2;
  * Time that a query may queue for a worker before it fails with ThrottlingException, which SDKs
  * retry. It does not apply once the query is running. @public
  */
-export const QUERY_LINE_MS_MAX = 2000;
+export const QUERY_QUEUE_MS_MAX = 2000;
 /** Queries that wait for a worker. @public */
 export const QUERIES_WAITING_MAX = 256;
 /**
@@ -162,7 +162,7 @@ export const STEP_TEXT_BYTES_MAX = 256 * 1024 * 1024;
  * Size up to which a value is built without checking free memory. One vector of 2048 such values
  * takes at most 32 MB.
  */
-export const VALUE_BYTES_UNASKED = 16 * 1024;
+export const VALUE_BYTES_UNCHECKED = 16 * 1024;
 /**
  * Memory that the process may use beyond the limit of its queries: results being sent, the workers'
  * own objects, and pages that the allocator holds back.

@@ -103,7 +103,7 @@ export const DISK_WRITES_SHARE_MIN = 0.5;
  * Interval at which the free space is checked, which takes 60 µs. A disk takes longer than this to
  * fill the reserve.
  */
-export const DISK_LOOK_MS = 100;
+export const DISK_POLL_MS = 100;
 /** Granularity of the spill limit, because each change has to be applied to DuckDB. */
 export const SPILL_STEP_BYTES = 4 * 1024 * 1024;
 

@@ -32,20 +32,20 @@ export const CLOCK_WARNING_EVERY_MS = 3_600_000;
 /**
  * Interval at which a starting server polls the process that holds the lock, even a stopped one.
  */
-export const LOCK_LOOK_EVERY_MS = 500;
+export const LOCK_POLL_MS = 500;
 /**
  * Time to wait for a killed process to exit. It suffices even for hundreds of gigabytes of memory.
  */
 export const LOCK_ENDING_MS_MAX = 60_000;
 /** Consecutive heartbeats that may fail for lack of disk space or file descriptors: one minute. */
-export const LOCK_BEATS_FAILED_MAX = 30;
+export const LOCK_HEARTBEATS_FAILED_MAX = 30;
 
 // --- findings: what is wrong with a process ---
 
 /** Interval between health checks. */
-export const FINDINGS_LOOK_MS = 30_000;
+export const FINDINGS_POLL_MS = 30_000;
 /** Number of health checks over which counters are compared: ten minutes. */
-export const FINDINGS_WINDOW_LOOKS = 20;
+export const FINDINGS_WINDOW_POLLS = 20;
 /** Maximum age of a cached health check for /ready, which load balancers poll every second. */
 export const FINDINGS_FRESH_MS = 5000;
 /** Time that `tessera doctor` waits for a process to answer. */

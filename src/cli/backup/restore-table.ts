@@ -14,7 +14,7 @@ import { isoTime, MACHINE, type OpenBackup, selectPoint } from '../../server/ope
 import { type SealedTables, sealTables } from '../../server/sealed-tables.ts';
 import { storedIn } from '../../tiles/api.ts';
 import { callOperation } from '../call-operation.ts';
-import { findServer, type ServerAddress, tellTarget, writeClient } from '../client.ts';
+import { findServer, printTarget, type ServerAddress, writeClient } from '../client.ts';
 import { CommandError, EXIT } from '../exit.ts';
 import { explainFailure } from '../explain-failure.ts';
 import type { RestoreFlags } from '../flags.ts';
@@ -40,7 +40,7 @@ export async function restoreTables(backup: OpenBackup, flags: RestoreFlags): Pr
   const server = findServer(flags, 'WRITE');
   const selected = await selectPoint(backup, requestOf(flags));
   const time = isoTime(selected.point.atMs);
-  tellTarget(server);
+  printTarget(server);
   const client = writeClient(server, { maxAttempts: ATTEMPTS_MAX });
   await withTemporaryDirectory(async (stagingDir) => {
     const select = async (state: CatalogState) => {

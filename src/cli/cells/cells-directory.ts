@@ -15,7 +15,7 @@ import { type CellsJson, InvalidCells, parseCells } from '../../cells/api.ts';
 import { type AccessKey, credentialsFileOf, keysForAccounts } from '../../host/credentials.ts';
 import { replaceFile } from '../../host/replace-file.ts';
 import { urlOf } from '../../server/endpoints.ts';
-import type { CellPlace } from './cell-places.ts';
+import type { CellAddress } from './cell-addresses.ts';
 
 export interface CellsDirectory {
   readonly cellsFile: string;
@@ -45,7 +45,7 @@ export function firstAccountOf(at: number): string {
 /** Throws InvalidCells or InvalidCredentials. */
 export function openCellsDirectory(
   folder: string,
-  places: readonly CellPlace[],
+  places: readonly CellAddress[],
   scheme: 'http' | 'https',
 ): CellsDirectory {
   const cellsFile = join(folder, 'cells.json');
@@ -71,7 +71,7 @@ export function openCellsDirectory(
 
 function writeCells(
   path: string,
-  places: readonly CellPlace[],
+  places: readonly CellAddress[],
   scheme: 'http' | 'https',
 ): ReturnType<typeof parseCells> {
   const earlier = existsSync(path) ? parseCells(readFileSync(path, 'utf8')) : undefined;

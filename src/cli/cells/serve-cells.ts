@@ -17,10 +17,10 @@ import { explainStart } from '../../server/start-failure.ts';
 import { endpointLines, keyText, regionText } from '../export-lines.ts';
 import { NEXT_STEPS } from '../next-steps.ts';
 import { type HeldDirectory, holdDirectory } from '../processes/held-directory.ts';
-import { KeptProcess } from '../processes/kept-process.ts';
 import { serverProcess } from '../processes/server-process.ts';
+import { SupervisedProcess } from '../processes/supervised-process.ts';
 import type { ServeFlags, StartDeps, Started } from '../started.ts';
-import { type CellPlace, DISCOVERY_HOST, findPlaces } from './cell-places.ts';
+import { type CellAddress, DISCOVERY_HOST, findCellAddresses } from './cell-addresses.ts';
 import { type CellsDirectory, firstAccountOf, openCellsDirectory } from './cells-directory.ts';
 
 /** Keeps a crash-looping cell from starving the others of CPU. */
@@ -37,7 +37,7 @@ export async function serveCells(deps: StartDeps): Promise<Started> {
     await folder.release();
   };
   try {
-    const { port, places } = await findPlaces(config.cells, config.port);
+    const { port, places } = await findCellAddresses(config.cells, config.port);
     const files = openCellsDirectory(folder.path, places, schemeOf(config));
     const { cellsFile, credentialsFile } = files;
     const own = { ...config, port, host: DISCOVERY_HOST, cellsFile, credentialsFile };
@@ -49,7 +49,7 @@ export async function serveCells(deps: StartDeps): Promise<Started> {
         ...cellFlags(config, { folder: folder.path, files, place: address, at }),
       };
       running.push(
-        await KeptProcess.start({
+        await SupervisedProcess.start({
           name: address.name,
           kind: serverProcess(flags),
           restartPauseMs: RESTART_PAUSE_MS,
@@ -91,7 +91,7 @@ function cellFlags(
   cell: {
     readonly folder: string;
     readonly files: CellsDirectory;
-    readonly place: CellPlace;
+    readonly place: CellAddress;
     readonly at: number;
   },
 ): ServeFlags {
@@ -116,7 +116,7 @@ function cellFlags(
 function cellsBanner(started: {
   readonly config: Config;
   readonly url: string;
-  readonly places: readonly CellPlace[];
+  readonly places: readonly CellAddress[];
   readonly files: CellsDirectory;
   readonly readyMs: number;
 }): readonly string[] {

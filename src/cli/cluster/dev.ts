@@ -24,16 +24,16 @@ import type { ClusterDevFlags } from '../flags.ts';
 import { NEXT_STEPS } from '../next-steps.ts';
 import { freePorts } from '../processes/free-ports.ts';
 import { holdDirectory } from '../processes/held-directory.ts';
-import { KeptProcess, type ProcessKind } from '../processes/kept-process.ts';
 import { serverProcess } from '../processes/server-process.ts';
-import { runUntilTold } from '../run-until-told.ts';
+import { type ProcessKind, SupervisedProcess } from '../processes/supervised-process.ts';
+import { runUntilSignal } from '../run-until-signal.ts';
 import type { Started } from '../started.ts';
 import {
   findNatsServer,
   type NatsPorts,
-  natsAnswers,
   natsConfiguration,
   spawnNats,
+  waitForNats,
 } from './nats-server.ts';
 import { openObjectStore } from './object-store.ts';
 
@@ -67,7 +67,7 @@ export async function clusterDev(flags: ClusterDevFlags): Promise<void> {
   }
   const format = process.stderr.isTTY ? 'pretty' : 'json';
   const logger = createLogger({ level: 'info', format });
-  await runUntilTold(() => startZones(resolve(flags.data), port, logger), logger);
+  await runUntilSignal(() => startZones(resolve(flags.data), port, logger), logger);
 }
 
 /** The settings shared by all processes. */
@@ -143,7 +143,7 @@ async function choosePorts(port: number): Promise<Pick<Plan, 'nats' | 'gateways'
   };
 }
 
-async function startNats(plan: Plan, zone: Zone, program: string): Promise<KeptProcess> {
+async function startNats(plan: Plan, zone: Zone, program: string): Promise<SupervisedProcess> {
   const home = join(plan.folder, zone);
   const streams = join(home, 'nats');
   const configuration = join(home, 'nats.conf');
@@ -151,7 +151,7 @@ async function startNats(plan: Plan, zone: Zone, program: string): Promise<KeptP
   writeFileSync(configuration, natsConfiguration(zone, streams, plan.nats));
   return await keep(plan, zone, 'nats', {
     begin: (stderr) => spawnNats(program, configuration, stderr),
-    ready: (child) => natsAnswers(child, plan.nats.get(zone)!, '/healthz'),
+    ready: (child) => waitForNats(child, plan.nats.get(zone)!, '/healthz'),
   });
 }
 
@@ -161,7 +161,7 @@ async function startRole(
   zone: Zone,
   role: ClusterConfig['role'],
   store: string,
-): Promise<KeptProcess> {
+): Promise<SupervisedProcess> {
   const ports = { gateway: plan.gateways, member: plan.members, worker: undefined }[role];
   const kind = serverProcess({
     ...MEMORY,
@@ -191,8 +191,8 @@ async function startRole(
   return await keep(plan, zone, role, kind);
 }
 
-function keep(plan: Plan, zone: Zone, part: string, kind: ProcessKind): Promise<KeptProcess> {
-  return KeptProcess.start({
+function keep(plan: Plan, zone: Zone, part: string, kind: ProcessKind): Promise<SupervisedProcess> {
+  return SupervisedProcess.start({
     name: `${part} of zone ${zone}`,
     kind,
     restartPauseMs: RESTART_PAUSE_MS,

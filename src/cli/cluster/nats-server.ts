@@ -71,7 +71,7 @@ export function spawnNats(
  * Polls `path` until the server responds, exits or times out. `/healthz` succeeds once streams are
  * available, `/varz` once it accepts connections.
  */
-export async function natsAnswers(
+export async function waitForNats(
   server: ChildProcess,
   { monitor }: NatsPorts,
   path: '/healthz' | '/varz',

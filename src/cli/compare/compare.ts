@@ -10,7 +10,7 @@ import { findServer } from '../client.ts';
 import { CommandError, EXIT, exitWith } from '../exit.ts';
 import { endpointLines } from '../export-lines.ts';
 import type { CompareFlags } from '../flags.ts';
-import { BothSides, type Comparison } from './both-sides.ts';
+import { type Comparison, RequestMirror } from './request-mirror.ts';
 
 const TYPE = { 'Content-Type': 'application/x-amz-json-1.0' };
 const SHOWN = 200;
@@ -23,7 +23,7 @@ export async function compare(flags: CompareFlags): Promise<void> {
     exitWith(new CommandError(EXIT.usage, message));
   }
   const counts = { equal: 0, different: 0 };
-  const sides = new BothSides(first, second, (comparison) => report(comparison, counts));
+  const sides = new RequestMirror(first, second, (comparison) => report(comparison, counts));
   const server = createServer((request, response) => void handleRequest(request, response, sides));
   server.listen(Number(flags.port), '127.0.0.1');
   await once(server, 'listening');
@@ -58,7 +58,7 @@ function report(
 async function handleRequest(
   request: IncomingMessage,
   response: ServerResponse,
-  sides: BothSides,
+  sides: RequestMirror,
 ): Promise<void> {
   try {
     const operation = String(request.headers['x-amz-target']).split('.').at(-1) ?? '';

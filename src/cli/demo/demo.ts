@@ -7,7 +7,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { TimestreamWriteClient } from '@aws-sdk/client-timestream-write';
 import { OWN_COMMAND } from '../../host/own-command.ts';
-import { findServer, tellTarget, writeClient } from '../client.ts';
+import { findServer, printTarget, writeClient } from '../client.ts';
 import { CommandError, EXIT, exitWith } from '../exit.ts';
 import { explainFailure } from '../explain-failure.ts';
 import type { DemoFlags } from '../flags.ts';
@@ -27,7 +27,7 @@ export async function demo(flags: DemoFlags): Promise<void> {
   }
   const server = findServer(flags, 'WRITE');
   try {
-    tellTarget(server);
+    printTarget(server);
     const client = writeClient(server);
     await ensureDatabase(client, SAMPLE_DATABASE);
     await loadTables(client, sampleTables(hours));

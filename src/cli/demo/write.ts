@@ -37,7 +37,7 @@ export async function ensureDatabase(
   client: TimestreamWriteClient,
   name: string,
 ): Promise<boolean> {
-  return await unlessThere(client.send(new CreateDatabaseCommand({ DatabaseName: name })));
+  return await unlessExists(client.send(new CreateDatabaseCommand({ DatabaseName: name })));
 }
 
 export async function ensureTable(client: TimestreamWriteClient, name: TableName): Promise<void> {
@@ -46,11 +46,11 @@ export async function ensureTable(client: TimestreamWriteClient, name: TableName
     TableName: name.table,
     RetentionProperties: RETENTION,
   });
-  await unlessThere(client.send(command));
+  await unlessExists(client.send(command));
 }
 
 /** Returns true if the resource was created, and false if it already existed. */
-export async function unlessThere(creation: Promise<unknown>): Promise<boolean> {
+export async function unlessExists(creation: Promise<unknown>): Promise<boolean> {
   try {
     await creation;
     return true;

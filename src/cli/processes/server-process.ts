@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { OPTIONS } from '../../host/config/options.ts';
 import { PROGRAM_DIRECTORY } from '../../host/program-directory.ts';
 import type { ServeFlags } from '../started.ts';
-import type { ProcessKind } from './kept-process.ts';
+import type { ProcessKind } from './supervised-process.ts';
 
 const PROGRAM = join(PROGRAM_DIRECTORY, 'bin', 'tessera.cjs');
 

@@ -1,6 +1,6 @@
 /** Exponential backoff, with a time limit, for a server that is overloaded or restarting. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { isSilence } from '../explain-failure.ts';
+import { isConnectionError } from '../explain-failure.ts';
 
 /** Transient errors. */
 const TRANSIENT = /^(?:Throttling|InternalServer|ServiceUnavailable|Timeout|RequestTimeout)/;
@@ -18,7 +18,7 @@ export class Backoff {
    * passed.
    */
   async wait(error: Error): Promise<void> {
-    const isTransient = TRANSIENT.test(error.name) || isSilence(error);
+    const isTransient = TRANSIENT.test(error.name) || isConnectionError(error);
     if (!isTransient || performance.now() - this.#answeredMs > SILENT_MS_MAX) {
       this.renew();
       throw error;

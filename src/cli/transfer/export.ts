@@ -24,7 +24,7 @@ import {
 } from '../../formats/api.ts';
 import { findServer, queryClient, type ServerAddress, writeClient } from '../client.ts';
 import { exitWith } from '../exit.ts';
-import { explainFailure, isSilence } from '../explain-failure.ts';
+import { explainFailure, isConnectionError } from '../explain-failure.ts';
 import type { ExportFlags } from '../flags.ts';
 import { exportFile } from './export-file.ts';
 import {
@@ -250,7 +250,7 @@ async function exportSlice(
       const path = join(job.folder, name);
       return await exportFile({ ...job, sql: sql + span, path, mapping, onRows });
     } catch (error) {
-      const isTransient = isSilence(error) || TRANSIENT.test((error as Error).name);
+      const isTransient = isConnectionError(error) || TRANSIENT.test((error as Error).name);
       if (!isTransient || attempt === ATTEMPTS_MAX) throw error;
       progress.add({ rows: -seen, bytes: -seen });
       await sleep(WAIT_MS * attempt);

@@ -10,7 +10,13 @@ import { resolve } from 'node:path';
 import type { TimestreamWriteClient } from '@aws-sdk/client-timestream-write';
 import { type SourceFile, type SourceHints, withFileNames } from '../../formats/import/api.ts';
 import { randomId } from '../../host/random-id.ts';
-import { findServer, queryClient, type ServerAddress, tellTarget, writeClient } from '../client.ts';
+import {
+  findServer,
+  printTarget,
+  queryClient,
+  type ServerAddress,
+  writeClient,
+} from '../client.ts';
 import type { TableName } from '../demo/write.ts';
 import { CommandError, EXIT, exitWith } from '../exit.ts';
 import { explainFailure } from '../explain-failure.ts';
@@ -25,18 +31,18 @@ import {
 } from './import-state.ts';
 import { openFile, openPlain } from './local-files.ts';
 import { filesWithRows, withInput } from './named-files.ts';
-import { planOf, toldMapping } from './plan-import.ts';
+import { explicitMapping, planOf } from './plan-import.ts';
 import { runImport } from './run-import.ts';
 import { showRecords } from './show-records.ts';
 import { checkNames, findTable, makeTable, type TableShape, tableShape } from './target-table.ts';
-import { openUnloaded } from './unloaded-folder.ts';
+import { openUnloaded } from './unloaded-directory.ts';
 
 const LOAD_ID_LENGTH = 12;
 
 export async function importFiles(paths: readonly string[], flags: ImportFlags): Promise<void> {
   const server = findServer(flags, 'WRITE');
   try {
-    if (!flags.dryRun) tellTarget(server);
+    if (!flags.dryRun) printTarget(server);
     process.exitCode = await withInput(paths, (files) => storeFiles(files, flags, server));
   } catch (error) {
     exitWith(explainFailure(error, server));
@@ -75,7 +81,7 @@ export async function storeFiles(
     createdAt: createdAt?.toISOString() ?? '',
     files: opened.map(({ path, bytes, modifiedMs }) => ({ path, bytes, modifiedMs })),
     flags: { ...flags, connections: undefined, data: undefined, endpoint: undefined },
-    mapping: toldMapping(flags, manifest),
+    mapping: explicitMapping(flags, manifest),
   });
   const kept = existing && readImportState(progressFile, jobOf(existing.CreationTime));
   const state = kept ?? (await begin());

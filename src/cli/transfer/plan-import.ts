@@ -20,7 +20,7 @@ import { Progress } from './progress.ts';
 import type { TableShape } from './target-table.ts';
 
 /** The mapping that was given, or that an export has. */
-export function toldMapping(flags: ImportFlags, manifest: ExportManifest | undefined) {
+export function explicitMapping(flags: ImportFlags, manifest: ExportManifest | undefined) {
   return flags.mapping === undefined ? manifest?.mapping : mappingFrom(flags.mapping);
 }
 
@@ -57,7 +57,7 @@ export async function planOf(
   },
 ): Promise<ImportPlan> {
   const { flags, target, manifest, shape } = context;
-  const explicit = toldMapping(flags, manifest);
+  const explicit = explicitMapping(flags, manifest);
   if (explicit !== undefined) {
     checkColumns(explicit, opened);
     return { files: opened, mapping: explicit };

@@ -4,7 +4,7 @@
  */
 import { appendFileSync, existsSync, rmSync, truncateSync } from 'node:fs';
 import { csvLine } from '../../formats/api.ts';
-import type { Fault } from '../../formats/import/api.ts';
+import type { RejectedRow } from '../../formats/import/api.ts';
 
 const HEADER = csvLine(['file', 'line', 'reason', 'row']);
 
@@ -20,7 +20,7 @@ export class RejectedRows {
     else if (existsSync(path)) truncateSync(path, bytes);
   }
 
-  add(faults: readonly Fault[]): void {
+  add(faults: readonly RejectedRow[]): void {
     if (faults.length === 0) return;
     const lines = faults.map(({ source, reason }) =>
       csvLine([source.path, String(source.line), reason, source.text]),

@@ -7,8 +7,8 @@ import type { TimestreamWriteClient } from '@aws-sdk/client-timestream-write';
 import { quotedName } from '../../base/sql-quotes.ts';
 import {
   type DoneRows,
-  type Fault,
   importBatches,
+  type RejectedRow,
   writeBatches,
 } from '../../formats/import/api.ts';
 import type { TableName } from '../demo/write.ts';
@@ -24,7 +24,7 @@ import { localFiles } from './local-files.ts';
 import { openSender } from './open-sender.ts';
 import { durationText, numberText, Progress, rowsText } from './progress.ts';
 import { RejectedRows } from './rejected-rows.ts';
-import { tellErrors } from './show-records.ts';
+import { printErrors } from './show-records.ts';
 import { finishTable } from './target-table.ts';
 
 const SAVE_EVERY_MS = 1000;
@@ -92,7 +92,7 @@ export async function runImport(begun: ImportState, options: RunOptions): Promis
   removeImportState(progressFile);
   printUndoHint(done.state, { target });
   summarise(done.state, { seconds: progress.seconds, begun, target });
-  tellErrors(done.faults, rejected, rejectedFile);
+  printErrors(done.faults, rejected, rejectedFile);
   if (done.faults.some(({ reason }) => LATE.test(reason))) printLateRowsHint(target);
   explainTypeConflict(done.faults, target);
   if (done.faults.some(({ reason }) => LOST.test(reason))) {
@@ -105,7 +105,7 @@ export async function runImport(begun: ImportState, options: RunOptions): Promis
 class ProgressTracker {
   state: ImportState;
   /** The first rows that were rejected. */
-  readonly faults: Fault[] = [];
+  readonly faults: RejectedRow[] = [];
   readonly #file: string;
   readonly #rejected: RejectedRows;
   readonly #progress: Progress;

@@ -2,7 +2,7 @@
  * `tessera import --dry-run`: builds all records without sending them, prints the first few as JSON
  * on stdout, and reports the rows that would be rejected.
  */
-import { type Fault, importBatches } from '../../formats/import/api.ts';
+import { importBatches, type RejectedRow } from '../../formats/import/api.ts';
 import { EXIT } from '../exit.ts';
 import { printable } from '../inspect/text.ts';
 import { writeOut } from '../write-out.ts';
@@ -13,7 +13,7 @@ import { rowsText } from './progress.ts';
 const SHOWN_MAX = 5;
 
 export async function showRecords({ files, mapping }: ImportPlan): Promise<number> {
-  const faults: Fault[] = [];
+  const faults: RejectedRow[] = [];
   let shown = 0;
   let records = 0;
   let rejected = 0;
@@ -29,12 +29,12 @@ export async function showRecords({ files, mapping }: ImportPlan): Promise<numbe
   }
   process.stderr.write(`${rowsText(records)} could be sent; nothing was.\n`);
   if (empty > 0) process.stderr.write(`${rowsText(empty)} without values left out.\n`);
-  tellErrors(faults, rejected);
+  printErrors(faults, rejected);
   return rejected === 0 ? EXIT.ok : EXIT.failed;
 }
 
 /** Prints the first rows that were not stored, with their reasons. */
-export function tellErrors(faults: readonly Fault[], count: number, path?: string): void {
+export function printErrors(faults: readonly RejectedRow[], count: number, path?: string): void {
   if (count === 0) return;
   const where = path === undefined ? '' : `; see ${path}`;
   process.stderr.write(`${rowsText(count)} rejected${where}:\n`);

@@ -15,7 +15,7 @@ import {
   type TimestreamWriteClient,
 } from '@aws-sdk/client-timestream-write';
 import { replaceFile } from '../../host/replace-file.ts';
-import { findServer, queryClient, tellTarget, writeClient } from '../client.ts';
+import { findServer, printTarget, queryClient, writeClient } from '../client.ts';
 import { ensureDatabase, type TableName } from '../demo/write.ts';
 import { CommandError, EXIT, exitWith } from '../exit.ts';
 import { explainFailure } from '../explain-failure.ts';
@@ -38,7 +38,7 @@ export async function importTimestream(flags: TimestreamFlags): Promise<void> {
     const { databases, tables } = await namesOf(source, flags.only);
     process.stderr.write(`${tables.length} tables are copied from ${server.url}.\n`);
     server = findServer(flags, 'WRITE');
-    tellTarget(server);
+    printTarget(server);
     const target = writeClient(server);
     const compared: (readonly [TableName, Comparison])[] = [];
     for (const name of databases) await ensureDatabase(target, name);

@@ -5,7 +5,7 @@
 import type { TimestreamQueryClient } from '@aws-sdk/client-timestream-query';
 import { DescribeBatchLoadTaskCommand } from '@aws-sdk/client-timestream-write';
 import { LOAD_COLUMN_NAME, REPLACED_COLUMN_NAME } from '../../base/load-column.ts';
-import { findServer, queryClient, tellTarget, writeClient } from '../client.ts';
+import { findServer, printTarget, queryClient, writeClient } from '../client.ts';
 import type { TableName } from '../demo/write.ts';
 import { CommandError, EXIT, exitWith } from '../exit.ts';
 import { explainFailure } from '../explain-failure.ts';
@@ -20,7 +20,7 @@ export async function undoImport(id: string, flags: ImportFlags): Promise<void> 
   try {
     if (!/^\w+$/.test(id))
       throw usage(`--undo is '${id}'; an import tells its id when it ends or is stopped`);
-    tellTarget(server);
+    printTarget(server);
     const { database, table } = await targetOf(id, flags);
     const name = `${database}.${table}`;
     const target = `${quoted(database)}.${quoted(table)}`;

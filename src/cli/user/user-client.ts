@@ -1,6 +1,6 @@
 /** Manages a server's users through the IAM API. */
 import type { IAMClient } from '@aws-sdk/client-iam';
-import { findServer, iamClient, type ServerAddress, tellTarget } from '../client.ts';
+import { findServer, iamClient, printTarget, type ServerAddress } from '../client.ts';
 import { CommandError, EXIT, exitWith } from '../exit.ts';
 import { explainFailure } from '../explain-failure.ts';
 import type { EndpointFlags } from '../flags.ts';
@@ -27,7 +27,7 @@ export async function changeUsers(
   change: (client: IAMClient) => Promise<void>,
 ): Promise<void> {
   await withUsers(flags, async (client, server) => {
-    tellTarget(server);
+    printTarget(server);
     await change(client);
   });
 }

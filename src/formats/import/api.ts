@@ -2,7 +2,7 @@
  * File import, shared by the CLI and the console: detects formats, converts rows to records, and
  * reports each row's outcome.
  */
-export { type Batch, type Fault, type ImportPosition, importBatches } from './batches.ts';
+export { type Batch, type ImportPosition, importBatches, type RejectedRow } from './batches.ts';
 export { FileFault, type FileStore, type OpenFile } from './file-store.ts';
 export { findClash } from './find-clash.ts';
 export { openSources, openTable, type SourceHints } from './open-source.ts';

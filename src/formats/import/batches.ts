@@ -8,7 +8,7 @@ import type { FileStore } from './file-store.ts';
 import { foundRows, type RowSource } from './found-rows.ts';
 import type { SourceFile } from './source-file.ts';
 
-export interface Fault {
+export interface RejectedRow {
   readonly source: RowSource;
   readonly reason: string;
 }
@@ -24,7 +24,7 @@ export interface Batch {
   /** Where each record comes from. */
   readonly sources: RowSource[];
   /** Rows that no record could be made of. */
-  readonly faults: Fault[];
+  readonly faults: RejectedRow[];
   /** How many rows have no measured value, so that there is nothing to store. */
   empty: number;
   /** The position that the import has reached once this batch is done. */

@@ -9,10 +9,10 @@ import { type RowPart, RowParts } from './row-parts.ts';
 export interface Sent {
   /** The number of duplicates of stored rows; 0 if the server does not report it. */
   readonly repeated: number;
-  readonly refused: readonly Refusal[];
+  readonly refused: readonly Rejection[];
 }
 
-export interface Refusal {
+export interface Rejection {
   /** The position of the record among those that were sent. */
   readonly index: number;
   readonly reason: string;
@@ -68,7 +68,7 @@ export class RowSender {
   }
 
   async #sendParts(parts: readonly RowPart[]): Promise<Sent> {
-    const refused: Refusal[] = [];
+    const refused: Rejection[] = [];
     let repeated = 0;
     let isRetry = false;
     for (let open = parts; open.length > 0; ) {

@@ -4,7 +4,7 @@
  *   batches    1 ✓   2 ✓   3 …   4 ✓   5 …
  *                      ↑ the reported position: everything before it is stored or rejected
  */
-import type { Batch, Fault, ImportPosition } from './batches.ts';
+import type { Batch, ImportPosition, RejectedRow } from './batches.ts';
 import type { RowSender } from './row-sender.ts';
 
 export interface DoneRows {
@@ -13,14 +13,14 @@ export interface DoneRows {
   readonly stored: number;
   /** Rows that are equal to stored ones. */
   readonly repeated: number;
-  readonly rejected: readonly Fault[];
+  readonly rejected: readonly RejectedRow[];
   /** Rows without any measured value. */
   readonly empty: number;
 }
 
 interface Pending {
   readonly batch: Batch;
-  rejected: readonly Fault[] | undefined;
+  rejected: readonly RejectedRow[] | undefined;
   repeated: number;
 }
 

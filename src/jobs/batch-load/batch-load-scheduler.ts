@@ -11,8 +11,8 @@ import type { AccountCatalog, BatchLoadEntry, Catalog } from '../../catalog/api.
 import type { Logger } from '../../host/logger.ts';
 import type { Registry } from '../../host/metrics.ts';
 import type { BucketsOf } from '../../substrate/buckets/api.ts';
+import { JobRunner } from '../job-runner.ts';
 import { type BatchLoadCounter, batchLoadCounter } from '../metrics.ts';
-import { WatchedRuns } from '../watched-runs.ts';
 import { type LoadDeps, LoadRun } from './load-run.ts';
 
 /** Delay before an aborted run is retried. */
@@ -31,7 +31,7 @@ export interface BatchLoadSchedulerOptions extends Omit<LoadDeps, 'catalog' | 'b
 export class BatchLoadScheduler {
   readonly #options: BatchLoadSchedulerOptions;
   readonly #ended: BatchLoadCounter;
-  readonly #running = new WatchedRuns(() => this.#poll(), BATCH_LOADS_AT_ONCE_MAX);
+  readonly #running = new JobRunner(() => this.#poll(), BATCH_LOADS_AT_ONCE_MAX);
   /** When to retry each task, on the monotonic clock. */
   readonly #retryMs = new Map<string, number>();
 

@@ -3,7 +3,7 @@
  * The size is bounded; further failures are only counted.
  */
 import { BATCH_LOAD_REPORT_CHARS_MAX } from '../../base/limits/batch-load.ts';
-import { joinedLines, type LoadError } from '../../catalog/api.ts';
+import { type LoadError, mergeLineRanges } from '../../catalog/api.ts';
 
 const RANGE_CHARS = 20;
 const NOT_ALL = 'There are more errors than the report has room for.';
@@ -50,7 +50,7 @@ export class LoadErrors {
   /** Returns the errors added since the last call. */
   take(): readonly LoadError[] {
     const taken = [...this.#new.values()].map(({ fault, lines }) => {
-      return { ...fault, lines: joinedLines(lines) };
+      return { ...fault, lines: mergeLineRanges(lines) };
     });
     this.#new.clear();
     return taken;

@@ -20,9 +20,9 @@ import {
   type AccountCatalog,
   type BatchLoadEntry,
   type BatchLoadStep,
-  joinedErrors,
   type LoadPosition,
   type LoadProgress,
+  mergeLoadErrors,
   type TableName,
 } from '../../catalog/api.ts';
 import { CsvReader } from '../../formats/api.ts';
@@ -44,7 +44,7 @@ import { type LoadPlan, planOf, sourcesOf } from './load-plan.ts';
 import { putLoadReport } from './load-report.ts';
 import { RecordWriter } from './record-writer.ts';
 import { escapesByBackslash, type UnloadedFile, unloadedFile } from './unloaded-file.ts';
-import { isGzip, UnpackFault, unpacked } from './unpacked.ts';
+import { DecompressionError, isGzip, unpacked } from './unpacked.ts';
 
 export interface LoadDeps {
   /** The catalog of the account that the task belongs to. */
@@ -166,7 +166,7 @@ export class LoadRun {
       if (fault !== undefined) return this.#giveUp(file, fault);
       this.#position = { ...this.#position, lines: ALL_LINES };
     } catch (error) {
-      if (error instanceof UnpackFault) return this.#giveUp(file, error.message);
+      if (error instanceof DecompressionError) return this.#giveUp(file, error.message);
       if (!(error instanceof BucketError) || error.kind !== 'no-file') throw error;
       this.#giveUp(file, 'The file was removed before it was loaded.');
     }
@@ -292,7 +292,7 @@ export class LoadRun {
   async #move(change: Omit<BatchLoadStep, 'progress' | 'place'>): Promise<BatchLoadStep> {
     const place = this.#position && { place: this.#position };
     const step = { progress: { ...this.#counts }, ...place, ...change };
-    await this.#deps.catalog.moveBatchLoad(this.#task.id, step);
+    await this.#deps.catalog.updateBatchLoad(this.#task.id, step);
     return step;
   }
 
@@ -308,7 +308,7 @@ export class LoadRun {
       message: `The task has stopped, and can be resumed. ${reason}`,
       resumableUntilMs: clock.nowMs() + BATCH_LOAD_RESUMABLE_MS,
     };
-    await catalog.moveBatchLoad(this.#task.id, step);
+    await catalog.updateBatchLoad(this.#task.id, step);
     return step;
   }
 
@@ -316,7 +316,7 @@ export class LoadRun {
   async #end(cause?: string): Promise<BatchLoadStep> {
     const { catalog, buckets } = this.#deps;
     const task = catalog.batchLoad(this.#task.id);
-    const faults = joinedErrors(task.faults, this.#errors.take());
+    const faults = mergeLoadErrors(task.faults, this.#errors.take());
     if (faults.length === 0) return await this.#move({ status: 'SUCCEEDED', faults });
     let message = cause ?? lossOf(this.#counts);
     try {

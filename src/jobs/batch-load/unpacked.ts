@@ -3,8 +3,8 @@ import { Readable } from 'node:stream';
 import { createGunzip } from 'node:zlib';
 
 /** The file is corrupt or truncated. The message is shown to the client. */
-export class UnpackFault extends Error {
-  override readonly name = 'UnpackFault';
+export class DecompressionError extends Error {
+  override readonly name = 'DecompressionError';
 }
 
 const CHUNK_BYTES = 256 * 1024;
@@ -23,7 +23,7 @@ export async function* unpacked(packed: AsyncIterable<Uint8Array>): AsyncGenerat
   } catch (error) {
     const { code = '', message } = error as NodeJS.ErrnoException;
     throw code.startsWith('Z_')
-      ? new UnpackFault(`The file cannot be unpacked: ${message}.`)
+      ? new DecompressionError(`The file cannot be unpacked: ${message}.`)
       : error;
   } finally {
     source.destroy();

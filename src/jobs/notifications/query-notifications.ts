@@ -15,7 +15,7 @@ import { type Random, randomHex } from '../../host/random.ts';
 import type { Notification } from '../../substrate/notifications/api.ts';
 
 /** An event: the fields of the JSON body, except for the ARN. */
-export type QueryNews =
+export type ScheduledQueryEvent =
   | { readonly type: 'SCHEDULED_QUERY_CREATING' | 'SCHEDULED_QUERY_DELETED' }
   | { readonly type: 'SCHEDULED_QUERY_UPDATED'; readonly state: 'ENABLED' | 'DISABLED' }
   | {
@@ -47,7 +47,7 @@ export class QueryNotifications {
    */
   tell(
     { id, definition }: ScheduledQueryEntry,
-    event: QueryNews,
+    event: ScheduledQueryEvent,
     { accountId, region }: Pick<ArnScope, 'accountId'> & Partial<ArnScope>,
   ): void {
     const { queues, random } = this.#options;
@@ -76,7 +76,7 @@ export class QueryNotifications {
 }
 
 /** `nextMs` is the time of the next scheduled run, or undefined after a manual run. */
-export function newsOfRun(run: ScheduledRun, nextMs: number | undefined): QueryNews {
+export function eventOfRun(run: ScheduledRun, nextMs: number | undefined): ScheduledQueryEvent {
   const { invocationMs, triggerMs, runStatus, executionStats, errorReport, failureReason } = run;
   return {
     type: runStatus,

@@ -71,7 +71,7 @@ async function everyMinute(name = 'each'): Promise<ScheduledQueryEntry> {
   });
 }
 
-describe('ScheduleKeeper', () => {
+describe('QueryScheduler', () => {
   test('makes each run once, in order, and the last ones of many that were missed', async () => {
     await everyMinute();
     const schedules = scheduler();

@@ -26,11 +26,11 @@ import type { Catalog, ScheduledQueryEntry } from '../../catalog/api.ts';
 import type { Logger } from '../../host/logger.ts';
 import type { Registry } from '../../host/metrics.ts';
 import type { Timers } from '../../host/timers.ts';
+import { JobRunner } from '../job-runner.ts';
 import { type ScheduledRunCounter, scheduledRunCounter } from '../metrics.ts';
-import { newsOfRun, type QueryNotifications } from '../notifications/query-notifications.ts';
-import { WatchedRuns } from '../watched-runs.ts';
+import { eventOfRun, type QueryNotifications } from '../notifications/query-notifications.ts';
 import {
-  type RunOccasion,
+  type RunContext,
   type RunOutcome,
   runScheduledQuery,
   type ScheduledRunDeps,
@@ -53,7 +53,7 @@ export interface QuerySchedulerOptions extends ScheduledRunDeps {
 export class QueryScheduler {
   readonly #options: QuerySchedulerOptions;
   readonly #runs: ScheduledRunCounter;
-  readonly #running = new WatchedRuns(() => this.#poll(), SCHEDULED_RUNS_AT_ONCE_MAX);
+  readonly #running = new JobRunner(() => this.#poll(), SCHEDULED_RUNS_AT_ONCE_MAX);
   /**
    * The next due time of each query. Changing a query creates a new catalog entry, and so a new
    * key.
@@ -142,12 +142,12 @@ export class QueryScheduler {
     return dueMs;
   }
 
-  #run(query: ScheduledQueryEntry, occasion: Omit<RunOccasion, 'signal'>): Promise<void> {
+  #run(query: ScheduledQueryEntry, occasion: Omit<RunContext, 'signal'>): Promise<void> {
     return this.#running.add(query.id, occasion.accountId, () => this.#runNow(query, occasion));
   }
 
   /** Executes one run. Never throws: failures are recorded or logged. */
-  async #runNow({ id }: ScheduledQueryEntry, occasion: Omit<RunOccasion, 'signal'>): Promise<void> {
+  async #runNow({ id }: ScheduledQueryEntry, occasion: Omit<RunContext, 'signal'>): Promise<void> {
     const { clock, logger } = this.#options;
     const catalog = this.#options.catalog.forAccount(occasion.accountId);
     const { signal } = this.#running;
@@ -192,14 +192,14 @@ export class QueryScheduler {
   #notify(
     query: ScheduledQueryEntry,
     { run, disables }: RunOutcome,
-    { accountId }: Pick<RunOccasion, 'accountId'>,
+    { accountId }: Pick<RunContext, 'accountId'>,
   ): void {
     const { notifications } = this.#options;
     const { invocationMs: afterMs, runStatus } = run;
     const { createdMs } = query;
     const hasNext = runStatus === 'AUTO_TRIGGER_SUCCESS';
     const nextMs = hasNext ? nextRun(scheduleOf(query), { afterMs, createdMs }) : undefined;
-    notifications.tell(query, newsOfRun(run, nextMs), { accountId });
+    notifications.tell(query, eventOfRun(run, nextMs), { accountId });
     if (!disables) return;
     const event = { type: 'SCHEDULED_QUERY_UPDATED', state: 'DISABLED' } as const;
     notifications.tell(query, event, { accountId });

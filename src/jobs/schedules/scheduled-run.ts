@@ -20,7 +20,12 @@ import type { ReportSink } from '../../magnetic/api.ts';
 import type { QueryService } from '../../query/execute/api.ts';
 import { bindParameter } from '../../query/parse/api.ts';
 import { putReport, type RunError } from './run-report.ts';
-import { RowFault, type SourceRow, type TargetRecord, TargetRecords } from './target-records.ts';
+import {
+  InvalidRowError,
+  type SourceRow,
+  type TargetRecord,
+  TargetRecords,
+} from './target-records.ts';
 
 export interface ScheduledRunDeps {
   readonly queries: QueryService;
@@ -32,7 +37,7 @@ export interface ScheduledRunDeps {
   readonly random: Random;
 }
 
-export interface RunOccasion {
+export interface RunContext {
   /** The account that the query belongs to. */
   readonly accountId: string;
   readonly trigger: 'AUTO' | 'MANUAL';
@@ -68,7 +73,7 @@ const INCOMPLETE =
 /** Executes a run and returns its outcome, or undefined if it was aborted. */
 export async function runScheduledQuery(
   query: ScheduledQueryEntry,
-  occasion: RunOccasion,
+  occasion: RunContext,
   deps: ScheduledRunDeps,
 ): Promise<RunOutcome | undefined> {
   const work = new RunWork(query, occasion, deps);
@@ -90,14 +95,14 @@ interface ResultPage {
 
 class RunWork {
   readonly #query: ScheduledQueryEntry;
-  readonly #occasion: RunOccasion;
+  readonly #occasion: RunContext;
   readonly #deps: ScheduledRunDeps;
   readonly #triggerMs: number;
   readonly #startMs: number;
   readonly #errors: RunError[] = [];
   readonly #stats = { cumulativeBytesScanned: 0, recordsIngested: 0, queryResultRows: 0 };
 
-  constructor(query: ScheduledQueryEntry, occasion: RunOccasion, deps: ScheduledRunDeps) {
+  constructor(query: ScheduledQueryEntry, occasion: RunContext, deps: ScheduledRunDeps) {
     this.#query = query;
     this.#occasion = occasion;
     this.#deps = deps;
@@ -174,7 +179,7 @@ class RunWork {
       try {
         return records.of(row);
       } catch (error) {
-        if (!(error instanceof RowFault)) throw error;
+        if (!(error instanceof InvalidRowError)) throw error;
         this.#fail({ reason: error.message, rawLine: JSON.stringify(row) });
         return [];
       }

@@ -92,7 +92,7 @@ describe('TargetRecords', () => {
   });
 });
 
-describe('targetFault()', () => {
+describe('targetError()', () => {
   const multi = { targetMultiMeasureName: 'm', multiMeasureAttributeMappings: [CPU] };
   const key = { kind: 'dimension', name: 'rack', enforcement: 'REQUIRED' } as const;
 

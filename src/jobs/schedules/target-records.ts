@@ -37,8 +37,8 @@ export interface TargetRecord {
 }
 
 /** Thrown when a row cannot become a record; the message says why. */
-export class RowFault extends Error {
-  override readonly name = 'RowFault';
+export class InvalidRowError extends Error {
+  override readonly name = 'InvalidRowError';
 }
 
 export class TargetRecords {
@@ -50,14 +50,14 @@ export class TargetRecords {
     this.#columnIndexes = new Map(columns.map(({ name }, at) => [name, at]));
   }
 
-  /** Returns the records of a row, of which there is at least one. Throws RowFault. */
+  /** Returns the records of a row, of which there is at least one. Throws InvalidRowError. */
   of(row: SourceRow): readonly TargetRecord[] {
     const { timeColumn, dimensionMappings, measureNameColumn } = this.#target;
     const time = this.#value(row, timeColumn);
-    if (time === undefined) throw new RowFault(`The time column ${timeColumn} is NULL.`);
+    if (time === undefined) throw new InvalidRowError(`The time column ${timeColumn} is NULL.`);
     const named = measureNameColumn && this.#value(row, measureNameColumn);
     if (measureNameColumn !== undefined && named === undefined) {
-      throw new RowFault(`The measure name column ${measureNameColumn} is NULL.`);
+      throw new InvalidRowError(`The measure name column ${measureNameColumn} is NULL.`);
     }
     const common = {
       Dimensions: dimensionMappings.flatMap(({ name }) => {
@@ -70,7 +70,7 @@ export class TargetRecords {
       .filter(({ measureName }) => named === undefined || (measureName ?? named) === named)
       .flatMap((mapping) => this.#measure(row, mapping, named))
       .map((measure) => ({ ...common, ...measure }));
-    if (records.length === 0) throw new RowFault('All measures of the row are NULL.');
+    if (records.length === 0) throw new InvalidRowError('All measures of the row are NULL.');
     return records;
   }
 
@@ -102,7 +102,7 @@ export class TargetRecords {
     if (value === undefined) return undefined;
     if (type === 'TIMESTAMP') return String(parseTimestamp(value));
     if (type === 'DOUBLE' && !Number.isFinite(Number(value))) {
-      throw new RowFault(`The value ${value} of ${column} cannot be stored.`);
+      throw new InvalidRowError(`The value ${value} of ${column} cannot be stored.`);
     }
     return value;
   }

@@ -89,7 +89,7 @@ export class Chunks {
   }
 
   /** Returns a chunk with this layout and capacity for one more row at the end of the series. */
-  roomAtEnd(series: number, layout: ChunkLayout): number {
+  chunkForAppend(series: number, layout: ChunkLayout): number {
     const last = this.#series.lastChunk[series]!;
     if (last < 0) return this.append(series, this.allocate(layout, CAPACITY_FIRST));
     const at = last * STRIDE;

@@ -121,7 +121,7 @@ export class HotTile {
       }
       if (mapping === null) layout = this.layouts.including(layout, shape.columns);
     }
-    const chunk = chunks.roomAtEnd(series, layout);
+    const chunk = chunks.chunkForAppend(series, layout);
     this.#append(chunk, shape.mapping(layout)!, source);
     this.series.raiseLastSeen(series, lo, hi);
     return true;

@@ -25,7 +25,7 @@ import type {
 import { takeSnapshot } from '../snapshot/snapshot.ts';
 import { TileReader } from '../snapshot/tile-reader.ts';
 import { HotTile } from './hot-tile.ts';
-import { roomFor, wholeImageOf } from './tile-image.ts';
+import { chunkCapacityFor, wholeImageOf } from './tile-image.ts';
 
 export interface SealedSeries {
   readonly definition: Pick<SeriesDefinition, 'dimensions' | 'measureName'>;
@@ -103,7 +103,7 @@ export class SealedTile {
       const id = this.#tile.series.resolve({ ...definition, partitionKey: '', space: NOWHERE });
       assert(id === at, 'the rows of a series follow each other');
       for (const own of chunksOf(rows, this.#layout)) {
-        const block = chunks.allocate(this.#layout, roomFor(own));
+        const block = chunks.allocate(this.#layout, chunkCapacityFor(own));
         this.#pendingChunks.push({ chunk: chunks.append(id, block), block, rows: own });
       }
     }
@@ -222,7 +222,7 @@ export function* sealedBytes(
 ): Iterable<number> {
   const layout = new ChunkLayout(0, columns);
   for (const { rows } of series) {
-    for (const own of chunksOf(rows, layout)) yield layout.bytesFor(roomFor(own));
+    for (const own of chunksOf(rows, layout)) yield layout.bytesFor(chunkCapacityFor(own));
   }
 }
 

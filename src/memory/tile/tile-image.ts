@@ -77,7 +77,7 @@ export function wholeImageOf(reader: TileReader): TileImage {
     last = id;
     const { address, capacity, layout } = reader.blockOf(slice);
     const rows = reader.rowUntil(slice);
-    assert(capacity === roomFor(rows), 'a block has room for its rows');
+    assert(capacity === chunkCapacityFor(rows), 'a block has room for its rows');
     chunks.set([id, layout.id, rows, address], slice * CHUNK_INTS);
   }
   return {
@@ -141,7 +141,7 @@ function planImage(reader: TileReader, layouts: readonly ChunkLayout[], texts: T
     }
     const layout = layouts[reader.layoutOf(slice).id]!;
     const rows = reader.rowUntil(slice) - reader.rowFrom(slice);
-    const address = allocate(slabUnits, layout.bytesFor(roomFor(rows)));
+    const address = allocate(slabUnits, layout.bytesFor(chunkCapacityFor(rows)));
     chunks.set([count - 1, layout.id, rows, address], slice * CHUNK_INTS);
   }
   return { series: Int32Array.from(series), chunks, slabUnits };
@@ -157,7 +157,7 @@ function allocate(slabUnits: number[], bytes: number): Address {
 }
 
 /** Rounds up to a multiple of eight, as all capacities are. */
-export function roomFor(rows: number): number {
+export function chunkCapacityFor(rows: number): number {
   return (rows + 7) & ~7;
 }
 
@@ -171,7 +171,7 @@ function chunkAt(chunks: Int32Array, chunk: number, layouts: readonly ChunkLayou
   const at = chunk * CHUNK_INTS;
   const rows = chunks[at + 2]!;
   const layout = layouts[chunks[at + 1]!]!;
-  const block = { address: chunks[at + 3]!, capacity: roomFor(rows), layout };
+  const block = { address: chunks[at + 3]!, capacity: chunkCapacityFor(rows), layout };
   return { series: chunks[at]!, block, rows };
 }
 

@@ -133,12 +133,12 @@ export class TileWriter {
 
   freeze(): Promise<void> {
     this.#isFrozen = true;
-    this.turnAway();
+    this.rejectQueuedWrites();
     if (this.#inFlight.size === 0) return Promise.resolve();
     return new Promise((resolve) => this.#drained.push(resolve));
   }
 
-  turnAway(): void {
+  rejectQueuedWrites(): void {
     this.refuseWaiting(new TileChanged());
   }
 

@@ -4,8 +4,8 @@
  */
 import { assertNever } from '../../base/assert.ts';
 import type * as ast from '../parse/ast.ts';
-import { syntaxError } from './fault.ts';
-import { placeNamed } from './from.ts';
+import { syntaxError } from './errors.ts';
+import { resolveTableName } from './from.ts';
 import type { SchemaLookup, TableRef, TableSchema } from './schema-lookup.ts';
 
 export interface AlteredTable {
@@ -52,7 +52,7 @@ function changeOf(
       const { parts, at } = statement.to;
       const names = parts.map(({ name }) => name);
       // An unqualified name refers to the table's own database.
-      const to = placeNamed(names.length === 1 ? [database, ...names] : names, lookup);
+      const to = resolveTableName(names.length === 1 ? [database, ...names] : names, lookup);
       if (to === undefined) throw syntaxError(at);
       return { kind: 'rename', to };
     }

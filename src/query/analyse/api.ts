@@ -15,8 +15,8 @@ import {
   type NamedChange,
   rowsQuery,
 } from './change.ts';
-import { fault, notYet, syntaxError } from './fault.ts';
-import { lookUpTable, placeNamed, unknownDatabase } from './from.ts';
+import { analysisError, notYet, syntaxError } from './errors.ts';
+import { lookUpTable, resolveTableName, unknownDatabase } from './from.ts';
 import { analyseQuery } from './query.ts';
 import type { SchemaLookup, TableSchema } from './schema-lookup.ts';
 import type { ColumnOrigin } from './scope.ts';
@@ -195,7 +195,7 @@ function query(node: ast.Query, lookup: SchemaLookup): AnalysedQuery {
   const columns = fields.map(({ name, column, origin, aliased }, at): OutputColumn => {
     if (!hasTrait(column.type, 'returnable')) {
       const text = `A column of type ${displayType(column.type)} cannot be returned by a query`;
-      throw fault(node.at, text);
+      throw analysisError(node.at, text);
     }
     return {
       name: name ?? `_col${at}`,
@@ -239,7 +239,7 @@ function tableNamed(name: ast.QualifiedName, lookup: SchemaLookup): TableSchema 
 
 function placeOf({ parts, at }: ast.QualifiedName, lookup: SchemaLookup) {
   const names = parts.map((part) => part.name);
-  const place = placeNamed(names, lookup);
+  const place = resolveTableName(names, lookup);
   if (place === undefined) throw syntaxError(at);
   return place;
 }

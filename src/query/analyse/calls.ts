@@ -10,7 +10,7 @@ import type * as ast from '../parse/ast.ts';
 import type { Position } from '../parse/ast.ts';
 import { coerce } from './build.ts';
 import { columnExpression, type Environment } from './environment.ts';
-import { fault, misplacedCall, notYet, syntaxError } from './fault.ts';
+import { analysisError, misplacedCall, notYet, syntaxError } from './errors.ts';
 import type { FunctionOverload } from './functions/overload.ts';
 import { mismatchText, overloadsOf, resolveFunction } from './functions/registry.ts';
 import type { ResolvedCall } from './functions/resolve.ts';
@@ -32,7 +32,7 @@ export function callExpression(node: ast.Call, env: Environment, analyse: Analys
   const kind = overloadsOf(name)[0]?.kind ?? 'scalar';
   if (node.over) return windowCall({ node, name, kind }, env, analyse);
   if (kind === 'window') {
-    throw fault(node.at, `Window function ${name} requires an OVER clause`);
+    throw analysisError(node.at, `Window function ${name} requires an OVER clause`);
   }
   if (kind === 'aggregate') return aggregateCall(node, name, env, analyse);
   rejectAggregateClauses(node, name);
@@ -51,7 +51,7 @@ function rejectAggregateClauses(node: ast.Call, name: string): void {
 
 function rejectNullTreatment(node: ast.Call, name: string): void {
   if (node.nulls === undefined) return;
-  throw fault(node.at, `Cannot specify null treatment clause for ${name} function`);
+  throw analysisError(node.at, `Cannot specify null treatment clause for ${name} function`);
 }
 
 function callArguments(
@@ -119,7 +119,10 @@ function aggregateCall(
   const { place, analysis } = env;
   if (place.kind === 'in-aggregate') {
     const shown = textOf(node);
-    throw fault(node.at, `Cannot nest aggregations inside aggregation '${place.name}': [${shown}]`);
+    throw analysisError(
+      node.at,
+      `Cannot nest aggregations inside aggregation '${place.name}': [${shown}]`,
+    );
   }
   if (place.kind === 'barred') {
     throw misplacedCall(node.at, place.clause, textOf(node));
@@ -169,7 +172,7 @@ function rejectVariableParameters(node: ast.Call, name: string, args: readonly E
         subqueryOf(each) !== undefined,
     );
     if (!varies) continue;
-    throw fault(node.at, `Argument ${at + 1} of ${name} must be a constant`);
+    throw analysisError(node.at, `Argument ${at + 1} of ${name} must be a constant`);
   }
 }
 
@@ -186,7 +189,7 @@ function checkDistinctOrder(
   if (orderBy.every(({ expression }) => known.has(structuralKey(expression)))) return;
   const text =
     'For aggregate function with DISTINCT, ORDER BY expressions must appear in arguments';
-  throw fault(at, text);
+  throw analysisError(at, text);
 }
 
 function filterOf(node: ast.Expression, env: Environment, analyse: Analyse): Expression {
@@ -214,33 +217,33 @@ function windowCall(
 ): Expression {
   const { place, analysis } = env;
   if (place.kind === 'in-window') {
-    throw fault(node.at, 'Cannot nest window functions inside window function arguments');
+    throw analysisError(node.at, 'Cannot nest window functions inside window function arguments');
   }
   if (place.kind === 'in-aggregate') {
     const shown = textOf(node);
     const text = `Cannot nest window functions inside aggregation '${place.name}': [${shown}]`;
-    throw fault(node.at, text);
+    throw analysisError(node.at, text);
   }
   if (place.kind === 'barred') {
     throw misplacedCall(node.at, place.clause, textOf(node));
   }
   if (place.barsWindows !== undefined) {
-    throw fault(node.at, `${place.barsWindows} cannot contain window functions`);
+    throw analysisError(node.at, `${place.barsWindows} cannot contain window functions`);
   }
   if (kind === 'scalar') {
     if (overloadsOf(name).length === 0)
       throw syntaxError(node.at, `Function ${name} not registered`);
-    throw fault(node.at, `Not a window function: ${name}`);
+    throw analysisError(node.at, `Not a window function: ${name}`);
   }
   if (!NULL_TREATING.has(name)) rejectNullTreatment(node, name);
   if (kind === 'window' && node.filter) {
-    throw fault(node.at, 'FILTER is not yet supported for window functions');
+    throw analysisError(node.at, 'FILTER is not yet supported for window functions');
   }
   if (kind === 'window' && node.distinct) {
-    throw fault(node.at, 'DISTINCT in window function parameters not yet supported');
+    throw analysisError(node.at, 'DISTINCT in window function parameters not yet supported');
   }
   if (node.orderBy.length > 0) {
-    throw fault(node.at, 'Window function with ORDER BY is not supported');
+    throw analysisError(node.at, 'Window function with ORDER BY is not supported');
   }
   const inner: Environment = { ...env, place: { kind: 'in-window', calls: place.calls } };
   const { shared, result } = sharedParts(node, name, inner, analyse);

@@ -11,7 +11,7 @@
 import { parseExpression } from '../parse/api.ts';
 import type * as ast from '../parse/ast.ts';
 import { canCoerce } from './coercion.ts';
-import { fault } from './fault.ts';
+import { analysisError } from './errors.ts';
 import type { ColumnRef, SchemaLookup, TableRef, TableSchema } from './schema-lookup.ts';
 import { sameName } from './scope.ts';
 import { anyWithin, expressionsOf, subqueryOf } from './tree.ts';
@@ -94,7 +94,10 @@ export function analysedChange(
     const { id, type } = query.columns[at]!.column;
     if (!canCoerce(type, measure.type)) {
       const types = `Table: [${displayType(measure.type)}], Expressions: [${displayType(type)}]`;
-      throw fault(value.at, `UPDATE table column types don't match SET expressions: ${types}`);
+      throw analysisError(
+        value.at,
+        `UPDATE table column types don't match SET expressions: ${types}`,
+      );
     }
     const column = { id: ++lastColumn, type: measure.type };
     const computed = { kind: 'column', type, column: id } as const;
@@ -118,15 +121,15 @@ function checkedScan(rows: Relation, { kind, at }: ast.Change) {
   for (;;) {
     const expressions = expressionsOf(relation);
     if (expressions.some((one) => anyWithin(one, (each) => subqueryOf(each) !== undefined))) {
-      throw fault(at, `${name} cannot contain a sub-query`);
+      throw analysisError(at, `${name} cannot contain a sub-query`);
     }
     if (relation.kind === 'scan') return relation;
     if (relation.kind === 'aggregate' || relation.kind === 'window') {
       const what = 'aggregations, window functions or grouping operations';
-      throw fault(at, `${name} cannot contain ${what}`);
+      throw analysisError(at, `${name} cannot contain ${what}`);
     }
     if (relation.kind !== 'extend' && relation.kind !== 'filter') {
-      throw fault(at, `${name} changes only tables that have rows of their own`);
+      throw analysisError(at, `${name} changes only tables that have rows of their own`);
     }
     relation = relation.input;
   }
@@ -139,16 +142,16 @@ function measureNamed(
   const columns = schema?.columns ?? [];
   const column =
     columns.find((each) => each.name === name) ?? columns.find((each) => sameName(each.name, name));
-  if (column === undefined) throw fault(at, `Column '${name}' cannot be resolved`);
+  if (column === undefined) throw analysisError(at, `Column '${name}' cannot be resolved`);
   if (column.kind === 'measure_value' || column.kind === 'multi') return column;
-  throw fault(at, `UPDATE can set measures only, and '${name}' says which row it is`);
+  throw analysisError(at, `UPDATE can set measures only, and '${name}' says which row it is`);
 }
 
 function checkOnce({ assignments }: ast.Change, values: readonly NewValue[]): void {
   for (const [at, { measure }] of values.entries()) {
     const isRepeated = values.slice(0, at).some((earlier) => earlier.measure.name === measure.name);
     if (!isRepeated) continue;
-    throw fault(assignments[at]!.at, `Multiple assignments for column '${measure.name}'`);
+    throw analysisError(assignments[at]!.at, `Multiple assignments for column '${measure.name}'`);
   }
 }
 

@@ -13,7 +13,7 @@ import {
   TREE_NODES_MAX,
   TYPE_DEPTH_MAX,
 } from '../../base/limits/query.ts';
-import { fault, type Location } from './fault.ts';
+import { analysisError, type Location } from './errors.ts';
 import { expressionsOf, inputsOf, operandsOf, subqueryOf } from './tree.ts';
 import type { Expression, Relation } from './typed.ts';
 import { innerTypes, type SqlType } from './types.ts';
@@ -47,17 +47,17 @@ function sizeOf(type: SqlType): TypeSize {
 export function checkType(type: SqlType, at: Location): void {
   const { depth, fields } = sizeOf(type);
   if (depth > TYPE_DEPTH_MAX) {
-    throw fault(at, `Types cannot be nested deeper than ${TYPE_DEPTH_MAX} levels`);
+    throw analysisError(at, `Types cannot be nested deeper than ${TYPE_DEPTH_MAX} levels`);
   }
   if (fields > ROW_FIELDS_MAX) {
-    throw fault(at, `A row cannot have more than ${ROW_FIELDS_MAX} fields`);
+    throw analysisError(at, `A row cannot have more than ${ROW_FIELDS_MAX} fields`);
   }
 }
 
 /** Throws ValidationException for a list of columns that is too long. */
 export function checkColumns(count: number, at: Location): void {
   if (count <= SELECT_COLUMNS_MAX) return;
-  throw fault(at, `A SELECT cannot have more than ${SELECT_COLUMNS_MAX} columns`);
+  throw analysisError(at, `A SELECT cannot have more than ${SELECT_COLUMNS_MAX} columns`);
 }
 
 /**
@@ -67,7 +67,10 @@ export function checkColumns(count: number, at: Location): void {
 export function checkSetOperations(operations: number, at: Location): void {
   if (operations < SET_PARTS_MAX) return;
   const operators = 'UNION, INTERSECT and EXCEPT';
-  throw fault(at, `A query cannot have more than ${SET_PARTS_MAX} parts joined by ${operators}`);
+  throw analysisError(
+    at,
+    `A query cannot have more than ${SET_PARTS_MAX} parts joined by ${operators}`,
+  );
 }
 
 const nodeCounts = new WeakMap<Expression, number>();
@@ -101,7 +104,7 @@ export class Repetitions {
   add(expression: Expression, times: number, at: Location): void {
     this.#nodes += nodesIn(expression) * times;
     if (this.#nodes <= TREE_NODES_MAX) return;
-    throw fault(
+    throw analysisError(
       at,
       'The query repeats its expressions too often; compute them once in a sub-query instead',
     );

@@ -9,7 +9,7 @@ import type { Field, LambdaScope, Scope } from './scope.ts';
 import type { Column, CteId, Expression, Relation } from './typed.ts';
 
 /** Whether aggregate, grouping and window calls are allowed. */
-export type Place =
+export type CallContext =
   | { readonly kind: 'free'; readonly calls: CallCollector; readonly barsWindows?: string }
   /** Inside the arguments of an aggregate, no such calls are allowed. */
   | { readonly kind: 'in-aggregate'; readonly name: string }
@@ -43,7 +43,7 @@ export interface Environment {
   readonly scope: Scope;
   readonly queries?: NamedQueryScope;
   readonly lambda?: LambdaScope;
-  readonly place: Place;
+  readonly place: CallContext;
   /**
    * The names of the select list in lower case, for ORDER BY only. They take precedence over
    * columns.

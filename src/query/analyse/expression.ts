@@ -12,7 +12,7 @@ import { callExpression, functionCall } from './calls.ts';
 import { canCast } from './coercion.ts';
 import { checkType } from './complexity.ts';
 import { columnExpression, type Environment } from './environment.ts';
-import { fault, misplacedCall, syntaxError } from './fault.ts';
+import { analysisError, misplacedCall, syntaxError } from './errors.ts';
 import {
   doubleLiteral,
   integerLiteral,
@@ -103,16 +103,16 @@ function subscript(
   const { type } = value;
   if (type.kind !== 'row') return operation('subscript', [value, of(index)], at);
   if (index.kind !== 'integer-literal') {
-    throw fault(index.at, 'Subscript expression on ROW requires a constant index');
+    throw analysisError(index.at, 'Subscript expression on ROW requires a constant index');
   }
   const position = Number(index.text);
   if (position === 0) {
-    throw fault(index.at, 'Invalid subscript index: 0. ROW indices start at 1');
+    throw analysisError(index.at, 'Invalid subscript index: 0. ROW indices start at 1');
   }
   const field = type.fields[position - 1];
   if (field === undefined) {
     const limit = `max value is ${type.fields.length}`;
-    throw fault(index.at, `Subscript index out of bounds: ${index.text}, ${limit}`);
+    throw analysisError(index.at, `Subscript index out of bounds: ${index.text}, ${limit}`);
   }
   return { kind: 'field', type: field.type, value, index: position - 1 };
 }
@@ -234,7 +234,7 @@ function identifier({ name, at }: ast.Identifier, env: Environment): Expression 
     return aliased;
   }
   const field = resolveField(env.scope, [name], at);
-  if (field === undefined) throw fault(at, `Column '${name}' does not exist`);
+  if (field === undefined) throw analysisError(at, `Column '${name}' does not exist`);
   return columnExpression(field.column);
 }
 
@@ -247,7 +247,7 @@ function dereference(node: ast.Dereference, env: Environment): Expression {
     if (field) return columnExpression(field.column);
     const prefixes = parts.length - 1;
     if (!isArgument && !namesAnything(parts.slice(0, prefixes), env)) {
-      throw fault(node.at, `Column '${parts.join('.')}' does not exist`);
+      throw analysisError(node.at, `Column '${parts.join('.')}' does not exist`);
     }
   }
   const value = analyseExpression(node.base, env);
@@ -275,12 +275,13 @@ function fieldOf(value: Expression, node: ast.Dereference): Expression {
   const named = (each: (typeof fields)[number]) => sameName(each.name ?? '', name);
   const index = fields.findIndex(named);
   if (fields.filter(named).length > 1) {
-    throw fault(node.at, `Ambiguous row field reference: ${name}`);
+    throw analysisError(node.at, `Ambiguous row field reference: ${name}`);
   }
   const field = fields[index];
   if (field === undefined) {
-    if (value.type.kind === 'row') throw fault(node.at, `Column '${textOf(node)}' does not exist`);
-    throw fault(node.at, `Expression ${textOf(node.base)} is not of type ROW`);
+    if (value.type.kind === 'row')
+      throw analysisError(node.at, `Column '${textOf(node)}' does not exist`);
+    throw analysisError(node.at, `Expression ${textOf(node.base)} is not of type ROW`);
   }
   return { kind: 'field', type: field.type, value, index };
 }
@@ -351,7 +352,7 @@ function cast(node: ast.Cast, value: Expression): Expression {
   }
   const type = typeNamed(written);
   if (!canCast(value.type, type)) {
-    throw fault(node.at, `Cannot cast ${displayType(value.type)} to ${displayType(type)}`);
+    throw analysisError(node.at, `Cannot cast ${displayType(value.type)} to ${displayType(type)}`);
   }
   if (value.kind === 'literal' && value.value === null) return literal(null, type);
   return { kind: 'cast', mode: node.safe ? 'try' : 'cast', type, value };
@@ -385,7 +386,7 @@ const EXTRACTED = new Set([
 /** The name of the function that does the same as EXTRACT of a field. */
 function extractName({ field, at }: ast.Extract): string {
   const name = field.toLowerCase();
-  if (!EXTRACTED.has(name)) throw fault(at, `Invalid EXTRACT field: ${field}`);
+  if (!EXTRACTED.has(name)) throw analysisError(at, `Invalid EXTRACT field: ${field}`);
   return name;
 }
 

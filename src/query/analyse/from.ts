@@ -9,8 +9,8 @@ import { ServiceError } from '../../base/errors.ts';
 import type * as ast from '../parse/ast.ts';
 import { functionCall } from './calls.ts';
 import type { AnalysedRelation, Environment, NamedQueryScope, QueryScope } from './environment.ts';
+import { analysisError, notYet } from './errors.ts';
 import { analyseCondition, analyseExpression } from './expression.ts';
-import { fault, notYet } from './fault.ts';
 import { join } from './join.ts';
 import type { SchemaLookup, TableRef } from './schema-lookup.ts';
 import { type Field, type Scope, sameName } from './scope.ts';
@@ -100,11 +100,11 @@ export function tableReference(
   const [first = ''] = parts;
   const named = parts.length === 1 ? namedQuery(query.queries, first) : undefined;
   if (named) return namedQueryScan(named, query);
-  const place = placeNamed(parts, analysis.lookup);
+  const place = resolveTableName(parts, analysis.lookup);
   if (place === undefined) {
     throw parts.length === 1
-      ? fault(name.at, 'Schema must be specified when session schema is not set')
-      : fault(name.at, `Too many dots in table name: ${parts.join('.')}`);
+      ? analysisError(name.at, 'Schema must be specified when session schema is not set')
+      : analysisError(name.at, `Too many dots in table name: ${parts.join('.')}`);
   }
   const { database, table } = place;
   const qualifier = parts.length === 1 ? [database, table] : parts;
@@ -122,7 +122,7 @@ const SYSTEM_CATALOG = 'system';
 /**
  * Resolves a name to a database and table. Returns undefined if it has too few or too many parts.
  */
-export function placeNamed(
+export function resolveTableName(
   parts: readonly string[],
   lookup: SchemaLookup,
 ): { readonly database: string; readonly table: string } | undefined {
@@ -193,7 +193,7 @@ export function lookUpTable(
   if (lookup.database(database) === undefined) {
     throw unknownDatabase(database, `${database}.${table}`, at);
   }
-  throw fault(at, `Table ${database}.${table} does not exist`);
+  throw analysisError(at, `Table ${database}.${table} does not exist`);
 }
 
 export function unknownDatabase(database: string, identifier: string, at: ast.Position) {
@@ -221,7 +221,7 @@ export function checkAliases(
 ): void {
   if (columns.length === 0 || columns.length === fields.length) return;
   const text = `Column alias list has ${columns.length} entries but '${name.name}' has`;
-  throw fault(name.at, `${text} ${fields.length} columns available`);
+  throw analysisError(name.at, `${text} ${fields.length} columns available`);
 }
 
 export function renamed(field: Field, name: ast.Identifier | undefined): Field {
@@ -248,7 +248,7 @@ function rejectUnnestCondition({ right, criteria, type, at }: ast.Join): void {
     criteria.condition.value;
   if (isTrue) return;
   const name = type.toUpperCase();
-  throw fault(at, `${name} JOIN involving UNNEST is only supported with condition ON TRUE`);
+  throw analysisError(at, `${name} JOIN involving UNNEST is only supported with condition ON TRUE`);
 }
 
 function joined(node: ast.Join, context: FromContext): AnalysedRelation {
@@ -280,7 +280,7 @@ function unnest(node: ast.Unnest, context: FromContext): AnalysedRelation {
     const array = entriesOfMap(analyseExpression(argument, env), argument.at);
     const elements = elementFields(array.type);
     if (elements === undefined) {
-      throw fault(argument.at, `Cannot unnest type: ${displayType(array.type)}`);
+      throw analysisError(argument.at, `Cannot unnest type: ${displayType(array.type)}`);
     }
     const columns = elements.map(({ type }) => analysis.column(type));
     for (const [at, column] of columns.entries()) {

@@ -19,8 +19,8 @@ import type { Grouping } from '../parse/ast.ts';
 import type { Analysis } from './analysis.ts';
 import type { CallCollector, PendingGrouping } from './call-collector.ts';
 import type { Environment } from './environment.ts';
+import { analysisError, type Location, misplacedCall } from './errors.ts';
 import { analyseExpression } from './expression.ts';
-import { fault, type Location, misplacedCall } from './fault.ts';
 import { ordinalOf } from './ordering.ts';
 import type { SelectItem } from './select-items.ts';
 import { structuralKey } from './structural-key.ts';
@@ -129,11 +129,14 @@ function notGroupedBy({ at, columns }: Grouping, argument: number): Error {
   const column = columns[argument];
   const text =
     'The arguments to GROUPING() must be expressions referenced by the GROUP BY at the associated query level.';
-  return fault(at, `${text} Mismatch due to ${column ? textOf(column) : ''}.`);
+  return analysisError(at, `${text} Mismatch due to ${column ? textOf(column) : ''}.`);
 }
 
 function notGrouped({ at, text }: Written): Error {
-  return fault(at, `'${text}' must be an aggregate expression or appear in GROUP BY clause`);
+  return analysisError(
+    at,
+    `'${text}' must be an aggregate expression or appear in GROUP BY clause`,
+  );
 }
 
 type Sets = readonly (readonly Expression[])[];
@@ -155,7 +158,10 @@ export function groupingSets(
     const expression = item?.expression ?? analyseExpression(node, env);
     if (hasTrait(expression.type, 'comparable')) return expression;
     const type = displayType(expression.type);
-    throw fault(node.at, `${type} is not comparable, and therefore cannot be used in GROUP BY`);
+    throw analysisError(
+      node.at,
+      `${type} is not comparable, and therefore cannot be used in GROUP BY`,
+    );
   };
   let sets: Sets = [[]];
   for (const element of groupBy.elements) {
@@ -209,12 +215,12 @@ function checkKeys({ at }: ast.GroupingElement, left: Sets, right: Sets): void {
   const count = keysOf(left) * right.length + keysOf(right) * left.length;
   if (count <= GROUPING_KEYS_MAX) return;
   const text = `The grouping sets of GROUP BY have ${count} keys in all but can have at most`;
-  throw fault(at, `${text} ${GROUPING_KEYS_MAX}`);
+  throw analysisError(at, `${text} ${GROUPING_KEYS_MAX}`);
 }
 
 function tooManySets({ at }: ast.GroupingElement, count: number): Error {
   const text = `GROUP BY has ${count} grouping sets but can contain at most`;
-  return fault(at, `${text} ${GROUPING_SETS_MAX}`);
+  return analysisError(at, `${text} ${GROUPING_SETS_MAX}`);
 }
 
 function subsets(keys: readonly Expression[]): Sets {

@@ -11,7 +11,7 @@ import type * as ast from '../parse/ast.ts';
 import type { Analysis } from './analysis.ts';
 import { coerce, conjunction, literal } from './build.ts';
 import { type AnalysedRelation, columnExpression, type QueryScope } from './environment.ts';
-import { fault } from './fault.ts';
+import { analysisError } from './errors.ts';
 import { operation } from './operators.ts';
 import { isCorrelated, namedRelation } from './outer-columns.ts';
 import { type Field, resolveField, type Scope, sameName } from './scope.ts';
@@ -53,7 +53,7 @@ export function join(
     case 'using':
       return using(options, criteria);
     case 'natural':
-      throw fault(criteria.at, 'Natural join not supported');
+      throw analysisError(criteria.at, 'Natural join not supported');
     default:
       return assertNever(criteria, 'join criteria');
   }
@@ -148,7 +148,7 @@ function checkRepeats({ columns }: ast.JoinUsing): void {
     columns.slice(0, at).some((other) => sameName(other.name, name)),
   );
   if (repeated === undefined) return;
-  throw fault(repeated.at, `Column '${repeated.name}' appears multiple times in USING`);
+  throw analysisError(repeated.at, `Column '${repeated.name}' appears multiple times in USING`);
 }
 
 /**
@@ -221,7 +221,7 @@ function side(
 ): Field {
   const field = resolveField({ fields }, [name], at);
   if (field) return field;
-  throw fault(at, `Column '${name}' is missing from ${which} side of join`);
+  throw analysisError(at, `Column '${name}' is missing from ${which} side of join`);
 }
 
 /**

@@ -3,7 +3,7 @@ import { parseDate, parseTime, parseTimestamp, UNIT_NANOS } from '../functions/a
 import type * as ast from '../parse/ast.ts';
 import { literal } from './build.ts';
 import { functionCall } from './calls.ts';
-import { fault } from './fault.ts';
+import { analysisError } from './errors.ts';
 import type { Expression } from './typed.ts';
 import {
   BIGINT,
@@ -38,7 +38,7 @@ function wholeNumber(value: bigint, { text, at }: ast.NumberLiteral) {
   // The type depends on the digits without the sign, so -2147483648 is a bigint.
   if (value <= INT32_MAX && value >= -INT32_MAX) return { value: Number(value), type: INTEGER };
   if (BigInt.asIntN(64, value) === value) return { value, type: BIGINT };
-  throw fault(at, `Invalid numeric literal: ${text}`);
+  throw analysisError(at, `Invalid numeric literal: ${text}`);
 }
 
 export function doubleLiteral({ text }: ast.NumberLiteral): Expression {
@@ -99,7 +99,7 @@ function numberLiteral(text: string, at: ast.Position): Expression {
 }
 
 function notLiteral(text: string, type: SqlType, at: ast.Position): Error {
-  return fault(at, `'${text}' is not a valid ${displayType(type)} literal`);
+  return analysisError(at, `'${text}' is not a valid ${displayType(type)} literal`);
 }
 
 // --- intervals ---
@@ -119,7 +119,7 @@ export function shortInterval({ text, unit, at }: ast.ShortIntervalLiteral): Exp
   const months = Math.trunc(Number(text) * (monthsOf ?? 0));
   const nanos = times(text, UNIT_NANOS.get(unit) ?? 0n);
   if (nanos > INT64_MAX || months > Number(INT32_MAX)) {
-    throw fault(at, `Invalid interval literal: ${text} ${unit}`);
+    throw analysisError(at, `Invalid interval literal: ${text} ${unit}`);
   }
   if (monthsOf === undefined) return literal(nanos, INTERVAL_DAY_SECOND);
   return literal(months, INTERVAL_YEAR_MONTH);
@@ -134,7 +134,7 @@ function times(number: string, nanos: bigint): bigint {
 /** An interval such as `INTERVAL '2' DAY` or `INTERVAL '3 05:10' DAY TO MINUTE`. */
 export function intervalLiteral(node: ast.IntervalLiteral): Expression {
   const { from, to, at } = node;
-  const invalid = () => fault(at, `Invalid interval literal: ${node.text}`);
+  const invalid = () => analysisError(at, `Invalid interval literal: ${node.text}`);
   const text = node.text.trim();
   const sign = node.negative !== text.startsWith('-') ? -1n : 1n;
   const numbers = text.replace(/^[+-]/, '').split(/[-: ]/);

@@ -5,7 +5,7 @@
 import type { Position } from '../parse/ast.ts';
 import { coerce } from './build.ts';
 import { commonSuperTypeOf } from './coercion.ts';
-import { fault } from './fault.ts';
+import { analysisError } from './errors.ts';
 import { type Operator, operatorMismatchText, resolveOperator } from './functions/operators.ts';
 import type { Expression } from './typed.ts';
 import { BOOLEAN, containsDouble, displayType, hasTrait, type SqlType, UNKNOWN } from './types.ts';
@@ -17,7 +17,8 @@ export function operation(
 ): Expression {
   const types = operands.map((operand) => operand.type);
   const resolution = resolveOperator(operator, types);
-  if (resolution.kind !== 'resolved') throw fault(at, operatorMismatchText(operator, types));
+  if (resolution.kind !== 'resolved')
+    throw analysisError(at, operatorMismatchText(operator, types));
   return {
     kind: 'operation',
     operator,
@@ -45,7 +46,7 @@ export function between(
   const type = commonSuperTypeOf([value.type, low.type, high.type]);
   if (type === undefined || !hasTrait(type, 'orderable')) {
     const [of, from, to] = [value, low, high].map((each) => displayType(each.type));
-    throw fault(at, `Cannot check if ${of} is BETWEEN ${from} and ${to}`);
+    throw analysisError(at, `Cannot check if ${of} is BETWEEN ${from} and ${to}`);
   }
   if (needsCare(type)) {
     const operands = [operation('>=', [value, low], at), operation('<=', [value, high], at)];
@@ -77,7 +78,7 @@ export function inList(
   const type = commonSuperTypeOf([value, ...options].map((each) => each.type));
   if (type === undefined || !hasTrait(type, 'comparable')) {
     const text = `IN value and list items must be the same type: ${displayType(value.type)}`;
-    throw fault(at, text);
+    throw analysisError(at, text);
   }
   const isNumber = type.kind === 'double' && options.every(isWrittenNumber);
   if (needsCare(type) && !isNumber) {
@@ -101,7 +102,10 @@ export function like(
   const check = (operand: Expression, what: string): void => {
     if (operand.type.kind === 'varchar' || operand.type.kind === 'unknown') return;
     const actual = displayType(operand.type);
-    throw fault(at, `${what} LIKE expression must evaluate to a varchar (actual: ${actual})`);
+    throw analysisError(
+      at,
+      `${what} LIKE expression must evaluate to a varchar (actual: ${actual})`,
+    );
   };
   check(value, 'Left side of');
   check(pattern, 'Pattern for');
@@ -117,7 +121,7 @@ export function condition(
   text: (type: string) => string,
 ): Expression {
   if (value.type.kind !== 'boolean' && value.type.kind !== 'unknown') {
-    throw fault(at, text(displayType(value.type)));
+    throw analysisError(at, text(displayType(value.type)));
   }
   return coerce(value, BOOLEAN);
 }
@@ -144,6 +148,6 @@ export function unified(
   text: (type: string) => string,
 ): Unified {
   const type = commonSuperTypeOf(values.map((value) => value.type));
-  if (type === undefined) throw fault(at, text(displayType(values[0]?.type ?? UNKNOWN)));
+  if (type === undefined) throw analysisError(at, text(displayType(values[0]?.type ?? UNKNOWN)));
   return { type, values: values.map((value) => coerce(value, type)) };
 }

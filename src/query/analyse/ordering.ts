@@ -4,7 +4,7 @@ import type * as ast from '../parse/ast.ts';
 import type { Analysis } from './analysis.ts';
 import { literal } from './build.ts';
 import { columnExpression } from './environment.ts';
-import { fault } from './fault.ts';
+import { analysisError } from './errors.ts';
 import { overloadsOf } from './functions/registry.ts';
 import { operation } from './operators.ts';
 import type { Field } from './scope.ts';
@@ -21,7 +21,7 @@ export function sortKeys(
 export function sortKey(item: ast.SortItem, expression: Expression): SortKey {
   if (!hasTrait(expression.type, 'orderable')) {
     const text = `Type ${displayType(expression.type)} is not orderable`;
-    throw fault(item.key.at, `${text}, and therefore cannot be used in ORDER BY`);
+    throw analysisError(item.key.at, `${text}, and therefore cannot be used in ORDER BY`);
   }
   return {
     expression,
@@ -38,7 +38,7 @@ export function ordinalOf(key: ast.Expression, count: number, clause: string): n
   if (key.kind !== 'integer-literal') return undefined;
   const position = Number(key.text);
   if (position >= 1 && position <= count) return position - 1;
-  throw fault(key.at, `${clause} position ${key.text} is not in select list`);
+  throw analysisError(key.at, `${clause} position ${key.text} is not in select list`);
 }
 
 /** Sort keys that can only refer to output columns, as after a set operation. */
@@ -87,7 +87,8 @@ function firstWithTies(
   analysis: Analysis,
 ): Relation {
   const { at, rows = 0n } = limit;
-  if (orderBy.length === 0) throw fault(at, 'FETCH FIRST WITH TIES clause requires ORDER BY');
+  if (orderBy.length === 0)
+    throw analysisError(at, 'FETCH FIRST WITH TIES clause requires ORDER BY');
   const column = analysis.column(BIGINT);
   const overload = assertDefined(overloadsOf('rank')[0], 'rank()');
   const call = { column, overload, arguments: [], distinct: false, ignoreNulls: false };

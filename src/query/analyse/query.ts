@@ -14,8 +14,8 @@ import {
   type NamedQueryScope,
   type QueryScope,
 } from './environment.ts';
+import { analysisError, notYet } from './errors.ts';
 import { analyseExpression } from './expression.ts';
-import { fault, notYet } from './fault.ts';
 import { checkAliases, fromEnvironment, renamed, tableReference } from './from.ts';
 import { unified } from './operators.ts';
 import { limited, outputSortKeys } from './ordering.ts';
@@ -42,11 +42,11 @@ function namedQueries(
   const names: string[] = [];
   if (clause?.recursive) throw notYet('WITH RECURSIVE');
   if (clause && clause.queries.length > NAMED_QUERIES_MAX) {
-    throw fault(clause.at, `WITH cannot name more than ${NAMED_QUERIES_MAX} queries`);
+    throw analysisError(clause.at, `WITH cannot name more than ${NAMED_QUERIES_MAX} queries`);
   }
   for (const { name, columns, query } of clause?.queries ?? []) {
     if (names.some((other) => sameName(other, name.name))) {
-      throw fault(name.at, `WITH query name '${name.name}' specified more than once`);
+      throw analysisError(name.at, `WITH query name '${name.name}' specified more than once`);
     }
     names.push(name.name);
     const analysed = analyseQuery(query, { ...scope, ...(queries && { queries }) });
@@ -110,7 +110,7 @@ function values(node: ast.Values, scope: QueryScope): AnalysedRelation {
     if (row.length === first.length) continue;
     const types = (each: readonly Expression[]) =>
       each.map((one) => displayType(one.type)).join(', ');
-    throw fault(
+    throw analysisError(
       node.at,
       `Values rows have mismatched types: row(${types(first)}) vs row(${types(row)})`,
     );
@@ -143,14 +143,20 @@ function setOperation(node: ast.SetOperation, scope: QueryScope): AnalysedRelati
   const name = node.operator.toUpperCase();
   const [many, others] = [left.fields.length, right.fields.length];
   if (many !== others) {
-    throw fault(node.at, `${name} query has different number of fields: ${many}, ${others}`);
+    throw analysisError(
+      node.at,
+      `${name} query has different number of fields: ${many}, ${others}`,
+    );
   }
   const types = left.fields.map(({ column }, at) => {
     const other = right.fields[at]?.column.type ?? column.type;
     const type = commonSuperType(column.type, other);
     if (type) return type;
     const shown = `${displayType(column.type)}, ${displayType(other)}`;
-    throw fault(node.at, `column ${at + 1} in ${name} query has incompatible types: ${shown}`);
+    throw analysisError(
+      node.at,
+      `column ${at + 1} in ${name} query has incompatible types: ${shown}`,
+    );
   });
   const branch = ({ relation, fields }: AnalysedRelation) => {
     const additions: { readonly column: Column; readonly expression: Expression }[] = [];

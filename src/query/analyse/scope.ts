@@ -8,7 +8,7 @@
  *
  * Lambda parameters shadow columns. They have their own scopes (LambdaScope).
  */
-import { fault, type Location } from './fault.ts';
+import { analysisError, type Location } from './errors.ts';
 import type { TableRef } from './schema-lookup.ts';
 import type { ArgumentId, Column } from './typed.ts';
 import type { SqlType } from './types.ts';
@@ -75,7 +75,8 @@ export function resolveField(
     );
     const exact = fields.filter((field) => field.name === name);
     const found = exact.length > 0 ? exact : fields;
-    if (distinctColumns(found) > 1) throw fault(at, `Column '${parts.join('.')}' is ambiguous`);
+    if (distinctColumns(found) > 1)
+      throw analysisError(at, `Column '${parts.join('.')}' is ambiguous`);
     if (found[0]) return found[0];
   }
   return undefined;

@@ -4,8 +4,8 @@ import { textOf } from '../parse/api.ts';
 import type * as ast from '../parse/ast.ts';
 import { checkColumns } from './complexity.ts';
 import { columnExpression, type Environment } from './environment.ts';
+import { analysisError, type Location, syntaxError } from './errors.ts';
 import { analyseExpression } from './expression.ts';
-import { fault, type Location, syntaxError } from './fault.ts';
 import { type Field, qualifierFits, resolveField, type Scope } from './scope.ts';
 import { structuralKey } from './structural-key.ts';
 import type { Expression } from './typed.ts';
@@ -65,7 +65,7 @@ function starItems(
   const parts = qualifier?.parts.map((part) => part.name);
   const hasOuter = parts !== undefined && env.scope.parent !== undefined;
   if (select.from === undefined && !hasOuter) {
-    throw fault(at, 'SELECT * not allowed in queries without FROM clause');
+    throw analysisError(at, 'SELECT * not allowed in queries without FROM clause');
   }
   if (parts === undefined) return fieldItems(env.scope.fields, at);
   for (let scope: Scope | undefined = env.scope; scope; scope = scope.parent) {
@@ -74,14 +74,14 @@ function starItems(
   }
   const row = resolveField(env.scope, parts, at);
   if (row && qualifier) return rowItems(columnExpression(row.column), dotted(qualifier), at);
-  throw fault(at, `Table '${parts.join('.')}' not found`);
+  throw analysisError(at, `Table '${parts.join('.')}' not found`);
 }
 
 /** The items of `t.r.*`, which are the fields of a row. */
 function rowItems(value: Expression, row: ast.Expression, at: Location): readonly SelectItem[] {
   const { type } = value;
   const written = textOf(row);
-  if (type.kind !== 'row') throw fault(at, `Expression ${written} is not of type ROW`);
+  if (type.kind !== 'row') throw analysisError(at, `Expression ${written} is not of type ROW`);
   return type.fields.map((field, index) => ({
     expression: { kind: 'field', type: field.type, value, index },
     aliased: false,
@@ -106,7 +106,7 @@ function renamedItems(
     }));
   }
   const text = `Column alias list has ${columns.length} entries but relation has`;
-  throw fault(at, `${text} ${items.length} columns`);
+  throw analysisError(at, `${text} ${items.length} columns`);
 }
 
 function dotted({ parts }: ast.QualifiedName): ast.Expression {

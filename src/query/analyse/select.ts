@@ -16,8 +16,8 @@ import {
   type Environment,
   type QueryScope,
 } from './environment.ts';
+import { analysisError } from './errors.ts';
 import { analyseCondition, analyseExpression } from './expression.ts';
-import { fault } from './fault.ts';
 import { analyseFrom, fromEnvironment } from './from.ts';
 import { type Grouped, group, groupingSets, type Written } from './grouping.ts';
 import { limited, ordinalOf, type Page, sortKey } from './ordering.ts';
@@ -116,7 +116,7 @@ function groupStage({ options, calls, input, fields, sets, parts }: Grouping): G
   if (sets === undefined && calls.groupings.length > 0) {
     const clause = 'GROUPING SET/CUBE/ROLLUP/GROUP BY clause';
     const text = `A GROUPING() operation can only be used with a corresponding ${clause}`;
-    throw fault(select.at, text);
+    throw analysisError(select.at, text);
   }
   if (!sets && !parts.having && calls.aggregates.length === 0) return undefined;
   const stage = withOwnColumns({ input, calls: calls.aggregates }, scope, mapAggregate);
@@ -218,7 +218,7 @@ function project({ options, relation, parts, rewrite, sources }: Projection): An
     const selected = byKey.get(structuralKey(expression));
     if (select.distinct && selected === undefined) {
       const text = 'For SELECT DISTINCT, ORDER BY expressions must appear in select list';
-      throw fault(part.at, text);
+      throw analysisError(part.at, text);
     }
     return sortKey(part.item, columnExpression(selected ?? computed(expression)));
   });
@@ -237,5 +237,8 @@ function checkDistinct(select: ast.Select, columns: readonly Column[]): void {
   const odd = columns.find((column) => !hasTrait(column.type, 'comparable'));
   if (odd === undefined) return;
   const type = displayType(odd.type);
-  throw fault(select.at, `DISTINCT can only be applied to comparable types (actual: ${type})`);
+  throw analysisError(
+    select.at,
+    `DISTINCT can only be applied to comparable types (actual: ${type})`,
+  );
 }

@@ -9,7 +9,7 @@ import {
   type Environment,
   subqueryScope,
 } from './environment.ts';
-import { fault } from './fault.ts';
+import { analysisError } from './errors.ts';
 import { operatorMismatchText } from './functions/operators.ts';
 import type { Column, Comparison, Expression, Subquery } from './typed.ts';
 import { BOOLEAN, hasTrait, rowOf, type SqlType } from './types.ts';
@@ -20,14 +20,14 @@ export function scalarQuery(node: ast.Subquery, env: Environment): Expression {
   const [field] = fields;
   if (field === undefined || fields.length > 1) {
     const text = 'Multiple columns returned by subquery are not yet supported.';
-    throw fault(node.at, `${text} Found ${fields.length}`);
+    throw analysisError(node.at, `${text} Found ${fields.length}`);
   }
   const query = { relation, column: field.column };
   return { kind: 'scalar-subquery', type: field.column.type, query };
 }
 
 function rejectInLambda(at: ast.Position, { lambda }: Environment): void {
-  if (lambda) throw fault(at, 'Lambda expression cannot contain subqueries');
+  if (lambda) throw analysisError(at, 'Lambda expression cannot contain subqueries');
 }
 
 export function existsQuery(node: ast.Subquery, env: Environment): Expression {
@@ -53,7 +53,7 @@ export function quantifiedQuery(node: Quantified, value: Expression, env: Enviro
   const type = commonSuperType(value.type, single.column.type);
   const trait = operator === '=' || operator === '<>' ? 'comparable' : 'orderable';
   if (type === undefined || !hasTrait(type, trait)) {
-    throw fault(at, operatorMismatchText(operator, [value.type, single.column.type]));
+    throw analysisError(at, operatorMismatchText(operator, [value.type, single.column.type]));
   }
   return {
     kind: 'quantified',

@@ -22,7 +22,7 @@
 
 import { quotedName } from '../../base/sql-quotes.ts';
 import type { NamedType, Position, TypeSyntax } from '../parse/ast.ts';
-import { fault } from './fault.ts';
+import { analysisError } from './errors.ts';
 
 export type ScalarKind =
   | 'boolean'
@@ -311,7 +311,7 @@ function namedType({ name, arguments: args, at }: NamedType): SqlType {
   const type = NAMED[name];
   const isClock = type?.kind === 'timestamp' || type?.kind === 'time';
   if (isClock && typeof first === 'number' && second === undefined) return precise(type, first, at);
-  if (type === undefined || first !== undefined) throw fault(at, `Unknown type: ${name}`);
+  if (type === undefined || first !== undefined) throw analysisError(at, `Unknown type: ${name}`);
   return type;
 }
 
@@ -321,7 +321,7 @@ function namedType({ name, arguments: args, at }: NamedType): SqlType {
 function precise(type: SqlType, digits: number, at: Position): SqlType {
   if (digits > PRECISION_MAX) {
     const name = type.kind.toUpperCase();
-    throw fault(at, `${name} precision must be in range [0, ${PRECISION_MAX}]: ${digits}`);
+    throw analysisError(at, `${name} precision must be in range [0, ${PRECISION_MAX}]: ${digits}`);
   }
   return digits < NANOSECOND_DIGITS ? ({ ...type, precision: digits } as SqlType) : type;
 }

@@ -16,7 +16,7 @@ import {
   UNLOAD_NAME_BYTES,
 } from '../../base/limits/unload.ts';
 import type * as ast from '../parse/ast.ts';
-import { fault } from './fault.ts';
+import { analysisError } from './errors.ts';
 import { sameName } from './scope.ts';
 import { displayType, innerTypes, type ResultColumn, type SqlType } from './types.ts';
 
@@ -82,9 +82,13 @@ function optionsOf({ options }: ast.Unload): Options {
   for (const option of options) {
     const name = option.name.name.toLowerCase();
     if (!OPTIONS.has(name)) {
-      throw fault(option.at, `UNLOAD has no option '${name}', only ${[...OPTIONS].join(', ')}`);
+      throw analysisError(
+        option.at,
+        `UNLOAD has no option '${name}', only ${[...OPTIONS].join(', ')}`,
+      );
     }
-    if (named.has(name)) throw fault(option.at, `Option '${name}' specified more than once`);
+    if (named.has(name))
+      throw analysisError(option.at, `Option '${name}' specified more than once`);
     named.set(name, option);
   }
   return named;
@@ -93,7 +97,10 @@ function optionsOf({ options }: ast.Unload): Options {
 function targetOf({ value, at }: ast.StringLiteral): Pick<Unload, 'bucket' | 'prefix'> {
   const [, bucket, folder = ''] = /^s3:\/\/([^/]+)(?:\/(.*))?$/is.exec(value) ?? [];
   if (bucket === undefined) {
-    throw fault(at, `The target of UNLOAD must have the form 's3://bucket/folder', not '${value}'`);
+    throw analysisError(
+      at,
+      `The target of UNLOAD must have the form 's3://bucket/folder', not '${value}'`,
+    );
   }
   return { bucket, prefix: folder === '' || folder.endsWith('/') ? folder : `${folder}/` };
 }
@@ -101,7 +108,10 @@ function targetOf({ value, at }: ast.StringLiteral): Pick<Unload, 'bucket' | 'pr
 /** Rejects types that the files cannot represent, at any nesting depth in a column. */
 function checkType(name: string, type: SqlType, at: ast.Position): void {
   if (type.kind === 'time' || type.kind === 'unknown') {
-    throw fault(at, `UNLOAD does not support the type ${displayType(type)} of column '${name}'`);
+    throw analysisError(
+      at,
+      `UNLOAD does not support the type ${displayType(type)} of column '${name}'`,
+    );
   }
   for (const inner of innerTypes(type)) checkType(name, inner, at);
 }
@@ -110,7 +120,7 @@ function checkType(name: string, type: SqlType, at: ast.Position): void {
 function checkNames(columns: readonly ResultColumn[], at: ast.Position): void {
   const names = new Set<string>();
   for (const { name } of columns) {
-    if (names.has(name)) throw fault(at, `Column name '${name}' specified more than once`);
+    if (names.has(name)) throw analysisError(at, `Column name '${name}' specified more than once`);
     names.add(name);
   }
 }
@@ -124,7 +134,8 @@ function partitionNames(option: ast.UnloadOption | undefined): readonly string[]
   return value.items.map((item) => {
     // Some examples of AWS have the names without quotes.
     if (item.kind === 'identifier') return item.name;
-    if (item.kind !== 'string-literal') throw fault(item.at, 'The name of a column is expected');
+    if (item.kind !== 'string-literal')
+      throw analysisError(item.at, 'The name of a column is expected');
     return item.value;
   });
 }
@@ -137,20 +148,20 @@ function checkPartitions(
 ): void {
   const unknown = names.filter((name) => !columns.some((column) => sameName(column.name, name)));
   if (unknown.length > 0) {
-    throw fault(at, `Partition columns [${unknown.join(', ')}] not present in schema`);
+    throw analysisError(at, `Partition columns [${unknown.join(', ')}] not present in schema`);
   }
   const last = columns.slice(columns.length - names.length);
   if (!names.every((name, i) => sameName(last[i]?.name ?? '', name))) {
     const rule = 'Partition keys must be the last columns in the table and in the same order as';
-    throw fault(at, `${rule} the table properties: [${names.join(', ')}]`);
+    throw analysisError(at, `${rule} the table properties: [${names.join(', ')}]`);
   }
   if (names.length === columns.length) {
-    throw fault(at, 'Table contains only partition columns');
+    throw analysisError(at, 'Table contains only partition columns');
   }
   if (names.length === 0) return;
   for (const { name, type } of last) {
     if (innerTypes(type).length === 0) continue;
-    throw fault(at, `Unsupported type [${displayType(type)}] for partition: ${name}`);
+    throw analysisError(at, `Unsupported type [${displayType(type)}] for partition: ${name}`);
   }
 }
 
@@ -180,7 +191,10 @@ function utf8Bytes(text: string): number {
 // --- values of options ---
 
 function notA(option: ast.UnloadOption, what: string): ServiceError {
-  return fault(option.value.at, `The value of ${option.name.name.toLowerCase()} must be ${what}`);
+  return analysisError(
+    option.value.at,
+    `The value of ${option.name.name.toLowerCase()} must be ${what}`,
+  );
 }
 
 function textOf(option: ast.UnloadOption): string {
@@ -208,7 +222,7 @@ function charactersOf(options: Options): Pick<Unload, 'delimiter' | 'escapedBy'>
   const option = options.get('field_delimiter') ?? options.get('escaped_by');
   if (option !== undefined && (delimiter === QUOTE || delimiter === escapedBy)) {
     const text = 'The field delimiter must differ from the quote (") and from the escape character';
-    throw fault(option.value.at, text);
+    throw analysisError(option.value.at, text);
   }
   return { delimiter, escapedBy };
 }

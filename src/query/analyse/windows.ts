@@ -3,7 +3,7 @@
  */
 import type * as ast from '../parse/ast.ts';
 import { coerce, literal } from './build.ts';
-import { fault } from './fault.ts';
+import { analysisError } from './errors.ts';
 import { operation } from './operators.ts';
 import { sortKeys } from './ordering.ts';
 import { frameOffsets } from './tree.ts';
@@ -51,7 +51,7 @@ function baseWindow(
   analyse: Analyse,
 ): Window {
   const written = named?.get(name.toLowerCase());
-  if (written === undefined) throw fault(at, `Cannot resolve WINDOW name ${name}`);
+  if (written === undefined) throw analysisError(at, `Cannot resolve WINDOW name ${name}`);
   // A window can refer only to those before it.
   const before = new Map(named);
   before.delete(name.toLowerCase());
@@ -63,7 +63,7 @@ function partitionKey(node: ast.Expression, analyse: Analyse): Expression {
   if (hasTrait(expression.type, 'comparable')) return expression;
   const type = displayType(expression.type);
   const reason = 'and therefore cannot be used in window function PARTITION BY';
-  throw fault(node.at, `${type} is not comparable, ${reason}`);
+  throw analysisError(node.at, `${type} is not comparable, ${reason}`);
 }
 
 function frameOf(
@@ -74,20 +74,20 @@ function frameOf(
 ): Frame {
   const last: ast.FrameBound = end ?? { kind: 'current-row', at };
   if (start.kind === 'unbounded-following') {
-    throw fault(at, 'Window frame start cannot be UNBOUNDED FOLLOWING');
+    throw analysisError(at, 'Window frame start cannot be UNBOUNDED FOLLOWING');
   }
   if (last.kind === 'unbounded-preceding') {
-    throw fault(at, 'Window frame end cannot be UNBOUNDED PRECEDING');
+    throw analysisError(at, 'Window frame end cannot be UNBOUNDED PRECEDING');
   }
   if (start.kind === 'current-row' && last.kind === 'preceding') {
-    throw fault(at, 'Window frame starting from CURRENT ROW cannot end with PRECEDING');
+    throw analysisError(at, 'Window frame starting from CURRENT ROW cannot end with PRECEDING');
   }
   if (
     start.kind === 'following' &&
     last.kind !== 'following' &&
     last.kind !== 'unbounded-following'
   ) {
-    throw fault(at, 'Window frame starting from FOLLOWING cannot end with PRECEDING');
+    throw analysisError(at, 'Window frame starting from FOLLOWING cannot end with PRECEDING');
   }
   const bound = (edge: ast.FrameBound): FrameBound => {
     if (!('offset' in edge)) return { kind: edge.kind };
@@ -145,17 +145,20 @@ function frameOffset(
   const [key, second] = orderBy;
   const type = offset.type.kind;
   if (unit === 'groups' && key === undefined) {
-    throw fault(node.at, 'Window frame of type GROUPS PRECEDING or FOLLOWING requires ORDER BY');
+    throw analysisError(
+      node.at,
+      'Window frame of type GROUPS PRECEDING or FOLLOWING requires ORDER BY',
+    );
   }
   if (unit !== 'range') {
     if (type === 'integer' || type === 'bigint') return coerce(offset, BIGINT);
-    throw fault(
+    throw analysisError(
       node.at,
       `Window frame offset must be of type bigint (actual: ${displayType(offset.type)})`,
     );
   }
   if (key === undefined || second !== undefined) {
-    throw fault(
+    throw analysisError(
       node.at,
       'Window frame of type RANGE PRECEDING or FOLLOWING requires single sort item in ORDER BY',
     );
@@ -173,7 +176,7 @@ function frameOffset(
     if (type === 'integer' || type === 'bigint') return coerce(offset, wideType(sorted));
   }
   const types = `${displayType(offset.type)} and ${displayType(sorted)}`;
-  throw fault(node.at, `Window frame offset does not fit the sort item: ${types}`);
+  throw analysisError(node.at, `Window frame offset does not fit the sort item: ${types}`);
 }
 
 /** Months differ in length, so their duration is computed from the time of each row. */

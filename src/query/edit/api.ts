@@ -5,7 +5,7 @@
  */
 export type { SchemaLookup } from '../analyse/api.ts';
 export { type DescribedColumn, describedColumn } from './described-column.ts';
-export { caretAt, caretUnder, type Mistake, mistakeIn, placeNamed } from './mistake.ts';
+export { caretAt, caretUnder, locateError, type Mistake, mistakeIn } from './mistake.ts';
 export {
   columnKind,
   columnText,

@@ -45,7 +45,7 @@ export function mistakeIn(sql: string, schema: SchemaLookup): Mistake | undefine
     return undefined;
   } catch (error) {
     if (!(error instanceof ServiceError)) throw error;
-    const mistake = placeNamed(sql, error.message);
+    const mistake = locateError(sql, error.message);
     if (mistake === undefined) return undefined;
     if (error instanceof ParseError) return { ...mistake, text: sentence(error.hint) };
     const advice = adviceFor(error.message, sql, { columns: names, schema });
@@ -56,7 +56,7 @@ export function mistakeIn(sql: string, schema: SchemaLookup): Mistake | undefine
 }
 
 /** Splits a server error into the position that it refers to and the rest of the message. */
-export function placeNamed(sql: string, message: string): Mistake | undefined {
+export function locateError(sql: string, message: string): Mistake | undefined {
   const match = POSITION_PATTERNS.map((position) => position.exec(message)).find(
     (found) => found !== null,
   );

@@ -11,7 +11,7 @@ export { type QueryMetrics, queryMetrics, workerPoolMetrics } from './service/me
 export type { QueryInsights } from './service/query-insights.ts';
 export {
   createQueryService,
-  type QueryAnswer,
   type QueryRequest,
+  type QueryResult,
   type QueryService,
 } from './service/query-service.ts';

@@ -19,8 +19,8 @@ import {
   nameElement,
   numberElement,
 } from './date-pattern.ts';
-import { keepingPatterns } from './keeping-patterns.ts';
 import { offsetSeconds } from './parse-time.ts';
+import { withPatternCache } from './pattern-cache.ts';
 
 /** Abbreviations of time zones from RFC 822 and daily use, in seconds east of Greenwich. */
 const ZONES: Readonly<Record<string, number>> = {
@@ -47,7 +47,7 @@ const ZONES: Readonly<Record<string, number>> = {
 };
 
 /** The zones of the IANA database, such as `Europe/Berlin`. */
-const zoneNamed = keepingPatterns(timeZone);
+const zoneNamed = withPatternCache(timeZone);
 
 function zoneElement(printed: string): DateElement {
   return {

@@ -6,7 +6,7 @@
  * Text that is not JSON gives NULL, except in json_parse, which fails.
  */
 
-import { type JsonForm, readJsonAs } from '../../base/json-reader.ts';
+import { type JsonBuilder, readJsonAs } from '../../base/json-reader.ts';
 import { defineFunctions } from './define-functions.ts';
 import { formatDouble } from './format-double.ts';
 
@@ -185,7 +185,7 @@ function parseFailure(text: string): Error {
   return new Error(`Cannot convert value to JSON: '${text}'`);
 }
 
-const FORM: JsonForm<Json> = {
+const FORM: JsonBuilder<Json> = {
   depthMax: 500,
   scalar: (value) => value,
   number: (digits) => ({ digits }),

@@ -4,9 +4,9 @@
  */
 import { defineFunctions } from './define-functions.ts';
 import { type JavaRegexp, translateJavaRegexp } from './java-regexp.ts';
-import { keepingPatterns } from './keeping-patterns.ts';
+import { withPatternCache } from './pattern-cache.ts';
 
-const compile = keepingPatterns(translateJavaRegexp);
+const compile = withPatternCache(translateJavaRegexp);
 
 function from(regexp: JavaRegexp, text: string): RegExp {
   const expression = regexp.expressionFor(text);

@@ -10,7 +10,7 @@ import { regexpFunctions } from './regexp-functions.ts';
 import { seriesCalculusFunctions } from './series-calculus.ts';
 import { seriesFunctions } from './series-functions.ts';
 import { setFunctions } from './set-functions.ts';
-import { type AskMemory, sizeFunctions } from './size-functions.ts';
+import { type CheckMemory, sizeFunctions } from './size-functions.ts';
 import { statisticsFunctions } from './statistics-functions.ts';
 import { stringFunctions } from './string-functions.ts';
 import { timeFunctions } from './time-functions.ts';
@@ -36,7 +36,7 @@ const FUNCTIONS: readonly SqlFunction[] = [
  * Registers all functions. `checkMemory` is called before a large allocation, and throws if the
  * memory is not available.
  */
-export function registerFunctions(engine: Engine, checkMemory: AskMemory = () => {}): void {
+export function registerFunctions(engine: Engine, checkMemory: CheckMemory = () => {}): void {
   for (const each of [...sizeFunctions(checkMemory), ...FUNCTIONS]) {
     engine.registerFunction('apply' in each ? perRow(each) : each);
     if (!('apply' in each && PARSING.test(each.name))) continue;

@@ -17,14 +17,14 @@ import {
 } from '../../engine/api.ts';
 import { formatTimestamp } from './format-time.ts';
 import {
-  forEachWanted,
+  forEachRequested,
   isAt,
   nanosBetween,
   numbersOf,
   type Points,
   PointsReader,
+  requestedTimes,
   type Times,
-  wantedTimes,
 } from './series-points.ts';
 
 export const NUMERIC_VALUES = ['double', 'bigint', 'integer'] as const;
@@ -63,13 +63,13 @@ function interpolating(name: string, interpolation: Interpolation): readonly Sca
       const writerFor = interpolation(reader);
       for (let row = 0; row < rows; row++) {
         const points = reader.at(row);
-        const requested = wantedTimes(times, row);
+        const requested = requestedTimes(times, row);
         const write = writerFor(points, requested);
         const offset = out.startList(row, requested.count);
         const timeColumn = assertDefined(out.child.fields[0], 'times');
         const valueColumn = assertDefined(out.child.fields[1], 'values');
         const { cells32 } = timeColumn;
-        forEachWanted(points, requested, (index, point) => {
+        forEachRequested(points, requested, (index, point) => {
           cells32[2 * (offset + index)] = requested.low[index]!;
           cells32[2 * (offset + index) + 1] = requested.high[index]!;
           write(index, point, valueColumn, offset + index);
@@ -138,11 +138,11 @@ function positions(name: string, isFound: (at: boolean) => boolean): ScalarFunct
       const times = viewOf(args[1], 'list');
       for (let row = 0; row < rows; row++) {
         const points = reader.at(row);
-        const requested = wantedTimes(times, row);
+        const requested = requestedTimes(times, row);
         const offset = out.startList(row, requested.count);
         const { bigints } = out.child;
         const nowhere = series.length(row) + 1;
-        forEachWanted(points, requested, (index, point) => {
+        forEachRequested(points, requested, (index, point) => {
           const found = point >= 0 && isFound(isAt(points, point, requested, index));
           const position = found ? points.rows[point]! - series.offset(row) + 1 : nowhere;
           bigints[offset + index] = BigInt(position);
@@ -183,7 +183,7 @@ const sortedTimes: ScalarFunction = {
   run(args, rows, out) {
     const times = viewOf(args[0], 'list');
     for (let row = 0; row < rows; row++) {
-      const requested = wantedTimes(times, row);
+      const requested = requestedTimes(times, row);
       const offset = out.startList(row, requested.count);
       const { cells32 } = out.child;
       for (let index = 0; index < requested.count; index++) {

@@ -93,7 +93,7 @@ export function numbersOf(view: VectorView): { readonly [row: number]: number } 
 }
 
 /** The times of an array, in ascending order, without NULLs. */
-export function wantedTimes(view: ViewOf<'list'>, row: number): Times {
+export function requestedTimes(view: ViewOf<'list'>, row: number): Times {
   const child = viewOf(view.child, 'bigint');
   const offset = view.offset(row);
   const length = view.length(row);
@@ -137,7 +137,7 @@ export function nanosBetween(a: Times, from: number, b: Times, to: number): numb
  * or -1 if all points are later. Both lists are ascending, so many times take one pass over the
  * points; a single time takes a binary search.
  */
-export function forEachWanted(
+export function forEachRequested(
   points: Points,
   requested: Times,
   visit: (index: number, point: number) => void,

@@ -14,12 +14,12 @@ import { ARRAY_TOO_LARGE, TEXT_TOO_LARGE } from '../../base/too-large.ts';
 import type { ScalarFunction } from '../../engine/api.ts';
 
 /** Throws if the process cannot allocate this many more bytes. */
-export type AskMemory = (bytes: number) => void;
+export type CheckMemory = (bytes: number) => void;
 
 function memoryCheckFunction(
   name: string,
   limit: { readonly bytesMax: number; readonly failure: string },
-  checkMemory: AskMemory,
+  checkMemory: CheckMemory,
 ): ScalarFunction {
   return {
     name,
@@ -41,7 +41,7 @@ function memoryCheckFunction(
   };
 }
 
-export function sizeFunctions(checkMemory: AskMemory): readonly ScalarFunction[] {
+export function sizeFunctions(checkMemory: CheckMemory): readonly ScalarFunction[] {
   const functions = [
     memoryCheckFunction(
       'fn_text_room',

@@ -26,7 +26,6 @@ import {
   formatTime,
   formatTimestamp,
 } from './format-time.ts';
-import { keepingPatterns } from './keeping-patterns.ts';
 import {
   parseDate,
   parseDuration,
@@ -35,10 +34,11 @@ import {
   parseTime,
   parseTimestamp,
 } from './parse-time.ts';
+import { withPatternCache } from './pattern-cache.ts';
 import { localTime, utcTime } from './zones.ts';
 
-const mysql = keepingPatterns(mysqlPattern);
-const joda = keepingPatterns(jodaPattern);
+const mysql = withPatternCache(mysqlPattern);
+const joda = withPatternCache(jodaPattern);
 
 interface DayAndClock {
   readonly days: number;

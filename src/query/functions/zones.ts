@@ -3,11 +3,11 @@
  */
 import { floorDiv } from '../../base/arithmetic.ts';
 import { zoneNamed } from '../../formats/api.ts';
-import { keepingPatterns } from './keeping-patterns.ts';
+import { withPatternCache } from './pattern-cache.ts';
 
 const SECOND = 1_000_000_000n;
 
-const zoneOf = keepingPatterns((name) => {
+const zoneOf = withPatternCache((name) => {
   const zone = zoneNamed(name);
   if (zone === undefined) throw new Error(`'${name}' is not a valid time zone`);
   return zone;

@@ -18,7 +18,7 @@ import {
   withUnsignedZero,
 } from '../analyse/functions/comparison.ts';
 import { type Constants, constantsFor, type SqlTextOf } from '../analyse/functions/overload.ts';
-import { withRoomEach, withRoomFor } from '../analyse/functions/sizes.ts';
+import { withMemoryCheckEach, withMemoryCheckFor } from '../analyse/functions/sizes.ts';
 import type { Column, Comparison, Expression, ExpressionOf, Relation } from '../analyse/typed.ts';
 import { BOOLEAN, physicalFieldNames, physicalType } from '../analyse/types.ts';
 import { columnName } from '../plan/api.ts';
@@ -118,7 +118,7 @@ function textOf(expression: Expression, context: ExpressionContext): string {
 function arrayText(array: ExpressionOf<'array'>, elements: readonly string[]): string {
   const { type } = array;
   const parts = array.elements.map((each, at) => ({ text: elements[at] ?? '', type: each.type }));
-  return withRoomFor(parts, `CAST([${elements.join(', ')}] AS ${physicalType(type)})`, type);
+  return withMemoryCheckFor(parts, `CAST([${elements.join(', ')}] AS ${physicalType(type)})`, type);
 }
 
 function argumentName(argument: number): string {
@@ -254,7 +254,7 @@ function lambdaText(lambda: ExpressionOf<'lambda'>, context: ExpressionContext):
   const [first] = names;
   // The elements themselves need no new memory.
   const reservesMemory = first !== undefined && lambda.body.kind !== 'argument';
-  const made = reservesMemory ? withRoomEach(first, body, lambda.body.type) : body;
+  const made = reservesMemory ? withMemoryCheckEach(first, body, lambda.body.type) : body;
   return `lambda ${names.join(', ')}: ${made}`;
 }
 

@@ -3,7 +3,7 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { SPILL_FOLDER } from '../../../test/support/spill-folder.ts';
 import { lowered, runLowered } from '../../../test/support/test-run.ts';
-import { VALUE_BYTES_UNASKED } from '../../base/limits/query.ts';
+import { VALUE_BYTES_UNCHECKED } from '../../base/limits/query.ts';
 import { type Engine, openEngine } from '../../engine/api.ts';
 import { registerFunctions } from '../functions/register-functions.ts';
 
@@ -99,7 +99,7 @@ describe('many values at once', () => {
   test('small ones are made without asking', async () => {
     await run("'a' || CAST(rand() AS varchar)");
     expect(askedBytes).toBe(0);
-    await run(`rpad('a', ${VALUE_BYTES_UNASKED + 1}, 'a')`);
-    expect(askedBytes).toBe(VALUE_BYTES_UNASKED + 1);
+    await run(`rpad('a', ${VALUE_BYTES_UNCHECKED + 1}, 'a')`);
+    expect(askedBytes).toBe(VALUE_BYTES_UNCHECKED + 1);
   });
 });

@@ -15,10 +15,10 @@ import type { KernelAggregate, KernelColumn, ScanKernel } from '../kernel/scan-k
 import { decodeGroups, FRAGMENT_FORMAT } from './fragment.ts';
 import { readFragment, TileDictionaries } from './read-fragment.ts';
 
-const EXAMPLE = new URL('../../../test/support/parts-format.txt', import.meta.url);
+const EXAMPLE = new URL('../../../test/support/fragment-format.txt', import.meta.url);
 const CHANGED =
-  'The form of parts has changed: raise PARTS_FORMAT in src/scan/fragment/fragment.ts';
-const WRITTEN = 'The example was written anew, as PARTS_FORMAT has changed: commit it';
+  'The wire format of fragments has changed: raise FRAGMENT_FORMAT in src/scan/fragment/fragment.ts';
+const WRITTEN = 'The example was rewritten because FRAGMENT_FORMAT has changed: commit it';
 
 const DOUBLE: KernelColumn = { kind: 'measure', columnId: 4, type: 'double' };
 const BIGINT: KernelColumn = { kind: 'measure', columnId: 5, type: 'bigint' };
@@ -78,20 +78,20 @@ function named(_: string, value: unknown): unknown {
   return `${value.constructor.name} ${Array.from(value as Int32Array).join(' ')}`;
 }
 
-test('the form of parts is the one that its number stands for', { timeout: 120_000 }, async () => {
+test('the wire format of fragments matches its version number', { timeout: 120_000 }, async () => {
   const groups = await Promise.all(
     Object.entries(AGGREGATES).map(
       async ([kind, aggregate]) => `${kind}: ${JSON.stringify(await groupsOf(aggregate), named)}`,
     ),
   );
   const types = declaredForm('scan/fragment/fragment.ts', [
-    'PartsRequest',
-    'PartsAnswer',
+    'FragmentsRequest',
+    'FragmentsResponse',
     'encodeGroups',
   ]);
-  const example = [`PARTS_FORMAT ${FRAGMENT_FORMAT}`, types, ...groups, ''].join('\n\n');
+  const example = [`FRAGMENT_FORMAT ${FRAGMENT_FORMAT}`, types, ...groups, ''].join('\n\n');
   const kept = readFileSync(EXAMPLE, 'utf8');
-  const isSameNumber = kept.startsWith(`PARTS_FORMAT ${FRAGMENT_FORMAT}\n`);
+  const isSameNumber = kept.startsWith(`FRAGMENT_FORMAT ${FRAGMENT_FORMAT}\n`);
   if (!isSameNumber) writeFileSync(EXAMPLE, example);
   expect(isSameNumber, WRITTEN).toBe(true);
   expect(example, CHANGED).toBe(kept);

@@ -17,7 +17,7 @@ import { assertDefined } from '../../base/assert.ts';
 import type { ShardId } from '../../base/brand.ts';
 import { ServiceError } from '../../base/errors.ts';
 import {
-  OWNER_ANSWER_MS_MAX,
+  OWNER_RESPONSE_MS_MAX,
   REMOTE_ROWS_BYTES_MAX,
   ROWS_GROUPED_CELLS_MIN,
 } from '../../base/limits/cluster.ts';
@@ -34,7 +34,7 @@ import type { MemoryStore, TileSnapshot } from '../../memory/api.ts';
 import type { ScanKernel } from '../kernel/scan-kernel.ts';
 import { extentsOf, fitsKernel } from '../kernel-extents.ts';
 import type { FragmentRunnerMetrics } from '../metrics.ts';
-import { withOwnPaths } from '../object-cache/cached-object.ts';
+import { withLocalPaths } from '../object-cache/cached-object.ts';
 import type { ObjectCache } from '../object-cache/object-cache.ts';
 import { RunFailure } from '../run-failure.ts';
 import { sampledValues } from '../sampled-values.ts';
@@ -161,7 +161,7 @@ export class FragmentRunner {
     if (generations.length === 0) return 'here';
     const { memory, timers, hot } = this.#options;
     const { catalog, isHeld } = assertDefined(hot, 'hot rows');
-    const deadline = AbortSignal.any([signal, abortAfter(timers, OWNER_ANSWER_MS_MAX)]);
+    const deadline = AbortSignal.any([signal, abortAfter(timers, OWNER_RESPONSE_MS_MAX)]);
     const arrived = await Promise.all(
       [...due].map(([shard, index]) => isHeld(shard) && memory.waitApplied(shard, index, deadline)),
     );
@@ -239,7 +239,7 @@ export class FragmentRunner {
       await fetch?.();
       const rows = await this.#objects.run(async () => {
         signal.throwIfAborted();
-        const own = objects.map((object) => withOwnPaths(object, magnetic));
+        const own = objects.map((object) => withLocalPaths(object, magnetic));
         // All objects of a fragment have the same row request and read mode.
         const { rows: requested, reading: mode } = assertDefined(own[0], 'an object');
         const snapshots = mode === 'decoded' ? await objectCache.open(own, requested) : [];

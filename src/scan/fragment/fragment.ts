@@ -40,7 +40,7 @@ interface FragmentBase {
   readonly kind: 'part';
   /** The id of the scan, which the generated SQL reads as `tile_scan(<scanId>)`. */
   readonly scanId: number;
-  readonly sources: readonly Source[];
+  readonly sources: readonly FragmentSource[];
 }
 
 /** A fragment that returns rows, in columnar form. */
@@ -80,7 +80,7 @@ export interface GroupsFragment extends FragmentBase {
   readonly groupsBytesMax?: number;
 }
 
-export type Source = TileSource | ObjectSource | OverlapSource | GenerationSource;
+export type FragmentSource = TileSource | ObjectSource | OverlapSource | GenerationSource;
 
 /** Rows in this process's memory. All of them are read. */
 export interface TileSource {

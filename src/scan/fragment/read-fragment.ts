@@ -33,7 +33,7 @@ import type {
   ScanSource,
 } from '../../engine/api.ts';
 import { nodeDisk } from '../../host/node-disk.ts';
-import { KeptSummaries } from '../../magnetic/api.ts';
+import { SummaryCache } from '../../magnetic/api.ts';
 import {
   copiedTile,
   type DictionaryReader,
@@ -47,7 +47,7 @@ import {
 import { decodeObject, extractRows } from '../decode-object.ts';
 import { MergedGroups } from '../kernel/groups/merged-groups.ts';
 import type { GroupBlocks, PartialGroups } from '../kernel/groups/partial-groups.ts';
-import { detailOf, summedGroups, wantedSeries } from '../kernel/groups/summed-groups.ts';
+import { detailOf, requestedSeriesFilters, summedGroups } from '../kernel/groups/summed-groups.ts';
 import { KernelRun } from '../kernel/kernel-run.ts';
 import { rangesOf } from '../kernel/rows/chunk-ranges.ts';
 import type { OpenTile } from '../kernel/rows/open-tile.ts';
@@ -55,19 +55,19 @@ import { RowSelection } from '../kernel/rows/row-selection.ts';
 import type { ScanKernel } from '../kernel/scan-kernel.ts';
 import { resultColumns } from '../kernel/states/aggregate-states.ts';
 import { isBySeriesAndTime, isInMemory, rowsOf } from '../kernel-extents.ts';
-import type { DecodeOrder } from '../object-cache/cached-object.ts';
+import type { DecodeRequest } from '../object-cache/cached-object.ts';
 import { RunFailure } from '../run-failure.ts';
 import {
   decodeGroups,
   encodeGroups,
   type Fragment,
   type FragmentResult,
+  type FragmentSource,
   type FragmentTile,
   type GroupsFragment,
   type ObjectSource,
   type OverlapSource,
   type RowsFragment,
-  type Source,
   type TileSource,
 } from './fragment.ts';
 
@@ -75,9 +75,9 @@ import {
  * Resolves with undefined if the groups exceed the size limit. Throws RunFailure and EngineError.
  */
 export async function readFragment(
-  part: Fragment | DecodeOrder,
+  part: Fragment | DecodeRequest,
   thread: ReadingThread,
-  reading: Reading,
+  reading: ReadContext,
 ): Promise<FragmentResult | undefined> {
   if (part.kind === 'decode') {
     const memory = { slabs: thread.slabs, lent: part.lent };
@@ -113,7 +113,7 @@ function tileOf({ generation, statistics }: Omit<FragmentTile, 'image'>): Fragme
 async function search(
   { sources, filters }: RowsFragment,
   thread: ReadingThread,
-  reading: Reading,
+  reading: ReadContext,
 ): Promise<readonly FragmentTile[]> {
   const found: FragmentTile[] = [];
   let rows = 0;
@@ -133,7 +133,7 @@ async function search(
 async function groupsOf(
   part: GroupsFragment,
   thread: ReadingThread,
-  reading: Reading,
+  reading: ReadContext,
 ): Promise<readonly Uint8Array[] | undefined> {
   const { kernel, sources, groupsBytesMax = Number.POSITIVE_INFINITY } = part;
   const tiles = await openRows(sources, thread, reading);
@@ -170,7 +170,7 @@ interface OpenFragment {
 export async function readGroups(
   { part, tiles }: OpenFragment,
   thread: ReadingThread,
-  reading: Reading,
+  reading: ReadContext,
 ): Promise<GroupsSource> {
   const { kernel, groups } = part;
   if (groups === undefined && part.sources.every(isInMemory)) {
@@ -195,7 +195,7 @@ export async function readGroups(
 export async function* groupBlocks(
   { part, tiles }: OpenFragment,
   thread: ReadingThread,
-  reading: Reading,
+  reading: ReadContext,
 ): AsyncGenerator<PartialGroups, void> {
   const { kernel, sources } = part;
   yield* kernelBlocks(kernel, tiles, reading);
@@ -218,14 +218,14 @@ export async function* groupBlocks(
 class ObjectReader {
   readonly #kernel: ScanKernel;
   readonly #thread: ReadingThread;
-  readonly #reading: Reading;
-  readonly #summaries: KeptSummaries;
+  readonly #reading: ReadContext;
+  readonly #summaries: SummaryCache;
 
-  constructor(kernel: ScanKernel, thread: ReadingThread, reading: Reading) {
+  constructor(kernel: ScanKernel, thread: ReadingThread, reading: ReadContext) {
     this.#kernel = kernel;
     this.#thread = thread;
     this.#reading = reading;
-    this.#summaries = thread.summaries ?? new KeptSummaries(nodeDisk, 0);
+    this.#summaries = thread.summaries ?? new SummaryCache(nodeDisk, 0);
   }
 
   async *groups(object: ObjectSource): AsyncGenerator<PartialGroups, void> {
@@ -269,7 +269,7 @@ class ObjectReader {
 
   #summed({ resident, place, rows }: ObjectSource): Promise<PartialGroups | undefined> {
     const columns = resident.columns.map(({ id }) => id);
-    const seriesFilters = [...this.#kernel.seriesFilters, ...wantedSeries(rows)];
+    const seriesFilters = [...this.#kernel.seriesFilters, ...requestedSeriesFilters(rows)];
     const kernel = { ...this.#kernel, seriesFilters };
     const detail = detailOf(kernel);
     return this.#summaries.read(resident.path, { columns, detail }, (summary) => {
@@ -306,11 +306,11 @@ export interface ReadingThread {
   readonly slabs: Slabs;
   readonly dictionaries: TileDictionaries;
   /** Caches summaries across statements. Without it, each summary is read every time. */
-  readonly summaries?: KeptSummaries;
+  readonly summaries?: SummaryCache;
 }
 
 /** Scheduling and cancellation for the reads of one statement or fragment. */
-export interface Reading {
+export interface ReadContext {
   /** Yields to other work in the thread. Throws RunFailure once the read is cancelled. */
   turn(): Promise<void>;
   /** Interrupts the engine, and the decoding of objects. */
@@ -322,9 +322,9 @@ export interface Reading {
  * version of each row remains.
  */
 export async function openRows(
-  sources: readonly Source[],
+  sources: readonly FragmentSource[],
   thread: Pick<ReadingThread, 'slabs' | 'dictionaries'>,
-  reading: Pick<Reading, 'turn'>,
+  reading: Pick<ReadContext, 'turn'>,
 ): Promise<readonly OpenTile[]> {
   const open: OpenTile[] = [];
   let rows = 0;
@@ -374,7 +374,7 @@ export function newestOf(tiles: readonly OpenTile[]): readonly OpenTile[] {
 export async function* kernelBlocks(
   kernel: ScanKernel,
   tiles: readonly OpenTile[],
-  reading: Pick<Reading, 'turn'>,
+  reading: Pick<ReadContext, 'turn'>,
 ): AsyncGenerator<PartialGroups, void> {
   const run = new KernelRun(kernel, tiles);
   for (;;) {

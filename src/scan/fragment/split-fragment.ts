@@ -13,7 +13,7 @@ import { FRAGMENT_CELLS_MAX, FRAGMENT_CELLS_MIN } from '../../base/limits/query.
 import { cutSnapshot } from '../../memory/api.ts';
 import type { ScanKernel } from '../kernel/scan-kernel.ts';
 import { kernelCells } from '../kernel-extents.ts';
-import type { Fragment, Source, TileSource } from './fragment.ts';
+import type { Fragment, FragmentSource, TileSource } from './fragment.ts';
 
 /**
  * Returns whether the kernel's groups over all rows can be merged from its groups over any division
@@ -51,7 +51,7 @@ export function splitFragment<P extends Fragment>(
 }
 
 interface Share {
-  readonly sources: Source[];
+  readonly sources: FragmentSource[];
   cells: number;
 }
 
@@ -66,7 +66,7 @@ class ShareBuilder {
     this.#cells = cells;
   }
 
-  add(source: Source, cells: number): void {
+  add(source: FragmentSource, cells: number): void {
     const isCut = source.kind === 'tile';
     const share = this.#next(Math.min(cells / 2, this.#cells / (isCut ? 8 : 2)));
     const capacity = this.#capacityOf(share);

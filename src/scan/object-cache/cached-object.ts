@@ -28,7 +28,7 @@ export interface DecodableObject {
 }
 
 /** Instructs a thread to decode an object into memory that the memory store has lent. */
-export interface DecodeOrder {
+export interface DecodeRequest {
   readonly kind: 'decode';
   readonly object: CachedObject;
   readonly lent: LentMemory;
@@ -64,7 +64,7 @@ function fileOf({ key, bytes, crc32, base }: StoredFile): StoredFile {
 }
 
 /** Returns the object with the local paths of its files. */
-export function withOwnPaths<O extends DecodableObject>(object: O, magnetic: MagneticStore): O {
+export function withLocalPaths<O extends DecodableObject>(object: O, magnetic: MagneticStore): O {
   const { file, resident } = object;
   const base = resident.base && { ...resident.base, path: magnetic.path(file.base!.key) };
   return {

@@ -256,10 +256,10 @@ describe('an object that is wanted', () => {
     const objectCache = newResidents();
     objectCache.want([wanting('d')]);
     await objectCache.settled();
-    expect([decoded.length, objectCache.areWantedOften([wanting('d')])]).toEqual([0, false]);
+    expect([decoded.length, objectCache.areRequestedOften([wanting('d')])]).toEqual([0, false]);
     objectCache.want([wanting('d')]);
     await objectCache.settled();
-    expect([decoded.length, objectCache.areWantedOften([wanting('d')])]).toEqual([1, true]);
+    expect([decoded.length, objectCache.areRequestedOften([wanting('d')])]).toEqual([1, true]);
     const snapshot = objectCache.find(wanting('d').resident)?.snapshot(EVERYTHING);
     expect(snapshot?.statistics.rows).toBe(ROWS);
     snapshot?.release();

@@ -165,10 +165,10 @@ export class ObjectCache {
     missing: readonly DecodableObject[],
   ): boolean {
     if (this.#bytesOfAll(objects.map(({ resident }) => resident)) > this.bytesMax) return false;
-    return cellsOf(missing) * 2 < cellsOf(objects) || this.areWantedOften(missing);
+    return cellsOf(missing) * 2 < cellsOf(objects) || this.areRequestedOften(missing);
   }
 
-  areWantedOften(objects: readonly DecodableObject[]): boolean {
+  areRequestedOften(objects: readonly DecodableObject[]): boolean {
     return objects.every(
       ({ resident: { path } }) => (this.#uses.get(path) ?? 0) >= OBJECT_CACHE_USES_MIN,
     );
@@ -264,12 +264,12 @@ export class ObjectCache {
   async #decodeWanted(object: DecodableObject): Promise<void> {
     const { magnetic, onFailed } = this.#options;
     const { file, resident } = object;
-    if (!magnetic.isAtHand(file) || this.find(resident) !== undefined) return;
+    if (!magnetic.isAvailableLocally(file) || this.find(resident) !== undefined) return;
     try {
       await this.read(object, () => {});
     } catch (error) {
       this.#uses.delete(resident.path);
-      if (!this.#isStopped && magnetic.isAtHand(file)) onFailed(error);
+      if (!this.#isStopped && magnetic.isAvailableLocally(file)) onFailed(error);
     }
   }
 

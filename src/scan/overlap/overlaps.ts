@@ -59,7 +59,7 @@ export class Overlaps {
     });
   }
 
-  mayMeet(generation: GenerationId, { key }: TileObject): boolean {
+  mayOverlap(generation: GenerationId, { key }: TileObject): boolean {
     const { memory } = this.#options;
     const times = this.#times.get(key);
     const usage = memory.usageOf(generation);
@@ -96,7 +96,8 @@ export class Overlaps {
     const { catalog, magnetic, disk } = this.#options;
     const table = catalog.state.tiles.tile(tile)?.table;
     const schema = table === undefined ? undefined : catalog.tableById(table)?.schema;
-    if (schema === undefined || this.#times.has(object.key) || !magnetic.isAtHand(object)) return;
+    if (schema === undefined || this.#times.has(object.key) || !magnetic.isAvailableLocally(object))
+      return;
     try {
       const summary = await readSummary(
         disk,

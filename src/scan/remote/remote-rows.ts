@@ -23,7 +23,7 @@ import type { ScanKernel } from '../kernel/scan-kernel.ts';
 import { prunedTiles } from '../tile-sources.ts';
 
 /** Says which rows and columns a scan reads of its table. */
-export interface WantedRows {
+export interface RequestedRows {
   readonly scanId: number;
   readonly table: TableEntry;
   readonly request: SnapshotRequest;
@@ -54,7 +54,7 @@ export class RemoteRows {
 
   /** Returns fragments for the hot rows that the scan still lacks, according to the tile index. */
   missing(
-    requested: WantedRows,
+    requested: RequestedRows,
     deps: {
       readonly tiles: TileIndex;
       readonly shards: number;
@@ -86,7 +86,7 @@ export class RemoteRows {
    * Whether rows behind the fetched groups may now also be in other sources, because their
    * generation was sealed or another generation has started in the same tile.
    */
-  hasOutdatedGroups({ scanId, table, request }: WantedRows, tiles: TileIndex): boolean {
+  hasOutdatedGroups({ scanId, table, request }: RequestedRows, tiles: TileIndex): boolean {
     const grouped = [...this.#rows.values()].filter((rows) => rows.scanId === scanId && !rows.tile);
     if (grouped.length === 0) return false;
     const found = prunedTiles(tiles, table, request).tiles;

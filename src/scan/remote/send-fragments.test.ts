@@ -4,16 +4,16 @@ import type { GenerationId, LogIndex, Nanos, ShardId, TableId } from '../../base
 import { createRegistry } from '../../host/metrics.ts';
 import type {
   Fragment,
+  FragmentSource,
   FragmentsRequest,
   FragmentsResponse,
-  Source,
 } from '../fragment/fragment.ts';
 import { remoteFragmentMetrics } from '../metrics.ts';
-import { type Others, sendFragments } from './send-fragments.ts';
+import { type RemoteReaders, sendFragments } from './send-fragments.ts';
 
 const rows = { fromTime: 0n as Nanos, untilTime: 1n as Nanos };
 const kernel = { keys: [], aggregates: [], time: {}, seriesFilters: [], rowFilters: [] };
-const partOf = (source: Source): Fragment => ({
+const partOf = (source: FragmentSource): Fragment => ({
   kind: 'part',
   scanId: 0,
   sources: [source],
@@ -63,7 +63,7 @@ interface Cluster {
 function sent(parts: readonly Fragment[], cluster: Cluster, signal = new AbortController().signal) {
   const asked: string[] = [];
   let nowMs = 0;
-  const others: Others = {
+  const others: RemoteReaders = {
     shards: 3,
     pass: async () => new Map(),
     isHeld: () => false,

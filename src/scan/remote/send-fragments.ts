@@ -33,7 +33,7 @@ import { byPreference } from '../object-reading.ts';
 import { RunFailure } from '../run-failure.ts';
 
 /** The other processes of a cluster, in their role as remote readers for this one. */
-export interface Others {
+export interface RemoteReaders {
   readonly shards: number;
   /**
    * The read barrier: resolves when the local rows are fresh enough for a query that begins now.
@@ -54,7 +54,7 @@ export interface Others {
 export interface SendingOptions {
   /** The account that runs the statement. */
   readonly account?: string | undefined;
-  readonly others: Others;
+  readonly others: RemoteReaders;
   /** The WAL index of each shard that the hot rows must include. */
   readonly due: DueRows;
   readonly clock: Clock;

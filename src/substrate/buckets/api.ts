@@ -15,7 +15,7 @@ export {
   type OpenFile,
 } from './directory-buckets.ts';
 export { bytesOf } from './file-bytes.ts';
-export type { FileHeaders, FileNote } from './file-notes.ts';
-export { GivenBuckets } from './given-buckets.ts';
+export type { FileHeaders, FileMetadata } from './file-metadata.ts';
 export { openS3Buckets } from './open-s3-buckets.ts';
+export { RestrictedBuckets } from './restricted-buckets.ts';
 export type { StagedFile, StagingArea } from './staging-area.ts';

@@ -5,7 +5,7 @@
  *   put   staging file in <dir>/.drafts ─ datasync ─ rename to its path ─ syncDirectory
  *
  * A put is therefore atomic, even across a crash. Puts, opens and deletes of one file are
- * serialized, which keeps the file consistent with its metadata sidecar (file-notes.ts). Reads in
+ * serialized, which keeps the file consistent with its metadata sidecar (file-metadata.ts). Reads in
  * progress continue on the old content when a file is replaced.
  *
  * The buckets of accounts other than the default one are in `<dir>/.accounts/<account>/`.
@@ -28,23 +28,29 @@ import { DurableDirectories } from '../../host/durable-directories.ts';
 import { removeDirectory } from '../../host/scratch-directory.ts';
 import { BucketError, type BucketFile, type Buckets, type ByteRange } from './buckets.ts';
 import { bytesOf } from './file-bytes.ts';
-import { type FileHeaders, type FileNote, noteOf, notePath, noteText } from './file-notes.ts';
+import {
+  encodeSidecar,
+  type FileHeaders,
+  type FileMetadata,
+  readFileMetadata,
+  sidecarPath,
+} from './file-metadata.ts';
 import { pathOfKey } from './key-path.ts';
-import { type WantedKeys, walkKeys } from './key-walk.ts';
+import { type KeyFilter, walkKeys } from './key-walk.ts';
 import { type StagedFile, StagingArea, type StagingAreaOptions } from './staging-area.ts';
 
 /** A file open for reading. Its content is unaffected if the key is overwritten. */
-export interface OpenFile extends FileNote {
+export interface OpenFile extends FileMetadata {
   read(range?: ByteRange): AsyncIterable<Uint8Array>;
   close(): Promise<void>;
 }
 
-export interface Placing {
+export interface PutRequest {
   readonly bucket: string;
   readonly key: string;
   readonly headers?: FileHeaders;
   /** Precondition check. Receives the existing file, and throws to abort the put or delete. */
-  readonly admit?: (present: FileNote | undefined) => void;
+  readonly admit?: (present: FileMetadata | undefined) => void;
 }
 
 /** A local file to be linked into a bucket under a key. */
@@ -142,13 +148,13 @@ export class DirectoryBuckets implements Buckets {
   }
 
   /** `admit` is a precondition check; see PutRequest. */
-  async delete(bucket: string, key: string, admit?: Placing['admit']): Promise<void> {
+  async delete(bucket: string, key: string, admit?: PutRequest['admit']): Promise<void> {
     const path = this.#path(bucket, key);
     await this.#turns.take(path, async () => {
       if (admit !== undefined) admit(await this.#metadataOf(path));
       if (!(await removeIfThere(this.#disk, path))) return;
       await this.#disk.syncDirectory(parentDirectory(path));
-      await removeIfThere(this.#disk, notePath(path));
+      await removeIfThere(this.#disk, sidecarPath(path));
     });
   }
 
@@ -159,7 +165,7 @@ export class DirectoryBuckets implements Buckets {
       const file = await this.#disk.open(path, 'read').catch(ifMissing);
       if (file === undefined) return undefined;
       try {
-        const note = await noteOf(this.#disk, path, file);
+        const note = await readFileMetadata(this.#disk, path, file);
         const read = (range?: ByteRange) => bytesOf(file, range ?? { from: 0, until: note.bytes });
         return { ...note, read, close: () => file.close() };
       } catch (error) {
@@ -170,13 +176,13 @@ export class DirectoryBuckets implements Buckets {
   }
 
   /** Keys in ascending order of their UTF-8 bytes. Throws BucketError `no-bucket`. */
-  async *keys(bucket: string, filter: WantedKeys): AsyncGenerator<string> {
+  async *keys(bucket: string, filter: KeyFilter): AsyncGenerator<string> {
     await this.requireBucket(bucket);
     yield* walkKeys(this.#disk, this.#bucketDir(bucket), filter);
   }
 
   /** Moves a staging file into a bucket, which must exist. Always consumes the staging file. */
-  async place(staged: StagedFile, request: Placing): Promise<FileNote> {
+  async place(staged: StagedFile, request: PutRequest): Promise<FileMetadata> {
     const { bucket, key, headers = {}, admit } = request;
     let stagedSidecar: StagedFile | undefined;
     try {
@@ -184,15 +190,15 @@ export class DirectoryBuckets implements Buckets {
       await this.requireBucket(bucket);
       const { etag, bytes, modifiedMs } = staged;
       const note = { etag, bytes, modifiedMs, headers };
-      const sidecar = await this.drafts.of([noteText(note)]);
+      const sidecar = await this.drafts.of([encodeSidecar(note)]);
       stagedSidecar = sidecar;
-      await this.#directories.ensure(parentDirectory(notePath(path)));
+      await this.#directories.ensure(parentDirectory(sidecarPath(path)));
       await this.#turns.take(path, async () => {
         if (admit !== undefined) admit(await this.#metadataOf(path));
         await this.#disk.rename(staged.path, path);
-        await this.#disk.rename(sidecar.path, notePath(path));
+        await this.#disk.rename(sidecar.path, sidecarPath(path));
         await this.#disk.syncDirectory(parentDirectory(path));
-        await this.#disk.syncDirectory(parentDirectory(notePath(path)));
+        await this.#disk.syncDirectory(parentDirectory(sidecarPath(path)));
       });
       return note;
     } catch (error) {
@@ -322,11 +328,11 @@ export class DirectoryBuckets implements Buckets {
     await this.#disk.rename(staged, path);
   }
 
-  async #metadataOf(path: string): Promise<FileNote | undefined> {
+  async #metadataOf(path: string): Promise<FileMetadata | undefined> {
     const file = await this.#disk.open(path, 'read').catch(ifMissing);
     if (file === undefined) return undefined;
     try {
-      return await noteOf(this.#disk, path, file);
+      return await readFileMetadata(this.#disk, path, file);
     } finally {
       await file.close();
     }

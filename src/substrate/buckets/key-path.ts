@@ -28,7 +28,7 @@ export function pathOfKey(key: string): string {
 }
 
 /** The prefix of a key, decoded from the leading components of a path. */
-export interface KeyPart {
+export interface KeyPrefix {
   /** The escaped start of a long name that continues in the next component; otherwise ''. */
   readonly begun: string;
   /** The key up to the last complete name, including the slash after a directory. */
@@ -36,10 +36,10 @@ export interface KeyPart {
 }
 
 /** Extends the key prefix of a directory by one of its entries. */
-export function keyPartOf(
-  { begun, text }: KeyPart,
+export function extendKeyPrefix(
+  { begun, text }: KeyPrefix,
   { name, kind }: { readonly name: string; readonly kind: 'file' | 'folder' },
-): KeyPart {
+): KeyPrefix {
   if (kind === 'folder') {
     if (name.endsWith(CONTINUED)) {
       return { begun: begun + name.slice(0, -CONTINUED.length), text };

@@ -3,15 +3,15 @@
  * contain a match.
  */
 import { type Disk, ifMissing } from '../../host/disk.ts';
-import { type KeyPart, keyPartOf, pathOfKey } from './key-path.ts';
+import { extendKeyPrefix, type KeyPrefix, pathOfKey } from './key-path.ts';
 
-export interface WantedKeys {
+export interface KeyFilter {
   readonly prefix: string;
   /** Only list keys that sort after this one. */
   readonly after?: string | undefined;
 }
 
-interface WalkPosition extends KeyPart {
+interface WalkPosition extends KeyPrefix {
   /** The path relative to the bucket's directory: '' or ending in a slash. */
   readonly path: string;
 }
@@ -26,7 +26,7 @@ const ROOT: WalkPosition = { path: '', begun: '', text: '' };
 export async function* walkKeys(
   disk: Disk,
   dir: string,
-  { prefix, after = '' }: WantedKeys,
+  { prefix, after = '' }: KeyFilter,
 ): AsyncGenerator<string> {
   const afterBytes = Buffer.from(after);
   yield* walk(ROOT);
@@ -52,7 +52,7 @@ async function itemsOf(disk: Disk, dir: string, within: WalkPosition): Promise<r
   const path = `${dir}/${within.path}`.slice(0, -1);
   for (const entry of (await disk.list(path).catch(ifMissing)) ?? []) {
     if (entry.name.startsWith('.')) continue;
-    const part = keyPartOf(within, entry);
+    const part = extendKeyPrefix(within, entry);
     const isFolder = entry.kind === 'folder';
     const path = `${within.path}${entry.name}${isFolder ? '/' : ''}`;
     if (part.begun === '') items.push({ ...part, path, isFolder, order: Buffer.from(part.text) });

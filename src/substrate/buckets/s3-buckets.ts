@@ -20,8 +20,8 @@ import { type Random, randomHex } from '../../host/random.ts';
 import type { Timers } from '../../host/timers.ts';
 import {
   continuationOf,
-  mayPass,
-  refusal,
+  errorStatusOf,
+  isTransient,
   type S3Access,
   S3Requests,
 } from '../objects/s3-requests.ts';
@@ -105,7 +105,7 @@ export class S3Buckets implements Buckets {
         }
         return;
       } catch (error) {
-        if (tries >= BUCKET_READ_TRIES_MAX || !mayPass(error)) throw failure(bucket, error);
+        if (tries >= BUCKET_READ_TRIES_MAX || !isTransient(error)) throw failure(bucket, error);
       }
     }
   }
@@ -158,7 +158,7 @@ export class S3Buckets implements Buckets {
     try {
       return await this.#requests.try(() => this.#requests.client.send(command));
     } catch (error) {
-      if (refusal(error) === NOT_FOUND) return undefined;
+      if (errorStatusOf(error) === NOT_FOUND) return undefined;
       throw failure(place.Bucket, error);
     }
   }
@@ -187,6 +187,6 @@ function failure(bucket: string, error: unknown): unknown {
 function kindOf(error: Error): BucketErrorKind {
   if (error.name === 'NoSuchBucket') return 'no-bucket';
   if (error.name === 'NoSuchKey') return 'no-file';
-  const isPermanent = error instanceof S3ServiceException && !mayPass(error);
+  const isPermanent = error instanceof S3ServiceException && !isTransient(error);
   return isPermanent ? 'refused' : 'unavailable';
 }

@@ -24,7 +24,7 @@ export { type ReadMetadata, readMetadata, replayMetadata } from './read-metadata
 export { encodeSnapshot, parseRecord } from './record-codec.ts';
 export {
   type LostMetadata,
-  type RestOfMetadata,
   restartFromSnapshot,
-  restOfMetadata,
-} from './renew.ts';
+  type SalvagedMetadata,
+  salvageMetadata,
+} from './salvage-metadata.ts';

@@ -34,22 +34,22 @@ import { systemClock } from '../../host/clock.ts';
 import { systemRandom } from '../../host/random.ts';
 import { systemTimers } from '../../host/timers.ts';
 import {
-  isStreamThere,
   listen,
   makeStream,
   type NatsConnection,
   NatsSilent,
-  placeInStream,
   removeOldest,
+  retryJetStream,
   type StreamServers,
   serversOf,
+  streamExists,
   streamInfo,
-  untilAnswered,
+  streamSequenceOf,
   withSecondOpinion,
 } from '../nats/api.ts';
 import { type LogEntry, LogTrimmed } from '../wal/api.ts';
 import type { GuardedLog } from './metadata.ts';
-import { ReplicaDiffers, StreamEntries, type StreamMessage } from './stream-entries.ts';
+import { ReplicaDiverged, StreamEntries, type StreamMessage } from './stream-entries.ts';
 
 const POSITION = 'Tessera-Position';
 const APPEND = 'Tessera-Append';
@@ -99,7 +99,7 @@ export async function openGuardedStream(
       await stream.open();
       return stream;
     } catch (error) {
-      if (!(error instanceof ReplicaDiffers) || tries === LEADERS_TRIED_MAX) throw error;
+      if (!(error instanceof ReplicaDiverged) || tries === LEADERS_TRIED_MAX) throw error;
       await stream.changeLeader();
     }
   }
@@ -161,14 +161,14 @@ class GuardedStream implements GuardedLog {
       announced: this.#feed,
       isReadDirectly: false,
     };
-    if (!(await isStreamThere(connection, stream))) await makeStream(manager, stream);
+    if (!(await streamExists(connection, stream))) await makeStream(manager, stream);
     await this.catchUp();
   }
 
   async changeLeader(): Promise<void> {
     const { connection } = this.#deps;
     const request = `$JS.API.STREAM.LEADER.STEPDOWN.${this.#stream}`;
-    await untilAnswered(`change the leader of ${this.#stream}`, () =>
+    await retryJetStream(`change the leader of ${this.#stream}`, () =>
       connection.request(request, undefined, { timeout: NATS_ATTEMPT_MS_MAX }),
     );
     await systemTimers.sleep(LEADER_CHANGE_MS);
@@ -207,7 +207,7 @@ class GuardedStream implements GuardedLog {
   async *follow(): AsyncGenerator<LogIndex> {
     let newest = 0;
     const stop = listen(this.#deps.connection, { subject: this.#feed }, (message) => {
-      newest = placeInStream(message);
+      newest = streamSequenceOf(message);
       this.#buffer(decode(newest, message.headers, message.data));
       this.#wake();
     });
@@ -270,7 +270,7 @@ class GuardedStream implements GuardedLog {
     header.set(POSITION, String(message.position));
     header.set(APPEND, message.append);
     header.set(AFTER, message.after);
-    const { seq: sequence } = await untilAnswered(`append to ${this.#stream}`, () =>
+    const { seq: sequence } = await retryJetStream(`append to ${this.#stream}`, () =>
       this.#client.publish(this.#subject, message.payload, { headers: header }),
     );
     this.#buffer({ ...message, sequence });
@@ -312,7 +312,7 @@ class GuardedStream implements GuardedLog {
   /** Fetches a message. Throws LogTrimmed if it has been truncated. */
   async #message(sequence: number): Promise<StreamMessage> {
     const { manager } = this.#deps;
-    return await untilAnswered(`read ${this.#stream}`, async () => {
+    return await retryJetStream(`read ${this.#stream}`, async () => {
       const message = await manager.streams.getMessage(this.#stream, { seq: sequence });
       if (message !== null) return decode(sequence, message.header, message.data);
       if ((await this.#state()).first_seq <= sequence) return 'not yet';

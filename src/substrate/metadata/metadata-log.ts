@@ -31,7 +31,7 @@ import {
   type MetadataRecord,
   OutcomeUnknown,
 } from './metadata.ts';
-import { findStart, type Start } from './read-metadata.ts';
+import { findReplayStart, type ReplayStart } from './read-metadata.ts';
 import {
   decodeRecord,
   encodeRecord,
@@ -74,7 +74,7 @@ export interface OpenMetadataOptions<State, Rec extends MetadataRecord> {
 export async function openMetadata<State, Rec extends MetadataRecord>(
   options: OpenMetadataOptions<State, Rec>,
 ): Promise<Metadata<State, Rec>> {
-  const start = await findStart(options);
+  const start = await findReplayStart(options);
   const metadata = new MetadataLog(options, start);
   await metadata.catchUp();
   for (const damage of start.damaged) options.onSnapshotFailed(damage);
@@ -108,7 +108,7 @@ class MetadataLog<State, Rec extends MetadataRecord> implements Metadata<State, 
   #snapshot: Promise<void> | undefined;
   #open = true;
 
-  constructor(options: OpenMetadataOptions<State, Rec>, start: Start<State>) {
+  constructor(options: OpenMetadataOptions<State, Rec>, start: ReplayStart<State>) {
     this.#options = options;
     this.#state = start.state;
     this.#position = start.position;

@@ -23,7 +23,7 @@ export interface StoredMetadata<State, Rec extends MetadataRecord> {
   readonly prefix: string;
 }
 
-export interface Start<State> {
+export interface ReplayStart<State> {
   readonly state: State;
   /** Position of the first record to fold. */
   readonly position: LogIndex;
@@ -33,9 +33,9 @@ export interface Start<State> {
 }
 
 /** Finds the newest readable snapshot, or else begins with the first record. */
-export async function findStart<State, Rec extends MetadataRecord>(
+export async function findReplayStart<State, Rec extends MetadataRecord>(
   stored: StoredMetadata<State, Rec>,
-): Promise<Start<State>> {
+): Promise<ReplayStart<State>> {
   const { log, objects, model } = stored;
   const marks: SnapshotMark[] = [];
   let isEmpty = true;
@@ -88,7 +88,7 @@ export async function readMetadata<State, Rec extends MetadataRecord>(
   stored: StoredMetadata<State, Rec>,
 ): Promise<ReadMetadata<State>> {
   const { log, model } = stored;
-  let { state, position } = await findStart(stored);
+  let { state, position } = await findReplayStart(stored);
   for await (const { index, payload } of log.read(position)) {
     const record = decodeRecord<Rec>(payload, index, model.versions);
     if (!isMark(record)) state = foldOrSkip(model, state, record);

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { LogIndex } from '../../base/brand.ts';
 import { METADATA_CACHED_BYTES_MAX } from '../../base/limits/substrate.ts';
-import { ReplicaDiffers, StreamEntries } from './stream-entries.ts';
+import { ReplicaDiverged, StreamEntries } from './stream-entries.ts';
 
 const at = (index: number) => index as LogIndex;
 
@@ -51,14 +51,14 @@ describe('entries of a stream', () => {
     const entries = read(['7 x g', '8 y h', '9 j i', '8 z h', '10 k j'], 100);
     expect([entries.first, appends(entries)]).toEqual([9, ['j', 'k']]);
     expect(appends(read(['0 x', '1 b a', '2 c b'], 2))).toEqual(['b', 'c']);
-    expect(() => read(['7 h g', '8 i h', '9 k j'], 100)).toThrow(ReplicaDiffers);
+    expect(() => read(['7 h g', '8 i h', '9 k j'], 100)).toThrow(ReplicaDiverged);
   });
 
   it.each([
     ['lacks an entry', ['0 a', '2 c b']],
     ['has another entry than the next writer saw', ['0 a', '1 x a', '2 c b']],
   ])('are not read from a replica that %s', (_, messages) => {
-    expect(() => read(messages)).toThrow(ReplicaDiffers);
+    expect(() => read(messages)).toThrow(ReplicaDiverged);
   });
 
   it('keep the payloads of the newest, as far as there is room', () => {

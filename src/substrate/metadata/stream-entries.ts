@@ -37,8 +37,8 @@ interface Entry {
 }
 
 /** Thrown when the messages of this replica differ from the acknowledged ones. */
-export class ReplicaDiffers extends Error {
-  override readonly name = 'ReplicaDiffers';
+export class ReplicaDiverged extends Error {
+  override readonly name = 'ReplicaDiverged';
 }
 
 export class StreamEntries {
@@ -83,7 +83,7 @@ export class StreamEntries {
       this.#beginAt(position);
       this.#isFirstCertain = sequence === 1;
     } else if (isMissed) {
-      throw new ReplicaDiffers(
+      throw new ReplicaDiverged(
         `message ${sequence}, for position ${position}, was sent after ${after}; ` +
           `there is ${this.newest}, and the next position is ${this.#next}`,
       );

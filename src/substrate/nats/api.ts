@@ -5,17 +5,17 @@ export {
   type NatsOptions,
   type NatsSecurity,
 } from './connect.ts';
-export { type ListenOptions, listen, placeInStream } from './listen.ts';
-export { SERVER_SILENT } from './monitoring.ts';
+export { type ListenOptions, listen, streamSequenceOf } from './listen.ts';
+export { SERVER_UNRESPONSIVE } from './monitoring.ts';
 export { removeOldest } from './remove-oldest.ts';
+export { NatsSilent, retryJetStream } from './retry-jetstream.ts';
 export { withSecondOpinion } from './second-opinion.ts';
 export {
-  isStreamThere,
-  type KeptStream,
   makeStream,
   type StreamServers,
+  type StreamSpec,
   serversOf,
+  streamExists,
   streamInfo,
 } from './streams.ts';
-export { NatsSilent, untilAnswered } from './until-answered.ts';
 export { type ServerState, type ServersState, STATE_UNKNOWN } from './watch-servers.ts';

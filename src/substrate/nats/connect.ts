@@ -16,9 +16,9 @@ import { systemClock } from '../../host/clock.ts';
 import type { NatsLogin } from '../../host/config/nats-config.ts';
 import { systemTimers } from '../../host/timers.ts';
 import type { Certificate } from '../../host/tls/certificate.ts';
-import { doubtsAbout } from './doubts.ts';
+import { durabilityWarnings } from './durability-warnings.ts';
 import { FailedServers } from './failed-servers.ts';
-import { connectSecurely, type Failure } from './secure-transport.ts';
+import { type ConnectFailure, connectSecurely } from './secure-transport.ts';
 import { ServerTrust } from './server-trust.ts';
 import { isOlder } from './version.ts';
 import { type ServersState, watchNatsServers } from './watch-servers.ts';
@@ -127,7 +127,7 @@ async function monitorServers(
   if (onWarning === undefined || info === undefined) return;
   const monitors = addresses.map((address) => `http://${address}`);
   const monitorTrust = info.tls_required || info.tls_available ? trust : undefined;
-  for (const warning of await doubtsAbout(monitors, info, monitorTrust)) onWarning(warning);
+  for (const warning of await durabilityWarnings(monitors, info, monitorTrust)) onWarning(warning);
   if (onState === undefined) return;
   await watchNatsServers({ connection, prefix, monitors, trust: monitorTrust, onState });
 }
@@ -154,7 +154,7 @@ async function connectAny(options: NatsOptions, trust: ServerTrust): Promise<Nat
       return await connectOnce(options, trust, { failed, answerMs });
     } catch (cause) {
       // An unreachable server may still start up and accept this process.
-      const isFinal = failed.haveRefused(options.servers.length);
+      const isFinal = failed.haveAllRejected(options.servers.length);
       if (isFinal || systemClock.elapsedMs() > until) {
         const { refusals } = failed;
         const silent = refusals.length === 0 ? options.servers : failed.silent;
@@ -182,7 +182,7 @@ async function connectOnce(
     trust,
     needsTls,
     login,
-    onFailure(failure: Failure) {
+    onFailure(failure: ConnectFailure) {
       const refusal = failed.add(failure);
       if (isConnected && refusal !== undefined) onRefusal(refusal);
     },

@@ -2,7 +2,7 @@
  * Tracks which NATS servers could not be used, and why. A connection closed without a reason counts
  * as a rejection only when it happens twice, because the server may have been shutting down.
  */
-import type { Failure } from './secure-transport.ts';
+import type { ConnectFailure } from './secure-transport.ts';
 
 export class FailedServers {
   /** The last failure of each address. */
@@ -16,9 +16,9 @@ export class FailedServers {
   }
 
   /** Records a failure. Returns a message if the server has definitely rejected this process. */
-  add({ server, address, refusal }: Failure): string | undefined {
+  add({ server, address, refusal }: ConnectFailure): string | undefined {
     const message = refusal && `the NATS server at ${address} ${refusal.message}`;
-    const isCertain = refusal?.isSaid || this.#last.get(address) === message;
+    const isCertain = refusal?.isExplicit || this.#last.get(address) === message;
     this.#last.set(address, message);
     const certain = isCertain ? message : undefined;
     // A host may have several addresses, of which only some work.
@@ -37,7 +37,7 @@ export class FailedServers {
   }
 
   /** Whether at least `servers` servers were tried and all of them rejected this process. */
-  haveRefused(servers: number): boolean {
+  haveAllRejected(servers: number): boolean {
     return this.#round.size >= servers && this.silent.length === 0;
   }
 }

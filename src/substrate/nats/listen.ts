@@ -34,6 +34,6 @@ export function listen(
 }
 
 /** Returns the message's 1-based sequence number in its stream. */
-export function placeInStream({ headers }: Msg): number {
+export function streamSequenceOf({ headers }: Msg): number {
   return Number(headers?.get('Nats-Sequence'));
 }

@@ -13,7 +13,7 @@ import { json } from 'node:stream/consumers';
 import { NATS_ATTEMPT_MS_MAX } from '../../base/limits/substrate.ts';
 import type { ServerTrust } from './server-trust.ts';
 
-export interface Monitored {
+export interface Varz {
   readonly server_name: string;
   readonly version: string;
   readonly jetstream?: {
@@ -23,21 +23,21 @@ export interface Monitored {
 }
 
 /** Returns undefined if the monitoring endpoint does not respond. */
-export async function askMonitor(
-  monitor: string,
-  trust?: ServerTrust,
-): Promise<Monitored | undefined> {
-  const body = await fetchJson<Partial<Monitored>>(`${monitor}/varz`, trust);
-  return typeof body?.version === 'string' ? (body as Monitored) : undefined;
+export async function fetchVarz(monitor: string, trust?: ServerTrust): Promise<Varz | undefined> {
+  const body = await fetchJson<Partial<Varz>>(`${monitor}/varz`, trust);
+  return typeof body?.version === 'string' ? (body as Varz) : undefined;
 }
 
 /** The health status of a server that does not respond. */
-export const SERVER_SILENT = 'does not answer';
+export const SERVER_UNRESPONSIVE = 'does not answer';
 
 /** Returns the problem that /healthz reports, SERVER_UNRESPONSIVE, or undefined if healthy. */
-export async function faultAt(monitor: string, trust?: ServerTrust): Promise<string | undefined> {
+export async function checkServerHealth(
+  monitor: string,
+  trust?: ServerTrust,
+): Promise<string | undefined> {
   const body = await fetchJson<{ status?: string; error?: string }>(`${monitor}/healthz`, trust);
-  if (body?.status === undefined) return SERVER_SILENT;
+  if (body?.status === undefined) return SERVER_UNRESPONSIVE;
   return body.status === 'ok' ? undefined : `says “${body.error ?? body.status}”`;
 }
 

@@ -10,10 +10,10 @@ import { errors, type ServerInfo } from '@nats-io/transport-node';
 import type { NatsLogin } from '../../host/config/nats-config.ts';
 
 /** The step the server is verifying. 'certificate' occurs only if it requests one. */
-export type Step = 'greeting' | 'handshake' | 'certificate' | 'login';
+export type ConnectStep = 'greeting' | 'handshake' | 'certificate' | 'login';
 
-export interface Attempt {
-  readonly step: Step;
+export interface ConnectAttempt {
+  readonly step: ConnectStep;
   readonly greeting: ServerInfo | undefined;
   /** Undefined if the server has closed the connection. */
   readonly error: Error | undefined;
@@ -26,11 +26,11 @@ export interface Attempt {
 export class Refusal extends Error {
   override readonly name = 'Refusal';
   /** Whether the rejection was explicit. A server that is shutting down also closes connections. */
-  readonly isSaid: boolean;
+  readonly isExplicit: boolean;
 
-  constructor(message: string, { isSaid = true } = {}) {
+  constructor(message: string, { isExplicit = true } = {}) {
     super(message);
-    this.isSaid = isSaid;
+    this.isExplicit = isExplicit;
   }
 }
 
@@ -42,7 +42,7 @@ const ENDED_CODES = ['ECONNRESET', 'EPIPE', 'ECONNABORTED'];
 const CERTIFICATE_ALERT = /_ALERT_.*(CERTIFICATE|UNKNOWN_CA|ACCESS_DENIED)/;
 
 /** Returns undefined if the server did not respond, or the failure is not a rejection. */
-export function refusalOf(attempt: Attempt): Refusal | undefined {
+export function refusalOf(attempt: ConnectAttempt): Refusal | undefined {
   const { step, greeting, error, login } = attempt;
   if (error instanceof Refusal) return error;
   if (greeting === undefined || error instanceof errors.TimeoutError) return undefined;
@@ -68,13 +68,14 @@ function refusedLogin(login: NatsLogin): string {
 }
 
 /** Diagnoses a connection that the server closed without a TLS alert. */
-function diagnoseClose({ step, greeting, answer, login }: Attempt): Refusal {
+function diagnoseClose({ step, greeting, answer, login }: ConnectAttempt): Refusal {
   const [, said] = /^-ERR '(.*)'/m.exec(answer) ?? [];
-  if (said !== undefined) return new Refusal(`refuses this process: ${said}`, { isSaid: false });
+  if (said !== undefined)
+    return new Refusal(`refuses this process: ${said}`, { isExplicit: false });
   const what = (): string => {
     if (step === 'login' && greeting?.auth_required) return refusedLogin(login);
     if (greeting?.tls_verify) return CERTIFICATE;
     return step === 'login' ? 'cannot be used' : 'cannot be reached by TLS';
   };
-  return new Refusal(`${what()}: ${ENDED}`, { isSaid: false });
+  return new Refusal(`${what()}: ${ENDED}`, { isExplicit: false });
 }

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { purgesRight } from './remove-oldest.ts';
+import { isPurgeSafe } from './remove-oldest.ts';
 
 it.each([
   ['2.9.10', false],
@@ -11,5 +11,5 @@ it.each([
   ['1.4.1', false],
   ['', false],
 ])('server %s may be told to purge: %s', (version, may) => {
-  expect(purgesRight(version)).toBe(may);
+  expect(isPurgeSafe(version)).toBe(may);
 });

@@ -8,7 +8,7 @@
  */
 import { JetStreamApiError, type JetStreamManager } from '@nats-io/jetstream';
 import type { NatsConnection } from './connect.ts';
-import { untilAnswered } from './until-answered.ts';
+import { retryJetStream } from './retry-jetstream.ts';
 import { isOlder } from './version.ts';
 
 const SAFE_PURGE_VERSION = [2, 9, 18] as const;
@@ -28,13 +28,13 @@ export async function removeOldest(
   manager: JetStreamManager,
   { stream, first, kept }: OldMessages,
 ): Promise<void> {
-  if (purgesRight(connection.info?.version ?? '')) {
-    await untilAnswered(`purge ${stream}`, () => manager.streams.purge(stream, { seq: kept }));
+  if (isPurgeSafe(connection.info?.version ?? '')) {
+    await retryJetStream(`purge ${stream}`, () => manager.streams.purge(stream, { seq: kept }));
     return;
   }
   // The order matters, because readers expect the remaining messages to have no gaps.
   for (let message = first; message < kept; message++) {
-    await untilAnswered(`delete from ${stream}`, async () => {
+    await retryJetStream(`delete from ${stream}`, async () => {
       try {
         await manager.streams.deleteMessage(stream, message, false);
       } catch (error) {
@@ -45,6 +45,6 @@ export async function removeOldest(
   }
 }
 
-export function purgesRight(version: string): boolean {
+export function isPurgeSafe(version: string): boolean {
   return !isOlder(version, SAFE_PURGE_VERSION);
 }

@@ -24,7 +24,7 @@ import {
 import { NodeTransport, nodeResolveHost } from '@nats-io/transport-node/lib/node_transport.js';
 import type { NatsLogin } from '../../host/config/nats-config.ts';
 import { systemTimers, within } from '../../host/timers.ts';
-import { Refusal, refusalOf, type Step } from './refusals.ts';
+import { type ConnectStep, Refusal, refusalOf } from './refusals.ts';
 import type { ServerTrust } from './server-trust.ts';
 
 export interface SecureOptions extends ConnectionOptions {
@@ -35,10 +35,10 @@ export interface SecureOptions extends ConnectionOptions {
   /** Timeout for the server's response. */
   readonly timeout: number;
   /** Called whenever a server cannot be used. */
-  readonly onFailure: (failure: Failure) => void;
+  readonly onFailure: (failure: ConnectFailure) => void;
 }
 
-export interface Failure {
+export interface ConnectFailure {
   /** The server as configured, as `host:port`. A host may resolve to several addresses. */
   readonly server: string;
   readonly address: string;
@@ -69,7 +69,7 @@ class SecureTransport extends NodeTransport {
   #server = '';
   #address = '';
   #greeting: ServerInfo | undefined;
-  #step: Step = 'greeting';
+  #step: ConnectStep = 'greeting';
   /** The first data received after the login. */
   #response = '';
   #hasFailed = false;

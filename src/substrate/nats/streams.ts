@@ -18,7 +18,7 @@ import { NATS_PAYLOAD_BYTES_MIN } from '../../base/limits/substrate.ts';
 import { UnusableDependency } from '../../base/unusable-dependency.ts';
 import { systemClock } from '../../host/clock.ts';
 import type { NatsConnection } from './connect.ts';
-import { untilAnswered } from './until-answered.ts';
+import { retryJetStream } from './retry-jetstream.ts';
 
 /** There is one replica in each of three zones. */
 const REPLICAS = 3;
@@ -41,7 +41,7 @@ export function streamInfo(
 ): Promise<StreamInfo | undefined> {
   let missingMs: number | undefined;
   let waitMs = RESPONSE_MS_MIN;
-  return untilAnswered(`tell about ${name}`, async () => {
+  return retryJetStream(`tell about ${name}`, async () => {
     const response = await requestInfo(connection, name, waitMs);
     waitMs = Math.min(2 * waitMs, RESPONSE_MS_MAX);
     if (response !== 'missing') {
@@ -99,7 +99,7 @@ export function serversOf(stream: StreamInfo | undefined): StreamServers {
   };
 }
 
-export interface KeptStream {
+export interface StreamSpec {
   readonly name: string;
   readonly subject: string;
   /** The subject on which the stream republishes its messages. */
@@ -114,9 +114,9 @@ export interface KeptStream {
  * Whether the stream exists. Settings that operators have changed are accepted, unless the stream
  * would lose messages or delay readers; then UnusableDependency is thrown.
  */
-export async function isStreamThere(
+export async function streamExists(
   connection: NatsConnection,
-  stream: KeptStream,
+  stream: StreamSpec,
 ): Promise<boolean> {
   const found = await streamInfo(connection, stream.name);
   if (found !== undefined) validateConfig(found.config, stream);
@@ -124,9 +124,9 @@ export async function isStreamThere(
 }
 
 /** Creates a missing stream. Idempotent. */
-export async function makeStream(manager: JetStreamManager, stream: KeptStream): Promise<void> {
+export async function makeStream(manager: JetStreamManager, stream: StreamSpec): Promise<void> {
   const { name, subject, announced, isReadDirectly, first = 1 } = stream;
-  await untilAnswered(`make the stream ${name}`, async () => {
+  await retryJetStream(`make the stream ${name}`, async () => {
     try {
       await manager.streams.add({
         name,
@@ -145,7 +145,7 @@ export async function makeStream(manager: JetStreamManager, stream: KeptStream):
 }
 
 /** Throws UnusableDependency, which names the first unsuitable setting. */
-function validateConfig(config: StreamConfig, stream: KeptStream): void {
+function validateConfig(config: StreamConfig, stream: StreamSpec): void {
   const { name, subject, announced, isReadDirectly } = stream;
   const { max_msg_size: largest = -1, republish } = config;
   const limits = ['max_msgs', 'max_bytes', 'max_age', 'max_msgs_per_subject'] as const;

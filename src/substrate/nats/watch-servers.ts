@@ -15,7 +15,7 @@ import {
   NATS_VERSION_SAFE,
 } from '../../base/limits/substrate.ts';
 import { systemTimers } from '../../host/timers.ts';
-import { askMonitor, faultAt } from './monitoring.ts';
+import { checkServerHealth, fetchVarz } from './monitoring.ts';
 import type { ServerTrust } from './server-trust.ts';
 import { isOlder } from './version.ts';
 
@@ -89,8 +89,8 @@ class WatchedServer {
 
   async poll(): Promise<void> {
     const [varz, fault] = await Promise.all([
-      askMonitor(this.#monitor, this.#trust),
-      faultAt(this.#monitor, this.#trust),
+      fetchVarz(this.#monitor, this.#trust),
+      checkServerHealth(this.#monitor, this.#trust),
     ]);
     const { stats, config } = varz?.jetstream ?? {};
     const used = stats && config?.max_storage ? stats.storage / config.max_storage : undefined;

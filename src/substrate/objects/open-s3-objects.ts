@@ -15,7 +15,7 @@ export interface OpenS3Options extends S3ObjectsOptions {
 
 /** Throws UnusableDependency if a required permission on the bucket is missing. */
 export async function openS3Objects(options: OpenS3Options): Promise<S3Objects> {
-  const [{ S3Objects }, { mayPass }] = await Promise.all([
+  const [{ S3Objects }, { isTransient }] = await Promise.all([
     import('./s3-objects.ts'),
     import('./s3-requests.ts'),
   ]);
@@ -24,7 +24,7 @@ export async function openS3Objects(options: OpenS3Options): Promise<S3Objects> 
     try {
       return await S3Objects.open(options);
     } catch (error) {
-      const isUnreachable = error instanceof UnusableDependency && mayPass(error.cause);
+      const isUnreachable = error instanceof UnusableDependency && isTransient(error.cause);
       if (onSilence === undefined || !isUnreachable) throw error;
       onSilence(error.message);
     }

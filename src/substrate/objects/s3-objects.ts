@@ -27,14 +27,14 @@ import { OBJECT_PART_BYTES } from '../../base/limits/substrate.ts';
 import { type Disk, type DiskFile, readWhole, removeIfThere } from '../../host/disk.ts';
 import { type Random, randomHex } from '../../host/random.ts';
 import type { Timers } from '../../host/timers.ts';
+import { checkBucketPermissions, requirePermission } from './bucket-permissions.ts';
 import {
   checkObjectKey,
   type Objects,
   type PutOutcome,
   type ReplaceableObjects,
 } from './objects.ts';
-import { continuationOf, refusal, type S3Access, S3Requests } from './s3-requests.ts';
-import { allowed, tryBucket } from './try-bucket.ts';
+import { continuationOf, errorStatusOf, type S3Access, S3Requests } from './s3-requests.ts';
 import { type PutTarget, uploadInParts } from './upload-in-parts.ts';
 
 export interface S3ObjectsOptions {
@@ -77,11 +77,11 @@ export class S3Objects implements ReplaceableObjects {
     const [requests, prefix] = [objects.#requests, objects.#name('')];
     try {
       if (options.isReadOnly) {
-        await allowed(options, 's3:ListBucket', () => objects.list('').next());
+        await requirePermission(options, 's3:ListBucket', () => objects.list('').next());
         return objects;
       }
-      await allowed(options, 's3:PutObject', () => objects.#probe());
-      await tryBucket({ requests, bucket, prefix, name: objects.#name(PROBE) });
+      await requirePermission(options, 's3:PutObject', () => objects.#probe());
+      await checkBucketPermissions({ requests, bucket, prefix, name: objects.#name(PROBE) });
     } catch (error) {
       objects.close();
       throw error;
@@ -144,7 +144,7 @@ export class S3Objects implements ReplaceableObjects {
       await this.#requests.try(() => this.#requests.client.send(command));
       return 'stored';
     } catch (error) {
-      if (refusal(error) === undefined) throw error;
+      if (errorStatusOf(error) === undefined) throw error;
       return undefined;
     }
   }
@@ -244,7 +244,7 @@ export class S3Objects implements ReplaceableObjects {
       await this.#put(place, body, { IfNoneMatch: '*' });
       return 'stored';
     } catch (error) {
-      if (refusal(error) !== PRECONDITION_FAILED) throw error;
+      if (errorStatusOf(error) !== PRECONDITION_FAILED) throw error;
       return (await this.#markOf(place)) === place.mark ? 'stored' : 'present';
     }
   }
@@ -272,7 +272,7 @@ export class S3Objects implements ReplaceableObjects {
       const { Metadata } = await this.#requests.try(() => this.#requests.client.send(command));
       return Metadata?.['mark'] ?? '';
     } catch (error) {
-      if (refusal(error) === NOT_FOUND) return undefined;
+      if (errorStatusOf(error) === NOT_FOUND) return undefined;
       throw error;
     }
   }
@@ -290,7 +290,7 @@ export class S3Objects implements ReplaceableObjects {
         return await read(Body as AsyncIterable<Uint8Array>);
       });
     } catch (error) {
-      if (refusal(error) === NOT_FOUND) return undefined;
+      if (errorStatusOf(error) === NOT_FOUND) return undefined;
       throw error;
     }
   }
@@ -305,8 +305,8 @@ export class S3Objects implements ReplaceableObjects {
       await this.#put(place, new Uint8Array(0), { IfNoneMatch: '*' });
       await this.#put(place, new Uint8Array(0), { IfNoneMatch: '*' });
     } catch (error) {
-      if (refusal(error) === PRECONDITION_FAILED) this.#hasConditionalPut = true;
-      else if (refusal(error) === NOT_IMPLEMENTED) await this.#put(place, new Uint8Array(0));
+      if (errorStatusOf(error) === PRECONDITION_FAILED) this.#hasConditionalPut = true;
+      else if (errorStatusOf(error) === NOT_IMPLEMENTED) await this.#put(place, new Uint8Array(0));
       else throw error;
     }
   }

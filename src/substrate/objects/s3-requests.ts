@@ -73,7 +73,7 @@ export class S3Requests {
         try {
           return await attempt();
         } catch (error) {
-          if (isLate || !mayPass(error)) throw error;
+          if (isLate || !isTransient(error)) throw error;
         }
         await this.#timers.sleep(pauseMs);
       }
@@ -88,7 +88,7 @@ export class S3Requests {
 }
 
 /** Returns the HTTP status of an S3 error response, or undefined for any other failure. */
-export function refusal(error: unknown): number | undefined {
+export function errorStatusOf(error: unknown): number | undefined {
   return error instanceof S3ServiceException ? error.$metadata.httpStatusCode : undefined;
 }
 
@@ -122,7 +122,7 @@ const CONNECTION_FAILURES = [
 ];
 
 /** Whether the same request may succeed later. */
-export function mayPass(error: unknown): boolean {
+export function isTransient(error: unknown): boolean {
   if (error instanceof S3ServiceException) {
     const { httpStatusCode: status = 0 } = error.$metadata;
     if (TRANSIENT_ERRORS.includes(error.name) || TRANSIENT_STATUSES.includes(status)) return true;

@@ -11,7 +11,7 @@
  *
  * Corruption of the very last group is indistinguishable from a torn write and is treated as one.
  */
-import { missingText } from './extent.ts';
+import { describeMissing } from './extent.ts';
 import type { SegmentHeader } from './log-format.ts';
 import {
   latestGroupAfter,
@@ -105,7 +105,7 @@ function checkClosedSegment(
   const { header, end, size, following } = found;
   if (end.kind === 'bad') return damage(file, end);
   if (end.index < following.first) {
-    const why = missingText(end.index, following.first);
+    const why = describeMissing(end.index, following.first);
     return damage(file, { ...end, why });
   }
   if (size > end.offset && following.epoch === header.epoch) {

@@ -78,17 +78,17 @@ export function missingEnds(
 ): LogIncomplete | undefined {
   const [oldest, newest] = [segments[0], segments.at(-1)];
   if (next < extent.next) {
-    return new LogIncomplete(log, missingText(next, extent.next));
+    return new LogIncomplete(log, describeMissing(next, extent.next));
   }
   if (extent.isOpen && (newest === undefined || newest.first < extent.next)) {
     return new LogIncomplete(log, `the entries from ${extent.next} on are missing`);
   }
   if (oldest === undefined || newest === undefined || newest.epoch > extent.epoch) return undefined;
   if (oldest.first <= extent.first) return undefined;
-  return new LogIncomplete(log, missingText(extent.first, oldest.first));
+  return new LogIncomplete(log, describeMissing(extent.first, oldest.first));
 }
 
-export function missingText(from: number, until: number): string {
+export function describeMissing(from: number, until: number): string {
   return until - from === 1
     ? `entry ${from} is missing`
     : `entries ${from} to ${until - 1} are missing`;

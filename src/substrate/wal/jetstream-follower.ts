@@ -5,8 +5,8 @@
 import type { LogIndex } from '../../base/brand.ts';
 import type { Timers } from '../../host/timers.ts';
 import { NatsSilent } from '../nats/api.ts';
-import { type AnnouncedLane, HeardLane } from './jetstream-heard.ts';
 import type { Lane } from './jetstream-lane.ts';
+import { CachedLane, type RepublishingLane } from './jetstream-lane-cache.ts';
 import { EntryReader } from './jetstream-reader.ts';
 import { findTail } from './jetstream-takeover.ts';
 import { type LogBounds, LogClosed, type LogEntry, type LogFollower } from './log.ts';
@@ -16,17 +16,17 @@ const CHECK_MS = 250;
 export class JetStreamFollower implements LogFollower {
   readonly #lanes: readonly Lane[];
   readonly #timers: Timers;
-  readonly #cachedLanes: readonly HeardLane[];
+  readonly #cachedLanes: readonly CachedLane[];
   /** Number of republished messages received so far. */
   #stored = 0;
   readonly #waiting = new Set<() => void>();
   #expected = 0 as LogIndex;
   #closed = false;
 
-  constructor(lanes: readonly (Lane & AnnouncedLane)[], timers: Timers) {
+  constructor(lanes: readonly (Lane & RepublishingLane)[], timers: Timers) {
     this.#lanes = lanes;
     this.#timers = timers;
-    this.#cachedLanes = lanes.map((lane) => new HeardLane(lane, () => this.#notify()));
+    this.#cachedLanes = lanes.map((lane) => new CachedLane(lane, () => this.#notify()));
   }
 
   async *entries(from: LogIndex): AsyncGenerator<LogEntry> {

@@ -11,7 +11,7 @@ import { assert } from '../../base/assert.ts';
 import { NATS_ATTEMPT_MS_MAX } from '../../base/limits/substrate.ts';
 import { systemClock } from '../../host/clock.ts';
 import { systemTimers } from '../../host/timers.ts';
-import { type NatsConnection, untilAnswered, withSecondOpinion } from '../nats/api.ts';
+import { type NatsConnection, retryJetStream, withSecondOpinion } from '../nats/api.ts';
 import { JetStreamFollower } from './jetstream-follower.ts';
 import { keepLeadersApart } from './jetstream-leaders.ts';
 import { JetStreamLog } from './jetstream-log.ts';
@@ -59,7 +59,7 @@ export class JetStreamLogs implements FollowedLogs {
   ): Promise<SharedLog> {
     const { zone, observer = {}, keptFrom } = this.#options;
     const lanes = await this.#lanesOf(name, this.#options.connection);
-    const takeover = await untilAnswered(`let ${name} be taken over`, () => {
+    const takeover = await retryJetStream(`let ${name} be taken over`, () => {
       if (!isWanted()) throw new StaleWriter(`${name} has an owner again`);
       return this.#takeOverOrCreate(name, lanes, { isWanted, isKnown });
     });
@@ -103,7 +103,7 @@ export class JetStreamLogs implements FollowedLogs {
     const { connection } = this.#options;
     const settings = { timeout: NATS_ATTEMPT_MS_MAX, checkAPI: false };
     const manager = await jetstreamManager(connection, settings);
-    const logs = await untilAnswered('list the streams', async () => {
+    const logs = await retryJetStream('list the streams', async () => {
       const names: string[] = [];
       const prefix = streamPrefix(this.#options.space);
       for await (const stream of manager.streams.names()) {

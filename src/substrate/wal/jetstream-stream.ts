@@ -14,20 +14,20 @@ import { RequestError } from '@nats-io/transport-node';
 import { NATS_ATTEMPT_MS_MAX } from '../../base/limits/substrate.ts';
 import { systemTimers } from '../../host/timers.ts';
 import {
-  isStreamThere,
-  type KeptStream,
   listen,
   makeStream,
   type NatsConnection,
-  placeInStream,
   removeOldest,
+  retryJetStream,
   type StreamServers,
+  type StreamSpec,
   serversOf,
+  streamExists,
   streamInfo,
-  untilAnswered,
+  streamSequenceOf,
 } from '../nats/api.ts';
-import type { AnnouncedLane } from './jetstream-heard.ts';
 import type { Lane, LaneView, StoredMessage } from './jetstream-lane.ts';
+import type { RepublishingLane } from './jetstream-lane-cache.ts';
 
 const STREAM_NOT_FOUND = 10059;
 /** Time after which a slow read is taken as a sign that the stream may not exist. */
@@ -48,7 +48,7 @@ export interface StreamLaneOptions {
   readonly name: string;
 }
 
-export class StreamLane implements Lane, AnnouncedLane {
+export class StreamLane implements Lane, RepublishingLane {
   readonly name: string;
   readonly leader: LaneView;
   readonly #connection: NatsConnection;
@@ -112,12 +112,12 @@ export class StreamLane implements Lane, AnnouncedLane {
    * messages.
    */
   check(): Promise<boolean> {
-    return isStreamThere(this.#connection, this.#stream);
+    return streamExists(this.#connection, this.#stream);
   }
 
   onStored(callback: (message: StoredMessage) => void): () => void {
     return listen(this.#connection, { subject: this.#storedSubject }, (message) => {
-      callback({ position: placeInStream(message), bytes: message.data });
+      callback({ position: streamSequenceOf(message), bytes: message.data });
     });
   }
 
@@ -138,13 +138,13 @@ export class StreamLane implements Lane, AnnouncedLane {
     return `tessera.stored.${this.name}`;
   }
 
-  get #stream(): KeptStream {
+  get #stream(): StreamSpec {
     const [subject, announced] = [this.#subject, this.#storedSubject];
     return { name: this.name, subject, announced, isReadDirectly: true };
   }
 
   #readLeader(query: Query): Promise<StoredMessage | undefined> {
-    return untilAnswered(`read ${this.name}`, async () => {
+    return retryJetStream(`read ${this.name}`, async () => {
       try {
         const found = await this.#manager.streams.getMessage(this.name, query);
         return found === null ? undefined : { position: found.seq, bytes: found.data };
@@ -156,7 +156,7 @@ export class StreamLane implements Lane, AnnouncedLane {
   }
 
   #read(query: Query): Promise<StoredMessage | undefined> {
-    return untilAnswered(`read ${this.name}`, async () => {
+    return retryJetStream(`read ${this.name}`, async () => {
       const response = this.#manager.direct.getMessage(this.name, query);
       // A read of a nonexistent stream gets no response, so check its existence concurrently.
       let cancel = (): void => {};

@@ -66,7 +66,7 @@ export async function examineLog(disk: Disk, dir: string): Promise<StoredLog> {
 }
 
 /** The bounds of a log, found by scanning only its last segment. */
-export interface GlancedLog {
+export interface StoredLogBounds {
   readonly segments: readonly Pick<StoredSegment, 'file' | 'first' | 'next'>[];
   readonly first: LogIndex;
   /** The index after the last entry that can be read. */
@@ -74,7 +74,7 @@ export interface GlancedLog {
 }
 
 /** Finds the bounds of the log in `dir` without verifying all of it. */
-export async function readLogBounds(disk: Disk, dir: string): Promise<GlancedLog> {
+export async function readLogBounds(disk: Disk, dir: string): Promise<StoredLogBounds> {
   const found = await findSegments(disk, dir);
   const last = found.at(-1);
   const deps = { previousEpoch: 0, following: undefined };
@@ -107,7 +107,7 @@ export async function missingFrom(
  */
 export async function* readStoredLog(
   disk: Disk,
-  log: Pick<GlancedLog, 'segments'>,
+  log: Pick<StoredLogBounds, 'segments'>,
   from: LogIndex,
 ): AsyncGenerator<LogEntry> {
   for (const { file: path, first, next } of log.segments) {

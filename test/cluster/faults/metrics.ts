@@ -35,11 +35,11 @@ it('the metrics of a member tell which zone and which NATS server is out, and so
   await tells('nats_server_ready{server="a"}').toBe(1);
   await tells('shards_without_owner').toBe(0);
   const told = async () => (await doctor()).stdout;
-  await expect.poll(told, { timeout }).toContain('No member of zone b is there.');
+  await expect.poll(told, { timeout }).toContain('All members of zone b are down.');
   expect(await doctor()).toMatchObject({
     code: 1,
     stdout: expect.stringMatching(
-      /^The cluster:\n[\s\S]*NATS server b is away[\s\S]*\nmember-b[\s\S]* No other member hears it/,
+      /^The cluster:\n[\s\S]*NATS server b is down[\s\S]*\nmember-b[\s\S]* No other member hears it/,
     ),
   });
 
@@ -52,5 +52,5 @@ it('the metrics of a member tell which zone and which NATS server is out, and so
   await tells('copies_missing').toBe(0);
   await tells('copies_behind_entries').toBe(0);
   // The versions of the NATS servers may still be too old.
-  await expect.poll(told, { timeout }).not.toMatch(/No member|is away|hears/);
+  await expect.poll(told, { timeout }).not.toMatch(/All members of zone|is down or behind|hears/);
 });

@@ -6,7 +6,7 @@
 
 import { Registry } from 'prom-client';
 import type { LogIndex } from '../../../src/base/brand.ts';
-import type { Catalog, EndedRun } from '../../../src/catalog/api.ts';
+import type { Catalog, FinishedRun } from '../../../src/catalog/api.ts';
 import { nodeDisk } from '../../../src/host/node-disk.ts';
 import { objectReports } from '../../../src/magnetic/api.ts';
 import type { ServerDeps } from '../../../src/server/deps.ts';
@@ -187,7 +187,7 @@ function startRivalScheduler({ member, parts }: StartedMember): void {
     const account = stores.catalog.forAccount(accountId);
     return {
       state: account.state,
-      recordScheduledRun(id: string, run: EndedRun) {
+      recordScheduledRun(id: string, run: FinishedRun) {
         const { scheduledMs = 0 } = account.state.scheduledQueries.get(id) ?? {};
         return account.recordScheduledRun(id, { ...run, scheduledMs });
       },

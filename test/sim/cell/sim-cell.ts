@@ -1,6 +1,6 @@
 /** The processes of a simulated cell: a member and a gateway in each zone, which can be killed. */
 
-import { isOff } from '../../../src/cluster/api.ts';
+import { isSkewed } from '../../../src/cluster/api.ts';
 import type { Random } from '../../../src/host/random.ts';
 import { type ApiDoor, doorOf, SimGateway } from './sim-gateway.ts';
 import type { CellGround } from './sim-ground.ts';
@@ -51,7 +51,7 @@ export class SimCell {
   }
 
   hasWrongClock(zone: Zone): boolean {
-    return isOff(this.machines.get(zone)!.aheadMs);
+    return isSkewed(this.machines.get(zone)!.aheadMs);
   }
 
   processOf(zone: Zone): SimProcess {

@@ -5,7 +5,7 @@
 import { readRows } from '../../../src/engine/api.ts';
 import type { MemoryStore } from '../../../src/memory/api.ts';
 import type { ObjectWriter, Platform, QueryWorkers } from '../../../src/server/platform.ts';
-import { GivenBuckets } from '../../../src/substrate/buckets/api.ts';
+import { RestrictedBuckets } from '../../../src/substrate/buckets/api.ts';
 import type { Receiver } from '../../../src/substrate/notifications/api.ts';
 import { InProcessWorkers } from '../../support/in-process-workers.ts';
 import { InPlaceSealer } from '../in-place-sealer.ts';
@@ -50,7 +50,7 @@ export function simPlatform(context: MemberContext, place: SimPlace): Platform {
     warmUp: async () => {},
     memberClient: () => place.post,
     openBuckets: async () =>
-      Object.assign(new GivenBuckets(ground.buckets, () => true), { close() {} }),
+      Object.assign(new RestrictedBuckets(ground.buckets, () => true), { close() {} }),
     async openBackupTarget() {
       const target = { ground, name, process, objects: ground.backup, place: 'backup' };
       return { objects: new StoreClient(target), stagingDir: undefined, close() {} };

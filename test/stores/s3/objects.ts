@@ -14,7 +14,7 @@ import { nodeDisk } from '../../../src/host/node-disk.ts';
 import { systemRandom } from '../../../src/host/random.ts';
 import { systemTimers } from '../../../src/host/timers.ts';
 import { MagneticStore, magneticMetrics } from '../../../src/magnetic/api.ts';
-import { GivenBuckets, openS3Buckets } from '../../../src/substrate/buckets/api.ts';
+import { openS3Buckets, RestrictedBuckets } from '../../../src/substrate/buckets/api.ts';
 import { openS3Objects, type S3Objects } from '../../../src/substrate/objects/api.ts';
 import { contentOf, describeBuckets } from '../../support/buckets-contract.ts';
 import { type Fate, openLossyGateway } from '../../support/lossy-gateway.ts';
@@ -78,12 +78,15 @@ async function openStoreBuckets() {
 
 describeBuckets('in a store, of which an account may use some', async () => {
   const opened = await openStoreBuckets();
-  return { ...opened, buckets: new GivenBuckets(opened.buckets, (bucket) => bucket !== BUCKET) };
+  return {
+    ...opened,
+    buckets: new RestrictedBuckets(opened.buckets, (bucket) => bucket !== BUCKET),
+  };
 });
 
 it('a bucket in a store is neither read nor changed for an account that may not use it', async () => {
   const { buckets: all, bucket } = await openStoreBuckets();
-  const given = new GivenBuckets(all, (name) => name !== bucket);
+  const given = new RestrictedBuckets(all, (name) => name !== bucket);
   await all.put(bucket, 'k', text('1'));
   await writeFile(`${folder}/other`, '2');
   const attempts = [

@@ -15,7 +15,6 @@ import { errorResponse } from '../../../http/respond.ts';
 import { RowLoads } from '../../../jobs/api.ts';
 import type { Handler, Needs, RequestContext } from '../operation.ts';
 import { CSV, csvError, MODEL } from '../shapes/batch-load.ts';
-import { keptForm } from '../shapes/kept-form.ts';
 import { NAME } from '../shapes/names.ts';
 import {
   flag,
@@ -27,6 +26,7 @@ import {
   structure,
   text,
 } from '../shapes/shape.ts';
+import { keptForm } from '../shapes/stored-form.ts';
 
 const PART = {
   TargetDatabaseName: NAME,

@@ -113,7 +113,9 @@ export function deleteTableRestore(deps: Deps): Handler {
   return async (body, context) => {
     const account = accountOf(deps, context);
     const { RestoreId } = readRequest(body, RESTORE);
-    await account.forgetTable((await deps.tableRestores.table(account, RestoreId as TableId)).id);
+    await account.removeDroppedTable(
+      (await deps.tableRestores.table(account, RestoreId as TableId)).id,
+    );
     return '{}';
   };
 }

@@ -7,9 +7,9 @@ import type {
 } from '../../../catalog/api.ts';
 import type { JsonObject } from '../../../http/json.ts';
 import { epochSeconds } from './epoch-seconds.ts';
-import { keptForm, wireForm } from './kept-form.ts';
 import { NEW_NAME } from './names.ts';
 import { choice, flag, list, long, readRequest, required, structure, text } from './shape.ts';
+import { keptForm, wireForm } from './stored-form.ts';
 
 const KEY_PATTERN = "[a-zA-Z0-9|!\\-_*'\\(\\)]([a-zA-Z0-9]|[!\\-_*'\\(\\)\\/.])+";
 const BUCKET = text({ min: 3, max: 63, pattern: '[a-z0-9][\\.\\-a-z0-9]{1,61}[a-z0-9]' });

@@ -14,8 +14,8 @@ import {
 } from '../../../catalog/api.ts';
 import type { JsonObject } from '../../../http/json.ts';
 import { epochSeconds } from './epoch-seconds.ts';
-import { keptForm, wireForm } from './kept-form.ts';
 import { choice, list, required, structure, text } from './shape.ts';
+import { keptForm, wireForm } from './stored-form.ts';
 
 const NAME_PATTERN = "[a-zA-Z0-9|!\\-_*'\\(\\)]([a-zA-Z0-9]|[!\\-_*'\\(\\)\\/.])+";
 const COLUMN = text({ min: 1 });

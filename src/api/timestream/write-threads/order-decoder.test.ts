@@ -6,8 +6,8 @@ import { signedHeaders } from '../../../../test/support/sign.ts';
 import { DecodedWrite } from '../../../ingest/api.ts';
 import { readGeneral } from '../write-records/general-reader.ts';
 import { OrderDecoder } from './order-decoder.ts';
-import { Place } from './place.ts';
 import type { ClaimedKey, DecodeResult } from './protocol.ts';
+import { RequestSlot } from './request-slot.ts';
 import { WordReader } from './words.ts';
 
 const HEAD = { method: 'POST', url: '/', headers: {} };
@@ -15,7 +15,7 @@ const HEAD = { method: 'POST', url: '/', headers: {} };
 class OneThread {
   readonly #decoder: OrderDecoder;
   readonly #words = new WordReader();
-  readonly #places = [new Place(0), new Place(1)];
+  readonly #places = [new RequestSlot(0), new RequestSlot(1)];
   #next = 0;
 
   readonly #key: ClaimedKey | undefined;
@@ -27,7 +27,7 @@ class OneThread {
   }
 
   decode(body: Uint8Array, head = HEAD): DecodeResult | DecodedWrite {
-    const at = this.#places[this.#next++ % 2] as Place;
+    const at = this.#places[this.#next++ % 2] as RequestSlot;
     const key = this.#key;
     const order = { place: at.number, memory: at.fill(body), bodyBytes: body.length, head, key };
     const result = structuredClone(this.#decoder.decode(structuredClone(order), Date.now()));

@@ -25,8 +25,8 @@ import { post } from '../../../host/thread-messages.ts';
 import type { WriteThreadCounter } from '../../../http/metrics.ts';
 import type { Principal, SecretLookup, SignedRequest } from '../../../http/sigv4/sigv4.ts';
 import type { DecodedWrite } from '../../../ingest/api.ts';
-import { Place } from './place.ts';
 import type { ClaimedKey, DecodeOrder, DecodeResult, WriteThreadSettings } from './protocol.ts';
+import { RequestSlot } from './request-slot.ts';
 import { WordReader } from './words.ts';
 
 export interface WriteThreadsOptions {
@@ -114,7 +114,7 @@ function claimedKey(header = '', secretOf: SecretLookup): ClaimedKey | undefined
 }
 
 interface Waiting {
-  readonly place: Place;
+  readonly place: RequestSlot;
   readonly bodyBytes: number;
   readonly resolve: (checked: CheckedWrite | undefined) => void;
   readonly reject: (error: ServiceError) => void;
@@ -127,7 +127,7 @@ class WriteThread {
   #isReady = false;
   #words = new WordReader();
   #slots = 0;
-  #spare: Place[] = [];
+  #spare: RequestSlot[] = [];
   readonly #waiting = new Map<number, Waiting>();
 
   constructor(settings: WriteThreadSettings, options: WriteThreadsOptions) {
@@ -165,8 +165,8 @@ class WriteThread {
     await this.#worker?.terminate();
   }
 
-  #newSlot(): Place | undefined {
-    return this.#slots < WRITE_THREAD_SLOTS_MAX ? new Place(this.#slots++) : undefined;
+  #newSlot(): RequestSlot | undefined {
+    return this.#slots < WRITE_THREAD_SLOTS_MAX ? new RequestSlot(this.#slots++) : undefined;
   }
 
   #newWorker(): Worker {

@@ -16,7 +16,13 @@ import { castText } from './casts.ts';
 import { sameAs, scalars, sql } from './define.ts';
 import { appendElement, concatenated, prependElement } from './operators.ts';
 import type { FunctionOverload, SqlTextOf } from './overload.ts';
-import { fullSizeText, hasAnySize, sizeText, withExactRoom, withRoom } from './sizes.ts';
+import {
+  fullSizeText,
+  hasAnySize,
+  sizeText,
+  withExactMemoryCheck,
+  withMemoryCheck,
+} from './sizes.ts';
 import {
   bound,
   boundAll,
@@ -75,7 +81,11 @@ const join: SqlTextOf = ([list = '', separator = '', nullText], types) =>
     const text = `${call}(list_transform(${a}, lambda ${item}: ${shown}), ${delimiter})`;
     const joined = `CASE WHEN ${a} IS NULL OR ${delimiter} IS NULL THEN NULL ELSE coalesce(${text}, '') END`;
     const between = `coalesce(strlen(${delimiter}) + strlen(${missing}), 0)`;
-    return withRoom(`${fullSizeText(a, type)} + len(${a}) * ${between}`, joined, types.result);
+    return withMemoryCheck(
+      `${fullSizeText(a, type)} + len(${a}) * ${between}`,
+      joined,
+      types.result,
+    );
   });
 
 const repeat: SqlTextOf = ([element = '', count = ''], types) => {
@@ -94,7 +104,7 @@ const repeat: SqlTextOf = ([element = '', count = ''], types) => {
     const repeated = `list_transform(range(${n}), lambda ${freshName('item', e)}: ${e})`;
     return (
       `CASE WHEN ${n} > ${SEQUENCE_ENTRIES_MAX} THEN ${many} WHEN ${n} < 0 THEN ${negative} ` +
-      `ELSE ${withRoom(`${n} * ${each}`, repeated, types.result)} END`
+      `ELSE ${withMemoryCheck(`${n} * ${each}`, repeated, types.result)} END`
     );
   });
 };
@@ -124,7 +134,7 @@ function sequenceText(args: readonly [string, string, string], physical: string)
         `WHEN (${by} > 0 AND ${to} < ${from}) OR (${by} < 0 AND ${to} > ${from}) ` +
         `THEN ${raise(WRONG_WAY, list)} ` +
         `WHEN ${entries} >= ${SEQUENCE_ENTRIES_MAX} THEN ${raise(TOO_LONG, list)} ` +
-        `ELSE ${withRoom(`CAST(${entries} AS BIGINT) * 8`, typed, LIST)} END`
+        `ELSE ${withMemoryCheck(`CAST(${entries} AS BIGINT) * 8`, typed, LIST)} END`
       );
     }),
   );
@@ -178,7 +188,7 @@ const ngrams: SqlTextOf = ([list = '', count = ''], types) =>
     const at = freshName('at', a, n);
     const runs = `list_transform(${starts}, lambda ${at}: list_slice(${a}, ${at}, ${at} + ${n} - 1))`;
     const bytes = `${fullSizeText(a, types.arguments[0] ?? types.result)} * least(${n}, len(${a}))`;
-    return `CASE WHEN ${n} <= 0 THEN ${failure} ELSE ${withRoom(bytes, runs, types.result)} END`;
+    return `CASE WHEN ${n} <= 0 THEN ${failure} ELSE ${withMemoryCheck(bytes, runs, types.result)} END`;
   });
 
 /**
@@ -192,7 +202,7 @@ const combinations: SqlTextOf = ([list = '', size = ''], types) =>
     const picked = `list_transform(${chosen}, lambda ${choice}: ${pickedText(a, choice)})`;
     const mean = `${fullSizeText(a, types.arguments[0] ?? types.result)} // greatest(len(${a}), 1)`;
     const most = `${COMBINATIONS_MAX} * ${n} * (${mean})`;
-    return withExactRoom(most, `len(${chosen}) * ${n} * (${mean})`, picked, types.result);
+    return withExactMemoryCheck(most, `len(${chosen}) * ${n} * (${mean})`, picked, types.result);
   });
 
 const elements = scalars({

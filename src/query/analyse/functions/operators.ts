@@ -12,7 +12,7 @@ import { distinctFrom, equalTo, ordered, unequalTo } from './comparison.ts';
 import { scalars, sql } from './define.ts';
 import type { FunctionOverload, SqlTextOf } from './overload.ts';
 import { type Argument, type Resolution, resolveAmong } from './resolve.ts';
-import { withRoomFor } from './sizes.ts';
+import { withMemoryCheckFor } from './sizes.ts';
 import {
   bound,
   boundAll,
@@ -118,7 +118,7 @@ const subscriptText: SqlTextOf = ([a = '', i = ''], types) => {
  * enclosing expressions.
  */
 export const concatenated: SqlTextOf = (args, { result }) =>
-  withRoomFor(
+  withMemoryCheckFor(
     args.map((text) => ({ text, type: result })),
     `CAST(${joined(args)} AS ${physicalType(result)})`,
     result,

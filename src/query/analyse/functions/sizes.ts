@@ -5,7 +5,7 @@
  * Estimates are cheap: the bytes of a string, or the length of an array times the cell size. Nested
  * arrays are not counted, because their memory was checked when they were built.
  */
-import { VALUE_BYTES_UNASKED } from '../../../base/limits/query.ts';
+import { VALUE_BYTES_UNCHECKED } from '../../../base/limits/query.ts';
 import { elementOf, innerTypes, type SqlType } from '../types.ts';
 import { bound, freshName, isCheap } from './sql-text.ts';
 
@@ -63,13 +63,18 @@ export function fullSizeText(array: string, type: SqlType): string {
 }
 
 /** Evaluates `text` only if there is memory for a result of `type` and size `bytes` (a BIGINT). */
-export function withRoom(bytes: string, text: string, type: SqlType): string {
-  return withExactRoom(bytes, bytes, text, type);
+export function withMemoryCheck(bytes: string, text: string, type: SqlType): string {
+  return withExactMemoryCheck(bytes, bytes, text, type);
 }
 
 /** Like `withMemoryCheck`, but computes the exact size only if the upper bound `most` is large. */
-export function withExactRoom(most: string, exact: string, text: string, type: SqlType): string {
-  const hasMemory = `CASE WHEN ${most} > ${VALUE_BYTES_UNASKED} THEN ${memoryCheckName(type)}(${exact}) ELSE true END`;
+export function withExactMemoryCheck(
+  most: string,
+  exact: string,
+  text: string,
+  type: SqlType,
+): string {
+  const hasMemory = `CASE WHEN ${most} > ${VALUE_BYTES_UNCHECKED} THEN ${memoryCheckName(type)}(${exact}) ELSE true END`;
   return `(CASE WHEN ${hasMemory} THEN ${text} END)`;
 }
 
@@ -77,7 +82,7 @@ export function withExactRoom(most: string, exact: string, text: string, type: S
  * Like `withMemoryCheck`, for a value assembled from parts. Long expressions among the parts are
  * not measured.
  */
-export function withRoomFor(
+export function withMemoryCheckFor(
   parts: readonly { readonly text: string; readonly type: SqlType }[],
   text: string,
   type: SqlType,
@@ -85,14 +90,14 @@ export function withRoomFor(
   const sizes = parts
     .filter((part) => hasAnySize(part.type) && isCheap(part.text) && !isLiteral(part.text))
     .map((part) => `coalesce(${sizeText(part.text, part.type)}, 0)`);
-  return sizes.length === 0 ? text : withRoom(sizes.join(' + '), text, type);
+  return sizes.length === 0 ? text : withMemoryCheck(sizes.join(' + '), text, type);
 }
 
 /**
  * Checks the memory for a lambda's result. Small results are checked too, because there is one per
  * element.
  */
-export function withRoomEach(parameter: string, body: string, type: SqlType): string {
+export function withMemoryCheckEach(parameter: string, body: string, type: SqlType): string {
   if (!hasAnySize(type)) return body;
   return bound(body, (made) => {
     const hasMemory = `${memoryCheckName(type)}(coalesce(${sizeText(made, type)}, 0), ${parameter} IS NULL)`;

@@ -4,7 +4,7 @@ import { physicalType } from '../types.ts';
 import { sameAs, scalars, sql } from './define.ts';
 import { concatenated } from './operators.ts';
 import type { FunctionOverload, SqlTextOf } from './overload.ts';
-import { withExactRoom, withRoom } from './sizes.ts';
+import { withExactMemoryCheck, withMemoryCheck } from './sizes.ts';
 import {
   applyLambda,
   bound,
@@ -47,7 +47,7 @@ const padWith =
       return (
         `CASE WHEN ${n} < 0 OR ${n} > 2147483647 THEN ${range} ` +
         `WHEN ${n} > ${PAD_LENGTH_MAX} THEN ${large} WHEN ${p} = '' THEN ${empty} ` +
-        `ELSE ${withRoom(`${n} * strlen(${p}) // length(${p})`, padded, types.result)} END`
+        `ELSE ${withMemoryCheck(`${n} * strlen(${p}) // length(${p})`, padded, types.result)} END`
       );
     });
 
@@ -86,7 +86,7 @@ const replaceText: SqlTextOf = (args, { result }) =>
     const most = `strlen(${s}) // strlen(${from}) * strlen(${to}) + strlen(${s})`;
     const found = `(strlen(${s}) - strlen(replace(${s}, ${from}, ''))) // strlen(${from})`;
     const exact = `${found} * strlen(${to}) + strlen(${s})`;
-    const replaced = withExactRoom(most, exact, `replace(${s}, ${from}, ${to})`, result);
+    const replaced = withExactMemoryCheck(most, exact, `replace(${s}, ${from}, ${to})`, result);
     return `CASE WHEN ${from} = '' THEN fn_replace_empty(${s}, ${to}) ELSE ${replaced} END`;
   });
 

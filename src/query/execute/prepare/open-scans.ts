@@ -81,7 +81,7 @@ export interface ScanDeps {
    * Rules out duplicates between hot rows and objects. Without it, any sources whose time ranges
    * overlap are deduplicated.
    */
-  readonly rivals?: Pick<Overlaps, 'mayMeet'>;
+  readonly rivals?: Pick<Overlaps, 'mayOverlap'>;
 }
 
 /**
@@ -158,7 +158,7 @@ export class OpenScans {
       isQuickerAsFile(object, scanned.request, scanned.earlyFilters, this.#thresholds);
     // Cached objects that may overlap hot rows are deduplicated in memory.
     const files = found.hot.flatMap(({ object }) =>
-      object && magnetic.isAtHand(object) && isFile(object) ? object : [],
+      object && magnetic.isAvailableLocally(object) && isFile(object) ? object : [],
     );
     const rest = without(found, new Set(files));
     const sources = { ...rest, objects: [...rest.objects, ...files] };
@@ -307,8 +307,8 @@ export class OpenScans {
         memory.snapshot(generation, requested),
       cachedObjectOf,
       ...(rivals && {
-        mayMeet: (generation: GenerationId, object: TileObject) => {
-          if (brought?.has(plan.scan, generation) || rivals.mayMeet(generation, object))
+        mayOverlap: (generation: GenerationId, object: TileObject) => {
+          if (brought?.has(plan.scan, generation) || rivals.mayOverlap(generation, object))
             return true;
           this.#fastPaths.recordUse('overlap_check');
           return false;

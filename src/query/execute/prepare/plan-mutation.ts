@@ -19,7 +19,12 @@ import {
 } from '../../../base/load-column.ts';
 import { quotedName, quotedText } from '../../../base/sql-quotes.ts';
 import type { TableEntry } from '../../../catalog/api.ts';
-import { type Held, objectColumn, objectsRelation, textLiterals } from '../../../magnetic/api.ts';
+import {
+  type ColumnContent,
+  objectColumn,
+  objectsRelation,
+  textLiterals,
+} from '../../../magnetic/api.ts';
 import type { SnapshotRequest } from '../../../memory/api.ts';
 import {
   type AnalysedChange,
@@ -122,8 +127,12 @@ function stepPlanner(name: TableRef, { state }: CatalogLookup, context: PlanCont
   };
 }
 
-const LOAD: Held = { kind: 'measure', columnId: LOAD_COLUMN_ID, type: 'varchar' };
-const REPLACED_BY: Held = { kind: 'measure', columnId: REPLACED_COLUMN_ID, type: 'varchar' };
+const LOAD: ColumnContent = { kind: 'measure', columnId: LOAD_COLUMN_ID, type: 'varchar' };
+const REPLACED_BY: ColumnContent = {
+  kind: 'measure',
+  columnId: REPLACED_COLUMN_ID,
+  type: 'varchar',
+};
 
 /**
  * Finds a later import whose undo would restore rows of this one. A row that an ordinary write has

@@ -28,8 +28,8 @@ import { CatalogLookup, type Reader, type Use } from './catalog-lookup.ts';
 import { catalogRows, type HotTiles } from './catalog-rows.ts';
 import { constantRow } from './constant-row.ts';
 import { explainResult } from './explain.ts';
+import type { FoundQuery, PlanCache } from './plan-cache.ts';
 import { ALTER_COLUMNS, type Mutation, mutationColumns, planMutation } from './plan-mutation.ts';
-import type { FoundQuery, StatementForms } from './statement-forms.ts';
 
 export interface PlanningDeps {
   /** The catalog of the caller's account. */
@@ -41,7 +41,7 @@ export interface PlanningDeps {
   /** Counts the plans that are made. */
   readonly plans?: { inc(): void };
   /** The plan cache. Without it, every statement is planned from scratch. */
-  readonly forms?: StatementForms;
+  readonly forms?: PlanCache;
   /** Provides the hot row counts for SHOW TILES. */
   readonly memory?: HotTiles;
 }

@@ -19,8 +19,8 @@ import { type Fragment, RemoteRows } from '../../../scan/api.ts';
 import type { ResultColumn, Unload } from '../../analyse/api.ts';
 import { lowerQuery } from '../../lower/api.ts';
 import { type QueryPlan, sqlPlan } from '../../plan/api.ts';
+import { type LocalReaders, nearBins, takeLocalFragments } from '../run/scan-placement.ts';
 import type { Statement } from '../run/statement.ts';
-import { nearBins, type OwnReaders, takeLocalFragments } from '../run/who-reads.ts';
 import { type FilesTask, UNLOAD_COLUMNS } from '../unload/files-task.ts';
 import type { Use } from './catalog-lookup.ts';
 import type { ScanReport } from './explain.ts';
@@ -36,12 +36,12 @@ import {
   type PlanningTimes,
   planStatement,
 } from './plan-statement.ts';
-import { type RowsElsewhere, wantedOf } from './rows-elsewhere.ts';
+import { type RemoteRowFetcher, requestedRowsOf } from './remote-row-fetcher.ts';
 import { ScannedTable } from './scanned-table.ts';
 
 export interface StatementDeps extends Omit<PlanningDeps, 'memory'>, ScanDeps {
   /** Query workers that read fragments in parallel. Without them, one thread reads everything. */
-  readonly readers?: OwnReaders;
+  readonly readers?: LocalReaders;
 }
 
 export type PreparedStatement = FixedStatement | PreparedQuery | ChangeStatement | AlterStatement;
@@ -96,7 +96,7 @@ export function prepareStatement(
 export async function prepareShared(
   sql: string,
   deps: StatementDeps,
-  elsewhere: RowsElsewhere,
+  elsewhere: RemoteRowFetcher,
   planned?: PlannedStatement,
 ): Promise<PreparedStatement> {
   const now = nowNanos(deps.clock);
@@ -121,7 +121,7 @@ export async function prepareShared(
 async function openShared(
   planned: PlannedQuery,
   deps: StatementDeps,
-  { elsewhere, asRows }: { readonly elsewhere: RowsElsewhere; readonly asRows: boolean },
+  { elsewhere, asRows }: { readonly elsewhere: RemoteRowFetcher; readonly asRows: boolean },
 ): Promise<PreparedStatement | undefined> {
   const brought = new RemoteRows(deps.memory, asRows);
   let prepared: PreparedStatement | undefined;
@@ -134,7 +134,9 @@ async function openShared(
     }
     // Nothing is awaited since the last missing(), so the snapshots have all rows that it found.
     const { tiles } = deps.catalog.state;
-    const isOutdated = tables.some((table) => brought.hasOutdatedGroups(wantedOf(table), tiles));
+    const isOutdated = tables.some((table) =>
+      brought.hasOutdatedGroups(requestedRowsOf(table), tiles),
+    );
     if (!isOutdated) prepared = opened(planned, { ...deps, brought });
   } finally {
     if (prepared?.kind !== 'query') brought.drop();

@@ -13,7 +13,7 @@ import { FastPaths } from '../../../base/fast-paths.ts';
 import { LOAD_COLUMN_ID, REPLACED_COLUMN_ID } from '../../../base/load-column.ts';
 import { ALL_TIMES } from '../../../base/types.ts';
 import {
-  type Held,
+  type ColumnContent,
   objectColumn,
   objectsRelation,
   positionsStatement,
@@ -125,8 +125,8 @@ function updateStatement(select: string, path: string, changed: readonly number[
 /** Returns the primary key of the objects' rows, and a join condition on it for `o` and `t`. */
 export function rowKeyOf(objects: readonly FileOfRows[]) {
   const dimensions = new Set(objects.flatMap((each) => each.dimensions));
-  const key: readonly Held[] = [
-    ...[...dimensions].map((dimensionId): Held => ({ kind: 'dimension', dimensionId })),
+  const key: readonly ColumnContent[] = [
+    ...[...dimensions].map((dimensionId): ColumnContent => ({ kind: 'dimension', dimensionId })),
     { kind: 'measure-name' },
     { kind: 'time' },
   ];

@@ -17,7 +17,7 @@
 import { ALL_TIMES } from '../../../base/types.ts';
 import type { TableEntry } from '../../../catalog/api.ts';
 import {
-  type Held,
+  type ColumnContent,
   type MagneticStore,
   mergedRelation,
   objectColumn,
@@ -28,7 +28,7 @@ import type { Overlap, RowsColumn, RowsFragment, TileSources } from '../../../sc
 import { hotRelation } from '../../../scan/api.ts';
 import type { TileObject } from '../../../tiles/api.ts';
 
-export interface RelationDeps {
+export interface TableRelation {
   /** The SQL text, with parentheses around it. */
   readonly text: string;
   /** The scans that its `tile_scan(…)` refer to. */
@@ -49,7 +49,7 @@ export interface RelationRequest {
   readonly newScanId: () => number;
 }
 
-export function tableRelation(request: RelationRequest): RelationDeps {
+export function tableRelation(request: RelationRequest): TableRelation {
   const builder = new RelationBuilder(request);
   return { text: `(${builder.branches().join(' UNION ALL ')})`, scans: builder.scans };
 }
@@ -57,7 +57,7 @@ export function tableRelation(request: RelationRequest): RelationDeps {
 class RelationBuilder {
   readonly scans: RowsFragment[] = [];
   readonly #request: RelationRequest;
-  readonly #held: readonly Held[];
+  readonly #held: readonly ColumnContent[];
 
   constructor(request: RelationRequest) {
     this.#request = request;
@@ -85,17 +85,17 @@ class RelationBuilder {
 
   #named(relation: string): string {
     const items = this.#request.columns.map(
-      ({ name }, at) => `${objectColumn(this.#held[at] as Held).name} AS ${name}`,
+      ({ name }, at) => `${objectColumn(this.#held[at] as ColumnContent).name} AS ${name}`,
     );
     return `SELECT ${items.join(', ')} FROM (${relation})`;
   }
 
   #merged(overlap: Overlap): string {
     const dimensions = this.#request.table.schema.dimensions.map(
-      (_, dimensionId): Held => ({ kind: 'dimension', dimensionId }),
+      (_, dimensionId): ColumnContent => ({ kind: 'dimension', dimensionId }),
     );
     const measures = distinctMeasures(this.#held);
-    const held: readonly Held[] = [
+    const held: readonly ColumnContent[] = [
       ...dimensions,
       { kind: 'measure-name' },
       { kind: 'time' },
@@ -104,7 +104,7 @@ class RelationBuilder {
     ];
     // DuckDB builds its hash table on the side that it estimates to be smaller: the late rows.
     const stored = this.#objects(overlap.objects, held, true);
-    const nameOf = (holds: Held): string => objectColumn(holds).name;
+    const nameOf = (holds: ColumnContent): string => objectColumn(holds).name;
     return mergedRelation({
       sources: [
         ...(stored === undefined ? [] : [stored]),
@@ -117,7 +117,7 @@ class RelationBuilder {
 
   #hot(
     snapshots: readonly TileSnapshot[],
-    held: readonly Held[],
+    held: readonly ColumnContent[],
     narrowing?: RelationRequest['narrowing'],
   ): string {
     const { text, scan } = hotRelation(held, snapshots, this.#request.newScanId());
@@ -128,7 +128,7 @@ class RelationBuilder {
   /** Omits conditions that all rows of an object satisfy, because they are costly to evaluate. */
   #objects(
     objects: readonly TileObject[],
-    columns: readonly Held[],
+    columns: readonly ColumnContent[],
     expectsAll = false,
   ): string | undefined {
     const { rows, magnetic } = this.#request;
@@ -155,14 +155,14 @@ class RelationBuilder {
   }
 }
 
-function distinctMeasures(held: readonly Held[]): readonly Held[] {
-  const byName = new Map<string, Held>();
+function distinctMeasures(held: readonly ColumnContent[]): readonly ColumnContent[] {
+  const byName = new Map<string, ColumnContent>();
   for (const holds of held) {
     if (holds.kind === 'measure') byName.set(objectColumn(holds).name, holds);
   }
   return [...byName.values()];
 }
 
-export function heldBy(source: RowsColumn['source']): Held {
+export function heldBy(source: RowsColumn['source']): ColumnContent {
   return source.kind === 'measure_name' ? { kind: 'measure-name' } : source;
 }

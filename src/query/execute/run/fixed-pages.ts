@@ -1,6 +1,6 @@
 /** Pages of a result that is already in memory, such as that of SHOW or DESCRIBE. */
 import type { ResultColumn } from '../../analyse/types.ts';
-import type { EncodedPage, PageRequest, PageSource } from './room-protocol.ts';
+import type { EncodedPage, PageRequest, PageSource } from './worker-protocol.ts';
 
 /** A string, NULL, or an array of rows of strings (the dimensions in SHOW MEASURES). */
 export type FixedValue = string | null | readonly (readonly string[])[];

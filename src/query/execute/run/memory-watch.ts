@@ -27,7 +27,7 @@ import type { Timers } from '../../../host/timers.ts';
  * The pages in progress, numbered from 1 in start order. Between pages, a run holds only memory
  * that the engine accounts for.
  */
-export interface PagesInMaking {
+export interface PagesInProgress {
   /** Returns the number of the oldest page that is being made, if there is one. */
   oldest(): number | undefined;
   /** Returns the number of the page that has begun last. */
@@ -41,7 +41,7 @@ export interface MemoryWatchOptions {
   readonly queryBytesMax: number;
   /** Returns the bytes that stores and caches hold. */
   readonly accountedBytes: () => number;
-  readonly pages: PagesInMaking;
+  readonly pages: PagesInProgress;
   /** Called with the bytes that queries hold if these are too many. */
   readonly onExceeded: (bytes: number) => void;
   /** Called at every check with the bytes that queries hold. */

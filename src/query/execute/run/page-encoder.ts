@@ -34,7 +34,7 @@ import {
   SCALAR_BYTES_MAX,
   type SparePages,
 } from './page-buffer.ts';
-import type { EncodedPage, PageRequest } from './room-protocol.ts';
+import type { EncodedPage, PageRequest } from './worker-protocol.ts';
 
 type DatumWriter = (out: PageBuffer, row: number) => void;
 

@@ -14,15 +14,15 @@ import { nodeDisk } from '../../../host/node-disk.ts';
 import { systemMemory } from '../../../host/process-memory.ts';
 import { post } from '../../../host/thread-messages.ts';
 import { giveWay } from '../../../host/thread-priority.ts';
-import { KeptSummaries } from '../../../magnetic/api.ts';
+import { SummaryCache } from '../../../magnetic/api.ts';
 import { Slabs } from '../../../memory/api.ts';
 import { TileDictionaries } from '../../../scan/api.ts';
 import { REGEXP_V8_FLAGS } from '../../functions/java-regexp.ts';
 import { registerFunctions } from '../../functions/register-functions.ts';
 import type { FilesLocation } from '../unload/files-task.ts';
 import { SparePages } from './page-buffer.ts';
-import type { FromWorker, ToWorker, WorkerSettings } from './room-protocol.ts';
 import { ThreadRun } from './thread-run.ts';
+import type { FromWorker, ToWorker, WorkerSettings } from './worker-protocol.ts';
 
 const port = assertDefined(parentPort, 'the port of a query worker');
 const settings = workerData as WorkerSettings;
@@ -57,7 +57,7 @@ registerFunctions(engine, (bytes) => {
   throw new EngineError('out-of-memory', 'the process holds as much memory as it may');
 });
 
-const summaries = new KeptSummaries(nodeDisk, settings.summaryBytesMax);
+const summaries = new SummaryCache(nodeDisk, settings.summaryBytesMax);
 const thread = { engine, slabs, dictionaries, summaries, pages, files };
 
 function send(message: FromWorker, memory: readonly ArrayBufferView[] = []): void {

@@ -22,14 +22,14 @@ import type { SlabFeed } from '../../../memory/api.ts';
 import type { RunFailureKind } from '../../../scan/api.ts';
 import { RunFailure } from '../../../scan/api.ts';
 import { isSparePage } from './page-buffer.ts';
+import type { Work } from './statement.ts';
 import type {
   EncodedPage,
   FromWorker,
   PageRequest,
   ToWorker,
   WorkerSettings,
-} from './room-protocol.ts';
-import type { Work } from './statement.ts';
+} from './worker-protocol.ts';
 
 interface PendingPage {
   readonly resolve: (page: EncodedPage) => void;
@@ -157,7 +157,7 @@ export class QueryWorker {
   }
 
   /** Fails all runs that have a page in progress with the reason `why`. Returns their count. */
-  stopMaking(why: RunFailureKind): number {
+  stopActiveRuns(why: RunFailureKind): number {
     const making = this.#making();
     for (const run of making) this.#end(run, why);
     return making.length;

@@ -4,7 +4,7 @@
  */
 
 import type {
-  DecodeOrder,
+  DecodeRequest,
   Fragment,
   FragmentResult,
   GroupsFragment,
@@ -16,7 +16,7 @@ import type { FilesTask } from '../unload/files-task.ts';
 
 export type Statement = SqlStatement | GroupsStatement | RowsStatement;
 
-export type Work = Statement | Fragment | DecodeOrder;
+export type Work = Statement | Fragment | DecodeRequest;
 
 interface Typed {
   /** Logical types of the result's columns. DuckDB knows only their physical types. */

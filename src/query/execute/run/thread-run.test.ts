@@ -6,8 +6,8 @@ import { SPILL_FOLDER } from '../../../../test/support/spill-folder.ts';
 import { type Engine, openEngine } from '../../../engine/api.ts';
 import { Slabs } from '../../../memory/api.ts';
 import { TileDictionaries } from '../../../scan/fragment/read-fragment.ts';
-import type { PageRequest } from './room-protocol.ts';
 import { ThreadRun } from './thread-run.ts';
+import type { PageRequest } from './worker-protocol.ts';
 
 let engine: Engine;
 

@@ -12,20 +12,20 @@ import { assertDefined } from '../../../base/assert.ts';
 import { EngineError, type ResultStream, type ScanSource } from '../../../engine/api.ts';
 import { nextTurn } from '../../../host/timers.ts';
 import {
-  type DecodeOrder,
+  type DecodeRequest,
   type Fragment,
   type GroupsFragment,
   type GroupsSource,
   type OpenTile,
+  openFragmentTiles,
   openRows,
-  type Reading,
+  type ReadContext,
   type ReadingThread,
   RunFailure,
   type RunFailureKind,
   readFragment,
   readGroups,
   TileScanSource,
-  wantedTiles,
 } from '../../../scan/api.ts';
 import { queryErrorText } from '../../analyse/api.ts';
 import type { FilesLocation } from '../unload/files-task.ts';
@@ -33,11 +33,11 @@ import { ResultFiles } from '../unload/result-files.ts';
 import { DirectStream } from './direct-stream.ts';
 import type { SparePages } from './page-buffer.ts';
 import { PageWriter } from './page-encoder.ts';
-import type { EncodedPage, PageRequest, PageSource } from './room-protocol.ts';
+import { nearBins } from './scan-placement.ts';
 import type { GroupsStatement, RowsStatement, SqlStatement, Statement, Work } from './statement.ts';
-import { nearBins } from './who-reads.ts';
+import type { EncodedPage, PageRequest, PageSource } from './worker-protocol.ts';
 
-export type PageAnswer =
+export type PageResult =
   | { readonly kind: 'page'; readonly page: EncodedPage }
   | { readonly kind: 'failed'; readonly failure: RunFailureKind; readonly text: string };
 
@@ -62,14 +62,14 @@ export class ThreadRun {
   #stream: ResultStream | undefined;
   #pages: PageWriter | ResultFiles | undefined;
   readonly #reading = new Interruption();
-  #working: Promise<PageAnswer> | undefined;
+  #working: Promise<PageResult> | undefined;
 
   constructor(thread: RunningThread, work: Work) {
     this.#thread = thread;
     this.#work = work;
   }
 
-  page(request: PageRequest): Promise<PageAnswer> {
+  page(request: PageRequest): Promise<PageResult> {
     this.#working = this.#page(request);
     return this.#working;
   }
@@ -84,7 +84,7 @@ export class ThreadRun {
     for (const id of this.#scanIds) this.#thread.engine?.dropScan(id);
   }
 
-  async #page(request: PageRequest): Promise<PageAnswer> {
+  async #page(request: PageRequest): Promise<PageResult> {
     try {
       const work = this.#work;
       if (work.kind === 'part' || work.kind === 'decode') {
@@ -102,7 +102,7 @@ export class ThreadRun {
     }
   }
 
-  async #read(part: Fragment | DecodeOrder): Promise<EncodedPage> {
+  async #read(part: Fragment | DecodeRequest): Promise<EncodedPage> {
     const read = await readFragment(part, this.#thread, this.#reading);
     return { rows: NO_ROWS, rowCount: 0, last: true, progress: 1, ...(read && { read }) };
   }
@@ -143,7 +143,7 @@ export class ThreadRun {
 
   async #source(part: Fragment): Promise<ScanSource> {
     if ('kernel' in part) return await this.#groupsOf(part);
-    const tiles = await wantedTiles(part, (sources) => this.#tiles(sources));
+    const tiles = await openFragmentTiles(part, (sources) => this.#tiles(sources));
     return this.#counted(new TileScanSource(part, tiles));
   }
 
@@ -182,7 +182,7 @@ export class ThreadRun {
 }
 
 /** Interrupts a run: at its next yield to the event loop, or immediately inside the engine. */
-class Interruption implements Reading {
+class Interruption implements ReadContext {
   #isOver = false;
   #controller: AbortController | undefined;
 
@@ -205,7 +205,7 @@ class Interruption implements Reading {
 }
 
 /** Converts an error of the engine to one in the terms of the query language. */
-function failed(error: EngineError): PageAnswer {
+function failed(error: EngineError): PageResult {
   const { kind, message } = error;
   switch (kind) {
     case 'interrupted':

@@ -19,12 +19,17 @@ import type { Logger } from '../../../host/logger.ts';
 import type { ProcessMemory } from '../../../host/process-memory.ts';
 import type { Timers } from '../../../host/timers.ts';
 import type { LentMemory, MemoryStore, TileImage } from '../../../memory/api.ts';
-import type { DecodableObject, DecodeOrder, Fragment, FragmentResult } from '../../../scan/api.ts';
+import type {
+  DecodableObject,
+  DecodeRequest,
+  Fragment,
+  FragmentResult,
+} from '../../../scan/api.ts';
 import type { WorkerPoolMetrics } from '../service/metrics.ts';
 import { MemoryWatch } from './memory-watch.ts';
 import { QueryWorker } from './query-worker.ts';
-import type { EncodedPage, PageSource, WorkerSettings } from './room-protocol.ts';
 import type { Statement, Work } from './statement.ts';
+import type { EncodedPage, PageSource, WorkerSettings } from './worker-protocol.ts';
 
 export interface WorkerPoolSettings extends Omit<WorkerSettings, 'tempDir' | 'memoryCeiling'> {
   /**
@@ -101,7 +106,7 @@ export class WorkerPool {
    * the sources.
    */
   async read(
-    fragment: Fragment | DecodeOrder,
+    fragment: Fragment | DecodeRequest,
     signal?: AbortSignal,
   ): Promise<FragmentResult | undefined> {
     const worker = this.#leastLoaded();
@@ -195,7 +200,7 @@ export class WorkerPool {
   }
 
   #stopForMemory(bytes: number): void {
-    const stopped = sumOf(this.#allWorkers(), (worker) => worker.stopMaking('out-of-memory'));
+    const stopped = sumOf(this.#allWorkers(), (worker) => worker.stopActiveRuns('out-of-memory'));
     this.#options.metrics.memoryStops.inc(stopped);
     this.#options.logger.error({ bytes, stopped }, 'queries hold too much memory; stopping them');
   }

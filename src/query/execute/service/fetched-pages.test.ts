@@ -1,6 +1,6 @@
 /** Tests statements that are cancelled or fail before all that they need has been fetched. */
 import { expect, it } from 'vitest';
-import type { EncodedPage } from '../run/room-protocol.ts';
+import type { EncodedPage } from '../run/worker-protocol.ts';
 import { FetchedPages } from './fetched-pages.ts';
 
 const PAGE: EncodedPage = { rows: new Uint8Array(0), rowCount: 0, last: true, progress: 1 };

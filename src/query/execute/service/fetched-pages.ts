@@ -5,7 +5,7 @@ import { RunFailure } from '../../../scan/api.ts';
 import { explainResult } from '../prepare/explain.ts';
 import type { PreparedQuery } from '../prepare/prepare-statement.ts';
 import { FixedPages } from '../run/fixed-pages.ts';
-import type { EncodedPage, PageRequest, PageSource } from '../run/room-protocol.ts';
+import type { EncodedPage, PageRequest, PageSource } from '../run/worker-protocol.ts';
 
 /**
  * Resolves with the pages. If it fails or is cancelled before the statement has begun, it releases

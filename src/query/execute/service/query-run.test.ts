@@ -81,5 +81,5 @@ test.each([
 ])('after %s, the same call runs the query again: %s', async (failure, isAgain) => {
   const { run } = newRun(true, failure);
   await expect(run.page(0, LIMITS, FOREVER)).rejects.toBe(failure);
-  expect(run.beginsAnew).toBe(isAgain);
+  expect(run.restartsOnRetry).toBe(isAgain);
 });

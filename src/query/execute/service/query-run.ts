@@ -18,7 +18,7 @@ import type { Clock } from '../../../host/clock.ts';
 import type { Timers } from '../../../host/timers.ts';
 import { RunFailure } from '../../../scan/api.ts';
 import type { Reader, Use } from '../prepare/catalog-lookup.ts';
-import type { EncodedPage, PageRequest, PageSource } from '../run/room-protocol.ts';
+import type { EncodedPage, PageRequest, PageSource } from '../run/worker-protocol.ts';
 import type { UnloadedSize } from '../unload/files-task.ts';
 import { timeoutError } from './client-errors.ts';
 import type { QueryMetrics } from './metrics.ts';
@@ -149,7 +149,7 @@ export class QueryRun {
   /**
    * Whether a retried call reruns the query: it was cancelled, or failed with a retryable error.
    */
-  get beginsAnew(): boolean {
+  get restartsOnRetry(): boolean {
     const failure = this.#failure;
     if (failure instanceof RunFailure) return failure.kind === 'internal';
     if (failure instanceof ServiceError) return RETRIED.test(failure.name);

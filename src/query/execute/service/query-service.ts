@@ -65,7 +65,7 @@ export interface QueryRequest extends StatementRequest {
   readonly waitMs?: number;
 }
 
-export interface QueryAnswer {
+export interface QueryResult {
   readonly queryId: string;
   /** The JSON text of the `ColumnInfo` array. */
   readonly columnInfo: string;
@@ -80,7 +80,7 @@ export interface QueryAnswer {
 }
 
 export interface QueryService {
-  query(request: QueryRequest): Promise<QueryAnswer>;
+  query(request: QueryRequest): Promise<QueryResult>;
   /** Returns the CancellationMessage. Throws ValidationException if there is nothing to cancel. */
   cancel(queryId: string, caller: Caller): string;
   prepare(sql: string, caller: Caller, options?: PrepareOptions): ValidatedStatement;
@@ -122,7 +122,7 @@ class Queries implements QueryService {
     this.#clientTokens = new ClientTokens(options.clock);
   }
 
-  async query(request: QueryRequest): Promise<QueryAnswer> {
+  async query(request: QueryRequest): Promise<QueryResult> {
     const { run, page } = this.#earlier(request) ?? (await this.#begin(request));
     if (request.waitMs === 0) return this.#result(run, run.notYet(page));
     const wait = run.isImmediate
@@ -208,7 +208,7 @@ class Queries implements QueryService {
     const earlier = this.#clientTokens.earlier(request);
     const earlierRun = earlier === undefined ? undefined : this.#runs.get(earlier);
     // Only the page that was made last is kept. If that is not the first one, the query runs again.
-    const isKept = earlierRun && earlierRun.pagesMade <= 1 && !earlierRun.beginsAnew;
+    const isKept = earlierRun && earlierRun.pagesMade <= 1 && !earlierRun.restartsOnRetry;
     return isKept ? { run: earlierRun.allowedTo(request.caller), page: 0 } : undefined;
   }
 
@@ -280,7 +280,7 @@ class Queries implements QueryService {
     return { ...fixed, result: withPresentRows(fixed.result, now, { members, backups, queries }) };
   }
 
-  #result(run: QueryRun, page: QueryPage): QueryAnswer {
+  #result(run: QueryRun, page: QueryPage): QueryResult {
     const { nextPage } = page;
     const { facts, output, unloaded } = run;
     const { queryId, columnInfo, bytesScanned, insights } = facts;

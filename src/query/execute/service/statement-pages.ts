@@ -19,15 +19,15 @@ import { ServiceError } from '../../../base/errors.ts';
 import {
   QUERIES_RUNNING_PER_WORKER,
   QUERIES_WAITING_MAX,
-  QUERY_LINE_MS_MAX,
   QUERY_PAGE_BYTES_MAX,
+  QUERY_QUEUE_MS_MAX,
 } from '../../../base/limits/query.ts';
-import { type LeaveLine, Semaphore } from '../../../base/semaphore.ts';
+import { type CancelWait, Semaphore } from '../../../base/semaphore.ts';
 import { type Catalog, queryConcurrencyOf } from '../../../catalog/api.ts';
 import type { Clock } from '../../../host/clock.ts';
 import { nodeDisk } from '../../../host/node-disk.ts';
 import type { Timers } from '../../../host/timers.ts';
-import { KeptSummaries } from '../../../magnetic/api.ts';
+import { SummaryCache } from '../../../magnetic/api.ts';
 import type { Slabs } from '../../../memory/api.ts';
 import {
   type FragmentResult,
@@ -40,11 +40,11 @@ import { ALTER_COLUMNS } from '../prepare/plan-mutation.ts';
 import type { AlterStatement, ChangeStatement } from '../prepare/plan-statement.ts';
 import type { PreparedQuery, PreparedStatement } from '../prepare/prepare-statement.ts';
 import { FixedPages } from '../run/fixed-pages.ts';
-import type { PageSource } from '../run/room-protocol.ts';
+import { fitsInPlace } from '../run/scan-placement.ts';
 import { type Statement, withRead } from '../run/statement.ts';
 import { InPlaceRun } from '../run/thread-run.ts';
-import { fitsInPlace } from '../run/who-reads.ts';
 import type { QueryPool } from '../run/worker-pool.ts';
+import type { PageSource } from '../run/worker-protocol.ts';
 import { UnloadPages } from '../unload/unload-pages.ts';
 import type { ChangeRows, ChangeTable, RowsChange } from './change-rows.ts';
 import { AnalyzePages, FetchedPages } from './fetched-pages.ts';
@@ -98,7 +98,7 @@ export class StatementPages {
       engine: undefined,
       slabs: options.slabs,
       dictionaries: new TileDictionaries(),
-      summaries: new KeptSummaries(nodeDisk, options.room.summaryBytesMax),
+      summaries: new SummaryCache(nodeDisk, options.room.summaryBytesMax),
     };
     this.#permits = new Semaphore(options.room.workers * QUERIES_RUNNING_PER_WORKER, {
       lineMax: QUERIES_WAITING_MAX,
@@ -288,10 +288,10 @@ export class StatementPages {
     const { room, metrics, timers } = this.#options;
     const run = room.run(statement, release);
     let hasBegun = false;
-    let leave: LeaveLine = () => {};
-    const onWait = (leaveLine: LeaveLine): void => {
+    let leave: CancelWait = () => {};
+    const onWait = (leaveLine: CancelWait): void => {
       leave = leaveLine;
-      if (!hasBegun) timers.after(QUERY_LINE_MS_MAX, () => leaveLine(overloadedError()));
+      if (!hasBegun) timers.after(QUERY_QUEUE_MS_MAX, () => leaveLine(overloadedError()));
     };
     return {
       page: async (request) => {

@@ -16,15 +16,16 @@ import {
   type FragmentResult,
   type FragmentsRequest,
   type ObjectCache,
-  type Others,
   type Overlaps,
   type RemoteFragmentMetrics,
+  type RemoteReaders,
   RunFailure,
   type Sharing,
   SIZE_THRESHOLDS,
   type SizeThresholds,
   sendFragments,
 } from '../../../scan/api.ts';
+import { PlanCache } from '../prepare/plan-cache.ts';
 import type { PlannedQuery } from '../prepare/plan-statement.ts';
 import {
   type PreparedStatement,
@@ -32,8 +33,7 @@ import {
   prepareStatement,
   type StatementDeps,
 } from '../prepare/prepare-statement.ts';
-import { RowsElsewhere } from '../prepare/rows-elsewhere.ts';
-import { StatementForms } from '../prepare/statement-forms.ts';
+import { RemoteRowFetcher } from '../prepare/remote-row-fetcher.ts';
 import type { QueryPool } from '../run/worker-pool.ts';
 import { errorOfFailure } from './client-errors.ts';
 import type { QueryMetrics } from './metrics.ts';
@@ -52,7 +52,7 @@ export interface PreparerOptions {
   readonly logger: Logger;
   readonly metrics: QueryMetrics;
   /** Reads fragments locally. Without it, SQL reads objects that a time range covers partly. */
-  readonly readFragments?: Others['readHere'];
+  readonly readFragments?: RemoteReaders['readHere'];
   /**
    * Maximum size of the groups that a query worker produces for a fragment. If absent, one worker
    * reads all local input of a kernel.
@@ -62,7 +62,7 @@ export interface PreparerOptions {
   readonly thresholds?: SizeThresholds;
   /** The other processes of the cluster; absent if there is only one process. */
   readonly shared?: {
-    readonly others: Others;
+    readonly others: RemoteReaders;
     readonly sharing: Sharing;
     readonly metrics: RemoteFragmentMetrics;
   };
@@ -93,7 +93,7 @@ export class StatementPreparer {
     const cellsMin = thresholds.parallelCellsMin;
     this.#deps = {
       ...options,
-      forms: new StatementForms(),
+      forms: new PlanCache(),
       plans: options.metrics.plans,
       readsFragments: shared !== undefined || options.readFragments !== undefined,
       ...(shared && { sharing: shared.sharing }),
@@ -147,7 +147,7 @@ export class StatementPreparer {
     const sending = { ...this.#options, others, due, metrics, signal, account: caller.accountId };
     let prepared: PreparedStatement | undefined;
     try {
-      prepared = await prepareShared(sql, deps, new RowsElsewhere(sending), planned);
+      prepared = await prepareShared(sql, deps, new RemoteRowFetcher(sending), planned);
     } catch (error) {
       if (!signal.aborted) throw error;
     }

@@ -21,7 +21,7 @@ import type { ResultChunk, ResultStream } from '../../../engine/api.ts';
 import type { DiskFile } from '../../../host/disk.ts';
 import { RunFailure } from '../../../scan/api.ts';
 import type { ResultColumn, SqlType } from '../../analyse/api.ts';
-import type { EncodedPage } from '../run/room-protocol.ts';
+import type { EncodedPage } from '../run/worker-protocol.ts';
 import { CsvFormat } from './csv-file.ts';
 import type {
   FileEncoder,

@@ -19,7 +19,7 @@ import type { Buckets } from '../../../substrate/buckets/api.ts';
 import type { ResultColumn, Unload } from '../../analyse/api.ts';
 import { FixedPages } from '../run/fixed-pages.ts';
 import { columnInfoJson } from '../run/page-encoder.ts';
-import type { EncodedPage, PageRequest, PageSource } from '../run/room-protocol.ts';
+import type { EncodedPage, PageRequest, PageSource } from '../run/worker-protocol.ts';
 import { type ResultFile, UNLOAD_COLUMNS, type UnloadedSize } from './files-task.ts';
 
 export interface UnloadPagesOptions {

@@ -99,7 +99,7 @@ export function dividesBins(spanNanos: bigint, { keys }: ScanKernel): boolean {
 }
 
 /** Returns filters for the series that a scan requests, because a summary covers all series. */
-export function wantedSeries(request: SnapshotRequest): SeriesFilter[] {
+export function requestedSeriesFilters(request: SnapshotRequest): SeriesFilter[] {
   const { measureNames, dimensions, fromTime: _from, untilTime: _until, ...rest } = request;
   noOtherFields(rest);
   const filterOf = (column: KernelColumn, texts: readonly string[]) =>

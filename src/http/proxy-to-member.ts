@@ -1,0 +1,101 @@
+/**
+ * Proxies one client request to a cluster member. Method, path, headers and body are unchanged,
+ * because the signature covers most of them. Hop-by-hop headers are removed, and the client's
+ * scheme is added so that the member can build URLs for it.
+ */
+import type { IncomingMessage } from 'node:http';
+import { GATEWAY_CONNECT_MS_MAX } from '../base/limits/cluster.ts';
+import type { Outgoing } from '../host/outgoing.ts';
+import { FORWARDED_SCHEME, schemeOf } from './claim-of.ts';
+
+export interface MemberResponse {
+  readonly status: number;
+  readonly reason: string;
+  /** Alternating names and values, as sent by the member. */
+  readonly headers: readonly string[];
+  readonly body: Uint8Array;
+}
+
+/**
+ * `unreached`: the member did not receive the request. `broken`: it may have received and executed
+ * it.
+ */
+export type Outcome = MemberResponse | 'unreached' | 'broken';
+
+export interface ProxiedRequest {
+  readonly outcome: Promise<Outcome>;
+  hangUp(): void;
+}
+
+export interface MemberCall {
+  readonly body: Uint8Array;
+  readonly outgoing: Outgoing;
+  /** Whether the request may reuse a keep-alive connection. */
+  readonly use: 'kept' | 'single';
+}
+
+const HOP_BY_HOP_HEADERS = new Set([
+  'connection',
+  'keep-alive',
+  'proxy-connection',
+  'te',
+  'trailer',
+  'transfer-encoding',
+  'upgrade',
+  'expect',
+]);
+
+export function proxyToMember(
+  url: string,
+  incoming: IncomingMessage,
+  { body, outgoing, use }: MemberCall,
+): ProxiedRequest {
+  const { method, url: path, rawHeaders, headers: named } = incoming;
+  const headers = endToEnd(rawHeaders);
+  if (named[FORWARDED_SCHEME] === undefined) headers.push(FORWARDED_SCHEME, schemeOf(incoming));
+  headers.push('x-forwarded-for', incoming.socket.remoteAddress ?? '');
+  if (named['transfer-encoding'] !== undefined) headers.push('Content-Length', `${body.length}`);
+  const timeout = GATEWAY_CONNECT_MS_MAX;
+  const sent = outgoing.request(url, use, { method, path, headers, timeout });
+  let isConnected = false;
+  sent.once('socket', (socket) => {
+    isConnected = sent.reusedSocket;
+    if (isConnected) return;
+    // The request is sent only once the member's certificate has been accepted.
+    socket.once(url.startsWith('https:') ? 'secureConnect' : 'connect', () => {
+      isConnected = true;
+    });
+  });
+  // Only connecting can time out. A member that has the request may take as long as it needs.
+  sent.on('timeout', () => {
+    if (!isConnected) sent.destroy();
+  });
+  const outcome = new Promise<Outcome>((resolve) => {
+    const fail = (): void => resolve(isConnected ? 'broken' : 'unreached');
+    sent.on('error', fail).on('close', fail);
+    sent.on('response', (response) => {
+      const chunks: Buffer[] = [];
+      response.on('error', fail);
+      response.on('data', (chunk: Buffer) => chunks.push(chunk));
+      response.on('end', () => {
+        resolve(responseOf(response, Buffer.concat(chunks)));
+        // The member responded before the request was fully sent; do not send the rest.
+        if (!sent.writableFinished) sent.destroy();
+      });
+    });
+  });
+  sent.end(body);
+  return { outcome, hangUp: () => void sent.destroy() };
+}
+
+function responseOf(response: IncomingMessage, body: Uint8Array): MemberResponse {
+  const { statusCode: status = 0, statusMessage: reason = '', rawHeaders } = response;
+  return { status, reason, headers: endToEnd(rawHeaders), body };
+}
+
+function endToEnd(headers: readonly string[]): string[] {
+  return headers.filter((_, at) => {
+    const name = headers[at - (at % 2)] ?? '';
+    return !HOP_BY_HOP_HEADERS.has(name.toLowerCase());
+  });
+}

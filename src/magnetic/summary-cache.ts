@@ -1,0 +1,117 @@
+/**
+ * A per-thread cache of object summaries, in three representations:
+ *
+ *     packed     as stored in the file; the smallest, and saves opening the file
+ *     arrays     unpacked
+ *     coarse     rolled up into longer spans, or across series
+ *
+ * Objects are immutable, so entries never become stale. Under memory pressure, arrays are evicted
+ * first, and each representation is evicted in LRU order. The compact representations therefore
+ * survive a statement that reads the summaries of very many objects.
+ */
+
+import { LRUCache } from 'lru-cache';
+import { ALL_TIMES } from '../base/types.ts';
+import type { Disk } from '../host/disk.ts';
+import { CoarseSummary, type SummaryDetail } from './coarse-summary.ts';
+import { type ObjectSummary, readSummary } from './read-summary.ts';
+import type { SummaryArray } from './summary-format.ts';
+
+interface CachedSummary {
+  readonly columns: readonly number[];
+  readonly summary: ObjectSummary;
+}
+
+export interface SummaryProjection {
+  /** Ids of the measure columns. */
+  readonly columns: readonly number[];
+  readonly detail?: SummaryDetail;
+}
+
+/** The three caches share one memory budget, which #trim() enforces. */
+const SHARED = { maxSize: Number.MAX_SAFE_INTEGER };
+/** The largest share of the memory that coarse summaries take. */
+const COARSE_SHARE_MAX = 1 / 2;
+
+export class SummaryCache {
+  readonly #disk: Disk;
+  readonly #bytesMax: number;
+  readonly #packed = new LRUCache<string, CachedSummary>({
+    ...SHARED,
+    sizeCalculation: ({ summary }) => Math.max(1, summary.memoryBytes),
+  });
+  /** Arrays have the path of their object and their name in it as keys. */
+  readonly #arrays = new LRUCache<string, SummaryArray>({
+    ...SHARED,
+    sizeCalculation: ({ byteLength }) => Math.max(1, byteLength),
+  });
+  /** Coarse summaries have the path of their object and their detail as keys. */
+  readonly #coarse: LRUCache<string, CoarseSummary>;
+
+  constructor(disk: Disk, bytesMax: number) {
+    this.#disk = disk;
+    this.#bytesMax = bytesMax;
+    this.#coarse = new LRUCache({
+      maxSize: Math.max(1, Math.floor(bytesMax * COARSE_SHARE_MAX)),
+      sizeCalculation: (coarse) => coarse.memoryBytes,
+    });
+  }
+
+  /**
+   * Passes the summary of an object with these measure columns to `use`, or undefined if the object
+   * has none. Without `detail` it has all cells. Otherwise it has as few as the detail allows, and
+   * `use` may be called twice.
+   */
+  async read<T>(
+    path: string,
+    { columns, detail }: SummaryProjection,
+    use: (summary: ObjectSummary | undefined) => T,
+  ): Promise<T> {
+    const name = detail && `${path} ${detail.spanNanos} ${detail.isBySeries}`;
+    const coarse = name === undefined ? undefined : this.#coarse.get(name);
+    const used = coarse?.use(columns, use);
+    if (used !== undefined) return used.result;
+    const summary = await this.#whole(path, columns);
+    let result: T;
+    if (name === undefined || detail === undefined || !hasMore(summary, detail)) {
+      result = use(summary);
+    } else {
+      const own = coarse ?? new CoarseSummary(summary, detail);
+      result = own.useWith(summary, columns, use);
+      // The cache recomputes an entry's size only if it is removed and inserted again.
+      this.#coarse.delete(name);
+      this.#coarse.set(name, own);
+    }
+    this.#trim();
+    return result;
+  }
+
+  #trim(): void {
+    const bytesMax = this.#bytesMax - this.#coarse.calculatedSize;
+    const isOver = () => this.#arrays.calculatedSize + this.#packed.calculatedSize > bytesMax;
+    while (isOver() && this.#arrays.size > 0) this.#arrays.pop();
+    while (isOver() && this.#packed.size > 0) this.#packed.pop();
+  }
+
+  async #whole(path: string, columns: readonly number[]): Promise<ObjectSummary | undefined> {
+    const cached = this.#packed.get(path);
+    if (cached !== undefined && columns.every((id) => cached.columns.includes(id)))
+      return cached.summary;
+    const all = [...new Set([...(cached?.columns ?? []), ...columns])];
+    const arrays = {
+      get: (name: string) => this.#arrays.get(`${path} ${name}`),
+      set: (name: string, array: SummaryArray) => this.#arrays.set(`${path} ${name}`, array),
+    };
+    const request = { ...ALL_TIMES, columns: all };
+    const summary = await readSummary(this.#disk, path, request, arrays);
+    if (summary !== undefined) this.#packed.set(path, { columns: all, summary });
+    return summary;
+  }
+}
+
+function hasMore(
+  summary: ObjectSummary | undefined,
+  { isBySeries, spanNanos }: SummaryDetail,
+): summary is ObjectSummary {
+  return summary !== undefined && (!isBySeries || spanNanos > summary.spanNanos);
+}

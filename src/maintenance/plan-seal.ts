@@ -1,0 +1,103 @@
+/**
+ * Plans the seal job for a tile: its frozen generations, plus the objects that overlap them in
+ * time. The sealing thread merges only those objects that share a row key with the generations, and
+ * leaves the others unchanged (write-seal-job.ts).
+ *
+ * Without frozen generations, all objects of the tile are rewritten: a compaction.
+ */
+import { assert } from '../base/assert.ts';
+import { LOAD_COLUMN_ID, REPLACED_COLUMN_ID } from '../base/load-column.ts';
+import type { TableEntry } from '../catalog/api.ts';
+import { type MagneticStore, type ObjectLayout, objectLayout } from '../magnetic/api.ts';
+import type { TileSnapshot } from '../memory/api.ts';
+import { hotRelation } from '../scan/api.ts';
+import type { Tile, TileObject } from '../tiles/api.ts';
+import { objectsFor, type SealJob } from './seal-protocol.ts';
+
+export interface SealSources {
+  readonly table: TableEntry;
+  readonly tile: Pick<Tile, 'objects' | 'frozen'>;
+  /** Snapshots of all rows of the tile's frozen generations, the oldest first. */
+  readonly snapshots: readonly TileSnapshot[];
+  /** Whether rows overwritten by imports and batch loads are retained. */
+  readonly keepsReplaced?: boolean;
+}
+
+export interface SealPlan {
+  /** Objects that may be replaced. */
+  readonly objects: readonly TileObject[];
+  /** Returns the job for the sealing thread, or undefined if there are no rows. */
+  order(magnetic: MagneticStore, objectRowsMax: number): SealJob | undefined;
+}
+
+export function planSeal({ table, tile, snapshots, keepsReplaced }: SealSources): SealPlan {
+  const objects = snapshots.length === 0 ? tile.objects : overlapping(tile, snapshots);
+  const { dimensions } = table.schema;
+  assert(
+    objects.every((object) => object.dimensions.every((id) => id < dimensions.length)),
+    'the schema has all dimensions of the objects that are rewritten',
+  );
+  return {
+    objects,
+    order(magnetic, objectRowsMax) {
+      const rows =
+        snapshots.reduce((sum, { statistics }) => sum + statistics.rows, 0) +
+        objects.reduce((sum, object) => sum + object.rows, 0);
+      if (rows === 0) return undefined;
+      const columns = [
+        ...snapshots.flatMap((snapshot) => snapshot.columns()),
+        ...objects.flatMap((object) => object.columns),
+      ];
+      const layout = layoutOf(table, columns);
+      const newStagingPaths = () =>
+        Array.from({ length: objectsFor(rows, objectRowsMax) }, () => magnetic.newStagingPath());
+      const displaced = keepsReplaced &&
+        snapshots.some(hasLoads) && {
+          layout: layoutOf(table, [...columns, REPLACED_COLUMN_ID]),
+          drafts: snapshots.map((snapshot) => (hasLoads(snapshot) ? newStagingPaths() : [])),
+        };
+      const held = layout.map(({ holds }) => holds);
+      return {
+        layout,
+        objects: objects.map((object) => ({ key: object.key, ...magnetic.readable(object) })),
+        generations: snapshots.map((snapshot, at) => {
+          const { text: relation, scan } = hotRelation(held, [snapshot], at + 1);
+          return { relation, scan };
+        }),
+        sortFirst: sortKeyOf(table),
+        objectRowsMax,
+        drafts: newStagingPaths(),
+        ...(displaced && { displaced }),
+      };
+    },
+  };
+}
+
+function overlapping(
+  tile: SealSources['tile'],
+  snapshots: readonly TileSnapshot[],
+): readonly TileObject[] {
+  return tile.objects.filter(({ minTime, maxTime }) =>
+    snapshots.some(({ statistics }) => {
+      const { minTime: first, maxTime: last } = statistics;
+      return first !== undefined && last !== undefined && minTime <= last && first <= maxTime;
+    }),
+  );
+}
+
+function hasLoads(snapshot: TileSnapshot): boolean {
+  return snapshot.columns().includes(LOAD_COLUMN_ID);
+}
+
+function layoutOf({ schema }: TableEntry, columns: readonly number[]): ObjectLayout {
+  return objectLayout(schema, {
+    dimensions: schema.dimensions.keys(),
+    columns: columns.filter((column) => !schema.isDropped(column)),
+  });
+}
+
+function sortKeyOf({ partitionKey, schema }: TableEntry): SealJob['sortFirst'] {
+  if (partitionKey.kind === 'measure') return { kind: 'measure' };
+  const dimensionId = schema.dimensionId(partitionKey.name);
+  return dimensionId === undefined ? { kind: 'measure' } : { kind: 'dimension', dimensionId };
+}

@@ -1,0 +1,313 @@
+/**
+ * The maintenance policy: a pure function that picks a tile's next task, if any. tile-work.ts
+ * executes it.
+ *
+ *     now − M − G             now − M                        now
+ *         │    magnetic store    │      memory store          │
+ *   ──────┼──────────────────────┼──────────────┬─────────────┼───► time
+ *   expire│  merge, compact,     │ seal         │ cut above the newest row
+ *         │  late rows: seal     │              └ by rows, bytes or age
+ *
+ * M and G are the table's current memory store and magnetic store retention. Tasks are considered
+ * in order of urgency: expiry, then freeing memory and WAL space, then work that only speeds up
+ * queries.
+ */
+
+import type { GenerationId, Nanos, TileId } from '../base/brand.ts';
+import type { Retention } from '../catalog/api.ts';
+import type { GenerationUsage, TimeExtent } from '../memory/api.ts';
+import { generationsOf, storedIn, type Tile, type TileObject } from '../tiles/api.ts';
+import { hasMisplacedRows } from './misplaced-rows.ts';
+import type { TileSettings } from './tile-settings.ts';
+
+export type TileTask =
+  /** All rows are past the table's retention. */
+  | { readonly kind: 'expire' }
+  /** These objects hold deleted rows whose UNDELETE window has passed. */
+  | { readonly kind: 'forget'; readonly keys: readonly string[] }
+  | { readonly kind: 'seal'; readonly why: 'frozen' | 'retention' | 'late' | 'misplaced' }
+  | { readonly kind: 'cut'; readonly parts: number }
+  | { readonly kind: 'divide'; readonly cuts: readonly Nanos[] }
+  /** Rewrite these objects into objects with disjoint time ranges. */
+  | { readonly kind: 'compact'; readonly keys: readonly string[] }
+  | { readonly kind: 'merge'; readonly above: TileId };
+
+export interface TileFacts {
+  readonly now: Nanos;
+  /** The time used for retention. It lags `now` while the clock-skew guard is active. */
+  readonly expiryNow: Nanos;
+  readonly retention: Retention;
+  readonly settings: TileSettings;
+  usageOf(generation: GenerationId): GenerationUsage;
+  extentOf(generation: GenerationId): TimeExtent | undefined;
+  /**
+   * Returns how long the generation has been taking writes, in nanoseconds of the table's clock.
+   */
+  ageOf(generation: GenerationId): bigint;
+  /** Returns the generation's ingest rate in rows per second. */
+  rateOf(generation: GenerationId): number;
+  /** Returns the tile above in time that could be merged with this one. */
+  neighbourOf(tile: TileId): Tile | undefined;
+}
+
+const HOUR = 3_600_000_000_000n;
+const DAY = 24n * HOUR;
+/**
+ * A tile below this fraction of `hotBytesMax` must span at least a day before it is cut. A small
+ * fleet therefore writes one object a day instead of one an hour.
+ */
+const SMALL_HOT_SHARE = 1 / 8;
+/**
+ * Objects with at least this fraction of the target row count are not compacted into larger ones,
+ * so each row is written once or twice.
+ */
+const LARGE_SHARE = 1 / 4;
+/** Small objects are compacted once there are this many, or they total half the target rows. */
+const SMALL_OBJECTS_MAX = 16;
+/** Objects are in the same size tier if their row counts differ by less than this factor. */
+const TIER_RATIO_MAX = 8;
+/** Minimum number of overlapping objects that triggers a compaction, and maximum per compaction. */
+const OVERLAPPING_MIN = 4;
+const OVERLAPPING_MAX = 8;
+
+export function nextTileTask(tile: Tile, facts: TileFacts): TileTask | undefined {
+  const { rectangle, objects, frozen } = tile;
+  const { memory, kept } = horizons(facts);
+  const isEmpty = generationsOf(tile).length === 0 && storedIn(tile).length === 0;
+  if (rectangle.timeHi <= kept && !isEmpty) return { kind: 'expire' };
+  const expired = expiredDeletions(tile, facts);
+  if (expired.length > 0) return { kind: 'forget', keys: expired };
+  if (frozen.length > 0) return { kind: 'seal', why: 'frozen' };
+  const { active } = tile;
+  if (active !== undefined) {
+    if (hasMisplacedRows(tile, facts.extentOf(active))) return { kind: 'seal', why: 'misplaced' };
+    const pickTask = rectangle.timeHi <= memory ? lateTask : hotTask;
+    return (
+      pickTask(tile, active, facts) ??
+      deletionListTask(tile) ??
+      compactionTask(smallObjects(objects, facts.settings))
+    );
+  }
+  return deletionListTask(tile) ?? coldTask(tile, facts);
+}
+
+/** An object with a deletion list wastes space on deleted rows and has no usable summary. */
+function deletionListTask({ objects }: Tile): TileTask | undefined {
+  const listed = objects.find(({ base }) => base !== undefined);
+  return listed && { kind: 'compact', keys: [listed.key] };
+}
+
+function expiredDeletions(
+  { deleted = [] }: Tile,
+  { expiryNow, settings }: TileFacts,
+): readonly string[] {
+  const cutoffMs = Number(expiryNow / 1_000_000n) - settings.keepDeletedMs;
+  return deleted.flatMap(({ atMs, object }) => (atMs <= cutoffMs ? object.key : []));
+}
+
+/** Returns the retention cutoffs of the memory store and of the table as a whole. */
+export function horizons({
+  now,
+  expiryNow,
+  retention,
+}: Pick<TileFacts, 'now' | 'expiryNow' | 'retention'>): {
+  readonly memory: bigint;
+  readonly kept: bigint;
+} {
+  const memoryNanos = BigInt(retention.memoryHours) * HOUR;
+  const magneticNanos = BigInt(retention.magneticDays) * 24n * HOUR;
+  return { memory: now - memoryNanos, kept: expiryNow - memoryNanos - magneticNanos };
+}
+
+/** Picks the task for a tile that lies entirely before the memory store's retention window. */
+function lateTask(tile: Tile, active: GenerationId, facts: TileFacts): TileTask | undefined {
+  const { rows, bytes } = facts.usageOf(active);
+  const { settings } = facts;
+  // The first seal moves the tile to the magnetic store. Later generations buffer late rows.
+  if (tile.objects.length === 0 && rows > 0) return { kind: 'seal', why: 'retention' };
+  const isDue =
+    rows >= settings.objectRowsMax || bytes >= settings.hotBytesMax || isOld(active, facts);
+  return isDue ? { kind: 'seal', why: 'late' } : undefined;
+}
+
+/** Whether the generation has reached the maximum age for buffering late rows. */
+function isOld(generation: GenerationId, { ageOf, settings }: TileFacts): boolean {
+  return ageOf(generation) >= BigInt(settings.lateAgeMs) * 1_000_000n;
+}
+
+function hotTask(tile: Tile, active: GenerationId, facts: TileFacts): TileTask | undefined {
+  const { settings } = facts;
+  const { rows, bytes } = facts.usageOf(active);
+  if (rows === 0) return undefined;
+  const isLarge = rows >= settings.hotRowsMax || bytes >= settings.hotBytesMax;
+  const extent = facts.extentOf(active);
+  if (extent === undefined) return undefined;
+  const { memory } = horizons(facts);
+  const newest = newestOf(storedIn(tile), extent.newest);
+  const isCuttable = newest + 1n < tile.rectangle.timeHi;
+  // A backfill is also outside the memory retention, but more of it is coming, so check the age.
+  const isIdle = newest < memory && isOld(active, facts);
+  if (isCuttable && (isLarge || isIdle || isLong(extent, bytes, facts))) {
+    return { kind: 'cut', parts: partsFor(facts.rateOf(active), settings) };
+  }
+  // A cut does not help if rows keep arriving below the newest one; only a seal does.
+  const isOverfull = rows >= settings.hotRowsMax * 2 || bytes >= settings.hotBytesMax * 2;
+  const isLate = tile.objects.length > 0 && extent.oldest < memory && isOld(active, facts);
+  return isOverfull || isLate ? { kind: 'seal', why: 'late' } : undefined;
+}
+
+/** Whether the hot rows span enough time that a new tile should begin. */
+function isLong({ oldest, newest }: TimeExtent, bytes: number, facts: TileFacts): boolean {
+  const { memory } = horizons(facts);
+  const slice = sliceOf(facts.retention.memoryHours);
+  if (bytes < facts.settings.hotBytesMax * SMALL_HOT_SHARE) {
+    return newest >= memory && newest - oldest >= (slice > DAY ? slice : DAY);
+  }
+  return newest - (oldest > memory ? oldest : memory) >= slice;
+}
+
+/**
+ * Returns the newest time in a tile. Its sealed rows may be newer than the hot ones that came
+ * after.
+ */
+function newestOf(objects: readonly TileObject[], hot: bigint): bigint {
+  return objects.reduce((newest, { maxTime }) => (maxTime > newest ? maxTime : newest), hot);
+}
+
+/**
+ * The maximum time span of a hot tile. It is an eighth of the memory retention, so that the store
+ * holds little more than the retention, and at least an hour, because each tile has overhead.
+ */
+function sliceOf(memoryHours: number): bigint {
+  const eighth = (BigInt(memoryHours) * HOUR) / 8n;
+  return eighth > HOUR ? eighth : HOUR;
+}
+
+/** Returns how many tiles to spread the writes over, so that each gets half the maximum rate. */
+function partsFor(
+  rowsPerSecond: number,
+  { rowsPerSecondMax, splitPartsMax }: TileSettings,
+): number {
+  if (rowsPerSecond < rowsPerSecondMax) return 1;
+  return Math.min(splitPartsMax, Math.ceil((rowsPerSecond * 2) / rowsPerSecondMax));
+}
+
+/** Picks the task for a tile without hot rows. */
+function coldTask(tile: Tile, facts: TileFacts): TileTask | undefined {
+  const { settings } = facts;
+  // Deleted rows stay in the rectangle of their tile, which is therefore not divided.
+  const cuts = tile.deleted ? [] : divisionOf(tile.objects, settings.objectRowsMax);
+  if (cuts.length > 0) return { kind: 'divide', cuts };
+  const compact =
+    compactionTask(smallObjects(tile.objects, settings)) ??
+    compactionTask(overlappingObjects(tile.objects, settings));
+  if (compact !== undefined) return compact;
+  const above = facts.neighbourOf(tile.id);
+  if (above !== undefined && canMerge(tile, above, facts))
+    return { kind: 'merge', above: above.id };
+  return undefined;
+}
+
+function compactionTask(objects: readonly TileObject[]): TileTask | undefined {
+  return objects.length < 2 ? undefined : { kind: 'compact', keys: objects.map(({ key }) => key) };
+}
+
+/**
+ * Size-tiered compaction: returns small objects of similar size, if there are enough for a larger
+ * one. A row is therefore rewritten once per tier, and not whenever a few late rows arrive.
+ */
+function smallObjects(
+  objects: readonly TileObject[],
+  settings: TileSettings,
+): readonly TileObject[] {
+  let found: TileObject[] = [];
+  for (const object of objects.toSorted((a, b) => a.rows - b.rows)) {
+    if (isLargeObject(object, settings) || areEnough(found, settings)) break;
+    const isSameTier = found[0] === undefined || object.rows < TIER_RATIO_MAX * found[0].rows;
+    if (isSameTier) found.push(object);
+    else found = [object];
+  }
+  return areEnough(found, settings) ? found : [];
+}
+
+function areEnough(
+  objects: readonly TileObject[],
+  { objectRowsMax }: Pick<TileSettings, 'objectRowsMax'>,
+): boolean {
+  return objects.length >= SMALL_OBJECTS_MAX || rowsOf(objects) >= objectRowsMax / 2;
+}
+
+function isLargeObject({ rows }: TileObject, { objectRowsMax }: TileSettings): boolean {
+  return rows >= objectRowsMax * LARGE_SHARE;
+}
+
+/**
+ * Returns objects that overlap in time, or none if there are few. A host-by-host backfill produces
+ * them, and a query for any hour must then read them all. Small objects are ignored because they
+ * are cheap to read. An object of twice the target size has too few distinct timestamps to be
+ * split.
+ */
+function overlappingObjects(
+  objects: readonly TileObject[],
+  settings: TileSettings,
+): readonly TileObject[] {
+  const splittable = objects.filter(
+    (object) => isLargeObject(object, settings) && object.rows < 2 * settings.objectRowsMax,
+  );
+  for (const { minTime } of splittable) {
+    const overlapping = splittable.filter(
+      (one) => one.minTime <= minTime && minTime <= one.maxTime,
+    );
+    if (overlapping.length >= OVERLAPPING_MIN) return overlapping.slice(0, OVERLAPPING_MAX);
+  }
+  return [];
+}
+
+/** Returns cut times between non-overlapping objects that keep each tile within `rowsMax`. */
+function divisionOf(objects: readonly TileObject[], rowsMax: number): readonly Nanos[] {
+  const cuts: Nanos[] = [];
+  let rows = 0;
+  let newest: bigint | undefined;
+  for (const object of objects) {
+    if (newest !== undefined && newest < object.minTime && rows + object.rows > rowsMax) {
+      cuts.push(object.minTime);
+      rows = 0;
+    }
+    rows += object.rows;
+    if (newest === undefined || object.maxTime > newest) newest = object.maxTime;
+  }
+  return cuts;
+}
+
+/**
+ * Whether two neighbouring tiles can be merged. Their objects are not rewritten until there are
+ * enough small ones. A tile with a large object is complete, so later objects collect in another
+ * tile. The time span is limited so that newer rows do not delay the expiry of older ones.
+ */
+function canMerge(low: Tile, high: Tile, facts: TileFacts): boolean {
+  const { memory } = horizons(facts);
+  if (high.rectangle.timeHi > memory) return false;
+  if (low.objects.length === 0 || high.objects.length === 0) return true;
+  const objects = [...low.objects, ...high.objects];
+  const { settings, retention } = facts;
+  if (objects.some((object) => isLargeObject(object, settings))) return false;
+  return rowsOf(objects) <= settings.objectRowsMax && spanOf(objects) <= spanMax(retention);
+}
+
+function spanMax({ magneticDays }: Retention): bigint {
+  const sixteenth = (BigInt(magneticDays) * DAY) / 16n;
+  return sixteenth > DAY ? sixteenth : DAY;
+}
+
+function spanOf(objects: readonly TileObject[]): bigint {
+  const first = objects.reduce(
+    (t, { minTime }) => (minTime < t ? minTime : t),
+    objects[0]!.minTime,
+  );
+  const last = objects.reduce((t, { maxTime }) => (maxTime > t ? maxTime : t), objects[0]!.maxTime);
+  return last - first;
+}
+
+function rowsOf(objects: readonly TileObject[]): number {
+  return objects.reduce((sum, { rows }) => sum + rows, 0);
+}

@@ -1,0 +1,201 @@
+import { beforeAll, describe, expect, it } from 'vitest';
+import { OWNER, START_MS } from '../../../../test/support/new-catalog.ts';
+import { type IngestWorld, newIngest } from '../../../../test/support/new-ingest.ts';
+import { newMagnetic } from '../../../../test/support/new-magnetic.ts';
+import type { GenerationId, TileId } from '../../../base/brand.ts';
+import type { MagneticStore } from '../../../magnetic/api.ts';
+import { openRows, TileDictionaries } from '../../../scan/fragment/read-fragment.ts';
+import { openFragmentTiles } from '../../../scan/nearest-rows.ts';
+import { type PreparedQuery, prepareStatement } from '../prepare/prepare-statement.ts';
+import { fitsInPlace, nearBins } from './scan-placement.ts';
+import type { GroupsStatement, RowsStatement, Statement } from './statement.ts';
+import { InPlaceRun } from './thread-run.ts';
+
+let world: IngestWorld;
+let magnetic: MagneticStore;
+
+beforeAll(async () => {
+  world = await newIngest();
+  magnetic = await newMagnetic();
+  for (let from = 0; from < 3000; from += 100) {
+    await world.write(
+      Array.from({ length: 100 }, (_, i) => ({
+        Dimensions: [{ Name: 'host', Value: `h${i % 5}` }],
+        MeasureName: 'cpu',
+        MeasureValue: String(from + i),
+        Time: String(START_MS - 3_600_000 + (from + i) * 10),
+      })),
+    );
+  }
+});
+
+function prepared(sql: string): PreparedQuery {
+  const { catalog, memory, clock } = world;
+  const parts = { catalog: catalog.own, memory, magnetic, clock, caller: OWNER };
+  const statement = prepareStatement(sql, parts);
+  if (statement.kind !== 'query') throw new Error(`${sql} is no query`);
+  return statement;
+}
+
+function isInPlace(sql: string): boolean {
+  const { statement, release } = prepared(sql);
+  release();
+  return fitsInPlace(statement);
+}
+
+function runOf(statement: Statement, release: () => void): InPlaceRun {
+  const thread = {
+    engine: undefined,
+    slabs: world.memory.slabs,
+    dictionaries: new TileDictionaries(),
+  };
+  if (!fitsInPlace(statement)) throw new Error('the statement is too large');
+  return new InPlaceRun(thread, statement, { release });
+}
+
+const VALUE = 'measure_value::double';
+
+describe('a statement runs in place', () => {
+  it.each([
+    `SELECT avg(${VALUE}) FROM iot.sensors WHERE host = 'h1'`,
+    `SELECT host, bin(time, 1m), max(${VALUE}) FROM iot.sensors GROUP BY host, bin(time, 1m)`,
+    `SELECT host, round(avg(${VALUE}), 2) AS a FROM iot.sensors GROUP BY host ORDER BY a DESC`,
+    `SELECT 100 - max(${VALUE}) / 3e1 FROM iot.sensors`,
+    `SELECT time, host FROM iot.sensors WHERE ${VALUE} > 2900`,
+    'SELECT time, host FROM iot.sensors ORDER BY time DESC LIMIT 10',
+  ])('when it is small: %s', (sql) => {
+    expect(isInPlace(sql)).toBe(true);
+  });
+
+  it.each([
+    `SELECT sin(avg(${VALUE})) FROM iot.sensors`,
+    'SELECT host FROM iot.sensors ORDER BY host LIMIT 1',
+    `SELECT a.host FROM iot.sensors a JOIN iot.sensors b ON a.time = b.time`,
+    'SELECT 1 + 1',
+  ])('never when it needs SQL: %s', (sql) => {
+    expect(isInPlace(sql)).toBe(false);
+  });
+
+  it('also when rows of two generations compete', async () => {
+    const { catalog, table } = world;
+    const [tile] = catalog.state.tiles.within(table().id);
+    await catalog.changeTiles(({ next }) => ({
+      v: 1,
+      kind: 'generation-opened',
+      tile: tile?.id ?? (0 as TileId),
+      generation: next.tile as number as GenerationId,
+    }));
+    const late = { MeasureName: 'cpu', MeasureValue: '-1', Time: String(START_MS - 3_600_000) };
+    const Dimensions = [{ Name: 'host', Value: 'h0' }];
+    await world.write([{ ...late, Dimensions, Version: 2 }]);
+    const contested = prepared(`SELECT min(${VALUE}), count(*) FROM iot.sensors`);
+    const { statement } = contested;
+    expect(statement.kind === 'groups' && statement.scan.sources).toMatchObject([
+      { kind: 'tile' },
+      { kind: 'contest', tiles: { length: 2 } },
+    ]);
+    const run = runOf(contested.statement, contested.release);
+    const { rows } = await run.page({ rowsMax: 2, bytesMax: 10_000 });
+    expect(JSON.parse(Buffer.from(rows).toString())).toEqual({
+      Data: [{ ScalarValue: '-1.0' }, { ScalarValue: '3000' }],
+    });
+  });
+
+  it('never when it gives many cells', () => {
+    expect(isInPlace(`SELECT time, host, measure_name, ${VALUE} FROM iot.sensors`)).toBe(false);
+  });
+});
+
+describe('versions of the oldest rows are not compared', () => {
+  beforeAll(async () => {
+    const { catalog, table } = world;
+    const [tile] = catalog.state.tiles.within(table().id);
+    await catalog.changeTiles(({ next }) => ({
+      v: 1,
+      kind: 'generation-opened',
+      tile: tile?.id ?? (0 as TileId),
+      generation: next.tile as number as GenerationId,
+    }));
+    const late = { MeasureName: 'cpu', MeasureValue: '-2', Time: String(START_MS - 3_600_000) };
+    await world.write([{ ...late, Dimensions: [{ Name: 'host', Value: 'h0' }], Version: 3 }]);
+  });
+
+  it.each([
+    ['DESC', ['tile']],
+    ['ASC', ['contest', 'tile']],
+  ])('for rows, unless they may be wanted: %s', async (direction, expected) => {
+    const sql = `SELECT time FROM iot.sensors ORDER BY time ${direction} LIMIT 5`;
+    const { statement, release } = prepared(sql);
+    const thread = { slabs: world.memory.slabs, dictionaries: new TileDictionaries() };
+    const opened: string[] = [];
+    await openFragmentTiles((statement as RowsStatement).scan, (sources) => {
+      opened.push(...sources.map(({ kind }) => kind));
+      return openRows(sources, thread, { turn: async () => {} });
+    });
+    release();
+    expect(opened).toEqual(expected);
+  });
+
+  it.each([
+    ['DESC', ['tile']],
+    ['ASC', ['tile', 'contest']],
+  ])('for bins, unless they may be wanted: %s', (direction, expected) => {
+    const { statement, release } = prepared(
+      `SELECT bin(time, 1s), count(*) FROM iot.sensors GROUP BY 1 ORDER BY 1 ${direction} LIMIT 2`,
+    );
+    const { scan, result } = statement as GroupsStatement;
+    const [near] = nearBins(scan, result);
+    release();
+    expect(near?.part.sources.map(({ kind }) => kind)).toEqual(expected);
+  });
+});
+
+describe('a run in place', () => {
+  const PAGE = { rowsMax: 2, bytesMax: 10_000 };
+
+  it('gives page after page, and its snapshots back after the last', async () => {
+    const { statement } = prepared('SELECT time FROM iot.sensors ORDER BY time LIMIT 5');
+    let released = 0;
+    const run = runOf(statement, () => {
+      released += 1;
+    });
+    const pages = [await run.page(PAGE), await run.page(PAGE)];
+    expect(released).toBe(0);
+    pages.push(await run.page(PAGE));
+    await new Promise(setImmediate);
+    expect(pages.map(({ rowCount, last }) => [rowCount, last])).toEqual([
+      [2, false],
+      [2, false],
+      [1, true],
+    ]);
+    expect(released).toBe(1);
+  });
+
+  it('can be cancelled between pages', async () => {
+    const { statement } = prepared('SELECT time FROM iot.sensors ORDER BY time LIMIT 5');
+    let released = 0;
+    const run = runOf(statement, () => {
+      released += 1;
+    });
+    await run.page(PAGE);
+    run.cancel();
+    run.cancel();
+    await new Promise(setImmediate);
+    expect(released).toBe(1);
+    await expect(run.page(PAGE)).rejects.toThrow('cancelled');
+  });
+
+  it('is not disturbed by others in the same thread', async () => {
+    const own = prepared(`SELECT ${VALUE} FROM iot.sensors WHERE ${VALUE} <> 7`);
+    const run = runOf(own.statement, own.release);
+    let rows = 0;
+    for (let isLast = false; !isLast; ) {
+      const page = await run.page({ rowsMax: 1000, bytesMax: 1_000_000 });
+      rows += page.rowCount;
+      isLast = page.last;
+      const other = prepared(`SELECT ${VALUE} FROM iot.sensors WHERE ${VALUE} > 2990`);
+      await runOf(other.statement, other.release).page(PAGE);
+    }
+    expect(rows).toBe(2999);
+  });
+});
