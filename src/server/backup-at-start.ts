@@ -5,6 +5,7 @@
  */
 import {
   checkRepository,
+  clusterIdentity,
   directoryIdentity,
   type Identity,
   newId,
@@ -18,6 +19,8 @@ import type { BackupConfig } from '../host/config/backup-config.ts';
 import type { Config } from '../host/config/config.ts';
 import type { Logger } from '../host/logger.ts';
 import { within } from '../host/timers.ts';
+import type { Objects } from '../substrate/objects/api.ts';
+import { METADATA_LOG } from './data-folder.ts';
 import { isoTime, MACHINE, type OpenBackup, selectPoint, withBackup } from './open-backup.ts';
 import { contentsOf, newDataDirectory } from './restored-directory.ts';
 
@@ -43,10 +46,32 @@ export async function prepareDataDirectory(
 }
 
 /**
+ * Throws RepositoryMismatch. It creates no identity, because an object in the bucket of a cluster
+ * whose metadata log is still empty would be taken as a sign that the log was lost.
+ */
+export async function checkClusterBackup(
+  backup: BackupConfig,
+  objects: Objects,
+  logger: Logger,
+): Promise<void> {
+  const store = clusterIdentity(objects);
+  const identity = await store.read();
+  const hasData = !(await objects.list(`${METADATA_LOG}/`)[Symbol.asyncIterator]().next()).done;
+  try {
+    await checkBackup(backup, { identity, hasData }, logger);
+  } catch (error) {
+    // Another member of a new cluster may have created the identity and the repository meanwhile.
+    const created = identity === undefined ? await store.read() : undefined;
+    if (created === undefined) throw error;
+    await checkBackup(backup, { identity: created, hasData }, logger);
+  }
+}
+
+/**
  * Throws RepositoryMismatch. A store that does not answer is no reason not to serve: the archiver
  * makes the same check before it writes anything.
  */
-export async function checkBackup(
+async function checkBackup(
   { place, target }: BackupConfig,
   writer: { readonly identity: Identity | undefined; readonly hasData: boolean },
   logger: Logger,

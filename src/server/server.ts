@@ -8,16 +8,14 @@
  * runs it too.
  */
 import { resolve } from 'node:path';
-import { clusterIdentity } from '../backup/api.ts';
 import type { Config } from '../host/config/config.ts';
 import type { AccessKey } from '../host/credentials.ts';
 import type { Logger } from '../host/logger.ts';
 import type { OwnCertificate } from '../host/tls/certificate.ts';
 import type { RecoverySummary } from '../memory/api.ts';
 import type { ResettableServer } from '../operate/api.ts';
-import { checkBackup, prepareDataDirectory } from './backup-at-start.ts';
+import { checkClusterBackup, prepareDataDirectory } from './backup-at-start.ts';
 import { openCells } from './cells.ts';
-import { METADATA_LOG } from './data-folder.ts';
 import {
   credentialsOf,
   listenAt,
@@ -82,10 +80,7 @@ async function openCheckedStorage(parts: Parts, dataDir: string): Promise<Storag
   if (!config.inMemory && !config.cluster) await prepareDataDirectory(config, dataDir, logger);
   const storage = await openStorage(parts, dataDir);
   if (config.cluster && config.backup) {
-    const { objects } = storage;
-    const identity = await clusterIdentity(objects).readOrCreate(parts.platform.random);
-    const hasData = !(await objects.list(`${METADATA_LOG}/`)[Symbol.asyncIterator]().next()).done;
-    await checkBackup(config.backup, { identity, hasData }, logger).catch(
+    await checkClusterBackup(config.backup, storage.objects, logger).catch(
       async (error: unknown) => {
         await storage.release();
         throw error;

@@ -63,9 +63,9 @@ test('orphans are set aside with a warning that says how many and where', async 
 test('a table comes back with the metadata of before its deletion', async () => {
   const { dataDir } = life.server;
   await life.server.stop();
-  const backup = join(dataDir, 'backup');
+  const backup = join(dataDir, 'earlier');
   for (const name of await readdir(dataDir)) {
-    const isLeftOut = ['objects', 'backup'].includes(name);
+    const isLeftOut = ['objects', 'earlier'].includes(name);
     if (!isLeftOut) await cp(join(dataDir, name), join(backup, name), { recursive: true });
   }
   await restart();

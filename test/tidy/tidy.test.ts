@@ -1,6 +1,6 @@
 /**
- * House rules that no general linter checks: line length, headers, and words that are allowed in one
- * place only.
+ * House rules that no general linter checks: line length, headers, and words that are allowed in
+ * one place only.
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -62,6 +62,8 @@ export async function findStart<State, Rec extends MetadataRecord>(
   // If the log is empty but objects exist, this is not a new installation: the log was lost.
   if (isEmpty) {
     for await (const key of objects.list('')) {
+      // Another member of a new cluster may have written its first record and object meanwhile.
+      for await (const _ of log.read(log.first)) return await findStart(stored);
       throw new MetadataDamaged(`the metadata log is empty, but there are objects, such as ${key}`);
     }
   }
