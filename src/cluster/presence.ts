@@ -1,6 +1,7 @@
 /**
  * A failure detector for the processes with a given role. Each sends a heartbeat every
- * MEMBER_HEARTBEAT_MS, and counts as down after MEMBER_SILENCE_MS without one, until the next arrives.
+ * MEMBER_HEARTBEAT_MS, and counts as down after MEMBER_SILENCE_MS without one, until the next
+ * arrives.
  */
 import { MEMBER_HEARTBEAT_MS, MEMBER_SILENCE_MS } from '../base/limits/cluster.ts';
 import type { Clock } from '../host/clock.ts';

@@ -4,8 +4,8 @@
  *   query ──► get each owner's applied WAL index ──► wait until it is applied locally ──► read
  *
  * A shard without a local replica is read at another member, which must have applied the same
- * index. The same happens if the local replica lags for longer than REPLICA_LAG_MS_MAX. The query must
- * then know every generation that the owner knows, or it would not request their rows.
+ * index. The same happens if the local replica lags for longer than REPLICA_LAG_MS_MAX. The query
+ * must then know every generation that the owner knows, or it would not request their rows.
  *
  * A deposed owner that has not noticed yet would report a stale index. Each owner therefore
  * confirms its ownership first, even for its own queries.

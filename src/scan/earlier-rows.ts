@@ -2,7 +2,7 @@
  * Checks new rows for conflicts with the rows that their tile holds outside the active generation:
  * in objects, and in frozen generations that are waiting to be sealed.
  *
- *     rows ──► objects in their time range ──► objects that overlap in the same series (overlaps.ts)
+ *     rows ──► objects in their time range ──► objects that overlap in a series (overlaps.ts)
  *                                                   └► decoded ──► outcome of each row
  *
  * A backfill that fills a gap or arrives host by host reads no object. Resending stored data

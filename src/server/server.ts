@@ -9,15 +9,13 @@
  */
 import { resolve } from 'node:path';
 import type { ResettableServer } from '../api/admin/api.ts';
-import { clusterIdentity } from '../backup/api.ts';
 import type { Config } from '../host/config/config.ts';
 import type { AccessKey } from '../host/credentials.ts';
 import type { Logger } from '../host/logger.ts';
 import type { OwnCertificate } from '../host/tls/certificate.ts';
 import type { RecoverySummary } from '../memory/api.ts';
-import { checkBackup, prepareDataDirectory } from './backup-at-start.ts';
+import { checkClusterBackup, prepareDataDirectory } from './backup-at-start.ts';
 import { openCells } from './cells.ts';
-import { METADATA_LOG } from './data-directory.ts';
 import type { ServerDeps } from './deps.ts';
 import {
   credentialsOf,
@@ -82,10 +80,7 @@ async function openCheckedStorage(context: ServerDeps, dataDir: string): Promise
   if (!config.inMemory && !config.cluster) await prepareDataDirectory(config, dataDir, logger);
   const storage = await openStorage(context, dataDir);
   if (config.cluster && config.backup) {
-    const { objects } = storage;
-    const identity = await clusterIdentity(objects).readOrCreate(context.platform.random);
-    const hasData = !(await objects.list(`${METADATA_LOG}/`)[Symbol.asyncIterator]().next()).done;
-    await checkBackup(config.backup, { identity, hasData }, logger).catch(
+    await checkClusterBackup(config.backup, storage.objects, logger).catch(
       async (error: unknown) => {
         await storage.release();
         throw error;

@@ -5,8 +5,8 @@
  *   put   staging file in <dir>/.drafts ─ datasync ─ rename to its path ─ syncDirectory
  *
  * A put is therefore atomic, even across a crash. Puts, opens and deletes of one file are
- * serialized, which keeps the file consistent with its metadata sidecar (file-metadata.ts). Reads in
- * progress continue on the old content when a file is replaced.
+ * serialized, which keeps the file consistent with its metadata sidecar (file-metadata.ts). Reads
+ * in progress continue on the old content when a file is replaced.
  *
  * The buckets of accounts other than the default one are in `<dir>/.accounts/<account>/`.
  */

@@ -108,8 +108,8 @@ export class StreamLane implements Lane, RepublishingLane {
   }
 
   /**
-   * Whether the stream exists. Throws UnusableDependency when its settings were changed so that it loses
-   * messages.
+   * Whether the stream exists. Throws UnusableDependency when its settings were changed so that it
+   * loses messages.
    */
   check(): Promise<boolean> {
     return streamExists(this.#connection, this.#stream);
