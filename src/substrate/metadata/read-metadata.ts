@@ -63,7 +63,7 @@ export async function findReplayStart<State, Rec extends MetadataRecord>(
   if (isEmpty) {
     for await (const key of objects.list('')) {
       // Another member of a new cluster may have written its first record and object meanwhile.
-      for await (const _ of log.read(log.first)) return await findStart(stored);
+      for await (const _ of log.read(log.first)) return await findReplayStart(stored);
       throw new MetadataDamaged(`the metadata log is empty, but there are objects, such as ${key}`);
     }
   }
