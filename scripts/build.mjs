@@ -11,7 +11,9 @@ import { fileURLToPath } from 'node:url';
 import { build } from 'rolldown';
 import ts from 'typescript';
 import { buildConsole } from './build-console.mjs';
+import { bundledPackages } from './bundled-packages.mjs';
 import { noticesOf } from './notices.mjs';
+import { sbomOf } from './sbom.mjs';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const folder = join(root, 'dist');
@@ -38,7 +40,10 @@ const { output } = await build({
   output: { dir: folder, chunkFileNames: '[name].js', sourcemap: true },
 });
 const forBrowsers = await buildConsole(root, join(folder, 'console'));
-writeFileSync(join(folder, 'third-party-notices.txt'), noticesOf([...output, ...forBrowsers]));
+const bundled = bundledPackages([...output, ...forBrowsers]);
+const manifest = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
+writeFileSync(join(folder, 'third-party-notices.txt'), noticesOf(bundled));
+writeFileSync(join(folder, 'sbom.cdx.json'), JSON.stringify(sbomOf(manifest, bundled), null, 2));
 const library = readFileSync(join(root, 'src', 'testing.ts'), 'utf8');
 const { outputText: types } = ts.transpileDeclaration(library, { fileName: 'testing.ts' });
 writeFileSync(join(folder, 'testing.d.ts'), types);

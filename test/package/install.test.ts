@@ -44,6 +44,20 @@ test('by its address, as a dependency, which brings DuckDB and runs no script', 
   await expectMainJob({ program, command: 'npx tessera-db', cwd });
 });
 
+test('has an SBOM that lists the bundled packages and DuckDB, but no build tools', async () => {
+  const sbom = JSON.parse(
+    await shell(`tar -xzOf ${file} package/dist/sbom.cdx.json`, { cwd: '.' }),
+  );
+  const { packages } = JSON.parse(readFileSync('package-lock.json', 'utf8'));
+  const purlOf = (name: string) =>
+    `pkg:npm/${name.replace('@', '%40')}@${packages[`node_modules/${name}`].version}`;
+  const purls = sbom.components.map(({ purl }: { purl: string }) => purl);
+  const shipped = ['commander', '@aws-sdk/client-s3', 'preact', '@duckdb/node-bindings'];
+  expect(purls).toEqual(expect.arrayContaining(shipped.map(purlOf)));
+  expect(purls).not.toContain(purlOf('vitest'));
+  expect(new Set(purls).size).toBe(purls.length);
+});
+
 test('globally', async () => {
   const prefix = join(folder, 'global');
   await shell(`npm install --global --prefix ${prefix} ${file}`, { cwd: folder });

@@ -1,0 +1,18 @@
+/** Finds the npm packages whose code the build has bundled into dist/. */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+
+/** Returns the directory and the package.json of each package in the chunks of a build. */
+export function bundledPackages(output) {
+  const modules = output.flatMap(({ moduleIds = [] }) => moduleIds);
+  const directories = new Set(modules.flatMap((id) => packageDirectory(id) ?? []));
+  return [...directories].sort().map((directory) => ({
+    directory,
+    manifest: JSON.parse(readFileSync(join(directory, 'package.json'), 'utf8')),
+  }));
+}
+
+/** Takes the innermost package, because node_modules directories can be nested. */
+function packageDirectory(module) {
+  return /^.*[\\/]node_modules[\\/](@[^\\/]+[\\/])?[^\\/]+/.exec(module)?.[0];
+}
