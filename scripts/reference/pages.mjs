@@ -3,6 +3,7 @@
  * but through what is given, so that the script can use the compiled modules and the test the
  * sources.
  */
+import { commandsPage } from './commands.mjs';
 import { configurationPage } from './configuration.mjs';
 import { errorsPage } from './errors.mjs';
 import { fastPathsPage } from './fast-paths.mjs';
@@ -20,9 +21,12 @@ export async function referencePages({ load, readSource }) {
   const { SERVICE_ERRORS } = await load('base/errors');
   const { documentedFunctions } = await load('query/analyse/functions/registry');
   const { FAST_PATH_DESCRIPTIONS } = await load('base/fast-paths');
+  const { createProgram } = await load('cli/program');
+  const { valueText } = await load('cli/help');
   const limits = await Promise.all(LIMIT_MODULES.map(load));
   return new Map([
     ['README.md', indexPage()],
+    ['cli.md', commandsPage(createProgram(), valueText)],
     ['configuration.md', configurationPage(groupedOptions(), environmentName)],
     ['errors.md', errorsPage(SERVICE_ERRORS)],
     ['fast-paths.md', fastPathsPage(FAST_PATH_DESCRIPTIONS)],
@@ -38,15 +42,17 @@ function indexPage() {
     source: 'the tables in src/',
     blocks: [
       [
+        '* [SQL syntax](../guides/sql-syntax.md): `SELECT` and the other statements',
         '* [SQL functions](sql/README.md)',
         '* [Fast paths](fast-paths.md)',
+        '* [Command-line interface](cli.md)',
         '* [Configuration](configuration.md)',
         '* [Metrics](metrics.md)',
         '* [Errors](errors.md)',
         '* [Limits](limits.md)',
       ].join('\n'),
-      'What is served at all, and what differs from Amazon Timestream: ' +
-        '[COMPATIBILITY.md](../../COMPATIBILITY.md).',
+      '[COMPATIBILITY.md](../../COMPATIBILITY.md) lists the supported API operations and the ' +
+        'differences from Amazon Timestream.',
     ],
   });
 }

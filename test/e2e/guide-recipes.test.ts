@@ -135,7 +135,9 @@ test('every SQL block of the README and the guides is run here, or has a reason 
   const guides = readdirSync('docs/guides').map((name) => `docs/guides/${name}`);
   const blocks = ['README.md', ...guides].flatMap((path) => codeBlocks(path));
   const sql = blocks.filter(({ language }) => language === 'sql').map(({ code }) => code);
-  const covered = [...Object.values(SQL), ...NOT_RUN];
+  // sql-cookbook.test.ts runs these.
+  const cookbook = codeBlocks('docs/guides/sql-cookbook.md').map(({ code }) => code);
+  const covered = [...Object.values(SQL), ...cookbook, ...NOT_RUN];
   expect(sql.filter((code) => !covered.includes(code))).toEqual([]);
 });
 

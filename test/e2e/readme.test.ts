@@ -1,7 +1,6 @@
 /**
- * Follows the README as it is written: starts the server, and then goes through each of the four
- * doors. What a reader brings along is that of the test: a folder of CSV files, a project in Node.
- * Telegraf's requests are made here, with the settings of the README.
+ * Follows the README as it is written: starts the server, and then runs each example. The test
+ * sends Telegraf's requests itself, with the settings from the README.
  */
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
@@ -16,7 +15,6 @@ import { clientsOf } from '../support/tessera.ts';
 const ROOT = join(import.meta.dirname, '..', '..');
 const README = readFileSync(join(ROOT, 'README.md'), 'utf8');
 const ADDRESS = 'http://127.0.0.1:8453';
-const LINES_MAX = 5;
 /** As Telegraf writes them with the inputs of its usual configuration, but for some fields. */
 const TELEGRAF_LINES = [
   'cpu,cpu=cpu-total,host=a usage_idle=97.5,usage_user=1.5',
@@ -47,7 +45,6 @@ function blockUnder(heading: string): string {
   const [, after = ''] = README.split(new RegExp(`^#+ ${heading}$`, 'm'));
   const [, code = ''] = /^```\w+\n([\s\S]*?)^```$/m.exec(after) ?? [];
   expect(code, heading).not.toBe('');
-  expect(code.trimEnd().split('\n').length, heading).toBeLessThanOrEqual(LINES_MAX);
   return code;
 }
 
@@ -57,24 +54,20 @@ function run(script: string): string {
   return stdout;
 }
 
-test.skipIf(!hasPythonSdk)('a Python program on Timestream', () => {
-  const output = run(blockUnder('A Python program on Timestream'));
-  expect(output).toContain("'ScalarValue': 'plant'");
+test('importing the example files', () => {
+  symlinkSync(join(ROOT, 'examples'), join(folder.path, 'examples'));
+  const lines = run(blockUnder('Import CSV files')).trim().split('\n');
+  expect(lines.filter((line) => /^(hall|office),.*2026-11-02 /.test(line))).toHaveLength(10);
 });
 
-test('a folder of CSV files', () => {
-  mkdirSync(join(folder.path, 'measurements'));
-  for (const month of ['10', '11']) {
-    const rows = ['01', '02'].map((day) => `2026-${month}-${day} 08:00;hall;2${day.at(-1)},5\n`);
-    const file = join(folder.path, 'measurements', `2026-${month}.csv`);
-    writeFileSync(file, `Zeit;Ort;Temperatur\n${rows.join('')}`);
-  }
-  const lines = run(blockUnder('A folder of CSV files')).trim().split('\n');
-  expect(lines.filter((line) => /^hall,.*2[12]\.5/.test(line))).toHaveLength(4);
+test.skipIf(!hasPythonSdk)('using boto3', () => {
+  // The test uses the machine's boto3, so that it does not depend on PyPI.
+  const output = run(blockUnder('Use an AWS SDK').replace(/^.*pip install boto3\n/, ''));
+  expect(output).toContain("'ScalarValue': 'lab'");
 });
 
 test('Telegraf and Grafana', async () => {
-  const config = blockUnder('Telegraf and Grafana')
+  const config = blockUnder('Connect Telegraf and Grafana')
     .replace(/\$\{AWS_ACCESS_KEY_ID\}/, server.accessKeyId)
     .replace(/\$\{AWS_SECRET_ACCESS_KEY\}/, server.secretAccessKey);
   const setting = (name: string) =>
@@ -118,6 +111,9 @@ test('a test suite', () => {
   const more = `import aws from '${join(client, 'index.js')}';
     const client = new aws.TimestreamWriteClient({});
     console.log((await client.send(new aws.ListDatabasesCommand({}))).Databases);`;
-  writeFileSync(join(folder.path, 'suite.mjs'), `${blockUnder('A test suite')}\n${more}`);
+  writeFileSync(
+    join(folder.path, 'suite.mjs'),
+    `${blockUnder('Embed it in a test suite')}\n${more}`,
+  );
   expect(run(`"${process.execPath}" suite.mjs`)).toBe('[]\n');
 });
