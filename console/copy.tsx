@@ -1,11 +1,11 @@
-/** Copying to the clipboard, with a word that it was done. */
+/** Copies text to the clipboard and shows a brief confirmation. */
 import { useSignal } from '@preact/signals';
 
 const SAID_MS = 2000;
 
 /**
- * Copies a text as if somebody had chosen it in a field. Browsers have no navigator.clipboard on
- * pages that came over plain HTTP from another machine.
+ * Copies a string by selecting it in a hidden field, because navigator.clipboard is unavailable on
+ * pages served over plain HTTP from another machine.
  */
 export function copyText(text: string): void {
   const focused = document.activeElement as HTMLElement | null;

@@ -1,15 +1,14 @@
 /**
- * A table of what there is, a line for each thing. In narrow windows each thing is a block of its
- * own, where the names of the columns stand beside the values, so that nobody has to scroll
- * sideways.
+ * A responsive table with one row per item. In narrow windows, each item becomes a block with the
+ * column names beside the values, which avoids horizontal scrolling.
  */
 import type { ComponentChildren } from 'preact';
 
 export interface FactColumn<Row> {
-  /** Empty for buttons, which need no name. */
+  /** The column heading. Empty for a column of buttons. */
   readonly head: string;
   readonly cell: (row: Row) => ComponentChildren;
-  /** `name` is what the row is called, which comes first in narrow windows. */
+  /** `name` marks the column that identifies the row. It comes first in narrow windows. */
   readonly kind?: 'name' | 'number' | 'actions';
 }
 

@@ -1,4 +1,4 @@
-/** Says what went wrong, also to people who hear the page; nothing for an empty text. */
+/** Shows an error message and announces it to screen readers. Renders nothing if it is empty. */
 export function Fault({ text }: { text: string }) {
   if (text === '') return null;
   return (

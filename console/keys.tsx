@@ -1,4 +1,4 @@
-/** The list of keys. */
+/** The dialog that lists the keyboard shortcuts. */
 import { useEffect, useRef } from 'preact/hooks';
 
 const KEYS: readonly (readonly [string, string])[] = [

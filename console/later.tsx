@@ -1,18 +1,18 @@
 /**
- * Parts of the page that are not needed to begin with are loaded when they are first used.
+ * Lazy-loads the modules that the initial page does not need.
  *
- * Their names change with each version of the server. So a page that was opened before an update
- * does not find them any more, and says that it has to be loaded again.
+ * Chunk names change with each server version. A page opened before an upgrade can therefore no
+ * longer load its chunks, and prompts the user to reload.
  */
 import { signal } from '@preact/signals';
 import type { ComponentType } from 'preact';
 import { useEffect } from 'preact/hooks';
 import { isReachable } from './server/request.ts';
 
-/** Whether the server answers and no longer has the parts of this page. */
+/** Whether the server is reachable but no longer serves this page's chunks. */
 export const isOutdated = signal(false);
 
-/** Returns undefined, and has the page say why, when the part cannot be loaded. */
+/** Loads a chunk. On failure, returns undefined and makes the page show the reason. */
 export async function loadPart<T>(load: () => Promise<T>): Promise<T | undefined> {
   try {
     return await load();

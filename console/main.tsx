@@ -1,15 +1,15 @@
 /**
- * The console: an application in the browser that uses the server's public API.
+ * The entry point of the console, a browser application that uses the server's public API.
  *
  *   session ─► shell ─► pages: query/ (editor) with schema/ and results/
- *   server/    calls of the API
+ *   server/    API client
  */
 import { render } from 'preact';
 import { openLink } from './query/link.ts';
 import { openSession } from './session.ts';
 import { Shell } from './shell.tsx';
 
-// An address that is opened in this window again changes only what follows the #.
+// A link opened in this window changes only the URL fragment, so force a reload.
 addEventListener('hashchange', () => {
   if (/^#(query|saved|sign-in)=/.test(location.hash)) location.reload();
 });

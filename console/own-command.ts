@@ -1,5 +1,5 @@
 /**
- * How this server's program is called in the folder where the server was started. Empty where only
- * the path of the program would do, which the page does not tell.
+ * The command that runs this server's program from the directory where it was started. Empty if
+ * that would require the program's path, which the page does not disclose.
  */
 export const OWN_COMMAND = document.documentElement.dataset['command'] ?? '';

@@ -1,4 +1,4 @@
-/** The one popup that is open. Esc or a click anywhere else closes it. */
+/** Tracks the open popup; there is at most one. Esc or a click outside closes it. */
 import { signal } from '@preact/signals';
 
 export type PopupName = 'range' | 'history' | 'saved' | 'pin';

@@ -1,6 +1,6 @@
 /**
- * Who is signed in. The key stays in this browser: for the tab, or until signing out if one wants
- * to be remembered.
+ * The sign-in state. The access key is stored in the browser: for the lifetime of the tab, or until
+ * sign-out if the user chooses to be remembered.
  *
  *   #sign-in=<access key id>:<secret>:<region>    the link that a server prints when it starts
  */
@@ -26,15 +26,15 @@ effect(() => {
   void openSession();
 });
 
-/** A server that asks for no keys takes any. */
+/** A placeholder key for servers without authentication, which accept any key. */
 const ANY_KEY: AccessKey = { id: 'any', secret: 'any', region: 'us-east-1' };
 const RETRY_MS = 2000;
 const LINK = /^#sign-in=([^:]+):([^:]+):([^:]+)$/;
 
-/** Signs in by the link, or else as before. Until the server says yes or no, it is asked again. */
+/** Signs in with the key in the link, or else the stored key. Retries until the server responds. */
 export async function openSession(): Promise<void> {
   const linked = keyInLink(location.hash);
-  // The secret must not stay in the address, which people copy and browsers remember.
+  // Remove the secret from the URL, which users copy and browsers keep in their history.
   if (linked) history.replaceState(null, '', location.pathname + location.search);
   const keys = [linked, kept<AccessKey>('key'), ANY_KEY];
   try {
@@ -57,7 +57,7 @@ function keyInLink(hash: string): AccessKey | undefined {
   };
 }
 
-/** Returns whether the server takes the key. Throws NoAnswer if there is none. */
+/** Returns whether the server accepts the key. Throws NoAnswer if the server is unreachable. */
 export async function signIn(
   key: AccessKey,
   { isKept }: { readonly isKept: boolean },
@@ -78,7 +78,7 @@ export async function signIn(
   return true;
 }
 
-/** The page begins anew, as whoever signs in next must not see these results. */
+/** Signs out and reloads the page, so that the next user cannot see the current results. */
 export function signOut(): void {
   keep('key', undefined);
   location.reload();

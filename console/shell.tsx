@@ -1,6 +1,4 @@
-/**
- * What surrounds all pages: the bar on top, the choice of a page, the keys that work everywhere.
- */
+/** The layout around all pages: the top bar, navigation and global keyboard shortcuts. */
 import { signal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { tableInAddress } from './details/address.ts';
@@ -28,11 +26,11 @@ const PAGES = [
   { name: 'tables', label: 'Tables', page: Manage },
 ] as const;
 
-/** How often a server that has not answered is asked whether it does. */
+/** How often an unreachable server is probed. */
 const ASKED_EVERY_MS = 2000;
 
 const page = signal(pageInAddress());
-/** The table whose details the address names. */
+/** The table whose details page the URL refers to. */
 const shownTable = signal(tableInAddress(location.hash));
 const areKeysShown = signal(false);
 
@@ -55,7 +53,7 @@ export function Shell() {
     addEventListener('keydown', onKey);
     return () => removeEventListener('keydown', onKey);
   }, []);
-  // The page has this bar before any program runs.
+  // This matches the static bar that the page shows before any script runs.
   if (session.value === 'opening') {
     return (
       <>
@@ -85,11 +83,11 @@ export function Shell() {
   );
 }
 
-/** Says why parts of the page are missing or stand still. */
+/** Shows a banner if the server is unreachable or has been upgraded. */
 function Trouble() {
   const isSilent = !isReachable.value;
   useEffect(() => {
-    // Signing in asks by itself.
+    // openSession() has its own retry loop.
     if (!isSilent || session.value === 'opening') return;
     const ask = () => void call('ListDatabases', { MaxResults: 1 }).catch(() => {});
     const timer = setInterval(ask, ASKED_EVERY_MS);

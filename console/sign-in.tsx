@@ -1,4 +1,4 @@
-/** The form for people who came without the link that a server prints. */
+/** The sign-in form, for users who did not follow the link that the server prints. */
 import { useSignal } from '@preact/signals';
 import { OWN_COMMAND } from './own-command.ts';
 import { isKeyRefused } from './server/request.ts';

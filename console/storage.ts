@@ -1,7 +1,7 @@
 /**
- * Values that this browser keeps for the console. Each window has its own, which outlast a reload,
- * so that two windows do not overwrite each other's texts. A new window begins with what was kept
- * last. A browser that refuses to keep them is no error.
+ * Persists console state in the browser. Each window has its own values, which survive a reload, so
+ * that two windows do not overwrite each other's queries. A new window starts with the most
+ * recently stored values. Storage errors are ignored.
  */
 const PREFIX = 'tessera.';
 
@@ -14,7 +14,9 @@ export function kept<T>(name: string): T | undefined {
   }
 }
 
-/** `undefined` removes the value. `isForAll` is false for what new windows must not get. */
+/**
+ * Stores a value, or removes it if undefined. New windows inherit it only if `isForAll` is true.
+ */
 export function keep(name: string, value: unknown, isForAll = true): void {
   try {
     for (const storage of isForAll ? [sessionStorage, localStorage] : [sessionStorage]) {
@@ -22,6 +24,6 @@ export function keep(name: string, value: unknown, isForAll = true): void {
       else storage.setItem(PREFIX + name, JSON.stringify(value));
     }
   } catch {
-    // Private windows and full storages refuse.
+    // Storage can fail in private windows or when the quota is exhausted.
   }
 }

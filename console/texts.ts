@@ -1,4 +1,4 @@
-/** Numbers as people read them. */
+/** Formats numbers for display. */
 const BYTE_UNITS = ['B', 'kB', 'MB', 'GB', 'TB', 'PB'];
 
 export function countText(count: number): string {
@@ -21,10 +21,10 @@ export function rowsText(count: number): string {
   return `${countText(count)} ${count === 1 ? 'row' : 'rows'}`;
 }
 
-/** Digits of a double that are shown. What calculations leave behind comes after them. */
+/** Significant digits shown for a double. Floating-point rounding noise lies beyond them. */
 const DIGITS_MAX = 12;
 
-/** A double as `45.51`, where its whole text is `45.510000000000005`. */
+/** Shortens a double such as `45.510000000000005` to `45.51`. */
 export function doubleText(text: string): string {
   if (text.length <= DIGITS_MAX) return text;
   const short = Number(Number(text).toPrecision(DIGITS_MAX));

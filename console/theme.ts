@@ -1,4 +1,4 @@
-/** The colours of the page: those that the system asks for, or light or dark ones. */
+/** The colour theme: light, dark or the system preference. */
 import { computed, effect, signal } from '@preact/signals';
 import { keep, kept } from './storage.ts';
 
@@ -14,7 +14,7 @@ system.addEventListener('change', ({ matches }) => {
   isSystemDark.value = matches;
 });
 
-/** For what is drawn in colours that do not follow the style sheet by themselves. */
+/** For canvas drawing, whose colours do not follow the style sheet automatically. */
 export const isDark = computed(() =>
   theme.value === 'system' ? isSystemDark.value : theme.value === 'dark',
 );

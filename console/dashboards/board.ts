@@ -1,6 +1,6 @@
 /**
- * Dashboards as the server keeps them, and how they change. Whoever changes one replaces it as a
- * whole.
+ * The stored format of dashboards, and functions that update them. An update replaces the whole
+ * dashboard.
  *
  *     { "panels": [{ "title": "CPU", "text": "SELECT …", "look": {} }] }
  */
@@ -9,10 +9,10 @@ import { contentOf, readSavedViews, saveView } from '../saved/saved-views.ts';
 
 export interface Panel {
   readonly title: string;
-  /** A statement, perhaps with macros for the range of the page. */
+  /** The statement, which may contain macros for the page's time range. */
   readonly text: string;
   readonly look: ChartLook;
-  /** What $__database and $__table stand for. */
+  /** The values of $__database and $__table. */
   readonly table?: { readonly database: string; readonly table?: string };
 }
 
@@ -24,7 +24,7 @@ export function boardNamed(name: string): Board {
   return { panels: contentOf<Board>('DASHBOARD', name)?.panels ?? [] };
 }
 
-/** Somebody else may have changed the dashboard, so it is read before it is changed. */
+/** Reloads the dashboard before updating it, because another user may have changed it. */
 export async function changeBoard(
   name: string,
   change: (panels: readonly Panel[]) => readonly Panel[],
@@ -34,7 +34,7 @@ export async function changeBoard(
   await saveView('DASHBOARD', name, { panels } satisfies Board);
 }
 
-/** The panels with one of them moved by so many places. */
+/** Returns the panels with the one at index `at` moved by `by` positions. */
 export function moved(panels: readonly Panel[], at: number, by: number): readonly Panel[] {
   const panel = panels[at];
   const to = at + by;

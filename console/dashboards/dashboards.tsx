@@ -1,4 +1,7 @@
-/** Dashboards: pinned results that share a range of time, at an address that others can open. */
+/**
+ * The dashboards page. A dashboard is a set of pinned results with a common time range and a
+ * shareable URL.
+ */
 
 import { signal, useSignal } from '@preact/signals';
 import { useCallback, useEffect } from 'preact/hooks';
@@ -60,18 +63,18 @@ export function Dashboards() {
   );
 }
 
-/** Somebody else may have moved the panel meanwhile, so it is found by what it shows. */
+/** Identifies a panel by its content, because another user may have moved it in the meantime. */
 function keyOf({ title, text }: Panel): string {
   return `${title}\n${text}`;
 }
 
 interface BoardProps {
   readonly name: string;
-  /** Tells the user if the action fails. */
+  /** Shows an error message if the action fails. */
   readonly attempt: (action: Promise<void>) => void;
 }
 
-/** Chooses the range of the page, with a way back after zooms. */
+/** Sets the page's time range and keeps an undo stack of zooms. */
 function useRange() {
   /** The ranges before each zoom. */
   const before = useSignal<readonly TimeRange[]>([]);

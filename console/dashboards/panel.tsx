@@ -1,4 +1,6 @@
-/** A statement on a dashboard, with its chart, its bars, or its rows. */
+/**
+ * A dashboard panel: runs a statement and shows its result as a line chart, a bar chart or rows.
+ */
 import { useSignal } from '@preact/signals';
 import { useEffect, useMemo, useRef } from 'preact/hooks';
 import { expandMacros } from '../query/macros.ts';
@@ -17,11 +19,11 @@ import { moved, type Panel } from './board.ts';
 
 export interface PanelViewProps {
   readonly panel: Panel;
-  /** Changes when the statement is to run again. */
+  /** Changes to trigger a rerun of the statement. */
   readonly version: number;
   readonly onZoom: (fromMs: number, toMs: number) => void;
   readonly onBack: (() => void) | undefined;
-  /** Changes the panels of the dashboard, of which this one is at `at`. */
+  /** Updates the dashboard's panels. `at` is the index of this panel. */
   readonly onChange: (change: (panels: readonly Panel[], at: number) => readonly Panel[]) => void;
 }
 
@@ -31,7 +33,7 @@ export function PanelView({ panel, version, onZoom, onBack, onChange }: PanelVie
   const onRemove = () => onChange((panels, at) => panels.toSpliced(at, 1));
   const onLook = (next: ChartLook) =>
     onChange((panels, at) => panels.with(at, { ...panel, look: next }));
-  // Somebody else may have written it, and looking at a dashboard must not write files by UNLOAD.
+  // Another user may have written the statement, and viewing a dashboard must never run an UNLOAD.
   const isSafe = onlyReads(text);
   const run = useLatestRun(panel, isSafe ? version : undefined);
   const open = () => {
@@ -78,8 +80,8 @@ export function PanelView({ panel, version, onZoom, onBack, onChange }: PanelVie
 }
 
 /**
- * The last run that has ended, so that a panel is never empty while it runs again. Without a
- * version the statement does not run.
+ * Returns the last finished run, so that the panel is not empty during a refresh. The statement
+ * does not run if `version` is undefined.
  */
 function useLatestRun({ text, table }: Panel, version: number | undefined): Run | undefined {
   const latest = useSignal<Run | undefined>(undefined);
@@ -91,7 +93,7 @@ function useLatestRun({ text, table }: Panel, version: number | undefined): Run 
     const run = new Run(text, expandMacros(text, values));
     running.current = run;
     await run.run();
-    // What was there says more than that the server was not reached once.
+    // Keep the previous result if a refresh cannot reach the server.
     const isMissed = run.error instanceof NoAnswer && latest.value !== undefined;
     if (run.state.value !== 'stopped' && !isMissed) latest.value = run;
   };
@@ -101,7 +103,7 @@ function useLatestRun({ text, table }: Panel, version: number | undefined): Run 
     return () => running.current?.stop();
   }, [text, range]);
   useEffect(() => {
-    // A statement may take longer than the time after which it is to run again.
+    // Skip the refresh if the previous run is still in progress.
     if (version && running.current?.state.value !== 'running') void start();
   }, [version]);
   return latest.value;
@@ -123,7 +125,7 @@ function Shown({ rows, ...chart }: ShownProps) {
   return <Grid rows={rows} version={rows.length} doublings={0} />;
 }
 
-/** The only row of a result, as large as people read it from afar. */
+/** Shows a single-row result as large figures that are legible from a distance. */
 function Numbers({ rows }: { rows: ResultRows }) {
   return (
     <dl class="figures">

@@ -1,4 +1,4 @@
-/** Puts the result that is shown onto a dashboard, a new one if nobody has made it yet. */
+/** Pins the current result to a dashboard, and creates the dashboard if it does not exist. */
 
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';

@@ -1,4 +1,4 @@
-/** The button by which rows of a result are deleted: those that are marked, or all that it is about. */
+/** The button that deletes the selected rows of a result, or all rows that its query matches. */
 import { type Signal, useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { later, loadPart } from '../later.tsx';
@@ -11,9 +11,9 @@ const DeleteRows = later(async () => (await import('./delete-rows.tsx')).DeleteR
 
 export interface DeleteButtonProps {
   readonly run: Run;
-  /** Numbers of marked rows. */
+  /** Indexes of the selected rows. */
   readonly marked: ReadonlySet<number>;
-  /** A stretch of time that somebody has marked in the chart. */
+  /** The time range selected in the chart. */
   readonly stretch: Signal<readonly [fromMs: number, toMs: number] | undefined>;
 }
 

@@ -1,6 +1,6 @@
 /**
- * Deletes rows that somebody looks at: shows the statement, which can be changed, and how many rows
- * it takes. The deletion can be undone from the same dialog.
+ * The dialog for deleting rows. It shows an editable DELETE statement and the number of rows that
+ * it matches. The deletion can be undone from the same dialog.
  */
 import { useSignal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
@@ -9,17 +9,17 @@ import { queryTexts } from '../server/query.ts';
 import { rowsText } from '../texts.ts';
 import { undoStatement, withMutationId } from './deletion.ts';
 
-/** How long somebody has to pause before the rows of a changed statement are counted. */
+/** Debounce delay before the rows of an edited statement are counted. */
 const COUNTED_AFTER_MS = 400;
 
 export interface DeleteRowsProps {
   readonly statement: string;
-  /** What the statement takes its rows from, in words. */
+  /** A description of the rows that the statement matches. */
   readonly hint: string;
   readonly close: (isChanged: boolean) => void;
 }
 
-/** Sends the statement, and the one that undoes it. `done` says what has become of the rows. */
+/** Runs the DELETE and, on request, its UNDELETE. `done` is a message that reports the outcome. */
 function useDeletion(sql: string) {
   const done = useSignal<string | undefined>(undefined);
   const undoSql = useSignal<string | undefined>(undefined);
@@ -101,7 +101,9 @@ export function DeleteRows({ statement, hint, close }: DeleteRowsProps) {
   );
 }
 
-/** How many rows the statement takes, or why it takes none; undefined until that is known. */
+/**
+ * Returns the number of rows that the statement matches, or its error; undefined while counting.
+ */
 function useCount(sql: string): number | Error | undefined {
   const found = useSignal<{ readonly sql: string; readonly count: number | Error } | undefined>(
     undefined,
@@ -110,7 +112,7 @@ function useCount(sql: string): number | Error | undefined {
     const stopping = new AbortController();
     const { signal } = stopping;
     const explain = async () => {
-      // Only a DELETE has a number of rows that says what is lost.
+      // Only for a DELETE does EXPLAIN return the number of affected rows.
       if (!/^\s*delete\b/i.test(sql)) return new Error('This is no DELETE.');
       const [[rows] = []] = await queryTexts(`EXPLAIN ${sql}`, signal);
       return Number(rows);

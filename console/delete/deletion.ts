@@ -1,12 +1,12 @@
 /**
- * Writes the DELETE for rows that somebody looks at:
+ * Generates the DELETE statement for the rows of a query result:
  *
- *   SELECT * FROM plant.pumps WHERE site = 'a' ORDER BY time     all of its rows
+ *   SELECT * FROM plant.pumps WHERE site = 'a' ORDER BY time     all matching rows
  *     ──► DELETE FROM plant.pumps WHERE site = 'a'
- *   …, with some rows marked                                     these, by what tells rows apart
+ *   …, with some rows selected                                   those rows, by series and time
  *     ──► DELETE FROM plant.pumps WHERE pump = 'x' AND measure_name = 'flow' AND time IN (…)
  *
- * The statement is a proposal: EXPLAIN says how many rows it takes, and people can change it.
+ * The statement is only a suggestion: EXPLAIN counts the rows it matches, and the user can edit it.
  */
 import { quotedText } from '../../src/base/sql-quotes.ts';
 import { columnText } from '../../src/query/edit/api.ts';
@@ -19,16 +19,18 @@ import {
 } from '../../src/query/parse/api.ts';
 import type { ResultRows } from '../results/rows.ts';
 
-/** More rows would make a statement that is too long. A range of time takes any number. */
+/**
+ * Maximum number of selected rows, which bounds the statement's length. Time ranges have no limit.
+ */
 export const MARKED_MAX = 1000;
 
 export interface ReadTable {
-  /** Names of the database and the table, perhaps after that of the catalog. */
+  /** The database and table names, optionally preceded by the catalog name. */
   readonly parts: readonly string[];
   readonly select: Select;
 }
 
-/** The table whose rows a query shows; undefined if it reads none, several, or other queries. */
+/** Returns the table that a query reads; undefined if it reads none, several, or a subquery. */
 export function readTable(sql: string): ReadTable | undefined {
   let statement: ReturnType<typeof parseStatement>;
   try {
@@ -45,14 +47,15 @@ export function readTable(sql: string): ReadTable | undefined {
   return { parts: from.name.parts.map(({ name }) => name), select: body };
 }
 
-/** Deletes all rows that satisfy the query's condition. */
+/** Returns a DELETE for all rows that satisfy the query's WHERE clause. */
 export function deletionOfAll({ parts, select }: ReadTable): string {
   return deletion(parts, select.where === undefined ? 'true' : textOf(select.where));
 }
 
 /**
- * Deletes the marked rows. `keys` are the names of the columns that tell rows apart: dimensions and
- * the measure name. Returns undefined if the result has no times, by which rows could be named.
+ * Returns a DELETE for the selected rows. `keys` names the columns that identify a series: the
+ * dimensions and the measure name. Returns undefined if the result has no time column to identify
+ * rows by.
  */
 export function deletionOfMarked(
   { parts, select }: ReadTable,
@@ -67,7 +70,7 @@ export function deletionOfMarked(
   const times = new Map<string, string[]>();
   for (const row of marked) {
     const series = named.map(({ name, at }) => equals(name, rows.text(row, at))).join(' AND ');
-    // The zeros behind whole seconds say nothing.
+    // Strip trailing zeros from the fractional seconds.
     const moment = `TIMESTAMP '${rows.text(row, time)?.replace(/\.?0+$/, '') ?? ''}'`;
     times.set(series, [...(times.get(series) ?? []), moment]);
   }
@@ -77,12 +80,12 @@ export function deletionOfMarked(
   });
   const [only = 'false'] = conditions;
   const wanted = conditions.length > 1 ? `(${conditions.join(') OR (')})` : only;
-  // What the result does not show may still be what the query asks for.
+  // The query may filter on key columns that the result omits, so its WHERE clause is kept.
   if (named.length === keys.length || select.where === undefined) return deletion(parts, wanted);
   return deletion(parts, `(${textOf(select.where)}) AND (${wanted})`);
 }
 
-/** Returns the DELETE so that its result has the mutation id. Throws if it is no valid statement. */
+/** Adds `RETURNING mutation_id` to a DELETE. Throws if the statement is invalid. */
 export function withMutationId(sql: string): string {
   const statement = parseStatement(sql);
   if (statement.kind !== 'delete' || statement.returnsId) return sql;
@@ -91,7 +94,7 @@ export function withMutationId(sql: string): string {
   return `${sql.slice(0, semicolon?.from)}\nRETURNING mutation_id`;
 }
 
-/** Returns the statement that undoes a DELETE which has run, or undefined if it was permanent. */
+/** Returns the statement that undoes a completed DELETE, or undefined if it was permanent. */
 export function undoStatement(sql: string, mutationId: string): string | undefined {
   const statement = parseStatement(sql);
   if (statement.kind !== 'delete' || statement.isPermanent) return undefined;
@@ -108,7 +111,7 @@ function equals(name: string, value: string | null): string {
   return `${columnText(name)} = ${quotedText(value)}`;
 }
 
-/** Whether the result has the table's column under its own name. */
+/** Whether the result contains the table's column under its original name. */
 function isShown(items: readonly SelectItem[], name: string): boolean {
   let isOwn = false;
   for (const item of items) {

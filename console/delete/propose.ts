@@ -1,4 +1,4 @@
-/** Proposes the DELETE for what somebody has marked in a result. */
+/** Suggests a DELETE statement for the user's selection in a result. */
 import type { Run } from '../query/run.ts';
 import { withTimeBetween } from '../query/zoom.ts';
 import { columnsOf, whenKnown } from '../server/schema.ts';
@@ -7,7 +7,7 @@ import { deletionOfAll, deletionOfMarked, MARKED_MAX, readTable } from './deleti
 
 export interface Proposal {
   readonly statement: string;
-  /** Says which rows these are. */
+  /** A description of the rows that the statement matches. */
   readonly hint: string;
 }
 

@@ -1,4 +1,4 @@
-/** Where the details of a table are: `#tables=plant/pumps`. */
+/** Formats and parses the URL of a table's details page: `#tables=plant/pumps`. */
 export interface TableName {
   readonly database: string;
   readonly table: string;

@@ -1,6 +1,6 @@
 /**
- * A column of a table, which tells more when it is opened: its smallest and largest value, how many
- * different ones, and how often they occur. A click on a bar shows the rows that it stands for.
+ * An expandable table column that shows its minimum, maximum, distinct count and value
+ * distribution. Clicking a histogram bar shows the rows in that bin.
  */
 import { useSignal } from '@preact/signals';
 import { drawTable } from '../query/table-chart.ts';
@@ -122,7 +122,7 @@ function showRows(sql: string): void {
   runAll();
 }
 
-/** The most frequent values. Those of a dimension filter the chart of the table. */
+/** Lists the most frequent values. Clicking a dimension value charts the table filtered by it. */
 function Frequent({ column, rows }: ColumnProps) {
   const found = useRows(frequentStatement(rows, column));
   if (!Array.isArray(found)) return null;

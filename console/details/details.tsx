@@ -1,4 +1,4 @@
-/** What is in a table: how much, which series, and what each of its columns has. */
+/** The table details page: size, series cardinality and per-column statistics. */
 import { useSignal } from '@preact/signals';
 import { useEffect, useMemo } from 'preact/hooks';
 import { quotedText } from '../../src/base/sql-quotes.ts';
@@ -18,7 +18,7 @@ import { Column } from './column.tsx';
 import { quantitiesOf, seriesStatement, type TableRows } from './statements.ts';
 import { useRejections } from './use-rejections.ts';
 
-/** Columns that are listed; a search in the list of tables finds the others. */
+/** Maximum number of columns listed. The others can be found by searching the schema tree. */
 const COLUMNS_MAX = 100;
 
 export function Details({ name }: { name: TableName }) {
@@ -69,7 +69,7 @@ export function Details({ name }: { name: TableName }) {
   );
 }
 
-/** What the table is for, if somebody has written it down by COMMENT ON TABLE. */
+/** Shows the description set with COMMENT ON TABLE, if any. */
 function Comment({ name: { database, table } }: { name: TableName }) {
   const found = useRows(`SELECT comment FROM system.metadata.table_comments
 WHERE schema_name = ${quotedText(database)} AND table_name = ${quotedText(table)}`);
@@ -144,7 +144,7 @@ function Cards({
   );
 }
 
-/** A table that has rejected nothing needs no word about it. */
+/** Summarises the table's rejected records. Renders nothing if there are none. */
 function Rejections(name: TableName) {
   const rejections = useRejections(name);
   const records = rejections.reduce((sum, { Records }) => sum + Records, 0);
@@ -162,17 +162,17 @@ function Rejections(name: TableName) {
 interface DimensionFacts {
   readonly name: string;
   readonly values: number;
-  /** How many series there would be without the dimension. */
+  /** The number of series there would be without this dimension. */
   readonly without: number;
 }
 
 interface SeriesProps {
   readonly dimensions: readonly string[];
-  /** The row of seriesStatement(). */
+  /** The result row of seriesStatement(). */
   readonly counts: readonly number[];
 }
 
-/** Shows which dimensions make the series: without these there would be far fewer series. */
+/** Shows how much each dimension contributes to the series cardinality. */
 function Series({ dimensions, counts: [all = 0, ...counts] }: SeriesProps) {
   const found = dimensions
     .map((name, at): DimensionFacts => {

@@ -1,6 +1,6 @@
 /**
- * The statements that tell what is in a table: how its dimensions make its series, what each column
- * has, and how often each value occurs. All of them read the rows of one range of time.
+ * Statements that profile a table: cardinality by dimension, column statistics and value
+ * frequencies. Each is limited to one time range.
  */
 import { columnText, quotedName } from '../../src/query/edit/api.ts';
 import type { TableColumn } from '../server/schema.ts';
@@ -12,19 +12,19 @@ export interface TableRows {
   readonly range: string;
 }
 
-/** A column, or a measure of a table whose measures share one column. */
+/** A column, or one measure of a single-measure table, where measures share a value column. */
 export interface Quantity {
   readonly name: string;
   readonly type: string;
   readonly isDimension: boolean;
-  /** How statements name its values. */
+  /** The SQL expression for its values. */
   readonly value: string;
-  /** Tells the rows of a measure from others. */
+  /** A condition that selects the rows of this measure. */
   readonly condition?: string;
   readonly comment?: string;
 }
 
-/** Bars of a histogram, or values that are listed. */
+/** The number of histogram bins, and the maximum number of frequent values listed. */
 export const BINS = 24;
 const VALUES_MAX = 12;
 
@@ -33,7 +33,7 @@ function fromOf({ database, table, range }: TableRows, condition?: string): stri
   return `FROM ${quotedName(database)}.${quotedName(table)} WHERE ${where}`;
 }
 
-/** `measures` are rows of SHOW MEASURES. */
+/** `measures` holds the result rows of SHOW MEASURES. */
 export function quantitiesOf(
   columns: readonly TableColumn[],
   measures: readonly (readonly (string | null)[])[],
@@ -60,8 +60,8 @@ export function quantitiesOf(
 }
 
 /**
- * One row: the number of series, the values of each of the columns that make them, and then for
- * each the series that there would be without it.
+ * Selects one row: the number of series, the distinct count of each of `columns`, and then for each
+ * column the number of series there would be without it.
  */
 export function seriesStatement(rows: TableRows, columns: readonly string[]): string {
   const names = columns.map(columnText);
@@ -74,13 +74,13 @@ export function seriesStatement(rows: TableRows, columns: readonly string[]): st
 SELECT ${counts.join(', ')} FROM series`;
 }
 
-/** One row: the smallest, the largest, how many different ones, how many at all. */
+/** Selects one row: minimum, maximum, approximate distinct count and non-null count. */
 export function valuesStatement(rows: TableRows, { value, condition }: Quantity): string {
   return `SELECT min(${value}), max(${value}), approx_distinct(${value}), count(${value})
 ${fromOf(rows, condition)}`;
 }
 
-/** Rows of a bin's number and its count, for numbers from `min` to `max`. */
+/** Selects the index and count of each bin, for values from `min` to `max`. */
 export function histogramStatement(
   rows: TableRows,
   { value, condition }: Quantity,
@@ -92,13 +92,13 @@ export function histogramStatement(
 ${fromOf(rows, condition)} AND ${value} IS NOT NULL GROUP BY 1`;
 }
 
-/** Rows of a value and its count, the most frequent ones first. */
+/** Selects the most frequent values with their counts, in descending order. */
 export function frequentStatement(rows: TableRows, { value, condition }: Quantity): string {
   return `SELECT CAST(${value} AS varchar), count(*)
 ${fromOf(rows, condition)} AND ${value} IS NOT NULL GROUP BY 1 ORDER BY 2 DESC LIMIT ${VALUES_MAX}`;
 }
 
-/** The newest rows whose value lies between the two. */
+/** Selects the newest rows whose value is between `from` and `to`. */
 export function rowsStatement(
   rows: TableRows,
   { value, condition }: Quantity,

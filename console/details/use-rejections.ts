@@ -1,14 +1,14 @@
-/** Watches how many records a table rejects. */
+/** Polls the number of records that a table has rejected. */
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { call } from '../server/request.ts';
 import type { TableName } from './address.ts';
 
-/** What one process of the server has rejected. */
+/** The rejections counted by one server process. */
 export interface RejectionRow {
   readonly Records: number;
   readonly Reason?: string;
-  /** Seconds since 1970. */
+  /** Unix time in seconds. */
   readonly Time?: number;
 }
 
@@ -23,7 +23,7 @@ export function useRejections({ database, table }: TableName): readonly Rejectio
         ({ Rows }) => {
           found.value = Rows;
         },
-        // A user without the permission still sees the other facts.
+        // Ignore errors, so that a user without this permission still sees the other details.
         () => {},
       );
     read();

@@ -1,11 +1,11 @@
 /**
- * Files that somebody has dropped on the console or chosen. Those that came together are imported
- * into one table, and others after them, in a dialog of their own.
+ * The queue of files that the user has dropped on the console or picked. Files added together are
+ * imported into one table. Each later group gets its own dialog.
  */
 import { computed, signal } from '@preact/signals';
 
 const all = signal<readonly (readonly File[])[]>([]);
-/** The place in `all` of the files whose dialog is open or comes next. */
+/** The index in `all` of the group whose dialog is open or opens next. */
 export const filePlace = signal(0);
 export const droppedFiles = computed(() => all.value[filePlace.value]);
 export const hasNextFiles = computed(() => filePlace.value + 1 < all.value.length);
@@ -16,9 +16,9 @@ addEventListener('drop', (event) => {
   void takeFiles(event.dataTransfer?.files);
 });
 
-/** Tables within archives and workbooks are taken as files of their own. */
+/** Queues files for import. Each table in an archive or workbook counts as a separate file. */
 export async function takeFiles(more: Iterable<File> = []): Promise<void> {
-  // The browser empties its list once the event is over.
+  // Copy the list, because the browser clears it after the event.
   const dropped = [...more];
   if (dropped.length === 0) return;
   const { tablesIn } = await import('./read-file.ts');
@@ -26,7 +26,7 @@ export async function takeFiles(more: Iterable<File> = []): Promise<void> {
   if (files.length > 0) all.value = [...all.value, files];
 }
 
-/** Closes the dialog, and opens that of the next files. */
+/** Closes the dialog and opens the one for the next group of files. */
 export function showNextFiles(): void {
   filePlace.value += 1;
 }

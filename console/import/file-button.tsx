@@ -1,4 +1,4 @@
-/** The way to import files for those who do not drop them on the page. */
+/** A file picker for imports, as an alternative to drag and drop. */
 import { takeFiles } from './dropped-file.ts';
 
 export function FileButton() {

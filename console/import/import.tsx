@@ -1,6 +1,6 @@
 /**
- * The dialog for a file that was dropped on the console or chosen: its first rows with what becomes
- * of each column, then the import itself.
+ * The import dialog. It previews the first rows of the files and the mapping of each column, then
+ * runs the import.
  */
 import { type Signal, useSignal } from '@preact/signals';
 import { useEffect, useMemo, useRef } from 'preact/hooks';
@@ -43,13 +43,13 @@ import { rowSender } from './row-sender.ts';
 import { type FinishedImport, newLoadId, UndoImport } from './undo-import.tsx';
 
 const NO_HINTS: MappingHints = { time: {}, dimensions: {}, measures: {}, skipped: [] };
-/** Requests at the same time. */
+/** The number of concurrent requests. */
 const CONNECTIONS = 2;
-/** Where the rows of somebody go who has no database yet. */
+/** The default target database if the user has none yet. */
 const FIRST_DATABASE = 'imported';
-/** The dimension that tells the rows of several files apart. */
+/** The dimension that distinguishes the rows of different files. */
 const FILE_DIMENSION = 'file';
-/** Timestream refuses names that are shorter. */
+/** Timestream rejects shorter names. */
 const NAME_LENGTH_MIN = 3;
 
 export function ImportDialog({ files }: { files: readonly File[] }) {
@@ -137,12 +137,12 @@ function Import({ survey }: { survey: DroppedFiles }) {
   );
 }
 
-/** Whether it is known what tells the series of several files apart. */
+/** Whether it has been decided how to distinguish the series of several files. */
 interface SeriesApart {
   readonly isSettled: boolean;
-  /** Two files that have other values for the same times. */
+  /** Two files with conflicting values for the same timestamps. */
   readonly clash?: readonly [string, string] | undefined;
-  /** The dimension that gets the names of the files. */
+  /** The dimension that stores the file names. */
   readonly dimension?: string;
 }
 
@@ -160,7 +160,7 @@ function useApart(survey: DroppedFiles, mapping: Mapping | undefined): Signal<Se
         if (!isOutdated) apart.value = { isSettled: clash === undefined, clash };
       },
       () => {
-        // The import itself meets the same fault, and tells it.
+        // The import will hit the same error and report it.
         apart.value = { isSettled: true };
       },
     );
@@ -171,7 +171,7 @@ function useApart(survey: DroppedFiles, mapping: Mapping | undefined): Signal<Se
   return apart;
 }
 
-/** Asks what to do with files of loggers that do not name themselves. */
+/** Asks how to handle conflicting files, as from data loggers that write no device name. */
 function Apart({ apart }: { apart: Signal<SeriesApart> }) {
   const { isSettled, clash } = apart.value;
   if (isSettled || clash === undefined) return null;
@@ -235,7 +235,7 @@ function TextField({ label, text }: { label: string; text: Signal<string> }) {
   );
 }
 
-/** A name that a table may have, as much like that of the file as can be. */
+/** Derives a valid table name that is as close to the file name as possible. */
 function nameOf({ files }: DroppedFiles): string {
   const [name = ''] = files.length === 1 ? files.map(({ path }) => path) : [];
   const plain = name
@@ -274,7 +274,7 @@ function Questions({ all, hints }: { all: readonly Question[]; hints: Signal<Map
   );
 }
 
-/** Something that the file leaves open, such as whether 01/02 is in January. */
+/** Asks the user to resolve an ambiguity in the file, such as whether 01/02 is in January. */
 function Open({ question, answer }: { question: Question; answer: (choice: string) => void }) {
   const { about, column, place, why, choices } = question;
   const names: Readonly<Record<string, string>> = {
@@ -338,7 +338,7 @@ interface ZoneProps {
   readonly hints: Signal<MappingHints>;
 }
 
-/** Asks for the zone of times that name none. */
+/** Asks for the time zone of timestamps that have none. */
 function Zone({ survey, mapping: { time }, hints }: ZoneProps) {
   const own = zoneName('local');
   const profile = survey.profile.columns.find(({ name }) => name === time.column)?.profile;
@@ -367,10 +367,10 @@ interface ImportControls {
 
 interface SendingProps {
   readonly start: (controls: ImportControls) => Promise<FinishedImport>;
-  /** Leaves the dialog for the rows in the table. */
+  /** Closes the dialog and shows the imported data. */
   readonly show: () => void;
   readonly rows: number;
-  /** What the numbers of refused rows count. */
+  /** Whether the positions of rejected rows are row numbers or line numbers. */
   readonly place: 'Row' | 'Line';
   readonly isOneFile: boolean;
 }
@@ -382,7 +382,7 @@ function Sending({ start, show, rows, ...from }: SendingProps) {
   const finished = useRef<FinishedImport | undefined>(undefined);
   const button = useRef<HTMLButtonElement>(null);
   useEffect(() => {
-    // The dialog had only its button for closing when it was opened.
+    // Move the focus here: when the dialog opened, Close was its only button.
     button.current?.focus({ preventScroll: true });
     return () => stopping.current.abort();
   }, []);
@@ -437,12 +437,12 @@ function Refused({ rows, place, isOneFile }: RefusedProps) {
   ));
 }
 
-/** The batches of an import. The dimension tells the rows of several files apart. */
+/** Returns the batches of an import. `dimension` distinguishes the rows of different files. */
 function rowsOf({ store, files }: DroppedFiles, mapping?: Mapping, dimension?: string) {
   if (mapping === undefined || dimension === undefined) {
     return importBatches(store, { files, mapping });
   }
-  // A dimension that all rows have in common was only there because a record needs one.
+  // Drop constant dimensions, which were only added because a record needs at least one.
   const own = Object.entries(mapping.dimensions).filter(
     ([, from]) => typeof from === 'string' || 'column' in from,
   );
@@ -453,7 +453,7 @@ function rowsOf({ store, files }: DroppedFiles, mapping?: Mapping, dimension?: s
   });
 }
 
-/** Makes database and table if they do not exist. */
+/** Imports the batches. Creates the database and the table if they do not exist. */
 async function importRows(
   to: Parameters<typeof rowSender>[0],
   { signal, onDone }: ImportControls,
@@ -471,7 +471,7 @@ async function importRows(
   }
   const sender = rowSender(to, signal);
   await writeBatches(batches, { connections: CONNECTIONS, sender, signal, onDone });
-  // Somebody who has closed the dialog need not be taken to the table.
+  // Do not switch to the table if the user has closed the dialog.
   signal.throwIfAborted();
   chosenTable.value = { database, table };
   await reloadSchema();

@@ -1,11 +1,11 @@
-/** The first rows of a file, and what becomes of its columns, which can be changed here. */
+/** Previews the first rows of a file and lets the user change the mapping of each column. */
 import type { Mapping, MappingHints } from '../../src/formats/api.ts';
 import type { Survey } from '../../src/formats/import/api.ts';
 
 const PLACES = ['time', 'dimension', 'measure', 'left out'] as const;
 export type Place = (typeof PLACES)[number];
 
-/** What the user says of a column takes the place of what was said before. */
+/** Assigns a role to a column, replacing any earlier hint for it. */
 export function placedAs(hints: MappingHints, column: string, place: Place): MappingHints {
   const { [column]: _, ...dimensions } = hints.dimensions;
   const { [column]: __, ...measures } = hints.measures;
@@ -16,7 +16,7 @@ export function placedAs(hints: MappingHints, column: string, place: Place): Map
     dimensions: place === 'dimension' ? { ...dimensions, [column]: column } : dimensions,
     measures: place === 'measure' ? { ...measures, [column]: undefined } : measures,
     skipped: place === 'left out' ? [...skipped, column] : skipped,
-    // Another column has its own way to write times.
+    // A different time column may have a different format, so the old time hints are dropped.
     time: place === 'time' ? { column } : time === column ? ownTime : hints.time,
   };
 }
@@ -29,7 +29,7 @@ interface PreviewProps {
 
 interface Placed {
   readonly place: Place | 'measure name';
-  /** The name that the column gets in the table, if it is another one, and its type. */
+  /** The column's type, and its name in the table if it is renamed. */
   readonly as: string;
 }
 

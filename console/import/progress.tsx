@@ -1,10 +1,10 @@
-/** Counts what became of the rows of a running import, and shows it. */
+/** Counts and shows the row outcomes of a running import. */
 import type { DoneRows, RejectedRow } from '../../src/formats/import/api.ts';
 import { countText, rowsText } from '../texts.ts';
 
 const FAULTS_SHOWN = 20;
 
-/** What became of the rows so far, with the first ones that were refused. */
+/** The row counts so far, and the first few rejected rows. */
 interface Outcome {
   readonly stored: number;
   readonly repeated: number;

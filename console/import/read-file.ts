@@ -1,6 +1,6 @@
 /**
- * Files that somebody has dropped on the console, as `tessera import` reads those of a disk: once to
- * find out what their columns are, and once to send their rows.
+ * Reads dropped files in two passes, as `tessera import` reads files on disk: one to infer their
+ * columns, and one to send their rows.
  */
 import { isPacked, unpackFile } from '../../src/formats/api.ts';
 import {
@@ -16,7 +16,7 @@ export interface DroppedFiles extends Survey {
   readonly store: FileStore;
 }
 
-/** The tables of an archive or a workbook as files of their own; other files as they are. */
+/** Returns each table of an archive or workbook as a separate file. Other files are unchanged. */
 export async function tablesIn(file: File): Promise<readonly File[]> {
   if (!isPacked(new Uint8Array(await file.slice(0, 16).arrayBuffer()))) return [file];
   try {
@@ -28,25 +28,25 @@ export async function tablesIn(file: File): Promise<readonly File[]> {
     }
     return tables;
   } catch {
-    // The dialog of the file says that it cannot be read.
+    // The import dialog will report that the file cannot be read.
     return [file];
   }
 }
 
-/** Throws Error with a sentence if a file cannot be read as what it is. */
+/** Throws an Error with a user-facing message if a file cannot be parsed. */
 export async function readFiles(files: readonly File[]): Promise<DroppedFiles> {
   const named = withOwnNames(files);
   const store = storeOf(named);
   const opened = await Promise.all(
     [...named.keys()].map((path) => openSources(store, { path }, {})),
   );
-  // The dialog offers the zone of the browser for times that name none.
+  // The dialog offers the browser's time zone for timestamps that have none.
   const survey = await surveyFiles(store, opened.flat(), { zone: zoneName('local') });
   if (survey.rows > 0) return { store, ...survey };
   throw new Error(`${[...named.keys()].join(', ')}: there are no rows.`);
 }
 
-/** Files of several folders can have the same name. */
+/** Makes the names unique, because files from different directories can share a name. */
 function withOwnNames(files: readonly File[]): ReadonlyMap<string, File> {
   const named = new Map<string, File>();
   for (const file of files) {

@@ -1,4 +1,4 @@
-/** Brings the records of an import to the server that the console belongs to. */
+/** Sends the records of an import to the console's server. */
 import { type PartOutcome, RowSender } from '../../src/formats/import/api.ts';
 import { callWith } from '../server/request.ts';
 
@@ -24,7 +24,7 @@ export function rowSender(
       return answer.Outcomes;
     },
     async pause(error) {
-      // A server that is full has room again when it has stored what it holds.
+      // Retry after a delay: an overloaded server regains capacity once it has flushed its rows.
       if (!/^(?:Throttling|ServiceUnavailable)/.test(error.name)) throw error;
       await new Promise((resolve) => setTimeout(resolve, WAIT_MS));
       signal.throwIfAborted();

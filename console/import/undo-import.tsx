@@ -8,7 +8,7 @@ import { rowsText } from '../texts.ts';
 export interface FinishedImport {
   readonly database: string;
   readonly table: string;
-  /** The id with which the rows were stored. */
+  /** The load id under which the rows were stored. */
   readonly load: string;
 }
 

@@ -1,6 +1,5 @@
 /**
- * A form in a dialog for one operation of the API. It shows the call of the AWS CLI that does the
- * same, while it is filled in.
+ * A dialog form for one API operation. It shows the equivalent AWS CLI command as the user types.
  */
 
 import { useComputed, useSignal } from '@preact/signals';
@@ -14,15 +13,15 @@ export interface Action {
   readonly service: 'write' | 'query';
   readonly operation: string;
   readonly title: string;
-  /** What the button says. */
+  /** The label of the submit button. */
   readonly verb: string;
   readonly isDangerous?: boolean;
   readonly fields?: ComponentChildren;
-  /** Creates what the operation needs, unless it is there already. */
+  /** An operation that first creates a required resource, unless it already exists. */
   readonly before?: Pick<Action, 'operation' | 'input'>;
   /** Explains what the operation will do with the current fields, or warns about them. */
   readonly notice?: (fields: (name: string) => string) => Notice;
-  /** Makes the input of the operation from the fields by name. */
+  /** Builds the operation's input. `fields` returns the value of a form field by name. */
   readonly input: (fields: (name: string) => string) => object;
 }
 
@@ -109,7 +108,7 @@ interface FieldProps {
   readonly name: string;
   readonly label: string;
   readonly value?: string | number;
-  /** The smallest number, for fields that take numbers only. */
+  /** The minimum value. Setting it makes the field numeric. */
   readonly min?: number;
   readonly hint?: string;
   readonly isOptional?: boolean;

@@ -1,4 +1,4 @@
-/** The call of the AWS CLI that does what a form is about to do. */
+/** Formats the AWS CLI command that is equivalent to submitting a form. */
 export function cliText(service: 'write' | 'query', operation: string, input: object): string {
   const flags = Object.entries(input).map(([name, value]) => {
     const text = typeof value === 'string' ? value : JSON.stringify(value);
@@ -7,7 +7,7 @@ export function cliText(service: 'write' | 'query', operation: string, input: ob
   return [`aws timestream-${service} ${dashed(operation)}`, ...flags].join(' \\\n  ');
 }
 
-/** `DatabaseName` as `database-name`. */
+/** Converts `DatabaseName` to `database-name`. */
 function dashed(name: string): string {
   return name.replaceAll(/(?<=[a-z])[A-Z]/g, (letter) => `-${letter}`).toLowerCase();
 }

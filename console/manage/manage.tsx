@@ -1,6 +1,4 @@
-/**
- * Databases, tables and scheduled queries: what there is, and forms for all that can be changed.
- */
+/** The page that lists databases, tables and scheduled queries, with forms to manage them. */
 import { signal, useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { detailsAddress } from '../details/address.ts';
@@ -32,11 +30,11 @@ const tables = signal<readonly TableFacts[] | undefined>(undefined);
 const schedules = signal<readonly ScheduleFacts[]>([]);
 const action = signal<Action | undefined>(undefined);
 
-/** Tables that are shown at once. With more than a few one searches instead of reading. */
+/** Maximum number of tables shown. A search field appears when there are more than FEW. */
 const SHOWN_MAX = 200;
 const FEW = 20;
 
-/** All items of an operation that lists them in pages. */
+/** Fetches all items of a paginated list operation. */
 async function list<T>(
   operation: string,
   member: string,
@@ -62,7 +60,7 @@ async function reload(): Promise<void> {
 }
 
 export function Manage() {
-  // An import may have made a table.
+  // An import may have created a table.
   useEffect(() => void reload().catch(() => {}), [droppedFiles.value]);
   const names = databases.value ?? [];
   const all = tables.value;

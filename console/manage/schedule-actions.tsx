@@ -1,4 +1,4 @@
-/** What can be done with scheduled queries. */
+/** Form actions for scheduled queries. */
 import type { Action } from './action-form.tsx';
 import { Field } from './action-form.tsx';
 import { DEFAULT_SCHEDULE, type ScheduleStart, scheduleStart } from './schedule-start.ts';
@@ -19,7 +19,7 @@ export interface ScheduleFacts {
   };
 }
 
-/** What the form has when nobody has begun with a query. */
+/** The initial form values when there is no query to start from. */
 const EXAMPLE: ScheduleStart = {
   name: '',
   statement: `SELECT host, bin(time, 1h) AS hour, avg(load) AS load
@@ -35,7 +35,7 @@ GROUP BY host, bin(time, 1h)`,
   isNamed: false,
 };
 
-/** The form for a query that has run; that with the example if no table could take its result. */
+/** Returns the form prefilled from a query, or from the example if its result fits no table. */
 export function scheduleOf(...query: Parameters<typeof scheduleStart>): Action {
   return createSchedule(scheduleStart(...query));
 }
@@ -50,7 +50,7 @@ export function createSchedule(start: ScheduleStart = EXAMPLE): Action {
     verb: 'Create',
     fields: <ScheduleFields start={start} />,
     notice: fitted,
-    // A query needs the table that it writes to.
+    // The target table must exist before the scheduled query is created.
     before: {
       operation: 'CreateTable',
       input: (field) => ({

@@ -1,6 +1,6 @@
 /**
- * Turns a query into a scheduled query: each run computes the latest whole bins,
- * and its columns become time, dimensions and measures of a table beside the one that it reads.
+ * Turns a query into a scheduled query. Each run computes the latest complete bins. The result
+ * columns become the time, dimensions and measures of a table in the source table's database.
  */
 import { tablesIn } from '../../src/query/edit/api.ts';
 import { expandMacros, type MacroValues } from '../query/macros.ts';
@@ -21,19 +21,19 @@ export interface ScheduleStart {
   readonly time: string;
   readonly dimensions: readonly string[];
   readonly measures: readonly string[];
-  /** Columns of `measures` whose values are whole numbers. */
+  /** The columns in `measures` that hold integers. */
   readonly integers: readonly string[];
-  /** Whether a column measure_name tells the measures apart. */
+  /** Whether the result has a measure_name column. */
   readonly isNamed: boolean;
 }
 
 export const DEFAULT_SCHEDULE = 'rate(1 hour)';
-/** Bins of a table that stays; those of a chart may be of seconds. */
+/** Minimum bin width for the target table. A chart's bins may be only seconds wide. */
 const BIN_MS_MIN = 60_000;
-/** The window before it is fitted to the bins of the statement. */
+/** The initial time window, before it is aligned to the statement's bins. */
 const HOUR = windowCondition(BIN_MS_MIN, 3_600_000);
 
-/** Undefined if the result has no times or no numbers, so that no table could take it. */
+/** Returns undefined if the result has no timestamp or numeric column, and so fits no table. */
 export function scheduleStart(
   text: string,
   values: MacroValues,
@@ -56,7 +56,7 @@ export function scheduleStart(
   const name = `${source.table}_hourly`;
   return {
     name,
-    // A record needs a dimension.
+    // A record needs at least one dimension.
     statement: isWhole ? `SELECT *, 'all' AS series FROM (\n${sql}\n)` : sql,
     database: source.database,
     table: name,

@@ -11,7 +11,7 @@ import { type Token, tokenize } from '../../src/query/parse/api.ts';
 
 export interface FittedWindow {
   readonly statement: string;
-  /** Says what each run computes, or why the window cannot be fitted. It may be empty. */
+  /** Describes what each run computes, or why the window cannot be fitted. May be empty. */
   readonly notice: string;
   readonly isWarning: boolean;
 }
@@ -20,7 +20,7 @@ const SECOND_MS = 1000;
 const MINUTE_MS = 60_000;
 const HOUR_MS = 3_600_000;
 const DAY_MS = 86_400_000;
-/** The units that have a fixed length, and whose boundaries are those of `bin()`. */
+/** Fixed-length units, whose boundaries match those of `bin()`. */
 const UNITS_MS = new Map([
   ['millisecond', 1],
   ['second', SECOND_MS],
@@ -39,7 +39,7 @@ const CURRENT_TIME = ['AGO', 'NOW', 'CURRENT_TIMESTAMP', 'CURRENT_DATE'];
 const RISK =
   'Make sure that each run reads whole bins, or partial results overwrite complete ones.';
 
-/** The condition for the bins that end in the `lookbackMs` before a run. */
+/** Returns the condition that selects the bins ending within `lookbackMs` before a run. */
 export function windowCondition(widthMs: number, lookbackMs: number): string {
   const end = `bin(@scheduled_runtime, ${intervalText(widthMs)})`;
   const wholeBinsMs = Math.max(1, Math.ceil(lookbackMs / widthMs)) * widthMs;

@@ -1,4 +1,4 @@
-/** What can be done with databases and tables. */
+/** Form actions for databases and tables. */
 import type { Action } from './action-form.tsx';
 import { Field } from './action-form.tsx';
 
@@ -128,7 +128,7 @@ function Retention({ table }: { table?: TableFacts }) {
   );
 }
 
-/** The service replaces all that it knows of late records, so what it had is sent as well. */
+/** UpdateTable replaces all of MagneticStoreWriteProperties, so existing values are resent. */
 function retentionOf(field: Read, late?: TableFacts['MagneticStoreWriteProperties']): object {
   return {
     RetentionProperties: {

@@ -1,7 +1,7 @@
-/** Reads the server's metrics (the text format of Prometheus) and makes rates of two readings. */
+/** Parses the server's metrics (Prometheus text format) and computes rates between two scrapes. */
 export interface Reading {
   readonly atMs: number;
-  /** Sums over all labels by name, and single values by name with labels. */
+  /** Maps a metric name to its sum over all labels, and a name with labels to that sample. */
   readonly values: ReadonlyMap<string, number>;
 }
 
@@ -23,14 +23,14 @@ export function valueAt({ values }: Reading, name: string): number {
   return values.get(name) ?? 0;
 }
 
-/** How much a counter has grown in a second; 0 if the server was started anew in between. */
+/** Returns a counter's per-second rate, or 0 if a server restart has reset the counter. */
 export function rateOf(now: Reading, before: Reading | undefined, name: string): number {
   if (before === undefined || now.atMs <= before.atMs) return 0;
   const growth = valueAt(now, name) - valueAt(before, name);
   return Math.max(0, growth) / ((now.atMs - before.atMs) / 1000);
 }
 
-/** The mean duration of what a histogram has counted between two readings, in milliseconds. */
+/** Returns the mean duration in milliseconds that a histogram observed between two scrapes. */
 export function meanMsOf(now: Reading, before: Reading | undefined, name: string): number {
   const count = rateOf(now, before, `${name}_count`);
   return count === 0 ? 0 : (rateOf(now, before, `${name}_sum`) / count) * 1000;

@@ -1,4 +1,4 @@
-/** What the server does at present: writes, queries, memory, disk, and running queries. */
+/** The live status page: writes, queries, memory, disk and running queries. */
 import { signal, useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { type FactColumn, FactTable } from '../fact-table.tsx';
@@ -11,9 +11,9 @@ import { meanMsOf, type Reading, rateOf, readMetrics, valueAt } from './metrics.
 
 const EVERY_MS = 2000;
 const FINDINGS_EVERY_MS = 10_000;
-/** Readings that the small charts show: five minutes. */
+/** The number of scrapes that a sparkline shows, which covers five minutes. */
 const READINGS_MAX = 150;
-/** A small chart is full from half a minute on. */
+/** A sparkline fills its width after half a minute. */
 const READINGS_MIN = 15;
 
 interface Finding {
@@ -27,11 +27,11 @@ interface Figure {
   readonly label: string;
   readonly value: (now: Reading, before: Reading | undefined) => number;
   readonly text: (value: number) => string;
-  /** What the value is a part of, for a bar instead of a chart. */
+  /** The value's upper limit. If set, a meter is shown instead of a sparkline. */
   readonly whole?: (now: Reading) => number;
 }
 
-/** Counts of records by why they were rejected. */
+/** The counters of rejected records, one per reason. */
 const REJECTED = ['limit', 'partition_key', 'time', 'type_conflict', 'version'].map(
   (kind) => `tessera_ingest_records_total{outcome="rejected_${kind}"}`,
 );
@@ -148,12 +148,12 @@ function Sparkline({ values }: { values: readonly number[] }) {
   );
 }
 
-/** What is wrong with the server, as `tessera doctor` tells it. */
+/** Lists the server's health problems, as `tessera doctor` reports them. */
 function Findings() {
   const found = useSignal<readonly Finding[]>([]);
   useEffect(() => {
     const read = async () => {
-      // A server that should get no requests says why, with this status.
+      // A server that is not ready responds with 503 and gives the reasons in the body.
       const page = await readPage('ready', 503).catch(() => '{}');
       found.value = (JSON.parse(page) as { findings?: readonly Finding[] }).findings ?? [];
     };
@@ -191,7 +191,7 @@ const MEMBER_COLUMNS: readonly FactColumn<ShownRow>[] = [
   { head: 'Version', cell: ([, , , , , , version]) => version },
 ];
 
-/** A backup is as new as it should be while it is less behind than this. */
+/** A backup lag above this threshold is highlighted as an error. */
 const BEHIND_MS_MAX = 60_000;
 
 const BACKUP_COLUMNS: readonly FactColumn<ShownRow>[] = [
@@ -220,7 +220,7 @@ const QUERY_COLUMNS: readonly FactColumn<ShownRow>[] = [
   { head: 'Scanned', kind: 'number', cell: ([, , , , , bytes]) => bytesText(Number(bytes)) },
 ];
 
-/** The processes of a cluster, by their zones. A server alone has nothing to show here. */
+/** Lists the members of a cluster by zone. Renders nothing for a single server. */
 function Members() {
   const rows = useRows('SHOW MEMBERS', EVERY_MS);
   if (!Array.isArray(rows) || rows.length < 2) return null;
@@ -250,7 +250,7 @@ function Backup() {
 function RunningQueries() {
   const stopped = useSignal(0);
   const all = useRows('SHOW QUERIES', EVERY_MS, stopped.value);
-  // The page leaves out the queries that it runs itself.
+  // Hide the queries that this page runs itself.
   const rows = (Array.isArray(all) ? all : []).filter(
     ([, , , , , , statement]) => !/^SHOW (QUERIES|MEMBERS|BACKUPS)$/.test(`${statement}`),
   );

@@ -1,4 +1,7 @@
-/** Choices that write a statement (built.ts), for people who would rather not write one. */
+/**
+ * The query builder: a form that generates a statement (built.ts) for users who prefer not to write
+ * SQL.
+ */
 import { useSignal } from '@preact/signals';
 import { useMemo } from 'preact/hooks';
 import { columnText, quotedName } from '../../src/query/edit/api.ts';
@@ -27,7 +30,7 @@ const WIDTHS: Readonly<Record<string, string>> = {
   '1d': '1 d',
   all: 'in total',
 };
-/** The list on the left finds tables among more. */
+/** Maximum number of tables in the dropdown. The others can be found in the schema tree. */
 const TABLES_MAX = 200;
 const VALUES_MAX = 200;
 
@@ -100,7 +103,7 @@ function Table({ built: { database, table } }: { built: Built }) {
 interface ChoiceProps {
   readonly label: string;
   readonly value: string;
-  /** What is shown for each value. */
+  /** The label of each value. */
   readonly options: Readonly<Record<string, string>>;
   readonly choose: (value: string) => void;
 }
@@ -175,12 +178,12 @@ interface ValueProps {
   readonly choose: (value: string) => void;
 }
 
-/** A field that knows the values in the range of the page. */
+/** An input that suggests the column's values within the page's time range. */
 function Value({ built: { database, table }, column, choose }: ValueProps) {
   const name = columnText(column);
   const sql = `SELECT DISTINCT ${name} FROM ${quotedName(database)}.${quotedName(table)}
     WHERE $__timeFilter AND ${name} IS NOT NULL ORDER BY 1 LIMIT ${VALUES_MAX}`;
-  // The range moves on with each moment, but the values are read once.
+  // Expand the macros only once: a relative range would change the SQL on every render.
   const expanded = useMemo(() => expand(sql).sql, [sql]);
   const values = useRows(expanded);
   return (

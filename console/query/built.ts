@@ -1,6 +1,6 @@
 /**
- * Writes the statement for somebody who has chosen what to see: the measures of a table over time,
- * or their totals, perhaps for each value of a dimension.
+ * Generates the statement for the query builder: a table's measures over time or in total,
+ * optionally grouped by a dimension.
  *
  *   multi-measure records     avg(cpu) AS cpu, avg(load) AS load
  *   single-measure records    measure_name, avg(measure_value::double) AS value
@@ -21,26 +21,26 @@ export interface Built {
   /** All measures if absent. */
   readonly measure?: string;
   readonly how: How;
-  /** The dimension whose values get a line each. */
+  /** The dimension to group by. Each of its values gets a line. */
   readonly by?: string;
-  /** Width of a bin, such as `5m`; `auto` for one that suits the range, `all` for totals. */
+  /** The bin width, such as `5m`. `auto` derives it from the time range; `all` gives totals. */
   readonly every: string;
   readonly filters: readonly Filter[];
 }
 
 export interface TableShape {
   readonly dimensions: readonly string[];
-  /** Measures with numbers. */
+  /** The numeric measures. */
   readonly measures: readonly string[];
-  /** Columns that have the values of all measures, in a table of single-measure records. */
+  /** In a single-measure table, the columns that hold the values of all measures. */
   readonly valueColumns: readonly string[];
 }
 
-/** A chart of more measures would take long, and nobody could tell its lines apart. */
+/** A chart with more measures would be slow and unreadable. */
 const MEASURES_MAX = 20;
 const NUMBERS = new Set(['double', 'bigint', 'integer']);
 
-/** `measureNames` are the values of the column measure_name that have numbers. */
+/** `measureNames` lists the values of measure_name that belong to numeric measures. */
 export function shapeOf(
   columns: readonly TableColumn[],
   measureNames: readonly string[],

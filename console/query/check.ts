@@ -1,10 +1,10 @@
-/** Finds the mistake of a statement with macros while it is typed, by the server's own code. */
+/** Validates a statement with macros as the user types, using the server's own code. */
 import { endOfWord, mistakeIn, type SchemaLookup } from '../../src/query/edit/api.ts';
 import { NotYetKnown } from '../server/schema.ts';
 import type { Expanded } from './macros.ts';
 
 export interface Mark {
-  /** Places in the text with macros. */
+  /** Offsets in the unexpanded text. */
   readonly from: number;
   readonly until: number;
   readonly text: string;
@@ -20,7 +20,7 @@ export function markIn(
     const mistake = mistakeIn(sql, schema);
     if (mistake === undefined) return undefined;
     const at = Math.min(origin(mistake.at), text.length);
-    // A mistake at the end of the text is shown at the last character.
+    // An error at the end of the text is shown on the last character.
     const from = at === text.length ? Math.max(0, at - 1) : at;
     return { from, until: endOfWord(text, from), text: mistake.text };
   } catch (error) {

@@ -1,11 +1,11 @@
-/** Shows the proposals for the cursor in the editor, macros among them. */
+/** Provides the editor's autocompletions, including macros. */
 import type { Completion, CompletionContext, CompletionResult } from '@codemirror/autocomplete';
 import { type Proposal, proposalsAt } from '../../src/query/edit/api.ts';
 import { columnsOf, databases, tablesOf, whenKnown } from '../server/schema.ts';
 import { MACROS } from './macros.ts';
 
 const SCHEMA = { databases: () => databases.value, tables: tablesOf, columns: columnsOf };
-/** Proposals with a higher number come first. */
+/** Completions with a higher rank come first. */
 const RANKS: Readonly<Record<Proposal['kind'], number>> = {
   database: 20,
   table: 20,

@@ -1,4 +1,6 @@
-/** How the editor looks. Its own style sheet would win against the console's. */
+/**
+ * The editor's theme. It is defined here because the editor's style sheet overrides the console's.
+ */
 import { HighlightStyle } from '@codemirror/language';
 import { EditorView } from '@codemirror/view';
 import { tags } from '@lezer/highlight';
@@ -42,7 +44,7 @@ export const editorTheme = EditorView.theme({
   '.cm-panels': { backgroundColor: 'var(--panel)', color: 'var(--text)' },
 });
 
-/** Names of classes in query.css. */
+/** The classes are defined in query.css. */
 export const editorColours = HighlightStyle.define([
   { tag: tags.keyword, class: 'sql-keyword' },
   { tag: tags.string, class: 'sql-text' },

@@ -1,4 +1,4 @@
-/** The editor for SQL, with completion, and with mistakes underlined while one types. */
+/** The SQL editor, with autocompletion and errors underlined as the user types. */
 import {
   acceptCompletion,
   autocompletion,
@@ -34,10 +34,10 @@ import { sqlLanguage } from './language.ts';
 import { setOpenEditor } from './open-editor.ts';
 import { expand, runAll, runAt, type Tab, tab, timeRange } from './tabs.ts';
 
-/** How long somebody has to pause before the text is checked. */
+/** Debounce delay before the text is validated. */
 const CHECK_AFTER_MS = 150;
 
-/** Marks a change after which mistakes may have come or gone, though the text is the same. */
+/** Annotates a transaction that requires revalidation even though the text is unchanged. */
 const lookAgain = Annotation.define<boolean>();
 
 interface LeftEditor {
@@ -45,7 +45,7 @@ interface LeftEditor {
   readonly scrollTo: StateEffect<unknown>;
 }
 
-/** Editors as they were left, with their cursors and all that can be undone. */
+/** The saved editor state of each tab, including its cursor and undo history. */
 const left = new WeakMap<Tab, LeftEditor>();
 
 export function Editor() {
@@ -96,7 +96,7 @@ function extensions(): Extension {
       ...historyKeymap,
       ...searchKeymap,
       ...lintKeymap,
-      // It does nothing without a list of proposals, and then leaves the editor.
+      // When no completion list is open, Tab moves the focus out of the editor instead.
       { key: 'Tab', run: acceptCompletion },
     ]),
     lineNumbers(),
@@ -112,7 +112,8 @@ function extensions(): Extension {
       override: [proposals],
       maxRenderedOptions: 50,
       icons: false,
-      // Enter takes a proposal, and must not make url_extract_host of a host that ends a line.
+      // No fuzzy matching: Enter after `host` at the end of a line must not insert
+      // url_extract_host.
       filterStrict: true,
     }),
     linter((view) => mistakes(view.state.doc.toString()), {
@@ -127,13 +128,13 @@ function extensions(): Extension {
 }
 
 function run(view: EditorView): boolean {
-  // Proposals for the last word would come between its result and whoever looks at it.
+  // Close the completion list, which would otherwise cover the result.
   closeCompletion(view);
   const { from, to } = view.state.selection.main;
   return done(() => runAt(from, to));
 }
 
-/** Enter begins a new line behind a whole word, also if it is a proposal or begins one. */
+/** Makes Enter insert a newline when the selected completion has already been typed in full. */
 function leaveWord(view: EditorView): boolean {
   const { state } = view;
   const proposal = selectedCompletion(state);
@@ -166,7 +167,7 @@ async function mistakes(text: string): Promise<readonly Diagnostic[]> {
   });
 }
 
-/** Marks the lines of the statement that Ctrl+Enter would run, if there are several. */
+/** Highlights the statement that Ctrl+Enter would run, if the text has several. */
 const currentStatement = ViewPlugin.fromClass(
   class {
     decorations;

@@ -1,4 +1,4 @@
-/** Tells the editor which characters are keywords, texts, numbers and so on, for their colours. */
+/** The SQL tokenizer for syntax highlighting in the editor. */
 import { StreamLanguage, type StringStream } from '@codemirror/language';
 
 const KEYWORDS = new Set(
@@ -11,7 +11,7 @@ const KEYWORDS = new Set(
   where with`.split(/\s+/),
 );
 
-/** Whether a comment that spans lines is open. */
+/** Tracks whether the tokenizer is inside a block comment. */
 interface State {
   inComment: boolean;
 }

@@ -1,11 +1,11 @@
 /**
- * Addresses that show somebody else what is on the screen:
+ * Shareable links to the current query:
  *
  *   #query={"text":…,"range":…,"table":…,"view":…}
- *   #saved=NAME                                        a query that the account keeps
+ *   #saved=NAME                                        a query saved in the account
  *
- * A range such as the last hour becomes the hour that was seen. What the address opens also runs,
- * if it only reads: nobody's click on a link may write files by UNLOAD.
+ * A relative range such as the last hour becomes the absolute range that was displayed. A linked
+ * query runs automatically only if it is read-only: following a link must never run an UNLOAD.
  */
 import { effect } from '@preact/signals';
 import { statementsIn } from '../../src/query/edit/api.ts';
@@ -54,7 +54,7 @@ export function linkToSaved(name: string): string {
   return `${location.origin}${location.pathname}#saved=${encodeURIComponent(name)}`;
 }
 
-/** Opens a query that the account keeps, and runs it if it only reads. */
+/** Opens a saved query, and runs it if it is read-only. */
 export function openSaved(name: string): void {
   const found = contentOf<SavedQuery>('QUERY', name);
   if (found?.text === undefined) return;
@@ -64,7 +64,7 @@ export function openSaved(name: string): void {
   runReading(found.text);
 }
 
-/** Opens the query that the address of the page brings, and takes it out of the address. */
+/** Opens the query in the page's URL, and removes it from the URL. */
 export function openLink(): void {
   const [, saved] = /^#saved=(.+)$/.exec(location.hash) ?? [];
   if (saved !== undefined) {
@@ -78,13 +78,13 @@ export function openLink(): void {
   history.replaceState(null, '', location.pathname + location.search);
   try {
     const linked: Linked = JSON.parse(decodeURIComponent(query));
-    // It throws for a range that could not be shown.
+    // rangeLabel() throws for a range that cannot be displayed.
     if (linked.range && rangeLabel(linked.range)) timeRange.value = linked.range;
     if (linked.table) chosenTable.value = linked.table;
     if (linked.view) view.value = linked.view;
     openText(String(linked.text));
   } catch {
-    // Somebody has changed the address; the console opens as always.
+    // The link is malformed, so the console opens as usual.
     return;
   }
   const text = tab.value.text.value;

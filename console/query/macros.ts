@@ -1,11 +1,11 @@
 /**
- * The macros of Grafana's data source for Timestream, so that queries move both ways.
+ * The macros of Grafana's Timestream data source, so that queries can be copied in both directions.
  *
  *   $__timeFilter        time BETWEEN from_milliseconds(…) AND from_milliseconds(…)
- *   $__timeFrom, $__timeTo, $__now_ms       milliseconds since 1970
+ *   $__timeFrom, $__timeTo, $__now_ms       Unix time in milliseconds
  *   $__interval, $__interval_ms             an interval such as 15000ms, for bin()
  *   $__interval_raw_ms                      the same as a number
- *   $__database, $__table, $__measure       what is chosen in the schema
+ *   $__database, $__table, $__measure       the selection in the schema tree
  */
 export interface MacroValues {
   readonly fromMs: number;
@@ -19,19 +19,19 @@ export interface MacroValues {
 export interface Expanded {
   readonly sql: string;
   readonly values: MacroValues;
-  /** The place in the text with macros that a place in `sql` comes from. */
+  /** Maps an offset in `sql` to the corresponding offset in the unexpanded text. */
   origin(offset: number): number;
 }
 
 interface Piece {
-  /** Where the macro stands in the original text, and its value in the expanded one. */
+  /** The span of the macro in the original text, and of its value in the expanded text. */
   readonly from: number;
   readonly until: number;
   readonly expandedFrom: number;
   readonly expandedUntil: number;
 }
 
-/** Longer names come first, because some begin with others. */
+/** Longer names come first, because some names are prefixes of others. */
 export const MACROS: Readonly<Record<string, string>> = {
   $__timeFilter: 'condition: time lies in the chosen range',
   $__timeFrom: 'begin of the range in milliseconds',

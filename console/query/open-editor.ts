@@ -1,4 +1,4 @@
-/** The editor that is open, for parts of the page that write there; its program may come later. */
+/** Gives other components access to the open editor, whose code is lazy-loaded. */
 import type { EditorView } from '@codemirror/view';
 
 let view: EditorView | undefined;
@@ -7,7 +7,7 @@ export function setOpenEditor(opened: EditorView): void {
   view = opened;
 }
 
-/** Writes a name at the cursor, apart from the word before it. */
+/** Inserts a name at the cursor, with a space to separate it from a preceding word. */
 export function insertText(text: string): void {
   if (view === undefined) return;
   const { state } = view;
@@ -17,7 +17,7 @@ export function insertText(text: string): void {
   view.focus();
 }
 
-/** Puts the cursor there, as if somebody had clicked on the place. */
+/** Moves the cursor to an offset and focuses the editor. */
 export function showPlace(at: number): void {
   view?.dispatch({ selection: { anchor: at }, scrollIntoView: true });
   view?.focus();

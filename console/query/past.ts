@@ -1,4 +1,4 @@
-/** The statements that were run in this browser, and what became of them. */
+/** The query history: the statements run in this browser, and their outcomes. */
 import { effect, signal } from '@preact/signals';
 import { keep, kept } from '../storage.ts';
 import type { Run, RunState } from './run.ts';
@@ -6,7 +6,7 @@ import type { Run, RunState } from './run.ts';
 export interface PastStatement {
   readonly text: string;
   readonly atMs: number;
-  /** Undefined while it runs, and for a text that was closed. */
+  /** Undefined while the statement runs, and for the text of a closed tab. */
   readonly outcome?: { readonly state: RunState; readonly tookMs: number; readonly rows: number };
 }
 

@@ -1,4 +1,4 @@
-/** The range of time that $__timeFilter stands for. */
+/** The picker for the time range of $__timeFilter. */
 
 import { useSignal } from '@preact/signals';
 import { Fault } from '../fault.tsx';
@@ -7,13 +7,13 @@ import { minuteText, readMoment, type Zone, zone, zoneName } from '../times.ts';
 import { runAll, runTexts, tab, timeRange } from './tabs.ts';
 import { boundsOf, PRESETS, rangeLabel, type TimeRange } from './time-range.ts';
 
-/** Runs the statements whose results are shown again if they depend on the range. */
+/** Sets the time range, and reruns the displayed statements if they use macros. */
 export function chooseRange(range: TimeRange): void {
   timeRange.value = range;
   const { text, runs, shown } = tab.value;
   const texts = runs.value.map((run) => run.text);
   if (!texts.some((one) => one.includes('$__'))) return;
-  // If somebody has changed them since, their places are not known any more.
+  // If the statements have been edited, they cannot be located in the text, so run all of it.
   if (texts.every((one) => text.value.includes(one))) runTexts(texts, shown.value);
   else runAll();
 }

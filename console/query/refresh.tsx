@@ -1,4 +1,4 @@
-/** Runs the statements whose results are shown again and again. */
+/** Auto-refresh: periodically reruns the statements whose results are shown. */
 import { signal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { keep, kept } from '../storage.ts';
@@ -12,10 +12,10 @@ const CHOICES = [
   { ms: 300_000, label: '5 min' },
 ] as const;
 
-/** Only this window has it, so that one that is opened later does not keep the server busy. */
+/** The interval is stored per window, so that new windows do not inherit it and load the server. */
 const refreshMs = signal<number>(kept('refresh') ?? 0);
 
-/** `run` runs when the time has passed since its last end, while the page can be seen. */
+/** Calls `run` one interval after the previous call has finished, while the page is visible. */
 export function Refresh({ run }: { run: () => Promise<void> }) {
   const everyMs = refreshMs.value;
   useEffect(() => {

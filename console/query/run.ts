@@ -1,4 +1,4 @@
-/** A statement that runs or has run, with the rows that have arrived. */
+/** One execution of a statement, with the rows received so far. */
 import { signal } from '@preact/signals';
 import { ResultRows } from '../results/rows.ts';
 import { queryPages } from '../server/query.ts';
@@ -6,25 +6,25 @@ import type { Expanded } from './macros.ts';
 
 export type RunState = 'running' | 'done' | 'stopped' | 'failed' | 'full';
 
-/** More rows than this are not fetched: a browser would run out of memory. */
+/** Maximum number of rows fetched, so that the browser does not run out of memory. */
 export const ROWS_MAX = 1_000_000;
-/** How often the page is drawn anew while rows arrive. */
+/** Minimum interval between renders while rows arrive. */
 const DRAWN_EVERY_MS = 100;
 
 let lastId = 0;
 
 export class Run {
-  /** Stays the same when the statement runs again by itself. */
+  /** Stays the same across auto-refreshes. */
   readonly id: number;
-  /** The statement with its macros, as it stands in the editor. */
+  /** The statement as written in the editor, with macros unexpanded. */
   readonly text: string;
   readonly expanded: Expanded;
   readonly rows = new ResultRows();
   readonly state = signal<RunState>('running');
-  /** Changes when there is something new to draw. */
+  /** Changes when there is something new to render. */
   readonly version = signal(0);
   error: Error | undefined;
-  /** It has to wait for the statements before it. */
+  /** Reset by run(), because a statement first waits for the preceding ones. */
   startedMs = Date.now();
   endedMs: number | undefined;
   readonly #stopping = new AbortController();

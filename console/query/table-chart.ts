@@ -1,4 +1,4 @@
-/** Draws what a table has measured, for people who have only clicked on it. */
+/** Builds the default chart that is shown when the user clicks a table. */
 import { quotedName } from '../../src/query/edit/api.ts';
 import type { TableName } from '../details/address.ts';
 import { grown, type TableGrowth } from '../schema/growth.ts';
@@ -8,21 +8,21 @@ import { type Built, type Filter, shapeOf, statementOf, type TableShape } from '
 import { chosenTable, openText, runTexts, showNewest, tab, timeRange, view } from './tabs.ts';
 import { LAST_HOUR, PRESETS, type TimeRange } from './time-range.ts';
 
-/** A chart with fewer rows says little, so that a longer range is shown. */
+/** The time range is widened if it would contain fewer rows than this. */
 const ROWS_MIN = 60;
-/** Reading more rows than this may take long. */
+/** Reading more rows than this may be slow. */
 const ROWS_MAX = 1_000_000;
 const MINUTE_MS = 60_000;
 
 /**
- * Shows the averages of all measures in the last hour, or in the time up to the newest row if it is
- * older. Tables without numbers show their newest rows.
+ * Charts the average of each measure over the last hour, or up to the newest row if that is older.
+ * For a table without numeric measures, shows the newest rows instead.
  */
 export async function drawTable(name: TableName, filters: readonly Filter[] = []): Promise<void> {
   chosenTable.value = name;
   const growing = growthOf(name).catch(() => undefined);
   const [shape, growth] = [await shapeOfTable(name), await growing];
-  // Somebody may have clicked on another table meanwhile.
+  // The user may have clicked another table in the meantime.
   if (chosenTable.value !== name) return;
   if (shape.measures.length === 0) {
     showNewest(name);
@@ -35,7 +35,7 @@ export async function drawTable(name: TableName, filters: readonly Filter[] = []
   showBuilt({ ...name, ...measure, how: 'avg', every: 'auto', filters }, shape);
 }
 
-/** Writes the statement of the choices, and runs it. */
+/** Generates the statement for the query builder's settings, and runs it. */
 export function showBuilt(built: Built, shape: TableShape): void {
   const text = statementOf(built, shape);
   openText(text);
@@ -68,8 +68,9 @@ export async function growthOf({ database, table }: TableName): Promise<TableGro
 }
 
 /**
- * The last hour, or a longer range if there would be hardly any rows in it. Of tables that get no
- * more rows it is all their time, or that up to the newest row if there are many.
+ * Returns the last hour, or a longer range if the last hour would have too few rows. For a table
+ * that is no longer written to, returns its entire time span, or only the end of it if the table is
+ * large.
  */
 export function rangeWithRows({ atMs, rows, oldestMs, newestMs }: TableGrowth): TimeRange {
   if (oldestMs === undefined || newestMs === undefined) return LAST_HOUR;

@@ -1,4 +1,4 @@
-/** The range of time that macros stand for: the last hours, or between two moments. */
+/** The time range used by macros: either relative to now, or between two timestamps. */
 import { momentText } from '../times.ts';
 
 export type TimeRange =
@@ -24,14 +24,14 @@ export const PRESETS: readonly { readonly ms: number; readonly label: string }[]
   { ms: 365 * DAY, label: 'last year' },
 ];
 
-/** Widths of bins that people read easily. */
+/** Round bin widths that are easy to read. */
 const STEPS = [
   ...[1, 2, 5, 10, 15, 30].map((n) => n * SECOND),
   ...[1, 2, 5, 10, 15, 30].map((n) => n * MINUTE),
   ...[1, 2, 3, 6, 12].map((n) => n * HOUR),
   ...[1, 2, 7, 30].map((n) => n * DAY),
 ];
-/** About as many bins as a chart shows well. */
+/** The approximate number of bins that a chart displays well. */
 const BINS = 400;
 
 export function boundsOf(range: TimeRange, nowMs: number): { fromMs: number; toMs: number } {
@@ -50,7 +50,7 @@ export function rangeLabel(range: TimeRange): string {
   return preset?.label ?? `last ${Math.round(range.ms / MINUTE)} minutes`;
 }
 
-/** `2026-01-31 09:30 – 09:45`: short ranges have seconds, and a day is not written twice. */
+/** Formats `2026-01-31 09:30 – 09:45`. Short ranges include seconds; a date is not repeated. */
 function betweenLabel({ fromMs, toMs }: { fromMs: number; toMs: number }): string {
   const length =
     toMs - fromMs < 10 * MINUTE ? '2026-01-31 09:30:15'.length : '2026-01-31 09:30'.length;

@@ -1,8 +1,8 @@
-/** The way back from what somebody has chosen in a chart. */
+/** Undo for chart zooms. */
 import { batch } from '@preact/signals';
 import { runTexts, type Tab, tab, timeRange } from './tabs.ts';
 
-/** Shows what somebody has chosen in a chart, and remembers the way back. */
+/** Applies a zoom and pushes the previous state onto the undo stack. */
 export function zoomTo(change: () => void): void {
   const { text, runs, shown, zooms } = tab.value;
   const before = {
@@ -15,7 +15,7 @@ export function zoomTo(change: () => void): void {
   zooms.value = [...zooms.value, { ...before, next: text.value }];
 }
 
-/** Undefined where nobody has zoomed. */
+/** Returns a function that undoes the last zoom, or undefined if there is none to undo. */
 export function wayBack({ text, zooms }: Tab): (() => void) | undefined {
   const last = zooms.value.at(-1);
   if (last?.next !== text.value) return undefined;

@@ -1,4 +1,4 @@
-/** The page for queries: schema, editor and result beside and below each other. */
+/** The query page, which lays out the schema tree, the editor and the result. */
 import { signal, useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { CopyButton } from '../copy.tsx';
@@ -35,12 +35,12 @@ const Editor = later(async () => (await import('./editor.tsx')).Editor);
 const SavedQueries = later(async () => (await import('../saved/saved-queries.tsx')).SavedQueries);
 const Welcome = later(async () => (await import('../welcome/welcome.tsx')).Welcome);
 
-/** Whether somebody wants to write although there is no data yet. */
+/** Whether the user has opened the editor even though there is no data yet. */
 const wantsEditor = signal(false);
 
 export function Workspace() {
   useEffect(() => {
-    // Whatever the key has closed has prevented its default.
+    // If Esc has closed something else, that handler has called preventDefault().
     const onKey = ({ key, defaultPrevented, target }: KeyboardEvent) => {
       if (key !== 'Escape' || defaultPrevented) return;
       if (!(target as Element).closest('dialog, input')) stopRuns();
@@ -143,7 +143,7 @@ function outcomeText({ state, tookMs, rows }: NonNullable<PastStatement['outcome
   return isWhole ? `${rowsText(rows)}, ${msText(tookMs)}` : `${state}, ${msText(tookMs)}`;
 }
 
-/** Leads to the choices that write a statement. */
+/** The button that opens the query builder. */
 function Build() {
   const name = chosenTable.value ?? firstTable();
   if (name?.table === undefined) return null;

@@ -1,23 +1,23 @@
 /**
- * Gives a statement another range of time, after somebody has chosen one in its chart.
+ * Rewrites a statement's time range after the user zooms into its chart.
  *
  *   WHERE time > ago(1h) AND host = 'a'
  *   WHERE time BETWEEN TIMESTAMP '2026-01-31 09:30:00' AND TIMESTAMP '…' AND host = 'a'
  *
- * The first condition on `time` is replaced, and others of the same WHERE are removed. A statement
- * without one gets it. The innermost WHERE is meant where statements are nested, since there the
- * rows come from a table.
+ * The first condition on `time` is replaced, and any others in the same WHERE clause are removed.
+ * If there is none, one is added. In nested queries the innermost WHERE clause is rewritten,
+ * because that is where the table is read.
  */
 interface Word {
   readonly text: string;
   readonly from: number;
   readonly until: number;
-  /** How many parentheses are open around it. A parenthesis counts as inside of itself. */
+  /** The parenthesis nesting depth. A parenthesis has the depth of its contents. */
   readonly depth: number;
 }
 
 const WORD = /'(?:[^']|'')*'|"(?:[^"]|"")*"|--[^\n]*|\/\*[\s\S]*?\*\/|[\w$@:.]+|<=|>=|<>|\S/g;
-/** Longer ranges are of whole seconds, which are easier to read. */
+/** Ranges at least this long are rounded to whole seconds for readability. */
 const SECONDS_FROM_MS = 60_000;
 const COMPARISON = /^(=|<|>|<=|>=|between)$/i;
 const TIME = /^(?:(?:[\w$]+|"[^"]+")\.)?"?time"?$/i;
@@ -31,7 +31,7 @@ export function withTimeBetween(sql: string, fromMs: number, toMs: number): stri
   return withTimeCondition(sql, `time BETWEEN ${from} AND ${to}`);
 }
 
-/** The statement with this condition in place of its own; undefined if it reads no table. */
+/** Replaces the statement's time condition. Returns undefined if the statement reads no table. */
 export function withTimeCondition(sql: string, condition: string): string | undefined {
   const words = wordsOf(sql);
   const found = conditionsOnTime(words);
@@ -46,7 +46,7 @@ export function withTimeCondition(sql: string, condition: string): string | unde
   return withCondition(sql, words, condition);
 }
 
-/** In UTC, as statements take it. */
+/** Formats a timestamp in UTC, as SQL literals require. */
 function textOfTime(ms: number): string {
   return new Date(ms).toISOString().slice(0, 23).replace('T', ' ').replace('.000', '');
 }
@@ -59,7 +59,7 @@ function withCondition(sql: string, words: readonly Word[], condition: string): 
   const end = rest.find(
     (word) => closes(word, depth) || (word.depth === depth && AFTER_WHERE.test(word.text)),
   );
-  // A comment may follow the last word, and would swallow what is written behind it.
+  // Insert directly after the last token, because a trailing comment would swallow the condition.
   const until = words.findLast(({ from }) => from < (end?.from ?? sql.length))?.until ?? sql.length;
   const where = rest.find(
     (word) => word.from < until && word.depth === depth && /^where$/i.test(word.text),
@@ -78,7 +78,7 @@ function innermost(words: readonly Word[], pattern: RegExp): Word | undefined {
   return found;
 }
 
-/** Conditions such as `time > ago(1h)` in the innermost WHERE that has any. */
+/** Finds conditions such as `time > ago(1h)` in the innermost WHERE clause that has any. */
 function conditionsOnTime(words: readonly Word[]): readonly { from: number; until: number }[] {
   const begins = words.flatMap((word, at) => {
     const next = words[at + 1];
@@ -113,7 +113,7 @@ function endOfCondition(words: readonly Word[], at: number): number {
   return until;
 }
 
-/** Whether the word ends the parentheses in which all words of this depth stand. */
+/** Whether the token closes the parentheses at this depth. */
 function closes(word: Word, depth: number): boolean {
   return word.depth < depth || (word.depth === depth && word.text === ')');
 }

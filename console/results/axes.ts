@@ -1,6 +1,6 @@
 /**
- * Decides which lines of a chart share an axis. A percentage beside a number of bytes would be a
- * flat line, so measures of another unit, or of quite another size, have the axis on the right.
+ * Assigns the lines of a chart to its axes. A percentage plotted against byte counts would look
+ * flat, so measures with a different unit or a very different magnitude use the right axis.
  */
 import { bytesText } from '../texts.ts';
 
@@ -8,11 +8,11 @@ export type Unit = '%' | 'bytes' | '°C' | 'ms' | 's' | undefined;
 
 export interface Measure {
   readonly name: string;
-  /** How far its values are from zero on average. */
+  /** The mean absolute value. */
   readonly size: number;
 }
 
-/** Units as names of columns tell them, by their words. */
+/** Patterns that infer a unit from the words in a column name. */
 const UNITS: readonly (readonly [RegExp, Unit])[] = [
   [/(^|_)(percent|pct|utili[sz]ation|humidity)(_|$)/i, '%'],
   [/(^|_)bytes?(_|$)/i, 'bytes'],
@@ -20,14 +20,14 @@ const UNITS: readonly (readonly [RegExp, Unit])[] = [
   [/_(ms|millis|milliseconds)$/i, 'ms'],
   [/_(s|secs|seconds)$/i, 's'],
 ];
-/** Measures without units share an axis unless one is so many times as large as the next. */
+/** Measures without units share an axis unless their magnitudes have a gap of this factor. */
 const APART = 20;
 
 export function unitOf(measure: string): Unit {
   return UNITS.find(([pattern]) => pattern.test(measure))?.[1];
 }
 
-/** The names of the measures that have the right axis. The first measure has the left one. */
+/** Returns the names of the measures on the right axis. The first measure is always on the left. */
 export function rightMeasures(measures: readonly Measure[]): ReadonlySet<string> {
   const [first] = measures;
   if (first === undefined) return new Set();
@@ -41,7 +41,7 @@ export function rightMeasures(measures: readonly Measure[]): ReadonlySet<string>
   return new Set(measures.filter(isRight).map(({ name }) => name));
 }
 
-/** Parts the measures where the sizes of two neighbours differ most, if they do so much. */
+/** Splits the measures at the largest gap in magnitude, if that gap is at least APART. */
 function bySize(measures: readonly Measure[], first: Measure): (measure: Measure) => boolean {
   const sizes = measures
     .map(({ size }) => size)
@@ -64,7 +64,7 @@ const compact = new Intl.NumberFormat('en-US', {
   maximumSignificantDigits: 4,
 });
 
-/** What stands beside a mark of an axis, or behind the name of a line. */
+/** Formats a value for an axis tick or a tooltip. */
 export function valueText(value: number, unit: Unit): string {
   if (unit === 'bytes' && Math.abs(value) >= 1000) return bytesText(value);
   const number =

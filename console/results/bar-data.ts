@@ -1,6 +1,6 @@
 /**
- * Finds in a result without times what can be drawn as bars: groups with their numbers. Groups are
- * named by their texts, or by the first column if it has whole numbers, such as hours.
+ * Extracts bar chart data from a result without timestamps. Groups are labelled by their string
+ * columns, or by the first column if it holds integers, such as hours.
  */
 import type { ResultRows } from './rows.ts';
 
@@ -10,20 +10,20 @@ export interface Bar {
 }
 
 export interface BarData {
-  /** The columns of the values. */
+  /** The names of the value columns. */
   readonly names: readonly string[];
-  /** The largest ones by their first value, in the order of the result. */
+  /** The largest groups by their first value, in result order. */
   readonly bars: readonly Bar[];
-  /** Groups that are left out. */
+  /** The number of groups omitted. */
   readonly more: number;
 }
 
 const BARS_MAX = 30;
 const COLUMNS_MAX = 4;
-/** A result with more rows is no list of groups. */
+/** A result with more rows is not treated as a list of groups. */
 const ROWS_MAX = 10_000;
 
-/** Undefined if the result is no list of groups. */
+/** Returns undefined if the result is not a list of groups. */
 export function barsOf(rows: ResultRows): BarData | undefined {
   const { columns, length } = rows;
   if (length < 2 || length > ROWS_MAX) return undefined;

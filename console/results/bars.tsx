@@ -1,4 +1,4 @@
-/** Groups as bars: one for each of their numbers, beside each other. */
+/** A bar chart with one row per group and one bar per numeric column. */
 import { countText } from '../texts.ts';
 import { unitOf, valueText } from './axes.ts';
 import type { BarData } from './bar-data.ts';
@@ -42,7 +42,7 @@ interface ValueProps {
   readonly value: number;
   readonly size: number;
   readonly name: string;
-  /** The place of the column, which has a colour of its own. */
+  /** The index of the column, which determines its colour. */
   readonly at: number;
 }
 

@@ -1,43 +1,43 @@
 /**
- * Finds in a result what can be drawn: lines over time.
+ * Extracts line chart data from a result.
  *
- *   a column of times and columns of numbers   a line for each column of numbers, and for each
- *                                              combination of the texts beside them
- *   columns of type timeseries                 a line for each row
+ *   a time column and numeric columns   one line per numeric column and combination of
+ *                                       string values
+ *   columns of type timeseries          one line per row
  *
- * The name of a line has only what tells it from the others.
+ * A line's label contains only the values that distinguish it from the other lines.
  */
 import { distinctNames } from '../../src/formats/api.ts';
 import type { ResultRows } from './rows.ts';
 
 export interface Line {
   readonly label: string;
-  /** What its values are of: the value of `measure_name`, or the name of their column. */
+  /** The value of `measure_name`, or else the name of the value column. */
   readonly measure: string;
-  /** How far its values are from zero on average. */
+  /** The mean absolute value. */
   readonly size: number;
-  /** Values by seconds since 1970. */
+  /** Values keyed by Unix time in seconds. */
   readonly points: ReadonlyMap<number, number>;
 }
 
-/** Lines as they are drawn: each has a value for each time, or null. */
+/** Lines aligned for plotting: each has a value or null for every timestamp. */
 export interface Plot {
-  /** Seconds since 1970 in ascending order. */
+  /** Unix times in seconds, in ascending order. */
   readonly times: readonly number[];
   readonly lines: readonly (Line & { readonly values: readonly (number | null)[] })[];
 }
 
-/** Each line has a place for each time, so lines that share no times take much memory together. */
+/** Limit on lines × timestamps. Lines with disjoint timestamps would otherwise use much memory. */
 const PLACES_MAX = 4_000_000;
 
 interface Found {
-  /** The texts beside the values, and the name of their column. */
+  /** The values of the string columns, followed by the name of the value column. */
   readonly names: readonly (string | null)[];
   readonly measure: string;
   readonly points: Map<number, number>;
 }
 
-/** Undefined if there is nothing to draw. */
+/** Returns undefined if there is nothing to plot. */
 export function linesOf(rows: ResultRows): readonly Line[] | undefined {
   const series = columnsWhere(rows, ({ type }) => type.startsWith('timeseries'));
   const all = series.length > 0 ? linesOfSeries(rows, series) : linesOfRows(rows);
@@ -59,8 +59,8 @@ function meanSize(points: Found['points']): number {
 }
 
 /**
- * At most `max` lines whose labels have the text, in their own order: the largest ones. Where each
- * line is another measure, sizes say nothing, and the first ones are taken.
+ * Returns the `max` largest lines whose labels contain `text`, in their original order. If every
+ * line is a different measure, magnitudes are not comparable, so the first lines are returned.
  */
 export function largestLines(
   lines: readonly Line[],
@@ -76,7 +76,7 @@ export function largestLines(
   return { shown: found.filter((line) => largest.has(line)), more: found.length - max };
 }
 
-/** Leaves out lines at the end if all together would need too many places. */
+/** Aligns the lines on common timestamps. Drops trailing lines that would exceed PLACES_MAX. */
 export function plotOf(lines: readonly Line[]): Plot {
   const all = new Set<number>();
   const shown: Line[] = [];
@@ -91,8 +91,8 @@ export function plotOf(lines: readonly Line[]): Plot {
 }
 
 /**
- * Values on top of each other: each line has the sum of its own and those of the lines before it.
- * Where a line has no value between two others, the earlier one counts.
+ * Stacks the lines: each value is added to those of the preceding lines. A gap within a line is
+ * filled with its previous value.
  */
 export function stacked({ lines }: Plot): readonly (readonly (number | null)[])[] {
   let below: readonly (number | null)[] = [];
@@ -108,7 +108,7 @@ export function stacked({ lines }: Plot): readonly (readonly (number | null)[])[
   });
 }
 
-/** Leaves out each name without which the lines can still be told apart. */
+/** Builds the labels, omitting every name that is not needed to distinguish the lines. */
 function labelsOf(lines: readonly Found[]): readonly string[] {
   const labelled = (places: readonly number[]) =>
     lines.map(({ names }) => places.flatMap((place) => names[place] ?? []).join(' · '));
@@ -132,7 +132,7 @@ function linesOfRows(rows: ResultRows): readonly Found[] {
   const numbers = columnsWhere(rows, ({ isNumber }) => isNumber);
   if (time === undefined) return [];
   const lines = new Lines(rows);
-  // Lines have their values at the same times, and reading one takes a while.
+  // Cache parsed timestamps: parsing is slow, and the lines share them.
   const known = new Map<string | null, number | undefined>();
   for (let row = 0; row < rows.length; row++) {
     const text = rows.text(row, time);
@@ -165,10 +165,10 @@ class Lines {
   readonly #rows: ResultRows;
   readonly #columns: readonly string[];
   readonly #texts: readonly number[];
-  /** The place of `measure_name` among the texts, or -1. */
+  /** The index of `measure_name` among the string columns, or -1. */
   readonly #measure: number;
   readonly #found = new Map<string, Found>();
-  /** The row whose texts were read last. */
+  /** The row whose string columns were read last. */
   #row = -1;
   #names: readonly (string | null)[] = [];
   #key = '';
@@ -203,7 +203,7 @@ class Lines {
   }
 }
 
-/** Seconds since 1970 of `2026-01-31 09:30:00.123456789`, which is in UTC. */
+/** Parses a UTC timestamp such as `2026-01-31 09:30:00.123456789` to Unix time in seconds. */
 export function secondsOf(text: string | null): number | undefined {
   if (text === null) return undefined;
   const [day, time = '00:00:00'] = text.split(' ');

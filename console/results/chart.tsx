@@ -1,11 +1,9 @@
 /**
- * A chart of lines over time. Dragging over it chooses a range of time, or marks it with the Shift
- * key; the pointer shows the
- * values of all lines at its moment, and lifts the one that it is at. Names of lines are buttons:
- * once some are pressed, only these lines are drawn.
+ * A time-series line chart. Dragging zooms into a time range, or selects it if Shift is held.
+ * Hovering shows the values of all lines at that time and highlights the nearest line. Legend
+ * entries are toggle buttons: if any are pressed, only those lines are drawn.
  *
- * Nobody can tell hundreds of lines apart, so the largest are drawn, or the largest of those whose
- * names have a text.
+ * Hundreds of lines are unreadable, so only the largest are drawn, optionally filtered by name.
  */
 import { useSignal } from '@preact/signals';
 import type { RefObject } from 'preact';
@@ -18,10 +16,10 @@ import { type Measure, rightMeasures } from './axes.ts';
 import { type Line, largestLines, plotOf } from './chart-data.ts';
 import { COLOURS, draw, sizeOf } from './draw.ts';
 
-/** What somebody has chosen for a chart. */
+/** The chart options that the user has set. */
 export interface ChartLook {
   readonly isStacked?: boolean;
-  /** The measures that have the right axis; chosen by their units and sizes if absent. */
+  /** The measures on the right axis. If absent, they are chosen by unit and magnitude. */
   readonly right?: readonly string[];
 }
 
@@ -30,9 +28,9 @@ export interface ChartProps {
   readonly look: ChartLook;
   readonly onLook: (look: ChartLook) => void;
   readonly onZoom: (fromMs: number, toMs: number) => void;
-  /** Gets a stretch of time that somebody marks; absent where nothing can be done with it. */
+  /** Called with a time range that the user selects. Absent if selection is not supported. */
   readonly onMark?: (fromMs: number, toMs: number) => void;
-  /** Shows the time before the last zoom; absent where nobody has zoomed. */
+  /** Undoes the last zoom. Absent if there is none. */
   readonly onBack?: (() => void) | undefined;
 }
 
@@ -96,7 +94,7 @@ interface Drawn extends Pick<ChartProps, 'onZoom'> {
   readonly isStacked: boolean;
 }
 
-/** Draws the lines, and hides those that are not picked while any is. */
+/** Draws the lines. If any are selected in the legend, hides the others. */
 function useDrawing(
   { place, tip, shown, right, isStacked, onZoom, onMark }: Drawn,
   picked: ReadonlySet<string>,
@@ -202,7 +200,7 @@ function Looks({ measures, look, onLook, isAlone }: LooksProps) {
   );
 }
 
-/** The measures that have the right axis. What was chosen for another result does not count. */
+/** Returns the measures on the right axis. A setting made for a different result is ignored. */
 function rightOf(measures: readonly Measure[], look: ChartLook): ReadonlySet<string> {
   if (look.isStacked) return new Set();
   const isKnown = look.right?.every((each) => measures.some(({ name }) => name === each));

@@ -1,4 +1,4 @@
-/** Gives the rows of a result to the user as a file or as a text for the clipboard. */
+/** Exports the rows of a result as a file, or as text for the clipboard. */
 import {
   type ColumnHead,
   csvLine,
@@ -34,7 +34,7 @@ const LINES: Readonly<Record<FileFormat, (columns: readonly ColumnHead[]) => Lin
   markdown: (columns) => ({ head: markdownHead(columns), line: markdownLine }),
 };
 
-/** Rows that are turned into text at once: a file of a million rows is not one string. */
+/** Rows are formatted in chunks of this size, so that a large file is never a single string. */
 const ROWS_PER_PART = 10_000;
 
 export function downloadRows(rows: ResultRows, format: FileFormat, name: string): void {
@@ -48,7 +48,7 @@ export function downloadRows(rows: ResultRows, format: FileFormat, name: string)
   );
 }
 
-/** What writes Parquet is loaded when it is first needed. */
+/** The Parquet writer is loaded on first use. */
 export async function downloadParquet(rows: ResultRows, name: string): Promise<void> {
   const { parquetOf } = await import('./parquet.ts');
   const type = 'application/vnd.apache.parquet';
@@ -67,7 +67,7 @@ function saveFile(blob: Blob, name: string): void {
   setTimeout(() => URL.revokeObjectURL(link.href), 60_000);
 }
 
-/** Rows from `from` until `until`, with the names of the columns before the first one. */
+/** Formats the rows in [from, until). The header is included if `from` is 0. */
 export function textOfRows(
   rows: ResultRows,
   format: FileFormat,

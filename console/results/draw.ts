@@ -1,4 +1,4 @@
-/** Has uPlot draw lines, which can stand on each other, and say what is at the pointer. */
+/** Draws lines with uPlot, optionally stacked, with a tooltip for the values at the pointer. */
 import uPlot from 'uplot';
 import { momentText, zone } from '../times.ts';
 import { type Unit, unitOf, valueText } from './axes.ts';
@@ -10,20 +10,20 @@ export interface Drawing {
   readonly tip: HTMLElement;
   readonly plot: Plot;
   readonly isStacked: boolean;
-  /** Measures that have the right axis. */
+  /** The measures on the right axis. */
   readonly right: ReadonlySet<string>;
   readonly onZoom: (fromMs: number, toMs: number) => void;
-  /** Gets a stretch of time that is dragged over with the Shift key. */
+  /** Called with the time range that the user selects by Shift-dragging. */
   readonly onMark?: ((fromMs: number, toMs: number) => void) | undefined;
 }
 
 export const COLOURS = 10;
-/** Lines that the tooltip names. */
+/** Maximum number of lines listed in the tooltip. */
 const NAMED_MAX = 12;
-/** How near to a line the pointer has to be to lift it, in pixels. */
+/** The distance in pixels within which the pointer highlights a line. */
 const NEAR = 12;
 
-/** Returns the chart, which the caller has to destroy. */
+/** Returns the chart, which the caller must destroy. */
 export function draw(drawing: Drawing): uPlot {
   const { parent, plot, isStacked } = drawing;
   const chart = new uPlot(optionsOf(drawing));
@@ -139,7 +139,7 @@ function hooksOf(lines: Plot['lines'], { onZoom, onMark, tip }: Drawing): uPlot.
     ],
     setSeries: [
       (_, series, change) => {
-        // The types of uPlot do not know it.
+        // `focus` is missing from uPlot's type declarations.
         if ((change as { focus?: boolean }).focus)
           lifted = series === null ? undefined : series - 1;
       },
@@ -148,7 +148,7 @@ function hooksOf(lines: Plot['lines'], { onZoom, onMark, tip }: Drawing): uPlot.
   };
 }
 
-/** The colour of a name in base.css, as the theme has it. */
+/** Resolves a colour variable from base.css under the current theme. */
 function colourOf(parent: HTMLElement, name: string): string {
   const sample = document.createElement('i');
   sample.style.color = `var(--${name})`;
@@ -158,7 +158,7 @@ function colourOf(parent: HTMLElement, name: string): string {
   return color;
 }
 
-/** The line that is lifted comes first, then those with the largest values. */
+/** Shows the tooltip. The highlighted line comes first, then the others by descending value. */
 function showTip(
   chart: uPlot,
   lines: Plot['lines'],

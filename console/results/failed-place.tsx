@@ -1,4 +1,4 @@
-/** The place in a statement that its error names, and a way there. */
+/** Shows the position of an error in its statement, with a button that jumps to it. */
 import { caretAt, locateError } from '../../src/query/edit/api.ts';
 import { markIn } from '../query/check.ts';
 import { showPlace } from '../query/open-editor.ts';
@@ -11,10 +11,10 @@ export function FailedPlace({ run: { text, expanded, error } }: { run: Run }) {
   if (place === undefined) return null;
   const at = Math.min(expanded.origin(place.at), text.length);
   const mark = markIn(text, expanded, knownSchema);
-  // What the editor says there may begin with the words of the server.
+  // The editor's diagnostic may repeat the server's message, which is removed from the hint.
   const isHere = mark && (mark.from === at || at === text.length);
   const hint = isHere ? mark.text.replace(place.text, '').replace(/^; /, '') : '';
-  // The statement may have changed since, or stand there twice.
+  // The statement may have been edited since, or may occur twice in the editor.
   const whole = tab.value.text.value;
   const from = whole.indexOf(text);
   const line = whole.slice(0, from + at).split('\n').length;

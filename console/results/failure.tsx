@@ -1,4 +1,4 @@
-/** Why a statement has failed. */
+/** Shows the error of a failed statement. */
 import { later } from '../later.tsx';
 import type { Run } from '../query/run.ts';
 

@@ -1,12 +1,12 @@
 /**
- * Computes which rows of a long table are visible, and where they are drawn.
+ * Virtual scrolling: computes which rows of a long table are visible and where to render them.
  *
- * Browsers limit the height of an element. With more rows than fit, the scroll bar covers them all,
- * and each of its steps moves by several rows.
+ * Browsers limit the height of an element. If the rows exceed that limit, the scroll position is
+ * scaled, so that each step of the scroll bar moves by several rows.
  */
 export const ROW_HEIGHT = 26;
 const HEIGHT_MAX = 8_000_000;
-/** Rows that are drawn above and below the visible ones. */
+/** The number of extra rows rendered above and below the viewport. */
 const MARGIN = 6;
 
 export interface GridView {
@@ -15,9 +15,9 @@ export interface GridView {
   /** How far the rows move when the scroll bar moves by one pixel. */
   readonly scale: number;
   readonly first: number;
-  /** The row behind the last one that is drawn. */
+  /** The index after the last rendered row. */
   readonly end: number;
-  /** Where the first drawn row is. */
+  /** The vertical offset of the first rendered row. */
   readonly offset: number;
 }
 
@@ -32,12 +32,12 @@ export function gridView(rows: number, scrolled: number, visibleHeight: number):
   return { height, scale, first, end, offset: first * ROW_HEIGHT - top + scrolled };
 }
 
-/** Columns that are drawn to the left and to the right of the visible ones. */
+/** The number of extra columns rendered on each side of the viewport. */
 const COLUMNS_MARGIN = 2;
 
 /**
- * The places of the first column that is drawn, and of the one behind the last. `widths`, `scrolled`
- * and `visibleWidth` have the same unit.
+ * Returns the half-open range of columns to render. `widths`, `scrolled` and `visibleWidth` must be
+ * in the same unit.
  */
 export function visibleColumns(
   widths: readonly number[],
@@ -58,7 +58,7 @@ export function visibleColumns(
   ];
 }
 
-/** Where to scroll to, so that a row can be seen; undefined if it can be seen already. */
+/** Returns the scroll position that brings a row into view, or undefined if it is visible. */
 export function scrollTo(
   row: number,
   { scale }: GridView,
@@ -66,7 +66,7 @@ export function scrollTo(
   visibleHeight: number,
 ): number | undefined {
   const top = row * ROW_HEIGHT;
-  // The names of the columns cover the first row.
+  // The header covers the first row.
   const room = visibleHeight - 2 * ROW_HEIGHT;
   if (top < scrolled * scale) return top / scale;
   return top > scrolled * scale + room ? (top - room) / scale : undefined;

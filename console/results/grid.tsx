@@ -1,6 +1,6 @@
 /**
- * Rows as a table that draws only what is visible (grid-view.ts), so that a million scroll like
- * ten.
+ * The result grid. It renders only the visible cells (grid-view.ts), so that a million rows scroll
+ * as smoothly as ten.
  */
 import { type Signal, useSignal } from '@preact/signals';
 import { useMemo, useRef } from 'preact/hooks';
@@ -12,11 +12,11 @@ import { RowDialog } from './row-dialog.tsx';
 import type { ResultRows } from './rows.ts';
 import { useScrolledRows } from './scrolled-rows.ts';
 
-/** Rows that decide how wide a column is. */
+/** The number of rows sampled to size the columns. */
 const SAMPLE = 200;
 const CHARACTERS_MAX = 48;
 const TEXT_SHOWN_MAX = 300;
-/** Rows of results with fewer columns are drawn whole. */
+/** With up to this many columns, all of them are rendered. */
 const FEW_COLUMNS = 20;
 
 interface Sorting {
@@ -31,11 +31,11 @@ interface Place {
 
 export interface GridProps {
   readonly rows: ResultRows;
-  /** Changes with each row that arrives. */
+  /** Changes as rows arrive. */
   readonly version: number;
-  /** Changes when there are so many more rows that they should be sorted again. */
+  /** Changes each time the row count doubles, which triggers a new sort. */
   readonly doublings: number;
-  /** Numbers of the rows that somebody has marked; absent where there is no use for them. */
+  /** Indexes of the selected rows. Absent if selection is not supported. */
   readonly marked?: Signal<ReadonlySet<number>>;
 }
 
@@ -65,7 +65,7 @@ export function Grid({ rows, version, doublings, marked }: GridProps) {
     event.preventDefault();
     active.value = place;
     show(place.row);
-    // The head has all columns, while a row that comes into sight is drawn later.
+    // Scroll to the header cell: it always exists, whereas the row may not be rendered yet.
     const head = element.current?.firstElementChild?.children[place.column];
     head?.scrollIntoView({ block: 'nearest', inline: 'nearest' });
   };
@@ -103,7 +103,7 @@ export function Grid({ rows, version, doublings, marked }: GridProps) {
 interface Look {
   /** In characters. */
   readonly width: number;
-  /** Digits of the fractions of seconds that all times of the column have. */
+  /** The number of fractional-second digits shown for every timestamp in the column. */
   readonly digits: number;
 }
 
@@ -154,7 +154,7 @@ function Body({ rows, rowAt, looks, drawn, view, active, opened, marked }: BodyP
   );
 }
 
-/** Marks the rows, or takes their marks away. */
+/** Toggles the selection of the rows. */
 function toggle(marked: Signal<ReadonlySet<number>>, rows: readonly number[]): void {
   const next = new Set(marked.value);
   for (const row of rows) if (!next.delete(row)) next.add(row);
@@ -169,11 +169,11 @@ function toggleByKey(event: KeyboardEvent, marked: GridProps['marked'], row: num
 }
 
 function isCopy({ ctrlKey, metaKey, key }: KeyboardEvent): boolean {
-  // Caps Lock makes it a capital letter.
+  // The key is upper case when Caps Lock is on.
   return (ctrlKey || metaKey) && key.toLowerCase() === 'c' && getSelection()?.toString() === '';
 }
 
-/** The cell that a key leads to. */
+/** Returns the cell that a navigation key moves to. */
 function placeAfter(
   key: string,
   { row, column }: Place,
@@ -231,7 +231,7 @@ function Head({ columns, sorting }: HeadProps) {
   );
 }
 
-/** Stays in sight while the others are scrolled. */
+/** Returns the index of the time column, which stays visible during horizontal scrolling. */
 function timeColumn(columns: ResultRows['columns']): number {
   return columns.findIndex(({ type }) => type === 'timestamp');
 }
@@ -245,7 +245,7 @@ function typeText(type: string): string {
 }
 
 interface RowProps {
-  /** The place of the row in the table, and its number in the result. */
+  /** `index` is the row's position in the sorted grid; `row` is its index in the result. */
   readonly index: number;
   readonly row: number;
   readonly rows: ResultRows;
@@ -253,7 +253,7 @@ interface RowProps {
   readonly drawn: readonly number[];
   readonly active: Signal<Place>;
   readonly isMarked: boolean;
-  /** Called for each press of a button on the row, before the cell becomes the active one. */
+  /** Called on each mousedown on the row, before the cell becomes active. */
   readonly onMark: (event: MouseEvent, index: number) => void;
 }
 
@@ -298,7 +298,7 @@ function Row({ index, row, rows, looks, drawn, active, isMarked, onMark }: RowPr
   );
 }
 
-/** What a cell has, which is easier to read than all digits of the value. */
+/** Formats a value for a cell, omitting digits that would only make it harder to read. */
 function shownText(whole: string | null, type: string, digits: number): string {
   if (whole === null) return 'NULL';
   if (type === 'timestamp') return withoutZeros(whole, digits);
@@ -308,11 +308,11 @@ function shownText(whole: string | null, type: string, digits: number): string {
 interface Sight {
   readonly left: number;
   readonly width: number;
-  /** The width of all columns together, in the unit of the others; undefined until it is known. */
+  /** The total width of all columns, in the same unit; undefined until it has been measured. */
   readonly whole: number | undefined;
 }
 
-/** The columns that rows are drawn with. Those with times stay in sight. */
+/** Returns the columns to render. The time column is always included. */
 function drawnColumns(
   { columns }: ResultRows,
   widths: readonly number[],
@@ -321,7 +321,7 @@ function drawnColumns(
   const all = columns.map((_, column) => column);
   if (columns.length <= FEW_COLUMNS) return all;
   const characters = widths.reduce((sum, each) => sum + each, 0);
-  // Until something has been drawn, a character is taken for narrow.
+  // Before the first render, assume narrow characters.
   const unit = whole === undefined ? 6 : whole / characters;
   const [first, end] = visibleColumns(widths, left / unit, width / unit);
   const time = timeColumn(columns);

@@ -32,7 +32,7 @@ const VIEWS: readonly { readonly view: View; readonly label: string }[] = [
   { view: 'chart', label: 'Chart' },
   { view: 'plan', label: 'Explain' },
 ];
-/** Rows that the clipboard gets. */
+/** Maximum number of rows copied to the clipboard. */
 const COPIED_MAX = 10_000;
 
 export function ResultPanel() {
@@ -72,7 +72,7 @@ function Result({ run }: { run: Run }) {
   const version = run.version.value;
   const state = run.state.value;
   const isRunning = state === 'running';
-  // While rows arrive, what looks at all of them is done whenever there are twice as many.
+  // While rows arrive, work that scans all of them is redone only when the row count doubles.
   const doublings = isRunning ? Math.floor(Math.log2(run.rows.length + 1)) : -1;
   const lines = useMemo(() => linesOf(run.rows), [run, doublings]);
   const bars = useMemo(
@@ -127,7 +127,7 @@ function Result({ run }: { run: Run }) {
   );
 }
 
-/** Shows a part of the time of the run, by the range of the page or by the statement's own times. */
+/** Zooms into a time range, by changing the page's range or the statement's time condition. */
 function zoomInto({ text: statement }: Run, fromMs: number, toMs: number): void {
   if (statement.includes('$__time')) {
     zoomTo(() => chooseRange({ kind: 'between', fromMs, toMs }));
@@ -171,11 +171,11 @@ function NoRows({ text }: { text: string }) {
   );
 }
 
-/** How often the time of a statement is counted on that has no rows yet. */
+/** How often the elapsed time is updated while a statement has returned no rows. */
 const COUNTED_EVERY_MS = 500;
 
 function Status({ run }: { run: Run }) {
-  // Without it, nothing would be drawn again while rows arrive.
+  // Subscribe to the signal, so that the component rerenders as rows arrive.
   void run.version.value;
   const ticks = useSignal(0);
   const isWaiting = run.state.value === 'running' && run.rows.length === 0;
@@ -201,9 +201,9 @@ function Status({ run }: { run: Run }) {
   );
 }
 
-/** What somebody has marked in a result. */
+/** The user's selection in a result. */
 interface Marks {
-  /** Numbers of rows. */
+  /** Row indexes. */
   readonly marked: Signal<ReadonlySet<number>>;
   readonly stretch: DeleteButtonProps['stretch'];
   readonly markStretch: (fromMs: number, toMs: number) => void;
@@ -212,7 +212,7 @@ interface Marks {
 function useMarks(run: Run): Marks {
   const marked = useSignal<ReadonlySet<number>>(new Set());
   const stretch: Marks['stretch'] = useSignal(undefined);
-  // A query that runs again may have other rows under the same numbers.
+  // Clear the selection, because a rerun may return different rows at the same indexes.
   useEffect(() => {
     marked.value = new Set();
   }, [run]);
@@ -227,7 +227,7 @@ interface UsesProps {
   readonly marks: Marks;
 }
 
-/** What else a result is good for: a dashboard, a schedule, or to see which rows are to go. */
+/** Actions on a result: pin it to a dashboard, schedule its query, or delete its rows. */
 function Uses({ run, marks }: UsesProps) {
   const form = useSignal<Action | undefined>(undefined);
   if (!isQuery(run.text)) return null;
@@ -262,7 +262,7 @@ function Uses({ run, marks }: UsesProps) {
           action={form.value}
           close={(isDone) => {
             form.value = undefined;
-            // The new query is in a list there.
+            // That page lists the new scheduled query.
             if (isDone) location.hash = 'tables';
           }}
         />

@@ -1,4 +1,4 @@
-/** Writes rows as Parquet. Times keep their nanoseconds; nested values become text. */
+/** Writes rows as Parquet. Timestamps keep nanosecond precision; nested values become strings. */
 import { type ColumnSource, parquetWriteBuffer } from 'hyparquet-writer';
 import { distinctNames } from '../../src/formats/api.ts';
 import type { ResultColumn, ResultRows } from './rows.ts';

@@ -1,9 +1,6 @@
-/**
- * Reads the lines of EXPLAIN ANALYZE: times of the steps, what each scan read, and what would
- * help.
- */
+/** Parses EXPLAIN ANALYZE output into step timings, scan statistics and tuning advice. */
 export interface PlanFacts {
-  /** The tree of the plan, line by line. */
+  /** The lines of the plan tree. */
   readonly tree: readonly string[];
   readonly steps: readonly { readonly name: string; readonly ms: number }[];
   readonly scans: readonly ScanFacts[];
@@ -16,7 +13,7 @@ export interface ScanFacts {
   readonly objects: { readonly read: number; readonly all: number } | undefined;
   readonly rows: number;
   readonly bytes: number;
-  /** What is left of the line, for people. */
+  /** The rest of the line, for display. */
   readonly notes: string;
   readonly isPruned: boolean;
   readonly hasTime: boolean;
@@ -24,7 +21,7 @@ export interface ScanFacts {
 
 const SCAN = /^((?:Scan|Tile kernel) \d+): (.*)$/s;
 const STEP = /([a-z][a-z ]*) ([\d.]+) ms/g;
-/** A scan of more rows than this is worth a word of advice. */
+/** A scan without a time condition triggers advice if it reads more rows than this. */
 const MANY_ROWS = 1_000_000;
 
 export function planFacts(lines: readonly string[]): PlanFacts {
@@ -36,7 +33,9 @@ export function planFacts(lines: readonly string[]): PlanFacts {
   return { tree, steps: ownTimes(steps), scans, advice: adviceOf(scans, tree) };
 }
 
-/** `all` contains the first page. The other steps follow each other. */
+/**
+ * Makes the timings disjoint: `all` includes the first page, and the other steps are sequential.
+ */
 function ownTimes(steps: PlanFacts['steps']): PlanFacts['steps'] {
   const first = steps.find(({ name }) => name === 'first page')?.ms ?? 0;
   return steps.flatMap(({ name, ms }) => {

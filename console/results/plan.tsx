@@ -1,4 +1,4 @@
-/** Why a statement takes as long as it does: its steps, what it read, and what would help. */
+/** Shows the profile of a statement: step timings, the data it read and tuning advice. */
 import { type FactColumn, FactTable } from '../fact-table.tsx';
 import type { Run } from '../query/run.ts';
 import { isQuery } from '../server/query.ts';

@@ -1,4 +1,4 @@
-/** One row from top to bottom, with values that are too long for the table and all of its columns. */
+/** Shows one row vertically, with all its columns and untruncated values. */
 import { useEffect, useRef } from 'preact/hooks';
 import { countText } from '../texts.ts';
 import { serverTimeText } from '../times.ts';
@@ -7,7 +7,7 @@ import type { ResultRows } from './rows.ts';
 export interface RowDialogProps {
   readonly rows: ResultRows;
   readonly row: number;
-  /** The number of the row in the table as it is sorted. */
+  /** The row's number in the grid's current sort order. */
   readonly number: number;
   readonly close: () => void;
 }

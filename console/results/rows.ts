@@ -1,6 +1,6 @@
 /**
- * The rows of a result, held by columns. Values stay the texts that the server sent, so that no
- * digit of a time or a number is lost; nested values become text when they are shown.
+ * Columnar storage for the rows of a result. Values remain the strings that the server sent, so
+ * that timestamps and numbers lose no precision. Nested values are formatted on display.
  */
 import { isNumberType } from '../../src/formats/api.ts';
 import {
@@ -20,7 +20,7 @@ export interface ResultColumn {
 type Cell = string | null | Datum;
 
 /**
- * Dimensions repeat in most rows. Keeping one string for each of them takes a tenth of the memory.
+ * Maximum interned strings per column. Dimension values repeat, so interning cuts memory tenfold.
  */
 const SHARED_TEXTS_MAX = 10_000;
 
@@ -38,13 +38,13 @@ export class ResultRows {
     this.length += Rows.length;
   }
 
-  /** The text of a value, or null for NULL. Lists end after so many items. */
+  /** Returns a value as a string, or null for NULL. Lists are truncated to `itemsMax` items. */
   text(row: number, column: number, itemsMax?: number): string | null {
     const cell = this.#cells[column]?.[row] ?? null;
     return typeof cell === 'object' && cell !== null ? datumText(cell, itemsMax) : cell;
   }
 
-  /** NaN if the value is no number. */
+  /** Returns NaN if the value is not a number. */
   number(row: number, column: number): number {
     const cell = this.#cells[column]?.[row];
     return typeof cell === 'string' ? Number(cell) : Number.NaN;
@@ -55,14 +55,14 @@ export class ResultRows {
     return typeof cell === 'object' ? cell?.TimeSeriesValue : undefined;
   }
 
-  /** The rows in the order of one column; NULL comes last. */
+  /** Returns the row indexes sorted by one column, with NULLs last. */
   order(column: number, isDescending: boolean): Uint32Array {
     const order = Uint32Array.from({ length: this.length }, (_, row) => row);
     const sign = isDescending ? -1 : 1;
     const { isNumber = false, type = '' } = this.columns[column] ?? {};
     const keys = Array.from(order, (row) => {
       const text = this.text(row, column);
-      // Doubles do not tell all bigints apart.
+      // Doubles cannot represent all bigints exactly.
       if (type === 'bigint' && text !== null) return BigInt(text);
       return isNumber ? this.number(row, column) : text;
     });

@@ -1,4 +1,4 @@
-/** Scrolls long lists of which only the visible rows are drawn (grid-view.ts). */
+/** A hook for virtual scrolling, which renders only the visible rows of a list (grid-view.ts). */
 import { useSignal } from '@preact/signals';
 import type { RefObject, TargetedEvent } from 'preact';
 import { useEffect } from 'preact/hooks';
@@ -6,17 +6,17 @@ import { type GridView, gridView, ROW_HEIGHT, scrollTo } from './grid-view.ts';
 
 export interface ScrolledRows {
   readonly view: GridView;
-  /** How far the element is scrolled to the right, and how much of its width is visible. */
+  /** The element's horizontal scroll offset and visible width. */
   readonly left: number;
   readonly width: number;
-  /** Rows that fit into the element beside its head. */
+  /** The number of rows that fit below the header. */
   readonly page: number;
   readonly onScroll: (event: TargetedEvent<HTMLElement>) => void;
-  /** Scrolls as far as is needed to see a row. */
+  /** Scrolls just far enough to bring a row into view. */
   readonly show: (row: number) => void;
 }
 
-/** `element` is what scrolls. */
+/** `element` is the scroll container. */
 export function useScrolledRows(
   element: RefObject<HTMLElement | null>,
   count: number,

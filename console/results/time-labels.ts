@@ -1,13 +1,13 @@
-/** What stands below the marks of a chart's time axis. */
+/** Formats the tick labels of a chart's time axis. */
 import { momentText } from '../times.ts';
 
-/** Places in `2026-01-31 09:30:15.123` behind the minute, the second and the whole. */
+/** The end offsets of the minute, the second and the fraction in `2026-01-31 09:30:15.123`. */
 const [MINUTE, SECOND, WHOLE] = [16, 19, 23];
 const DAY = 10;
 
 /**
- * `times` are seconds since 1970 at even distances. Each gets its time, and its day below where
- * one begins; or the day alone if that is all they differ in.
+ * `times` are evenly spaced Unix times in seconds. Each label shows the time of day, with the date
+ * below it when the date changes. If the ticks differ only in their dates, only the date is shown.
  */
 export function timeLabels(times: readonly number[]): string[] {
   const texts = times.map((seconds) => momentText(seconds * 1000));

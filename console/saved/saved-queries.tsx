@@ -1,4 +1,4 @@
-/** Queries that the account keeps: a list, and a field to add the one that is open. */
+/** Lists the account's saved queries, with a form to save the current one. */
 
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';

@@ -1,4 +1,4 @@
-/** Queries and dashboards that the server keeps for everybody in the account. */
+/** Saved queries and dashboards, which the server stores for all users of the account. */
 import { signal } from '@preact/signals';
 import { call } from '../server/request.ts';
 
@@ -7,13 +7,13 @@ export type SavedKind = 'QUERY' | 'DASHBOARD';
 export interface SavedView {
   readonly Kind: SavedKind;
   readonly Name: string;
-  /** JSON that this console has written; perhaps a newer version of it. */
+  /** JSON written by the console, possibly by a newer version. */
   readonly Content: string;
-  /** Seconds since 1970. */
+  /** Unix time in seconds. */
   readonly ChangedTime: number;
 }
 
-/** Undefined until they have been read. */
+/** Undefined until the views have been fetched. */
 export const savedViews = signal<readonly SavedView[] | undefined>(undefined);
 
 export async function readSavedViews(): Promise<void> {
@@ -27,7 +27,7 @@ export function viewsOf(kind: SavedKind): readonly SavedView[] {
     .toSorted((a, b) => a.Name.localeCompare(b.Name));
 }
 
-/** What is in a view; undefined if there is none, or nobody can read it. */
+/** Returns the content of a view, or undefined if the view is missing or cannot be parsed. */
 export function contentOf<T>(kind: SavedKind, name: string): Partial<T> | undefined {
   const found = savedViews.value?.find(({ Kind, Name }) => Kind === kind && Name === name);
   try {
@@ -37,7 +37,7 @@ export function contentOf<T>(kind: SavedKind, name: string): Partial<T> | undefi
   }
 }
 
-/** Replaces a view with the same name. */
+/** Saves a view, replacing any with the same name. */
 export async function saveView(Kind: SavedKind, Name: string, content: object): Promise<void> {
   await call('UpdateSavedView', { Kind, Name, Content: JSON.stringify(content) });
   await readSavedViews();

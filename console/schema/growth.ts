@@ -1,13 +1,13 @@
-/** How a table grows, told by two readings of its tiles. */
+/** Computes a table's size and ingest rate from two successive SHOW TILES results. */
 import { countText, rowsText } from '../texts.ts';
 import { tileOf } from '../tiles/tile-data.ts';
 
 export interface TableGrowth {
   readonly atMs: number;
   readonly rows: number;
-  /** What the rows take in memory and in objects. */
+  /** The total size of the rows in memory and in objects. */
   readonly bytes: number;
-  /** Milliseconds since 1970 of the first and the last row; undefined without rows. */
+  /** Unix times in milliseconds of the oldest and newest row; undefined for an empty table. */
   readonly oldestMs: number | undefined;
   readonly newestMs: number | undefined;
   readonly perSecond: number | undefined;

@@ -1,25 +1,25 @@
 /**
- * The tree of databases, tables and columns as a list of rows, which all have the same height. So a
- * server with thousands of tables costs no more to draw than one with ten.
+ * Flattens the tree of databases, tables and columns into rows of equal height, so that thousands
+ * of tables cost no more to render than ten.
  *
- * With a text to be found, only tables remain that have it in their own name or in one of a column.
- * Their list ends after FOUND_MAX rows, as a letter that most names have must not delay the next
- * one.
+ * A search keeps only the tables whose name, or one of whose column names, contains the search
+ * string. It stops after FOUND_MAX rows, so that a letter that matches most names does not delay
+ * the next keystroke.
  */
 import type { TableColumn } from '../server/schema.ts';
 
 export type TreeRow = {
-  /** Tells rows apart, and is what `open` has of databases and tables. */
+  /** The row's unique key. `open` holds the keys of the expanded databases and tables. */
   readonly key: string;
   readonly database: string;
 } & (
   | { readonly kind: 'database'; readonly isOpen: boolean }
   | { readonly kind: 'table'; readonly table: string; readonly isOpen: boolean }
-  /** How many rows the table has. */
+  /** Shows the table's row count. */
   | { readonly kind: 'growth'; readonly table: string }
   | { readonly kind: 'column'; readonly table: string; readonly column: TableColumn }
   | { readonly kind: 'no-tables' }
-  /** Stands for what was not looked for any more. */
+  /** A placeholder for the matches beyond FOUND_MAX. */
   | { readonly kind: 'more' }
 );
 
@@ -27,10 +27,10 @@ export const FOUND_MAX = 1000;
 
 export interface KnownNames {
   readonly databases: readonly string[];
-  /** Undefined while they are fetched. */
+  /** Returns undefined while the names are being fetched. */
   tables(database: string): readonly string[] | undefined;
   columns(database: string, table: string): readonly TableColumn[] | undefined;
-  /** Only those that have been fetched. */
+  /** Returns only cached columns, and never starts a fetch. */
   fetchedColumns(database: string, table: string): readonly TableColumn[] | undefined;
 }
 
@@ -43,7 +43,7 @@ export function treeRows(
   const isAlone = known.databases.length === 1;
   const rows: TreeRow[] = [];
   for (const database of known.databases) {
-    // A database without others is open until it is closed.
+    // If there is only one database, it is expanded by default.
     const isOpen = wanted !== '' || open.has(database) !== isAlone;
     const tables = isOpen ? known.tables(database) : undefined;
     const at = rows.length;
@@ -86,7 +86,7 @@ function addTable(
   }
 }
 
-/** Names of columns in lower case: all of a table in one text, so that most tables take one look. */
+/** Each table's lower-case column names as one string, so that one search rules out most tables. */
 const lowerNames = new WeakMap<readonly TableColumn[], string>();
 
 function columnsWith(

@@ -1,6 +1,7 @@
 /**
- * Databases, tables and columns. A click on a table opens it and draws its last hour; its button
- * shows the latest rows. The whole tree takes one stop of the Tab key, and the arrows move in it.
+ * The schema tree of databases, tables and columns. Clicking a table expands it and charts its last
+ * hour; its button shows the newest rows. The tree is a single tab stop, navigated with the arrow
+ * keys.
  */
 import { computed, signal, useSignal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
@@ -26,11 +27,11 @@ import { growthText } from './growth.ts';
 import { type TreeRow, treeRows } from './tree-rows.ts';
 import { useGrowth } from './use-growth.ts';
 
-/** How often a page without databases looks for the first one. */
+/** How often the page polls for databases while there are none. */
 const FIRST_EVERY_MS = 3000;
-/** How long somebody has to pause before columns are fetched to be searched. */
+/** Debounce delay before columns are fetched for a search. */
 const SEARCH_AFTER_MS = 300;
-/** Nearly all tables have a column with a single letter. */
+/** A single letter would match a column in nearly every table. */
 const SEARCHED_LENGTH_MIN = 2;
 
 const open = signal<ReadonlySet<string>>(new Set());
@@ -62,7 +63,7 @@ export function SchemaTree() {
   const isEmpty = databases.value?.length === 0;
   useEffect(() => {
     const look = () => void noticeChanges().catch(() => {});
-    // Tables may have been made in another window meanwhile.
+    // Tables may have been created in another window in the meantime.
     addEventListener('focus', look);
     const timer = isEmpty ? setInterval(look, FIRST_EVERY_MS) : undefined;
     return () => {
@@ -98,7 +99,7 @@ export function SchemaTree() {
   );
 }
 
-/** Says what the search does not know yet. */
+/** Shows the progress of the column search, or that nothing matches. */
 function Searched() {
   const { all, described } = knownTables();
   if (described < all) {
@@ -147,7 +148,8 @@ function Tree({ element }: { element: { current: HTMLDivElement | null } }) {
               aria-expanded={'isOpen' in row ? row.isOpen : undefined}
               class={`tree-row ${row.kind} ${view.first + at === active ? 'active' : ''}`}
               onMouseDown={(event) => {
-                // The row may be out of sight and gone when the next key is pressed.
+                // Keep the focus on the tree: the row may be scrolled away and unmounted before the
+                // next key.
                 event.preventDefault();
                 element.current?.focus({ preventScroll: true });
                 chosen.value = view.first + at;
@@ -167,7 +169,9 @@ function levelOf({ kind }: TreeRow): number {
   return kind === 'table' || kind === 'no-tables' || kind === 'more' ? 2 : 3;
 }
 
-/** The row that a key leads to, perhaps behind an end of the list. The arrows also open and close. */
+/**
+ * Returns the row index that a key moves to, unclamped. Left and Right also collapse and expand.
+ */
 function rowAfter(
   key: string,
   all: readonly TreeRow[],
@@ -186,7 +190,7 @@ function rowAfter(
   if (key in steps) return at + (steps[key] ?? 0);
   if (row === undefined || (key !== 'ArrowRight' && key !== 'ArrowLeft')) return undefined;
   const isOpen = 'isOpen' in row && row.isOpen;
-  // What has been found stays in sight.
+  // Search matches cannot be collapsed.
   const canClose = isOpen && filter.value === '';
   if (key === 'ArrowRight' ? 'isOpen' in row && !isOpen : canClose) {
     toggle(row.key);
@@ -198,7 +202,7 @@ function rowAfter(
   return parent < 0 ? at : parent;
 }
 
-/** What the Enter key does with a row. */
+/** Handles the Enter key on a row. */
 function enter(row: TreeRow | undefined): void {
   if (row?.kind === 'database') toggle(row.key);
   else if (row?.kind === 'table') void drawTable(row);
@@ -271,7 +275,7 @@ function Table({ row }: { row: TreeRow & { kind: 'table' } }) {
   );
 }
 
-/** How old the newest row is, how many there are, and how many more come in a second. */
+/** Shows the row count, the age of the newest row and the ingest rate. */
 function Growth({ database, table }: { database: string; table: string }) {
   const growth = useGrowth(database, table);
   const text = growth ? growthText(growth) : '';

@@ -1,4 +1,4 @@
-/** Watches how a table grows. */
+/** Polls a table's size and ingest rate. */
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { quotedName } from '../../src/query/edit/api.ts';
@@ -7,7 +7,7 @@ import { grown, type TableGrowth } from './growth.ts';
 
 const EVERY_MS = 10_000;
 
-/** Undefined until it is known, and for users who may not know it. */
+/** Returns undefined until the first result arrives, or if the user lacks permission. */
 export function useGrowth(database: string, table: string): TableGrowth | undefined {
   const growth = useSignal<TableGrowth | undefined>(undefined);
   const name = `${quotedName(database)}.${quotedName(table)}`;

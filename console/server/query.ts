@@ -1,4 +1,4 @@
-/** Queries, page by page, and the values of the Query API. */
+/** Runs paginated queries and formats the values of the Query API. */
 import { call } from './request.ts';
 
 export interface Datum {
@@ -28,7 +28,7 @@ export interface QueryPage {
   readonly NextToken?: string;
 }
 
-/** The pages of a statement's result. Aborting `signal` ends the query on the server as well. */
+/** Yields the pages of a result. Aborting `signal` also cancels the query on the server. */
 export async function* queryPages(sql: string, signal: AbortSignal): AsyncGenerator<QueryPage> {
   let next: string | undefined;
   let queryId: string | undefined;
@@ -41,19 +41,19 @@ export async function* queryPages(sql: string, signal: AbortSignal): AsyncGenera
       yield page;
     } while (next !== undefined);
   } finally {
-    // The first call ends with its connection. Later ones belong to a query that has an id.
+    // Closing the connection cancels the first request. After that, the query is cancelled by id.
     if (queryId !== undefined) call('CancelQuery', { QueryId: queryId }).catch(() => {});
   }
 }
 
-/** Whether it is a statement that EXPLAIN can be written before. */
+/** Whether the statement is a query, and so can be prefixed with EXPLAIN. */
 export function isQuery(sql: string): boolean {
   return /^\s*(select|with|\()/i.test(sql);
 }
 
 export type Texts = readonly (readonly (string | null)[])[];
 
-/** The rows of a small result, as texts. */
+/** Returns all rows of a small result as strings. */
 export async function queryTexts(
   sql: string,
   signal = new AbortController().signal,
@@ -66,8 +66,8 @@ export async function queryTexts(
 }
 
 /**
- * Null for NULL. Nested values are written as the query language writes them, but of each list only
- * the first `itemsMax` items.
+ * Formats a value, or returns null for NULL. Nested values use the notation of the query language,
+ * with each list truncated to `itemsMax` items.
  */
 export function datumText(datum: Datum, itemsMax = Number.POSITIVE_INFINITY): string | null {
   const nested = (inner: Datum) => datumText(inner, itemsMax) ?? 'NULL';

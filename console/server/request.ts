@@ -1,14 +1,14 @@
 /**
- * Calls operations of the server's public API, which is all that the console uses of it.
+ * The client for the server's public API, which is the only interface that the console uses.
  *
- * The API is at the folder of the page, so that a proxy can serve both below a prefix. If the
- * clock of this machine is wrong, the server refuses the signature; the time that its answer names
- * is then used from there on.
+ * The API's URL is the directory of the page, so that a proxy can serve both under a path prefix.
+ * If the local clock is skewed, the server rejects the signature; the client then corrects its time
+ * from the response's Date header.
  */
 import { signal } from '@preact/signals';
 import { type AccessKey, signatureHeaders } from './sign.ts';
 
-/** An answer that is an error of the API. `name` is the API's name for it. */
+/** An error response from the API. `name` is the API's error code. */
 export class ServiceFailure extends Error {
   constructor(name: string, message: string) {
     super(message);
@@ -16,27 +16,27 @@ export class ServiceFailure extends Error {
   }
 }
 
-/** The server was not reached, or its answer did not arrive. */
+/** The server was unreachable, or its response did not arrive. */
 export class NoAnswer extends Error {}
 
-/** The key that requests are signed with; undefined until somebody has signed in. */
+/** The key that signs requests; undefined until the user has signed in. */
 export const accessKey = signal<AccessKey | undefined>(undefined);
 /**
- * Whether the server has refused the key that somebody is signed in with. A server in memory, for
- * one, has another key after each start.
+ * Whether the server has rejected the current key. For example, an in-memory server has a new key
+ * after each restart.
  */
 export const isKeyRefused = signal(false);
-/** Whether the last request was answered. */
+/** Whether the last request received a response. */
 export const isReachable = signal(true);
 
 const TARGET_PREFIX = 'Timestream_20181101.';
-/** Names of errors that a request with another key would not have. */
+/** The error codes that indicate a missing or invalid access key. */
 const KEY_ERRORS = new Set([
   'UnrecognizedClientException',
   'InvalidSignatureException',
   'MissingAuthenticationTokenException',
 ]);
-/** Differences of clocks that matter: the server takes signatures of the last 15 minutes. */
+/** Smaller clock skew is ignored; the server accepts signatures from the last 15 minutes. */
 const SKEW_MS_MIN = 60_000;
 
 let clockOffsetMs = 0;
@@ -49,7 +49,7 @@ export function isKeyError(error: unknown): boolean {
   return error instanceof ServiceFailure && KEY_ERRORS.has(error.name);
 }
 
-/** Whether the server knows who asks, and does not allow what was asked for. */
+/** Whether the request was authenticated but not authorised. */
 export function isDenied(error: unknown): boolean {
   return error instanceof ServiceFailure && error.name === 'AccessDeniedException';
 }
@@ -64,7 +64,7 @@ export function call<T>(operation: string, input: object, options: CallOptions =
   return callWith(operation, JSON.stringify(input), options);
 }
 
-/** Does the same with a body that is text already. */
+/** Like call(), but takes a serialised body. */
 export async function callWith<T>(
   operation: string,
   body: string,
@@ -84,7 +84,7 @@ export async function callWith<T>(
   throw failure;
 }
 
-/** Creates something, or does nothing if it is there already. */
+/** Calls a create operation, and ignores the error if the resource already exists. */
 export async function callUnlessThere(operation: string, input: object): Promise<void> {
   await call(operation, input).catch((error) => {
     const isThere = error instanceof ServiceFailure && error.name === 'ConflictException';
@@ -128,7 +128,7 @@ async function post(operation: string, body: string, { key, stop }: Sending): Pr
   }
 }
 
-/** Reads a page of the server that needs no signature, such as its metrics. */
+/** Fetches an unauthenticated endpoint, such as the metrics. */
 export async function readPage(name: string, otherStatus?: number): Promise<string> {
   const response = await fetch(new URL(name, api()));
   if (!response.ok && response.status !== otherStatus)

@@ -1,6 +1,7 @@
 /**
- * What the server's databases and tables look like, as far as it has been asked. Completion and
- * checks read it without waiting; what is missing is fetched and announced by `schemaVersion`.
+ * A lazily filled cache of the server's databases, tables and columns. Completion and validation
+ * read it synchronously. A miss starts a fetch, and `schemaVersion` changes when the result
+ * arrives.
  */
 import { signal } from '@preact/signals';
 import type { SchemaLookup } from '../../src/query/analyse/api.ts';
@@ -10,30 +11,30 @@ import { isDenied, isReachable } from './request.ts';
 
 export type TableColumn = DescribedColumn;
 
-/** Thrown by a lookup if the answer is on its way. */
+/** Thrown by a lookup whose result is still being fetched. */
 export class NotYetKnown extends Error {}
 
-/** Changes whenever something new is known. */
+/** Changes whenever the cache is updated. */
 export const schemaVersion = signal(0);
-/** Names of databases in order; undefined until they have been fetched. */
+/** The sorted database names; undefined until they have been fetched. */
 export const databases = signal<readonly string[] | undefined>(undefined);
 
 const tables = new Map<string, readonly string[]>();
 const columns = new Map<string, readonly TableColumn[]>();
-/** What has been asked for. It resolves to whether more can be known after the answer. */
+/** The fetches started so far. Each resolves to whether repeating the lookup could find more. */
 const asked = new Map<string, Promise<boolean>>();
-/** What is asked for while whenKnown() listens. */
+/** Collects the fetches that the callback of whenKnown() depends on. */
 let needed: Promise<boolean>[] | undefined;
 
-/** How often pages are drawn anew at most while much becomes known. */
+/** Minimum interval between updates of `schemaVersion`, which throttles rendering. */
 const ANNOUNCED_EVERY_MS = 100;
-/** Databases whose tables are listed again to see whether there are others. */
+/** Maximum number of databases whose tables are listed again to detect changes. */
 const LOOKED_AT_MAX = 20;
-/** Tables whose columns are fetched at the same time, so that the server has time for others. */
+/** Maximum number of concurrent DESCRIBE statements, which limits the load on the server. */
 const TABLES_AT_ONCE = 4;
 
 export function tablesOf(database: string): readonly string[] | undefined {
-  // A component that reads the signal is drawn again when more is known.
+  // Reading the signal makes the calling component rerender when the cache is updated.
   void schemaVersion.value;
   const known = tables.get(database);
   if (known === undefined && databases.value?.includes(database)) {
@@ -47,7 +48,7 @@ export function tablesOf(database: string): readonly string[] | undefined {
   return known;
 }
 
-/** A table that is known already. */
+/** Returns the first cached table, if any. */
 export function firstTable(): { readonly database: string; readonly table: string } | undefined {
   void schemaVersion.value;
   for (const [database, [table]] of tables) if (table !== undefined) return { database, table };
@@ -60,7 +61,7 @@ export function columnsOf(database: string, table: string): readonly TableColumn
   return known;
 }
 
-/** The columns of a table if they are known already. */
+/** Returns the columns of a table if they are cached. */
 export function fetchedColumns(
   database: string,
   table: string,
@@ -68,7 +69,9 @@ export function fetchedColumns(
   return columns.get(keyOf(database, table));
 }
 
-/** Names may have dots, and a search asks for thousands of tables, so it is no quoted name. */
+/**
+ * Joins with a newline: names may contain dots, and quoting is too slow for thousands of tables.
+ */
 function keyOf(database: string, table: string): string {
   return `${database}\n${table}`;
 }
@@ -81,8 +84,8 @@ function askColumns(database: string, table: string): Promise<boolean> {
 }
 
 /**
- * Fetches the columns of all tables that are not known yet: for each database at once, or one table
- * after the other for users who may not know all tables.
+ * Fetches the columns of all uncached tables: with one statement per database, or table by table
+ * for users who lack access to some tables.
  */
 export async function fetchAllColumns(stop: AbortSignal): Promise<void> {
   const names = databases.peek() ?? [];
@@ -117,7 +120,7 @@ async function askAllColumns(database: string): Promise<void> {
   });
 }
 
-/** How many tables there are, and of how many the columns are known. */
+/** Returns the number of tables, and how many of them have cached columns. */
 export function knownTables(): { readonly all: number; readonly described: number } {
   void schemaVersion.value;
   const all = [...tables.values()].reduce((sum, names) => sum + names.length, 0);
@@ -129,7 +132,7 @@ function ask(key: string, sql: string, keep: (rows: Texts) => void): Promise<boo
     asked.get(key) ??
     queryTexts(sql).then(
       (rows) => {
-        // An answer that comes after reloadSchema() tells how things were before.
+        // Discard a stale response to a request sent before reloadSchema().
         if (asked.get(key) !== answer) return true;
         keep(rows);
         announce();
@@ -160,7 +163,7 @@ function announce(): void {
   setTimeout(tell, announcedMs + ANNOUNCED_EVERY_MS - performance.now());
 }
 
-/** Resolves when everything that `look` needs is known, or cannot be had now. */
+/** Resolves with the result of `look` once everything it reads is cached or has failed to load. */
 export async function whenKnown<T>(look: () => T): Promise<T> {
   for (;;) {
     needed = [];
@@ -172,8 +175,8 @@ export async function whenKnown<T>(look: () => T): Promise<T> {
 }
 
 /**
- * Forgets everything and fetches the databases again. They stay unknown to users who may not list
- * them.
+ * Clears the cache and fetches the databases again. They remain undefined for users who may not
+ * list them.
  */
 export async function reloadSchema(): Promise<void> {
   const rows = await queryTexts('SHOW DATABASES').catch((error) => {
@@ -186,7 +189,7 @@ export async function reloadSchema(): Promise<void> {
   schemaVersion.value += 1;
 }
 
-/** Reads everything again if databases or tables have come or gone, as after an import elsewhere. */
+/** Reloads the schema if databases or tables were created or deleted, as by an import elsewhere. */
 export async function noticeChanges(): Promise<void> {
   const looked = [...tables].slice(0, LOOKED_AT_MAX);
   const lists = looked.map(([name]) => `SHOW TABLES FROM ${quotedName(name)}`);
@@ -196,7 +199,7 @@ export async function noticeChanges(): Promise<void> {
   if (JSON.stringify(names) !== JSON.stringify(known)) await reloadSchema();
 }
 
-/** Gives the analyser what is known. It throws NotYetKnown for what is being fetched. */
+/** The cache as a schema for the analyser. Lookups throw NotYetKnown while a fetch is pending. */
 export const knownSchema: SchemaLookup = {
   database(name) {
     if (databases.value === undefined) throw new NotYetKnown();

@@ -1,7 +1,6 @@
 /**
- * Signs requests of the browser with AWS Signature Version 4, as an SDK would. The browser's own
- * cryptography is not used, because it is missing on pages that came over plain HTTP from another
- * machine.
+ * Signs requests with AWS Signature Version 4, as an SDK would. Web Crypto is not used, because it
+ * is unavailable on pages served over plain HTTP from another machine.
  */
 import { hmac } from '@noble/hashes/hmac.js';
 import { sha256 } from '@noble/hashes/sha2.js';
@@ -23,7 +22,7 @@ export interface RequestToSign {
 
 const SIGNED = 'host;x-amz-date;x-amz-target';
 
-/** Returns the headers that make the request one of the key's owner. */
+/** Returns the headers that authenticate the request with the key. */
 export function signatureHeaders(
   key: AccessKey,
   { target, body, host, atMs }: RequestToSign,
@@ -31,7 +30,7 @@ export function signatureHeaders(
   const stamp = new Date(atMs).toISOString().replaceAll(/[-:]|\.\d+/g, '');
   const scope = [stamp.slice(0, 8), key.region, 'timestream', 'aws4_request'];
   const headers = `host:${host}\nx-amz-date:${stamp}\nx-amz-target:${target}\n`;
-  // The API has the path `/`. A proxy that serves it below a prefix removes the prefix.
+  // The signed path is always `/`, because a proxy strips any prefix that it serves the API under.
   const request = `POST\n/\n\n${headers}\n${SIGNED}\n${digest(body)}`;
   const text = `AWS4-HMAC-SHA256\n${stamp}\n${scope.join('/')}\n${digest(request)}`;
   const signingKey = scope.reduce(

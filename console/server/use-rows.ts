@@ -1,12 +1,12 @@
-/** Gives components the rows of a statement. */
+/** A hook that runs a statement for a component. */
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { queryTexts, type Texts } from './query.ts';
 
 /**
- * Returns the rows of the statement, or the error that it had; undefined until they are there, and
- * without a statement. With `everyMs` the statement runs again and again. It runs at once when
- * `version` changes. It is stopped when the component no longer wants it.
+ * Returns the statement's rows or its error; undefined while loading or if there is no statement.
+ * With `everyMs`, the statement is polled at that interval. It reruns immediately when `version`
+ * changes, and is cancelled when `sql` changes or the component unmounts.
  */
 export function useRows(
   sql: string | undefined,
@@ -23,7 +23,7 @@ export function useRows(
     const read = async () => {
       const rows = await queryTexts(sql, stopping.signal).catch((error: Error) => error);
       if (stopping.signal.aborted) return;
-      // Rows of before say more than that the server was not reached once.
+      // Keep the previous rows if a refresh fails.
       if (!(rows instanceof Error) || found.peek()?.sql !== sql) found.value = { sql, rows };
       if (everyMs !== undefined) timer = setTimeout(read, everyMs);
     };

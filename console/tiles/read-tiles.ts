@@ -1,7 +1,7 @@
-/** Finds in the lines of EXPLAIN which tiles of a table a statement reads. */
+/** Parses EXPLAIN output to find which tiles of a table a statement reads. */
 export type ReadTiles = (id: string) => boolean;
 
-/** `table` is its quoted name. Undefined if the statement does not read it. */
+/** `table` is the quoted table name. Returns undefined if the statement does not read the table. */
 export function readTiles(lines: readonly string[], table: string): ReadTiles | undefined {
   const scans = lines.flatMap((line) => {
     const [, scan, name] = /^\s*Scan (\d+) ("[^"]*"\."[^"]*") /.exec(line) ?? [];

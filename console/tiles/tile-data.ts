@@ -1,14 +1,12 @@
-/**
- * The tiles of a table as SHOW TILES names them, and where each stands on a map of space and time.
- */
+/** Parses SHOW TILES output, and lays the tiles out on a map of series space and time. */
 import { secondsOf } from '../results/chart-data.ts';
 
 export interface TileFacts {
   readonly id: string;
-  /** Shares of the space, 0 to 1. */
+  /** Fractions of the series space, from 0 to 1. */
   readonly spaceFrom: number;
   readonly spaceUntil: number;
-  /** Seconds since 1970 of its first and last row, or of its bounds if it has none. */
+  /** Unix times in seconds of the tile's oldest and newest row, and of its time bounds. */
   readonly oldest: number | undefined;
   readonly newest: number | undefined;
   readonly timeFrom: number | undefined;
@@ -49,12 +47,12 @@ export function storeOf({ hotRows, objects }: TileFacts): Store {
 
 export interface Box {
   readonly tile: TileFacts;
-  /** Shares of the map's width and height, 0 to 1. */
+  /** Fractions of the map's width and height, from 0 to 1. */
   readonly x: number;
   readonly y: number;
   readonly width: number;
   readonly height: number;
-  /** How densely it is filled, compared with the densest tile, 0 to 1. */
+  /** The row density relative to the densest tile, from 0 to 1. */
   readonly heat: number;
 }
 
@@ -63,7 +61,7 @@ export interface TimeSpan {
   readonly until: number;
 }
 
-/** The times that have rows. */
+/** Returns the time span that contains all rows. */
 export function spanOf(tiles: readonly TileFacts[]): TimeSpan | undefined {
   const times = tiles.flatMap(({ oldest, newest }) =>
     oldest === undefined || newest === undefined ? [] : [oldest, newest],
@@ -79,7 +77,7 @@ export function spanOf(tiles: readonly TileFacts[]): TimeSpan | undefined {
   };
 }
 
-/** Tiles without rows and those outside of the span are left out. */
+/** Omits empty tiles and tiles outside the span. */
 export function boxesOf(tiles: readonly TileFacts[], { from, until }: TimeSpan): readonly Box[] {
   const boxes = tiles.flatMap((tile) => {
     const { oldest, newest } = tile;

@@ -1,4 +1,4 @@
-/** The tiles of a table as what they are: rectangles of space and time. */
+/** The page that draws a table's tiles as rectangles in series space and time. */
 import { type Signal, useSignal } from '@preact/signals';
 import { useMemo } from 'preact/hooks';
 import { quotedName } from '../../src/query/edit/api.ts';
@@ -39,7 +39,7 @@ export function Tiles() {
     (tablesOf(database) ?? []).map((table) => ({ database, table })),
   );
   const { database, table } = chosenTable.value ?? {};
-  // The chosen table may have been deleted.
+  // The selected table may have been deleted.
   const named =
     names.find((each) => each.database === database && each.table === table) ?? names[0];
   const from = named && `${quotedName(named.database)}.${quotedName(named.table)}`;
@@ -90,7 +90,9 @@ export function Tiles() {
   );
 }
 
-/** The tiles that the last query of the editor reads; undefined if it does not read the table. */
+/**
+ * Returns the tiles that the editor's last query reads; undefined if it does not read the table.
+ */
 function useReadTiles(named: TableName | undefined): ReadTiles | undefined {
   const { runs, shown } = tab.value;
   const sql = runs.value[shown.value]?.expanded.sql ?? '';

@@ -1,4 +1,4 @@
-/** What programs need to know to use this server, in the form that each kind of them reads. */
+/** Configuration snippets that connect each kind of client to this server. */
 import type { AccessKey } from '../server/sign.ts';
 
 export interface Program {

@@ -1,4 +1,4 @@
-/** Writes the tables that `tessera demo` makes, by the same API. */
+/** Writes the same sample tables as `tessera demo`, through the same API. */
 import { signal } from '@preact/signals';
 import { RECORDS_PER_WRITE_MAX } from '../../src/base/limits/write.ts';
 import {
@@ -17,7 +17,7 @@ export type Loading =
 
 export const loading = signal<Loading>({ kind: 'none' });
 
-/** The table that is worth looking at first. */
+/** The table that is shown first. */
 export const SAMPLE_TABLE = { database: SAMPLE_DATABASE, table: 'DevOps' };
 
 const HOURS = 3;
@@ -25,10 +25,10 @@ const RETENTION = {
   MemoryStoreRetentionPeriodInHours: 48,
   MagneticStoreRetentionPeriodInDays: 365,
 };
-/** Browsers open no more connections to one server. */
+/** Browsers open at most six connections per server. */
 const REQUESTS_AT_ONCE = 6;
 
-/** Calls `onFirst` when the first table can be looked at, while the others are still written. */
+/** Calls `onFirst` as soon as the first table is loaded, before the others are written. */
 export async function loadSampleData(onFirst: () => void): Promise<void> {
   loading.value = { kind: 'loading', share: 0 };
   const tables = sampleTables(HOURS);

@@ -1,4 +1,4 @@
-/** The first page: three ways to data that one can look at. */
+/** The welcome page, which offers three ways to load data. */
 import { useSignal } from '@preact/signals';
 import { CopyButton } from '../copy.tsx';
 import { FileButton } from '../import/file-button.tsx';
@@ -67,7 +67,7 @@ function SampleData() {
   );
 }
 
-/** The secret is copied, but does not stand on the page, which others may see. */
+/** The secret is included when copying, but is not displayed, because others may see the screen. */
 function Connect() {
   const chosen = useSignal(0);
   const program = PROGRAMS[chosen.value];
@@ -94,7 +94,7 @@ function Connect() {
   );
 }
 
-/** Where the API is: at the folder of the page. */
+/** Returns the API's URL, which is the directory of the page. */
 function address(): string {
   return new URL('.', location.href).href.replace(/\/$/, '');
 }
