@@ -31,7 +31,7 @@ const WORDS: ReadonlyMap<string, string> = new Map([
   ...'false f no n off 0 falsch nein'.split(' ').map((word) => [word, 'false'] as const),
 ]);
 
-/** Digits of a fraction of a second in each unit. */
+/** The number of fractional-second digits in each unit. */
 const UNIT_DIGITS = { s: 0, ms: 3, us: 6, ns: 9 } as const;
 
 const PLAIN_UNITS = /^[1-9]\d*$/;
@@ -109,7 +109,7 @@ export function shownReader(
   format: TimeFormat,
   { decimal }: Pick<CellStyle, 'decimal'>,
 ): (text: string) => RowTime {
-  // Times may have another decimal mark than measured values. That of days is clear.
+  // Timestamps may use a different decimal mark than measures. For Excel days it is unambiguous.
   const other = decimal === '.' ? ',' : '.';
   if (format === 'excel') {
     return (text) => readSheetTime(readNumber(text, decimal) ?? readNumber(text, other));
@@ -126,7 +126,7 @@ function asValue(read: ReadTime): CellValue {
 }
 
 function readText(written: string): CellValue {
-  // Exports of columns with a fixed width leave spaces or zeros behind texts.
+  // Exports of fixed-width columns pad strings with spaces or NUL characters.
   const text = PADDED.test(written) ? written.replace(PADDING, '') : written;
   if (isMissing(text)) return null;
   // Normalises no-break spaces and combining accents, so that identical-looking values are equal.

@@ -17,21 +17,21 @@ import { type DecimalMark, readNumber } from './number-text.ts';
 import { readClock, type Shown } from './time-text.ts';
 
 const DAY_SECONDS = 86_400;
-/** Words in the plural, such as `hours`, are durations in most files. */
+/** Plurals such as `hours` do not match, because they usually denote durations. */
 const NAME =
   /(?<![a-z])(?:time|hour|hr|hh(?:mm)?(?:ss)?|clock|tod|sod|(?:uhr)?zeit|stunde|std|heure|hora|ora|tijd|uur|godzina|czas|tid|klockan?)(?![a-z])|(?:of|since)[ _]?(?:the[ _]?)?(?:day|midnight)/i;
 const HOUR_NAME = /(?<![a-z])(?:hour|hr|h|hh|stunde|std|heure|hora|uur|godzina)(?![a-z])/i;
-/** Columns whose clocks are spans of time. */
+/** Names of columns that hold durations rather than times of day. */
 const SPAN_NAME =
   /duration|dauer|dur[ée]e|laufzeit|(?:run|up|down|lead|lap|cycle) ?time|elapsed|length/i;
 const MINUTE_NAME = /minute|(?<![a-z])min/i;
 const SECOND_NAME = /second|sekunde|(?<![a-z])se[ck]/i;
 
-/** Names of columns that count parts of a day. */
+/** Names of columns that number the periods of a day. */
 const PART_NAME =
   /settlement|period|interval|quarter|viertel|half|halb|(?<![a-z])(?:mtu|ptu|isp|slot|sp)(?![a-z])/i;
 
-/** Seconds of what is counted from midnight on, by the format. */
+/** The period length in seconds, for each format that counts periods from midnight. */
 const COUNTED: Partial<Readonly<Record<ClockFormat, number>>> = {
   counted: 3600,
   'half-hours': 1800,
@@ -43,12 +43,12 @@ export function isCounted(format: ClockFormat | undefined): boolean {
   return format !== undefined && COUNTED[format] !== undefined;
 }
 
-/** Whether a column seems to have the time of the day, by its name. */
+/** Whether a column's name suggests a time of day. */
 export function isClockName(name: string): boolean {
   return NAME.test(name) && !SPAN_NAME.test(name);
 }
 
-/** The formats that all values of a column allow; none if it has no times of a day. */
+/** Returns the formats that fit all values of a column; none if it holds no times of day. */
 export function clockFormats(name: string, profile: ColumnProfile): readonly ClockFormat[] {
   const { clocks, filled, doubtful, clockNumbers: seen, isWhole, smallest, largest } = profile;
   const all = filled - doubtful;
@@ -62,10 +62,10 @@ export function clockFormats(name: string, profile: ColumnProfile): readonly Clo
   if (largest <= 24 && seen.padded !== 4) return hours(name, profile);
   if (MINUTE_NAME.test(name) && largest < 1440) return ['minutes'];
   if (SECOND_NAME.test(name) && largest < DAY_SECONDS) return ['seconds'];
-  // A clock never shows 25, but the longest day of the year has so many hours.
+  // A clock never shows 25, but the day on which DST ends has 25 hours.
   const hasLongDay = largest === 25 && smallest >= 1 && seen.padded !== 4;
   if (hasLongDay) return HOUR_NAME.test(name) ? ['counted'] : ['counted', 'hhmm'];
-  // All rows within the first hour of a day would be a strange file.
+  // It is unlikely that all rows fall within the first hour of the day.
   if (seen.pairs === all && largest < 60 && seen.padded !== 4) return ['hhmm', 'minutes'];
   if (seen.pairs === all) return ['hhmm'];
   if (seen.triples === all) {
@@ -98,7 +98,7 @@ function hours(name: string, { smallest, largest, distinct }: ColumnProfile) {
   return isSure ? (['hours'] as const) : (['hours', 'hhmm'] as const);
 }
 
-/** Reads a cell as seconds from the beginning of the day. */
+/** Parses a cell as seconds since midnight. */
 export function readClockCell(text: string, format: ClockFormat, decimal: DecimalMark): Shown {
   if (format === 'text') return readClock(text);
   const number = readNumber(text, decimal) ?? readNumber(text, decimal === '.' ? ',' : '.');

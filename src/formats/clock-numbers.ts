@@ -5,17 +5,17 @@
 const DAY_SECONDS = 86_400;
 
 export class ClockNumbers {
-  /** How many numbers allow each of the formats. */
+  /** The number of values that fit each format. */
   pairs = 0;
   triples = 0;
   dotted = 0;
   fractions = 0;
   /** The width of zero-padded numbers. */
   padded = 0;
-  /** Whether the digits behind a point can only be minutes. */
+  /** Whether the digits after the point can only be minutes. */
   hasMinutes = false;
 
-  /** Whether no number has excluded all formats. */
+  /** False once a value has ruled out all formats. */
   #isOpen = true;
 
   add(text: string, value: number): void {
@@ -43,7 +43,7 @@ export class ClockNumbers {
   }
 }
 
-/** Whether a number is a whole minute or second of a day, as far as its digits go. */
+/** Whether a fraction of a day is a whole minute or second, within the precision of its digits. */
 function isPartOfDay(value: number, digits: number): boolean {
   const minutes = value * 1440;
   const error = digits > 3 ? 720 * 10 ** -digits : 0;

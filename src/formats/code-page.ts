@@ -12,10 +12,10 @@ const DOS_WESTERN =
   'ÇüéâäàåçêëèïîìÄÅÉæÆôöòûùÿÖÜø£Ø×ƒáíóúñÑªº¿®¬½¼¡«»░▒▓│┤ÁÂÀ©╣║╗╝¢¥┐└┴┬├─┼ãÃ╚╔╩╦╠═╬¤' +
   'ðÐÊËÈıÍÎÏ┘┌█▄¦Ì▀ÓßÔÒõÕµþÞÚÛÙýÝ¯´\u00ad±‗¾¶§÷¸°¨·¹³²■\u00a0';
 
-/** Code pages that TextDecoder does not know, by their 128 characters beyond ASCII. */
+/** Code pages that TextDecoder does not support, each given as its 128 non-ASCII characters. */
 const TABLES: Readonly<Record<string, string>> = { cp850: DOS_WESTERN };
 
-/** The code pages that are tried, the likeliest first. */
+/** The candidate single-byte code pages, most likely first. */
 const SINGLE_BYTE = [
   'windows-1252',
   'windows-1251',
@@ -27,7 +27,7 @@ const SINGLE_BYTE = [
   'windows-1253',
   'windows-1254',
 ] as const;
-/** Code pages of East Asia, with letters of which every longer text has some. */
+/** East Asian code pages, each with characters that occur in any text of some length. */
 const SEVERAL_BYTES = [
   { name: 'shift_jis', letters: /[\u3041-\u30fe\u4e00-\u9fa5]/gu, part: 0.9 },
   { name: 'euc-jp', letters: /[\u3041-\u30fe]/gu, part: 0.1 },
@@ -50,10 +50,10 @@ const OTHER_NAMES: Readonly<Record<string, string>> = {
   cp950: 'big5',
 };
 
-/** The bytes around characters beyond ASCII that are enough to guess from. */
+/** The sample size for detection, in bytes of words with non-ASCII characters. */
 const CHARACTERS_MAX = 4000;
 
-/** The name as it is used here; undefined when there is no such encoding. */
+/** Returns the canonical name of an encoding, or undefined if it is unknown. */
 export function encodingNamed(name: string): string | undefined {
   const lower = name.toLowerCase().trim();
   const known = OTHER_NAMES[lower] ?? lower.replace(/^(?:cp|win)-?(125[0-8])$/, 'windows-$1');
@@ -65,7 +65,7 @@ export function encodingNamed(name: string): string | undefined {
   }
 }
 
-/** Decodes chunk by chunk. Bytes that mean nothing become U+FFFD. */
+/** Returns a streaming decoder. Invalid bytes become U+FFFD. */
 export function decoderOf(name: string): (chunk: Uint8Array, isLast: boolean) => string {
   const table = TABLES[name];
   if (table === undefined) {
@@ -79,7 +79,7 @@ export function decoderOf(name: string): (chunk: Uint8Array, isLast: boolean) =>
   };
 }
 
-/** Guesses from the words that have characters beyond ASCII. */
+/** Guesses the code page from the words that contain non-ASCII bytes. */
 export function guessCodePage(bytes: Uint8Array): string {
   const words = foreignWords(bytes);
   const several = SEVERAL_BYTES.find((encoding) => isWholly(words, encoding));
@@ -95,7 +95,7 @@ export function guessCodePage(bytes: Uint8Array): string {
   return best;
 }
 
-/** The words with characters beyond ASCII, one a line. */
+/** Returns the words that contain non-ASCII bytes, one per line. */
 function foreignWords(bytes: Uint8Array): Uint8Array {
   const found: number[] = [];
   let start = 0;
@@ -111,7 +111,7 @@ function foreignWords(bytes: Uint8Array): Uint8Array {
   return Uint8Array.from(found);
 }
 
-/** Whether nearly all characters beyond ASCII are common ones of East Asia, and its own letters. */
+/** Whether nearly all non-ASCII characters are common CJK ones, and enough fit the code page. */
 function isWholly(
   words: Uint8Array,
   { name, letters, part }: (typeof SEVERAL_BYTES)[number],
@@ -120,7 +120,7 @@ function isWholly(
   const foreign = text.match(/[^\0-\x7f]/gu)?.length ?? 0;
   const common = text.match(/[\u3041-\u30fe\u4e00-\u9fa5\uac00-\ud7a3、。]/gu)?.length ?? 0;
   if (common < 0.95 * foreign || (text.match(letters)?.length ?? 0) < part * foreign) return false;
-  // Western words have single letters of this kind, which take the next letter with them.
+  // In Western text such characters are isolated: an accented letter plus the byte after it.
   const runs = text.match(/[\u3041-\u30fe\u4e00-\u9fa5\uac00-\ud7a3]{2,}/gu)?.length ?? 0;
   return runs >= words.length / 40;
 }
@@ -136,11 +136,11 @@ const PLAUSIBILITY_RULES: readonly (readonly [number, RegExp])[] = [
   [1, /(?<=[\u0370-\u03ff])[\u03ac-\u03ce]/gu],
   [0.5, /[äöüßéèàçñáíóúåøæêôâłśżęąćńěčřžýşğıİ°µ²³€–„“”’…§±]/gu],
   [1, /°[CFK]|µ[mgslVAW]/gu],
-  // Signs within words, and letters in the other case or in rows.
+  // Symbols inside words, mixed case, and runs of accented letters.
   [-2, /(?<=\p{L})[^\p{L}\p{M}\n\0-\x7f](?=\p{L})/gu],
   [-2, /(?<=\p{Ll})[\u00c0-\u00de\u0410-\u042f]|[\u00df-\u00ff](?=\p{Lu})/gu],
   [-3, /[\u00c0-\u024f]{3}/gu],
-  // Characters that nobody types.
+  // Characters that rarely occur in real text.
   [-4, /[\ufffd\u0080-\u009f\u2500-\u25ff¤¦¬¸¨¯·‗]/gu],
 ];
 

@@ -11,7 +11,7 @@ import { mayLackDigits, readNumber } from './number-text.ts';
 import type { SampleCell } from './rows.ts';
 import { readPlainTime, readWallClockTime, type WallClockTime } from './time-text.ts';
 
-/** Texts that stand for a missing value in any column. */
+/** Strings that mean a missing value in any column. */
 const MISSING =
   /^(?:|null|\\N|\(null\)|#N\/A|#NV|#(?:DIV\/0|VALUE|REF|NUM|NULL|WERT|BEZUG|ZAHL)!|#NAME\?)$/i;
 /** Strings that mean a missing value in numeric, timestamp and boolean columns. */
@@ -21,37 +21,37 @@ const MISSING_NUMBER = /^(?:n\/?a|nan|none|nil|undefined|missing|-{1,3}|\?|\.|\*
  */
 const MISSING_WORD =
   /^(?:unavailable|unknown|no[ _]?data|not available|no reading|n\.a\.|k\.a\.|keine daten|bad(?: input)?|i\/o timeout|mm?)$/i;
-/** A number that many programs write for a missing value. */
+/** Sentinels such as -999, which many programs write for a missing value. */
 const MISSING_MARK = /^-9{2,}(?:[.,][09]+)?$/;
 const BOOLEAN = /^(?:true|false|wahr|falsch)$/i;
 const NAN = /^nan$/i;
-/** Numbers as spreadsheets show them in cells of money, shares and temperatures. */
+/** Numbers formatted by a spreadsheet as currency, percentage or temperature. */
 const QUANTITY = /^[-+(−]?(?:[€$£¥]\s?\d[\d.,'’\s]*|\d[\d.,'’\s]*(?:%|‰|°\s?[CFK]?|[€$£¥]))\)?$/;
 const INFINITE = /^[-+]?inf(?:inity)?$/i;
 const DIGITS = /^[0-9]+$/;
 /** A number whose point can only be a decimal point. */
 const DECIMAL = /^-?(?:0\.[0-9]{1,15}|[1-9][0-9]*\.(?:[0-9]{1,2}|[0-9]{4,15}))$/;
-/** A number with a point that would separate thousands if the decimal mark was a comma. */
+/** A number whose point would be a thousands separator if the decimal mark were a comma. */
 const EITHER = /^-?[1-9][0-9]{0,2}\.[0-9]{3}$/;
 const CLOCK =
   /^\d{1,2}(?::\d{2}(?::\d{2}(?:[.,]\d+)?)?|\s?h(?:\s?\d{2}(?:\s?m(?:in)?)?)?|(?=\s?[ap]))(?:\s?[ap]\.?(?:m\.?)?)?(?:\s?(?:Z|UTC|[-+]\d{2}:\d{2}))?$/i;
 /**
- * A zero before other digits: article numbers, postal codes, telephone numbers. Or one letter among
- * them, which no program writes for an exponent without a point or a sign.
+ * Codes that look like numbers: those with a leading zero (article numbers, postal codes, phone
+ * numbers), and digits around an `E`, since programs write exponents with a point or a sign.
  */
 const CODE = /^[-+]?0[0-9]|^[0-9]+E[0-9]+$/;
 const MAYBE_NUMBER = /^[-+(−–.,']?\s?[0-9０-９.,]/;
 const MAYBE_TIME = /^(?:\d{1,4}[-/. ]|\d{8}|\p{L}{2,}\.?,? (?:\p{L}{3,}\.? +)?\d)/u;
 
-/** Spreadsheets write numbers from 12 digits on with an exponent. */
+/** Spreadsheets use scientific notation for numbers with 12 or more digits. */
 const LONG_NUMBER = 1e11;
 
-/** A column with more different texts than this has no marks of missing values. */
+/** A column with more distinct strings than this is assumed to have no missing-value markers. */
 const TEXTS_MAX = 4;
 const PLAIN_TEXTS_MAX = 1000;
 
 const DAY_SECONDS = 86_400;
-/** Days as spreadsheets count them, from 1970 to 2100. */
+/** The range of spreadsheet serial dates from 1970 to 2100. */
 export const SHEET_DAYS = { from: 25_569, until: 73_051 } as const;
 
 /**
@@ -63,7 +63,7 @@ const REPEATED_MIN = 50;
 export function isMissing(text: string): boolean {
   if (text.length > 8) return false;
   const first = text.charCodeAt(0);
-  // Most cells begin with a digit or a sign, and none of these texts does.
+  // Fast path: most cells start with a digit or a sign, and no missing-value string does.
   return !(first >= PLUS && first <= NINE) && MISSING.test(text);
 }
 
@@ -84,61 +84,61 @@ export interface SourceColumn {
 
 export class ColumnProfile {
   first: SampleCell | undefined;
-  /** Cells that have a value. */
+  /** The number of cells that have a value. */
   filled = 0;
-  /** Cells that count as missing if the column is numeric. */
+  /** The number of cells that count as missing if the column is numeric. */
   doubtful = 0;
-  /** How many of the doubtful cells are `NaN`, which columns of texts do not contain. */
+  /** How many of the doubtful cells are `NaN`, which does not occur in string columns. */
   nans = 0;
   /** How many of the doubtful cells are words that are valid values in a string column. */
   words = 0;
-  /** Numbers like -999, by their first spelling. They do not count for `smallest`. */
+  /** Sentinels such as -999, each with its first spelling. They are excluded from `smallest`. */
   readonly missingMarks = new Map<number, string>();
   booleans = 0;
-  /** Numbers with a decimal point, or a decimal comma; most are the same with both. */
+  /** The number of cells that parse with each decimal mark. Most parse with both. */
   readonly numbers = { '.': 0, ',': 0 };
   /** How many of the numbers are written without a fraction. */
   readonly integers = { '.': 0, ',': 0 };
-  /** The first numbers that can have only one decimal mark, and that can have both. */
+  /** The first number that requires each decimal mark, and the first that is ambiguous. */
   readonly marks: Partial<Record<'.' | ',' | 'any', SampleCell>> = {};
   /** The largest number that is written with digits only. */
   largestPlain = 0;
-  /** Whether no number has a fraction other than zero. */
+  /** Whether all numbers have integer values. */
   isWhole = true;
-  /** Whether no whole number is written with more than its digits, as `1001.0` and `1e+05` are. */
+  /** Whether all integers are written as plain digits, unlike `1001.0` and `1e+05`. */
   isPlain = true;
-  /** The first long number of which a spreadsheet may have kept only the first digits. */
+  /** The first long number that a spreadsheet may have truncated to its leading digits. */
   shortened: SampleCell | undefined;
-  /** Whole numbers that are one more than the number before them. */
+  /** The number of integers that exceed the previous one by exactly 1. */
   steps = 0;
   smallest = Number.POSITIVE_INFINITY;
   largest = Number.NEGATIVE_INFINITY;
   codes = 0;
   times = 0;
   clocks = 0;
-  /** Times of dates without a time of the day. */
+  /** The number of dates without a time of day. */
   days = 0;
   readonly orders = new DateOrders();
-  /** What whole numbers are as dates, and all numbers as times of a day. */
+  /** Track the date formats that the integers fit, and the time-of-day formats that numbers fit. */
   readonly digits = new DigitDates();
   readonly clockNumbers = new ClockNumbers();
-  /** The first time that names no zone. */
+  /** The first timestamp without a time zone. */
   zoneless: SampleCell | undefined;
   /** Counts distinct values, except fractional numbers, which are never identifiers. */
   readonly #distinct = new DistinctCount();
   longest = 0;
-  /** Numbers with a sign for their unit, which makes texts of them. */
+  /** The number of values with a unit symbol, which makes them strings. */
   quantities = 0;
-  /** The first text that is neither number, time nor boolean. */
+  /** The first cell that is not a number, timestamp or boolean. */
   text: SampleCell | undefined;
-  /** How often each such text comes, as long as there are few. */
+  /** The frequency of each such string, as long as there are few. */
   readonly texts = new Map<string, number>();
   /** A cache of values known to be plain strings, and whether each is a number with a unit. */
   readonly #plainTexts = new Map<string, boolean>();
   #last = Number.NaN;
   /**
-   * The last cell as a local time in seconds, if it has a date and names no zone. It is undefined
-   * for all other cells.
+   * The last cell as a local time in seconds, if it has a date and no time zone; otherwise
+   * undefined.
    */
   shown: number | undefined;
 
@@ -268,7 +268,7 @@ export class ColumnProfile {
       return true;
     }
     if (INFINITE.test(text)) {
-      // It cannot be stored, but its column is one of numbers all the same.
+      // Infinity cannot be stored, but it still indicates a numeric column.
       this.numbers['.']++;
       this.numbers[',']++;
       return true;

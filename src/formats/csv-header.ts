@@ -19,7 +19,7 @@ export interface SampleRow {
 
 export interface FoundHeader {
   readonly header: SampleRow | undefined;
-  /** The first row below the names that is more than units. */
+  /** The first data row: below the header and any rows of units. */
   readonly first: SampleRow | undefined;
   /** The index of the first date column. */
   readonly timeAt: number | undefined;
@@ -27,17 +27,17 @@ export interface FoundHeader {
 
 type Kind = 'empty' | 'number' | 'time' | 'text';
 
-/** Rows, and columns of each, that are enough to know what the columns hold. */
+/** The number of rows and columns sampled to infer the column types. */
 const ROWS_TYPICAL = 40;
 const COLUMNS_TYPICAL = 64;
 
-/** Units, and the words that loggers write for the way in which values were made. */
+/** Units, and the aggregation labels that data loggers write, such as `Avg`. */
 const UNIT =
   /^(?:[[(].*[\])]|[-–%‰°]|°?[CFK]|deg(?:\.? ?[CFK])?|[kmµuMG]?(?:m|s|g|l|V|A|W|Wh|VA|var|Hz|Pa|bar|J|N|L|B|ohms?)(?:[²³23]|\/\w+[²³23]?|\^[23])?|[cm]m|hPa|ppm|ppb|psi|rpm|mph|kn|min|h|hr|d|TS|RN|Avg|Smp|Min|Max|Tot|Std|Volts?|Amps?|Watts?|Celsius|Percent|yy?\w*|mo|dy|mn|deg[TC]?|ft|mi|nmi|hh?:mm.*|yyyy.*|dd[./-].*|units?|einheit(?:en)?|text|string|double|float|int(?:eger)?|bool(?:ean)?)$/i;
-/** A row with this is no row of units, however short its other names are. */
+/** A row with such a name is never a row of units, however short its other names are. */
 const TIME_NAME = /^(?:time|timestamp|date|datum|zeit|uhrzeit|day|year)/i;
 
-/** Names of numbers that are times. */
+/** Names of numeric columns that hold timestamps. */
 const NUMBER_NAME = /time|date|datum|zeit|stamp|^ts$|^#?\s*y/i;
 
 export function findHeader(rows: readonly SampleRow[], width: number): FoundHeader {
@@ -74,9 +74,7 @@ function typicalKinds(rows: readonly SampleRow[]): readonly Kind[] {
   });
 }
 
-/**
- * Whether the cells of a row are of the same kind as those of other rows, its times all of them.
- */
+/** Whether most of a row's cells, including all timestamps, match the column types. */
 function fits({ cells }: SampleRow, kinds: readonly Kind[], width: number): boolean {
   if (cells.length < width / 3) return false;
   let same = 0;
@@ -122,7 +120,7 @@ function namesOf(cells: readonly string[]): number {
   return new Set(cells.filter((cell) => cell !== '')).size;
 }
 
-/** Whether most columns of numbers have one, so that only the time of the row can be wrong. */
+/** Whether most numeric columns hold a number, as in a data row with only a bad timestamp. */
 function hasNumbers({ cells }: SampleRow, kinds: readonly Kind[]): boolean {
   const places = [...kinds.keys()].filter((at) => kinds[at] === 'number');
   const found = places.filter((at) => kindOf(cells[at] ?? '') === 'number');

@@ -14,11 +14,11 @@ export interface CsvLayout {
   readonly quote: string;
   /** Escapes a quote. Without it, quotes are escaped by doubling. */
   readonly escape?: string;
-  /** Empty names are those of columns that are left out. */
+  /** The column names. Columns with an empty name are skipped. */
   readonly columns: readonly string[];
   /** The line number of the header, or 0 if there is none. */
   readonly headerLine: number;
-  /** The line of the first row, if lines with units and the like stand above it. */
+  /** The line number of the first data row, if lines such as units precede it. */
   readonly firstLine?: number;
   /** The index of the first date column, used to recognise total rows below the table. */
   readonly timeAt?: number;
@@ -31,7 +31,7 @@ export interface CsvLayout {
 export interface CsvHints {
   readonly separator?: string | undefined;
   readonly escape?: string | undefined;
-  /** Names for the columns of a file that has none. */
+  /** Column names for a file without a header. */
   readonly columns?: readonly string[] | undefined;
 }
 
@@ -39,24 +39,24 @@ export interface CsvHints {
 const BLANKS = ' ';
 const SEPARATORS = [',', ';', '\t', '|', BLANKS] as const;
 const SAMPLE_ROWS_MAX = 500;
-/** Lines within tables of Markdown, and of command lines. */
+/** Horizontal rules in Markdown tables and command-line output. */
 export const RULE = /^:?[-+=]{3,}:?$/;
 const ZONE_LINE =
   /time ?zone|zeitzone|fuseau|zona horaria|utc ?offset|(?:times?|zeit(?:en)?) (?:are )?in\b/i;
-/** Excel takes the separator from such a line, and does not show it. */
+/** Excel reads the separator from such a line, and hides the line. */
 const SEPARATOR_LINE = /^\uFEFF?sep=(.)\s*$/i;
 
-/** Programs write `="007"` so that Excel keeps the zeros. */
+/** Unwraps `="007"`, which programs write so that Excel keeps the leading zeros. */
 export function plainCell(text: string): string {
   return text.startsWith('="') && text.endsWith('"') ? text.slice(2, -1) : text;
 }
 
-/** Whether this is a line about the columns, which InfluxDB 2 writes above their names. */
+/** Whether the line is one of the annotations that InfluxDB 2 writes above the header. */
 export function isAnnotation(first: string | null | undefined): boolean {
   return /^#(?:datatype|group|default|constant)$/.test(first ?? '');
 }
 
-/** Returns undefined when there are no rows. `isWhole` tells that the sample is the whole file. */
+/** Returns undefined if there are no rows. `isWhole` means that the sample is the entire file. */
 export function findCsvLayout(
   sample: Uint8Array,
   isWhole: boolean,
@@ -121,8 +121,8 @@ function sampleRows(
 }
 
 /**
- * The number of columns that most rows have; of two such numbers, that of the later rows. Lines of
- * one cell are text above a table if others have more.
+ * Returns the most common column count; ties go to the later rows. Single-cell lines are treated as
+ * a preamble if other rows are wider.
  */
 function commonWidth(rows: readonly SampleRow[]): {
   readonly width: number;
@@ -142,7 +142,7 @@ function layoutOf(
 ): Pick<CsvLayout, 'columns' | 'headerLine' | 'firstLine' | 'timeAt' | 'zone'> {
   const { header, first, timeAt } = findHeader(rows, width);
   if (header === undefined) return { columns: [], headerLine: 0 };
-  // The names may have a mark of a comment before them.
+  // The header may start with a comment marker.
   const cells = header.cells.map((cell, at) => (at === 0 ? cell.replace(/^#\s*(?=.)/, '') : cell));
   const body = first === undefined ? [] : rows.filter(({ line }) => line >= first.line);
   const above = rows.filter(({ line }) => line < header.line).map((row) => row.cells.join(' '));
@@ -158,13 +158,13 @@ function layoutOf(
   };
 }
 
-/** Gives every column a name of its own, but for those that are empty throughout. */
+/** Gives every column a unique name, except unnamed columns that are entirely empty. */
 function columnNames(
   cells: readonly string[],
   rows: readonly SampleRow[],
   commonWidth: number,
 ): readonly string[] {
-  // A few rows with more values than names have a separator within a value.
+  // A few rows with more values than names indicate a separator inside a value.
   const width = Math.max(cells.length, commonWidth);
   const names = Array.from({ length: width }, (_, at) => {
     const name = (cells[at] ?? '').replace(/\s+/g, ' ').normalize('NFC');

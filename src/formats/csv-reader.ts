@@ -24,13 +24,13 @@ import { CSV_COLUMNS_MAX, CSV_ROW_BYTES_MAX } from '../base/limits/formats.ts';
 /** The CSV dialect. Separator, quote and escape are one character each. */
 export interface CsvFormat {
   readonly separator: string;
-  /** Begins and ends fields that hold special characters. Two of them stand for one. */
+  /** Encloses fields that contain special characters. A doubled quote is a literal quote. */
   readonly quote?: string;
   /** Escapes the next character, inside and outside quotes. */
   readonly escape?: string;
-  /** A field with this text has no value. */
+  /** A field equal to this string is NULL. */
   readonly nullMarker?: string;
-  /** Whether spaces and tabs around a value are left out, also within its quotes. */
+  /** Whether to trim spaces and tabs around a value, even inside its quotes. */
   readonly trims?: boolean;
 }
 
@@ -39,7 +39,7 @@ const NEWLINE = 0x0a;
 const RETURN = 0x0d;
 const SPACE = 0x20;
 const BYTE_ORDER_MARK = [0xef, 0xbb, 0xbf];
-/** Bytes from this one on are parts of longer characters. */
+/** Bytes from this value upwards belong to multi-byte characters. */
 const BEYOND_ASCII = 0x80;
 
 const TOO_LONG = `The row is longer than ${CSV_ROW_BYTES_MAX / 1024 / 1024} MB.`;
@@ -58,13 +58,13 @@ export class CsvReader {
   /** Holds the fields of the row until the next call of `add` or `next`. */
   bytes = new Uint8Array(128 * 1024);
   starts = new Int32Array(64);
-  /** Less than the start where the field is the null marker. */
+  /** A field's end is less than its start if the field is the null marker. */
   ends = new Int32Array(64);
   fields = 0;
-  /** The numbers, from 1, of the first and the last line of the row. */
+  /** The 1-based numbers of the row's first and last line. */
   line = 0;
   lastLine = 0;
-  /** The reason why the row cannot be read, as a sentence. Its fields are undefined then. */
+  /** The error message if the row is malformed, in which case its fields are undefined. */
   fault: string | undefined;
 
   readonly #separator: Uint8Array;
@@ -72,7 +72,7 @@ export class CsvReader {
   readonly #escape: Uint8Array;
   readonly #nullMarker: Uint8Array | undefined;
   readonly #trims: boolean;
-  /** 1 for each byte at which a field without quotes may end, or has to be looked at closely. */
+  /** 1 for each byte that may end an unquoted field or needs special handling. */
   readonly #plainStops: Uint8Array;
   readonly #quotedStops: Uint8Array;
   /** 1 for each byte that needs special handling at the start of a field. */
@@ -81,21 +81,21 @@ export class CsvReader {
   /** The read position, and the end of the buffered bytes. */
   #at = 0;
   #until = 0;
-  /** Bytes from #at on that are needed before reading is tried again. */
+  /** The number of bytes from #at that must be buffered before parsing is retried. */
   #bytesNeeded = BYTE_ORDER_MARK.length;
   #bytesBefore = 0;
   #hasEnded = false;
   #isSkipping = false;
-  /** Line breaks within the row. */
+  /** The number of line breaks inside the row. */
   #breaks = 0;
   #isAscii = true;
   /** The row's start offset, and its lazily decoded text. */
   #start = 0;
   #text: string | undefined;
-  /** Numbers of the fields with escaped characters; those in quotes as their complements. */
+  /** The indexes of the fields with escapes. Quoted fields are stored as bitwise complements. */
   readonly #escaped: number[] = [];
 
-  /** `linesBefore` counts the lines before the first byte, where reading begins within a file. */
+  /** `linesBefore` is the number of preceding lines, if reading starts in the middle of a file. */
   constructor(format: CsvFormat, linesBefore = 0) {
     this.#separator = encoder.encode(format.separator);
     this.#quote = encoder.encode(format.quote ?? '');
@@ -111,12 +111,12 @@ export class CsvReader {
     if (this.#trims) this.#openings[SPACE] = this.#openings[TAB] = 1;
   }
 
-  /** The number of bytes of the file up to the end of the row. */
+  /** The file offset of the end of the row. */
   get position(): number {
     return this.#bytesBefore + this.#at;
   }
 
-  /** Takes the next bytes of the file, which the caller may change afterwards. */
+  /** Appends the next chunk. It is copied, so the caller may reuse it. */
   add(chunk: Uint8Array): void {
     // One more byte is needed for the line break that ends the last line.
     if (this.#until + chunk.length >= this.bytes.length) this.#makeSpace(chunk.length + 1);
@@ -129,7 +129,7 @@ export class CsvReader {
     this.#hasEnded = true;
   }
 
-  /** Reads the next row. Returns false when the row is not complete yet, or there is none. */
+  /** Reads the next row. Returns false if the row is incomplete or the input is exhausted. */
   next(): boolean {
     this.fault = undefined;
     for (;;) {
@@ -160,7 +160,7 @@ export class CsvReader {
     return this.ends[field]! < this.starts[field]!;
   }
 
-  /** The text of a field; empty if it is the null marker. */
+  /** Returns a field as a string, which is empty for the null marker. */
   text(field: number): string {
     const start = this.starts[field]!;
     const end = this.ends[field]!;
@@ -187,7 +187,7 @@ export class CsvReader {
     }
   }
 
-  /** Waits for more of an unfinished row, or gives it up if it is too long. */
+  /** Waits for more input to complete the row, or skips the row if it is too long. */
   #waitOrSkip(): void {
     const has = this.#until - this.#at;
     this.#bytesNeeded = Math.min(2 * has, CSV_ROW_BYTES_MAX) + 1;
@@ -216,7 +216,7 @@ export class CsvReader {
     bytes[this.#until] = NEWLINE;
     while (!isBreak(bytes[this.#at]!)) this.#at++;
     const end = this.#endOfLine(this.#at);
-    // A CR is kept until it is known whether a LF follows.
+    // Keep a trailing CR until it is known whether an LF follows.
     this.#bytesNeeded = this.#until - this.#at + 1;
     if (end === UNFINISHED) return UNFINISHED;
     this.#isSkipping = false;
@@ -334,7 +334,7 @@ export class CsvReader {
     }
   }
 
-  /** Passes over a byte, or a line break, that belongs to the text of a field. */
+  /** Advances past a byte or line break that is part of a field's value. */
   #pass(at: number): number {
     const byte = this.bytes[at]!;
     if (byte >= BEYOND_ASCII) this.#isAscii = false;
@@ -352,7 +352,7 @@ export class CsvReader {
       return this.bytes[at] === RETURN && this.bytes[next] === NEWLINE ? next + 1 : next;
     }
     if (this.#hasEnded) return this.#until;
-    // It is not known yet whether a LF follows the CR.
+    // It is not yet known whether an LF follows the CR.
     return next === this.#until && this.bytes[at] === NEWLINE ? next : UNFINISHED;
   }
 
@@ -376,7 +376,7 @@ export class CsvReader {
     return true;
   }
 
-  /** Checks the row that ends here, and gives its fields their final texts. */
+  /** Validates the completed row, then unescapes and trims its fields and marks nulls. */
   #finish(start: number): void {
     if (this.#at - start > CSV_ROW_BYTES_MAX) this.fault ??= TOO_LONG;
     if (!this.#isAscii && !isText(this.bytes.subarray(start, this.#at))) this.fault ??= NO_TEXT;
@@ -427,7 +427,7 @@ export class CsvReader {
 
 const BREAKS = [[NEWLINE], [RETURN]];
 
-/** A table with 1 for the first bytes of these texts, for line breaks, and beyond ASCII. */
+/** Builds a lookup table with 1 for the tokens' first bytes, line breaks and non-ASCII bytes. */
 function stopsAt(...tokens: readonly Uint8Array[]): Uint8Array {
   const stops = new Uint8Array(256).fill(1, BEYOND_ASCII);
   for (const [first] of [...tokens, ...BREAKS]) if (first !== undefined) stops[first] = 1;

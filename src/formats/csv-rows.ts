@@ -14,9 +14,9 @@ import { InfluxTables } from './influx-tables.ts';
 import type { RowReader, SourceRow } from './rows.ts';
 import { withoutRunsOfBlanks } from './runs-of-blanks.ts';
 
-/** Lines around a table that was copied from a chat or from Markdown. */
+/** Code fences around a table that was copied from a chat or from Markdown. */
 const FENCE = /^```/;
-/** What stands below a table in the place of a date, and lines of a single cell that end a file. */
+/** Labels that replace the date in a totals row. FOOTER matches single-cell trailer lines. */
 const TOTAL =
   /^(?:(?:grand |sub)?total|sum(?:me)?|(?:gesamt|zwischen)(?:summe)?|insgesamt|average|avg|mean|mittel(?:wert)?|durchschnitt|moyenne|somme|media|min(?:imum)?|max(?:imum)?|count|anzahl|std(?:ev)?)\W*$/i;
 const FOOTER = /^(?:\(?\d+ rows?(?: in set)?\b.*|(?:end|ende|eof|fin)\b[\w ]*[.]?|[*=_-]{3,}.*)$/i;
@@ -81,7 +81,7 @@ export class CsvRows implements RowReader {
     return cells;
   }
 
-  /** Only files of this program distinguish an empty text from none, by its quotes. */
+  /** Only Tessera's own files distinguish an empty string from NULL, by quoting it. */
   #isEmptyText(field: number): boolean {
     const { bytes, starts } = this.#reader;
     return this.#layout.isExact === true && bytes[starts[field]! - 1] === this.#quote;
@@ -102,7 +102,7 @@ export class CsvRows implements RowReader {
     );
   }
 
-  /** Whether the row sums up others: it has a word for that, and no date. */
+  /** Whether this is a totals row: it has a label such as `Total`, and no date. */
   #isTotal(cells: readonly (string | null)[]): boolean {
     const { timeAt } = this.#layout;
     if (timeAt === undefined) return false;

@@ -14,19 +14,19 @@ export const DATE_ORDERS = ['dmy', 'mdy', 'ymd'] as const;
 const NUMBERS = /^(\d{1,2})([-/.])(\d{1,2})\2(\d{4}|\d{2})(?!\d)/;
 
 export class DateOrders {
-  /** The first date that reads differently in another order. */
+  /** The first date whose meaning depends on the order. */
   first: SampleCell | undefined;
   /** The first date that excludes each order. */
   readonly excluding: Partial<Record<DateOrder, SampleCell>> = {};
   readonly #firstParts = new Set<string>();
   readonly #lastParts = new Set<string>();
 
-  /** Returns an order in which the date can be read; undefined if none matters. */
+  /** Returns an order in which the date is valid, or undefined if the order does not matter. */
   add(text: string, line: number): DateOrder | undefined {
     const [, first = '', separator, second = '', third = ''] = NUMBERS.exec(text) ?? [];
     if (first === '') return undefined;
     const isShort = third.length === 2;
-    // The second of February is the same either way, if its year is known.
+    // A date such as 02/02 is the same in either order, provided that the year is unambiguous.
     if (first === second && !isShort) return separator === '.' ? 'dmy' : undefined;
     const place = { line, text };
     this.first ??= place;
@@ -36,7 +36,7 @@ export class DateOrders {
     }
     const allows: Readonly<Record<DateOrder, boolean>> = {
       dmy: isDay(first) && isMonth(second),
-      // With points, the day is always first.
+      // With dots, the day always comes first.
       mdy: separator !== '.' && isMonth(first) && isDay(second),
       ymd: separator !== '.' && isShort && isMonth(second) && isDay(third),
     };
@@ -46,7 +46,7 @@ export class DateOrders {
     return allowed;
   }
 
-  /** The orders that all dates allow. */
+  /** The orders that fit all dates. */
   get possible(): readonly DateOrder[] {
     const left = DATE_ORDERS.filter((order) => this.excluding[order] === undefined);
     if (!left.includes('ymd') || left.length === 1) return left;
@@ -56,22 +56,22 @@ export class DateOrders {
   }
 }
 
-/** Ways to read digits as a date: all four digits of the year first, or an order of pairs. */
+/** The formats of a digits-only date: a four-digit year first, or an order of digit pairs. */
 export type DigitsForm = 'iso' | DateOrder;
 const DIGITS_FORMS: readonly DigitsForm[] = ['iso', 'ymd', 'dmy', 'mdy'];
 
-/** The digits of a date and those of a clock, by their number. */
+/** Digits-only dates with an optional time of day, distinguished by their length. */
 const LONG = /^((?:19|20)\d\d)(\d\d)(\d\d)(\d{2}|\d{4}|\d{6}|\d{9})?$/;
 const SHORT = /^(\d\d)(\d\d)(\d\d)(\d{4}|\d{6})?$/;
 const YEAR_LAST = /^(\d\d)(\d\d)((?:19|20)\d\d)$/;
 
-/** The forms that all numbers of a column allow. */
+/** Tracks the digits-only date formats that fit all numbers of a column. */
 export class DigitDates {
   forms: readonly DigitsForm[] = DIGITS_FORMS;
-  /** Whether none of them has a time of the day. */
+  /** Whether no value has a time of day. */
   isDays = true;
 
-  /** Returns the local time that the digits mean if they begin with all four of a year. */
+  /** Adds a value. Returns its local time if it starts with a four-digit year. */
   add(text: string): number | undefined {
     if (this.forms.length === 0) return undefined;
     this.forms = text.length < 6 ? [] : this.forms.filter((form) => this.#allows(form, text));

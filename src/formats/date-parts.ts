@@ -10,7 +10,7 @@ const PART_NAMES: Readonly<Record<DatePart | 'year', RegExp>> = {
   month: /^(?:MM|mo|mon|month|monat|mois|mes|mese|maand|m[åa]ned)$/i,
   day: /^(?:dd|dy|day|tag|jour|d[ií]a|giorno|dag)$/i,
   dayOfYear: /^(?:doy|jday|jd|yday|julian(?:[ _]day)?|day[ _]?of[ _]?year)$/i,
-  // Columns that differ in letter case only get a number: `MM` for months, `mm` for minutes.
+  // Names that differ only in case get a suffix: after `MM` (month), `mm` (minute) is `mm_2`.
   minute: /^(?:mi|mn|min|minutes?|minuten?|mm_2)$/i,
   second: /^(?:ss|sec|seconds?|sekunden?|secondes?)$/i,
 };

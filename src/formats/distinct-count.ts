@@ -10,12 +10,12 @@ const KEPT_MAX = 4096;
 
 export class DistinctCount {
   readonly #kept = new Set<number>();
-  /** Hashes are kept that have no bit in common with this number. */
+  /** A hash is kept only if it has none of these bits set. */
   #mask = 0;
   #last = '';
 
   add(text: string): void {
-    // Files that are sorted by a column repeat its texts.
+    // Fast path: a file that is sorted by this column has runs of equal values.
     if (text === this.#last) return;
     this.#last = text;
     const hash = hashOf(text);
@@ -34,7 +34,7 @@ export class DistinctCount {
   }
 }
 
-/** FNV-1a over the characters, with the last bits mixed, by which hashes are kept or not. */
+/** FNV-1a with a final mixing step, because the low bits decide which hashes are kept. */
 function hashOf(text: string): number {
   let hash = 0x811c9dc5;
   for (let at = 0; at < text.length; at++) {

@@ -19,13 +19,13 @@ const OTHER_FILES: readonly (readonly [string, string])[] = [
   ['\x89PNG', 'a picture'],
   ['\xff\xd8\xff', 'a picture'],
 ];
-/** Programs write such tables and call them workbooks, which Excel then opens. */
+/** Some programs export HTML or XML tables as "workbooks", because Excel opens them. */
 const MARKUP = /^(?:\xef\xbb\xbf)?\s*<(?:!doctype|html|table|\?xml)\b/i;
 
 const LINES_EXTENSIONS = ['lp', 'line', 'lines', 'influx'];
 const LINE_POINT = /^[^\s,=]+(?:,[^\s=,]+=(?:\\.|[^\s,])+)*[ \t]+[^\s=,]+=(?:"|[-+\w.]+)/;
 const JSON_START = /^(?:\{\s*(?:"|$|\})|\[\s*(?:[{[]|$))/;
-/** `influx_inspect export` writes how the database is made above the points. */
+/** `influx_inspect export` writes CREATE DATABASE statements before the points. */
 const COMMENT = /^(?:#|\/\/|```|CREATE DATABASE )/;
 const LOOKED_AT_MAX = 64 * 1024;
 
@@ -45,7 +45,7 @@ function startOf(head: Uint8Array): string {
   return String.fromCharCode(...head.subarray(0, 64));
 }
 
-/** The kind of a text file, by its beginning in UTF-8. */
+/** Detects the format of a text file from its name and a UTF-8 sample of its start. */
 export function textKind(name: string, sample: Uint8Array): Exclude<FileKind, 'parquet'> {
   const extension = /\.(\w+)(?:\.gz)?$/i.exec(name)?.[1]?.toLowerCase() ?? '';
   if (LINES_EXTENSIONS.includes(extension)) return 'lines';

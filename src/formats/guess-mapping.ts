@@ -38,7 +38,7 @@ import type { KeptRow } from './table-profile.ts';
 import type { DateOrder } from './time-text.ts';
 import { unclearZoneIn, zoneIn } from './zone-name.ts';
 
-/** A column of a table that exists. */
+/** A column of an existing table. */
 export interface TableColumn {
   readonly name: string;
   readonly isDimension: boolean;
@@ -48,49 +48,47 @@ export interface TableColumn {
 export interface MappingHints {
   readonly time: TimeHints;
   readonly decimal?: DecimalMark | undefined;
-  /** Columns, by their names in the file; and dimensions with the same value in all rows. */
+  /** Dimension columns, by their names in the file, and dimensions with a constant value. */
   readonly dimensions: Readonly<Record<string, NamedOrFixed>>;
   readonly measures: Readonly<Record<string, StoredType | undefined>>;
   readonly skipped: readonly string[];
   readonly measureName?: string | undefined;
-  /** Texts that stand for no value, such as `-999` or `unavailable`. */
+  /** Strings that mean a missing value, such as `-999` or `unavailable`. */
   readonly missing?: readonly string[] | undefined;
 }
 
 export interface GuessedFrom {
   readonly columns: readonly SourceColumn[];
-  /** The rows that a TableProfile has kept, by which the times of whole series are checked. */
+  /** The sample rows kept by a TableProfile, used to check the timestamps of whole series. */
   readonly rows?: readonly KeptRow[];
-  /** The zone that lines above the table say. */
+  /** The time zone stated in the lines above the header. */
   readonly zone?: string | undefined;
-  /** What separates the values of the file; empty if nothing does. */
+  /** The file's field separator; empty if it has none. */
   readonly separator: string;
   readonly table: readonly TableColumn[];
-  /** The measure name of all records, unless a column has it. */
+  /** The measure name of all records, unless a column provides it. */
   readonly measureName: string;
   readonly hints: MappingHints;
-  /**
-   * Whether the file itself says which cells have no value, so that `NULL` and spaces are texts.
-   */
+  /** Whether the file marks nulls explicitly, so that `NULL` and spaces are ordinary strings. */
   readonly isExact?: boolean;
 }
 
 export type Guess = { readonly mapping: Mapping } | { readonly questions: readonly Question[] };
 
 const MEASURE_NAME = 'measure_name';
-/** Columns that InfluxDB 2 adds to every answer. */
+/** Columns that InfluxDB 2 adds to every query result. */
 const INFLUX_OWN = ['result', 'table', '_start', '_stop'];
 const INFLUX_MEASURE_NAME = '_measurement';
 const IDENTIFIER =
   /(?:^|[ _-])(?:id|nr|no|code|key|serial|channel|kanal|station|sensor|device|node|probe)$|[a-z]I[dD]$/i;
-/** Columns that have the number of each row, if every number is one more than the one before. */
+/** Names of columns that are row counters if their values increase by 1. */
 const COUNTER = /^(?:no|nr|num(?:ber)?|nummer|id|index|idx|row|obs|lfd\.? ?nr|rec(?:ord)?)\.?$/i;
 /**
- * First columns without a name, as this program, pandas and its Parquet files call them. Most have
- * the numbers of the rows, which pandas and R write unless they are told not to.
+ * The names that Tessera, pandas and pandas' Parquet files give to an unnamed first column. It
+ * usually holds row numbers, which pandas and R write by default.
  */
 const NAMELESS = /^(?:column_1|unnamed: \d+(?:\.\d+)?|__index_level_\d+__)$/i;
-/** Texts that change with time, and belong to no name of a series. */
+/** Names of string columns that change over time, and so do not identify a series. */
 const REMARK =
   /^(?:state|status|zustand|mode|message|msg|notes?|comments?|remarks?|bemerkung|kommentar|description|text|error|event|level)$/i;
 const NAME_LENGTH_MAX = 100;
@@ -121,7 +119,7 @@ export function guessMapping(from: GuessedFrom): Guess {
   const times = columns.find(({ name }) => name === time.column)?.profile;
   const context = { ...from, count: times?.moments ?? 0, decimal, order, time };
   let { dimensions, measures } = assignRoles(others, context);
-  // Only names tell rows of the same time apart, even if each comes once.
+  // Only strings can distinguish rows with the same timestamp, even if each string occurs once.
   if (dimensions.size === 0 && time.clock === undefined && times?.differs === false) {
     ({ dimensions, measures } = assignRoles(others, { ...context, isOnce: true }));
   }
@@ -131,7 +129,7 @@ export function guessMapping(from: GuessedFrom): Guess {
   const fixed = { value: hints.measureName ?? from.measureName };
   const measureName = hints.measureName === undefined && own !== undefined ? own : fixed;
   if (measures.size === 0) measureLastText(dimensions, measures, from);
-  // A record needs a dimension. Lines of line protocol without tags get the same one.
+  // A record needs a dimension. This is the one that line protocol points without tags get.
   if (dimensions.size === 0) dimensions.set('_measurement', fixed);
   const mapping = {
     time,
@@ -147,7 +145,7 @@ export function guessMapping(from: GuessedFrom): Guess {
   return { mapping: found ? { ...mapping, time: { ...time, repeated: found } } : mapping };
 }
 
-/** The order of dates that somebody has said, which holds for all columns. */
+/** Returns the date order that the user specified, which applies to all columns. */
 function hintedOrder({ time: { format } }: MappingHints): DateOrder | undefined {
   return format === 'dmy' || format === 'mdy' || format === 'ymd' ? format : undefined;
 }
@@ -156,7 +154,7 @@ function timeColumns({ column, clock, parts = {} }: TimeColumn): readonly string
   return [column, ...(clock === undefined ? [] : [clock]), ...Object.values(parts)];
 }
 
-/** A record needs a value, too: in a list of states the last column says what happened. */
+/** A record needs a measure. In a log of states, the last string column holds the state. */
 function measureLastText(
   dimensions: Map<string, DimensionColumn>,
   measures: Map<string, MeasureColumn>,
@@ -173,12 +171,12 @@ function measureLastText(
 }
 
 interface RoleContext extends GuessedFrom {
-  /** How many rows there are. */
+  /** The number of rows. */
   readonly count: number;
   readonly decimal: DecimalMark;
   readonly order: DateOrder | undefined;
   readonly time: TimeColumn;
-  /** Whether texts that hardly repeat are dimensions, too. */
+  /** Whether high-cardinality strings also become dimensions. */
   readonly isOnce?: boolean;
 }
 
@@ -257,11 +255,11 @@ function roleOf(
   if (lower.startsWith(SINGLE_MEASURE)) {
     return { name: lower, type: lower.slice(SINGLE_MEASURE.length) as StoredType };
   }
-  // In a file that says what it holds, `none` and `-` are texts.
+  // In a file with explicit nulls, `none` and `-` are ordinary strings.
   const empty = by.isExact ? profile.nans : profile.doubtful - profile.words;
   if (profile.filled === empty) return undefined;
   if (isRowNumber(name, profile)) return undefined;
-  // A time of an unknown zone would be wrong by hours, and its text is not.
+  // Store it as a string: a timestamp in an unknown time zone could be off by hours.
   const isUnclear = by.time.zone === undefined && unclearZoneIn(name) !== undefined;
   if (type === 'timestamp' && isUnclear && lacksZone({ format: 'iso' }, profile)) {
     return { name: stored, type: 'varchar' };
@@ -286,8 +284,8 @@ function isDimension(
 }
 
 /**
- * Whether a column has ids that are written as numbers are: pandas makes `1001.0` of them once a
- * cell of the column is empty, and R writes `1e+05`.
+ * Whether a column holds integer ids in floating-point notation. pandas writes `1001.0` if any cell
+ * of the column is empty, and R writes `1e+05`.
  */
 function isNumberedId(name: string, profile: ColumnProfile, mark: DecimalMark): boolean {
   const { isWhole, isPlain, shortened } = profile;
@@ -295,15 +293,13 @@ function isNumberedId(name: string, profile: ColumnProfile, mark: DecimalMark): 
   return ['bigint', 'double'].includes(guessType(profile, mark).type);
 }
 
-/**
- * Whether the column has the numbers of the rows, perhaps of several tables or of some rows only.
- */
+/** Whether the column holds row numbers, possibly of concatenated or filtered tables. */
 function isRowNumber(name: string, profile: ColumnProfile): boolean {
   const { isWhole, smallest, filled, steps, differs } = profile;
   return NAMELESS.test(name) && isWhole && smallest >= 0 && (differs || steps > 0.9 * filled);
 }
 
-/** How times are written in a column of them, if these are not those of the rows. */
+/** Returns the format and time zone of a timestamp measure, as opposed to the time column. */
 function timeStyle(
   { name, profile }: SourceColumn,
   type: StoredType,
@@ -319,8 +315,8 @@ function timeStyle(
 }
 
 /**
- * `SELECT *` gives the dimensions, then `measure_name` and `time`, then the measures. So a column
- * before these is a dimension, even if few series have it.
+ * `SELECT *` returns the dimensions, then `measure_name` and `time`, then the measures. Any earlier
+ * column is therefore a dimension, even if few series have it.
  */
 function isBeforeMeasureName(name: string, { columns }: RoleContext): boolean {
   const names = columns.map((column) => column.name.toLowerCase());
@@ -328,14 +324,14 @@ function isBeforeMeasureName(name: string, { columns }: RoleContext): boolean {
   return names[at + 1] === 'time' && names.indexOf(name.toLowerCase()) < at;
 }
 
-/** The name without what Timestream refuses in names. */
+/** Sanitises a name: replaces characters and escapes prefixes that Timestream rejects. */
 function storableName(name: string): string {
   // biome-ignore lint/suspicious/noControlCharactersInRegex: names must not contain these characters
   const plain = name.replace(/[":\u0000-\u001f\u2028\u2029]/g, '_');
   return /^(?:ts_|measure_value|measure_name|time$)/.test(plain) ? `_${plain}` : plain;
 }
 
-/** Texts like `45%` would be dimensions, so that each value began a series of its own. */
+/** Asks about values such as `45%`, which would become dimensions with one series per value. */
 function unitQuestions(
   columns: readonly SourceColumn[],
   { hints, table, isExact = false }: GuessedFrom,
@@ -355,7 +351,7 @@ function unitQuestions(
   });
 }
 
-/** Dates beside those of the rows whose days can be months. */
+/** Asks about timestamp measures in which the order of day and month is ambiguous. */
 function orderQuestions(
   columns: readonly SourceColumn[],
   { hints }: GuessedFrom,
@@ -419,7 +415,7 @@ function shortenedNames(
   }));
 }
 
-/** The rows of a file that is one JSON object with a list of them, as many services answer. */
+/** Detects a file that is one JSON object with the rows in an array, as many APIs return. */
 function listedRows(columns: readonly SourceColumn[]): Question | undefined {
   const lists = columns.filter(({ profile }) => {
     return profile.filled === 1 && profile.text?.text.startsWith('[{');
@@ -445,7 +441,7 @@ function isMeasureName(name: string, { columns }: GuessedFrom): boolean {
   return name.toLowerCase() === (isInflux(columns) ? INFLUX_MEASURE_NAME : MEASURE_NAME);
 }
 
-/** Whether InfluxDB 2 gives a column for a tag, which tables of other series may lack. */
+/** Whether the column is an InfluxDB 2 tag, which the tables of other series may lack. */
 function isInfluxTag(lower: string, { columns, hints }: GuessedFrom): boolean {
   const isPlain =
     isInflux(columns) &&

@@ -18,7 +18,7 @@ import { unclearZoneIn, zoneIn } from './zone-name.ts';
 export interface TimeHints {
   readonly column?: string | undefined;
   readonly format?: TimeFormat | undefined;
-  /** How the column with the time of the day is written, if there is one. */
+  /** The format of the time-of-day column, if there is one. */
   readonly clockFormat?: ClockFormat | undefined;
   readonly zone?: string | undefined;
   readonly repeated?: RepeatedHour | undefined;
@@ -26,21 +26,21 @@ export interface TimeHints {
 
 export interface TimeContext {
   readonly hints: TimeHints;
-  /** The order of day and month that a column of the file shows. */
+  /** The order of day and month, as inferred from any column of the file. */
   readonly order: DateOrder | undefined;
-  /** The zone that lines above the table say. */
+  /** The time zone stated in the lines above the header. */
   readonly zone: string | undefined;
 }
 
-/** Names of such columns, the most certain ones first. */
+/** Names of time columns, most reliable first. */
 const NAMES = [
   /^(?:_?time|timestamp|ts|date[ _/-]?time|zeit(?:stempel|punkt)?|datum\/(?:uhr)?zeit)$/i,
   /^(?:date|datum|day|tag|(?:event|measure|sample|log|local|mess)[ _-]?(?:time|zeit))$/i,
   /time|date|datum|zeit|stamp|(?:created|recorded|measured|observed)/i,
 ];
-/** What stands behind the name in the same cell: a unit or a zone. */
+/** A suffix after a column name: a unit or a time zone. */
 const BEHIND_NAME = /\s*(?:[([,].*|[ _](?:utc|gmt|local)\b.*)$/i;
-/** Formats of numbers that mean something else in most columns. */
+/** Numeric formats that need a time-like column name, since such numbers are rarely timestamps. */
 const NEEDS_NAME: readonly (TimeFormat | 'open')[] = ['s', 'excel', 'dmy', 'mdy', 'ymd', 'open'];
 
 interface Candidate {
@@ -93,7 +93,7 @@ function named(columns: readonly SourceColumn[], context: TimeContext): Candidat
   if (column === undefined) return timeQuestion(`There is no column ${hints.column}.`, columns);
   const format = hints.format ?? guessTimeFormat(column.profile, context.order);
   if (format !== undefined) return { column, format, score: 0 };
-  // A column with the time of the day belongs to one with dates.
+  // If the user named a time-of-day column, find the date column that it belongs to.
   const dates = clockFormats(column.name, column.profile).length > 0 && best(columns, context);
   return dates && !('why' in dates) ? dates : unreadable(column);
 }
@@ -105,7 +105,7 @@ function best(columns: readonly SourceColumn[], { order }: TimeContext): Candida
     const isText = column.profile.times > 0;
     const needsName = !isText && NEEDS_NAME.includes(format ?? 'open');
     if (format === undefined || (rank === NAMES.length && needsName)) return [];
-    // Times in a known zone say more than times of an unnamed place.
+    // Prefer timestamps in a known time zone to those in an unspecified local one.
     const isUnclear = unclearZoneIn(column.name) !== undefined;
     const score = 2 * (NAMES.length - rank) + (isText ? 1 : 0) - (isUnclear ? 0.5 : 0);
     return [{ column, format, score }];
@@ -155,7 +155,7 @@ function dateQuestion({ name, profile }: SourceColumn): Question {
   return { about: 'dates', column: name, place: orders.first ?? first, why, choices };
 }
 
-/** Whether the column has only dates, so that another one may have the time of the day. */
+/** Whether the column holds only dates, so that another column may hold the time of day. */
 function hasOnlyDays(profile: ColumnProfile, format: TimeFormat): boolean {
   const { times, days, isWhole, digits } = profile;
   if (times > 0) return days === times;
@@ -163,7 +163,7 @@ function hasOnlyDays(profile: ColumnProfile, format: TimeFormat): boolean {
   return digits.forms.length > 0 && digits.isDays;
 }
 
-/** Only a zone says which day has 25 hours, and which one 23. */
+/** Asks for the time zone, which determines the days that have 23 or 25 hours. */
 function countedQuestion({ name, profile }: SourceColumn, { clock }: Clock): Question {
   const why = `Column ${clock} counts from midnight, and which day has an hour less or more depends on the zone.`;
   return { about: 'zone', column: name, place: profile.zoneless, why, choices: [] };
@@ -171,7 +171,7 @@ function countedQuestion({ name, profile }: SourceColumn, { clock }: Clock): Que
 
 type Clock = Pick<TimeColumn, 'clock' | 'clockFormat'>;
 
-/** The column that has the time of the day beside a column of dates. */
+/** Finds the time-of-day column that accompanies a date column. */
 function clockOf(columns: readonly SourceColumn[], hints: TimeHints): Clock | Question | undefined {
   const isNamed = ({ name }: SourceColumn) => name.toLowerCase() === hints.column?.toLowerCase();
   const found = columns.flatMap((column) => {
@@ -217,9 +217,7 @@ function clockQuestion({ name, profile }: SourceColumn, choices: readonly ClockF
   return { about: 'place', column: name, place, why, choices: ['measure', 'left out'] };
 }
 
-/**
- * The zone of times that name none; undefined if nothing says it, or a question if it is unclear.
- */
+/** Returns the default time zone: undefined if none is stated, or a question if it is ambiguous. */
 function zoneOf(
   names: readonly (string | undefined)[],
   { hints, zone: ofFile }: TimeContext,

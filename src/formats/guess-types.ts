@@ -15,9 +15,9 @@ import type { DateOrder } from './time-text.ts';
 /** An ambiguity in the file, with an example and the choices that resolve it. */
 export interface Question {
   /**
-   * `place` is what a column becomes, `clock` how the time of the day is written, and `repeated`
-   * which of two equal times is meant when clocks were put back. `zone` has no choices, as there
-   * are many. `columns` has none either, and a sentence that says it all.
+   * `place` asks for a column's role, `clock` for the time-of-day format, and `repeated` for the
+   * occurrence of an ambiguous time when DST ends. `zone` lists no choices, because there are too
+   * many. `columns` has none either; its message is self-contained.
    */
   readonly about:
     | 'decimal'
@@ -30,14 +30,14 @@ export interface Question {
     | 'zone';
   readonly column: string;
   readonly place: SampleCell | undefined;
-  /** A sentence. */
+  /** The explanation shown to the user. */
   readonly why: string;
   readonly choices: readonly string[];
 }
 
 export interface GuessedType {
   readonly type: StoredType;
-  /** How times are written, in a column of them. */
+  /** The timestamp format, for a timestamp column. */
   readonly format: TimeFormat | 'open';
 }
 
@@ -46,7 +46,7 @@ function isMost(count: number, { filled, doubtful }: ColumnProfile): boolean {
   return count > 0 && count >= 2 * (filled - doubtful - count);
 }
 
-/** The decimal mark that most columns show; undefined if they can have either. */
+/** Returns the decimal mark that most columns use, or undefined if it is ambiguous. */
 export function guessDecimalMark(
   columns: readonly ColumnProfile[],
   separator: string,
@@ -61,19 +61,19 @@ export function guessDecimalMark(
   const isOpen = columns.some(
     (profile) => profile.marks.any && isMost(profile.numbers['.'], profile),
   );
-  // Where commas separate the values, points separate the decimals.
+  // A comma-separated file is assumed to use decimal points.
   return isOpen && separator !== ',' ? undefined : '.';
 }
 
-/** The mark of one column, which is another one than that of the file if its values show it. */
+/** Returns a column's decimal mark, which is the file's unless its values require the other. */
 export function decimalMarkOf({ marks }: ColumnProfile, ofFile: DecimalMark): DecimalMark {
   const other = ofFile === '.' ? ',' : '.';
   return marks[other] !== undefined && marks[ofFile] === undefined ? other : ofFile;
 }
 
 /**
- * Whether the commas of a column can separate thousands in a file with a decimal comma: three
- * digits follow each of them, and the numbers without one are below 1000.
+ * Whether a column's commas could be thousands separators in a file with decimal commas: each is
+ * followed by three digits, and all numbers without a comma are below 1000.
  */
 export function mayHaveThousands({ marks, largestPlain }: ColumnProfile): boolean {
   if (marks['.'] !== undefined || marks[','] !== undefined) return false;
@@ -95,7 +95,7 @@ export function missingMarksOf(profile: ColumnProfile): readonly string[] {
   ];
 }
 
-/** Whether the cells are numbers but for the signs of their unit, such as `45%`. */
+/** Whether the cells are numbers with a unit symbol, such as `45%`. */
 export function hasUnits(profile: ColumnProfile): boolean {
   return isMost(profile.quantities, profile);
 }
@@ -113,7 +113,7 @@ export function guessType(
   return { type: isWhole ? 'bigint' : 'double', format: 'iso' };
 }
 
-/** Units since 1970, with the numbers that they have for the years 1990 to 2100. */
+/** Epoch units and their counts per second. Values must fall in the years 1990 to 2100. */
 const UNITS = [
   ['s', 1],
   ['ms', 1e3],
@@ -123,8 +123,9 @@ const UNITS = [
 const YEAR_1990 = 631_152_000;
 const YEAR_2100 = 4_102_444_800;
 /**
- * How the times of a column are written; undefined when it has none, 'open' if days may be months.
- * `order` is that of other dates of the file, which these have as well if they allow it.
+ * Infers a column's timestamp format: undefined if it holds no timestamps, 'open' if the order of
+ * day and month is ambiguous. `order` is the order of the file's other dates, and is used if it
+ * fits.
  */
 export function guessTimeFormat(
   profile: ColumnProfile,
@@ -133,12 +134,12 @@ export function guessTimeFormat(
   const { times, numbers, smallest, largest, filled, digits, isWhole } = profile;
   if (isMost(times, profile)) return textFormat(profile, order);
   if (!isMost(numbers['.'], profile) || filled === 0) return undefined;
-  // 20261218 and 2026121808 are dates if all numbers of the column can be such.
+  // 20261218 and 2026121808 are dates if every number in the column is a valid date.
   if (isWhole && digits.forms[0] === 'iso') return 'iso';
   const unit = UNITS.find(
     ([, factor]) => smallest >= YEAR_1990 * factor && largest < YEAR_2100 * factor,
   );
-  // One number of seconds since 1970 may look like a date by chance, but several do not.
+  // One epoch timestamp may look like a date by chance, but several are unlikely to.
   const isSeconds = unit !== undefined && (digits.forms.length === 0 || filled < 3);
   if (isSeconds) return unit[0];
   if (smallest >= SHEET_DAYS.from && largest < SHEET_DAYS.until) return 'excel';
@@ -155,7 +156,7 @@ function textFormat({ orders }: ColumnProfile, order: DateOrder | undefined): Ti
   return order !== undefined && possible.includes(order) ? order : 'open';
 }
 
-/** The order that dates of the file show, if they do not show different ones. */
+/** Returns the date order of the file, if all columns with an unambiguous order agree. */
 export function shownOrder(columns: readonly ColumnProfile[]): DateOrder | undefined {
   const shown = columns.flatMap(({ orders }) =>
     orders.first !== undefined && orders.possible.length === 1 ? orders.possible : [],

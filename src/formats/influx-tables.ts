@@ -18,18 +18,18 @@ const NUMBERS = ['double', 'long', 'unsignedLong'];
 
 export class InfluxTables {
   readonly #columns: string[];
-  /** The types of the columns that follow, as InfluxDB names them. */
+  /** The InfluxDB column types from the last `#datatype` annotation. */
   #types: Cells = [];
   #firstKind: string | undefined;
-  /** The places of the cells of this table; undefined as long as there is only one. */
+  /** The target column of each cell of the current table; undefined if they already line up. */
   #indexes: readonly number[] | undefined;
 
-  /** Adds to `columns` those that later tables have. */
+  /** The columns of later tables are appended to `columns`. */
   constructor(columns: string[]) {
     this.#columns = columns;
   }
 
-  /** Takes the lines above a table, and returns whether this is one of them. */
+  /** Consumes a `#datatype` annotation or a header line, and returns whether the row was one. */
   isAbout(cells: Cells): boolean {
     if (cells[0] === '#datatype') {
       this.#types = cells;

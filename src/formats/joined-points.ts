@@ -12,7 +12,7 @@
 import { NEAR_POINTS_MAX, SERIES_POINTS_MAX } from '../base/limits/formats.ts';
 import type { BuildResult, BuiltRecord } from './record-builder.ts';
 
-/** A line, with its record or what there is instead. */
+/** A line and the result of parsing it. */
 export interface LinePoint {
   readonly line: number;
   readonly text: string;
@@ -22,22 +22,22 @@ export interface LinePoint {
 type Values = NonNullable<BuiltRecord['MeasureValues']>;
 
 export class JoinedPoints {
-  /** Points by series and time, the oldest ones first. */
+  /** The buffered points, keyed by series and time, oldest first. */
   readonly #points = new Map<string, LinePoint & { readonly values: Values }>();
   /** A persistent iterator. A new one would rescan the map's deleted slots every time. */
   readonly #oldest = this.#points.entries();
-  /** The series of the last line, and what the keys of its points begin with. */
+  /** The series of the last line, and the key prefix of its points. */
   #series: BuiltRecord['Dimensions'] | undefined;
   #prefix = '';
   #keptMax = SERIES_POINTS_MAX;
 
-  /** Adds the fields of a line to those of its point. Lines that belong to none are returned. */
+  /** Merges a line's fields into its point. Returns the line itself if it cannot be merged. */
   add(point: LinePoint): LinePoint | undefined {
     const { line, text, record } = point;
     if (record === null || typeof record === 'string') return point;
     const { MeasureValues: values, MeasureName, Dimensions, Time } = record;
     if (values === undefined) return point;
-    // All lines of a series share the list of its dimensions.
+    // All lines of a series share one array of dimensions.
     if (Dimensions !== this.#series) {
       this.#series = Dimensions;
       this.#prefix = JSON.stringify([MeasureName, Dimensions]);
@@ -50,13 +50,13 @@ export class JoinedPoints {
     return undefined;
   }
 
-  /** The next point that is whole: all that are left are, once the file has ended. */
+  /** Returns the next complete point. At the end of the file, all remaining points are complete. */
   next(hasEnded: boolean): LinePoint | undefined {
     if (!hasEnded && this.#points.size <= this.#keptMax) {
       this.#keptMax = SERIES_POINTS_MAX;
       return undefined;
     }
-    // An iterator that has come to the end stays there.
+    // Do not exhaust the iterator, because it would never resume.
     if (this.#points.size === 0) return undefined;
     const [key, { line, text, record, values }] = this.#oldest.next().value!;
     this.#points.delete(key);
@@ -64,7 +64,7 @@ export class JoinedPoints {
   }
 }
 
-/** Adds a value. If a field comes twice, its last value counts, as in InfluxDB. */
+/** Adds a value. If a field occurs twice, the last value wins, as in InfluxDB. */
 function put(value: Values[number], values: Values): void {
   const at = values.findIndex(({ Name }) => Name === value.Name);
   if (at < 0) values.push(value);

@@ -16,12 +16,12 @@ import { Utf8Chunks } from './utf8-chunks.ts';
 
 const NO_TEXT = 'The row is not UTF-8 text.';
 
-/** Numbers that JSON.parse() would change: long ones, and those with a fraction of zero. */
+/** Numbers that JSON.parse() would alter: long ones, and those with a zero fraction or exponent. */
 const CHANGED_NUMBER = /[0-9]{16}|\.0+[,}\]\s]|[0-9][eE][-+0-9]/;
-/** Values that JSON does not have, and that Python writes. */
+/** NaN and Infinity, which are invalid JSON but are written by Python. */
 const NO_NUMBER = /(?<=[:[,]\s*)-?(?:NaN|Infinity)(?=\s*[,}\]])/g;
 const BETWEEN = /[[\],\s\uFEFF]*/y;
-/** A comment, or the fence of Markdown. */
+/** A comment or a Markdown code fence. */
 const COMMENT = /^(?:\/\/|#|```)/;
 
 type Json = string | null | readonly Json[] | ReadonlyMap<string, Json> | JsonNumber;
@@ -40,13 +40,13 @@ export class JsonRows implements RowReader {
   #text = '';
   #at = 0;
   #line = 1;
-  /** The end of the line, unless it is before #at; the end of the text if that has not come yet. */
+  /** The cached end of the line, stale if before #at. For an incomplete line, the buffer's end. */
   #lineEnd = -1;
   #hasEnded = false;
-  /** Whether several objects stand in one line. Then their ends are looked for, and not its end. */
+  /** Whether a line holds several objects, so that rows end at closing braces, not line breaks. */
   #isPacked = false;
 
-  /** `columns` are those that are known; others are added behind them. */
+  /** `columns` are the columns known in advance. Others are appended as they are found. */
   constructor(columns: readonly string[] = []) {
     this.columns = [...columns];
     this.#indexes = new Map(columns.map((name, at) => [name, at]));
@@ -87,7 +87,7 @@ export class JsonRows implements RowReader {
     }
   }
 
-  /** Passes over brackets, commas and spaces, which say nothing between objects. */
+  /** Skips the brackets, commas and whitespace between objects. */
   #passBetween(): void {
     BETWEEN.lastIndex = this.#at;
     BETWEEN.test(this.#text);
@@ -103,7 +103,7 @@ export class JsonRows implements RowReader {
     this.#at = until;
   }
 
-  /** Looks for each line break once, as a line can be the whole file. */
+  /** Finds the end of the line. The result is cached, because one line can be the whole file. */
   #endOfLine(): number {
     if (this.#lineEnd < this.#at) {
       const newline = this.#text.indexOf('\n', this.#at);
@@ -112,7 +112,7 @@ export class JsonRows implements RowReader {
     return this.#lineEnd;
   }
 
-  /** Reads the object that begins here; undefined if its end has not come yet. */
+  /** Reads the object at the current position. Returns undefined if it is still incomplete. */
   #object(endOfLine: number): Omit<SourceRow, 'line'> | undefined {
     if (!this.#isPacked) {
       const text = this.#text.slice(this.#at, endOfLine);
@@ -127,7 +127,7 @@ export class JsonRows implements RowReader {
       this.#isPacked = end! < endOfLine;
       return this.#row(value, end!);
     }
-    // Only this line is given up, as the object may lack no more than a bracket.
+    // Skip only this line, because the object may merely lack a bracket.
     const fault = `This is no valid JSON: ${quoted(this.#text.slice(this.#at, endOfLine))}.`;
     this.#pass(endOfLine);
     return { cells: [], fault };
@@ -170,7 +170,7 @@ const FORM: JsonBuilder<Json> = {
   tooDeep: () => new SyntaxError(),
 };
 
-/** Undefined when the text is no valid JSON. */
+/** Returns undefined if the text is not valid JSON. */
 function parsed(text: string): object | undefined {
   try {
     return CHANGED_NUMBER.test(text) ? (readJsonAs(text, FORM) as object) : JSON.parse(text);

@@ -19,10 +19,10 @@ import { Utf8Chunks } from './utf8-chunks.ts';
 
 type Value = NonNullable<BuiltRecord['MeasureValues']>[number];
 type Series = Pick<BuiltRecord, 'Dimensions' | 'MeasureName'>;
-/** A series with the fields of the line that it was first seen in. */
+/** A series, with the field names of its first line. */
 type KnownSeries = Series & { fields?: readonly string[] };
 
-/** A backslash right before one of these characters makes it a part of the name. */
+/** A backslash before a delimiter escapes it, making it part of the name. */
 const MEASUREMENT = /(?:\\[, ]|[^, ])+/y;
 const TAG = /,((?:\\[,= ]|[^,= ])+)=((?:\\[,= ]|[^, ])+)/y;
 const FIELD = /((?:\\[,= ]|[^,= "])(?:\\[,= ]|[^,= ])*)=("(?:[^"\\]|\\[\s\S])*"|[^,\s"]+)/y;
@@ -30,7 +30,7 @@ const TIME = /[ \t]*(-?\d+)?[ \t]*\r?$/;
 const FLOAT = /^[-+]?(?:\d+\.?\d*|\.\d+)(?:[eE][-+]?\d+)?$/;
 const BOOLEAN = /^(?:t|true|f|false)$/i;
 
-/** Comments, and how the database was made, above the points that InfluxDB 1 has exported. */
+/** Comments, and the CREATE DATABASE statements at the start of an InfluxDB 1 export. */
 const NO_POINT = /^(?:#|CREATE DATABASE )/;
 
 const BREAK = /[\r\n]/g;
@@ -41,7 +41,7 @@ const NO_FIELDS = 'The line has no fields.';
 export class LinePoints {
   readonly #chunks = new Utf8Chunks();
   readonly #unit: TimeFormat | undefined;
-  /** Integer fields that are times; line protocol has no type for these. */
+  /** Integer fields that hold timestamps, for which line protocol has no type. */
   readonly #times: ReadonlySet<string>;
   readonly #series = new Map<string, KnownSeries>();
   #text = '';
@@ -51,7 +51,7 @@ export class LinePoints {
   readonly #joined: JoinedPoints | undefined;
   #isScattered = false;
 
-  /** `isScattered` says that an earlier reading has found points on several lines. */
+  /** `isScattered` means that an earlier pass found points spread over several lines. */
   constructor(unit?: TimeFormat, times: readonly string[] = [], isScattered = false) {
     this.#unit = unit;
     this.#times = new Set(times);
@@ -59,8 +59,8 @@ export class LinePoints {
   }
 
   /**
-   * Whether points can have fields on several lines: a series has some that have none of the fields
-   * of its first one.
+   * Whether points may be spread over several lines. This is assumed once a line shares no field
+   * with the first line of its series.
    */
   get isScattered(): boolean {
     return this.#isScattered;
@@ -98,7 +98,7 @@ export class LinePoints {
       const line = this.#line + 1;
       const isPoint = point !== '' && !NO_POINT.test(point);
       const record = isPoint ? this.#record(point) : '';
-      // Of a point that cannot be read only one line is given up: a quote may be missing there.
+      // If a point is malformed, skip only its first line, because it may be missing a quote.
       const passed = typeof record === 'string' ? first : end;
       this.#line += 1 + (this.#text.slice(this.#at, passed).match(/\r\n?|\n/g)?.length ?? 0);
       this.#at = passed + (this.#text.startsWith('\r\n', passed) ? 2 : 1);
@@ -107,7 +107,7 @@ export class LinePoints {
     return undefined;
   }
 
-  /** The place of the next line break; undefined if it has not come yet. */
+  /** Returns the offset of the next line break, or undefined if more input is needed. */
   #breakFrom(from: number): number | undefined {
     BREAK.lastIndex = from;
     const found = BREAK.exec(this.#text)?.index ?? this.#text.length;
@@ -115,7 +115,7 @@ export class LinePoints {
     return isSure || this.#hasEnded ? found : undefined;
   }
 
-  /** The line break that is not within a text, from the first one on. */
+  /** Returns the first line break at or after `first` that is outside a quoted string. */
   #endOfPoint(first: number): number | undefined {
     let end: number | undefined = first;
     while (end !== undefined && end < this.#text.length && end - this.#at < POINT_CHARS_MAX) {
@@ -139,7 +139,7 @@ export class LinePoints {
       if (name === '') return `There is no field at ${quoted(text.slice(from))}.`;
       const value = this.#value(unescaped(name), written);
       if (typeof value === 'string') return value;
-      // WriteRecords refuses empty texts, which say no more than a field that is not there.
+      // WriteRecords rejects empty strings, so they are treated as absent fields.
       if (value.Value !== '') values.set(value.Name, value);
       if (text[FIELD.lastIndex] !== ',') break;
       FIELD.lastIndex++;
@@ -209,14 +209,14 @@ function measured(values: Value[]): Omit<BuiltRecord, keyof Series | 'Time'> {
   return { MeasureValues: values, MeasureValueType: 'MULTI' };
 }
 
-/** The first space without a backslash before it. */
+/** Returns the offset of the first unescaped space. */
 function endOfSeries(text: string): number {
   let space = text.indexOf(' ');
   while (space > 0 && text[space - 1] === '\\') space = text.indexOf(' ', space + 1);
   return space;
 }
 
-/** Whether a text of the line is not closed. Quotes within tags mean nothing. */
+/** Whether the line ends inside a quoted string. Quotes in tags are ordinary characters. */
 function endsInText(line: string): boolean {
   if (!line.includes('="')) return false;
   const fields = line.slice(endOfSeries(line));
@@ -232,14 +232,14 @@ function unescaped(text: string): string {
   return text.includes('\\') ? text.replace(/\\([,= "])/g, '$1') : text;
 }
 
-/** Quotes mean nothing in tags. */
+/** Quotes are ordinary characters in tags. */
 function unescapedTag(text: string): string {
   return text.includes('\\') ? text.replace(/\\([,= ])/g, '$1') : text;
 }
 
 const DIGITS = { s: 0, ms: 3, us: 6, ns: 9 } as const;
 
-/** Each unit is that of the times up to the year 2128, as in InfluxDB 3. */
+/** By default, infers the coarsest unit that gives a time up to the year 2128, like InfluxDB 3. */
 function toNanos(timestamp: string, unit: TimeFormat | undefined): string | undefined {
   if (timestamp.startsWith('-')) return undefined;
   const size = Number(timestamp);

@@ -15,13 +15,13 @@ import type { DecimalMark } from './number-text.ts';
 import { zoneNamed } from './zone-name.ts';
 
 /**
- * How times are written: as dates with the year first or with names of months (`iso`), with the day
- * or the month first, as the days that spreadsheets count, or as units since 1970.
+ * Timestamp formats: dates with a four-digit year first or with month names (`iso`), numeric dates
+ * in a given order, spreadsheet serial dates (`excel`), or Unix time in a given unit.
  */
 export const TIME_FORMATS = ['iso', 'dmy', 'mdy', 'ymd', 'excel', 's', 'ms', 'us', 'ns'] as const;
 export type TimeFormat = (typeof TIME_FORMATS)[number];
 
-/** How a column with the time of the day is written; clock-column.ts says what they mean. */
+/** The formats of a time-of-day column, which are described in clock-column.ts. */
 export const CLOCK_FORMATS = [
   ...(['text', 'hhmm', 'hhmmss', 'dotted'] as const),
   ...(['hours', 'ending', 'minutes', 'seconds', 'days'] as const),
@@ -29,7 +29,7 @@ export const CLOCK_FORMATS = [
 ] as const;
 export type ClockFormat = (typeof CLOCK_FORMATS)[number];
 
-/** Parts of a date that can have columns of their own beside that of the year. */
+/** The date components other than the year that can have their own columns. */
 export const DATE_PARTS = ['month', 'day', 'dayOfYear', 'minute', 'second'] as const;
 export type DatePart = (typeof DATE_PARTS)[number];
 
@@ -41,36 +41,36 @@ export const REPEATED_HOURS = ['rising', 'falling', 'first', 'second'] as const;
 export type RepeatedHour = (typeof REPEATED_HOURS)[number];
 
 export interface TimeColumn {
-  /** The column of the time, or of the year if there are `parts`. */
+  /** The timestamp column, or the year column if `parts` is set. */
   readonly column: string;
-  /** The column of the time of the day, if the other one has only the date. */
+  /** The time-of-day column, if `column` holds only the date. */
   readonly clock?: string;
-  /** `text` if absent. */
+  /** Defaults to `text`. */
   readonly clockFormat?: ClockFormat;
   readonly parts?: Partial<Readonly<Record<DatePart, string>>>;
   readonly format: TimeFormat;
-  /** The zone of times that name none; UTC if absent. */
+  /** The time zone of timestamps that have none. Defaults to UTC. */
   readonly zone?: string;
-  /** `rising` if absent. */
+  /** Defaults to `rising`. */
   readonly repeated?: RepeatedHour;
 }
 
 export interface MeasureColumn {
   readonly column: string;
   readonly type: StoredType;
-  /** How times are written in a column of them. */
+  /** The format of a timestamp column. */
   readonly format?: TimeFormat;
-  /** The mark before the decimals, if it is another one than in the rest of the file. */
+  /** The decimal mark, if it differs from the rest of the file. */
   readonly decimal?: DecimalMark;
-  /** The zone of times that name none, if it is another one than that of the rows. */
+  /** The time zone of timestamps that have none, if it differs from the time column's. */
   readonly zone?: string;
-  /** Texts that stand for no value in this column. */
+  /** Strings that mean a missing value in this column. */
   readonly missing?: readonly string[];
 }
 
 export type NamedOrFixed = string | { readonly value: string };
 
-/** A dimension of whole numbers, which are read as such: `1001.0` names the series `1001`. */
+/** A dimension that is parsed as an integer, so that `1001.0` is stored as `1001`. */
 export interface NumberColumn extends Pick<MeasureColumn, 'column' | 'decimal'> {
   readonly type: 'bigint';
 }
@@ -83,15 +83,17 @@ export interface Mapping {
   readonly measureName: NamedOrFixed;
   readonly measures: Readonly<Record<string, MeasureColumn>>;
   readonly decimal?: DecimalMark;
-  /** Whether a text is stored as it is: with spaces around it, or if it is `NULL` or the like. */
+  /**
+   * Whether strings are stored verbatim, including surrounding spaces and values such as `NULL`.
+   */
   readonly isExact?: boolean;
-  /** Texts that stand for no value in all columns, beside an empty one. */
+  /** Strings that mean a missing value in every column, in addition to the empty string. */
   readonly missing?: readonly string[];
 }
 
 export const SINGLE_MEASURE = 'measure_value::';
 
-/** Names of all columns that are read. */
+/** Returns the names of all source columns that the mapping reads. */
 export function mappedColumns({ time, dimensions, measureName, measures }: Mapping): string[] {
   const named = [...Object.values(dimensions), measureName].flatMap((each) => {
     if (typeof each === 'string') return [each];

@@ -20,7 +20,7 @@ const NUMBERS: Readonly<Record<DecimalMark, RegExp>> = {
   ',': numberPattern(/[. '’_]/, /,/),
 };
 
-/** No group of digits begins with a zero, so `0.123` has a decimal point. */
+/** A grouped number never starts with a zero, so `0.123` can only have a decimal point. */
 function numberPattern(group: RegExp, decimal: RegExp): RegExp {
   const whole = `[1-9][0-9]{0,2}(?:(${group.source})[0-9]{3})(?:\\2[0-9]{3})*|[0-9]+`;
   return new RegExp(`^(${whole})?(?:${decimal.source}([0-9]*))?$`);
@@ -28,21 +28,21 @@ function numberPattern(group: RegExp, decimal: RegExp): RegExp {
 
 const WITH_EXPONENT = /^([0-9]*)(?:[.,]([0-9]*))?[eE]([+-]?[0-9]{1,3})$/;
 
-/** Larger exponents stay in the text, which would become long. */
+/** Larger exponents are not expanded, because the string would become too long. */
 const EXPONENT_MAX = 30;
 
-/** Spreadsheets show six digits of a long number, and save what they show. */
+/** Spreadsheets display six digits of a long number, and save only the displayed digits. */
 const DIGITS_SHOWN = 6;
 
-/** All kinds of spaces that separate thousands, of minus signs, and digits of full width. */
+/** Unicode variants of thousands-separating spaces, minus signs and digits (full-width). */
 const SPACES = /[\u00a0\u2009\u202f]/g;
 const MINUS_SIGNS = /^[\u2212\u2013\ufe63\uff0d]/;
 const FULL_WIDTH = /[\uff0b-\uff19]/g;
 const UNUSUAL = /[\u00a0-\uffff]/;
 
 /**
- * Returns the number with a decimal point and without anything that separates its thousands;
- * undefined when the text is no number with this decimal mark.
+ * Returns the number with a decimal point and no thousands separators, or undefined if the text is
+ * not a number with this decimal mark.
  */
 export function readNumber(text: string, mark: DecimalMark = '.'): string | undefined {
   if (PLAIN.test(text) && (mark === '.' || !text.includes('.'))) return text;
@@ -58,7 +58,7 @@ export function readNumber(text: string, mark: DecimalMark = '.'): string | unde
   return `${sign}${plainInteger(whole)}${fraction === '' ? '' : `.${fraction}`}`;
 }
 
-/** Whether a number has an exponent and so few digits that a spreadsheet may have cut off others. */
+/** Whether a number has an exponent and so few digits that a spreadsheet may have truncated it. */
 export function mayLackDigits(text: string): boolean {
   const [mantissa = '', exponent] = text.split(/[eE]/);
   return exponent !== undefined && mantissa.replace(/[^0-9]/g, '').length <= DIGITS_SHOWN;
@@ -68,7 +68,7 @@ function plainInteger(digits: string): string {
   return digits.replace(/[^0-9]/g, '').replace(/^0+(?=[0-9])/, '') || '0';
 }
 
-/** Moves the decimal point in the text, so that no digit is lost. */
+/** Expands the exponent by moving the decimal point in the string, so that no digit is lost. */
 function withoutExponent(integer: string, fraction: string, exponent: number): string {
   if (Math.abs(exponent) > EXPONENT_MAX) return `${integer}.${fraction || '0'}e${exponent}`;
   const digits = (integer + fraction).padEnd(integer.length + exponent, '0');
@@ -99,8 +99,8 @@ const LARGEST = '9223372036854775807';
 const SMALLEST = '9223372036854775808';
 
 /**
- * Returns a number as readNumber() does, as an integer of 64 bits; undefined when it has a fraction
- * other than zero, or is too large.
+ * Converts a result of readNumber() to a 64-bit integer string. Returns undefined if it has a
+ * non-zero fraction or is out of range.
  */
 export function toInteger(number: string): string | undefined {
   const [, digits = '', size = ''] = /^(-?([0-9]+))(?:\.0*)?$/.exec(number) ?? [];

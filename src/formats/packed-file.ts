@@ -14,7 +14,7 @@ export function isPacked(head: Uint8Array): boolean {
   return BEGINS.some((begin) => begin.every((byte, at) => head[at] === byte));
 }
 
-/** The tables of a packed file. Throws Error with a sentence if it is damaged or has a password. */
+/** Lists the tables of a container. Throws a user-facing Error if it is corrupt or encrypted. */
 export async function unpackFile(file: StoredFile): Promise<readonly InnerFile[]> {
   const { tablesOf } = await import('./unpack.ts');
   return await tablesOf(file);

@@ -14,7 +14,7 @@ import { zoneNamed } from './zone-name.ts';
 
 type ValueType = 'DOUBLE' | 'BIGINT' | 'VARCHAR' | 'BOOLEAN' | 'TIMESTAMP';
 
-/** A record as the SDK takes it. */
+/** A record in the shape that the SDK expects. */
 export interface BuiltRecord {
   readonly Dimensions: { readonly Name: string; readonly Value: string }[];
   readonly MeasureName: string;
@@ -32,23 +32,23 @@ const SERIES_KEPT_MAX = 100_000;
 
 export type Cells = readonly (string | null)[];
 /**
- * The record, or a sentence that says why there is none. Null stands for a row in which nothing was
- * measured, such as that of a silent sensor: there is nothing to store, and nothing wrong.
+ * The record, or an error message. Null means that the row has no measure values, as from an idle
+ * sensor: there is nothing to store, but it is not an error.
  */
 export type BuildResult = BuiltRecord | string | null;
 
 interface Field {
   readonly name: string;
   readonly column: string;
-  /** The place of the column, or -1 as long as no row has it. */
+  /** The index of the column, or -1 until a row contains it. */
   at: number;
   readonly read: CellReader;
   readonly type: ValueType;
 }
 
 /**
- * `columns` are those of the rows, in their order. A builder reads the rows of one file from its
- * beginning, as the order of the rows can tell which of two equal times is meant.
+ * `columns` lists the rows' columns in order. A builder must read one file from its start, because
+ * the row order resolves ambiguous times when DST ends.
  */
 export class RecordBuilder {
   readonly #style: CellStyle;
@@ -60,11 +60,11 @@ export class RecordBuilder {
   readonly #series = new Map<string, BuiltRecord['Dimensions']>();
   readonly #measures: readonly Field[];
   readonly #singles: readonly Field[];
-  /** Whether a dimension can be an empty text. Series with and without it are two. */
+  /** Whether a dimension can be an empty string, which is a different series than omitting it. */
   readonly #isExact: boolean;
   readonly #columns: readonly string[];
   readonly #fields: Field[] = [];
-  /** How many columns there were when the places of the fields were looked up. */
+  /** The number of columns when the field indexes were last resolved. */
   #width: number;
   #error = '';
 
@@ -132,7 +132,7 @@ export class RecordBuilder {
     return { Dimensions, MeasureName, ...measured, Time: utc.nanos };
   }
 
-  /** All rows of a series share one list. */
+  /** All rows of a series share one array. */
   #dimensionsOf(cells: Cells): BuiltRecord['Dimensions'] {
     const key = this.#seriesKey(cells);
     const known = this.#series.get(key);
@@ -159,7 +159,7 @@ export class RecordBuilder {
     return key;
   }
 
-  /** Readers add columns when a row has others than those before it. */
+  /** Resolves missing field indexes, because readers append columns that appear in later rows. */
   #findFields(): void {
     this.#width = this.#columns.length;
     for (const field of this.#fields) {
@@ -193,8 +193,8 @@ export class RecordBuilder {
   }
 
   /**
-   * Undefined for a cell without a value, and with `#fault` set for one that cannot be read. An
-   * empty text counts as none, as WriteRecords refuses it.
+   * Returns undefined for a missing value, and also sets `#error` for an invalid one. An empty
+   * string counts as missing, because WriteRecords rejects it.
    */
   #value({ at, column, read }: Field, cells: Cells): string | undefined {
     const text = cells[at];
@@ -212,7 +212,7 @@ function existingZone(name: string | undefined): TimeZone {
   return zone;
 }
 
-/** Reads what is no whole number, such as `unknown`, as the text that it is. */
+/** Parses integers, and falls back to the string for other values such as `unknown`. */
 function numberOrText(readNumber: CellReader, readText: CellReader): CellReader {
   return (text) => {
     const value = readNumber(text);

@@ -8,12 +8,12 @@ export type TextRow = readonly (string | null)[];
 
 export interface ColumnHead {
   readonly name: string;
-  /** As the server spells it. */
+  /** The type name as the server reports it. */
   readonly type: string;
 }
 
 const NUMBERS: ReadonlySet<string> = new Set(['double', 'bigint', 'integer']);
-/** Results of queries may have these numbers, which tables and JSON do not. */
+/** Non-finite numbers can occur in query results, but not in tables or JSON. */
 const NO_JSON = /NaN|Infinity/;
 
 export function isNumberType(type: string): boolean {
@@ -38,8 +38,8 @@ export function distinctNames(names: readonly string[]): readonly string[] {
 }
 
 /**
- * A line of CSV (RFC 4180, with line feeds). `empty` is what an empty text looks like, if it has to
- * differ from NULL.
+ * Formats a CSV line (RFC 4180, but ending in LF). `empty` is written for an empty string, to
+ * distinguish it from NULL.
  */
 export function csvLine(row: TextRow, { empty = '' }: { readonly empty?: string } = {}): string {
   return `${row.map((text) => (text === '' ? empty : csvField(text ?? ''))).join(',')}\n`;
@@ -49,7 +49,7 @@ export function csvField(text: string): string {
   return /[",\n\r]/.test(text) ? `"${text.replaceAll('"', '""')}"` : text;
 }
 
-/** Returns a function that turns a row into a JSON object, with or without the members for NULL. */
+/** Returns a function that formats a row as a JSON object. NULLs are omitted unless `hasNulls`. */
 export function jsonObjects(
   columns: readonly ColumnHead[],
   { hasNulls }: { readonly hasNulls: boolean },
@@ -71,7 +71,7 @@ export function jsonObjects(
   };
 }
 
-/** The first two lines of a table in Markdown. */
+/** Formats the header and delimiter rows of a Markdown table. */
 export function markdownHead(columns: readonly ColumnHead[]): string {
   const rules = columns.map(({ type }) => (isNumberType(type) ? ' ---: |' : ' --- |'));
   return `${markdownLine(columns.map(({ name }) => name))}|${rules.join('')}\n`;

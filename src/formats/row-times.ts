@@ -40,7 +40,7 @@ export class RowTimes {
     this.#read = shownReader(time.format, style);
   }
 
-  /** The text that the row has for its time, for messages. */
+  /** Returns the row's timestamp as written, for error messages. */
   textOf(cells: Cells): string {
     const places = [this.#at, ...this.#parts.map(([, at]) => at), this.#clock];
     return places.flatMap((at) => cells[at] ?? []).join(' ');
@@ -51,7 +51,7 @@ export class RowTimes {
     const day = this.#time.parts === undefined ? this.#read(date) : this.#dayOf(cells, date);
     if (this.#clock < 0 || !('seconds' in day)) return day;
     const text = cells[this.#clock] ?? '';
-    // A date without a clock would be midnight, which nobody has written.
+    // Do not default to midnight, which the file does not state.
     if (text === '') return { fault: 'has no time of the day' };
     const clock = readClockCell(text, this.#time.clockFormat ?? 'text', this.#style.decimal);
     if ('fault' in clock) return clock;
@@ -80,7 +80,7 @@ export class RowTimes {
   }
 }
 
-/** The time so long after midnight, whatever clocks have done since then. */
+/** Adds elapsed time to local midnight, regardless of any DST change in between. */
 function hourOfDay(day: WallClockTime, { seconds }: WallClockTime, { zone }: CellStyle): RowTime {
   const midnight = zone.toUtc(day.seconds, false);
   const next = zone.toUtc(day.seconds + DAY_SECONDS, false);
@@ -95,7 +95,7 @@ interface SeriesHour {
   hasTurned: boolean;
 }
 
-/** Hours that come twice are further apart than this. */
+/** Ambiguous times further apart than this belong to different DST changes. */
 const APART_SECONDS = 12 * 3600;
 const SERIES_MAX = 1_000_000;
 
@@ -108,7 +108,7 @@ export class RepeatedHours {
     this.#order = order;
   }
 
-  /** Undefined when there are too many series to remember all of them. */
+  /** Whether the time is the second occurrence; undefined if there are too many series to track. */
   isSecond(series: string, { seconds }: WallClockTime): boolean | undefined {
     const order = this.#order;
     if (order === 'first' || order === 'second') return order === 'second';
@@ -126,7 +126,7 @@ export class RepeatedHours {
   }
 }
 
-/** The time in UTC. `isSecond` is asked only about times that come twice. */
+/** Converts a time to UTC. `isSecond` is called only for ambiguous local times. */
 export function toUtc(
   time: RowTime,
   { zone }: CellStyle,

@@ -7,11 +7,11 @@
  *   rows.end();                           after the last chunk, and then next() again
  */
 export interface SourceRow {
-  /** Where the row begins, from 1. */
+  /** The 1-based line on which the row starts. */
   readonly line: number;
-  /** Null stands for a cell without a value. Rows that have a fault have no cells. */
+  /** Null is a missing value. Rows that cannot be parsed have no cells. */
   readonly cells: readonly (string | null)[];
-  /** Why the row cannot be read, as a sentence. */
+  /** The error message if the row is malformed. */
   readonly fault?: string | undefined;
 }
 
@@ -22,24 +22,24 @@ export interface SampleCell {
 }
 
 export interface RowReader {
-  /** Names of the columns. Readers of JSON add to them when a row has another one. */
+  /** The column names. JSON readers append to them when a row has a new key. */
   readonly columns: readonly string[];
   add(chunk: Uint8Array): void;
   end(): void;
-  /** Undefined when the next row is not complete yet, or there is none. */
+  /** Returns undefined if the next row is incomplete or the input is exhausted. */
   next(): SourceRow | undefined;
 }
 
-/** A `File` of a browser, or what reads one on a disk. */
+/** A browser `File`, or an equivalent for a file on disk. */
 export interface StoredFile {
   readonly name: string;
   readonly size: number;
   slice(from: number, until?: number): { arrayBuffer(): Promise<ArrayBuffer> };
 }
 
-/** A file within another one. Sheets of a workbook are CSV, with a line for each row. */
+/** A file inside a container. Workbook sheets are exposed as CSV, with one line per row. */
 export interface InnerFile {
   readonly name: string;
-  /** Its bytes, unpacked. It can be called several times. */
+  /** Yields the decompressed bytes. It can be called more than once. */
   chunks(): AsyncIterable<Uint8Array>;
 }

@@ -7,7 +7,7 @@
  */
 const [TAB, NEWLINE, RETURN, SPACE, QUOTE] = [0x09, 0x0a, 0x0d, 0x20, 0x22];
 
-/** Returns a function for the chunks of a file, in their order. */
+/** Returns a stateful function that must be given the chunks of a file in order. */
 export function withoutRunsOfBlanks(): (chunk: Uint8Array) => Uint8Array {
   let isQuoted = false;
   let hasBlanks = false;

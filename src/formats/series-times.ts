@@ -32,7 +32,7 @@ type Series = readonly TimedRow[];
 const DAY_SECONDS = 86_400;
 const HOUR_SECONDS = 3600;
 
-/** Returns a question, or how the order of the rows tells one of two equal times from the other. */
+/** Returns a question for the user, or the row order that resolves ambiguous local times. */
 export function checkSeriesTimes(
   mapping: Mapping,
   rows: readonly KeptRow[],
@@ -65,7 +65,7 @@ export function checkSeriesTimes(
     : undefined;
 }
 
-/** The rows by the series that they belong to, as far as these have a time without a zone. */
+/** Groups the rows by series, skipping those whose timestamp is invalid or has its own zone. */
 function seriesOf(
   { time, dimensions, measureName, decimal = '.' }: Mapping,
   columns: readonly string[],
@@ -109,7 +109,7 @@ function missingClock({ time }: Mapping, all: readonly Series[]): Question | und
   return undefined;
 }
 
-/** Whether most rows of a series come after or before the row above them. */
+/** Returns whether timestamps within a series mostly ascend or descend. */
 function orderOf(all: readonly Series[]): 'rising' | 'falling' {
   let sum = 0;
   for (const series of all) {
@@ -151,7 +151,7 @@ function isHourly(series: Series, { shown }: TimedRow): boolean {
   return series.some((row) => Math.abs(row.shown - shown) === HOUR_SECONDS);
 }
 
-/** Whether the series also turns where no hour comes twice. */
+/** Whether the series is also out of order outside the repeated hour. */
 function isUnordered(
   series: Series,
   forward: number,

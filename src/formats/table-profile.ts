@@ -15,22 +15,22 @@ export interface KeptRow extends SourceRow {
 const FIRST_ROWS = 2000;
 const CELLS_KEPT_MAX = 1_000_000;
 const DAY_SECONDS = 86_400;
-/** Rows are kept this far around an hour that comes twice. */
+/** Rows within this distance of a repeated DST hour are kept. */
 const AROUND_SECONDS = 3 * 3600;
 
 export class TableProfile {
   readonly kept: KeptRow[] = [];
   readonly #profiles = new Map<string, ColumnProfile>();
   readonly #zones: TimeZone[] = [];
-  /** Whether clocks are put back on a day, by its number since 1970. */
+  /** Caches whether DST ends on a day, keyed by days since the epoch. */
   readonly #days = new Map<number, boolean>();
-  /** The columns of the file that is read, and their profiles. */
+  /** The columns of the current file, and their profiles. */
   #names: readonly string[] = [];
   #own: ColumnProfile[] = [];
   #rows = 0;
   #cells = 0;
 
-  /** `zones` are those that the times may be in, beside those that names of columns say. */
+  /** `zones` are candidate time zones, in addition to those found in column names. */
   constructor(zones: readonly string[] = []) {
     for (const name of zones) this.#addZone(name);
   }
@@ -39,7 +39,7 @@ export class TableProfile {
     return [...this.#profiles].map(([name, profile]) => ({ name, profile }));
   }
 
-  /** Rows with a fault count for nothing. `columns` may get longer between the rows of a file. */
+  /** Adds a row, unless it is malformed. `columns` may grow between the rows of a file. */
   add(columns: readonly string[], row: SourceRow): void {
     if (columns !== this.#names || columns.length > this.#own.length) this.#open(columns);
     if (row.fault !== undefined) return;
@@ -85,7 +85,7 @@ export class TableProfile {
       isChanged = this.#zones.some((zone) => isPutBack(zone, day));
       this.#days.set(day, isChanged);
     }
-    // The time of the day may be in another column.
+    // The time of day may be in another column.
     if (!isChanged || shown % DAY_SECONDS === 0) return isChanged;
     return this.#zones.some((zone) => {
       for (let by = -AROUND_SECONDS; by <= AROUND_SECONDS; by += 1800) {
@@ -96,7 +96,7 @@ export class TableProfile {
   }
 }
 
-/** Whether a day is longer than others. */
+/** Whether the day is longer than 24 hours. */
 function isPutBack(zone: TimeZone, day: number): boolean {
   const begin = zone.toUtc(day * DAY_SECONDS, false);
   const end = zone.toUtc((day + 1) * DAY_SECONDS, true);

@@ -16,11 +16,11 @@
 import { decoderOf, guessCodePage } from './code-page.ts';
 
 const END_OF_FILE = 0x1a;
-/** More of them are damage, which is told as a row that cannot be read. */
+/** A longer run of trailing markers indicates corruption, and is reported as a malformed row. */
 const END_BYTES_MAX = 1024 * 1024;
 const BEYOND_ASCII = 0x80;
 const BEYOND_ASCII_WORD = 0x80808080;
-/** Bytes that are looked at for zeros, and for letters. */
+/** The number of bytes that are sampled to detect UTF-16. */
 const LOOKED_AT_MAX = 64 * 1024;
 
 export interface FoundEncoding {
@@ -31,7 +31,7 @@ export interface FoundEncoding {
 
 const UTF_8: FoundEncoding = { name: 'utf-8', isGuessed: false };
 
-/** Tells UTF-8 and UTF-16 by the first bytes of a file. */
+/** Detects UTF-8 and UTF-16 from the first bytes of a file. */
 function encodingAtBegin(bytes: Uint8Array): FoundEncoding | undefined {
   const [first, second, third] = bytes;
   if (first === 0xef && second === 0xbb && third === 0xbf) return UTF_8;
@@ -41,7 +41,7 @@ function encodingAtBegin(bytes: Uint8Array): FoundEncoding | undefined {
   return wide === undefined ? undefined : { name: wide, isGuessed: false };
 }
 
-/** Undefined when the bytes are ASCII. */
+/** Detects the encoding from the non-ASCII bytes. Returns undefined if there are none. */
 function encodingByLetters(bytes: Uint8Array): FoundEncoding | undefined {
   const { valid, invalid } = countCharacters(bytes);
   if (valid + invalid === 0) return undefined;
@@ -49,7 +49,7 @@ function encodingByLetters(bytes: Uint8Array): FoundEncoding | undefined {
   return { name: guessCodePage(bytes), isGuessed: true };
 }
 
-/** ASCII in UTF-16 has a zero in each pair of bytes, always at the same side. */
+/** ASCII text in UTF-16 has a zero in every byte pair, always on the same side. */
 function wideEncoding(bytes: Uint8Array): string | undefined {
   const zeros = [0, 0] as [number, number];
   for (let at = 0; at < bytes.length; at++) if (bytes[at] === 0) zeros[at & 1 ? 1 : 0]++;
@@ -59,7 +59,7 @@ function wideEncoding(bytes: Uint8Array): string | undefined {
   return high > most && low < high / 8 ? 'utf-16be' : undefined;
 }
 
-/** Counts the characters beyond ASCII that are valid in UTF-8, and the bytes that are not. */
+/** Counts valid multi-byte UTF-8 characters, and invalid bytes. */
 function countCharacters(bytes: Uint8Array): { readonly valid: number; readonly invalid: number } {
   let valid = 0;
   let invalid = 0;
@@ -80,7 +80,7 @@ function countCharacters(bytes: Uint8Array): { readonly valid: number; readonly 
   return { valid, invalid };
 }
 
-/** How many bytes at the beginning are surely ASCII. Four are looked at together. */
+/** Returns the length of a prefix that is known to be ASCII, testing four bytes at a time. */
 function asciiBytes({ buffer, byteOffset, length }: Uint8Array): number {
   if (byteOffset % 4 !== 0) return 0;
   const words = new Uint32Array(buffer, byteOffset, Math.floor(length / 4));
@@ -89,17 +89,17 @@ function asciiBytes({ buffer, byteOffset, length }: Uint8Array): number {
   return 4 * at;
 }
 
-/** Turns the chunks of a file into UTF-8. Chunks that are UTF-8 are returned as they are. */
+/** Transcodes the chunks of a file to UTF-8. UTF-8 chunks are passed through. */
 export class TextDecoding {
   /** Undefined as long as all chunks are ASCII. */
   found: FoundEncoding | undefined;
   #hasBegun = false;
   readonly #encoder = new TextEncoder();
   #decode: ((chunk: Uint8Array, isLast: boolean) => string) | undefined;
-  /** Zeros and end marks, behind which more text may come. */
+  /** Trailing zeros and end-of-file markers, held back in case more text follows. */
   #held: Uint8Array | undefined;
 
-  /** `name` is an encoding that is known, whatever the bytes look like. */
+  /** `name` forces an encoding and disables detection. */
   constructor(name?: string) {
     if (name !== undefined) this.#take({ name, isGuessed: false });
   }
@@ -108,7 +108,7 @@ export class TextDecoding {
     return this.#withoutEnd(this.#decoded(chunk));
   }
 
-  /** What was left of the last character. */
+  /** Flushes any incomplete final character. */
   end(): Uint8Array {
     const rest = this.#decode?.(new Uint8Array(0), true) ?? '';
     return this.#withoutEnd(this.#encoder.encode(rest));

@@ -11,11 +11,11 @@
 import { assert } from '../base/assert.ts';
 import { type TimeZone, UTC } from './time-zone.ts';
 
-/** What stands first in dates that do not begin with a year of four digits. */
+/** The component order of dates that do not start with a four-digit year. */
 export type DateOrder = 'dmy' | 'mdy' | 'ymd';
 
 export interface TimeStyle {
-  /** Undefined when it is not known. Dates that depend on it then have a fault. */
+  /** Undefined if the order is unknown, in which case ambiguous dates are rejected. */
   readonly order?: DateOrder | undefined;
   readonly zone: TimeZone;
 }
@@ -31,31 +31,31 @@ interface DateParts {
 
 const CLOCK =
   /^(?:[T_\s]|,\s?|:)?\s*(\d{1,2})([:.]?)(\d{2})(?:\2(\d{2})(?:[.,](\d{1,9})\d*)?)?\s*(?:([AaPp])(?:\.?[Mm]\.?)?(?![A-Za-z]))?\s*(.*)$/;
-/** A clock that names its hour only, as `13` in 2026110113, or `1 PM`. */
+/** A time of day with only an hour, such as `13` in 2026110113, or `1 PM`. */
 const HOUR = /^(?:[T_\s]\s*)?(\d{1,2})\s*(?:([AaPp])\.?[Mm]\.?)?(?:\s*(Z|UTC|[+-]\d{2}:\d{2}))?$/;
 /** `14h30`, `14h`, `14h30m05s` and `14 h 30`. */
 const HOUR_WITH_UNIT =
   /(\d{1,2}) ?[hH](?: ?(\d{2})(?: ?m(?:in)?)?(?: ?(\d{2}) ?s?)?)?(?![A-Za-z\d])/;
-/** The end of a span of time, whose begin is the time. */
+/** A time range, whose start is used as the timestamp. */
 const UNTIL = /^(.*\d:\d{2}\S*) +(?:-|\u2013|to|bis) +\d[\d./-]*(?: +|T)?[\d:.]+$/;
-/** Seconds, and digits of their fraction right behind them. */
+/** Six digits of a time of day, followed directly by fractional seconds. */
 const LONG_CLOCK = /^(\d{6})(\d{3}|\d{6}|\d{9})$/;
 const YEAR_FIRST = /^(\d{4})([-/.])(\d{1,2})\2(\d{1,2})(?!\d)/;
-/** Digits of a date alone, which those of a clock may follow. */
+/** A digits-only date, optionally followed by the digits of a time of day. */
 const COMPACT = /^(\d{4})()(\d{2})(\d{2})(?=\D|$|(?:\d{2}){1,3}(?:\D|$)|\d{9}(?:\d{3}){0,2}$)/;
 const NUMBERS = /^(\d{1,2})([-/.])(\d{1,2})\2(\d{4}|\d{2})(?!\d)/;
 const DAY_FIRST_NAME =
   /^(?:\p{L}+\.?,?\s+)?(\d{1,2})\.?[-/\s]+(\p{L}{3,})\.?[-/,\s]+(\d{4}|\d{2})(?!\d)/u;
 const MONTH_FIRST_NAME =
   /^(?:\p{L}+\.?,?\s+)?(\p{L}{3,})\.?\s+(\d{1,2})(?:st|nd|rd|th)?,?\s+(\d{4})(?!\d)/u;
-/** The year comes last in times as the command `date` and C print them. */
+/** The format of the `date` command and of C, with the year last. */
 const YEAR_LAST =
   /^\p{L}+\.?,?\s+(\p{L}{3,}\.?\s+\d{1,2})\s+(\d{1,2}:\d{2}:\d{2})\s+(?:(\S+)\s+)?(\d{4})$/u;
 /** An offset may be followed by the name of its zone. */
 const ZONE =
   /^\(?(?:(Z|UTC|GMT)|(?:UTC|GMT)?([+-])(\d{1,2}):?(\d{2})?)\)?(?:\s*\(.*\)|\[[^\]]+\]|\s+[A-Z]{3,5})?$/i;
 
-/** The first three letters of the months in English, and in German where these differ. */
+/** The first three letters of the month names in English, and in German where they differ. */
 const MONTHS: ReadonlyMap<string, number> = new Map([
   ...'jan feb mar apr may jun jul aug sep oct nov dec'.split(' ').map(numbered),
   ...(['mär', 'mrz', 'mai', 'okt', 'dez'] as const).map(
@@ -70,27 +70,27 @@ function numbered(name: string, at: number): readonly [string, number] {
 /** A wall-clock time: seconds since 1970, or since midnight if there is no date. */
 export interface WallClockTime {
   readonly seconds: number;
-  /** Digits of the fraction of a second. */
+  /** The fractional-second digits. */
   readonly fraction: string;
-  /** Seconds by which the zone that the text names is ahead of UTC. */
+  /** The UTC offset in seconds, if the text specifies one. */
   readonly offset?: number | undefined;
-  /** Whether it is a date without a time of the day. */
+  /** Whether it is a date without a time of day. */
   readonly isDay?: boolean;
 }
 export type Shown = WallClockTime | { readonly fault: string };
-/** Nanoseconds since 1970, where the text does not depend on a zone. */
+/** A wall-clock time, or epoch nanoseconds if the text does not depend on a time zone. */
 export type RowTime = Shown | { readonly nanos: string };
 
 export function readTime(text: string, { order, zone }: TimeStyle): ReadTime {
   return inZone(readWallClockTime(text, order), zone);
 }
 
-/** The day that was read last, as files have many rows of a day. */
+/** Caches the last parsed date, because consecutive rows usually share it. */
 const lastDay = { text: '', midnight: 0 };
 
 /**
- * Reads a time as most programs write it, without the many tests that others need. Undefined for
- * any other text: 2026-12-18 08:00:00, also with a T, a fraction or a Z.
+ * Fast path for the most common format: 2026-12-18 08:00:00, optionally with a T, a fraction or a
+ * Z. Returns undefined for any other text.
  */
 export function readPlainTime(text: string): WallClockTime | undefined {
   const { length } = text;
@@ -108,7 +108,7 @@ export function readPlainTime(text: string): WallClockTime | undefined {
   const date = text.slice(0, 10);
   if (date !== lastDay.text) {
     const midnight = PLAIN_DATE.test(date) ? Date.parse(`${date}T00:00:00Z`) / 1000 : Number.NaN;
-    // JavaScript takes the 30th of February for a day of March.
+    // Date.parse() rolls 30 February over into March instead of rejecting it.
     const isReal =
       Number.isFinite(midnight) && new Date(midnight * 1000).toISOString().startsWith(date);
     if (!isReal) return undefined;
@@ -129,14 +129,14 @@ const ZERO = 0x30;
 const FRACTION = /^\d{1,9}$/;
 const PLAIN_DATE = /^\d{4}-\d{2}-\d{2}$/;
 
-/** The number of two digits; not a number if one of them is none. */
+/** Parses two digits. Returns NaN if either character is not a digit. */
 function pairAt(text: string, at: number): number {
   const tens = text.charCodeAt(at) - ZERO;
   const ones = text.charCodeAt(at + 1) - ZERO;
   return tens >= 0 && tens <= 9 && ones >= 0 && ones <= 9 ? 10 * tens + ones : Number.NaN;
 }
 
-/** Reads a date, and the clock behind it if there is one, as they are shown. */
+/** Parses a date and an optional time of day, without applying a time zone. */
 export function readWallClockTime(written: string, order: DateOrder | undefined): Shown {
   const plain = readPlainTime(written);
   if (plain !== undefined) return plain;
@@ -155,7 +155,7 @@ export function readWallClockTime(written: string, order: DateOrder | undefined)
   return 'fault' in clock ? clock : { ...clock, seconds: midnight + clock.seconds };
 }
 
-/** Writes a clock with letters, with its hour alone, or with a long row of digits as others are. */
+/** Normalises `14h30`, a bare hour or a long run of digits to a form that CLOCK matches. */
 function plainClock(text: string): string {
   if (HOUR.test(text)) return text.replace(HOUR, ' $1:00$2 $3');
   if (!HOUR_WITH_UNIT.test(text)) return text.replace(LONG_CLOCK, '$1.$2');
@@ -164,7 +164,7 @@ function plainClock(text: string): string {
   );
 }
 
-/** Reads a time of the day, as seconds from its beginning. */
+/** Parses a time of day as seconds since midnight. */
 export function readClock(text: string): Shown {
   const clock = CLOCK.exec(plainClock(text));
   if (clock === null) return { fault: 'is not a time' };
@@ -174,7 +174,7 @@ export function readClock(text: string): Shown {
     return { fault: 'is no time of a day' };
   }
   const ofDay = hour * 3600 + Number(minutes) * 60 + Number(seconds);
-  // Only the end of the day can be called 24:00.
+  // Hour 24 is valid only as exactly 24:00.
   if (hour === 24 && ofDay > 24 * 3600) return { fault: 'is no time of a day' };
   if (suffix === '') return { seconds: ofDay, fraction };
   const offset = offsetOf(suffix);
@@ -184,7 +184,7 @@ export function readClock(text: string): Shown {
   return { seconds: ofDay, fraction, offset };
 }
 
-/** Nanoseconds since 1970 of a time as the API gives it: 2026-12-18 08:00:00.000000000. */
+/** Parses an API timestamp such as 2026-12-18 08:00:00.000000000 to epoch nanoseconds. */
 export function readNanos(text: string): string {
   const read = readTime(text, { zone: UTC });
   assert('nanos' in read, `${text} is a time of the API`);
@@ -213,9 +213,7 @@ function readDate(text: string, order: DateOrder | undefined): FoundDate | strin
   return { year: fullYear(year!), month, day: Number(day), length: match.length };
 }
 
-/**
- * A date of pairs of digits alone, as 261218 or 18122026, before those of a clock if there are any.
- */
+/** Parses a digits-only date such as 261218 or 18122026, which a time of day may follow. */
 function digitsDate(text: string, order: DateOrder): FoundDate | undefined {
   if (!/^\d+$/.test(text)) return undefined;
   const isLong = text.length === 8;
@@ -234,7 +232,7 @@ function orderedDate(
   [{ length } = '', first = '', separator, second = '', third = '']: readonly string[],
   order: DateOrder | undefined,
 ): FoundDate | string {
-  // The second of February is the same either way.
+  // A date such as 02/02 is the same in either order.
   const isSame = first === second && (separator === '/' || third.length === 4);
   const isDayFirst = (separator === '.' && order !== 'ymd') || (order === undefined && isSame);
   const actual = isDayFirst ? 'dmy' : order;
@@ -250,7 +248,7 @@ function orderedDate(
   }
 }
 
-/** Years of two digits are those of 1970 to 2069. */
+/** Maps two-digit years to the range 1970 to 2069. */
 function fullYear(text: string): number {
   const year = Number(text);
   if (text.length > 2) return year;
@@ -268,7 +266,7 @@ function hourOf(hour: number, half: string | undefined): number | undefined {
   return (hour % 12) + (half.toLowerCase() === 'p' ? 12 : 0);
 }
 
-/** Seconds by which the zone is ahead of UTC. */
+/** Parses a time zone suffix to its UTC offset in seconds. */
 function offsetOf(text: string): number | undefined {
   const found = ZONE.exec(text);
   if (found === null) return undefined;

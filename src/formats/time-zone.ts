@@ -24,9 +24,9 @@ export const UTC: TimeZone = {
   toLocal: (utc) => utc,
 };
 
-/** Offsets change on a quarter of an hour in all zones of this century. */
+/** In this century, all zones change their offset on a quarter-hour boundary. */
 const STEP_SECONDS = 900;
-/** No zone is further from UTC. */
+/** An upper bound on any zone's UTC offset. */
 const OFFSET_SECONDS_MAX = 15 * 3600;
 /** The cache size: ten years of steps. */
 const STEPS_KEPT_MAX = 400_000;
@@ -44,7 +44,7 @@ export function timeZone(name: string): TimeZone | undefined {
 
 interface Offsets {
   readonly first: number;
-  /** The smaller one, after clocks were put back. */
+  /** The smaller offset, which applies after DST ends. */
   readonly second: number;
 }
 
@@ -52,7 +52,7 @@ class NamedZone implements TimeZone {
   readonly name: string;
   readonly #format: Intl.DateTimeFormat;
   readonly #known = new Map<number, Offsets | undefined>();
-  /** Offsets from UTC by the steps of time in UTC. */
+  /** Cached UTC offsets, keyed by quarter-hour step in UTC. */
   readonly #ahead = new Map<number, number>();
 
   constructor(name: string) {
@@ -99,7 +99,7 @@ class NamedZone implements TimeZone {
     return this.#known.get(step);
   }
 
-  /** The larger offset is that of the first of two equal times. */
+  /** For an ambiguous time, the larger offset gives the first occurrence. */
   #findOffsets(local: number): Offsets | undefined {
     const before = this.#offset(local - OFFSET_SECONDS_MAX);
     const after = this.#offset(local + OFFSET_SECONDS_MAX);
@@ -109,7 +109,7 @@ class NamedZone implements TimeZone {
     return first === undefined || second === undefined ? undefined : { first, second };
   }
 
-  /** Seconds by which clocks are ahead of UTC at a time. */
+  /** Returns the UTC offset in seconds at an instant. */
   #offset(utc: number): number {
     const parts = new Map(
       this.#format.formatToParts(utc * 1000).map(({ type, value }) => [type, Number(value)]),

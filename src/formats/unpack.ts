@@ -16,7 +16,7 @@ import type { InnerFile, StoredFile } from './rows.ts';
 
 const CHUNK_BYTES = 256 * 1024;
 const ZIP_BEGIN = 0x50;
-/** What systems add to archives, and documents about tables. */
+/** Archive entries that are not tables: operating system metadata, directories and documents. */
 const NO_TABLE =
   /(?:^|\/)(?:__MACOSX\/|\.)|\/$|\.(?:pdf|html?|docx?|md|png|jpe?g|gif|xml|xsd|prj)$/i;
 const WORKBOOK = 'xl/workbook.xml';
@@ -58,7 +58,7 @@ class ArchiveReader extends Reader<StoredFile> {
   }
 }
 
-/** Decompresses an entry as fast as its reader takes it. */
+/** Streams a decompressed entry, with backpressure from the consumer. */
 async function* unzipped(file: StoredFile, entry: Entry): AsyncGenerator<Uint8Array> {
   const { readable, writable } = new TransformStream<Uint8Array, Uint8Array>();
   const done = (entry as FileEntry).getData(writable, {
@@ -66,7 +66,7 @@ async function* unzipped(file: StoredFile, entry: Entry): AsyncGenerator<Uint8Ar
     useWebWorkers: false,
     useCompressionStream: true,
   });
-  // The reader of the stream meets the error, too.
+  // The stream's reader receives the same error.
   done.catch(() => {});
   const reader = readable.getReader();
   try {
@@ -104,7 +104,7 @@ async function sheetsOf(file: StoredFile): Promise<readonly InnerFile[]> {
     throw new Error(`a workbook can have ${size} MB; save its sheet as CSV`);
   }
   const buffer = await file.slice(0, file.size).arrayBuffer();
-  // Numbers are written with more digits than they have.
+  // Workbooks store numbers with excess digits, so convert each to its shortest form.
   const parseNumber = (text: string) => String(Number(text));
   const sheets = await readWorkbook<string>(buffer, { parseNumber });
   return sheets
@@ -127,11 +127,11 @@ async function* sheetText(rows: readonly Row[]): AsyncGenerator<Uint8Array> {
 
 function cellText(value: string | boolean | Date | null): string | null {
   if (!(value instanceof Date)) return value === null ? null : String(value);
-  // Parts of a day are inexact, so that a time can lack its last millisecond.
+  // Fractions of a day are inexact, so a time can be one millisecond short.
   const ms = value.getTime() + (Math.abs(value.getTime() % 10) === 9 ? 1 : 0);
   const [day = '', clock = ''] = new Date(ms).toISOString().slice(0, -1).split('T');
   const time = clock.replace(/\.000$/, '');
-  // A time of the day without a date is one of the day before the first.
+  // A time of day without a date is stored on the day before the spreadsheet epoch.
   if (ms < Date.UTC(1900, 0, 1)) return time;
   return time === '00:00:00' ? day : `${day} ${time}`;
 }

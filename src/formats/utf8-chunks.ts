@@ -19,7 +19,7 @@ export class Utf8Chunks {
   }
 }
 
-/** Whether the bytes are UTF-8, apart from a character that is cut at either end. */
+/** Whether the bytes are valid UTF-8, ignoring a partial character at either end. */
 function isText(bytes: Uint8Array): boolean {
   const first = bytes.findIndex((byte) => (byte & 0xc0) !== 0x80);
   try {

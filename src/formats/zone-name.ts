@@ -60,15 +60,15 @@ const PLACES: readonly (readonly [RegExp, string])[] = [
 const PLACE = /\b(?:Africa|America|Asia|Atlantic|Australia|Europe|Indian|Pacific)\/[\w/+-]*\w/;
 const OFFSET = /(?:\b|_)(?:UTC|GMT|Z)? ?([+\u2212-]) ?(\d{1,2})(?::?([0-5]\d))?(?!\d)/i;
 const UTC_WORD = /(?:^|[^a-z])(?:utc|gmt|zulu)(?![a-z])|[a-z]UTC$|^(?:utc|gmt)/i;
-/** Words for a zone that do not say which one it is. */
+/** Words and abbreviations that refer to a time zone without identifying it. */
 const UNCLEAR =
   /(?<![a-z])(?:local(?: time)?|lokal\w*|ortszeit|heure locale)(?![a-z])|(?<![A-Za-z])(?:CST|IST|BST|AST)(?![A-Za-z])/i;
 
-/** A zone by its name or offset: `Europe/Berlin`, `UTC`, `+01:00`, `UTC+2`, `CET`. */
+/** Looks up a zone by name or offset: `Europe/Berlin`, `UTC`, `+01:00`, `UTC+2`, `CET`. */
 export function zoneNamed(name: string): TimeZone | undefined {
   const found = /^(?:UTC|GMT)?([+\u2212-])(\d{1,2})(?::?([0-5]\d))?$/i.exec(name.trim());
   if (found !== null) return offsetZone(found);
-  // What other programs take for a place with clocks that change, such as `CET`, stays one here.
+  // IANA names take precedence, so that `CET` observes DST here as it does in other programs.
   return timeZone(name) ?? lettersZone(name);
 }
 
@@ -77,7 +77,7 @@ export function zoneIn(text: string): string | undefined {
   const place = PLACE.exec(text)?.[0] ?? PLACES.find(([pattern]) => pattern.test(text))?.[1];
   if (place !== undefined && timeZone(place) !== undefined) return place;
   const offset = OFFSET.exec(text);
-  // A sign in a name is mostly a hyphen, so the letters before it or a whole offset are needed.
+  // A dash in a name is usually a hyphen, so require a UTC or GMT prefix, or a full hh:mm offset.
   if (offset !== null && /(?:UTC|GMT) ?[+\u2212-]|:/i.test(offset[0])) {
     return offsetZone(offset)?.name;
   }
@@ -86,7 +86,7 @@ export function zoneIn(text: string): string | undefined {
   return letters.flatMap((each) => lettersZone(each)?.name ?? [])[0];
 }
 
-/** A word for a zone that leaves open which one it is, such as `local`. */
+/** Returns the ambiguous time zone reference in a text, such as `local`, if there is one. */
 export function unclearZoneIn(text: string): string | undefined {
   return zoneIn(text) === undefined ? UNCLEAR.exec(text)?.[0] : undefined;
 }

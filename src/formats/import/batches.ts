@@ -21,11 +21,11 @@ export interface ImportPosition {
 
 export interface Batch {
   readonly records: BuiltRecord[];
-  /** Where each record comes from. */
+  /** The source row of each record. */
   readonly sources: RowSource[];
-  /** Rows that no record could be made of. */
+  /** Rows that could not be converted to records. */
   readonly faults: RejectedRow[];
-  /** How many rows have no measured value, so that there is nothing to store. */
+  /** The number of rows without any measure value, which have nothing to store. */
   empty: number;
   /** The position that the import has reached once this batch is done. */
   place: ImportPosition;
@@ -39,7 +39,7 @@ export interface BatchSource {
   readonly onBytes?: (bytes: number) => void;
 }
 
-/** About a megabyte of text: enough that a request costs less than its records. */
+/** About a megabyte of text, which is enough to amortise the per-request overhead. */
 const ROWS_MAX = 2500;
 const BEGIN: ImportPosition = { file: 0, rows: 0 };
 

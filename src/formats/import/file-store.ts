@@ -2,9 +2,9 @@
 import type { StoredFile } from '../rows.ts';
 
 export interface FileStore {
-  /** Throws FileFault if there is no such file, or nobody may read it. */
+  /** Throws FileFault if the file does not exist or is not readable. */
   open(path: string): Promise<OpenFile>;
-  /** Decompresses gzip, also that of several files one after the other. */
+  /** Decompresses gzip, including concatenated gzip streams. */
   gunzip(packed: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array>;
 }
 
@@ -19,7 +19,7 @@ export class FileFault extends Error {
 
 const CHUNK_BYTES = 256 * 1024;
 
-/** The bytes of a file as they are stored. `onBytes` is told how many have been read. */
+/** Yields the raw bytes of a file. `onBytes` receives the size of each chunk read. */
 export async function* storedBytes(
   store: FileStore,
   path: string,

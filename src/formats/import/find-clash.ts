@@ -12,11 +12,11 @@ import { foundRows } from './found-rows.ts';
 import { FileClashes } from './several-files.ts';
 import type { SourceFile } from './source-file.ts';
 
-/** Rows that are compared in all files together, and at least in each. */
+/** The total number of rows compared across all files, and the minimum per file. */
 const ROWS_MAX = 1_000_000;
 const ROWS_MIN = 100;
 
-/** Returns two files that exclude each other; undefined if there are none. */
+/** Returns two conflicting files, or undefined if there are none. */
 export async function findClash(
   store: FileStore,
   files: readonly SourceFile[],

@@ -8,7 +8,7 @@ import { FileFault, type FileStore } from './file-store.ts';
 import { allOf, readRows, textOf } from './read-file.ts';
 import { locationOf, type SourceFile } from './source-file.ts';
 
-/** A row as it is in its file, for the list of rejected ones. */
+/** A row's location and original content, for reporting rejected rows. */
 export class RowSource {
   readonly path: string;
   readonly line: number;
@@ -34,11 +34,11 @@ export interface RowOptions {
   /** Absent if the file is line protocol. */
   readonly mapping: Mapping | undefined;
   readonly onBytes?: ((bytes: number) => void) | undefined;
-  /** Rows at the beginning that are only passed over. */
+  /** The number of leading rows to skip. */
   readonly done?: number;
 }
 
-/** All rows of a file, many at a time; undefined for those that are done. */
+/** Yields all rows of a file in batches, with undefined for each skipped row. */
 export async function* foundRows(
   store: FileStore,
   file: SourceFile,

@@ -26,7 +26,7 @@ type FileLocation = Pick<SourceFile, 'path' | 'inner'>;
 
 const SAMPLE_BYTES = 256 * 1024;
 
-/** The tables of a file: one, unless it is packed. `inner` names one of several. */
+/** Opens the tables of a file. Only containers have several; `inner` selects one of them. */
 export async function openSources(
   store: FileStore,
   { path, inner }: FileLocation,

@@ -10,7 +10,7 @@ import type { SourceFile } from './source-file.ts';
 
 type OnBytes = (bytes: number) => void;
 
-/** The tables of an archive, a workbook or a file that is compressed with Zstandard. */
+/** Lists the tables of an archive, a workbook or a Zstandard file. */
 export async function tablesIn(store: FileStore, path: string): Promise<readonly InnerFile[]> {
   const file = await store.open(path);
   try {
@@ -45,7 +45,7 @@ async function* innerBytes(
   yield* table.chunks();
 }
 
-/** The text of a file, in UTF-8. */
+/** Yields the text of a file as UTF-8. */
 export async function* textOf(
   store: FileStore,
   file: SourceFile,
@@ -56,20 +56,20 @@ export async function* textOf(
 }
 
 export interface ReadRows {
-  /** Names of the columns. Those of JSON are known when their rows have been read. */
+  /** The column names. For JSON, the list grows as rows are read. */
   readonly columns: readonly string[];
-  /** Rows as they come, many at a time. */
+  /** The rows, streamed in batches. */
   readonly rows: AsyncIterable<readonly SourceRow[]>;
 }
 
 interface ReadOptions {
-  /** Columns that JSON may have; others are added while it is read. */
+  /** The expected columns of a JSON file. Others are appended as they are found. */
   readonly columns?: readonly string[];
   readonly decoding: TextDecoding;
   readonly onBytes?: OnBytes | undefined;
 }
 
-/** Reads the rows of a file that is no line protocol. */
+/** Reads the rows of a file in any format except line protocol. */
 export async function readRows(
   store: FileStore,
   file: SourceFile,

@@ -19,10 +19,10 @@ const NO_DIMENSION = 'none';
 export class RowColumns {
   readonly #type: BuiltRecord['MeasureValueType'];
   readonly #dimensions: string[] = [];
-  /** The attributes of multi-measure records, with their types; by their names, too. */
+  /** The attributes of multi-measure records with their types, and their indexes by name. */
   readonly #values: Pick<Value, 'Name' | 'Type'>[] = [];
   readonly #indexes = new Map<string, number>();
-  /** The cells of the dimensions, by the list that all records of a series share. */
+  /** Cached CSV text of the dimensions, keyed by the array that a series' records share. */
   readonly #series = new Map<Dimensions, string>();
   #model: string | undefined;
 
@@ -70,7 +70,7 @@ export class RowColumns {
   }
 
   #describe() {
-    // Records without any dimension are refused one by one.
+    // Use a placeholder column, so that records without dimensions are rejected individually.
     const names = this.#dimensions.length === 0 ? [NO_DIMENSION] : this.#dimensions;
     const dimensions = names.map((name, at) => ({
       SourceColumn: `d${at}`,

@@ -6,10 +6,10 @@ import { RowColumns } from './row-columns.ts';
 
 /** Rows with the same columns. */
 export interface RowPart {
-  /** The columns and what they are, as members of JSON. */
+  /** The columns and their data model, as JSON object members. */
   readonly model: string;
   readonly rows: string;
-  /** The position of the record that begins in each line; undefined for lines within a text. */
+  /** For each line, the index of the record that starts on it; undefined for continuation lines. */
   readonly lines: readonly (number | undefined)[];
 }
 
@@ -18,16 +18,16 @@ interface OpenPart {
   readonly lines: (number | undefined)[];
 }
 
-/** A request can have 5 MB, and a character up to three bytes. */
+/** A request is limited to 5 MB, and a character takes up to three bytes. */
 const PART_CHARS_MAX = 1_000_000;
 const BREAK = /\r\n?|\n/g;
 
 export class RowParts {
   readonly #byName: boolean;
-  /** Sets of columns, by what records need to share them. */
+  /** Column sets, keyed by record type and, with `byName`, by measure name. */
   readonly #columns = new Map<string, RowColumns[]>();
 
-  /** `byName` keeps records with other measure names apart, as these have other attributes. */
+  /** `byName` gives each measure name its own column sets, because their attributes differ. */
   constructor(byName: boolean) {
     this.#byName = byName;
   }
@@ -50,7 +50,7 @@ export class RowParts {
       }
       part.rows += row;
       part.lines.push(at);
-      // The last break ends the row.
+      // The last line break terminates the row.
       const breaks = row.includes('"') ? (row.match(BREAK)?.length ?? 1) - 1 : 0;
       for (let line = 0; line < breaks; line++) part.lines.push(undefined);
       if (part.rows.length > PART_CHARS_MAX) close(columns, columns.model);
@@ -59,7 +59,7 @@ export class RowParts {
     return parts;
   }
 
-  /** Closes the part whose rows have fewer columns than the record needs. */
+  /** Finds the record's column set. If that adds columns, the set's open batch is closed first. */
   #columnsOf(record: BuiltRecord, close: (columns: RowColumns, model: string) => void): RowColumns {
     const { MeasureValueType: type, MeasureName } = record;
     const key = this.#byName && type === 'MULTI' ? `${type} ${MeasureName}` : type;

@@ -13,12 +13,12 @@ export interface Sent {
 }
 
 export interface Rejection {
-  /** The position of the record among those that were sent. */
+  /** The index of the record among those sent. */
   readonly index: number;
   readonly reason: string;
 }
 
-/** What LoadRows says of a part: its rows, or an error. */
+/** The LoadRows result for one batch: its row outcomes, or an error. */
 export interface PartOutcome {
   readonly Repeated?: number;
   readonly Rejected?: readonly { readonly Line: number; readonly Reason: string }[];
@@ -31,17 +31,17 @@ export interface SenderOptions {
   readonly table: string;
   /** The version of all records; by default the service chooses it. */
   readonly version?: number | undefined;
-  /** The id of the import, by which its rows can be deleted. */
+  /** The import's load id, by which its rows can later be deleted. */
   readonly load?: string | undefined;
-  /** Whether the records are those of line protocol. */
+  /** Whether the records come from line protocol. */
   readonly isLines: boolean;
-  /** Carries out a request of LoadRows, and returns an outcome for each part. */
+  /** Sends a LoadRows request and returns an outcome for each batch. */
   readonly post: (body: string) => Promise<readonly PartOutcome[]>;
   /** Waits before a retry, or throws if the error is permanent. */
   readonly pause: (error: Error) => Promise<void>;
 }
 
-/** A request can have 5 MB, and a character up to three bytes. */
+/** A request is limited to 5 MB, and a character takes up to three bytes. */
 const POSTED_CHARS_MAX = 1_500_000;
 
 const encoder = new TextEncoder();
@@ -113,7 +113,7 @@ export class RowSender {
   }
 }
 
-/** Divides parts so that those which are posted together are not too large. */
+/** Groups batches into requests that stay within the size limit. */
 function* posted(parts: readonly RowPart[]): Generator<readonly RowPart[]> {
   let some: RowPart[] = [];
   let chars = 0;

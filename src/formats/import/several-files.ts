@@ -6,13 +6,13 @@ import type { BuiltRecord } from '../record-builder.ts';
 import { locationOf, type SourceFile } from './source-file.ts';
 
 /**
- * Finds records of different files that are for one series and time, and have other values. Only
- * one of them could be stored. Files that overlap with the same values have none.
+ * Detects records from different files with the same series and time but different values, of which
+ * only one could be stored. Overlapping files with identical values do not conflict.
  */
 export class FileClashes {
   readonly #seen = new Map<string, { readonly file: number; readonly value: number }>();
 
-  /** Returns the number of the other file. */
+  /** Adds a record. Returns the index of the file that it conflicts with, if any. */
   add(file: number, record: BuiltRecord): number | undefined {
     const { Dimensions, MeasureName, Time, ...measured } = record;
     const key = JSON.stringify([Dimensions, MeasureName, Time]);
@@ -25,7 +25,7 @@ export class FileClashes {
   }
 }
 
-/** What tells files apart: their own names without endings, or those of their folders. */
+/** Returns names that distinguish the files: their base names, or else their directory names. */
 export function fileNames(paths: readonly string[]): readonly string[] {
   const parts = paths.map((path) => path.split(/[/\\]/));
   const names = parts.map((path) => path.at(-1)?.replace(/(.)(?:\.[a-z]\w{1,7})+$/i, '$1') ?? '');
@@ -34,7 +34,7 @@ export function fileNames(paths: readonly string[]): readonly string[] {
   return isUnique || new Set(folders).size < paths.length ? names : folders;
 }
 
-/** Gives the rows of each file a column with its name. */
+/** Adds a column with the file's name to the rows of each file. */
 export function withFileNames(files: readonly SourceFile[], column: string): readonly SourceFile[] {
   const names = fileNames(files.map(locationOf));
   return files.map((file, at) => ({

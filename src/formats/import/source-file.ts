@@ -6,7 +6,7 @@ import type { TimeFormat } from '../mapping.ts';
 /** Saved in the progress file, so that a resumed import parses the file the same way. */
 export interface SourceFile {
   readonly path: string;
-  /** The name of the table within a packed file. */
+  /** The name of the table within a container file. */
   readonly inner?: string | undefined;
   readonly bytes: number;
   readonly modifiedMs: number;
@@ -16,16 +16,16 @@ export interface SourceFile {
   readonly encoding?: string | undefined;
   readonly isEncodingGuessed?: boolean | undefined;
   readonly layout?: CsvLayout | undefined;
-  /** The unit of timestamps in line protocol. `times` has the fields that are times, too. */
+  /** The timestamp precision of line protocol. `times` lists the fields that hold timestamps. */
   readonly unit?: TimeFormat | undefined;
   readonly times?: readonly string[] | undefined;
-  /** Whether points of line protocol can have fields on several lines. */
+  /** Whether the fields of a line protocol point may be spread over several lines. */
   readonly isScattered?: boolean;
-  /** Columns that have the same value in all rows, and are not in the file. */
+  /** Constant columns that are added to every row of the file. */
   readonly fixed?: Readonly<Record<string, string | null>> | undefined;
 }
 
-/** The path of a file, with its name in an archive. */
+/** Returns the path of a file, followed by the entry name if it is inside an archive. */
 export function locationOf({ path, inner }: Pick<SourceFile, 'path' | 'inner'>): string {
   return inner === undefined ? path : `${path}/${inner}`;
 }

@@ -7,11 +7,11 @@ export interface MappingSource {
   readonly table: readonly TableColumn[];
   readonly measureName: string;
   readonly hints: MappingHints;
-  /** Whether a program has written the files so that texts in them are what they say. */
+  /** Whether the files are machine-written, so that their strings are taken literally. */
   readonly isExact?: boolean;
 }
 
-/** Undefined if all files are line protocol, which says itself what its fields are. */
+/** Returns undefined if all files are line protocol, which is self-describing. */
 export function surveyMapping(
   { files, profile }: Survey,
   { table, measureName, hints, isExact = false }: MappingSource,
@@ -28,7 +28,7 @@ export function surveyMapping(
     separator: layouts[0]?.separator ?? ',',
     isExact:
       isExact || files.every(({ kind, layout }) => kind === 'parquet' || layout?.isExact === true),
-    // Numbers of Parquet are no texts that somebody wrote.
+    // Parquet numbers are typed, so their decimal mark is never ambiguous.
     hints: isParquet ? { ...hints, decimal: hints.decimal ?? '.' } : hints,
   });
 }

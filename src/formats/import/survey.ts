@@ -10,22 +10,22 @@ import { locationOf, type SourceFile } from './source-file.ts';
 
 export interface Survey {
   readonly files: readonly SourceFile[];
-  /** What the rows of all files say, but for those of line protocol. */
+  /** The column profiles of all files except line protocol. */
   readonly profile: TableProfile;
   readonly rows: number;
-  /** The first rows of the first file, for people. */
+  /** The first rows of the first file, for the preview. */
   readonly first: readonly SourceRow[];
 }
 
 export interface SurveyOptions {
-  /** A zone that times may be in, beside those that the files name. */
+  /** A candidate time zone, in addition to those named in the files. */
   readonly zone?: string | undefined;
   readonly onRead?: (read: { readonly bytes?: number; readonly rows?: number }) => void;
 }
 
 const FIRST_ROWS = 5;
 
-/** Also finds out the encodings that the beginnings of the files did not show. */
+/** Also detects encodings that could not be determined from the start of a file. */
 export async function surveyFiles(
   store: FileStore,
   files: readonly SourceFile[],
@@ -63,7 +63,7 @@ interface Reading {
   readonly seen: (rows: number) => void;
 }
 
-/** Returns whether points of the file have fields on several lines. */
+/** Counts the points, and returns whether their fields are spread over several lines. */
 async function countPoints(
   store: FileStore,
   file: SourceFile,
@@ -101,7 +101,7 @@ async function profileRows(
     count += some.length;
     seen(some.length);
   }
-  // Most rows of a file are sound, unless it is read in a wrong way.
+  // If most rows are malformed, the file is probably being parsed in the wrong format.
   if (faults <= count / 2) return;
   const most = `${faults.toLocaleString('en-US')} of ${count.toLocaleString('en-US')} rows`;
   throw new FileFault(`${locationOf(file)}: ${most} cannot be read. The first is ${firstFault}`);

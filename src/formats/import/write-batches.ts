@@ -9,12 +9,12 @@ import type { RowSender } from './row-sender.ts';
 
 export interface DoneRows {
   readonly place: ImportPosition;
-  /** Rows that are new in the table. */
+  /** The number of newly stored rows. */
   readonly stored: number;
-  /** Rows that are equal to stored ones. */
+  /** The number of duplicates of stored rows. */
   readonly repeated: number;
   readonly rejected: readonly RejectedRow[];
-  /** Rows without any measured value. */
+  /** The number of rows without any measure value. */
   readonly empty: number;
 }
 
@@ -28,7 +28,7 @@ export interface WriteOptions {
   readonly connections: number;
   readonly sender: Pick<RowSender, 'send'>;
   readonly signal: AbortSignal;
-  /** Called for the batches in their order. */
+  /** Called once per batch, in batch order. */
   readonly onDone: (rows: DoneRows) => void;
 }
 

@@ -21,7 +21,7 @@ type ScanOptions = Parameters<typeof parquetScan>[0];
 const ROWS_AT_ONCE = 10_000;
 const DAY_NANOS = 86_400_000_000_000n;
 
-/** Snappy is missing here: hyparquet has it, and this one would need WebAssembly. */
+/** Snappy is omitted: hyparquet has it built in, and this package's version needs WebAssembly. */
 const compressors = {
   GZIP: decompressGzip,
   BROTLI: decompressBrotli,
@@ -30,7 +30,7 @@ const compressors = {
   LZ4_RAW: decompressLz4Raw,
 };
 
-/** Times become nanoseconds, as dates of JavaScript have only milliseconds. */
+/** Timestamps become nanoseconds, because JavaScript dates have only millisecond precision. */
 const parsers = {
   timestampFromMilliseconds: (ms: bigint) => BigInt(ms) * 1_000_000n,
   timestampFromMicroseconds: (micros: bigint) => BigInt(micros) * 1000n,
@@ -40,12 +40,12 @@ const parsers = {
 
 export interface ParquetRows {
   readonly columns: readonly string[];
-  /** How many rows there are. */
+  /** The number of rows. */
   readonly count: number;
   readonly rows: AsyncIterable<readonly SourceRow[]>;
 }
 
-/** Throws Error with a sentence if the file is damaged. */
+/** Throws an Error with a user-facing message if the file is corrupt. */
 export async function openParquet(file: StoredFile): Promise<ParquetRows> {
   const source = {
     byteLength: file.size,
@@ -96,7 +96,7 @@ function unreadable({ name }: StoredFile, error: unknown): Error {
   return new Error(`${name} cannot be read: ${(error as Error).message}.`);
 }
 
-/** Chooses how the values of a column are written. */
+/** Returns the function that formats a column's values as strings. */
 function textOf({ element, children }: Column): TextOf {
   const { type, converted_type: converted = '', logical_type: logical } = element;
   if (children.length > 0 || element.repetition_type === 'REPEATED') return nestedText;
@@ -126,12 +126,12 @@ function timeText(nanos: bigint): string {
     : `${whole}.${String(fraction).padStart(9, '0').replace(/0+$/, '')}`;
 }
 
-/** A whole number has a fraction, too, by which its column is known to have no integers. */
+/** Formats integer values with `.0`, so that the column is not inferred to be an integer column. */
 function doubleText(value: number): string {
   return Number.isInteger(value) && Math.abs(value) < 1e21 ? value.toFixed(1) : String(value);
 }
 
-/** A float of 32 bits with no more digits than it needs: 21.1 and not 21.100000381469727. */
+/** Returns the shortest decimal for a 32-bit float: 21.1 rather than 21.100000381469727. */
 function shortest(value: number): number {
   for (let digits = 6; digits < 9; digits++) {
     const short = Number(value.toPrecision(digits));
