@@ -1,12 +1,13 @@
 /**
  * `npm run bench -- accounts [--seconds 5] [--connections 64] [--json FILE]`
  *
- * What one account of a server notices of another. The quiet account sends writes, small queries,
- * and queries that need SQL, each at a fixed rate: first alone, then while a busy account sends
- * heavy queries without a pause over many connections, then while it sends writes so.
+ * Measures isolation between the accounts of one server. A quiet account sends writes, small
+ * queries and queries that need SQL, each at a fixed rate: first alone, then while a busy account
+ * floods the server with heavy queries over many connections, then while it floods it with writes.
  *
- * Load and server share the machine's processors, of which the busy account always finds some work
- * for all. So the question is not whether the quiet one gets slower, but whether it waits in line.
+ * The load generator and the server share the CPUs, and the busy account keeps all of them busy.
+ * Some slowdown is therefore expected; the benchmark shows whether the quiet account is queued
+ * behind the busy one.
  */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -24,9 +25,9 @@ const SECONDS = numberFlag('seconds', 5);
 const CONNECTIONS = numberFlag('connections', 64);
 const INTERVAL_MS = { write: 20, query: 20, sql: 200 };
 const EARLY_MS = 1000;
-/** Requests before anything is measured: 100 records each, of an hour together. */
+/** Write requests that preload each account, with 100 records each. */
 const LOADED = { quiet: 600, busy: 3000 };
-/** Writes that are built and signed at a time: about 100 KB each. */
+/** Number of write requests (about 100 KB each) that are built and signed at a time. */
 const PREPARED = 200;
 const LOADING_CONNECTIONS = 8;
 
@@ -46,7 +47,7 @@ interface Account {
 
 type Latencies = Readonly<Record<'median_ms' | 'p99_ms', number>>;
 
-const folder = mkdtempSync(join(tmpdir(), 'tessera-bench-'));
+const directory = mkdtempSync(join(tmpdir(), 'tessera-bench-'));
 const machine = describeMachine();
 console.log(`machine   ${machine}`);
 const KEYS = {
@@ -54,8 +55,8 @@ const KEYS = {
   busy: { accessKeyId: 'TSRABUSY', secretAccessKey: 'busy', accountId: '222222222222' },
 };
 const keys = Object.values(KEYS);
-writeFileSync(join(folder, 'credentials.json'), JSON.stringify({ keys }), { mode: 0o600 });
-const server = await BenchServer.start(folder);
+writeFileSync(join(directory, 'credentials.json'), JSON.stringify({ keys }), { mode: 0o600 });
+const server = await BenchServer.start(directory);
 try {
   const quiet = await accountOf('quiet', LOADED.quiet);
   const busy = await accountOf('busy', LOADED.busy);
@@ -72,10 +73,10 @@ try {
   writeResults({ accounts: { machine, alone, beside_queries: queries, beside_writes: writes } });
 } finally {
   await server.stop('SIGKILL');
-  rmSync(folder, { recursive: true, force: true });
+  rmSync(directory, { recursive: true, force: true });
 }
 
-/** The database of an account has its name. */
+/** Creates and preloads a database that is named after the account. */
 async function accountOf(name: keyof typeof KEYS, requests: number): Promise<Account> {
   const target = { ...KEYS[name], host: server.target.host };
   const call = (operation: string, input: object) =>
@@ -93,7 +94,7 @@ async function accountOf(name: keyof typeof KEYS, requests: number): Promise<Acc
   return { target, source };
 }
 
-/** Sends each kind of request at a fixed rate, one kind after the other. */
+/** Measures the latency of each request type in turn, at a fixed request rate. */
 async function measure(
   { target, source }: Account,
   when: string,
@@ -119,7 +120,7 @@ async function measure(
   return results;
 }
 
-/** Sends these requests over all connections without a pause, for as long as `during` takes. */
+/** Sends requests back to back on all connections until `during` completes. */
 async function flooded<T>(
   next: () => readonly PreparedRequest[],
   during: () => Promise<T>,
@@ -132,7 +133,7 @@ async function flooded<T>(
     const connection = await Connection.open(server.port);
     while (!isOver) {
       if (ready.length === 0) ready = [...next()];
-      // Refusals are what the busy account has to expect.
+      // The busy account is expected to be throttled.
       await connection.send(ready.pop()!).then(
         () => (answered += 1),
         () => (refused += 1),

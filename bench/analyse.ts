@@ -1,6 +1,8 @@
 /**
- * The front end alone: a statement of 600 characters parsed and analysed, as every query is before
- * anything of it runs. Target: less than a millisecond, warm.
+ * `npm run bench -- analyse`
+ *
+ * Measures the SQL front end alone: the time to parse and analyse a statement of 600 characters.
+ * The target is less than a millisecond after warm-up.
  */
 import { analyse, type SchemaLookup, type SqlType } from '../src/query/analyse/api.ts';
 import { parseStatement } from '../src/query/parse/api.ts';

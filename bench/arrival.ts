@@ -1,10 +1,11 @@
 /**
- * `npm run bench -- arrival [--rows 250000,1000000] [--batch 10000]`: what rows cost the server by
- * the order in which they come, in CPU time for each. Most writers send the oldest first, as time
- * goes; exports and programs that page backwards send the newest first.
+ * `npm run bench -- arrival [--rows 250000,1000000] [--batch 10000]`
  *
- * The others are compared with the first order, whose rows come again last, with other values.
- * Several sizes show how the cost grows.
+ * Measures the server's CPU time per row for different arrival orders. Most writers send the oldest
+ * rows first; exports and programs that page backwards send the newest first.
+ *
+ * Oldest first is the baseline. The last case rewrites the baseline's rows with new values. Running
+ * several sizes shows how the cost scales.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -18,16 +19,16 @@ const BATCH = numberFlag('batch', 10_000);
 const HOSTS = 100;
 const INTERVAL_NANOS = 1_000_000_000n;
 const DATABASE = 'arrival';
-/** A prime that is no divisor of the sizes, so that its multiples reach each place once. */
+/** A prime that divides none of the sizes, so that its multiples visit each position once. */
 const SCATTER = 48_271;
 
 interface Place {
   readonly host: number;
-  /** The number of the row among those of its host, by time. */
+  /** Index of the row among the rows of its host, in time order. */
   readonly at: number;
 }
 
-/** Where the n-th row belongs, of `rows` for all hosts. */
+/** Each arrival order maps the n-th of `rows` rows to its host and time index. */
 const ORDERS: Readonly<Record<string, (n: number, rows: number) => Place>> = {
   'oldest first': (n) => ({ host: n % HOSTS, at: Math.floor(n / HOSTS) }),
   'newest first': (n, rows) => ({ host: n % HOSTS, at: Math.floor((rows - 1 - n) / HOSTS) }),
@@ -43,11 +44,11 @@ const ORDERS: Readonly<Record<string, (n: number, rows: number) => Place>> = {
 };
 
 console.log(`machine   ${describeMachine()}`);
-const folder = mkdtempSync(join(tmpdir(), 'tessera-bench-'));
-/** Counts all rows, so that one which comes again has other values. */
+const directory = mkdtempSync(join(tmpdir(), 'tessera-bench-'));
+/** Counts all rows sent, so that a rewritten row gets different values. */
 let values = 0;
 const end = (BigInt(Date.now()) * 1_000_000n) / INTERVAL_NANOS;
-const server = await BenchServer.start(join(folder, 'data'));
+const server = await BenchServer.start(join(directory, 'data'));
 try {
   await post(`/query?q=${encodeURIComponent(`CREATE DATABASE ${DATABASE}`)}`, '');
   for (const rows of SIZES) {
@@ -66,7 +67,7 @@ try {
   }
 } finally {
   await server.stop('SIGTERM');
-  rmSync(folder, { recursive: true, force: true });
+  rmSync(directory, { recursive: true, force: true });
 }
 
 function lines(table: string, from: number, rows: number, place: (typeof ORDERS)[string]): string {

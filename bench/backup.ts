@@ -1,9 +1,12 @@
 /**
- * `npm run bench -- backup [--rounds N]`: what a backup costs the writes, and what a restore takes.
- * A round has 500,000 records.
+ * `npm run bench -- backup [--rounds N]`
  *
- * Two servers get the same load at once, one with a backup in a folder, so that both meet the same
- * neighbours on the machine. CPU seconds include all background work, and the copying.
+ * Measures the overhead of continuous backup on writes, and the duration of a restore. Each round
+ * writes 500,000 records.
+ *
+ * Two servers receive the same load concurrently, so that other work on the machine affects both
+ * equally. One of them backs up to a directory. CPU time covers all background work, including the
+ * backup.
  */
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -20,10 +23,10 @@ import { RECORDS_PER_REQUEST } from './signed-requests.ts';
 const ROUNDS = numberFlag('rounds', 19);
 const REQUESTS = 5000;
 const CONNECTIONS = 16;
-/** Time after which everything is copied. */
+/** Time to wait for the backup to catch up. */
 const COPIED_MS = 6000;
 const PROGRAM = join(process.cwd(), 'bin', 'tessera.cjs');
-const folder = mkdtempSync(join(tmpdir(), 'tessera-bench-'));
+const directory = mkdtempSync(join(tmpdir(), 'tessera-bench-'));
 
 interface Side {
   readonly server: BenchServer;
@@ -44,7 +47,7 @@ async function start(dataDir: string, options: readonly string[]): Promise<Side>
   return { server, source: new RequestSource(server.target) };
 }
 
-/** Runs a command, and returns the processor time that it took, which the shell tells. */
+/** Runs a command and returns its CPU time, as reported by the shell's `times`. */
 function cpuSecondsOf(command: readonly string[]): number {
   const script = '"$@" >&2 && times';
   const { status, stdout, stderr } = spawnSync('sh', ['-c', script, 'sh', ...command], {
@@ -61,9 +64,9 @@ function cpuSecondsOf(command: readonly string[]): number {
 
 console.log(`machine   ${describeMachine()}`);
 try {
-  const backup = `${folder}/backup`;
-  const without = await start(`${folder}/without`, []);
-  const withBackup = await start(`${folder}/with`, ['--backup', backup]);
+  const backup = `${directory}/backup`;
+  const without = await start(`${directory}/without`, []);
+  const withBackup = await start(`${directory}/with`, ['--backup', backup]);
   const sides = [without, withBackup];
   const write = async (rounds: number): Promise<readonly number[]> => {
     for (let round = 0; round < rounds; round++) {
@@ -75,13 +78,13 @@ try {
     await sleep(COPIED_MS);
     return sides.map(({ server }) => server.cpuSeconds());
   };
-  // The first round warms the compiler up.
+  // The first round warms up the JIT compiler.
   const before = await write(1);
   const records = ROUNDS * REQUESTS * RECORDS_PER_REQUEST;
   const [plain, backed] = (await write(ROUNDS)).map((cpu, at) => records / (cpu - before[at]!));
   const cost = 100 * (1 - (backed ?? 0) / (plain ?? 1));
   const bytes = await withBackup.server.metric('tessera_backup_copied_bytes_total');
-  const share = bytes / logBytes(`${folder}/with`);
+  const share = bytes / logBytes(`${directory}/with`);
   console.log(
     `write     ${Math.round(plain ?? 0)} records per CPU-second, with a backup ` +
       `${Math.round(backed ?? 0)}: ${cost.toFixed(1)} % less; ` +
@@ -90,7 +93,7 @@ try {
   await withBackup.server.stop('SIGTERM');
   await without.server.stop('SIGTERM');
   const fromMs = performance.now();
-  const command = ['backup', 'restore', backup, '--into', `${folder}/restored`];
+  const command = ['backup', 'restore', backup, '--into', `${directory}/restored`];
   const cpuSeconds = cpuSecondsOf([process.execPath, PROGRAM, ...command]);
   const seconds = (performance.now() - fromMs) / 1000;
   const rows = withBackup.source.written * RECORDS_PER_REQUEST;
@@ -98,5 +101,5 @@ try {
     `restore   ${rows} records in ${seconds.toFixed(1)} s and ${cpuSeconds.toFixed(1)} CPU-seconds`,
   );
 } finally {
-  rmSync(folder, { recursive: true, force: true });
+  rmSync(directory, { recursive: true, force: true });
 }

@@ -1,6 +1,6 @@
 /**
- * Starts a Node server in a process of its own that does nothing but send answers it was given. It
- * shows what HTTP and the client cost, whatever a database does.
+ * A baseline Node server that runs in a child process and only replays canned responses. It shows
+ * the cost of HTTP and the client without any database work.
  */
 import { type ChildProcess, fork } from 'node:child_process';
 import { createServer } from 'node:http';
@@ -29,7 +29,7 @@ export class BareServer {
     return assertDefined(this.#child.pid, 'a running process');
   }
 
-  /** Answers all further requests with these bodies, in turn. */
+  /** Sets the response bodies, which the server then sends round-robin. */
   async answerWith(bodies: readonly string[]): Promise<void> {
     this.#child.send(bodies);
     await childMessage(this.#child);
@@ -54,7 +54,7 @@ if (process.argv[1] === SELF && process.send !== undefined) {
     next = 0;
     process.send?.('ready');
   });
-  // The server ends with the benchmark, however that ends.
+  // Exit when the benchmark exits, even if it crashes.
   process.once('disconnect', () => process.exit());
   server.listen(0, '127.0.0.1', () => process.send?.((server.address() as AddressInfo).port));
 }

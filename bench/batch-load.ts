@@ -1,14 +1,15 @@
 /**
- * Two ways for a file into a table with every row in the log: as a batch load from a bucket in the
- * data folder, and by `tessera import`, which first finds out what is in the file. It is CSV with ten
- * values in each row. `npm run bench -- batch-load [--rows 1000000]` prints both for that many rows
- * and for a tenth.
+ * `npm run bench -- batch-load [--rows 1000000]`
  *
- *   recent    rows of the last hours, in the order of their times
- *   history   a row a minute of each host for weeks: the rows are late, and go to magnetic tiles
+ * Compares two ways to load a CSV file with ten values per row, both of which write every row to
+ * the WAL: a batch load from a bucket in the data directory, and `tessera import`, which first
+ * infers the schema. Both run with `--rows` rows and with a tenth as many, on two data sets:
  *
- * CPU time counts all threads of the server, sealing among them, and the import's own process. The
- * first load of a file warms the compiler up, and is not printed.
+ *   recent    rows of the last few hours, in time order
+ *   history   one row per host and minute for weeks; these are late rows for magnetic tiles
+ *
+ * CPU time covers all server threads, including sealing, and the import process. The first load of
+ * each file warms up the JIT compiler and is not reported.
  */
 import { spawnSync } from 'node:child_process';
 import { appendFileSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -31,7 +32,7 @@ const KINDS = [
 const names = Array.from({ length: VALUES }, (_, at) => `usage_${at}`);
 let tables = 0;
 const dataDir = mkdtempSync(join(tmpdir(), 'tessera-bench-'));
-const folder = join(dataDir, 'buckets', 'bench');
+const directory = join(dataDir, 'buckets', 'bench');
 console.log(`machine   ${describeMachine()}`);
 try {
   await benchmark();
@@ -40,13 +41,13 @@ try {
 }
 
 async function benchmark(): Promise<void> {
-  mkdirSync(folder, { recursive: true });
+  mkdirSync(directory, { recursive: true });
   const server = await BenchServer.start(dataDir);
   await server.call('CreateDatabase', { DatabaseName: 'bench' });
   for (const kind of KINDS) {
     for (const rows of [ROWS / 10, ROWS]) {
       const file = `${kind.name}-${rows}.csv`;
-      const bytes = writeRows(join(folder, file), rows, kind);
+      const bytes = writeRows(join(directory, file), rows, kind);
       console.log(`data      ${kind.name}, ${kind.hosts} hosts, ${rows} rows of ${bytes / rows} B`);
       await load(server, await newTable(server), file);
       const loaded = await measure(server, async (table) => await load(server, table, file));
@@ -64,7 +65,7 @@ interface Taken {
   readonly cpu: number;
 }
 
-/** The median of some runs, each into a table of its own. */
+/** Returns the medians of several runs, each of which loads a new table. */
 async function measure(
   server: BenchServer,
   run: (table: string) => Promise<number | undefined>,
@@ -98,11 +99,11 @@ async function newTable(server: BenchServer): Promise<string> {
   return TableName;
 }
 
-/** Returns the CPU seconds of the import's own process. */
+/** Runs `tessera import` and returns the CPU seconds of that process. */
 function importFile({ target }: BenchServer, table: string, file: string): number {
   const before = childrenCpuSeconds();
   const flags = ['--endpoint', `http://${target.host}`, '--database', 'bench', '--table', table];
-  const named = [join(folder, file), '--dimensions', 'hostname,region', '--progress'];
+  const named = [join(directory, file), '--dimensions', 'hostname,region', '--progress'];
   const { status, stderr } = spawnSync(
     process.execPath,
     ['bin/tessera.cjs', 'import', ...named, join(dataDir, 'import.json'), ...flags],

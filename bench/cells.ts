@@ -1,11 +1,13 @@
 /**
- * Measures what one cell notices of another: latencies of writes and of small queries in a quiet
- * cell, first alone, then beside a neighbour that takes all the writes and heavy queries it can,
- * then beside the same neighbour when it is dead, then with the same load in the cell itself, which
- * is what cells are there to prevent.
+ * `npm run bench -- cells`
  *
- * Both cells and the load share this machine's processors and disk, which no cell can divide. On
- * machines of their own nothing but the load's own requests would be left.
+ * Measures isolation between cells. It reports the latency of writes and small queries in a quiet
+ * cell in four situations: alone, while another cell is saturated with writes and heavy queries,
+ * after that cell is killed, and with the same load on the quiet cell itself, which is the case
+ * that cells prevent.
+ *
+ * Both cells and the load generator share this machine's CPUs and disk, which cells cannot isolate.
+ * On separate machines that contention would disappear.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -18,9 +20,9 @@ import { sign } from './signed-requests.ts';
 
 const REQUESTS = 500;
 const INTERVAL_MS = 20;
-/** The overload uses enough connections that requests wait for each other at all times. */
+/** Enough connections to keep requests queued throughout the overload. */
 const CONNECTIONS = 16;
-/** Requests that are built and signed at a time: about 100 KB each. */
+/** Number of requests (about 100 KB each) that are built and signed at a time. */
 const PREPARED = 200;
 const SMALL_QUERY = `SELECT BIN(time, 1m) AS t, AVG(usage_0) FROM bench.cpu
   WHERE hostname = 'host_7' GROUP BY BIN(time, 1m) ORDER BY t`;
@@ -33,7 +35,7 @@ interface Cell {
   readonly source: RequestSource;
 }
 
-const folder = mkdtempSync(join(tmpdir(), 'tessera-bench-'));
+const directory = mkdtempSync(join(tmpdir(), 'tessera-bench-'));
 console.log(`machine   ${describeMachine()}`);
 try {
   const quiet = await startCell('quiet');
@@ -45,11 +47,11 @@ try {
   await overloaded(quiet, () => measure(quiet, 'with the same load in the cell itself'));
   await quiet.server.stop('SIGKILL');
 } finally {
-  rmSync(folder, { recursive: true, force: true });
+  rmSync(directory, { recursive: true, force: true });
 }
 
 async function startCell(name: string): Promise<Cell> {
-  const server = await BenchServer.start(join(folder, name));
+  const server = await BenchServer.start(join(directory, name));
   await server.call('CreateDatabase', { DatabaseName: 'bench' });
   const retention = {
     MemoryStoreRetentionPeriodInHours: 24,
@@ -62,7 +64,7 @@ async function startCell(name: string): Promise<Cell> {
   return { server, source };
 }
 
-/** An answer that is an error ends the benchmark, because its figures would be wrong. */
+/** An error response aborts the benchmark, because it would distort the latencies. */
 async function measure({ server, source }: Cell, name: string): Promise<void> {
   const queries = Array.from({ length: REQUESTS }, () =>
     sign(server.target, 'Query', { QueryString: SMALL_QUERY }),
@@ -73,7 +75,7 @@ async function measure({ server, source }: Cell, name: string): Promise<void> {
   console.log(`query     ${name}: ${latencyText(reads.latenciesMs)}`);
 }
 
-/** Sends writes and heavy queries without a pause, for as long as `during` takes. */
+/** Sends writes and heavy queries back to back until `during` completes. */
 async function overloaded({ server, source }: Cell, during: () => Promise<void>): Promise<void> {
   let isOver = false;
   const before = { written: source.written, cpu: server.cpuSeconds(), ms: performance.now() };

@@ -1,4 +1,4 @@
-/** The next message of a benchmark's child process. Rejects when the process ends instead. */
+/** Waits for the next message from a child process. Rejects if the process exits first. */
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 

@@ -1,10 +1,10 @@
 /**
- * `npm run bench -- console [--rows 1000000]`
+ * `npm run bench -- console [--rows 1000000] [--json FILE]`
  *
- * How quickly the console appears, how much it loads for that, and how it copes with a large
- * result, one of 500 columns and one of 500 lines, measured by the browser's own clocks. Needs
- * Debian's Chromium, which it installs as root. Nothing is drawn on a screen, so a graphics card
- * plays no part.
+ * Measures the console in a browser: the time to first paint, the bytes downloaded, and the
+ * rendering of a result with many rows, a result with 500 columns and a chart with 500 lines. It
+ * needs Debian's Chromium, and installs it when run as root. The browser is headless, so the GPU
+ * does not affect the results.
  */
 import type { Page } from 'playwright-core';
 import { startBrowser, writeSql } from '../test/support/browser.ts';
@@ -23,7 +23,7 @@ const LONG = `SELECT a, b, a * b AS product, 'host-' || CAST(a AS varchar) AS ho
   FROM ${TENS} AS x (a) CROSS JOIN UNNEST(sequence(1, ${Math.ceil(ROWS / 10_000)})) AS y (b)`;
 const COLUMNS = Array.from({ length: MANY }, (_, at) => `a + ${at} AS column_${at}`);
 const WIDE = `SELECT ${COLUMNS.join(', ')} FROM UNNEST(sequence(1, 1000)) AS x (a)`;
-/** An hour of a value each minute for each line. */
+/** One value per minute for an hour, for each line of the chart. */
 const LINES = `SELECT from_unixtime(1767225600 + 60 * a) AS time, 'host ' || CAST(b AS varchar) AS host,
   a * b AS load
   FROM UNNEST(sequence(1, 60)) AS x (a) CROSS JOIN UNNEST(sequence(1, ${MANY})) AS y (b)`;
@@ -69,7 +69,7 @@ try {
   await server.dispose();
 }
 
-/** The first paint in a new browser, which has kept nothing, of a server without data. */
+/** Measures the first paint with an empty browser cache, against a server without data. */
 async function firstPaint() {
   const page = await browser.newPage();
   await page.goto(`${server.url}/console`);
@@ -82,7 +82,7 @@ async function firstPaint() {
   return { paintMs, kilobytes: Math.round(bytes / 1000) };
 }
 
-/** Milliseconds until all rows are there, and what shows them. */
+/** Runs a query and returns the milliseconds until all rows are fetched and `shown` is visible. */
 async function show(page: Page, sql: string, shown: string): Promise<number> {
   await writeSql(page, sql);
   const startMs = performance.now();
@@ -101,7 +101,7 @@ function textOf({ frames, longestMs }: Scrolling): string {
   return `scrolling ${frames.toFixed(0)} frames/s, the longest took ${longestMs.toFixed(0)} ms`;
 }
 
-/** Scrolls by a page in each frame, as somebody does who holds the scroll bar. */
+/** Scrolls by one page per frame, like a user who drags the scroll bar. */
 async function scroll(page: Page, side: 'Top' | 'Left'): Promise<Scrolling> {
   const times = await page.evaluate<readonly number[]>(`new Promise((resolve) => {
     const grid = document.querySelector('.grid');

@@ -1,17 +1,17 @@
 /**
- * What dashboards ask, in the shapes of the usual benchmark of time-series databases (TSBS, its
- * cpu-only use case): hosts with ten tags that report ten measures every ten seconds, and ten kinds
- * of queries, each with its own random hosts and times.
+ * Measures dashboard queries modelled on the cpu-only use case of the Time Series Benchmark Suite
+ * (TSBS). Hosts with ten tags report ten measures every ten seconds, and ten query types run with
+ * random hosts and time ranges.
  *
- * `npm run bench -- dashboards [--hosts 100] [--hours 72] [--runs 15] [--magnetic] [--cold N]
- *                              [--late] [--peers] [--only NAME,…] [--json FILE]`
+ *   npm run bench -- dashboards [--hosts 100] [--hours 72] [--runs 15] [--magnetic] [--cold N]
+ *                               [--late] [--peers] [--only NAME,…] [--json FILE]
  *
- * With `--peers`, other databases are fetched, started, loaded with the same rows and asked the
- * same questions; see docs/benchmarks.md for what can be compared. One after the other: only one
- * system runs at a time.
+ * With `--peers`, other databases are downloaded, started, loaded with the same rows and sent the
+ * same queries. Only one system runs at a time. See docs/benchmarks.md for the limits of the
+ * comparison.
  *
- * Answers are read whole. The CPU time of a server says more than the wall clock on a machine that
- * is shared.
+ * Latency includes reading the whole response. On a shared machine, the server's CPU time is more
+ * reliable than wall-clock time.
  */
 import { join } from 'node:path';
 import { measureCold } from './dashboards/cold.ts';
@@ -61,7 +61,7 @@ await Stage.run(async (stage) => {
   for (const { name, install } of WITH_PEERS ? PEERS : []) {
     if (ONLY !== undefined && !ONLY.includes(name)) continue;
     try {
-      peers.push(await measurePeer(stage, await install(stage.folder)));
+      peers.push(await measurePeer(stage, await install(stage.directory)));
     } catch (error) {
       if (stage.isInterrupted) throw error;
       leftOut.push({ name, reason: String(error) });
@@ -75,7 +75,7 @@ await Stage.run(async (stage) => {
 });
 
 async function measureTessera(stage: Stage): Promise<[Measured, ...Measured[]]> {
-  const dataDir = join(stage.folder, 'tessera');
+  const dataDir = join(stage.directory, 'tessera');
   const tessera = new Tessera({ dataDir, hours: SCOPE.hours, takes: 'records' });
   const { name, version } = tessera;
   await stage.start(tessera);
@@ -97,16 +97,16 @@ async function measureTessera(stage: Stage): Promise<[Measured, ...Measured[]]> 
   return [hot, magnetic, ...late, ...(WITH_PEERS ? [await measureLines(stage)] : [])];
 }
 
-/** Replaces a row of each host for every few hours, so that every tile has late rows. */
+/** Upserts one row per host every few hours, so that every tile has late rows. */
 async function measureLate(tessera: Tessera): Promise<Measured> {
   const rows = [...cpuRows(SCOPE)].filter(({ timeMs }) => (END_MS - timeMs) % LATE_EVERY_MS === 0);
   await tessera.replace(rows);
   return { name: 'tessera, late rows', version: '', ...(await measureAsked(tessera)) };
 }
 
-/** Loads the same rows as line protocol, in which the other databases get theirs. */
+/** Loads the same rows as line protocol, the format that the other time-series databases ingest. */
 async function measureLines(stage: Stage): Promise<Measured> {
-  const dataDir = join(stage.folder, 'tessera-lines');
+  const dataDir = join(stage.directory, 'tessera-lines');
   const tessera = new Tessera({ dataDir, hours: SCOPE.hours, takes: 'lines' });
   await stage.start(tessera);
   const ingest = await measureLoad(tessera, SCOPE);

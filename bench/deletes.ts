@@ -1,7 +1,10 @@
 /**
- * `npm run bench -- deletes [--rows 1000000]`: processor time to write an object anew without the
- * rows that a statement deletes, whole and by row groups: those of one host in a thousand, and one
- * row in a hundred of all hosts. The summary of the new object is made in both cases.
+ * `npm run bench -- deletes [--rows 1000000]`
+ *
+ * Measures the CPU time to rewrite an object without its deleted rows, both as a full rewrite and
+ * by rewriting only the changed row groups. One case deletes one host in a thousand, the other one
+ * row in a hundred across all hosts. Both methods also have to compute the new object's summary,
+ * which is timed separately.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -39,16 +42,16 @@ const DELETED = {
   'one row in a hundred': 'hash(i) % 100 = 0',
 };
 
-const folder = mkdtempSync(join(tmpdir(), 'tessera-bench-'));
+const directory = mkdtempSync(join(tmpdir(), 'tessera-bench-'));
 const engine = await openEngine({
   memoryLimitBytes: 2 ** 30,
   threads: 1,
-  tempDirectory: join(folder, 'spill'),
-  allowedDirectories: [folder],
+  tempDirectory: join(directory, 'spill'),
+  allowedDirectories: [directory],
 });
 console.log(`machine   ${describeMachine()}`);
 try {
-  const path = join(folder, 'object.parquet');
+  const path = join(directory, 'object.parquet');
   const relation = `SELECT 'h' || (1000 + i // ${EACH}) AS d0, 'cpu' AS measure_name,
     1700000000000000000 + (i % ${EACH}) * 10000000000 AS "time", 1::BIGINT AS ts_version,
     round(50 + 40 * sin(i / 100.0) + (hash(i) % 100) / 10.0, 2) AS c4,
@@ -57,12 +60,12 @@ try {
   for (const [name, condition] of Object.entries(DELETED)) await measure(path, name, condition);
 } finally {
   await engine.close();
-  rmSync(folder, { recursive: true, force: true });
+  rmSync(directory, { recursive: true, force: true });
 }
 
 async function measure(path: string, name: string, condition: string): Promise<void> {
-  const [positions, whole, draft] = ['positions', 'whole', 'groups'].map((file) =>
-    join(folder, `${name}.${file}`),
+  const [positions, whole, staged] = ['positions', 'whole', 'groups'].map((file) =>
+    join(directory, `${name}.${file}`),
   ) as [string, string, string];
   const select = `SELECT i FROM range(${ROWS}) AS t(i) WHERE ${condition}`;
   await readRows(engine, positionsStatement(select, { path: positions }));
@@ -73,10 +76,10 @@ async function measure(path: string, name: string, condition: string): Promise<v
     writeObject(engine, { layout: LAYOUT, relation, path: whole, sortFirst: SORT }),
   );
   await timed(`${name}, by groups`, async () => {
-    const change = { path, layout: LAYOUT, named, sortFirst: SORT, draft };
+    const change = { path, layout: LAYOUT, named, sortFirst: SORT, staged };
     const written = await writeChangedGroups(engine, nodeDisk, change);
     if (written === undefined) console.log('          all groups change: written whole');
-    else await objectContents(engine, { ...written, path: draft });
+    else await objectContents(engine, { ...written, path: staged });
   });
   if (contents === undefined) return;
   await timed(`${name}, summary`, () =>

@@ -1,7 +1,4 @@
-/**
- * Flags of the benchmarks: `--name value` gives a size or a text, and `--name` alone turns
- * something on.
- */
+/** Parses benchmark flags: `--name value` for a number or a string, and `--name` for a switch. */
 export function numberFlag(name: string, byDefault: number): number {
   const at = process.argv.indexOf(`--${name}`);
   if (at < 0) return byDefault;
@@ -10,13 +7,13 @@ export function numberFlag(name: string, byDefault: number): number {
   return value;
 }
 
-/** The text after `--name`. */
+/** Returns the argument after `--name`. */
 export function textFlag(name: string): string | undefined {
   const at = process.argv.indexOf(`--${name}`);
   return at < 0 ? undefined : process.argv[at + 1];
 }
 
-/** Whether `--name` is there. */
+/** Returns whether `--name` was given. */
 export function switchFlag(name: string): boolean {
   return process.argv.includes(`--${name}`);
 }

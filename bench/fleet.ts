@@ -1,6 +1,6 @@
 /**
- * Write requests of a fleet of hosts. Every host reports one multi-measure record in each interval,
- * whose values are walks of whole numbers or random doubles (walks.ts).
+ * Generates write requests for a fleet of hosts. Each host reports one multi-measure record per
+ * interval. The values are integer random walks or random doubles (walks.ts).
  */
 import { type PreparedRequest, sign, type Target } from './signed-requests.ts';
 import { Noise, Walks } from './walks.ts';
@@ -30,7 +30,7 @@ export class Fleet {
   constructor(options: FleetOptions) {
     this.#options = options;
     this.#measures = options.measures ?? FLEET_MEASURES;
-    // Time and measures count as eight bytes each.
+    // The timestamp and each measure count as eight bytes.
     this.rowBytes = 8 * (1 + this.#measures);
     this.#walks = new Walks(options.hosts * this.#measures);
     this.#dimensions = Array.from({ length: options.hosts }, (_, host) =>
@@ -42,7 +42,7 @@ export class Fleet {
     );
   }
 
-  /** The requests for all intervals from `fromMs` to before `untilMs`, in the order of time. */
+  /** Yields the requests for all intervals in [fromMs, untilMs), in time order. */
   *requests(fromMs: number, untilMs: number): Generator<PreparedRequest> {
     let records: string[] = [];
     for (let timeMs = fromMs; timeMs < untilMs; timeMs += this.#options.intervalMs) {

@@ -1,9 +1,10 @@
 /**
  * `npm run bench -- floor [--hosts 100] [--hours 12] [--runs N] [--json FILE]`
  *
- * What part of a query's time the form of its answer takes: the ten kinds of queries, and then the
- * same answers from a Node server that only sends them (bare-server.ts), parsed by the same client.
- * No server in Node that speaks this API can be faster than that.
+ * Measures how much of a query's latency is due to the response format. It runs the ten query
+ * types, then has the same client fetch and parse the same responses from a Node server that only
+ * replays them (bare-server.ts). That is a lower bound for any Node server that implements this
+ * API.
  */
 import { join } from 'node:path';
 import { BareServer } from './bare-server.ts';
@@ -31,7 +32,7 @@ interface Floor {
 const machine = describeMachine();
 console.log(`machine   ${machine}`);
 await Stage.run(async (stage) => {
-  const dataDir = join(stage.folder, 'tessera');
+  const dataDir = join(stage.directory, 'tessera');
   const tessera = new Tessera({ dataDir, hours: SCOPE.hours, takes: 'lines' });
   await stage.start(tessera);
   await tessera.load(cpuRows(SCOPE));
@@ -58,7 +59,7 @@ await Stage.run(async (stage) => {
   writeResults({ floor: { machine, ...floors } });
 });
 
-/** The median time to ask for so many pages and to parse them. */
+/** Median time to fetch and parse `pages` pages. */
 async function timeOf(port: number, request: PreparedRequest, pages: number): Promise<number> {
   const connection = await Connection.open(port);
   const ask = async (): Promise<number> => {

@@ -1,10 +1,12 @@
 /**
- * `npm run bench -- growth [--by hosts,hours] [--hosts 10] [--hours 12] [--runs N] [--magnetic]
- *                          [--json FILE]`
+ * Measures how the ten query types scale as the data grows 10 and 100 times, either in the number
+ * of hosts or in time.
  *
- * What each of the ten kinds of queries costs as the data grow to ten and a hundred times: by more
- * hosts, or by a longer time. Answers of a question about eight hosts and an hour stay as they are,
- * so its figures should, too; one about all hosts answers with more rows when there are more.
+ *   npm run bench -- growth [--by hosts,hours] [--hosts 10] [--hours 12] [--runs N] [--magnetic]
+ *                           [--json FILE]
+ *
+ * A query over eight hosts and one hour has a constant result size, so its latency should be
+ * constant too. A query over all hosts returns more rows as hosts are added.
  */
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -20,10 +22,10 @@ const BASE: DataScope = { hosts: numberFlag('hosts', 10), hours: numberFlag('hou
 const TIMES = [1, 10, 100] as const;
 const RUNS = numberFlag('runs', 15);
 const IS_MAGNETIC = switchFlag('magnetic');
-/** Queries of a kind stop after this time, because large answers take seconds each. */
+/** Time limit per query type, because large results take seconds each. */
 const KIND_MS_MAX = 5000;
 
-/** Results by the name of the kind, one for each size of the data. */
+/** Results by query type, with one entry per data size. */
 type Growth = Record<string, AskedKind[]>;
 
 const machine = describeMachine();
@@ -47,7 +49,7 @@ async function measureGrowth(
   const stores: Record<string, Growth> = { hot: {}, ...(IS_MAGNETIC ? { magnetic: {} } : {}) };
   for (const times of TIMES) {
     const scope = { ...BASE, [by]: BASE[by] * times };
-    const dataDir = join(stage.folder, `tessera-${by}-${times}`);
+    const dataDir = join(stage.directory, `tessera-${by}-${times}`);
     const tessera = new Tessera({ dataDir, hours: scope.hours, takes: 'lines' });
     await stage.start(tessera);
     await measureLoad(tessera, scope);

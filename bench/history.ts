@@ -1,22 +1,24 @@
 /**
- * `npm run bench -- history [--hosts 100] [--days 1] [--interval 10] [--runs 5] [--objects]
- *                           [--by-host] [--ahead] [--memory-limit SIZE] [--data DIR] [--alone]
- *                           [--delete] [--json FILE]`
+ * Runs nine analytical queries over historical data on Tessera and on ClickHouse (the chdb
+ * library). The benchmark fails if their results differ.
  *
- * Nine questions about all rows of a history, asked of Tessera and of ClickHouse (as the library
- * chdb). Hosts report ten values every `--interval` seconds for `--days` days, which end before the
- * six hours that the table keeps in memory. Tessera is asked twice: when the last row has been
- * acknowledged, and again when background work has nothing left to do. With `--objects`, DuckDB
- * answers as well, from the files that Tessera wrote.
+ *   npm run bench -- history [--hosts 100] [--days 1] [--interval 10] [--runs 5] [--objects]
+ *                            [--by-host] [--ahead] [--memory-limit SIZE] [--data DIR] [--alone]
+ *                            [--delete] [--json FILE]
  *
- * With `--by-host` the whole history of each host comes after that of the one before, and Tessera is
- * asked meanwhile, too. With `--ahead` a thread prepares what is sent next, which makes very large
- * loads quicker, but takes a processor from the server. `--memory-limit` is that of the server.
- * `--data` keeps Tessera's rows in that folder. The next run with it does not load them again, and
- * also tells how long the first answers after the start take. `--alone` leaves ClickHouse out.
- * `--delete` ends with deleting one row in a hundred of all hosts, also from a folder that is kept.
+ * Hosts report ten values every `--interval` seconds for `--days` days. The data ends before the
+ * table's six hours of memory store retention. Tessera is queried twice: once the last row is
+ * acknowledged, and again after background work has finished.
  *
- * Answers are compared, and the benchmark fails when two differ.
+ *   --objects        also runs DuckDB directly on the objects that Tessera wrote
+ *   --by-host        loads one host after another, and also queries Tessera during the load
+ *   --ahead          prepares requests in a thread: faster for very large loads, but takes a
+ *                    CPU from the server
+ *   --memory-limit   sets the server's memory limit
+ *   --data           keeps Tessera's data in DIR; the next run skips the load and also reports
+ *                    the latency of the first queries after startup
+ *   --alone          skips ClickHouse
+ *   --delete         finally deletes one row in a hundred across all hosts, even with --data
  */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
@@ -56,11 +58,9 @@ const RUNS = numberFlag('runs', 5);
 const WARM_MS = 1000;
 const MEASURED_MS = 1000;
 const MEMORY_HOURS = 6;
-/**
- * The first time of the data: an hour more than needed lies between the last one and what is hot.
- */
+/** Start of the data. It ends one hour before the memory store's retention window begins. */
 const FROM_MS = END_MS - (MEMORY_HOURS + 1 + SCOPE.hours) * HOUR_MS;
-/** Late rows gather for ten minutes at most before they are written to objects. */
+/** Late rows are buffered for at most ten minutes before they are written to objects. */
 const SETTLE_HOURS = 1;
 
 const IS_BY_HOST = switchFlag('by-host');
@@ -90,7 +90,7 @@ await Stage.run(async (stage) => {
   if (differencesOf(result).length > 0) process.exitCode = 1;
 });
 
-/** The first time of the data, and the questions about it. */
+/** The start time of the data set, and the queries to run on it. */
 interface History {
   readonly fromMs: number;
   readonly questions: readonly HistoryQuestion[];
@@ -103,7 +103,7 @@ function historyFrom(fromMs: number): History {
 async function measureTessera(
   stage: Stage,
 ): Promise<History & Pick<HistoryResult, 'tessera' | 'others'>> {
-  const dataDir = textFlag('data') ?? join(stage.folder, 'tessera');
+  const dataDir = textFlag('data') ?? join(stage.directory, 'tessera');
   const isLoaded = existsSync(dataDir);
   const memoryLimit = textFlag('memory-limit');
   const tessera = new Tessera({
@@ -119,7 +119,7 @@ async function measureTessera(
   const unloaded: { readonly others: Answered[] } = { others: [] };
   const { others, ...loaded } = isLoaded ? unloaded : await load(tessera, questions);
   const first = await askAll(tessera, TESSERA, { questions, runs: 0 });
-  // Objects are decoded when they have been asked for twice.
+  // An object enters the object cache after it has been requested twice.
   await askAll(tessera, TESSERA, { questions, runs: 0 });
   await tessera.settle();
   const hotRows = await tessera.metric('tessera_memory_rows');
@@ -132,7 +132,7 @@ async function measureTessera(
   return { ...history, tessera: { name: 'tessera', ...loaded, asked }, others };
 }
 
-/** Asks the questions right after a DELETE, and when background work has nothing left to do. */
+/** Runs the queries right after a DELETE, and again after background work has finished. */
 async function deleteSome(tessera: Tessera, questions: History['questions']): Promise<Answered[]> {
   const megabytes = (bytes: number) => `${(bytes / 1e6).toFixed(1)} MB`;
   const written = () => tessera.metric('tessera_magnetic_written_bytes_total');
@@ -170,7 +170,7 @@ async function firstMsIn(tessera: Tessera): Promise<number> {
   return Number(rows[0]?.[0]);
 }
 
-/** Loads the rows, and has background work move them into objects. */
+/** Loads the rows and lets background work seal them into objects. */
 async function load(
   tessera: Tessera,
   questions: History['questions'],
@@ -190,7 +190,7 @@ async function load(
   return { load: { rowsPerSecond, diskBytes }, others };
 }
 
-/** Asks all questions again and again until the rows are loaded, and has the median of each. */
+/** Runs all queries in a loop until the load completes, and returns their median latencies. */
 async function askWhile(
   loading: Promise<unknown>,
   tessera: Tessera,
@@ -201,7 +201,7 @@ async function askWhile(
     isLoading = false;
   };
   loading.then(end, end);
-  // The columns exist from the first row on.
+  // The columns do not exist until the first row is written.
   while (isLoading && (await tessera.metric('tessera_memory_rows_written_total')) === 0) {
     await sleep(100);
   }
@@ -225,7 +225,7 @@ async function measureObjects(dataDir: string, questions: History['questions']):
 }
 
 async function measureClickHouse(stage: Stage, { fromMs, questions }: History): Promise<Answered> {
-  const chdb = await EmbeddedPeer.install(stage.folder, CHDB);
+  const chdb = await EmbeddedPeer.install(stage.directory, CHDB);
   await stage.start(chdb);
   const rowsPerSecond = rowCount(SCOPE) / (await chdb.load(rowsFrom(fromMs)));
   await chdb.settle();
@@ -240,8 +240,8 @@ interface TakesSql {
 }
 
 /**
- * Each question once for its answer, then for WARM_MS until its times count, and then as often as
- * wanted, and for MEASURED_MS at least. Without runs the first time counts.
+ * Runs each query once for its result, warms it up for WARM_MS, and then times it at least `runs`
+ * times and for at least MEASURED_MS. If `runs` is 0, the first execution is reported.
  */
 async function askAll(
   system: TakesSql,

@@ -1,15 +1,16 @@
 /**
- * Writes the results of a benchmark into the file of `--json FILE`. Each benchmark replaces its own
- * parts and leaves those of the others, so that one file can hold the results of all:
+ * Writes benchmark results to the file given by `--json FILE`. Each benchmark replaces only its own
+ * top-level keys, so that one file can hold the results of several:
  *
- *   machine                     what it ran on; parts from `history` on have one of their own
+ *   machine                     the machine; the keys from `history` on include their own
  *   queries.NAME.tessera        median_ms, p95_ms, cpu_ms; `"tessera, magnetic"` for another state
- *   queries.NAME.peers.PEER     the same
- *   cold                        as queries, each right after a restart
+ *   queries.NAME.peers.PEER     the same for another database
+ *   cold                        like queries, but each measured right after a restart
  *   ingest, size, throughput    .tessera, .peers.PEER
- *   questions                   seed, rows, questions: sql; of each system or state ms and cpu_ms
- *   history                     questions.NAME: rows, median_ms of each system, ratio; loads
- *   floor, growth               by kind; by direction and store, then by kind, one for each size
+ *   questions                   seed, rows, questions: sql, and ms and cpu_ms per system or state
+ *   history                     questions.NAME: rows, median_ms per system, ratio; loads
+ *   floor                       by query type
+ *   growth                      by direction and store, then by query type, one entry per size
  *   reading_while_writing       writes, queries.NAME
  *   many_series                 sizes.N: ingest, memory, queries.NAME
  */

@@ -1,9 +1,12 @@
 /**
- * Line protocol into a server with every acknowledgement after fdatasync: rows of ten tags and ten
- * fields, in bodies made before the clock starts. `npm run bench -- line-protocol`.
+ * `npm run bench -- line-protocol`
  *
- * Load and server share the machine, so rows per CPU-second of the server say more than rows per
- * second. The first run of each kind warms the compiler up, and is not printed.
+ * Measures line protocol throughput, with every write acknowledged after fdatasync. Rows have ten
+ * tags and ten fields, and request bodies are built before timing starts.
+ *
+ * The load generator shares the machine with the server, so rows per server CPU-second are more
+ * reliable than rows per second. The first run of each batch size warms up the JIT compiler and is
+ * not reported.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -17,7 +20,7 @@ const HOSTS = 1000;
 const FIELDS = 10;
 const TAGS = ['region', 'datacenter', 'rack', 'os', 'arch', 'team', 'service', 'version', 'env'];
 const ROWS = 400_000;
-/** Lines in a request, and number of connections. */
+/** Pairs of lines per request and number of connections. */
 const KINDS = [
   [10_000, 2],
   [1000, 8],

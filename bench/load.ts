@@ -1,15 +1,15 @@
 /**
- * Sends prepared requests over kept-alive connections and times each.
+ * The load generator: sends prepared requests over keep-alive connections and times each one.
  *
- * Load and server share the processor, so the load has to be cheap: requests are bytes made before
- * the clock starts, and connections are plain sockets that look for the end of an answer and no
- * more. Through node:http the load would use more of the machine than the server does.
+ * It shares the CPUs with the server, so it must be cheap. Requests are serialised before timing
+ * starts, and connections are raw sockets that parse just enough to find the end of a response.
+ * With node:http, the generator would use more CPU than the server.
  */
 import { connect, type Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { PreparedRequest } from './signed-requests.ts';
 
-/** Times of the clock that Date.now() reads, with fractions. */
+/** Unix timestamps in fractional milliseconds. */
 export interface TimedRequest {
   readonly sentMs: number;
   readonly endMs: number;
@@ -17,15 +17,15 @@ export interface TimedRequest {
 
 export interface LoadResult {
   readonly seconds: number;
-  /** Milliseconds from when a request was to be sent to its answer being complete. */
+  /** Milliseconds from sending each request until its response is complete. */
   readonly latenciesMs: readonly number[];
-  /** The requests in the order in which they ended. */
+  /** The requests in order of completion. */
   readonly requests: readonly TimedRequest[];
 }
 
 /**
- * Sends the requests as fast as the connections allow. The first answer that is neither
- * 200 or 204 nor a request for patience rejects, because a load of errors would measure nothing.
+ * Sends the requests as fast as the connections allow. A 503 response is retried. Any other status
+ * except 200 and 204 rejects the promise, because timing errors would be meaningless.
  */
 export async function sendAll(
   port: number,
@@ -50,7 +50,7 @@ export async function sendAll(
 
 const RETRY_MS = 1000;
 
-/** On a busy machine a server asks for patience, and clients send the request again. */
+/** Retries after a 503, as real clients do when the server is overloaded. */
 async function sendUntilTaken(connection: Connection, request: PreparedRequest): Promise<void> {
   for (;;) {
     try {
@@ -63,13 +63,13 @@ async function sendUntilTaken(connection: Connection, request: PreparedRequest):
   }
 }
 
-/** A timer may ring a millisecond or two late. */
+/** Tolerated delay, because a timer can fire a millisecond or two late. */
 const LATE_MS_MAX = 10;
 
 /**
- * Sends the requests at a fixed rate, whatever the answers do. A request that is late because the
- * ones before it were slow counts its wait as well. A longer delay of this thread itself is not
- * made up for, because the server would then get many requests at once.
+ * Sends the requests at a fixed rate without waiting for responses (open loop), so latency includes
+ * the time spent queued behind slow requests. If this thread itself stalls, the schedule is reset
+ * instead of catching up, which would send the server a burst.
  */
 export async function sendPaced(
   port: number,
@@ -89,7 +89,7 @@ export async function sendPaced(
     underWay.push(
       (async () => {
         const connection = idle.pop() ?? (await Connection.open(port));
-        // The delay of a timer belongs to the load and not to the server.
+        // Start timing here, so that timer delay is not attributed to the server.
         const sentMs = performance.now();
         await connection.send(request);
         timed.push({ sentMs, endMs: performance.now() });
@@ -102,7 +102,7 @@ export async function sendPaced(
   return resultOf(startMs, timed);
 }
 
-/** `startMs` and the times of the requests are those of performance.now(). */
+/** `startMs` and the request times come from performance.now(). */
 function resultOf(startMs: number, timed: readonly TimedRequest[]): LoadResult {
   const { timeOrigin } = performance;
   return {
@@ -115,7 +115,7 @@ function resultOf(startMs: number, timed: readonly TimedRequest[]): LoadResult {
   };
 }
 
-/** Sends one request over a connection of its own. */
+/** Sends one request over a new connection. */
 export async function sendOne(port: number, request: PreparedRequest): Promise<string> {
   const connection = await Connection.open(port);
   try {
@@ -140,9 +140,9 @@ export class Connection {
   readonly #socket: Socket;
   #received: Buffer[] = [];
   #bytes = 0;
-  /** Bytes of the answer with its head, once the head is there. */
+  /** Total size of the response including headers, once the headers have arrived. */
   #expected = Number.POSITIVE_INFINITY;
-  /** Where the chunks begin, in an answer that comes in chunks. */
+  /** Offset of the first chunk in a chunked response. */
   #chunksAt: number | undefined;
   #waiting: Waiting | undefined;
 
@@ -161,7 +161,7 @@ export class Connection {
     });
   }
 
-  /** Resolves with the answer's body. */
+  /** Resolves with the response body. */
   send({ head, body }: PreparedRequest): Promise<string> {
     return new Promise((resolve, reject) => {
       if (this.#socket.destroyed) reject(new Error('the server hung up'));
@@ -224,7 +224,7 @@ export class Connection {
   }
 }
 
-/** The answer with its head, without the chunks' lengths; the chunks begin at `at`. */
+/** Removes the chunk framing from a response whose first chunk starts at offset `at`. */
 function withoutChunks(bytes: Buffer, at: number): Buffer {
   const parts = [bytes.subarray(0, at)];
   for (;;) {

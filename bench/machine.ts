@@ -23,7 +23,7 @@ export function cpuSeconds(pid: number): number {
   return (Number(fields[11]) + Number(fields[12])) / TICKS_PER_SECOND;
 }
 
-/** CPU seconds of all processes that this one has started and that have ended (Linux). */
+/** CPU seconds of all child processes that have exited (Linux). */
 export function childrenCpuSeconds(): number {
   const fields = statOf(process.pid);
   return (Number(fields[13]) + Number(fields[14])) / TICKS_PER_SECOND;
@@ -34,7 +34,7 @@ function statOf(pid: number): readonly string[] {
   return stat.slice(stat.lastIndexOf(')') + 2).split(' ');
 }
 
-/** CPU milliseconds that a process's main thread has used so far (Linux), exactly. */
+/** CPU milliseconds used by a process's main thread, at nanosecond resolution (Linux). */
 export function mainThreadMs(pid: number): number {
   return Number(readFileSync(`/proc/${pid}/task/${pid}/schedstat`, 'utf8').split(' ')[0]) / 1e6;
 }

@@ -1,9 +1,10 @@
 /**
- * `npm run bench -- many-series [--series 100000,1000000] [--runs N] [--json FILE]`: how a server
- * takes and answers when very many hosts have only a few rows each. Three rows, twenty minutes
- * apart, come host by host: the first round makes the series, the others find them.
+ * `npm run bench -- many-series [--series 100000,1000000] [--runs N] [--json FILE]`
  *
- * What a series costs the memory store alone is in series-memory.ts.
+ * Measures ingest throughput, memory and query latency at high cardinality. Each host writes three
+ * rows, twenty minutes apart: the first round creates the series, and the others look them up.
+ *
+ * series-memory.ts measures the memory per series in the memory store alone.
  */
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -19,9 +20,7 @@ const SIZES = (textFlag('series') ?? '100000,1000000').split(',').map(Number);
 const RUNS = numberFlag('runs', 15);
 const INTERVAL_MS = 20 * 60_000;
 const KINDS = ['single-groupby-1-1-1', 'lastpoint'];
-/**
- * Queries of a kind stop after this time. The newest rows of a million hosts are a thousand pages.
- */
+/** Time limit per query type. The latest rows of a million hosts fill a thousand pages. */
 const KIND_MS_MAX = 20_000;
 
 interface Memory {
@@ -42,7 +41,7 @@ await Stage.run(async (stage) => {
 
 async function measureSize(stage: Stage, series: number): Promise<object> {
   const scope: DataScope = { hosts: series, hours: 1, intervalMs: INTERVAL_MS };
-  const dataDir = join(stage.folder, `tessera-${series}`);
+  const dataDir = join(stage.directory, `tessera-${series}`);
   const tessera = new Tessera({ dataDir, hours: 1, takes: 'records' });
   await stage.start(tessera);
   const before = await memoryOf(tessera);

@@ -1,12 +1,14 @@
 /**
- * `npm run bench -- memory`: the memory store by itself, in this process.
+ * `npm run bench -- memory`
  *
- *   write      batches of 100 rows into the log and the hot tile, as ingest hands them over
- *   size       bytes of shared memory a row and a series, for short series and long ones
- *   snapshot   what a query over every series costs the thread that also takes writes
- *   recovery   opening a log (every checksum verified), then replaying it, megabytes a second
+ * Measures the memory store in isolation, in this process.
  *
- * All times are CPU time of this process: they hold on a machine that others use, too.
+ *   write      batches of 100 rows into the WAL and the hot tile, as ingest submits them
+ *   size       bytes of shared memory per row and per series, for short and long series
+ *   snapshot   the cost of a query over all series to the thread that also handles writes
+ *   recovery   opening a WAL (verifying every checksum) and replaying it, in MB/s
+ *
+ * Times are CPU time of this process, so they remain valid on a shared machine.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -26,11 +28,11 @@ const ROWS_PER_BATCH = 100;
 const MEASURES = 10;
 const DIMENSIONS = 10;
 const MEMORY_LIMIT_BYTES = 8 * 2 ** 30;
-/** The high half of a time in nanoseconds that lies in 2023. */
+/** The upper 32 bits of a nanosecond timestamp in 2023. */
 const TIME_HI = 390_000_000;
 const ALL_TIME = { fromTime: 0n as Nanos, untilTime: (BigInt(TIME_HI + 1) << 32n) as Nanos };
 
-/** Number of series, and rows of each. */
+/** Pairs of series count and rows per series. */
 const SIZES = [
   [10_000, 1],
   [10_000, 10],
@@ -69,9 +71,9 @@ async function measureSize(series: number, rows: number): Promise<void> {
 }
 
 async function measureRecovery(): Promise<void> {
-  const folder = mkdtempSync(join(tmpdir(), 'tessera-bench-'));
+  const directory = mkdtempSync(join(tmpdir(), 'tessera-bench-'));
   try {
-    const log = await openLog(folder);
+    const log = await openLog(directory);
     const store = newStore();
     await store.own(SHARD, log);
     defineSeries(store, RECOVERY_SERIES);
@@ -80,16 +82,16 @@ async function measureRecovery(): Promise<void> {
     const perSecond = (RECOVERY_SERIES * RECOVERY_ROWS) / (cpuMs() - fromMs);
     console.log(`write     ${Math.round(perSecond)} k rows a CPU-second, log and tile`);
     await log.close();
-    for (let run = 0; run < RECOVERY_RUNS; run++) await recoverOnce(folder);
+    for (let run = 0; run < RECOVERY_RUNS; run++) await recoverOnce(directory);
   } finally {
-    rmSync(folder, { recursive: true, force: true });
+    rmSync(directory, { recursive: true, force: true });
   }
 }
 
-async function recoverOnce(folder: string): Promise<void> {
+async function recoverOnce(directory: string): Promise<void> {
   const startMs = performance.now();
   const openMs = cpuMs();
-  const log = await openLog(folder);
+  const log = await openLog(directory);
   const replayMs = cpuMs();
   const { bytes, rows } = await newStore().own(SHARD, log);
   const endMs = cpuMs();
@@ -108,16 +110,14 @@ function newStore(): MemoryStore {
   return store;
 }
 
-/**
- * The log does not sync here, because only CPU time is measured; bench/run.ts measures with syncs.
- */
-function openLog(folder: string): Promise<Log> {
+/** The WAL does not sync, because only CPU time is measured. bench/run.ts includes syncs. */
+function openLog(directory: string): Promise<Log> {
   const lease = { stillHeld: () => true };
-  const options = { folder, disk: nodeDisk, clock: systemClock, random: systemRandom, lease };
+  const options = { directory, disk: nodeDisk, clock: systemClock, random: systemRandom, lease };
   return new LocalLogs({ ...options, sync: 'none' }).open('bench', { writer: 'bench' });
 }
 
-/** Defines series with the ids from 0 on. */
+/** Defines `count` series with ids starting at 0. */
 function defineSeries(store: MemoryStore, count: number): void {
   for (let series = 0; series < count; series++) {
     const dimensions = Array.from({ length: DIMENSIONS }, (_, id) => ({

@@ -1,21 +1,21 @@
 /**
- * What a server stores and answers when it is offered more than it can take: lines, WriteRecords
- * and queries, from half to ten times of its best.
+ * Measures throughput under overload for line protocol, WriteRecords and queries, with an offered
+ * load of half to ten times the server's peak.
  *
  *   npm run bench -- overload [--seconds 20] [--only lines|records|queries] [--over 2,5]
  *
- * Its best is what a few connections get that send as fast as they can. Then many clients have a
- * request each half second, and behave as SDKs and agents do: a client has one request under way,
- * gives up after 5 s, sends a request three times at most, and waits between. What falls due
- * meanwhile is lost, but counts as offered.
+ * Peak throughput is measured with a few connections that send as fast as they can. The overload
+ * then comes from many clients that each send a request every half second and behave like SDKs and
+ * agents: one request in flight, a 5 s timeout, and at most three attempts with backoff. Requests
+ * that fall due in the meantime are dropped but count as offered.
  *
- * More clients have more series, which cost more by themselves, and seals begin after a certain
- * number of rows. So the best is measured for each load, on a server of its own that gets the
- * requests of the same clients for as long.
+ * More clients mean more series, which cost more regardless of load, and sealing starts only after
+ * a certain number of rows. The peak is therefore measured again for each load level, on a separate
+ * server that receives the same clients' requests for the same duration.
  *
- * Load and server share the machine. So the share of the best per CPU-second of the server says
- * more than that per second: it falls when work is done in vain. The load is cheap, without
- * signatures, and `--cores 0,1` gives server and load a core each, by taskset.
+ * The load generator shares the machine with the server, so throughput per server CPU-second is the
+ * more reliable figure: it falls when the server wastes work. Requests are unsigned to keep the
+ * generator cheap. `--cores 0,1` pins the server and the generator to one core each with taskset.
  */
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -33,7 +33,7 @@ const OVER = textFlag('over')?.split(',').map(Number) ?? [0.5, 1, 2, 5, 10];
 const INTERVAL_MS = 500;
 const PATIENCE_MS = 5000;
 const ATTEMPTS_MAX = 3;
-/** SDKs wait for a random part of this before the second attempt, and of twice as much then. */
+/** Like the SDKs, clients back off for a random fraction of this time, doubled on each retry. */
 const BACKOFF_MS = 1000;
 const LINES = 1000;
 const FIELDS = 10;
@@ -44,10 +44,10 @@ const CONNECTIONS = 16;
 
 interface Kind {
   readonly name: string;
-  /** What one request counts for: rows, or one query. */
+  /** Units of work per request: a number of rows, or one query. */
   readonly size: number;
   readonly unit: string;
-  /** What the client with this number sends. */
+  /** Returns the request source of the given client. */
   sender(client: number): Sender;
 }
 
@@ -91,7 +91,7 @@ async function benchmark(): Promise<void> {
   }
 }
 
-/** Each load has a new server, so that it does not pay for the rows of those before. */
+/** Each load level gets a new server, so that rows from earlier levels do not slow it down. */
 async function withServer<T>(
   kind: Kind,
   work: (server: BenchServer, first: readonly Sender[]) => Promise<T>,
@@ -135,13 +135,13 @@ function pin(core: string, pid: number): void {
 }
 
 interface Speed {
-  /** Requests a second. */
+  /** Requests per second. */
   readonly rate: number;
-  /** Requests for each CPU-second of the server. */
+  /** Requests per server CPU-second. */
   readonly perCpu: number;
 }
 
-/** What a few connections get answered that send the senders' requests in turn. */
+/** Measures peak throughput with a few connections that cycle through the senders. */
 async function best(
   server: BenchServer,
   senders: readonly Sender[],
@@ -162,7 +162,7 @@ async function best(
   return { rate: answered / seconds, perCpu: answered / (server.cpuSeconds() - cpuBefore) };
 }
 
-/** Resolves with the cells of a row of the table. */
+/** Applies the offered load and returns the cells of one row of the result table. */
 async function press(
   server: BenchServer,
   clients: readonly Client[],
@@ -195,7 +195,7 @@ interface Client {
   readonly connection: Connection;
 }
 
-/** Clients that have sent a request, so that the server knows their series. */
+/** Connects the clients and sends one request from each, so that their series exist. */
 async function connected(
   { port }: BenchServer,
   kind: Kind,
@@ -254,7 +254,7 @@ async function attemptOn(
   });
   const sent = connection?.send(request).then(
     () => 'stored' as const,
-    // The server keeps the connection when it refuses a request.
+    // The server keeps the connection open when it throttles a request.
     ({ message }: Error) => (message.startsWith('HTTP/') ? ('refused' as const) : 'closed'),
   );
   const outcome = await Promise.race([sent ?? ('closed' as const), late]);
@@ -267,7 +267,7 @@ function requestOf(headers: string, body: Buffer): PreparedRequest {
   return { head: Buffer.from(head), body };
 }
 
-/** Each client has series of its own, and sends the next rows of all of them in each request. */
+/** Each client has its own series, and each request carries the next rows for all of them. */
 class RowSender implements Sender {
   readonly #head: Buffer;
   readonly #template: Buffer;
@@ -294,7 +294,7 @@ class RowSender implements Sender {
   }
 }
 
-/** A client goes on with its rows whenever it sends again. */
+/** Caches one sender per client, so that a client resumes where it left off. */
 function eachOnce(make: (client: number) => Sender): (client: number) => Sender {
   const senders: Sender[] = [];
   return (client) => {

@@ -1,4 +1,4 @@
-/** A table of DuckDB with the data of the benchmarks, in the process of the benchmark. */
+/** A native, in-process DuckDB table with the benchmark data. It is the baseline of sql-rows.ts. */
 import { availableParallelism } from 'node:os';
 import { type Engine, openEngine, readRows, scanDictionary } from '../src/engine/api.ts';
 import type { CpuRow } from './dashboards/cpu-data.ts';
@@ -56,7 +56,7 @@ export class OwnTable {
     return new OwnTable(engine);
   }
 
-  /** Returns the one number that a statement answers with. */
+  /** Runs a query that returns a single number. */
   async ask(sql: string): Promise<number> {
     const rows = await readRows(this.#engine, sql);
     return Number(rows[0]?.[0]);

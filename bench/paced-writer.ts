@@ -1,7 +1,7 @@
 /**
- * Runs sendPaced() in a process of its own, for a load that is timed while this process reads large
- * answers. Parsing them, and collecting their garbage, would delay the moment at which
- * acknowledgements are noticed.
+ * Runs sendPaced() in a child process, for load that is timed while this process reads large
+ * responses. Parsing and garbage collection here would delay the handling of acknowledgements and
+ * inflate their latency.
  */
 import { fork } from 'node:child_process';
 import { once } from 'node:events';
@@ -14,7 +14,7 @@ interface PacedLoad {
   readonly port: number;
   readonly requests: readonly PreparedRequest[];
   readonly intervalMs: number;
-  /** Requests in this first time do not count, because a process that has just begun is slow. */
+  /** Warm-up period whose requests are excluded, because a new process is slow at first. */
   readonly earlyMs: number;
 }
 

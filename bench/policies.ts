@@ -1,18 +1,18 @@
 /**
- * `npm run bench -- policies [--rounds 30] [--requests 1000]`
+ * `npm run bench -- policies [--rounds 30] [--requests 1000] [--json FILE]`
  *
- * What policies cost the server's main thread: the same small requests, signed in turn by a key
- * that may do everything, by a user whose policies name tables, by one whose policies ask for a tag
- * of the table, and by one whose policies ask for the client's address as well, which has to be
- * judged anew for each request.
+ * Measures the cost of policy evaluation on the server's main thread. The same small requests are
+ * signed by four principals: a key with full access, a user whose policies name tables, a user with
+ * a condition on a table tag, and a user with an additional condition on the client address, which
+ * must be evaluated for every request.
  *
  *   write   WriteRecords with 10 records
- *   query   the largest value in each minute of an hour, of one host; constants change each time
+ *   query   the per-minute maximum for one host over an hour, with different literals each time
  *
- * Figures are CPU time as the kernel counts it (Linux), all of one run of one server: the median of
- * short rounds, which another signer begins each time, so that other work disturbs all alike.
- * Writes and queries have rounds of their own, and nobody has two rounds in a row, because requests
- * are some percent quicker after their like.
+ * The figures are CPU time as reported by Linux, all from one server process. Each is the median of
+ * many short rounds, and the order of principals rotates so that background noise affects all
+ * equally. Writes and queries run in separate rounds, and no principal runs twice in a row, because
+ * a request is a few percent faster after a similar one.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -59,19 +59,19 @@ interface Contestant {
   readonly kind: 'write' | 'query';
   readonly signer: string;
   readonly requests: readonly PreparedRequest[];
-  /** Microseconds of the main thread for a request, in each round. */
+  /** Main-thread microseconds per request, one value per round. */
   readonly roundsUs: number[];
 }
 
 const machine = describeMachine();
 console.log(`machine   ${machine}`);
-const folder = mkdtempSync(join(tmpdir(), 'tessera-bench-'));
-const server = await BenchServer.start(join(folder, 'data'));
+const directory = mkdtempSync(join(tmpdir(), 'tessera-bench-'));
+const server = await BenchServer.start(join(directory, 'data'));
 try {
   await benchmark();
 } finally {
   await server.stop('SIGTERM');
-  rmSync(folder, { recursive: true, force: true });
+  rmSync(directory, { recursive: true, force: true });
 }
 
 async function benchmark(): Promise<void> {
@@ -95,7 +95,7 @@ async function benchmark(): Promise<void> {
   writeResults({ policies: { machine, main_thread_us: results } });
 }
 
-/** The first round writes the rows or warms the compilers up, and does not count. */
+/** The first round writes the rows or warms up the JIT compiler, and is not counted. */
 async function measure(contestants: readonly Contestant[]): Promise<void> {
   for (let round = 0; round <= ROUNDS; round++) {
     const first = round % contestants.length;

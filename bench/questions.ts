@@ -1,16 +1,17 @@
 /**
  * `npm run bench -- questions [--seed N] [--rows 1000000] [--questions 40] [--alone] [--json FILE]`
  *
- * Random questions about a random table, which the seed decides: other seeds ask other questions.
- * Each is asked of Tessera, of DuckDB on the objects that Tessera has written, and of ClickHouse
- * (as the library chdb; `--alone` leaves it out). Answers are compared, and the benchmark fails when two
- * differ.
+ * Runs random queries on a random table, both generated from the seed. Each query runs on Tessera,
+ * on DuckDB over the objects that Tessera wrote, and on ClickHouse (the chdb library; `--alone`
+ * skips it). The benchmark fails if their results differ.
  *
- *     rows ──► older ones stored ──► late rows ──► asked: `mixed`
- *                                         └──► all rows stored ──► asked, beside the others
- *                                                              └──► of a quarter: growth
+ * Tessera is measured in three states:
  *
- * Processor time is compared, because that depends least on what else the machine does.
+ *   mixed    older rows are sealed; recent and late rows are in memory
+ *   stored   all rows are sealed
+ *   part     like stored, on a table with a quarter of the rows, to show how queries scale
+ *
+ * The comparison uses CPU time, which is least affected by other load on the machine.
  */
 import { dirname, join } from 'node:path';
 import { loadText, Stage } from './dashboards/stage.ts';
@@ -45,7 +46,7 @@ const CLICKHOUSE_TYPES = {
   boolean: 'Nullable(Bool)',
 } as const;
 
-/** A system that answers, and the processor time that it has used. */
+/** A system under test: its dialect, a query function and its cumulative CPU time. */
 interface Asking {
   readonly dialect: Dialect;
   readonly ask: (sql: string) => Promise<Pick<TimedRows, 'ms' | 'rows'>>;
@@ -62,7 +63,7 @@ const questions = Array.from({ length: numberFlag('questions', 40) }, () =>
 console.log(`machine   ${describeMachine()}`);
 console.log(`table     seed ${SEED}: ${JSON.stringify(table)}`);
 await Stage.run(async (stage) => {
-  const dataDir = join(stage.folder, 'tessera');
+  const dataDir = join(stage.directory, 'tessera');
   const ours = await askTessera(stage, dataDir);
   const clickHouse = switchFlag('alone') ? [] : await askClickHouse(stage, dataDir);
   const results = ours.map((result, at) => ({ ...result, clickHouse: clickHouse[at] }));
@@ -127,7 +128,7 @@ async function askTessera(stage: Stage, dataDir: string): Promise<readonly Quest
   return results;
 }
 
-/** Objects are decoded when they have been asked for twice. */
+/** An object enters the object cache after it has been requested twice. */
 async function warm(asking: Asking, tessera: Tessera): Promise<void> {
   for (const rows of [table, part, table, part]) {
     for (const question of questions) await answered(asking, question.sql(asking.dialect, rows));
@@ -137,9 +138,9 @@ async function warm(asking: Asking, tessera: Tessera): Promise<void> {
 
 async function askClickHouse(stage: Stage, dataDir: string): Promise<readonly Asked[]> {
   try {
-    const chdb = await EmbeddedPeer.install(stage.folder, CHDB);
+    const chdb = await EmbeddedPeer.install(stage.directory, CHDB);
     await stage.start(chdb);
-    const folder = dirname(objectFiles(dataDir)[0]?.[0] ?? '');
+    const directory = dirname(objectFiles(dataDir)[0]?.[0] ?? '');
     const columns = [
       "time DateTime64(9, 'UTC')",
       ...table.dimensions.map(({ name }) => `${name} LowCardinality(String)`),
@@ -147,7 +148,7 @@ async function askClickHouse(stage: Stage, dataDir: string): Promise<readonly As
     ].join(', ');
     await chdb.askSql(
       'CREATE TABLE bench.whole ENGINE = MergeTree ORDER BY (device, time) AS SELECT * FROM ' +
-        `file('${folder}/*.parquet', 'Parquet', '${columns.replaceAll("'", "\\'")}')`,
+        `file('${directory}/*.parquet', 'Parquet', '${columns.replaceAll("'", "\\'")}')`,
     );
     await chdb.askSql('OPTIMIZE TABLE bench.whole FINAL');
     const asking: Asking = {
@@ -167,7 +168,7 @@ async function askClickHouse(stage: Stage, dataDir: string): Promise<readonly As
   }
 }
 
-/** Asks once for the answer, and then until the time can be told. */
+/** Runs the query once for its result, then repeats it until the timing is reliable. */
 async function measured(
   asking: Asking,
   question: RandomQuestion,

@@ -1,14 +1,16 @@
 /**
- * `npm run bench -- reading-while-writing [--hosts 100] [--hours 12] [--seconds 5] [--share 0.5]
- *                                         [--json FILE]`
+ * Measures how concurrent queries and writes affect each other.
  *
- * Queries and writes in each other's way. First how many rows a second the server takes with
- * nothing else to do (WriteRecords of 100 records, signed, each acknowledged after fdatasync); then
- * how long acknowledgements take at a share of that rate, alone and beside each of the ten kinds of
- * queries, which go one after the other without a pause; and what the writes do to the queries.
+ *   npm run bench -- reading-while-writing [--hosts 100] [--hours 12] [--seconds 5] [--share 0.5]
+ *                                          [--json FILE]
  *
- * Writes follow the data that queries ask for: the same hosts, in the hours after them. So answers
- * stay what they were, but that of lastpoint is new each time. Load and server share the machine.
+ * It first measures peak write throughput (signed WriteRecords requests of 100 records, each
+ * acknowledged after fdatasync). It then writes at `--share` of that rate and measures write
+ * latency, both alone and while each of the ten query types runs back to back. Query latency is
+ * reported with and without the writes.
+ *
+ * The writes are for the same hosts but later than the queried time range, so only the result of
+ * lastpoint changes. The load generator shares the machine with the server.
  */
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -27,13 +29,13 @@ import type { PreparedRequest } from './signed-requests.ts';
 const SCOPE: DataScope = { hosts: numberFlag('hosts', 100), hours: numberFlag('hours', 12) };
 const SECONDS = numberFlag('seconds', 5);
 const SHARE = numberFlag('share', 0.5);
-/** Writes have the times after the data, for fewer hours than the memory store keeps besides. */
+/** Writes continue after the data set, within the table's spare memory store retention. */
 const AHEAD: DataScope = { hosts: SCOPE.hosts, hours: 20, intervalMs: 500 };
 const CONNECTIONS = 8;
-/** The highest rate is the median of so many runs, each of so many requests. */
+/** Peak throughput is the median of FULL_RUNS runs of FULL_REQUESTS requests each. */
 const FULL_RUNS = 5;
 const FULL_REQUESTS = 1000;
-/** Number of questions of each kind, which are asked in turn. */
+/** Number of distinct queries of each type, which run round-robin. */
 const QUESTIONS = 100;
 const WARM_UP_MS_MAX = 1000;
 /** Writes in the first second do not count. */
@@ -49,7 +51,7 @@ interface Latencies {
 const machine = describeMachine();
 console.log(`machine   ${machine}`);
 await Stage.run(async (stage) => {
-  const dataDir = join(stage.folder, 'tessera');
+  const dataDir = join(stage.directory, 'tessera');
   const tessera = new Tessera({ dataDir, hours: SCOPE.hours, takes: 'records' });
   await stage.start(tessera);
   await measureLoad(tessera, SCOPE);
@@ -84,7 +86,7 @@ await Stage.run(async (stage) => {
   await stage.stop();
 });
 
-/** Asks one question after the other, until `end` settles. */
+/** Runs queries back to back until `end` settles. */
 async function askUntil(
   tessera: Tessera,
   questions: readonly Question[],
@@ -102,7 +104,7 @@ async function askUntil(
   return latenciesOf(times);
 }
 
-/** The highest rate of writing, in rows per second. */
+/** Measures peak write throughput in rows per second. */
 async function fullRate(tessera: Tessera, requests: Iterator<PreparedRequest>): Promise<number> {
   const rates: number[] = [];
   for (let run = 0; run < FULL_RUNS; run++) {

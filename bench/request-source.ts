@@ -1,6 +1,4 @@
-/**
- * Hands out the write requests of one table in the order of time, so that no record comes twice.
- */
+/** Generates write requests for one table in time order, without duplicate records. */
 import { INTERVAL_MS, type PreparedRequest, type Target, writeRequest } from './signed-requests.ts';
 
 export class RequestSource {

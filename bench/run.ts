@@ -1,9 +1,12 @@
 /**
- * The server as a whole: WriteRecords with 100 multi-measure records of 10 measures a request,
- * then queries, then recovery after a kill. Both at once: reading-while-writing.ts.
+ * `npm run bench -- run`
  *
- * Load and server share the machine, so records per CPU-second of the server say more than records
- * per second. Figures of the first size include the compiler's warming up.
+ * An end-to-end benchmark of the server: WriteRecords requests of 100 multi-measure records with 10
+ * measures each, then queries, then recovery after SIGKILL. For concurrent writes and queries, see
+ * reading-while-writing.ts.
+ *
+ * The load generator shares the machine with the server, so records per server CPU-second are more
+ * reliable than records per second. The first step includes JIT warm-up.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -14,9 +17,9 @@ import { RequestSource } from './request-source.ts';
 import { BenchServer, logBytes } from './server.ts';
 import { HOSTS, MEASURES_PER_RECORD, RECORDS_PER_REQUEST, sign } from './signed-requests.ts';
 
-/** Requests of each step; together they stay within the memory store's window of a few hours. */
+/** Number of requests in each step. All of their rows fit in the memory store's retention. */
 const SIZES = [1000, 3000, 6000];
-/** Requests that are built and signed at a time: about 100 KB each. */
+/** Number of requests (about 100 KB each) that are built and signed at a time. */
 const PREPARED_MAX = 2000;
 const CONNECTIONS = 16;
 const QUERY_RUNS = 20;

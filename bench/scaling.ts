@@ -1,10 +1,13 @@
 /**
- * `npm run bench -- scaling [--requests N] [--runs N]`: what more members and workers bring, and
- * what they cost. Writes and queries with 1, 2 and 4 members; then queries over sealed rows with 0
- * workers (the members do it), 1, 2 and 4, over a quarter, a half and all of the data.
+ * `npm run bench -- scaling [--requests N] [--runs N]`
  *
- * All processes, NATS and the object store share this machine, so CPU-seconds say more than time:
- * what stays the same per row with more processes would scale on machines of their own.
+ * Measures how a cluster scales. It runs writes and queries with 1, 2 and 4 members in one zone,
+ * and with 3 members in three zones. It then queries a quarter, half and all of the sealed rows
+ * with 0, 1, 2 and 4 workers; without workers, the member does the scan.
+ *
+ * All processes, NATS and the object store share this machine, so CPU time is more meaningful than
+ * wall-clock time. If CPU time per row stays constant as processes are added, throughput would
+ * scale on separate machines.
  */
 import { systemTimers } from '../src/host/timers.ts';
 import { type CommonParts, startCommonParts } from '../test/support/cluster.ts';
@@ -21,17 +24,14 @@ const RUNS = numberFlag('runs', 5);
 const QUERIES_PER_STEP = 400;
 const CONNECTIONS = 16;
 const STEPS = [1, 2, 4];
-/**
- * The zones of the members in the order in which these start, and the numbers of members to measure
- * with.
- */
+/** The members' zones in start order, and the cluster sizes to measure. */
 const MEMBERS = [
   { zones: ['a', 'a', 'a', 'a'], steps: STEPS },
   { zones: ['a', 'b', 'c'], steps: [3] },
 ] as const;
-/** Time in which shards move to new members, and in which workers are noticed. */
+/** Time to wait for shards to rebalance to new members and for workers to be discovered. */
 const SETTLE_MS = 12_000;
-/** Options of members with sealed rows. The limits are so low that a few megabytes are divided. */
+/** Member flags for the sealed-row queries. The low limits split even a few MB into fragments. */
 const SMALL_TILES = ['--clock', 'manual', '--tile-rows', '10000', '--fragment-cells', '20000'];
 const SEALED_REQUESTS = 1200;
 /**
@@ -99,8 +99,8 @@ async function createTable(member: Tessera): Promise<void> {
 }
 
 /**
- * Sends the requests in equal parts to all members at once. `messages` counts those that NATS took
- * from clients, without the ones that members send while they are idle.
+ * Spreads the requests evenly across all members and sends them concurrently. `messages` counts the
+ * messages that NATS received from clients, minus the members' idle traffic.
  */
 async function measured(
   { nats }: CommonParts,
@@ -147,7 +147,7 @@ async function measureWorkers(parts: CommonParts): Promise<void> {
   }
 }
 
-/** Moves all clocks together, and resolves when no rows are in memory. */
+/** Advances the clocks of all members and waits until no rows are left in memory. */
 async function seal(members: readonly Tessera[]): Promise<void> {
   const body = JSON.stringify({ by: '30h' });
   const advance = ({ url }: Tessera) => fetch(`${url}/clock/advance`, { method: 'POST', body });
@@ -155,7 +155,7 @@ async function seal(members: readonly Tessera[]): Promise<void> {
   while ((await metricOf(members, 'tessera_memory_rows')) > 0) await systemTimers.sleep(500);
 }
 
-/** Measures a grouping over the last rows that were written. */
+/** Measures an aggregation over the most recent `share` of the rows. */
 async function measuredScan(
   members: readonly Tessera[],
   workers: readonly Tessera[],

@@ -1,12 +1,14 @@
 /**
- * `npm run bench -- seal [--hosts N] [--rows N]`: what the sealing thread does, in this process.
+ * `npm run bench -- seal [--hosts N] [--rows N]`
  *
- *   seal        hot rows into one object; into three, as when they are more than an object may have
+ * Measures the work of the sealing thread, in this process.
+ *
+ *   seal        hot rows into one object, and into three, as when they exceed the object limit
  *   late rows   a tenth as many late rows, half of them upserts, merged into the object
- *   compaction  four objects that follow each other in time into one
+ *   compaction  four objects with consecutive time ranges into one
  *
- * A megabyte is one of raw values: time and measures at eight bytes each. All times are CPU time of
- * this process, the engine's threads with it.
+ * Throughput in MB/s refers to raw values, at eight bytes per timestamp and measure. Times are CPU
+ * time of this process, including the engine's threads.
  */
 import { mkdtempSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -65,14 +67,14 @@ const table: TableEntry = {
   }),
 };
 
-/** The rows of all hosts from one interval to before another. */
+/** The rows of all hosts for the intervals in [from, until). */
 interface Span {
   readonly from: number;
   readonly until: number;
-  /** Nanoseconds by which the rows lie past the interval. */
+  /** Offset of the rows from the start of their interval, in nanoseconds. */
   readonly shift?: bigint;
   readonly version?: number;
-  /** Only one of so many intervals has rows. */
+  /** Only every n-th interval has rows. */
   readonly every?: number;
 }
 
@@ -86,11 +88,11 @@ const walks = new Walks(HOSTS * VALUES);
 let generations = 0;
 
 console.log(`machine   ${describeMachine()}`);
-const folder = mkdtempSync(join(tmpdir(), 'tessera-bench-'));
+const directory = mkdtempSync(join(tmpdir(), 'tessera-bench-'));
 try {
   await benchmark(await newWorld());
 } finally {
-  rmSync(folder, { recursive: true, force: true });
+  rmSync(directory, { recursive: true, force: true });
 }
 
 async function benchmark(world: World): Promise<void> {
@@ -166,12 +168,12 @@ async function seal(world: World, work: Work): Promise<readonly TileObject[]> {
   if (order === undefined) throw new Error('there are rows');
   const result = await writeSealJob(engine, memory.slabs, order);
   for (const snapshot of snapshots) snapshot.release();
-  return await Promise.all(result.written.map((draft) => put(magnetic, draft)));
+  return await Promise.all(result.written.map((staged) => put(magnetic, staged)));
 }
 
 async function put(magnetic: MagneticStore, written: WrittenFile): Promise<TileObject> {
-  const { draft, summary, ...contents } = written;
-  const stored = await magnetic.put(TABLE, draft, summary);
+  const { staged, summary, ...contents } = written;
+  const stored = await magnetic.put(TABLE, staged, summary);
   return { ...contents, ...stored, bytes: statSync(magnetic.path(stored.key)).size };
 }
 
@@ -179,7 +181,7 @@ async function newWorld(): Promise<World> {
   const log = await new InMemoryLogs().open('bench', { writer: 'bench' });
   const magnetic = await MagneticStore.open({
     objects: new InMemoryObjects(nodeDisk),
-    folder,
+    directory,
     fileBytesMax: 2 ** 34,
     disk: nodeDisk,
     random: systemRandom,
@@ -189,7 +191,7 @@ async function newWorld(): Promise<World> {
   const engine = await openEngine({
     memoryLimitBytes: GIBIBYTE,
     threads: 1,
-    tempDirectory: join(folder, 'spill'),
+    tempDirectory: join(directory, 'spill'),
     allowedDirectories: magnetic.engineDirs,
   });
   const memory = createMemoryStore({ memoryLimitBytes: 8 * GIBIBYTE });
@@ -197,7 +199,7 @@ async function newWorld(): Promise<World> {
   return { memory, magnetic, engine };
 }
 
-/** Makes a generation with the rows of the spans, in the order of time within each. */
+/** Creates a generation and writes the rows of each span to it in time order. */
 async function written({ memory }: World, spans: readonly Span[]): Promise<GenerationId> {
   generations += 1;
   const generation = generations as GenerationId;
@@ -215,7 +217,7 @@ async function written({ memory }: World, spans: readonly Span[]): Promise<Gener
   return generation;
 }
 
-/** Defines the series of hosts in an order that is not that of their names. */
+/** Defines a host's series. Series are deliberately not created in hostname order. */
 function seriesOf(memory: MemoryStore, generation: GenerationId, host: number): number {
   return memory.resolveSeries(generation, {
     dimensions: DIMENSIONS.map((name, id) => ({

@@ -1,9 +1,11 @@
 /**
- * `npm run bench -- series-memory [--series-max N]`: what a series costs the memory store alone.
- * Each size is in a process of its own: blocks used of shared memory, JavaScript heap, arrays
- * outside of it, and how the process grew. What it costs a whole server is in many-series.ts.
+ * `npm run bench -- series-memory [--series-max N]`
  *
- * Rows have ten doubles; a series has three dimensions, one of them its own.
+ * Measures the memory per series in the memory store alone: shared memory in use, JavaScript heap,
+ * off-heap arrays and RSS growth. Each size runs in a separate process. many-series.ts measures a
+ * whole server.
+ *
+ * Each row has ten doubles. Each series has three dimensions, one of which is unique to it.
  */
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -21,7 +23,7 @@ import { numberFlag } from './flags.ts';
 import { describeMachine } from './machine.ts';
 
 const SERIES_MAX = numberFlag('series-max', 100_000);
-/** Number of series, and rows of each. */
+/** Pairs of series count and rows per series. */
 const SIZES = [
   [100_000, 1],
   [100_000, 10],
@@ -37,12 +39,12 @@ const TABLE = 1 as TableId;
 const SHARD = 0 as ShardId;
 const CHILD = '--child';
 
-const folder = mkdtempSync(join(tmpdir(), 'tessera-bench-'));
+const directory = mkdtempSync(join(tmpdir(), 'tessera-bench-'));
 try {
   if (process.argv.includes(CHILD)) await measureStore();
   else measureAll();
 } finally {
-  rmSync(folder, { recursive: true, force: true });
+  rmSync(directory, { recursive: true, force: true });
 }
 
 function measureAll(): void {
@@ -61,7 +63,7 @@ async function measureStore(): Promise<void> {
   setFlagsFromString('--expose-gc');
   const collectGarbage: () => void = runInNewContext('gc');
   const lease = { stillHeld: () => true };
-  const ports = { folder, disk: nodeDisk, clock: systemClock, random: systemRandom, lease };
+  const ports = { directory, disk: nodeDisk, clock: systemClock, random: systemRandom, lease };
   const log = await new LocalLogs({ ...ports, sync: 'none' }).open('bench', { writer: 'bench' });
   const store = createMemoryStore({ memoryLimitBytes: MEMORY_LIMIT_BYTES });
   store.openGeneration(GENERATION, TABLE, SHARD);

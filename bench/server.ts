@@ -1,9 +1,9 @@
 /**
- * The server under test: started from the command line as a user starts it, in a process of its
- * own, with signatures verified and every acknowledgement after fdatasync.
+ * Runs the server under test as a child process, started through the CLI as a user would start it.
+ * It verifies signatures and acknowledges each write after fdatasync.
  *
- * `TESSERA_BENCH_NODE="--cpu-prof --cpu-prof-dir=…"` passes flags to its Node, to profile it;
- * `TESSERA_BENCH_PROGRAM=…` runs another build of it, to compare two.
+ * `TESSERA_BENCH_NODE="--cpu-prof --cpu-prof-dir=…"` passes flags to its Node process, for
+ * profiling. `TESSERA_BENCH_PROGRAM=…` runs another build, for comparison.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { readdirSync, statSync } from 'node:fs';
@@ -16,15 +16,15 @@ import { sign, type Target } from './signed-requests.ts';
 
 const PROGRAM = process.env['TESSERA_BENCH_PROGRAM'] ?? join(process.cwd(), 'bin', 'tessera.cjs');
 
-/** The longest time that one advance of the clock may take. */
+/** Timeout for advancing the clock. */
 const ADVANCE_MS_MAX = 600_000;
-/** Lines of pino's log above this level report a problem. */
+/** Pino's info level. Log lines above it report a problem. */
 const INFO = 30;
 
-/** One piece of background work, as the server's log reports it. */
+/** A completed maintenance task, as reported in the server's log. */
 export interface TileWorkDone {
   readonly kind: string;
-  /** Time of the clock that Date.now() reads. */
+  /** Unix timestamp in milliseconds. */
   readonly endMs: number;
   readonly ms: number;
 }
@@ -34,7 +34,7 @@ export class BenchServer {
   readonly target: Target;
   /** Time from starting the process until it was ready. */
   readonly startMs: number;
-  /** All work on tiles that was reported so far. */
+  /** All tile maintenance tasks reported so far. */
   readonly tileWork: TileWorkDone[] = [];
   readonly #process: ChildProcess;
 
@@ -74,7 +74,7 @@ export class BenchServer {
       });
     });
     const server = new BenchServer(child, banner, performance.now() - fromMs);
-    // Lines that were logged before this one wait in the pipe.
+    // Lines logged before this point are buffered in the pipe.
     createInterface({ input: assertDefined(child.stderr ?? undefined, 'its stderr') }).on(
       'line',
       (line) => server.#readLog(line),
@@ -90,7 +90,7 @@ export class BenchServer {
     return `http://${this.target.host}`;
   }
 
-  /** The value of a metric, summed over its labels, or over those that contain `labels`. */
+  /** Returns the sum of a metric's series, optionally only those that contain `labels`. */
   async metric(name: string, labels = ''): Promise<number> {
     const text = await (await fetch(`${this.url}/metrics`)).text();
     return text
@@ -99,7 +99,7 @@ export class BenchServer {
       .reduce((sum, line) => sum + Number(line.slice(line.lastIndexOf(' ') + 1)), 0);
   }
 
-  /** Moves the manual clock, and resolves when the work that is then due is done. */
+  /** Advances the manual clock and waits for the background work that becomes due. */
   async advance(by: string): Promise<void> {
     const answer = await fetch(`${this.url}/clock/advance`, {
       method: 'POST',
@@ -119,7 +119,7 @@ export class BenchServer {
   }
 
   #readLog(line: string): void {
-    // Node writes lines of its own, for example when a debugger is attached.
+    // Node also writes non-JSON lines, for example when a debugger is attached.
     if (!line.startsWith('{')) return;
     const event = JSON.parse(line);
     if (event.msg === 'tile work done') {
@@ -144,7 +144,7 @@ export function objectBytes(dataDir: string): number {
     .reduce((sum, entry) => sum + statSync(join(entry.parentPath, entry.name)).size, 0);
 }
 
-/** Size of all segments of all logs. */
+/** Total size of all WAL segments. */
 export function logBytes(dataDir: string): number {
   const entries = readdirSync(join(dataDir, 'log'), { recursive: true, withFileTypes: true });
   return entries

@@ -1,10 +1,10 @@
 /**
- * Requests as bytes, built and signed before the clock starts: a Node client that signs as it goes
- * is slower than the server, and would measure itself.
+ * Builds and signs requests before timing starts. A Node client that signs on the fly is slower
+ * than the server and would be the bottleneck.
  *
- * The data are those of a fleet that reports its CPUs: every request holds one record for each of
- * 100 hosts out of HOSTS, ten dimensions and ten doubles a record. Nothing is random: two runs send
- * the same bytes, times apart.
+ * The data simulates a fleet that reports CPU metrics. Each request holds one record for each of
+ * 100 of the HOSTS hosts, with ten dimensions and ten doubles per record. The data is deterministic
+ * apart from the timestamps.
  */
 import { createHash, createHmac } from 'node:crypto';
 
@@ -51,7 +51,7 @@ const HOST_DIMENSIONS = Array.from({ length: HOSTS }, (_, host) =>
   ),
 );
 
-/** Request number `index` of the history of a database's table, which begins at `startMs`. */
+/** Builds write request number `index` for a table whose data starts at `startMs`. */
 export function writeRequest(
   target: Target,
   {

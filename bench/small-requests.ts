@@ -1,15 +1,18 @@
 /**
- * `npm run bench -- small-requests [--rounds 9] [--requests 4000] [--against PATH/bin/tessera.cjs]`
+ * Measures the main-thread CPU time of a small signed request. Every request passes through that
+ * thread, so this limits the request throughput of one process.
  *
- * What a small signed request costs the server's main thread. All requests pass that thread, so its
- * time says how many of them one process can answer. They come over eight connections:
+ *   npm run bench -- small-requests [--rounds 9] [--requests 4000] [--json FILE]
+ *                                   [--against PATH/bin/tessera.cjs]
  *
- *   query      the largest value in each minute of an hour, of one host; constants change each time
- *   describe   DescribeDatabase: HTTP, signature and JSON, with next to nothing behind them
+ * Two request types are sent over eight connections:
  *
- * A bare Node server that sends the same answers shows how much of that HTTP alone takes. With
- * `--against` another build of the server takes its turn in every round. Figures are CPU time as the
- * kernel counts it (Linux): other work on the machine disturbs that less than time on the clock.
+ *   query      the per-minute maximum for one host over an hour, with different literals each time
+ *   describe   DescribeDatabase, which is little more than HTTP, signature verification and JSON
+ *
+ * A bare Node server that replays the same responses shows the cost of HTTP alone. With
+ * `--against`, another build of the server also runs in every round. The figures are CPU time as
+ * reported by Linux, which other load on the machine affects less than wall-clock time.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -32,7 +35,7 @@ const ROUNDS = numberFlag('rounds', 9);
 const REQUESTS = numberFlag('requests', 4000);
 const CONNECTIONS = 8;
 const RECORDS_PER_REQUEST = 100;
-/** How many different answers the bare server sends in turn. */
+/** Number of distinct responses that the bare server cycles through. */
 const ANSWERS = 50;
 
 interface Contestant {
@@ -40,13 +43,13 @@ interface Contestant {
   readonly port: number;
   readonly pid: number;
   readonly requests: readonly PreparedRequest[];
-  /** Microseconds of the main thread for each request; one figure a round. */
+  /** Main-thread microseconds per request, one value per round. */
   readonly cpuUs: number[];
 }
 
 const machine = describeMachine();
 console.log(`machine   ${machine}`);
-const folder = mkdtempSync(join(tmpdir(), 'tessera-bench-'));
+const directory = mkdtempSync(join(tmpdir(), 'tessera-bench-'));
 const servers: BenchServer[] = [];
 const bareServers: BareServer[] = [];
 try {
@@ -54,7 +57,7 @@ try {
 } finally {
   for (const bare of bareServers) bare.stop();
   await Promise.all(servers.map((server) => server.stop('SIGTERM')));
-  rmSync(folder, { recursive: true, force: true });
+  rmSync(directory, { recursive: true, force: true });
 }
 
 async function benchmark(): Promise<void> {
@@ -64,7 +67,7 @@ async function benchmark(): Promise<void> {
     contestants.push(...contestantsOf('the other build', await start(other)));
   }
   contestants.push(...(await Promise.all(contestants.slice(0, 2).map(bareContestant))));
-  // The first round warms the compilers up, and does not count.
+  // The first round warms up the JIT compiler and is not counted.
   for (let round = 0; round <= ROUNDS; round++) {
     for (const contestant of contestants) await runRound(contestant, round > 0);
   }
@@ -74,7 +77,7 @@ async function benchmark(): Promise<void> {
 }
 
 async function start(program?: string): Promise<BenchServer> {
-  const server = await BenchServer.start(join(folder, String(servers.length)), [], program);
+  const server = await BenchServer.start(join(directory, String(servers.length)), [], program);
   servers.push(server);
   await server.call('CreateDatabase', { DatabaseName: 'bench' });
   await server.call('CreateTable', { DatabaseName: 'bench', TableName: 'cpu' });
@@ -108,7 +111,7 @@ function contestantsOf(name: string, { port, pid, target }: BenchServer): Contes
   ];
 }
 
-/** A server that answers the same requests with the same bytes. */
+/** Starts a bare server that replays Tessera's responses to the same requests. */
 async function bareContestant({ name, port, requests }: Contestant): Promise<Contestant> {
   const answers: string[] = [];
   for (const request of requests.slice(0, ANSWERS)) answers.push(await sendOne(port, request));

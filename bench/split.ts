@@ -1,10 +1,12 @@
 /**
- * `npm run bench -- split [--requests N] [--tile-rows N]`: how long writes take while tiles are cut
- * under full load. Tiles are small, so that many are cut within seconds. The same load on one large
- * tile is the measure of it.
+ * `npm run bench -- split [--requests N] [--tile-rows N]`
  *
- * A request is `during` when it was under way while a cut was, or in the moment after it, in which
- * what the cut held back goes on. Load and server share the machine; the ratios are what counts.
+ * Measures write latency while tiles are cut under full load. Tiles are small, so that many cuts
+ * happen within seconds. The baseline is the same load on one large tile.
+ *
+ * A request counts as `during` if it overlaps a cut or the short period after it, in which blocked
+ * writes resume. The load generator shares the machine with the server, so compare the ratios
+ * rather than absolute values.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -23,10 +25,7 @@ const MEASURES = 3;
 const RECORDS_PER_REQUEST = 100;
 const CONNECTIONS = 16;
 const WARM_UP_REQUESTS = 500;
-/**
- * After a cut, the rows that it held back are routed again and the new tiles get their first
- * series.
- */
+/** Period after a cut in which blocked rows are rerouted and the new tiles create their series. */
 const AFTER_MS = 100;
 const RATIO_MAX = 2;
 
@@ -88,7 +87,9 @@ async function measureRun(server: BenchServer, name: string): Promise<Run> {
   return { requests: sent.requests, cuts };
 }
 
-/** Reports the latencies of the run with cuts, by when a request was under way. */
+/**
+ * Reports the latencies of the run with cuts, grouped by each request's timing relative to them.
+ */
 function report(sent: readonly TimedRequest[], cuts: readonly TileWorkDone[]): void {
   const [first, last] = [cuts[0], cuts.at(-1)];
   if (first === undefined || last === undefined) throw new Error('no tile was cut');

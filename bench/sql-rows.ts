@@ -1,11 +1,11 @@
 /**
  * `npm run bench -- sql-rows [--hosts 1000] [--hours 12] [--runs 7] [--json FILE]`
  *
- * What it costs that SQL reads rows from Tessera's tiles. Statements run on a server with all rows
- * in memory, and in turn on an engine with as many threads that has them in a table of its own.
- * Tessera's times include the way over HTTP and the writing of pages; those of the engine end when
- * it has the result. On a busy machine only CPU time can be compared, because the server's query
- * workers give way to other processes.
+ * Measures the overhead of scanning Tessera's tiles from SQL. Each statement runs alternately on a
+ * server with all rows in memory, and on DuckDB with the same number of threads and the rows in a
+ * native table. Tessera's times include HTTP and serialising the pages; DuckDB's end when it has
+ * the result. On a busy machine only CPU time is comparable, because the server's query workers
+ * yield to other processes.
  */
 import { join } from 'node:path';
 import { cpuRows, type DataScope, END_MS, hostName, rowCount } from './dashboards/cpu-data.ts';
@@ -20,12 +20,12 @@ import { OwnTable } from './own-table.ts';
 const SCOPE: DataScope = { hosts: numberFlag('hosts', 1000), hours: numberFlag('hours', 12) };
 const RUNS = numberFlag('runs', 7);
 
-/** The last two hours, as a condition of both. */
+/** Some statements select only the last two hours. */
 const RECENT_MS = 2 * 3_600_000;
 const FROM = BigInt(END_MS - RECENT_MS) * 1_000_000n;
 
 /**
- * Statements with the table, the first time of the recent rows, and the hour of the day left open.
+ * A statement template. It takes the table, the start of the recent rows and an hour expression.
  */
 type Statement = (cpu: string, from: string, hour: string) => string;
 const STATEMENTS: readonly (readonly [name: string, sql: Statement])[] = [
@@ -73,11 +73,11 @@ interface Cost {
 const machine = describeMachine();
 console.log(`machine   ${machine}`);
 await Stage.run(async (stage) => {
-  const dataDir = join(stage.folder, 'tessera');
+  const dataDir = join(stage.directory, 'tessera');
   const tessera = new Tessera({ dataDir, hours: SCOPE.hours, takes: 'lines' });
   await stage.start(tessera);
   await measureLoad(tessera, SCOPE);
-  const table = await OwnTable.of(cpuRows(SCOPE), hostName, join(stage.folder, 'spill'));
+  const table = await OwnTable.of(cpuRows(SCOPE), hostName, join(stage.directory, 'spill'));
   console.log(`rows      ${rowCount(SCOPE)}`);
   const statements: Record<string, object> = {};
   for (const [name, sql] of STATEMENTS) {
@@ -116,7 +116,7 @@ async function askTable(table: OwnTable, sql: string): Promise<Cost & { answer: 
   return { ms: performance.now() - startMs, cpuMs: cpuMs() - cpuBefore, answer };
 }
 
-/** The median of the times, and the mean of the CPU time, which is counted in steps of 10 ms. */
+/** Returns the median latency and the mean CPU time, which has a resolution of only 10 ms. */
 function middle(costs: readonly Cost[]): Cost {
   const cpu = costs.reduce((sum, cost) => sum + cost.cpuMs, 0);
   return { ms: median(costs.map(({ ms }) => ms)), cpuMs: cpu / costs.length };

@@ -1,9 +1,11 @@
 /**
- * `npm run bench -- storage [--hosts N] [--hours N]`: bytes of a value in the magnetic store.
+ * `npm run bench -- storage [--hosts N] [--hours N]`
  *
- * A fleet writes to the real server, whose clock is then moved until all is sealed and merged. The
- * same rows are then written by DuckDB as it does by default, to Parquet and to a file of its own.
- * A value is a measure; its share of the keys, times and versions of its row is in its bytes.
+ * Measures bytes per value in the magnetic store. A simulated fleet writes to a real server, whose
+ * clock is then advanced until all rows are sealed and compacted. For comparison, DuckDB writes the
+ * same rows to Parquet and to its native format, with default settings.
+ *
+ * A value is one measure. Its size includes its share of the row's keys, timestamp and version.
  */
 import { mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -22,7 +24,7 @@ const HOUR_MS = 3_600_000;
 const MEMORY_HOURS = 12;
 const TARGETS: Readonly<Record<ValueKind, number>> = { integers: 0.8, random: 7 };
 
-/** The files that DuckDB writes with the rows of `relation`, and what each is called. */
+/** The baseline formats: a label, and the statements that write `relation` in that format. */
 const PEERS = [
   [
     'Parquet by default, in order of arrival',
@@ -47,16 +49,16 @@ const PEERS = [
 
 console.log(`machine   ${describeMachine()}`);
 for (const values of ['integers', 'random'] as const) {
-  const folder = mkdtempSync(join(tmpdir(), 'tessera-bench-'));
+  const directory = mkdtempSync(join(tmpdir(), 'tessera-bench-'));
   try {
-    await measureSize(folder, values);
+    await measureSize(directory, values);
   } finally {
-    rmSync(folder, { recursive: true, force: true });
+    rmSync(directory, { recursive: true, force: true });
   }
 }
 
-async function measureSize(folder: string, values: ValueKind): Promise<void> {
-  const dataDir = join(folder, 'data');
+async function measureSize(directory: string, values: ValueKind): Promise<void> {
+  const dataDir = join(directory, 'data');
   const server = await BenchServer.start(dataDir, ['--clock', 'manual']);
   await server.call('CreateDatabase', { DatabaseName: 'bench' });
   await createTable(server, 'cpu', { memoryHours: MEMORY_HOURS, magneticDays: 365 });
@@ -80,23 +82,23 @@ async function measureSize(folder: string, values: ValueKind): Promise<void> {
     `size      ${values}, ${rows} rows of ${HOSTS} hosts: ${bytes.toFixed(3)} bytes a value ` +
       `(target ${TARGETS[values]}: ${verdict})`,
   );
-  await measurePeers(folder, values, rows);
+  await measurePeers(directory, values, rows);
 }
 
-async function measurePeers(folder: string, values: ValueKind, rows: number): Promise<void> {
-  const objects = join(folder, 'data', 'objects', 'tiles');
+async function measurePeers(directory: string, values: ValueKind, rows: number): Promise<void> {
+  const objects = join(directory, 'data', 'objects', 'tiles');
   const paths = readdirSync(objects, { recursive: true, withFileTypes: true })
     .filter((entry) => entry.isFile())
     .map((entry) => `'${join(entry.parentPath, entry.name)}'`);
   const engine = await openEngine({
     memoryLimitBytes: 2 ** 30,
     threads: 1,
-    tempDirectory: join(folder, 'spill'),
-    allowedDirectories: [folder],
+    tempDirectory: join(directory, 'spill'),
+    allowedDirectories: [directory],
   });
   const relation = `SELECT * FROM read_parquet([${paths.join(', ')}])`;
   for (const [at, [name, statements]] of PEERS.entries()) {
-    const path = join(folder, `peer-${at}`);
+    const path = join(directory, `peer-${at}`);
     await runAll(engine, statements(relation, path));
     const bytes = statSync(path).size / (rows * FLEET_MEASURES);
     console.log(`peer      ${values}, ${name}: ${bytes.toFixed(3)} bytes a value`);

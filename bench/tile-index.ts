@@ -1,12 +1,16 @@
 /**
- * `npm run bench -- tile-index`: a table of a million tiles, with one sealed object each.
+ * `npm run bench -- tile-index`
  *
- *   fold       building it from its records: cut and seal, as a server that starts without snapshot
- *   look-up    the tiles and objects of a predicate on one partition key and one hour
- *   change     one more record of each kind
- *   snapshot   to JSON text and back; what was read is then written again, as its lists are shared
+ * Measures the tile index of a table with a million tiles, each with one sealed object.
  *
- * All times but those of look-ups are CPU time of this process, with its garbage collector's.
+ *   fold       building the index from cut and seal records, as at startup without a snapshot
+ *   look-up    finding the tiles and objects for one partition key and one hour
+ *   change     applying one more record of each type
+ *   snapshot   serialising to JSON and back; the loaded index is serialised again, because it
+ *              shares its lists
+ *
+ * Look-ups use wall-clock time. All other times are CPU time of this process, including garbage
+ * collection.
  */
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
@@ -25,7 +29,7 @@ import {
 import { cpuMs, describeMachine, median } from './machine.ts';
 
 const TABLE = 1 as TableId;
-/** 1000 tiles lie side by side in space, and each is a chain of 1000 in time, of six hours each. */
+/** The key space has 1000 strips, and each strip has 1000 consecutive tiles of six hours. */
 const STRIPS = 1000;
 const TILES_PER_STRIP = 1000;
 const TILE_NANOS = 6n * 3_600_000_000_000n;
@@ -40,7 +44,7 @@ const collectGarbage: () => void = runInNewContext('gc');
 console.log(`machine   ${describeMachine()}`);
 measureSnapshotRead(measureIndex());
 
-/** Returns the text of the snapshot, so that the index itself can be collected. */
+/** Returns only the serialised snapshot, so that the index can be garbage-collected. */
 function measureIndex(): string {
   const emptyMegabytes = usedMegabytes();
   const index = fold();

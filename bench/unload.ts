@@ -1,7 +1,8 @@
 /**
- * `npm run bench -- unload [--rows N]`: UNLOAD of rows that DuckDB holds in memory, beside DuckDB's
- * own COPY of the same rows, in CPU time of this process and megabytes. Both have one thread. The
- * rows have three texts, a time and three numbers.
+ * `npm run bench -- unload [--rows N]`
+ *
+ * Compares UNLOAD with DuckDB's COPY in CPU time and output size. Both use one thread and export
+ * the same in-memory DuckDB table, whose rows have three strings, a timestamp and three numbers.
  */
 import { mkdtempSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -20,19 +21,19 @@ const RUNS = 3;
 const DISK_BYTES = 4 * 1024 ** 3;
 const MEGABYTE = 1e6;
 
-/** Each host has a row a second. */
+/** Each host has one row per second. */
 const SOURCE = `SELECT 'host_' || (i % 100) AS host, 'eu-west-' || (i % 3) AS region,
   'cpu' AS measure_name, 1700000000000000000 + (i // 100) * 1000000000 AS time,
   round(random() * 100, 2) AS usage, random() AS load, i AS number FROM range(${ROWS}) r(i)`;
 const TYPES = ['varchar', 'varchar', 'varchar', 'timestamp', 'double', 'double', 'bigint'] as const;
 const NAMES = ['host', 'region', 'measure_name', 'time', 'usage', 'load', 'number'];
 
-const folder = mkdtempSync(join(tmpdir(), 'tessera-bench-'));
+const directory = mkdtempSync(join(tmpdir(), 'tessera-bench-'));
 const engine = await openEngine({
   memoryLimitBytes: 4 * 1024 ** 3,
   threads: 1,
-  tempDirectory: join(folder, 'temp'),
-  allowedDirectories: [folder],
+  tempDirectory: join(directory, 'temp'),
+  allowedDirectories: [directory],
 });
 console.log(`machine   ${describeMachine()}`);
 console.log(`rows      ${ROWS}, median of ${RUNS} runs`);
@@ -52,7 +53,7 @@ try {
   }
 } finally {
   await engine.close();
-  rmSync(folder, { recursive: true, force: true });
+  rmSync(directory, { recursive: true, force: true });
 }
 
 interface Measured {
@@ -74,7 +75,7 @@ function summary(runs: readonly Measured[]): string {
 
 async function unload(format: 'CSV' | 'PARQUET', isCompressed: boolean): Promise<number> {
   const bytesMax = () => DISK_BYTES;
-  const files = { disk: nodeDisk, folder: join(folder, 'files'), bytesMax, takenBytes: 0 };
+  const files = { disk: nodeDisk, directory: join(directory, 'files'), bytesMax, takenBytes: 0 };
   const run = new ThreadRun(
     { engine, slabs: new Slabs(), dictionaries: new TileDictionaries(), files },
     {
@@ -110,7 +111,7 @@ async function unload(format: 'CSV' | 'PARQUET', isCompressed: boolean): Promise
 }
 
 async function copy(format: 'CSV' | 'PARQUET', isCompressed: boolean): Promise<number> {
-  const path = join(folder, 'copy');
+  const path = join(directory, 'copy');
   const codec = isCompressed ? 'gzip' : format === 'CSV' ? 'none' : 'uncompressed';
   const options =
     format === 'CSV' ? `FORMAT csv, COMPRESSION ${codec}` : `FORMAT parquet, CODEC ${codec}`;

@@ -1,6 +1,6 @@
 /**
- * Values as metrics have them: whole numbers that stay the same or go a step up or down each time.
- * For the worst case there are doubles without any pattern. Two runs give the same values.
+ * Generates deterministic values. Integer random walks, which stay constant or move by one,
+ * resemble real metrics. Random doubles are the worst case for compression.
  */
 const STEPS = [-1, 0, 0, 0, 1] as const;
 const START = 50;
@@ -13,7 +13,7 @@ export class Walks {
     this.#values = new Float64Array(count).fill(START);
   }
 
-  /** Takes one more step of a walk. */
+  /** Advances the given walk by one step and returns its value. */
   next(walk: number): number {
     const step = STEPS[this.#noise.next() % STEPS.length] ?? 0;
     const value = (this.#values[walk] ?? START) + step;
@@ -22,7 +22,7 @@ export class Walks {
   }
 }
 
-/** Whole numbers of 32 bits, by xorshift. */
+/** A xorshift generator of 32-bit integers. */
 export class Noise {
   #state: number;
 

@@ -1,10 +1,13 @@
 /**
- * `npm run bench -- week [--hosts N] [--tile-rows N]`: a week of a fleet, hour by hour, on a clock
- * that is moved; once with every row on time, and once with one of thirty a day late.
+ * `npm run bench -- week [--hosts N] [--hours N] [--tile-rows N]`
  *
- * Write amplification is the bytes written to the log and to objects, over those of the rows (time
- * and measures at eight bytes each) and over those of the objects that stay. Work on tiles is by
- * the clock, as the server counts it; CPU is the server's, writes and all.
+ * Simulates a week of writes from a fleet, advancing a manual clock hour by hour. It runs once with
+ * all rows on time, and once with one row in thirty arriving a day late.
+ *
+ * Write amplification is reported twice: bytes written to the WAL and to objects, divided by the
+ * raw size of the rows (eight bytes per timestamp and measure); and bytes written to objects,
+ * divided by the size of the final objects. Tile maintenance is wall-clock time as reported by the
+ * server. CPU time covers the whole server, including writes.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -18,16 +21,16 @@ import { createTable, writeAll } from './write-all.ts';
 const HOSTS = numberFlag('hosts', 15);
 const HOURS = numberFlag('hours', 7 * 24);
 /**
- * Tiles are small, so that objects stop growing within the week, as those of a large fleet would.
- * They are not so small that an hour written in a second looks like a rate that needs tiles side by
- * side.
+ * Tiles are small enough for objects to reach their full size within the week, as in a large fleet.
+ * They are large enough that writing an hour of data in a second does not look like a write rate
+ * that requires splitting the key space.
  */
 const TILE_ROWS = numberFlag('tile-rows', 200_000);
 const INTERVAL_MS = 60_000;
 const HOUR_MS = 3_600_000;
 const DAY_MS = 24 * HOUR_MS;
 const MEMORY_HOURS = 6;
-/** One of so many intervals comes late. */
+/** One late row is written for every LATE_EVERY intervals. */
 const LATE_EVERY = 30;
 const KINDS = ['cut', 'seal', 'merge', 'compact', 'divide'] as const;
 
@@ -64,7 +67,7 @@ async function measureWeek(dataDir: string, isLate: boolean): Promise<void> {
     const fromMs = startMs + hour * HOUR_MS;
     await writeAll(server, fleet.requests(fromMs, fromMs + HOUR_MS));
     if (isLate && hour >= 24) {
-      // Late rows lie half an interval aside, so that they replace no other rows.
+      // Late rows are offset by half an interval, so that they do not overwrite other rows.
       const lateMs = fromMs - DAY_MS + INTERVAL_MS / 2;
       await writeAll(server, late.requests(lateMs, lateMs + HOUR_MS));
     }

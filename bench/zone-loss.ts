@@ -1,8 +1,11 @@
 /**
- * `npm run bench -- zone-loss [--runs N]`: how long writes to a cluster's log stand still when a
- * server dies or hangs, and how long it takes to take over a log whose owner died with its zone.
+ * `npm run bench -- zone-loss [--runs N]`
  *
- * Three real NATS servers on this machine. A stall is the longest time without an acknowledgement.
+ * Measures how long writes to a cluster's WAL stall when a NATS server crashes or hangs, and how
+ * long failover takes when the WAL's owner is lost with its zone.
+ *
+ * It runs three real NATS servers on this machine. A stall is the longest interval without an
+ * acknowledgement.
  */
 import { systemTimers } from '../src/host/timers.ts';
 import { JetStreamLogs, type Log } from '../src/substrate/wal/api.ts';
@@ -15,12 +18,12 @@ import { describeMachine, latencyText } from './machine.ts';
 const RUNS = numberFlag('runs', 3);
 const NAME = 'shard-0';
 const SPACE = 'bench';
-/** Number of entries between two faults. */
+/** Number of entries written between two injected faults. */
 const SOME = 200;
-/** Time in which leaders return to their places and all replicas catch up. */
+/** Timeout for leaders to return to their preferred zones and for all replicas to catch up. */
 const SETTLE_MS_MAX = 60_000;
 const SETTLED_MS = 3000;
-/** The zone of the log's owner. */
+/** The zone of the WAL's owner. */
 const HOME: Zone = 'a';
 
 console.log(`machine   ${describeMachine()}`);
@@ -70,7 +73,7 @@ async function measureTakeover(on: NatsServers): Promise<void> {
     await log.close();
     await on.start(HOME);
     await on.healthy();
-    // The log stays open, because its owner keeps the leaders in their places.
+    // Keep the WAL open, because its owner moves the leaders back to their preferred zones.
     await open(on, HOME);
   }
   console.log(`takeover  the owner's zone dies: ${latencyText(times)} to the next entry`);
@@ -81,7 +84,7 @@ async function open(on: NatsServers, zone: Zone): Promise<Log> {
   return await logs.open(NAME, { writer: zone });
 }
 
-/** The leaders of the lanes, once they have been in their places for a while. */
+/** Waits until leader placement has settled, and returns the zone of each lane's leader. */
 async function settledLeaders(on: NatsServers): Promise<Zone[]> {
   const connection = await on.connect();
   const names = [0, 1].map((lane) => `tessera-${SPACE}-${NAME}-${lane}`);

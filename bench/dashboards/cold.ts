@@ -1,6 +1,6 @@
 /**
- * Measures cold queries. Each is the first one that a system gets after a restart, with nothing of
- * its data or of its program in the machine's page cache.
+ * Measures cold queries. Each is the first query after a restart, with neither the system's data
+ * nor its executable in the page cache.
  */
 import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
@@ -11,7 +11,7 @@ import type { Reply, System } from './system.ts';
 
 export interface ColdRuns {
   readonly scope: DataScope;
-  /** Number of queries of each kind, each of which takes a restart. */
+  /** Number of queries of each type. Each query requires a restart. */
   readonly runs: number;
 }
 
@@ -36,9 +36,9 @@ export async function measureCold(
   return asked;
 }
 
-/** This works only for root, and only where /proc is the machine's own. */
+/** Requires root and the host's /proc. */
 export function dropPageCache(): void {
-  // Pages that have not been written yet would stay in the cache.
+  // Dirty pages cannot be dropped, so flush them first.
   execFileSync('sync');
   writeFileSync('/proc/sys/vm/drop_caches', '3');
 }

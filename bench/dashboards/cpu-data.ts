@@ -1,6 +1,6 @@
 /**
- * The data of the benchmarks: hosts with ten tags report ten measures of their CPUs every ten
- * seconds. The values are the same in every run.
+ * Generates the benchmark data set: hosts with ten tags report ten CPU measures every ten seconds.
+ * The values are deterministic.
  */
 import { Walks } from '../walks.ts';
 
@@ -30,9 +30,9 @@ export const TAGS = [
   'service_environment',
 ] as const;
 
-/** The interval of TSBS, which a DataScope can replace. */
+/** The reporting interval of TSBS. A DataScope can override it. */
 const INTERVAL_MS = 10_000;
-/** The end of the data, exclusive: the last whole hour before the benchmark began. */
+/** Exclusive end of the data: the benchmark's start time, rounded down to the hour. */
 export const END_MS = Math.floor(Date.now() / 3_600_000) * 3_600_000;
 
 export interface DataScope {
@@ -43,10 +43,10 @@ export interface DataScope {
 }
 
 export interface CpuRow {
-  /** The number of the host, from 0. */
+  /** Zero-based index of the host. */
   readonly host: number;
   readonly timeMs: number;
-  /** Whole numbers from 0 to 100, in the order of MEASURES. */
+  /** Integers from 0 to 100, in the order of MEASURES. */
   readonly values: readonly number[];
 }
 
@@ -54,7 +54,7 @@ export function rowCount({ hosts, hours, intervalMs = INTERVAL_MS }: DataScope):
   return hosts * hours * (3_600_000 / intervalMs);
 }
 
-/** All rows in the order of time. They end at END_MS unless `fromMs` says where they begin. */
+/** Yields all rows in time order. They end at END_MS unless `fromMs` sets their start. */
 export function* cpuRows(
   { hosts, hours, intervalMs = INTERVAL_MS }: DataScope,
   fromMs = END_MS - hours * 3_600_000,
@@ -69,7 +69,7 @@ export function* cpuRows(
   }
 }
 
-/** The same times, but the whole history of each host after that of the one before. */
+/** Yields rows with the same timestamps, ordered by host and then by time. */
 export function* cpuRowsByHost(scope: DataScope, fromMs: number): Generator<CpuRow> {
   for (let host = 0; host < scope.hosts; host++) {
     for (const row of cpuRows({ ...scope, hosts: 1 }, fromMs)) yield { ...row, host };
@@ -85,7 +85,7 @@ export function tagsOf(host: number): readonly string[] {
   return TAGS.map((name, at) => (at === 0 ? hostName(host) : `${name}-${(host * (at + 3)) % 17}`));
 }
 
-/** Folds a walk into 0 to 100, so that it turns round at both ends. */
+/** Maps a random walk into the range 0 to 100 by reflecting it at both bounds. */
 function percent(walk: number): number {
   const turn = ((walk % 200) + 200) % 200;
   return turn > 100 ? 200 - turn : turn;

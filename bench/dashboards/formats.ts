@@ -1,7 +1,7 @@
-/** Rows in the formats in which systems take them: records, line protocol, CSV. */
+/** Serialises rows in the ingest formats: WriteRecords records, line protocol and CSV. */
 import { type CpuRow, MEASURES, TAGS, tagsOf } from './cpu-data.ts';
 
-/** What all rows of a host have in common, which is made once for each host. */
+/** Caches a value that is derived from a host's tags and shared by all of its rows. */
 export class PerHost<T> {
   readonly #made: T[] = [];
   readonly #write: (tags: readonly string[]) => T;
@@ -50,7 +50,7 @@ export function csvOf({ host, timeMs, values }: CpuRow): string {
 
 export const CSV_COLUMNS = ['time', ...TAGS, ...MEASURES] as const;
 
-/** Joins the texts of `count` rows at a time. */
+/** Serialises the rows and yields them in batches of `count`. */
 export function* batches<Row>(
   rows: Iterable<Row>,
   { count, write, separator }: BatchFormat<Row>,

@@ -1,24 +1,24 @@
 /**
- * Prepares the lines of a very large load in another thread, while those before them are sent. This
- * takes a processor from the server, so loads of which the rate is compared do not use it.
+ * Generates line protocol for very large loads in a worker thread, while earlier batches are being
+ * sent. The thread competes with the server for CPU, so throughput comparisons do not use it.
  */
 import { on } from 'node:events';
 import { isMainThread, parentPort, Worker, workerData } from 'node:worker_threads';
 import { cpuRows, type DataScope } from './cpu-data.ts';
 import { batches, lineOf } from './formats.ts';
 
-/** Bodies of 4 MB that wait to be sent, at most. */
+/** Maximum number of queued request bodies, of about 4 MB each. */
 const AHEAD_MAX = 60;
 
 interface Order {
   readonly scope: DataScope;
   readonly fromMs: number;
   readonly lines: number;
-  /** The number of bodies that have been taken. */
+  /** Number of bodies that the sender has consumed. */
   readonly taken: Int32Array;
 }
 
-/** Yields the bodies of requests with so many lines each. */
+/** Yields request bodies of `order.lines` lines each. */
 export async function* linesAhead(order: Omit<Order, 'taken'>): AsyncGenerator<Buffer> {
   const taken = new Int32Array(new SharedArrayBuffer(4));
   const data: Order = { ...order, taken };
@@ -39,7 +39,7 @@ function prepare({ scope, fromMs, lines, taken }: Order): void {
       known = Atomics.load(taken, 0);
     }
     const body = new Uint8Array(text.length);
-    // All texts are ASCII.
+    // The lines are pure ASCII.
     Buffer.from(body.buffer).write(text, 'latin1');
     parentPort?.postMessage(body, [body.buffer]);
     prepared++;

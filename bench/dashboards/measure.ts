@@ -1,4 +1,4 @@
-/** Measures how one system loads the data and answers the ten kinds of questions. */
+/** Measures one system's ingest throughput and its latency for the ten query types. */
 import { sendAll } from '../load.ts';
 import { median, quantile } from '../machine.ts';
 import { cpuRows, type DataScope, MEASURES, rowCount } from './cpu-data.ts';
@@ -6,14 +6,12 @@ import { type Question, questionKinds } from './questions.ts';
 import type { Answer, Reply, System } from './system.ts';
 
 /**
- * Number of queries that warm up caches and compilers, and how long they are repeated. It is the
- * same for all systems.
+ * Number of queries that warm up caches and JIT compilers, and the minimum time for which they are
+ * repeated. Both are the same for all systems.
  */
 const WARM_UPS = 20;
 const WARM_MS_MIN = 1000;
-/**
- * Queries per second are measured with these numbers of connections, and so many queries on each.
- */
+/** Connection counts at which query throughput is measured. */
 const CONNECTIONS = [1, 8] as const;
 const QUERIES_PER_CONNECTION = 500;
 
@@ -28,7 +26,7 @@ export interface QueryResult {
   readonly cpu_ms: number;
 }
 
-/** The rate at which a system answers questions of the first kind. */
+/** Query throughput for the first query type. */
 export interface ThroughputResult {
   readonly connections: number;
   readonly queries_per_s: number;
@@ -37,7 +35,7 @@ export interface ThroughputResult {
 
 export interface AskedKind {
   readonly result: QueryResult;
-  /** One answer for each run. */
+  /** One result per run. */
   readonly answers: readonly Answer[];
 }
 
@@ -45,9 +43,9 @@ export interface QueryRuns {
   readonly scope: DataScope;
   /** Number of measured queries of each kind. */
   readonly runs: number;
-  /** Names of the kinds to ask; all of them when absent. */
+  /** Names of the query types to run. The default is all. */
   readonly kinds?: readonly string[];
-  /** Warm-ups and runs of a kind stop after this time, but at least one of each is done. */
+  /** Time limit for the warm-up and for the runs of one type. At least one query runs in each. */
   readonly kindMsMax?: number;
 }
 
@@ -67,8 +65,8 @@ export async function measureQueries(
   const all = questionKinds(scope, runs + WARM_UPS).filter(
     ({ name }) => kinds === undefined || kinds.includes(name),
   );
-  // All kinds are warmed up before the first is measured, because they share code and their order
-  // must not matter.
+  // Warm up all types before measuring any: they share code, and their order must not affect the
+  // results.
   for (const { questions } of all) await warmUp(system, questions.slice(0, WARM_UPS), kindMsMax);
   for (const { name, questions } of all) {
     await warmUp(system, questions.slice(0, WARM_UPS), kindMsMax);
@@ -90,7 +88,7 @@ async function warmUp(
   } while (performance.now() < untilMs);
 }
 
-/** Asks the questions one after the other, and stops after `msMax`. */
+/** Runs the queries sequentially and stops after `msMax`. */
 export async function askAll(
   system: System,
   questions: readonly Question[],
@@ -105,7 +103,7 @@ export async function askAll(
   return replies;
 }
 
-/** Sums up the replies to questions of one kind and the CPU time that they took together. */
+/** Computes the latency quantiles and the mean CPU time of one query type. */
 export function resultOf(replies: readonly Reply[], cpuSeconds: number): AskedKind {
   const times = replies.map(({ ms }) => ms);
   return {
@@ -118,7 +116,7 @@ export function resultOf(replies: readonly Reply[], cpuSeconds: number): AskedKi
   };
 }
 
-/** Measures queries per second. A system that is not asked over HTTP has no result. */
+/** Measures queries per second. Returns no results for a system without an HTTP interface. */
 export async function measureThroughput(
   system: System,
   scope: DataScope,

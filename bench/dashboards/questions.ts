@@ -1,35 +1,37 @@
 /**
- * The ten kinds of queries, described without a query language. Each run of a kind has parameters
- * of its own, which are the same in every run of the benchmark.
+ * Defines the ten query types independently of any query language. Each run of a type has its own
+ * parameters, which are deterministic.
  *
- * Windows begin and end at the edge of a bin, because not every system can cut a bin short, and
- * answers are compared.
+ * Time ranges are aligned to bin boundaries, because results are compared and not every system
+ * supports partial bins.
  */
 import { Noise } from '../walks.ts';
 import { type DataScope, END_MS, hostName, MEASURES } from './cpu-data.ts';
 
 export interface Question {
   /**
-   * - `max-by-time`: the largest of each measure in each bin, over all hosts asked for
-   * - `average-by-host`: the average of each measure in each bin, host by host
-   * - `newest-bins`: as `max-by-time`, of the newest `limit` bins before `untilMs`
-   * - `above`: all columns of the rows whose first measure is above `threshold`
-   * - `newest-rows`: the newest value of every measure of each host
+   * The shape of the query:
+   *
+   *   max-by-time       the maximum of each measure per bin, across the selected hosts
+   *   average-by-host   the average of each measure per bin and host
+   *   newest-bins       like max-by-time, for the last NEWEST_BINS bins before `untilMs`
+   *   above             all columns of the rows whose first measure exceeds THRESHOLD
+   *   newest-rows       the latest value of every measure per host
    */
   readonly kind: 'max-by-time' | 'average-by-host' | 'newest-bins' | 'above' | 'newest-rows';
   readonly measures: readonly string[];
-  /** Names of the hosts that are asked about; an empty list stands for all hosts. */
+  /** Names of the selected hosts. An empty list selects all hosts. */
   readonly hosts: readonly string[];
   readonly binMs: number;
-  /** The first time of the window, inclusive. */
+  /** Start of the time range, inclusive. */
   readonly fromMs: number;
-  /** The end of the window, exclusive. */
+  /** End of the time range, exclusive. */
   readonly untilMs: number;
 }
 
 export interface QuestionKind {
   readonly name: string;
-  /** One question for each run. */
+  /** One query per run. */
   readonly questions: readonly Question[];
 }
 
@@ -53,8 +55,8 @@ interface Shape {
   /** Number of hosts; all when absent. */
   readonly hosts?: number;
   /**
-   * Length of the window. When absent, it is everything before a moment in the newer half of the
-   * data.
+   * Length of the time range. By default, the range runs from the start of the data to a random
+   * point in its second half.
    */
   readonly hours?: number;
 }

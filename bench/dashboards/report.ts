@@ -1,29 +1,31 @@
-/** Prints the results of all systems as one table, and gives them as JSON. */
+/** Formats the results of all systems as a table and as JSON. */
 import type { AskedKind, IngestResult, QueryResult, ThroughputResult } from './measure.ts';
 import { isSame } from './system.ts';
 
 export interface Measured {
   readonly name: string;
   readonly version: string;
-  /** Absent for a system that uses the rows that were loaded for another one. */
+  /** Absent if this entry reuses the rows that were loaded for another entry. */
   readonly ingest?: IngestResult;
   /** Absent for a system that was only loaded. */
   readonly bytesPerValue?: number;
   readonly queries: ReadonlyMap<string, AskedKind>;
-  /** Results of queries right after a restart; empty where that was not measured. */
+  /** Results of queries right after a restart. Empty if they were not measured. */
   readonly cold: ReadonlyMap<string, AskedKind>;
   readonly throughput: readonly ThroughputResult[];
 }
 
 export interface Comparison {
   readonly machine: string;
-  /** The first of these is compared with the other databases, in its times and its answers. */
+  /**
+   * The first entry is the reference for comparing timings and results with the other databases.
+   */
   readonly tessera: readonly [Measured, ...Measured[]];
   readonly peers: readonly Measured[];
   readonly leftOut: readonly { readonly name: string; readonly reason: string }[];
 }
 
-/** `queries` are asked one after the other, and each of `cold` right after a restart. */
+/** `queries` run back to back; each query in `cold` runs right after a restart. */
 const PARTS = ['queries', 'cold'] as const;
 type Part = (typeof PARTS)[number];
 
@@ -115,7 +117,7 @@ export function comparisonJson(comparison: Comparison): object {
   };
 }
 
-/** The average number of rows of an answer. A question without any would prove nothing. */
+/** Mean number of rows per result. It is reported because an empty result would prove nothing. */
 function rowsOf({ answers }: AskedKind): number {
   return Math.round(answers.reduce((sum, { rows }) => sum + rows, 0) / answers.length);
 }
@@ -177,7 +179,7 @@ function ratio(
 }
 
 function ratioText(value: number | undefined): string {
-  // A best figure below one step of the clock is 0, and gives no ratio.
+  // A best value below the clock's resolution is 0, which gives no ratio.
   return value === undefined || !Number.isFinite(value) ? '' : value.toFixed(2).padStart(5);
 }
 

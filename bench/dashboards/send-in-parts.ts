@@ -2,12 +2,10 @@
 import { sendAll } from '../load.ts';
 import type { PreparedRequest } from '../signed-requests.ts';
 
-/** Size of the requests that are prepared at a time, unless the caller wants fewer. */
+/** Default limit on the total size of the requests that are prepared at a time. */
 const PREPARED_BYTES_MAX = 100e6;
 
-/**
- * Returns the seconds that sending took. Requests are prepared in between, outside of that time.
- */
+/** Returns the seconds spent sending, excluding the time to prepare requests between batches. */
 export async function sendInParts(
   port: number,
   requests: Iterable<PreparedRequest> | AsyncIterable<PreparedRequest>,

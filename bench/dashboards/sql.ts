@@ -1,13 +1,13 @@
-/** Writes the questions as SQL. The dialects differ in how they write times and bins. */
+/** Renders the benchmark queries as SQL. The dialects differ in timestamp literals and binning. */
 import { NEWEST_BINS, type Question, THRESHOLD } from './questions.ts';
 
 export interface Dialect {
   readonly table: string;
-  /** A constant of the type of the column `time`. */
+  /** A timestamp literal of the same type as the `time` column. */
   readonly moment: (ms: number) => string;
-  /** The beginning of the bin that `time` is in. */
+  /** An expression for the start of the bin that contains `time`. */
   readonly bin: (ms: number) => string;
-  /** The newest row of each host. */
+  /** A query for the latest row of each host. */
   readonly newestRows: (measures: readonly string[]) => string;
 }
 
@@ -42,10 +42,7 @@ function conditions(question: Question, { moment }: Dialect): readonly string[] 
   ];
 }
 
-/**
- * Finds the newest row of each host by an aggregate that returns one column's value where another
- * one is largest.
- */
+/** Builds a query for the latest row of each host with an arg-max aggregate such as MAX_BY. */
 export function newestRowsBy(
   aggregate: string,
   table: string,

@@ -1,6 +1,6 @@
 /**
- * Runs one system at a time, with all data in a temporary folder. The folder and all processes are
- * removed at the end, and on Ctrl-C.
+ * Runs one system at a time, with all data in a temporary directory. On completion or Ctrl-C, the
+ * system is stopped and the directory is removed.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { loadavg, tmpdir } from 'node:os';
@@ -12,8 +12,8 @@ const INTERRUPTED = 130;
 const STOP_MS_MAX = 5000;
 
 export class Stage {
-  readonly folder = mkdtempSync(join(tmpdir(), 'tessera-bench-'));
-  /** Whether Ctrl-C has stopped the benchmark, so that nothing more may start. */
+  readonly directory = mkdtempSync(join(tmpdir(), 'tessera-bench-'));
+  /** Set after Ctrl-C, so that no further system is started. */
   isInterrupted = false;
   #running: System | undefined;
 
@@ -44,9 +44,9 @@ export class Stage {
   }
 
   async #clear(): Promise<void> {
-    // Ctrl-C reaches the servers as well, and one that has ended already may never report that.
+    // Ctrl-C also reaches the servers, and stop() may hang on one that has already exited.
     await Promise.race([this.stop(), sleep(STOP_MS_MAX)]);
-    rmSync(this.folder, { recursive: true, force: true });
+    rmSync(this.directory, { recursive: true, force: true });
   }
 }
 

@@ -1,22 +1,22 @@
-/** The operations that a benchmark needs of a system in order to compare it with others. */
+/** The interface that each system under test implements. */
 import type { PreparedRequest } from '../signed-requests.ts';
 import type { CpuRow } from './cpu-data.ts';
 import type { Question } from './questions.ts';
 
-/** The parts of an answer that have to agree between systems. */
+/** A digest of a query result, which must match across systems. */
 export interface Answer {
   readonly rows: number;
-  /** The sum of all measures in the answer. */
+  /** Sum of all measure values in the result. */
   readonly sum: number;
 }
 
 export interface Reply {
-  /** Time from sending the query to having all of its rows as values of the client. */
+  /** Latency from sending the query until the client has parsed all rows. */
   readonly ms: number;
   readonly answer: Answer;
 }
 
-/** A whole answer to a statement, and how long it took. */
+/** A complete query result and its latency. */
 export interface TimedRows {
   readonly ms: number;
   readonly columns: readonly string[];
@@ -26,17 +26,14 @@ export interface TimedRows {
 export interface System {
   readonly name: string;
   readonly version: string;
-  /**
-   * Starts the system: empty the first time, and later with the rows that it had when it was
-   * stopped.
-   */
+  /** Starts the system. It is empty on the first start and keeps its data across restarts. */
   start(): Promise<void>;
-  /** Returns the seconds that loading took, without the time for preparing requests. */
+  /** Loads the rows and returns the elapsed seconds, excluding request preparation. */
   load(rows: Iterable<CpuRow>): Promise<number>;
-  /** Waits for the work that the system does by itself after a load, or demands it. */
+  /** Triggers or waits for the background work that follows a load. */
   settle(): Promise<void>;
   ask(question: Question): Promise<Reply>;
-  /** How to ask a system over HTTP: its port, and a question as a prepared request. */
+  /** Present if the system is queried over HTTP: its port and a request builder. */
   readonly http?: { readonly port: number; request(question: Question): PreparedRequest };
   /** CPU time of the server, or of the engine if that runs in the client's process. */
   cpuSeconds(): number;
@@ -44,7 +41,7 @@ export interface System {
   stop(): Promise<void>;
 }
 
-/** Sums up the columns that have a measure's name in theirs. */
+/** Computes the digest of a result by summing the columns whose names contain a measure name. */
 export function answerOf(
   columns: readonly string[],
   rows: readonly (readonly unknown[])[],

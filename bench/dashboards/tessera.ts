@@ -1,6 +1,6 @@
 /**
- * Tessera as its users run it, with requests of 100 records and signed queries over HTTP. Its rows
- * stay in memory until `makeMagnetic`.
+ * The Tessera driver. It uses the server as a client would, with write requests of 100 records and
+ * signed queries over HTTP. Rows stay in the memory store until `makeMagnetic` is called.
  */
 import { existsSync, readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -19,13 +19,10 @@ import { answerOf, type Reply, type System, type TimedRows } from './system.ts';
 const TABLE = 'bench.cpu';
 export const RECORDS_PER_REQUEST = 100;
 const CONNECTIONS = 8;
-/**
- * Lines in a request, and connections. The other databases that take lines get them in the same
- * way.
- */
+/** Batch size and connection count for line protocol, the same as for the other databases. */
 const LINES = 10_000;
 const LINE_CONNECTIONS = 2;
-/** Decoding an object takes less time than this. */
+/** Upper bound on the time to decode one object into the object cache. */
 const DECODING_MS_MAX = 2000;
 
 export const DIALECT: Dialect = {
@@ -35,7 +32,7 @@ export const DIALECT: Dialect = {
   newestRows: newestRowsBy('MAX_BY', TABLE),
 };
 
-/** A page of an answer to Query, with the members that are read here. */
+/** The fields of a Query response page that are used here. */
 interface Page {
   readonly NextToken?: string;
   readonly ColumnInfo: readonly { readonly Name: string }[];
@@ -75,7 +72,7 @@ export class Tessera implements System {
     await this.createTable('cpu', this.#memoryHours);
   }
 
-  /** Makes another table in the database `bench`. */
+  /** Creates a table in the database `bench`. */
   async createTable(TableName: string, memoryHours: number): Promise<void> {
     await this.#running.call('CreateTable', {
       DatabaseName: 'bench',
@@ -88,19 +85,19 @@ export class Tessera implements System {
     });
   }
 
-  /** Value of one of its metrics. */
+  /** Returns the value of a server metric. */
   metric(name: string): Promise<number> {
     return this.#running.metric(name);
   }
 
-  /** Preparing requests keeps this thread from all else, so callers with other work limit it. */
+  /** Preparing requests blocks this thread, so callers with concurrent work lower the limit. */
   async load(rows: Iterable<CpuRow>, preparedBytesMax?: number): Promise<number> {
     const { port } = this.#running;
     const connections = this.#takes === 'records' ? CONNECTIONS : LINE_CONNECTIONS;
     return sendInParts(port, this.writes(rows), connections, preparedBytesMax);
   }
 
-  /** Loads lines of line protocol into a table of the database `bench`. */
+  /** Loads line protocol into a table of the database `bench`. */
   loadLines(table: string, lines: Iterable<string>): Promise<number> {
     const format = { count: LINES, write: (line: string) => line, separator: '' };
     const requests = function* (to: (body: Buffer) => PreparedRequest): Generator<PreparedRequest> {
@@ -115,7 +112,7 @@ export class Tessera implements System {
     );
   }
 
-  /** Loads lines that another thread prepares meanwhile. */
+  /** Loads line protocol that a worker thread generates concurrently. */
   loadAhead(scope: DataScope, fromMs: number): Promise<number> {
     const { port } = this.#running;
     return sendInParts(port, this.#linesAhead(scope, fromMs), LINE_CONNECTIONS);
@@ -152,7 +149,7 @@ export class Tessera implements System {
     return { head: Buffer.from(head), body };
   }
 
-  /** Waits until no more objects are being decoded. */
+  /** Waits until the object cache has stopped growing. */
   async settle(): Promise<void> {
     let before = -1;
     for (let bytes = 0; bytes !== before; ) {
@@ -162,23 +159,20 @@ export class Tessera implements System {
     }
   }
 
-  /** Moves the server's clock, and waits until the work that is then due is done. */
+  /** Advances the server's clock and waits for the background work that becomes due. */
   async advance(hours: number): Promise<void> {
-    // This may take so long that the server would close the connection.
+    // This can take long enough for the server to close the idle connection.
     this.#connection?.close();
     this.#connection = undefined;
     await this.#running.advance(`${hours}h`);
   }
 
-  /** Moves the clock until all rows are in the magnetic store. */
+  /** Advances the clock until all rows are in the magnetic store. */
   async makeMagnetic(): Promise<void> {
     await this.advance(this.#hours + 26);
   }
 
-  /**
-   * Writes the rows again in a newer version. Late rows stay in memory, because the clock stands
-   * still.
-   */
+  /** Upserts the rows with a higher version. They stay in memory because the clock is stopped. */
   async replace(rows: Iterable<CpuRow>): Promise<void> {
     const count = RECORDS_PER_REQUEST;
     for (const records of batches(rows, { count, write: recordOf, separator: ',' })) {
@@ -204,7 +198,7 @@ export class Tessera implements System {
   }
 
   async askSql(QueryString: string): Promise<TimedRows> {
-    // The connection is opened late, as the server may close an idle one.
+    // Connect lazily, because the server may close an idle connection.
     this.#connection ??= await Connection.open(this.#running.port);
     const request = this.#query({ QueryString });
     const startMs = performance.now();
@@ -217,7 +211,7 @@ export class Tessera implements System {
     return { ms, columns, rows };
   }
 
-  /** All pages of the answer, as they were sent. */
+  /** Returns all pages of the response. */
   async pages(question: Question): Promise<readonly object[]> {
     const connection = await Connection.open(this.#running.port);
     const QueryString = sqlOf(question, DIALECT);
@@ -248,8 +242,7 @@ export class Tessera implements System {
   }
 
   /**
-   * Size of the whole data folder. Rows are in the log and in objects for a while after they have
-   * moved.
+   * Size of the data directory. For a while after sealing, rows are in both the WAL and objects.
    */
   diskBytes(): Promise<number> {
     return Promise.resolve(folderBytes(this.#dataDir));
@@ -270,12 +263,12 @@ export interface TesseraOptions {
   readonly dataDir: string;
   readonly hours: number;
   /**
-   * Memory retention of the table. When absent, it is a day longer than the data, so that all rows
-   * stay in memory.
+   * Memory store retention of the table. The default is a day longer than the data set, so that all
+   * rows stay in memory.
    */
   readonly memoryHours?: number;
   /** WriteRecords of 100 records, or line protocol of 10,000 lines. */
   readonly takes: 'records' | 'lines';
-  /** Further flags of the server. */
+  /** Additional server flags. */
   readonly flags?: readonly string[];
 }

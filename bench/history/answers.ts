@@ -1,20 +1,17 @@
-/**
- * Compares the answers of two systems, whatever the order of the rows and the spelling of the
- * values.
- */
+/** Compares the query results of two systems, ignoring row order and value formatting. */
 import type { HistoryQuestion } from './questions.ts';
 
-/** Rows as a system hands them over: texts or numbers. */
+/** Rows as a system returns them, with strings or numbers as values. */
 export type Rows = readonly (readonly unknown[])[];
 
-/** Sums of doubles depend on the order of adding, in their last digits. */
+/** The last digits of a floating-point sum depend on the summation order. */
 const RELATIVE_TOLERANCE = 1e-9;
 const NUMBER = /^-?\d+(\.\d+)?(e[+-]?\d+)?$/i;
 const TIME = /^\d{4}-\d\d-\d\d \d\d:\d\d:\d\d/;
-/** Systems show times with three, six or nine digits of a second. */
+/** Systems format timestamps with three, six or nine fractional digits. */
 const MILLISECONDS_END = 23;
 
-/** The first difference in words; undefined when there is none. */
+/** Describes the first difference, or returns undefined if the results match. */
 export function differenceOf(
   { keys, tolerance = 0 }: Pick<HistoryQuestion, 'keys' | 'tolerance'>,
   expected: Rows,
@@ -46,8 +43,8 @@ function keyOf(row: readonly unknown[], keys: number): string {
 }
 
 /**
- * NULL is undefined, null or an empty text, or NaN, which peers have for a correlation of equal
- * values. Numbers may have a fraction of zero or none.
+ * Normalises a value. Undefined, null and the empty string all mean NULL, as does NaN, which other
+ * databases return for the correlation of constant values. A fraction of zero is dropped.
  */
 function textOf(value: unknown): string {
   const text = String(value ?? '').replace(/^-?nan$/i, '');

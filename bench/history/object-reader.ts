@@ -1,6 +1,7 @@
 /**
- * DuckDB on the objects that Tessera wrote: what the same engine takes for the same files when it
- * has all processors and nothing between it and them. Every row must be in an object, once.
+ * Runs DuckDB directly on the objects that Tessera wrote. This is the baseline for the same engine
+ * on the same files, with all CPUs and no server in between. Every row must be in exactly one
+ * object.
  */
 import { readdirSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
@@ -13,7 +14,7 @@ const MEMORY_BYTES = 4 * 2 ** 30;
 
 export class ObjectReader {
   readonly dialect: HistoryDialect;
-  /** The objects of each table that has any, as a relation. Tables are in the order of their ids. */
+  /** One SQL relation for each table that has objects, ordered by table id. */
   readonly tables: readonly string[];
   readonly #engine: Engine;
 

@@ -1,29 +1,29 @@
 /**
- * Nine questions over all rows of a table, in the SQL of each system that is asked. They differ in
- * what they need: nothing but metadata, one column, groups, the newest rows, or a search.
+ * Nine analytical queries, in the SQL dialect of each system. They cover different access patterns:
+ * metadata only, a column scan, grouping, latest rows and a selective search.
  */
 
-/** How a system writes what SQL has no common words for. */
+/** The SQL fragments that differ between systems. */
 export interface HistoryDialect {
   readonly table: string;
-  /** The beginning of the hour or minute that `time` is in. */
+  /** Expressions that truncate `time` to the hour and to the minute. */
   readonly hour: string;
   readonly minute: string;
-  /** A constant of the type of the column `time`. */
+  /** A timestamp literal of the same type as the `time` column. */
   readonly moment: (ms: number) => string;
-  /** The value of a column in the row with the largest time. */
+  /** The value of a column in the latest row. */
   readonly newest: (column: string) => string;
-  /** An approximate percentile, by whatever means the system has for it. */
+  /** The system's own approximate 95th percentile. */
   readonly percentile95: (column: string) => string;
 }
 
 export interface HistoryQuestion {
   readonly name: string;
-  /** This many columns at the front of a row identify it; the rest are numbers. */
+  /** Number of leading key columns that identify a row. The remaining columns are numeric. */
   readonly keys: number;
   /**
-   * The largest difference allowed between two numbers. When absent, only the order of adding may
-   * make one.
+   * Maximum absolute difference between two values. By default, only rounding errors from the
+   * summation order are allowed.
    */
   readonly tolerance?: number;
   readonly sql: (dialect: HistoryDialect) => string;
@@ -48,10 +48,10 @@ export const CLICKHOUSE: HistoryDialect = {
 };
 
 const HOUR_MS = 3_600_000;
-/** Values are whole numbers from 0 to 100, and an approximate percentile may name a neighbour. */
+/** Values are integers from 0 to 100, and an approximate percentile may return a nearby one. */
 const PERCENTILE_TOLERANCE = 2;
 
-/** `middleMs` is a whole hour within the data; one question asks about the hour after it. */
+/** `middleMs` is a full hour within the data. One query selects the hour that starts there. */
 export function historyQuestions(middleMs: number): readonly HistoryQuestion[] {
   return [
     {

@@ -1,4 +1,4 @@
-/** What `bench/history.ts` found, as a table and as JSON. */
+/** Formats the results of `bench/history.ts` as a table and as JSON. */
 import { differenceOf, type Rows } from './answers.ts';
 import type { HistoryQuestion } from './questions.ts';
 
@@ -7,14 +7,17 @@ export interface AskedQuestion {
   readonly medianMs: number;
 }
 
-/** The answers of one system, or of one state of it. */
+/** The query results of one system, or of one state of a system. */
 export interface Answered {
   readonly name: string;
-  /** Whether the rows were still coming, so that the answers are not those of the others. */
+  /**
+   * Set if the data was incomplete (during the load or after a DELETE), so results are not
+   * compared.
+   */
   readonly isPartial?: true;
-  /** Absent for answers about rows that were loaded for another line. */
+  /** Absent if this entry reuses the rows that were loaded for another entry. */
   readonly load?: { readonly rowsPerSecond: number; readonly diskBytes: number };
-  /** The answers by the names of the questions. */
+  /** Results by query name. */
   readonly asked: ReadonlyMap<string, AskedQuestion>;
 }
 
@@ -22,10 +25,10 @@ export interface HistoryResult {
   readonly machine: string;
   readonly rows: number;
   readonly questions: readonly HistoryQuestion[];
-  /** All other answers are compared with those of this one. */
+  /** The reference that all other results are compared with. */
   readonly tessera: Answered;
   readonly others: readonly Answered[];
-  /** Absent if it was left out, or chdb could not be installed. */
+  /** Undefined if ClickHouse was skipped or chdb could not be installed. */
   readonly clickHouse: Answered | undefined;
 }
 
@@ -75,7 +78,7 @@ export function historyJson(result: HistoryResult): object {
   };
 }
 
-/** One sentence for each answer that is not that of Tessera. */
+/** Returns one message for each result that differs from Tessera's. */
 export function differencesOf(result: HistoryResult): readonly string[] {
   const { questions, tessera } = result;
   const whole = systemsOf(result).filter(({ isPartial }) => !isPartial);

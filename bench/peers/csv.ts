@@ -1,11 +1,11 @@
-/** Writes the data as CSV files, from which databases without line protocol load. */
+/** Writes the data set as CSV files for the databases that do not support line protocol. */
 import { closeSync, openSync, writeSync } from 'node:fs';
 import type { CpuRow } from '../dashboards/cpu-data.ts';
 import { batches, csvOf } from '../dashboards/formats.ts';
 
 const ROWS_AT_ONCE = 10_000;
 
-/** Writes to each of the files in turn. */
+/** Distributes batches of rows across the files round-robin. */
 export function writeCsv(files: readonly string[], rows: Iterable<CpuRow>): void {
   const opened = files.map((file) => openSync(file, 'w'));
   let at = 0;

@@ -1,7 +1,7 @@
 /**
- * Runs an engine that has no server in a process of its own. EmbeddedPeer starts it with `duckdb`
- * or `chdb`, the file from which the package is resolved, and the data folder. Each message gets
- * one answer. The engine measures itself, so that no figure includes the passing of messages.
+ * Hosts an embedded engine in a child process. EmbeddedPeer starts it with three arguments:
+ * `duckdb` or `chdb`, the file from which the package is resolved, and the data directory. Each
+ * request message gets one response. Timing happens in this process, so that it excludes IPC.
  */
 import { join } from 'node:path';
 import { folderBytes } from '../dashboards/folder.ts';
@@ -13,18 +13,18 @@ import { requireFrom } from './packages.ts';
 export type Demand =
   | { readonly kind: 'load'; readonly file: string }
   | { readonly kind: 'settle' | 'size' }
-  /** With `sendsRows` the answer has the rows as well, not only their number and sum. */
+  /** With `sendsRows`, the response includes the rows, not only their count and sum. */
   | { readonly kind: 'ask'; readonly sql: string; readonly sendsRows: boolean };
 
 export interface Done {
   readonly ms: number;
   readonly cpuMs: number;
   readonly answer: Answer;
-  /** Empty unless the rows were asked for. */
+  /** Empty unless the rows were requested. */
   readonly table: Table;
-  /** Size on disk; 0 unless it was asked for. */
+  /** Size on disk, or 0 if it was not requested. */
   readonly bytes: number;
-  /** The error, if the demand failed. */
+  /** The error message if the request failed. */
   readonly error: string | undefined;
 }
 
@@ -55,7 +55,7 @@ interface DuckDbApi {
 
 interface ChdbApi {
   readonly Session: new (
-    folder: string,
+    directory: string,
   ) => {
     query(sql: string, format?: string): string;
   };
@@ -67,10 +67,10 @@ const columns = (text: string, double: string, time: string): string =>
     return `${name} ${name.startsWith('usage_') ? double : text}`;
   }).join(', ');
 
-const ENGINES: Readonly<Record<string, (from: string, folder: string) => Promise<Engine>>> = {
-  async duckdb(from, folder) {
+const ENGINES: Readonly<Record<string, (from: string, directory: string) => Promise<Engine>>> = {
+  async duckdb(from, directory) {
     const { DuckDBInstance } = requireFrom<DuckDbApi>(from, '@duckdb/node-api');
-    const instance = await DuckDBInstance.create(join(folder, 'cpu.duckdb'));
+    const instance = await DuckDBInstance.create(join(directory, 'cpu.duckdb'));
     const connection = await instance.connect();
     await connection.run(
       `CREATE TABLE IF NOT EXISTS cpu (${columns('VARCHAR', 'DOUBLE', 'TIMESTAMP')})`,
@@ -82,16 +82,16 @@ const ENGINES: Readonly<Record<string, (from: string, folder: string) => Promise
       async settle() {
         await connection.run('CHECKPOINT');
       },
-      bytes: () => Promise.resolve(folderBytes(folder)),
+      bytes: () => Promise.resolve(folderBytes(directory)),
       async ask(sql) {
         const reader = await connection.runAndReadAll(sql);
         return { columns: reader.columnNames(), rows: reader.getRowsJS() };
       },
     };
   },
-  chdb(from, folder) {
+  chdb(from, directory) {
     const { Session } = requireFrom<ChdbApi>(from, 'chdb');
-    const session = new Session(folder);
+    const session = new Session(directory);
     const types = columns('LowCardinality(String)', 'Float64', "DateTime64(3, 'UTC')");
     session.query('CREATE DATABASE IF NOT EXISTS bench ENGINE = Atomic');
     session.query(
@@ -108,7 +108,7 @@ const ENGINES: Readonly<Record<string, (from: string, folder: string) => Promise
         session.query('OPTIMIZE TABLE bench.cpu FINAL');
         return Promise.resolve();
       },
-      // Parts that have been merged stay on disk for minutes, so only active ones count.
+      // Merged parts stay on disk for minutes, so count only the active ones.
       bytes() {
         const sum = session.query(
           "SELECT sum(bytes_on_disk) FROM system.parts WHERE active AND database = 'bench'",
@@ -127,8 +127,8 @@ const ENGINES: Readonly<Record<string, (from: string, folder: string) => Promise
   },
 };
 
-const [name = '', from = '', folder = ''] = process.argv.slice(2);
-const engine = await ENGINES[name]?.(from, folder);
+const [name = '', from = '', directory = ''] = process.argv.slice(2);
+const engine = await ENGINES[name]?.(from, directory);
 
 process.on('message', (demand: Demand) => {
   void answer(demand).then((done) => process.send?.(done));

@@ -1,6 +1,4 @@
-/**
- * DuckDB, and ClickHouse as the library chdb. Each engine runs inside a Node process of its own.
- */
+/** Drivers for DuckDB and ClickHouse (the chdb library). Each runs in a separate Node process. */
 import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync } from 'node:fs';
@@ -18,7 +16,7 @@ interface Embedded {
   readonly name: 'duckdb' | 'chdb';
   readonly package: { readonly name: string; readonly version: string };
   readonly dialect: Dialect;
-  /** Writes rows in the form in which the engine loads them. */
+  /** Writes rows in the file format that the engine loads. */
   readonly write: (file: string, rows: Iterable<CpuRow>) => void;
 }
 
@@ -34,7 +32,7 @@ export const DUCKDB: Embedded = {
   write: (file, rows) => writeCsv([file], rows),
 };
 
-/** The engine of this version of chdb is ClickHouse 26.7. */
+/** This version of chdb embeds ClickHouse 26.7. */
 export const CHDB: Embedded = {
   name: 'chdb',
   package: { name: 'chdb', version: '3.4.0' },
@@ -47,37 +45,34 @@ export const CHDB: Embedded = {
   write: (file, rows) => writeRowBinary([`${file}.0`, `${file}.1`], rows),
 };
 
-/**
- * The rows are loaded in parts of this size, so that they need not fit in memory or on disk at
- * once.
- */
+/** Rows are loaded in batches, so that the whole input need not fit in memory or on disk. */
 const ROWS_PER_FILE = 500_000;
 
 export class EmbeddedPeer implements System {
   readonly name: string;
   readonly version: string;
-  readonly #folder: string;
+  readonly #directory: string;
   readonly #embedded: Embedded;
   readonly #from: string;
   #child: ChildProcess | undefined;
-  /** Rejects when the process ends. */
+  /** Rejects when the child process exits. */
   #ended: Promise<never> = new Promise(() => undefined);
   #cpuMs = 0;
 
-  static async install(folder: string, embedded: Embedded): Promise<EmbeddedPeer> {
-    return new EmbeddedPeer(folder, embedded, await installNpm(folder, embedded.package));
+  static async install(directory: string, embedded: Embedded): Promise<EmbeddedPeer> {
+    return new EmbeddedPeer(directory, embedded, await installNpm(directory, embedded.package));
   }
 
-  private constructor(folder: string, embedded: Embedded, { version, from }: NpmPackage) {
+  private constructor(directory: string, embedded: Embedded, { version, from }: NpmPackage) {
     this.name = embedded.name;
     this.version = version;
-    this.#folder = folder;
+    this.#directory = directory;
     this.#embedded = embedded;
     this.#from = from;
   }
 
   get #dataDir(): string {
-    return join(this.#folder, `${this.name}-data`);
+    return join(this.#directory, `${this.name}-data`);
   }
 
   async start(): Promise<void> {
@@ -89,13 +84,13 @@ export class EmbeddedPeer implements System {
     this.#ended = once(this.#child, 'exit').then(([code]) => {
       throw new Error(`${this.name} ended with ${code}`);
     });
-    // Nobody waits for this promise when the process is stopped.
+    // Avoid an unhandled rejection when the process is stopped deliberately.
     this.#ended.catch(() => undefined);
     await this.#message(this.#child);
   }
 
   async load(rows: Iterable<CpuRow>): Promise<number> {
-    const file = join(this.#folder, `${this.name}.rows`);
+    const file = join(this.#directory, `${this.name}.rows`);
     const source = rows[Symbol.iterator]();
     const next = (): readonly CpuRow[] => take(source, ROWS_PER_FILE);
     let ms = 0;

@@ -1,4 +1,4 @@
-/** What all databases have in common that are written to and asked over HTTP. */
+/** Base class for the databases that are loaded and queried over HTTP. */
 import type { CpuRow } from '../dashboards/cpu-data.ts';
 import { batches, lineOf } from '../dashboards/formats.ts';
 import type { Question } from '../dashboards/questions.ts';
@@ -14,7 +14,7 @@ const CONNECTIONS = 2;
 export abstract class HttpPeer implements System {
   abstract readonly name: string;
   abstract readonly version: string;
-  /** The path that takes line protocol. */
+  /** URL path of the line protocol endpoint. */
   protected abstract readonly writePath: string;
   #peer: PeerProcess | undefined;
   #connection: Connection | undefined;
@@ -22,7 +22,7 @@ export abstract class HttpPeer implements System {
 
   /** Starts the server on this port. */
   protected abstract launch(port: number): Promise<PeerProcess>;
-  /** The path and parameters that ask the question. */
+  /** Returns the URL path and query string for a query. */
   protected abstract pathOf(question: Question): string;
   protected abstract answerOf(body: unknown, question: Question): Answer;
   abstract settle(): Promise<void>;
@@ -51,7 +51,7 @@ export abstract class HttpPeer implements System {
 
   async ask(question: Question): Promise<Reply> {
     const request = get(this.pathOf(question));
-    // The connection is opened late, as the server may close an idle one.
+    // Connect lazily, because the server may close an idle connection.
     this.#connection ??= await Connection.open(this.#port);
     const startMs = performance.now();
     const body: unknown = JSON.parse(await this.#connection.send(request));

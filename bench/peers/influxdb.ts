@@ -1,4 +1,4 @@
-/** InfluxDB 1, which is asked in InfluxQL, in the forms of TSBS. */
+/** Driver for InfluxDB 1, which is queried in InfluxQL with the query shapes of TSBS. */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { folderBytes } from '../dashboards/folder.ts';
@@ -8,10 +8,7 @@ import { HttpPeer } from './http-peer.ts';
 import { type DebianPackage, unpackDebian } from './packages.ts';
 import { freePort, PeerProcess, sleep } from './process.ts';
 
-/**
- * The server turns its cache into files when nothing was written for this long; ten minutes by
- * default.
- */
+/** Idle time after which InfluxDB flushes its cache to files. Its default is ten minutes. */
 const COLD_SECONDS = 10;
 
 interface Results {
@@ -27,24 +24,24 @@ export class InfluxDb extends HttpPeer {
   readonly name = 'influxdb';
   readonly version: string;
   protected readonly writePath = '/write?db=bench';
-  readonly #folder: string;
+  readonly #directory: string;
   readonly #root: string;
 
-  static async install(folder: string): Promise<InfluxDb> {
-    return new InfluxDb(folder, await unpackDebian(folder, 'influxdb'));
+  static async install(directory: string): Promise<InfluxDb> {
+    return new InfluxDb(directory, await unpackDebian(directory, 'influxdb'));
   }
 
-  private constructor(folder: string, { root, version }: DebianPackage) {
+  private constructor(directory: string, { root, version }: DebianPackage) {
     super();
-    this.#folder = folder;
+    this.#directory = directory;
     this.#root = root;
     this.version = version;
   }
 
   protected async launch(port: number): Promise<PeerProcess> {
-    const data = join(this.#folder, 'influxdb-data');
+    const data = join(this.#directory, 'influxdb-data');
     mkdirSync(data, { recursive: true });
-    const config = join(this.#folder, 'influxdb.conf');
+    const config = join(this.#directory, 'influxdb.conf');
     writeFileSync(
       config,
       `reporting-disabled = true
@@ -66,7 +63,7 @@ store-enabled = false
       {
         program: join(this.#root, 'usr', 'bin', 'influxd'),
         args: ['-config', config],
-        logFile: join(this.#folder, 'influxdb.log'),
+        logFile: join(this.#directory, 'influxdb.log'),
         stopSignal: 'SIGTERM',
       },
       () => fetch(`http://127.0.0.1:${port}/ping`),
@@ -95,7 +92,7 @@ store-enabled = false
   }
 
   diskBytes(): Promise<number> {
-    return Promise.resolve(folderBytes(join(this.#folder, 'influxdb-data')));
+    return Promise.resolve(folderBytes(join(this.#directory, 'influxdb-data')));
   }
 }
 

@@ -1,6 +1,6 @@
 /**
- * Fetches the other databases: packages of Debian, which are unpacked but not installed, and
- * packages of npm and Maven. They lie in a folder that is removed when the benchmark ends.
+ * Downloads the other databases: Debian packages, which are unpacked but not installed, and npm and
+ * Maven packages. They go into a directory that is removed when the benchmark exits.
  */
 import { execFile } from 'node:child_process';
 import { chmodSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
@@ -12,18 +12,18 @@ const run = promisify(execFile);
 const INSTALL_MS_MAX = 300_000;
 
 export interface DebianPackage {
-  /** The folder in which the package's files lie as they would under `/`. */
+  /** The directory into which the package is unpacked, in place of `/`. */
   readonly root: string;
-  /** Version of the program, without the revisions of the package. */
+  /** Upstream version, without the Debian revision. */
   readonly version: string;
 }
 
-/** Fetches the newest version that the machine's package sources have. */
-export async function unpackDebian(folder: string, name: string): Promise<DebianPackage> {
-  const into = join(folder, name);
+/** Downloads and unpacks the newest version in the machine's APT sources. */
+export async function unpackDebian(directory: string, name: string): Promise<DebianPackage> {
+  const into = join(directory, name);
   const root = join(into, 'root');
   mkdirSync(root, { recursive: true });
-  // apt-get downloads as a user of its own where it can, and that user has to write here.
+  // apt-get drops privileges for downloads where it can, and its user needs write access here.
   chmodSync(into, 0o777);
   await run('apt-get', ['download', name], { cwd: into, timeout: INSTALL_MS_MAX });
   const file = readdirSync(into).find((entry) => entry.endsWith('.deb'));
@@ -34,15 +34,15 @@ export async function unpackDebian(folder: string, name: string): Promise<Debian
 
 export interface NpmPackage {
   readonly version: string;
-  /** A file inside of the folder that packages are resolved from. */
+  /** A file in the directory from which the package is resolved. */
   readonly from: string;
 }
 
 export async function installNpm(
-  folder: string,
+  directory: string,
   { name, version }: { readonly name: string; readonly version: string },
 ): Promise<NpmPackage> {
-  const into = join(folder, name.replaceAll('/', '-'));
+  const into = join(directory, name.replaceAll('/', '-'));
   mkdirSync(into, { recursive: true });
   const from = join(into, 'package.json');
   writeFileSync(from, '{"private":true}');
@@ -50,10 +50,10 @@ export async function installNpm(
   return { version, from };
 }
 
-/** The folder with the JAR of an artifact, `group:name:version`, and those that it needs. */
-export async function fetchJars(folder: string, artifact: string): Promise<string> {
+/** Downloads the artifact `group:name:version` with its dependencies; returns the JAR directory. */
+export async function fetchJars(directory: string, artifact: string): Promise<string> {
   const [groupId, artifactId, version] = artifact.split(':');
-  const into = join(folder, `${artifactId}-jars`);
+  const into = join(directory, `${artifactId}-jars`);
   mkdirSync(into, { recursive: true });
   writeFileSync(
     join(into, 'pom.xml'),
@@ -77,7 +77,7 @@ export async function fetchJars(folder: string, artifact: string): Promise<strin
   return jars;
 }
 
-/** Runs an installation, which is killed if the benchmark ends. */
+/** Runs an installer, and kills it if the benchmark exits. */
 async function install(cwd: string, program: string, args: readonly string[]): Promise<void> {
   const installing = run(program, args, { cwd, timeout: INSTALL_MS_MAX });
   const kill = (): void => {
@@ -87,7 +87,7 @@ async function install(cwd: string, program: string, args: readonly string[]): P
   await installing.finally(() => process.off('exit', kill));
 }
 
-/** What a package exports. This checkout has no types for it. */
+/** Loads a package for which this repository has no type declarations. */
 export function requireFrom<Exports>(from: string, name: string): Exports {
   return createRequire(from)(name);
 }

@@ -8,15 +8,15 @@ import { VictoriaMetrics } from './victoria-metrics.ts';
 
 interface PeerSource {
   readonly name: string;
-  /** Makes the database's programs available in a folder. Rejects where that cannot be done. */
-  install(folder: string): Promise<System>;
+  /** Installs the database into a directory. Rejects if that is not possible on this machine. */
+  install(directory: string): Promise<System>;
 }
 
 export const PEERS: readonly PeerSource[] = [
-  { name: 'victoria-metrics', install: (folder) => VictoriaMetrics.install(folder) },
-  { name: 'influxdb', install: (folder) => InfluxDb.install(folder) },
-  { name: 'questdb', install: (folder) => QuestDb.install(folder) },
-  { name: 'duckdb', install: (folder) => EmbeddedPeer.install(folder, DUCKDB) },
-  { name: 'postgresql', install: (folder) => PostgreSql.install(folder) },
-  { name: 'chdb', install: (folder) => EmbeddedPeer.install(folder, CHDB) },
+  { name: 'victoria-metrics', install: (directory) => VictoriaMetrics.install(directory) },
+  { name: 'influxdb', install: (directory) => InfluxDb.install(directory) },
+  { name: 'questdb', install: (directory) => QuestDb.install(directory) },
+  { name: 'duckdb', install: (directory) => EmbeddedPeer.install(directory, DUCKDB) },
+  { name: 'postgresql', install: (directory) => PostgreSql.install(directory) },
+  { name: 'chdb', install: (directory) => EmbeddedPeer.install(directory, CHDB) },
 ];

@@ -1,6 +1,6 @@
 /**
- * PostgreSQL with one table and the two indexes of TSBS, and a small table of the hosts. It refuses
- * to run as root, so the benchmark then starts it as the user `postgres`.
+ * Driver for PostgreSQL, with one table, the two indexes of TSBS and a small table of hosts.
+ * PostgreSQL cannot run as root, so a benchmark that runs as root starts it as the user `postgres`.
  */
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -65,38 +65,38 @@ type User = { readonly uid: number; readonly gid: number };
 export class PostgreSql implements System {
   readonly name = 'postgresql';
   readonly version: string;
-  readonly #folder: string;
+  readonly #directory: string;
   readonly #programs: string;
   readonly #clientFrom: string;
   #port = 0;
   #running: { readonly peer: PeerProcess; readonly client: Client } | undefined;
 
-  static async install(folder: string): Promise<PostgreSql> {
+  static async install(directory: string): Promise<PostgreSql> {
     if (!existsSync(INSTALLED)) {
       await run('apt-get', ['install', '-y', '--no-install-recommends', 'postgresql']);
     }
     const newest = readdirSync(INSTALLED).sort((a, b) => Number(b) - Number(a))[0] ?? '';
     const programs = join(INSTALLED, newest, 'bin');
     const { stdout } = await run(join(programs, 'postgres'), ['--version']);
-    const { from } = await installNpm(folder, CLIENT);
+    const { from } = await installNpm(directory, CLIENT);
     const version = /\d+\.\d+/.exec(stdout)?.[0] ?? newest;
-    return new PostgreSql({ folder, programs, clientFrom: from, version });
+    return new PostgreSql({ directory, programs, clientFrom: from, version });
   }
 
   private constructor(made: {
-    readonly folder: string;
+    readonly directory: string;
     readonly programs: string;
     readonly clientFrom: string;
     readonly version: string;
   }) {
-    this.#folder = made.folder;
+    this.#directory = made.directory;
     this.#programs = made.programs;
     this.#clientFrom = made.clientFrom;
     this.version = made.version;
   }
 
   async start(): Promise<void> {
-    const data = join(this.#folder, 'postgresql-data');
+    const data = join(this.#directory, 'postgresql-data');
     const user = await userOfServer();
     if (!existsSync(data)) await this.#initialise(data, user);
     this.#port = await freePort();
@@ -114,8 +114,8 @@ export class PostgreSql implements System {
       {
         program: join(this.#programs, 'postgres'),
         args: ['-D', data, ...settings.flatMap((setting) => ['-c', setting])],
-        logFile: join(this.#folder, 'postgresql.log'),
-        // SIGINT ends the sessions, where SIGTERM would wait for them.
+        logFile: join(this.#directory, 'postgresql.log'),
+        // SIGINT terminates open sessions, whereas SIGTERM would wait for them.
         stopSignal: 'SIGINT',
         ...(user === undefined ? {} : { user }),
       },
@@ -134,7 +134,7 @@ export class PostgreSql implements System {
   async #initialise(data: string, user: User | undefined): Promise<void> {
     mkdirSync(data);
     if (user !== undefined) {
-      chmodSync(this.#folder, 0o711);
+      chmodSync(this.#directory, 0o711);
       chownSync(data, user.uid, user.gid);
     }
     const options = ['-D', data, '-U', 'postgres', '--auth=trust', '-E', 'UTF8', '--locale=C'];
@@ -143,7 +143,7 @@ export class PostgreSql implements System {
 
   async load(rows: Iterable<CpuRow>): Promise<number> {
     const files = Array.from({ length: COPIES }, (_, at) =>
-      join(this.#folder, `postgresql-${at}.csv`),
+      join(this.#directory, `postgresql-${at}.csv`),
     );
     writeCsv(files, rows);
     const startMs = performance.now();
@@ -186,7 +186,7 @@ export class PostgreSql implements System {
 
   #query(text: string): ReturnType<Client['query']> {
     if (this.#running === undefined) throw new Error('PostgreSQL has not been started');
-    // Values stay texts, as they are in the JSON of the other databases.
+    // Keep values as strings, as in the JSON responses of the other databases.
     const types = { getTypeParser: () => (value: string) => value };
     return this.#running.client.query({ text, rowMode: 'array', types });
   }
@@ -195,7 +195,7 @@ export class PostgreSql implements System {
     return this.#running?.peer.cpuSeconds() ?? 0;
   }
 
-  /** Size of the table with its indexes, without the log. */
+  /** Size of the table and its indexes, excluding the WAL. */
   async diskBytes(): Promise<number> {
     const { rows } = await this.#query("SELECT pg_total_relation_size('cpu')");
     return Number(rows[0]?.[0]);

@@ -1,6 +1,5 @@
 /**
- * Starts a database's server process with its output in a file, and kills it when the benchmark
- * ends.
+ * Starts a database server with its output in a log file, and kills it when the benchmark exits.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { openSync, readdirSync, readFileSync } from 'node:fs';
@@ -13,9 +12,9 @@ const LOG_SHOWN = 1000;
 export interface PeerCommand {
   readonly program: string;
   readonly args: readonly string[];
-  /** The file that takes the output. */
+  /** The file that receives stdout and stderr. */
   readonly logFile: string;
-  /** The user that the process runs as; that of the benchmark when absent. */
+  /** The user to run as. The default is the benchmark's user. */
   readonly user?: { readonly uid: number; readonly gid: number };
   readonly stopSignal: NodeJS.Signals;
 }
@@ -57,9 +56,7 @@ export class PeerProcess {
     process.on('exit', this.#kill);
   }
 
-  /**
-   * CPU time of the process and its children, including those that have ended, in steps of 10 ms.
-   */
+  /** CPU time of the process and its children, including exited ones, at 10 ms resolution. */
   cpuSeconds(): number {
     const own = ticksOf(this.#child.pid ?? 0);
     let ticks = own.ticks + own.endedChildren;
@@ -69,7 +66,7 @@ export class PeerProcess {
         const other = ticksOf(Number(entry));
         if (other.parent === this.#child.pid) ticks += other.ticks;
       } catch {
-        // The process has ended since the folder was read.
+        // The process exited after /proc was listed.
       }
     }
     return ticks / TICKS_PER_SECOND;
@@ -99,7 +96,7 @@ function ticksOf(pid: number): { parent: number; ticks: number; endedChildren: n
   return { parent, ticks: user + system, endedChildren: endedUser + endedSystem };
 }
 
-/** A port of the loopback address that was free a moment ago. */
+/** Returns a loopback port that was free at the time of the call. */
 export function freePort(): Promise<number> {
   return new Promise((resolve, reject) => {
     const server = createServer();

@@ -1,11 +1,11 @@
 /**
- * QuestDB: a program for Java from Maven Central, so it takes part only where `java` and `mvn` are.
- * It gets line protocol over HTTP and makes its table from that, as its users have it: tags are
- * symbols, partitions are days. Questions are in its own SQL, with SAMPLE BY and LATEST ON.
+ * Driver for QuestDB, which is downloaded from Maven Central and requires `java` and `mvn`. It
+ * ingests line protocol over HTTP and creates its table automatically, as is usual: tags become
+ * symbols, and partitions are daily. Queries use its SQL extensions SAMPLE BY and LATEST ON.
  *
- * It acknowledges a write when the write is on disk (`cairo.commit.mode=sync`, as Tessera and
- * InfluxDB do; its default leaves that to the operating system), and puts the rows into the table
- * a little later.
+ * With `cairo.commit.mode=sync` it acknowledges a write once it is on disk, like Tessera and
+ * InfluxDB; by default it leaves syncing to the operating system. The rows are applied to the table
+ * shortly afterwards.
  */
 import { execFile } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
@@ -30,26 +30,26 @@ export class QuestDb extends HttpPeer {
   readonly name = 'questdb';
   readonly version = VERSION;
   protected readonly writePath = '/write';
-  readonly #folder: string;
+  readonly #directory: string;
   readonly #jars: string;
 
-  static async install(folder: string): Promise<QuestDb> {
+  static async install(directory: string): Promise<QuestDb> {
     for (const program of ['java', 'mvn']) {
       await run(program, ['-version']).catch((cause: unknown) => {
         throw new Error(`it needs ${program}, which does not run here`, { cause });
       });
     }
-    return new QuestDb(folder, await fetchJars(folder, `org.questdb:questdb:${VERSION}`));
+    return new QuestDb(directory, await fetchJars(directory, `org.questdb:questdb:${VERSION}`));
   }
 
-  private constructor(folder: string, jars: string) {
+  private constructor(directory: string, jars: string) {
     super();
-    this.#folder = folder;
+    this.#directory = directory;
     this.#jars = jars;
   }
 
   protected launch(port: number): Promise<PeerProcess> {
-    const data = join(this.#folder, 'questdb-data');
+    const data = join(this.#directory, 'questdb-data');
     mkdirSync(join(data, 'conf'), { recursive: true });
     writeFileSync(
       join(data, 'conf', 'server.conf'),
@@ -65,7 +65,7 @@ cairo.commit.mode=sync
       {
         program: 'java',
         args: ['-p', this.#jars, '-m', 'io.questdb/io.questdb.ServerMain', '-d', data],
-        logFile: join(this.#folder, 'questdb.log'),
+        logFile: join(this.#directory, 'questdb.log'),
         stopSignal: 'SIGTERM',
       },
       () => fetch(`http://127.0.0.1:${port}/ping`),
@@ -73,8 +73,8 @@ cairo.commit.mode=sync
   }
 
   /**
-   * Waits until all acknowledged rows are in the table. The restart cuts the table's files to their
-   * length, which happens at no other time.
+   * Waits until all acknowledged rows are applied to the table, then restarts the server, because
+   * only a restart truncates the table's files to their used length.
    */
   async settle(): Promise<void> {
     const waiting = 'SELECT name FROM wal_tables() WHERE writerTxn < sequencerTxn';
@@ -83,7 +83,7 @@ cairo.commit.mode=sync
     await this.start();
   }
 
-  /** Size of the table, without its log. */
+  /** Size of the table, excluding its WAL. */
   async diskBytes(): Promise<number> {
     const [row] = await this.#rows("SELECT sum(diskSize) FROM table_partitions('cpu')");
     return Number(row?.[0]);

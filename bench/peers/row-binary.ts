@@ -1,6 +1,6 @@
 /**
- * Writes the data in ClickHouse's RowBinary: the values of a row one after the other, as they are
- * in memory. Text would take longer to make and to read than the rows take to be stored.
+ * Writes the data set in ClickHouse's RowBinary format, in which each row is a sequence of binary
+ * values. Generating and parsing a text format would take longer than storing the rows.
  */
 import { closeSync, openSync, writeSync } from 'node:fs';
 import { type CpuRow, MEASURES } from '../dashboards/cpu-data.ts';
@@ -9,14 +9,14 @@ import { PerHost } from '../dashboards/formats.ts';
 const BUFFER_BYTES = 4 * 1024 * 1024;
 const CELL_BYTES = 8;
 
-/** Texts begin with their length, which takes one byte for as short ones as these. */
+/** Strings have a length prefix, which is a single byte for strings this short. */
 const TAGS = new PerHost((tags) =>
   Buffer.concat(tags.map((tag) => Buffer.from(`${String.fromCharCode(tag.length)}${tag}`))),
 );
 
 /**
- * Writes to each of the files in turn, as ClickHouse reads each in one thread. The columns have the
- * order of CSV_COLUMNS.
+ * Distributes the rows across the files, because ClickHouse reads each file in one thread. The
+ * column order is that of CSV_COLUMNS.
  */
 export function writeRowBinary(files: readonly string[], rows: Iterable<CpuRow>): void {
   const opened = files.map((file) => openSync(file, 'w'));

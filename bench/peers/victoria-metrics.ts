@@ -1,9 +1,10 @@
 /**
- * VictoriaMetrics, which has no SQL and is asked in PromQL, in the forms of TSBS where that has
- * one.
+ * Driver for VictoriaMetrics, which is queried in PromQL, with the query shapes of TSBS where TSBS
+ * defines one.
  *
- * A window of PromQL excludes its beginning and includes its end, and a point stands for the time
- * before it. A negative offset of a bin less a millisecond turns both into what BIN does.
+ * A PromQL range excludes its start and includes its end, and each point describes the interval
+ * before it. A negative offset of one bin minus a millisecond makes both match the semantics of
+ * BIN.
  */
 import { join } from 'node:path';
 import { END_MS } from '../dashboards/cpu-data.ts';
@@ -14,7 +15,7 @@ import { HttpPeer } from './http-peer.ts';
 import { type DebianPackage, unpackDebian } from './packages.ts';
 import { PeerProcess, sleep } from './process.ts';
 
-/** Time between two points of a series, for questions that ask for each point. */
+/** Sample interval, used as the step of queries that return every point. */
 const INTERVAL_MS = 10_000;
 /** Time for the server to merge its parts after a load. */
 const SETTLE_MS = 10_000;
@@ -29,16 +30,16 @@ export class VictoriaMetrics extends HttpPeer {
   readonly name = 'victoria-metrics';
   readonly version: string;
   protected readonly writePath = '/write';
-  readonly #folder: string;
+  readonly #directory: string;
   readonly #root: string;
 
-  static async install(folder: string): Promise<VictoriaMetrics> {
-    return new VictoriaMetrics(folder, await unpackDebian(folder, 'victoria-metrics'));
+  static async install(directory: string): Promise<VictoriaMetrics> {
+    return new VictoriaMetrics(directory, await unpackDebian(directory, 'victoria-metrics'));
   }
 
-  private constructor(folder: string, { root, version }: DebianPackage) {
+  private constructor(directory: string, { root, version }: DebianPackage) {
     super();
-    this.#folder = folder;
+    this.#directory = directory;
     this.#root = root;
     this.version = version;
   }
@@ -48,12 +49,12 @@ export class VictoriaMetrics extends HttpPeer {
       {
         program: join(this.#root, 'usr', 'bin', 'victoria-metrics'),
         args: [
-          `-storageDataPath=${join(this.#folder, 'victoria-metrics-data')}`,
+          `-storageDataPath=${join(this.#directory, 'victoria-metrics-data')}`,
           `-httpListenAddr=127.0.0.1:${port}`,
           '-retentionPeriod=100y',
           '-search.latencyOffset=0s',
         ],
-        logFile: join(this.#folder, 'victoria-metrics.log'),
+        logFile: join(this.#directory, 'victoria-metrics.log'),
         stopSignal: 'SIGTERM',
       },
       () => fetch(`http://127.0.0.1:${port}/health`),
@@ -77,7 +78,7 @@ export class VictoriaMetrics extends HttpPeer {
       start: `${(kind === 'newest-bins' ? untilMs - NEWEST_BINS * binMs : fromMs) / 1000}`,
       end: `${(untilMs - stepMs) / 1000}`,
       step: `${stepMs / 1000}s`,
-      // Without this, a window that was asked before would be answered from a cache.
+      // Otherwise a repeated time range would be served from the result cache.
       nocache: '1',
     });
     return `/api/v1/query_range?${query}`;
@@ -97,7 +98,7 @@ export class VictoriaMetrics extends HttpPeer {
   }
 
   diskBytes(): Promise<number> {
-    return Promise.resolve(folderBytes(join(this.#folder, 'victoria-metrics-data')));
+    return Promise.resolve(folderBytes(join(this.#directory, 'victoria-metrics-data')));
   }
 }
 

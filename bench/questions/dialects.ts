@@ -1,14 +1,14 @@
-/** How each system writes what SQL has no common words for. */
+/** The SQL fragments that differ between systems. */
 import type { RandomTable } from './table.ts';
 
 export interface Dialect {
   readonly table: (table: RandomTable) => string;
   readonly moment: (ms: number) => string;
-  /** The start of the bin of time that a row is in. */
+  /** The start of the time bin that contains a row. */
   readonly bin: (minutes: number) => string;
   /** The hour of the day. */
   readonly hour: string;
-  /** The value of a column in the row with the largest time. */
+  /** The value of a column in the latest row. */
   readonly newest: (column: string) => string;
   readonly percentile: (column: string, at: number) => string;
   readonly countIf: (condition: string) => string;
@@ -37,8 +37,8 @@ export const DUCKDB: WithTable = (table) => ({
 });
 
 /**
- * DuckDB with the percentiles that Timestream defines: the value of rank floor(p·n), counted from
- * zero. DuckDB and ClickHouse themselves return a number between two values, which differs much in
+ * DuckDB with percentiles as Timestream defines them: the value at zero-based rank floor(p·n).
+ * DuckDB and ClickHouse interpolate between two values, which gives very different results for
  * small groups.
  */
 export const EXACT: WithTable = (table) => ({

@@ -1,30 +1,30 @@
 /**
- * Random questions that an analyst could ask about a table. There is no list of them: each is put
- * together of parts that are chosen anew.
+ * Generates random analytical queries for a table. Each query is assembled from randomly chosen
+ * clauses, in one of these shapes:
  *
- *     groups         SELECT keys, aggregates … WHERE … GROUP BY keys [HAVING …]
- *     top            the same, ordered by an aggregate, and only the first of them
- *     newest         the newest state of each device, counted or averaged
- *     groups twice   a statistic by device, then one over the devices
- *     steps          differences between a device's rows, by a window
- *     search         the few rows that satisfy several conditions
- *     beside all     each group beside the whole table, by a join
+ *   groups        SELECT keys, aggregates … WHERE … GROUP BY keys [HAVING …]
+ *   top           the same, ordered by an aggregate, with a LIMIT
+ *   newest        the latest state of each device, counted or averaged
+ *   groupsTwice   a nested aggregation: per dimension value and time bin, then across the bins
+ *   steps         differences between a device's consecutive rows, with a window function
+ *   search        the few rows that satisfy several conditions
+ *   besideAll     each group compared with the whole table, with a join
  *
- * What is written differently in each system is in its Dialect (dialects.ts).
+ * Syntax that differs between systems comes from a Dialect (dialects.ts).
  */
 import type { Dialect } from './dialects.ts';
 import type { Random } from './random.ts';
 import { type Measure, type RandomTable, STATES } from './table.ts';
 
 export interface RandomQuestion {
-  /** This many columns at the front of a row identify it. */
+  /** Number of leading key columns that identify a row. */
   readonly keys: number;
   /**
-   * The largest difference allowed between two numbers, besides that of adding in another order.
-   * With a percentile in the question, it is that from the exact answer.
+   * Maximum difference between two values, beyond rounding errors from the summation order. For a
+   * query with a percentile, this is the distance from the exact result.
    */
   readonly tolerance?: number;
-  /** `table` is the one that is asked about, or a part of it with the same columns. */
+  /** `table` is the table to query, or a subset of it with the same columns. */
   readonly sql: (dialect: Dialect, table: RandomTable) => string;
 }
 
@@ -207,7 +207,7 @@ class Asker {
     return chosen;
   }
 
-  /** A part of the time or all of it, and some more conditions. */
+  /** A WHERE clause with an optional time range and further random conditions. */
   #where(least = 0): Text {
     const share = this.#random.of([1, 1, 1, 0.5, 0.1, 0.02]);
     const at = this.#random.next() * (1 - share);

@@ -1,26 +1,26 @@
-/** Random choices that are the same for the same seed. */
+/** A seeded, deterministic source of random choices. */
 import { Noise } from '../walks.ts';
 
 export class Random {
   readonly #noise: Noise;
 
   constructor(seed: number) {
-    // Noise cannot begin with zero. Its first numbers are alike for neighbouring seeds.
+    // Xorshift needs a non-zero seed, and its first outputs are similar for adjacent seeds.
     this.#noise = new Noise(Math.imul(seed + 1, 0x9e3779b1) || 1);
     for (let skipped = 0; skipped < 8; skipped++) this.#noise.next();
   }
 
-  /** From 0 to 1, exclusive. */
+  /** Returns a number in [0, 1). */
   next(): number {
     return this.#noise.next() / 2 ** 32;
   }
 
-  /** A whole number; both ends are included. */
+  /** Returns an integer between `from` and `to`, inclusive. */
   whole(from: number, to: number): number {
     return from + Math.floor(this.next() * (to - from + 1));
   }
 
-  /** Small numbers come as often as large ones: 5 to 50 as often as 50 to 500. */
+  /** Returns a log-uniform integer: 5 to 50 is as likely as 50 to 500. */
   magnitude(from: number, to: number): number {
     return Math.round(from * (to / from) ** this.next());
   }
@@ -33,7 +33,7 @@ export class Random {
     return choices[Math.floor(this.next() * choices.length)] as T;
   }
 
-  /** Returns some of the choices, each once and in their order. */
+  /** Samples `count` choices without replacement, preserving their order. */
   some<T>(choices: readonly T[], count: number): readonly T[] {
     const left = [...choices.keys()];
     const taken = Array.from({ length: Math.min(count, left.length) }, () => {

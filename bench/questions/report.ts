@@ -1,9 +1,12 @@
-/** What `bench/questions.ts` found: ratios over all questions, and the worst of them with their plans. */
+/**
+ * Reports the results of `bench/questions.ts`: CPU time ratios across all queries, and the worst
+ * queries with their plans.
+ */
 import { differenceOf, type Rows } from '../history/answers.ts';
 import { quantile } from '../machine.ts';
 import type { RandomQuestion } from './grammar.ts';
 
-/** The answer of one system to one question. */
+/** The result of one query on one system. */
 export interface Asked {
   readonly rows: Rows;
   readonly ms: number;
@@ -15,19 +18,19 @@ export interface QuestionResult {
   readonly question: RandomQuestion;
   readonly sql: string;
   readonly plan: readonly string[];
-  /** While some rows were in memory, and some of these late. */
+  /** Measured with some rows in memory, including late rows. */
   readonly mixed: Asked;
   readonly stored: Asked;
-  /** About a quarter of the time. */
+  /** Measured on the table that covers a quarter of the time range. */
   readonly part: Asked;
   readonly duckDb: Asked;
   readonly clickHouse?: Asked | undefined;
-  /** The answer with exact percentiles, if the question has any. */
+  /** The result with exact percentiles, if the query uses any. */
   readonly exact?: Asked;
 }
 
 const WORST = 10;
-/** Differences between answers that are quicker than this are not felt. */
+/** Shorter times are rounded up to this, because users do not notice the difference. */
 const FELT_MS = 5;
 
 export function printQuestions(results: readonly QuestionResult[]): void {
@@ -71,7 +74,10 @@ export function printQuestions(results: readonly QuestionResult[]): void {
   }
 }
 
-/** One sentence for each answer that is not the exact one, or else that about stored rows. */
+/**
+ * Returns one message for each result that differs from the reference: the exact result if there is
+ * one, otherwise Tessera's result on sealed rows.
+ */
 export function differencesOf({ question, ...asked }: QuestionResult): readonly string[] {
   const { stored, mixed, exact, duckDb, clickHouse } = asked;
   const own = { tessera: stored, 'tessera, some rows in memory': mixed };
@@ -80,9 +86,9 @@ export function differencesOf({ question, ...asked }: QuestionResult): readonly 
     answer?.error === undefined ? [] : `${name}: ${answer.error}`,
   );
   if (errors.length > 0) return errors;
-  // Percentiles of the other systems are not those of Timestream.
+  // The other systems define percentiles differently from Timestream.
   return Object.entries(exact ? own : { ...own, ...others }).flatMap(([name, answer]) => {
-    // ClickHouse finds deviations and correlations by sums of squares, which lose digits.
+    // ClickHouse computes deviations and correlations from sums of squares, losing precision.
     const isRough = name === 'clickhouse' && /stddev|corr/.test(asked.sql);
     const allowed = isRough ? { ...question, tolerance: 1e-5 } : question;
     const difference = answer && differenceOf(allowed, (exact ?? stored).rows, answer.rows);

@@ -1,6 +1,6 @@
 /**
- * A random table, as some fleet of devices could fill it: how many devices there are, what
- * describes them, what they measure, how regularly they report, and how many rows come late.
+ * Generates a random table for a fleet of devices. The number of devices, their dimensions and
+ * measures, the regularity of their reports and the share of late rows are all random.
  *
  *     devices ──► dimensions: device, and others that several devices share
  *        └──────► a row every interval, unless the device is silent ──► measures, some often absent
@@ -18,9 +18,11 @@ export interface Dimension {
 export interface Measure {
   readonly name: string;
   readonly type: 'double' | 'bigint' | 'varchar' | 'boolean';
-  /** How the values look: `level` of doubles and whole numbers, or what texts and codes are. */
+  /**
+   * The value distribution: `level` and `exact` are numeric; the rest are codes, strings or flags.
+   */
   readonly form: 'level' | 'exact' | 'code' | 'state' | 'message' | 'flag';
-  /** The share of the rows that have a value. */
+  /** Fraction of the rows that have a value. */
   readonly share: number;
 }
 
@@ -31,11 +33,11 @@ export interface RandomTable {
   readonly rows: number;
   readonly fromMs: number;
   readonly untilMs: number;
-  /** The share of the time at the end that is still in memory while the first answers are made. */
+  /** Fraction of the time range, at its end, that is still in memory during the first queries. */
   readonly hotShare: number;
-  /** The share of the rows that come after the others have been stored. */
+  /** Fraction of the rows that arrive late, after the others have been sealed. */
   readonly lateShare: number;
-  /** Whether all devices report at the same moments. */
+  /** Whether all devices report at the same timestamps. */
   readonly isRegular: boolean;
 }
 
@@ -48,7 +50,7 @@ const MEASURES: readonly Omit<Measure, 'share'>[] = [
   { name: 'speed', type: 'bigint', form: 'level' },
   { name: 'retries', type: 'bigint', form: 'level' },
 ];
-/** Each table has these, as questions about errors and states need them. */
+/** Every table has these measures, because queries about errors and states need them. */
 const ALWAYS: readonly Omit<Measure, 'share'>[] = [
   { name: 'power', type: 'double', form: 'exact' },
   { name: 'error_code', type: 'bigint', form: 'code' },
@@ -73,7 +75,7 @@ export function randomTable(random: Random, rows: number, untilMs: number): Rand
     ],
     measures: [...ALWAYS, ...random.some(MEASURES, random.whole(2, 5))].map((measure, at) => ({
       ...measure,
-      // A line needs a field, so the first one is always there.
+      // Line protocol requires at least one field, so the first measure is never absent.
       share: at === 0 || isAlwaysThere() ? 1 : random.whole(2, 9) / 10,
     })),
     rows,
@@ -85,16 +87,16 @@ export function randomTable(random: Random, rows: number, untilMs: number): Rand
   };
 }
 
-/** The last part of the same table, with as many rows for each device and hour. */
+/** Returns the most recent `share` of the table, with the same row density. */
 export function lastPart(table: RandomTable, share: number): RandomTable {
   const fromMs = table.untilMs - (table.untilMs - table.fromMs) * share;
   return { ...table, rows: Math.round(table.rows * share), fromMs };
 }
 
 /**
- * The lines of a table, in the order of time: those that are to be stored first, those of the last
- * hours, or late ones of all times. A tenth of the late ones has come before, as devices repeat
- * what they are not sure of.
+ * Yields line protocol in time order for the old rows, which are sealed first, the recent rows, or
+ * the late rows, which span the whole time range. A tenth of the late rows are duplicates, as from
+ * devices that retry unacknowledged writes.
  */
 export function* linesOf(table: RandomTable, which: 'old' | 'recent' | 'late'): Generator<string> {
   const { devices, measures, rows, fromMs, untilMs } = table;
