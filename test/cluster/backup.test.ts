@@ -1,6 +1,7 @@
 /**
- * The backup of a cluster whose members, NATS servers and store are all lost: what was acknowledged
- * more than ten seconds before is back, once, in a new cluster and on a server alone.
+ * Restores the backup of a cluster that has lost all its members, NATS servers and its object
+ * store. Every write acknowledged more than ten seconds earlier is restored exactly once, both into
+ * a new cluster and on a single server.
  */
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -39,7 +40,7 @@ async function startMembers(parts: CommonParts, args: readonly string[]) {
   return new Map(CLUSTER_ZONES.map((zone, at) => [zone, members[at]!]));
 }
 
-/** The member that owns the first shard copies. */
+/** The owner of the first shard is the backup leader. */
 async function copying(members: ReadonlyMap<Zone, Tessera>): Promise<Zone> {
   const copies = (zone: Zone) =>
     members.get(zone)!.log().includes('this member is the backup leader');
@@ -47,7 +48,7 @@ async function copying(members: ReadonlyMap<Zone, Tessera>): Promise<Zone> {
   return CLUSTER_ZONES.find(copies)!;
 }
 
-/** Copies a cluster at work into its own store, which then makes the copies of the objects. */
+/** Backs up a running cluster into its own object store, which copies the objects server-side. */
 async function expectCopiedOnce(
   { s3, argsOf }: CommonParts,
   { write, query }: Tessera,
@@ -79,12 +80,12 @@ async function expectCopiedOnce(
   expect(created.code, created.stderr).toBe(0);
   expect(created.stdout).toContain('copied the cluster cell as of ');
 
-  const folder = await mkdtemp(join(tmpdir(), 'tessera-copied-'));
-  ending.push(() => rm(folder, { recursive: true, force: true }));
-  const restore = ['backup', 'restore', target, '--into', `${folder}/data`];
+  const directory = await mkdtemp(join(tmpdir(), 'tessera-copied-'));
+  ending.push(() => rm(directory, { recursive: true, force: true }));
+  const restore = ['backup', 'restore', target, '--into', `${directory}/data`];
   const restored = await runCommand(restore, environment);
   expect(restored.code, restored.stderr).toBe(0);
-  const server = await startTessera({ dataDir: `${folder}/data` });
+  const server = await startTessera({ dataDir: `${directory}/data` });
   ending.push(() => server.kill());
   await expectRows(server, { due, sent: traffic.sent });
   const left = 'SELECT host FROM plant.changed ORDER BY host';
@@ -106,7 +107,7 @@ async function expectRows(
 
 const TEST_MS_MAX = 600_000;
 
-test('what a cluster had acknowledged is back when all of its disks are lost', {
+test('acknowledged writes are restored after a cluster loses all its disks', {
   timeout: TEST_MS_MAX,
 }, async () => {
   const backups = await startS3Server();
@@ -145,9 +146,9 @@ test('what a cluster had acknowledged is back when all of its disks are lost', {
   const first = await copying(members);
   await expect.poll(chains, { timeout: 60_000 }).toBeGreaterThan(0);
   await expectCopiedOnce(lost, members.get('a')!, traffic);
-  // The first shard may have moved while the members started, which can begin another chain.
+  // The first shard may have moved while the members started, which can start another timeline.
   const begun = await chains();
-  // Another member goes on when the one that copies is lost.
+  // Another member takes over when the backup leader is lost.
   await members.get(first)!.kill();
   members.delete(first);
   await sleep(COPIED_MS);
@@ -157,13 +158,13 @@ test('what a cluster had acknowledged is back when all of its disks are lost', {
   await traffic.stop();
   await lost.s3.dispose();
 
-  const folder = await mkdtemp(join(tmpdir(), 'tessera-restored-'));
-  ending.push(() => rm(folder, { recursive: true, force: true }));
+  const directory = await mkdtemp(join(tmpdir(), 'tessera-restored-'));
+  ending.push(() => rm(directory, { recursive: true, force: true }));
   expect(await chains()).toBe(begun);
-  const alone = ['backup', 'restore', TARGET, '--into', `${folder}/data`];
+  const alone = ['backup', 'restore', TARGET, '--into', `${directory}/data`];
   const restoredAlone = await runCommand(alone, environment);
   expect(restoredAlone.code, restoredAlone.stderr).toBe(0);
-  const server = await startTessera({ dataDir: `${folder}/data` });
+  const server = await startTessera({ dataDir: `${directory}/data` });
   ending.push(() => server.kill());
   await expectRows(server, acknowledged);
 
@@ -177,7 +178,7 @@ test('what a cluster had acknowledged is back when all of its disks are lost', {
   for (const member of again.values()) await expectRows(member, acknowledged);
   const refused = await runCommand(into, environment);
   expect(refused.stderr).toContain('members of the cluster are running');
-  // The new cluster goes on with the same target, which keeps the earlier moments.
+  // The new cluster continues with the same target, which keeps the earlier restore points.
   await expect.poll(chains, { timeout: 60_000 }).toBe(begun + 1);
   const verified = await runCommand(['backup', 'verify', TARGET], environment);
   expect(verified.code, verified.stderr).toBe(0);

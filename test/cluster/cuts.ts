@@ -1,11 +1,14 @@
-/** Ways to cut the network between the parts of a cluster, which have a zone as their last letter. */
+/**
+ * Network partitions between the processes of a cluster. The last letter of a process name is its
+ * zone.
+ */
 import type { Zone } from '../support/nats-servers.ts';
 
 export interface Cut {
   readonly isCut: (from: string, to: string) => boolean;
-  /** The zone whose member reaches too few others to answer anything. */
+  /** The zone whose member reaches too few others to serve any request. */
   readonly lonely?: Zone;
-  /** Whether connections have been given up when the cut ends. */
+  /** Whether connections have been dropped by the time the partition heals. */
   readonly givenUp: boolean;
 }
 

@@ -34,7 +34,7 @@ async function write(value: number): Promise<void> {
 const pidOf = (zone: string, part: string): number =>
   Number(readFileSync(join(cluster.dataDir, zone, `${part}.pid`), 'utf8'));
 
-it('writes in one zone, reads in another, goes on without the third, and ends in order', async () => {
+it('writes in one zone, reads in another, survives losing the third, and exits cleanly', async () => {
   await cluster.write.send(new CreateDatabaseCommand({ DatabaseName: table.DatabaseName }));
   await cluster.write.send(new CreateTableCommand(table));
   await write(1);
@@ -62,7 +62,7 @@ it('writes in one zone, reads in another, goes on without the third, and ends in
   for (const pid of pids) expect(existsSync(`/proc/${pid}`)).toBe(false);
 });
 
-it('refuses a port that is none', async () => {
+it('rejects an invalid port', async () => {
   const { code, stderr } = await runCommand(['cluster', 'dev', '--port', '80000']);
   expect(stderr).toBe("tessera: port is '80000'; expected 0 to 65531\n");
   expect(code).toBe(2);

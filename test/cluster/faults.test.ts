@@ -1,4 +1,6 @@
-/** Members that fail, one after the other. Each topic begins with what the last fault has left. */
+/**
+ * Member failures, one after another. Each topic starts in the state that the previous fault left.
+ */
 import './faults/zone-copy.ts';
 import './faults/wrong-clock.ts';
 import './faults/metrics.ts';

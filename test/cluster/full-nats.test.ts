@@ -1,6 +1,6 @@
 /**
- * NATS servers and streams that reach their limits. Members refuse writes before JetStream does, so
- * that nothing else fails, and take them again when there is room.
+ * NATS servers and streams that reach their storage limits. Members reject writes before JetStream
+ * does, so that nothing else fails, and accept them again once there is free space.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import {
@@ -18,7 +18,7 @@ import { rowsOf } from '../support/rows.ts';
 const DatabaseName = 'brim';
 const TableName = 'texts';
 const REFUSED = { name: 'ThrottlingException', message: expect.stringMatching(/NATS .* full/) };
-/** Pauses between writes, so that members look at least once while the last part fills. */
+/** Pauses between writes, so that members poll at least once while the remaining space fills. */
 const PAUSE_MS = { usual: 50, near: 300 };
 const ROWS_PER_WRITE = 100;
 const TEXT_LENGTH = 2000;
@@ -30,7 +30,7 @@ const START_MS = Date.now() - 600_000;
 let cluster: Cluster;
 let maxFile = '64MB';
 let written = 0;
-/** Whether the last write has failed in a way that leaves open if its rows are stored. */
+/** Whether the last write failed with an unknown outcome. */
 let isInDoubt = false;
 
 beforeAll(async () => {
@@ -41,7 +41,7 @@ beforeAll(async () => {
 });
 afterAll(async () => await cluster?.dispose());
 
-/** Writes rows of 2 KB, each with a text of its own. */
+/** Writes rows of 2 KB, each with a unique string. */
 async function write(): Promise<void> {
   const Records = Array.from({ length: ROWS_PER_WRITE }, (_, at) => ({
     Dimensions: [{ Name: 'host', Value: `h${at % 10}` }],
@@ -83,7 +83,7 @@ async function expectAllRows(): Promise<void> {
   }
 }
 
-it('writes are refused before the servers have no room, and go on when they have', async () => {
+it('writes are rejected before the servers are full, and resume once space is free', async () => {
   let outcome = '';
   // On a busy machine a write may not be answered in time, and is sent again.
   while (!REFUSED.message.asymmetricMatch(outcome)) {
@@ -96,7 +96,7 @@ it('writes are refused before the servers have no room, and go on when they have
   // A quorum needs two servers, so writes are refused when the second one is nearly full.
   await expect.poll(async () => (await fillLevels())[1]).toBeGreaterThan(NATS_USED_SHARE_MAX);
   await expectAllRows();
-  // What is needed to make room is still taken.
+  // Requests that are needed to free space are still accepted.
   const { write: client } = cluster.member('b');
   await client.send(new CreateTableCommand({ DatabaseName, TableName: 'another' }));
 
@@ -110,7 +110,7 @@ it('writes are refused before the servers have no room, and go on when they have
   await expectAllRows();
 });
 
-it('a stream with a limit of its own is watched, too', async () => {
+it('a stream with its own size limit is monitored too', async () => {
   const manager = await jetstreamManager(await cluster.nats.connect());
   const streams = await manager.streams.list().next();
   const [largest] = streams.toSorted((a, b) => b.state.bytes - a.state.bytes);
@@ -121,7 +121,7 @@ it('a stream with a limit of its own is watched, too', async () => {
   const fillLevel = () => metric(cluster.member('a').url, ratio);
   await expect.poll(fillLevel, UNTIL_SETTLED).toBeGreaterThan(NATS_USED_SHARE_MAX);
   await expect(write()).rejects.toMatchObject(REFUSED);
-  // A limit by which nothing is lost keeps no member from starting.
+  // A limit that loses no data does not prevent a member from starting.
   await cluster.member('c').stop();
   await cluster.start('c');
 

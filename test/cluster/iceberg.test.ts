@@ -1,4 +1,4 @@
-/** Other engines in a cluster: any member gives them all rows, also one that holds few itself. */
+/** External engines on a cluster: any member serves them all rows, even if it holds few itself. */
 import {
   CreateDatabaseCommand,
   CreateTableCommand,
@@ -17,7 +17,7 @@ const HOSTS = 90;
 const timeout = 300_000;
 
 const python = hasPip ? '' : ' (python3 and pip are not here)';
-it.skipIf(!hasPip)(`any member gives PyIceberg the rows of all${python}`, { timeout }, async () => {
+it.skipIf(!hasPip)(`any member serves all rows to PyIceberg${python}`, { timeout }, async () => {
   const table = { DatabaseName: 'engines', TableName: 'sensors' };
   const first = cluster.member('a');
   await first.write.send(new CreateDatabaseCommand(table));

@@ -1,6 +1,6 @@
 /**
- * NATS servers and whole zones that fail while clients write and read. What was acknowledged is
- * stored once, and no query misses a row that was acknowledged before it.
+ * NATS servers and whole zones fail while clients write and read. Acknowledged rows are stored
+ * exactly once, and no query misses a row that was acknowledged before it started.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import {
@@ -23,7 +23,7 @@ const DatabaseName = 'zones';
 const STEADY_MS = 1000;
 /** The other members have taken over by then. */
 const AWAY_MS = 2500;
-/** The value of a write that is refused, and may be stored later nevertheless. */
+/** The value of a rejected write, which may still be stored later. */
 const REFUSED = 0;
 
 async function startTraffic(TableName: string, members: () => readonly Tessera[]) {
@@ -31,7 +31,7 @@ async function startTraffic(TableName: string, members: () => readonly Tessera[]
   return new Traffic({ members, database: DatabaseName, table: TableName, writers: 3 });
 }
 
-/** Clients have to repeat refused writes and lost answers, but this one does not. */
+/** Clients normally retry after a rejection or a lost response, but this one does not. */
 async function isRefused(zone: Zone, TableName: string): Promise<boolean> {
   const record = {
     Dimensions: [{ Name: 'writer', Value: 'nobody' }],
@@ -49,7 +49,7 @@ async function isRefused(zone: Zone, TableName: string): Promise<boolean> {
   );
 }
 
-describe('what was acknowledged is there once when', () => {
+describe('acknowledged rows are stored exactly once when', () => {
   beforeAll(async () => {
     await cluster.member('a').write.send(new CreateDatabaseCommand({ DatabaseName }));
   });
@@ -62,8 +62,8 @@ describe('what was acknowledged is there once when', () => {
     const there = () => CLUSTER_ZONES.filter((zone) => !down.has(zone));
     const members = () => there().map((zone) => cluster.member(zone));
     const traffic = await startTraffic(name.replaceAll(' ', '_'), members);
-    // Members own rows outside of the zone in which the metadata have their leader, so the two
-    // zones differ in what is lost with them.
+    // Members own rows outside the zone of the metadata leader, so losing one zone has different
+    // effects than losing the other.
     const connection = await cluster.nats.connect();
     const servers = await guardedStreamServers(connection, `cell-${METADATA_LOG}`);
     const leading = servers.leader as Zone;
@@ -91,7 +91,7 @@ describe('what was acknowledged is there once when', () => {
     }
   });
 
-  it('two zones die: writes are refused, until one of them is back', async () => {
+  it('two zones fail: writes are rejected until one of them is back', async () => {
     const table = 'two_zones';
     const traffic = await startTraffic(table, () => [cluster.member('a')]);
     await sleep(STEADY_MS);

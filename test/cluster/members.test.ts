@@ -1,4 +1,4 @@
-/** Members that take any request for each other, and go on with each other's work. */
+/** Any member accepts any request, and members take over each other's work. */
 import './members/requests.ts';
 import './members/outcomes.ts';
 import './members/catalog.ts';

@@ -1,4 +1,4 @@
-/** Metadata that processes in three zones share, on a real cluster of NATS servers. */
+/** Metadata shared by processes in three zones, on a real NATS cluster. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { jetstream, jetstreamManager } from '@nats-io/jetstream';
 import { headers } from '@nats-io/transport-node';
@@ -20,8 +20,8 @@ import { describeSharedMetadata } from '../support/shared-metadata.ts';
 /** After this time without the others, a server answers for a stream on its own. */
 const ALONE_MS = 12_000;
 /**
- * When a server that was cut off returns, the others choose their leaders again, sometimes twice.
- * Until then nobody can read the entries that it has missed.
+ * When a partitioned server returns, the others hold new leader elections, sometimes twice. Until
+ * then the entries that it missed cannot be read.
  */
 const CAUGHT_UP_MS_MAX = 30_000;
 /** Between two changes of one process. */
@@ -40,7 +40,7 @@ describeSharedMetadata('on JetStream', async () => {
 });
 
 describe('metadata on JetStream', () => {
-  it('is known in other processes long before they ask for it', async () => {
+  it('reaches other processes long before they poll for it', async () => {
     const [writer, follower] = [await openWriter('quick'), await openWriter('quick')];
     const delays: number[] = [];
     for (let i = 0; i < 15; i++) {
@@ -70,7 +70,7 @@ describe('metadata on JetStream', () => {
     await expect(openWriter('torn')).rejects.toThrow('the next position is 1');
   });
 
-  it('is not read to its end at a server that is cut off, and is soon after', async () => {
+  it('cannot be read to its end on a partitioned server, but can soon after healing', async () => {
     const network = new Network();
     const apart = await startNatsServers({ network });
     try {
@@ -95,7 +95,7 @@ describe('metadata on JetStream', () => {
     }
   });
 
-  it('neither loses nor doubles a change when the leader of its stream dies or hangs', async () => {
+  it('neither loses nor duplicates a change when its stream leader dies or hangs', async () => {
     const writers = await Promise.all([
       openWriter('faults'),
       openWriter('faults'),

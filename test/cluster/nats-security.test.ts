@@ -1,6 +1,6 @@
 /**
- * Connections to NATS servers with TLS, certificates of clients, and users. A server that is of no
- * use is named at once, with the reason.
+ * Connections to NATS servers with TLS, client certificates and users. An unusable server is
+ * reported immediately, with the reason.
  */
 import { type ChildProcess, execFileSync } from 'node:child_process';
 import { once } from 'node:events';
@@ -34,7 +34,7 @@ import type { Tessera } from '../support/tessera.ts';
 const LOGIN = { user: 'tessera', pass: 'correct horse' };
 const USERS = `authorization { user: ${LOGIN.user}, password: "${LOGIN.pass}" }`;
 
-let folder: string;
+let directory: string;
 let authority: Authority;
 let stranger: Authority;
 let own: Certificate;
@@ -43,13 +43,13 @@ const servers: ChildProcess[] = [];
 
 beforeAll(async () => {
   execFileSync(process.execPath, ['scripts/packages.mjs', 'nats-server', 'nats-server']);
-  folder = mkdtempSync(join(tmpdir(), 'tessera-nats-security-'));
+  directory = mkdtempSync(join(tmpdir(), 'tessera-nats-security-'));
   [authority, stranger] = [await newAuthority(), await newAuthority('a stranger')];
   [own, strange] = [await certificateBy(authority), await certificateBy(stranger)];
 });
 afterAll(() => {
   for (const server of servers) server.kill('SIGKILL');
-  rmSync(folder, { recursive: true, force: true });
+  rmSync(directory, { recursive: true, force: true });
 });
 
 async function certificateBy(signer: Authority, ...hosts: string[]): Promise<Certificate> {
@@ -57,11 +57,13 @@ async function certificateBy(signer: Authority, ...hosts: string[]): Promise<Cer
   return certificateOf([cert, key], { certFile: 'cert', keyFile: 'key' });
 }
 
-/** Returns the part of a configuration that gives a server TLS, and has it ask for certificates. */
+/**
+ * Returns the configuration block that enables TLS on a server and requires client certificates.
+ */
 function tls({ cert, key }: Certificate, { cert: ca }: Authority): string {
   const files = Object.entries({ cert_file: cert, key_file: key, ca_file: ca }).map(
     ([name, text]) => {
-      const path = join(mkdtempSync(join(folder, 'tls-')), name);
+      const path = join(mkdtempSync(join(directory, 'tls-')), name);
       writeFileSync(path, text);
       return `${name}: ${JSON.stringify(path)}`;
     },
@@ -71,15 +73,15 @@ function tls({ cert, key }: Certificate, { cert: ca }: Authority): string {
 
 interface NatsServer {
   readonly address: string;
-  /** The address of its monitoring. */
+  /** The address of its monitoring endpoint. */
   readonly monitor: string;
-  /** Ends the server, and starts it again with other settings. */
+  /** Restarts the server with different settings. */
   restart(settings: string): Promise<void>;
 }
 
 async function startServer(settings: string, monitoring = 'http'): Promise<NatsServer> {
   const [client, monitor] = (await freePorts(2)) as [number, number];
-  const home = mkdtempSync(join(folder, 'nats-'));
+  const home = mkdtempSync(join(directory, 'nats-'));
   const configuration = join(home, 'nats.conf');
   const start = async (more: string) => {
     const text = `
@@ -135,7 +137,7 @@ describe('a NATS server with TLS and users', () => {
     server = await startServer(`${tls(certificate, authority)}\n${USERS}`);
   });
 
-  it.each([true, false])('lets a member in with its certificate and password', async (needsTls) => {
+  it.each([true, false])('accepts a member with its certificate and password', async (needsTls) => {
     const connection = await connectTo(server, { needsTls });
     await connection.flush();
     expect(connection.info).toMatchObject({ tls_required: true, auth_required: true });
@@ -149,7 +151,7 @@ describe('a NATS server with TLS and users', () => {
     ['with a wrong password', { login: { ...LOGIN, pass: 'x' } }, /refuses nats-user with this/],
     ['with a token', { login: { token: 'x' } }, /refuses nats-password, which is a token/],
     ['without a login', { login: {} }, /asks for a login; give nats-user and nats-password/],
-  ])('is of no use %s, which is said at once', async (_, security, sentence) => {
+  ])('is unusable %s, which is reported immediately', async (_, security, sentence) => {
     const begunMs = performance.now();
     const refusal = await connectTo(server, security).catch((error: Error) => error.message);
     expect(refusal).toMatch(sentence);
@@ -158,7 +160,7 @@ describe('a NATS server with TLS and users', () => {
   });
 });
 
-it('a NATS server may have a certificate for the name that all members have', async () => {
+it('a NATS server may have a certificate for the name that all members share', async () => {
   const certificate = await certificateBy(authority, 'tessera.example.com');
   const server = await startServer(tls(certificate, authority));
   await expect(connectTo(server)).rejects.toThrow(
@@ -168,7 +170,7 @@ it('a NATS server may have a certificate for the name that all members have', as
   await connection.close();
 });
 
-it('a NATS server without TLS is used, and also when it gets TLS, unless nats has tls://', async () => {
+it('a NATS server is used without TLS and after enabling it, unless nats has tls://', async () => {
   const server = await startServer('');
   await expect(connectTo(server)).rejects.toThrow('has no TLS, and nats asks for it with tls://');
   const connection = await connectTo(server, { needsTls: false });
@@ -177,7 +179,7 @@ it('a NATS server without TLS is used, and also when it gets TLS, unless nats ha
   await connection.close();
 });
 
-it('renewed certificates count from the next connection on, and until then the log has why', async () => {
+it('renewed certificates apply to the next connection, and failures are logged until then', async () => {
   const server = await startServer(tls(await certificateBy(authority, '127.0.0.1'), authority));
   let [trusted, shown] = [authority, own];
   const refusals: string[] = [];
@@ -195,7 +197,7 @@ it('renewed certificates count from the next connection on, and until then the l
   await connection.close();
 });
 
-it('the monitoring of a NATS server is found with TLS and without', async () => {
+it('the monitoring endpoint of a NATS server is found with and without TLS', async () => {
   const settings = tls(await certificateBy(authority, '127.0.0.1'), authority);
   const servers = [await startServer(settings), await startServer(settings, 'https')];
   for (const server of servers) await (await connectTo(server)).close();
@@ -220,7 +222,7 @@ describe('a cluster whose NATS servers have TLS and users', () => {
   let all: readonly string[];
   let member: Tessera;
 
-  /** Lets a port of this machine be reached at this address, too, and returns where. */
+  /** Exposes a local port on this address too, and returns the new address. */
   async function open(target: string): Promise<string> {
     const door = createServer((near) => {
       pipeline(near, connect(Number(new URL(target).port), '127.0.0.1'), near, () => {});
@@ -236,8 +238,8 @@ describe('a cluster whose NATS servers have TLS and users', () => {
     parts = await startCommonParts({ authority: authority.cert, natsSettings });
     const { addresses } = parts.nats;
     const file = (name: string, text: string) => {
-      writeFileSync(join(folder, name), text);
-      return join(folder, name);
+      writeFileSync(join(directory, name), text);
+      return join(directory, name);
     };
     settings = [
       '--nats',
@@ -258,14 +260,14 @@ describe('a cluster whose NATS servers have TLS and users', () => {
     for (const door of doors) door.close();
   });
 
-  it('does not start a member with a wrong password, and does not repeat it', async () => {
+  it('does not start a member with a wrong password, and does not print the password', async () => {
     const start = parts.startProcess('b', 'b', [...settings, '--nats-password', 'wrong horse']);
     const message = await start.then(String, String);
     expect(message).toMatch(/\ntessera: the NATS server at \S+ refuses nats-user with this .*\n/);
     expect(message).not.toContain('horse');
   });
 
-  it('is not begun anew beside the objects of an older one, unless a member is told to', async () => {
+  it('is not initialized over the objects of an older cluster unless requested', async () => {
     const { endpoint, credentials } = parts.s3;
     const objects = await openS3Objects({
       access: { endpoint, region: 'us-east-1', credentials },
@@ -289,7 +291,7 @@ describe('a cluster whose NATS servers have TLS and users', () => {
     objects.close();
   });
 
-  it('serves clients, by a gateway too', async () => {
+  it('serves clients, also through a gateway', async () => {
     const gateway = await parts.startProcess('gateway', 'a', [...all, '--role', 'gateway']);
     await member.write.send(new CreateDatabaseCommand({ DatabaseName: 'iot' }));
     const { Rows } = await gateway.query.send(new QueryCommand({ QueryString: 'SHOW DATABASES' }));

@@ -1,6 +1,7 @@
 /**
- * Cuts of a cluster's network, while clients write and read at all members. Members that are cut
- * off refuse requests, and never answer wrongly. After the cut everything works again by itself.
+ * Network partitions while clients write and read on all members. Partitioned members reject
+ * requests, and never return a wrong result. The cluster recovers by itself when the partition
+ * heals.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { QueryCommand } from '@aws-sdk/client-timestream-query';
@@ -25,14 +26,14 @@ const STEADY_MS = 1000;
 /** Longer than an owner trusts its ownership, and than others wait until they take over. */
 const CUT_MS = 2000;
 /**
- * When a NATS server that was cut off returns, the others choose their leaders again. That takes up
- * to nine seconds, and longer on a busy machine.
+ * When a partitioned NATS server returns, the others hold new leader elections. That takes up to
+ * nine seconds, and longer on a busy machine.
  */
 const SETTLED = { timeout: 60_000, interval: 50 };
 
 /**
- * Shards that a member began to take over while it was cut off, when all others seemed to be lost,
- * and that it got after the cut, from owners that had never failed.
+ * Shards that a member started to take over while it was partitioned and all others seemed lost,
+ * and that it acquired after healing, from owners that had never failed.
  */
 function takenFrom(member: Tessera, healedAt: number): readonly string[] {
   return member
@@ -45,7 +46,7 @@ function takenFrom(member: Tessera, healedAt: number): readonly string[] {
     });
 }
 
-describe('what was acknowledged is there once, and never missed, when', () => {
+describe('acknowledged rows are stored exactly once, and never missed, when', () => {
   beforeAll(async () => {
     await cluster.member('a').write.send(new CreateDatabaseCommand({ DatabaseName }));
   });
@@ -84,7 +85,7 @@ describe('what was acknowledged is there once, and never missed, when', () => {
     }
   });
 
-  it('a DELETE runs, which takes all of its rows or none', async () => {
+  it('a DELETE runs, which deletes all of its rows or none', async () => {
     const { write, query } = cluster.member('a');
     const TableName = 'deleted';
     await write.send(new CreateTableCommand({ DatabaseName, TableName }));
@@ -108,7 +109,7 @@ describe('what was acknowledged is there once, and never missed, when', () => {
     const left = await count('a');
     expect(answer instanceof Error ? ['60', '100'] : ['60']).toContain(left);
     for (const zone of CLUSTER_ZONES) expect(await count(zone)).toBe(left);
-    // The client repeats a call that failed, and the rows are deleted once.
+    // The client retries a failed call, and the rows are deleted once.
     const again = await vi.waitFor(() => query.send(new QueryCommand(command)), SETTLED);
     expect(again.Rows?.[0]?.Data?.[0]?.ScalarValue).toBe('40');
     for (const zone of CLUSTER_ZONES) expect(await count(zone)).toBe('60');

@@ -1,13 +1,14 @@
 /**
- * Faults at random, one after the other, while clients write and read at all members: processes
- * die, stop in order or stand still, networks are cut, the object store is away, and the disk of a
- * NATS server is full. What was acknowledged is there once, and no query misses it.
+ * Random faults, one after another, while clients write and read on all members: processes crash,
+ * shut down or pause, the network is partitioned, the object store is unavailable, and the disk of
+ * a NATS server fills up. Acknowledged rows are stored exactly once, and no query misses them.
  *
- *   fault ──► lasts for seconds ──► is over ──► all parts are well ──► a sample is printed ──► …
+ *   fault ──► lasts for seconds ──► ends ──► all processes healthy ──► a sample is printed ──► …
  *
- * TESSERA_CLUSTER_SECONDS sets for how long, TESSERA_TEST_SEED which faults. Only soaks do this, as
- * it takes minutes. Other runs have only a full disk, after which the shipped health check starts
- * the NATS server again. Both need a version of NATS that does not hang then.
+ * TESSERA_CLUSTER_SECONDS sets the duration, and TESSERA_TEST_SEED selects the faults. Only soak
+ * tests do this, as it takes minutes. Other runs inject only a full disk, after which the shipped
+ * health check restarts the NATS server. Both need a NATS version that does not hang on a full
+ * disk.
  */
 import { execFile } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
@@ -39,7 +40,7 @@ const LASTS_MS = { least: 500, most: 15_000 };
 const CALM_MS = 3000;
 /** A server that hangs fails the test instead of holding it up. */
 const ANSWER_MS_MAX = 20_000;
-/** All parts have to be well again in this time, also on a busy machine. */
+/** All processes must be healthy again within this time, even on a busy machine. */
 const WELL = { timeout: 120_000, interval: 200 };
 const DatabaseName = 'random';
 /** Rows of the one table stay in memory; those of the other are older, and become objects. */
@@ -71,7 +72,7 @@ beforeAll(async () => {
     if (disk instanceof PowerDisk) disks.set(zone, disk);
     else console.warn(`no disk is filled, as none can be mounted: ${disk}`);
   }
-  const homes = new Map([...disks].map(([zone, { folder }]) => [zone, folder]));
+  const homes = new Map([...disks].map(([zone, { directory }]) => [zone, directory]));
   const natsHomes = disks.size === CLUSTER_ZONES.length ? { natsHomes: homes } : {};
   cluster = await startCluster(SMALL, { network, ...natsHomes });
   await cluster.member('a').write.send(new CreateDatabaseCommand({ DatabaseName }));
@@ -87,7 +88,7 @@ afterAll(async () => {
   for (const disk of disks.values()) await disk.dispose();
 });
 
-/** A member that cannot start is started again, as by those who watch over it. */
+/** Restarts a member that fails to start, as a process supervisor would. */
 async function startMember(zone: Zone): Promise<void> {
   await cluster.start(zone).catch(async (error: Error) => {
     console.log(`the member of zone ${zone} did not start: ${error.message.slice(-2000)}`);
@@ -96,7 +97,7 @@ async function startMember(zone: Zone): Promise<void> {
   });
 }
 
-/** Prints what the members and NATS servers say of themselves. */
+/** Prints the status that the members and NATS servers report. */
 async function describeAll(): Promise<void> {
   for (const [at, zone] of CLUSTER_ZONES.entries()) {
     const member = cluster.member(zone);
@@ -168,7 +169,7 @@ const FAULTS: Readonly<Record<string, Fault>> = {
 
 /** Fills the disk of a NATS server for a while, and does what the shipped deployment does then. */
 async function fillDisk(zone: Zone, over: Promise<void>): Promise<void> {
-  const ballast = join(dirname(disks.get(zone)!.folder), 'ballast');
+  const ballast = join(dirname(disks.get(zone)!.directory), 'ballast');
   const chunk = Buffer.alloc(64 * 1024);
   const add = () =>
     appendFile(ballast, chunk).then(
@@ -179,7 +180,7 @@ async function fillDisk(zone: Zone, over: Promise<void>): Promise<void> {
   await run('fallocate', ['-l', String(Math.floor(bfree * bsize * 0.9)), ballast]);
   const isOver = over.then(() => true);
   try {
-    // What others remove meanwhile is taken, too.
+    // Space that other processes free in the meantime is filled too.
     for (let end = false; !end; end = await Promise.race([isOver, sleep(200, false)])) {
       while (await add());
     }
@@ -216,7 +217,7 @@ function healthCheckOf(zone: Zone): string {
     .replace('kill 1', `kill ${cluster.nats.pid(zone)} && echo ends`);
 }
 
-/** Writes 200 KB, if they are taken, so that the servers need more of their disks. */
+/** Tries to write 200 KB, so that the servers need more disk space. */
 async function writeTexts(): Promise<void> {
   const Records = Array.from({ length: 100 }, (_, at) => ({
     Dimensions: [{ Name: 'host', Value: `h${at}` }],
@@ -232,7 +233,7 @@ async function writeTexts(): Promise<void> {
     .catch(() => {});
 }
 
-/** Writes until the NATS server says this of itself. */
+/** Writes until the NATS server reports this error. */
 async function writeUntil(zone: Zone, fault: RegExp): Promise<void> {
   const url = `${cluster.nats.monitors[CLUSTER_ZONES.indexOf(zone)]}/healthz`;
   const told = async () =>
@@ -256,7 +257,7 @@ async function allWell(): Promise<void> {
   }
 }
 
-/** Memory, open files and disk of a process and its folder. */
+/** The memory, open files and disk usage of a process and its data directory. */
 async function useOf({ pid, dataDir }: Tessera): Promise<string> {
   const status = readFileSync(`/proc/${pid}/status`, 'utf8');
   const resident = Number(/VmRSS:\s+(\d+)/.exec(status)?.[1]) / 1024;
@@ -264,9 +265,9 @@ async function useOf({ pid, dataDir }: Tessera): Promise<string> {
   return `${resident.toFixed(0)} MB, ${files} files, ${await megabytesIn(dataDir)} MB on disk`;
 }
 
-async function megabytesIn(folder: string): Promise<string> {
+async function megabytesIn(directory: string): Promise<string> {
   // If a file is removed meanwhile, `du` fails, but has counted the others.
-  const counted = await run('du', ['-sk', folder]).catch((error: { stdout: string }) => error);
+  const counted = await run('du', ['-sk', directory]).catch((error: { stdout: string }) => error);
   return (Number.parseInt(counted.stdout, 10) / 1024).toFixed(1);
 }
 
@@ -277,7 +278,7 @@ function quantile(sorted: readonly number[], part: number): string {
 async function sample(all: readonly Traffic[]): Promise<void> {
   const parts = CLUSTER_ZONES.map(async (zone) => {
     const disk = disks.get(zone);
-    const streams = disk === undefined ? '' : `, NATS ${await megabytesIn(disk.folder)} MB`;
+    const streams = disk === undefined ? '' : `, NATS ${await megabytesIn(disk.directory)} MB`;
     return `${zone} ${await useOf(cluster.member(zone))}${streams}`;
   });
   const latencies = all.flatMap((traffic) => traffic.takeLatencies()).toSorted((a, b) => a - b);
@@ -285,7 +286,7 @@ async function sample(all: readonly Traffic[]): Promise<void> {
   console.log(`  ${(await Promise.all(parts)).join('; ')}; p50 ${half} ms, p99 ${most} ms; ${all}`);
 }
 
-test('the health check mends a NATS server that could not write', async ({ skip }) => {
+test('the health check recovers a NATS server that could not write', async ({ skip }) => {
   if (!hasNats) skip(`this needs nats-server ${NATS_VERSION_SAFE.join('.')} or newer`);
   if (disks.size < CLUSTER_ZONES.length) skip('no disk can be mounted');
   const load = { writers: 2, database: DatabaseName, table: 'beside_full_disk' };
@@ -302,7 +303,7 @@ test('the health check mends a NATS server that could not write', async ({ skip 
 });
 
 test.skipIf(SECONDS === 0 || !hasNats)(
-  `what was acknowledged is there once after ${SECONDS} s of faults at random`,
+  `acknowledged rows are stored exactly once after ${SECONDS} s of random faults`,
   async () => {
     let now = 'nothing was wrong yet';
     onTestFailed(async () => {

@@ -1,4 +1,4 @@
-/** What becomes of rows as time goes by, which all members see the same way. */
+/** The lifecycle of rows over time, which all members see the same way. */
 import './sealed-rows/workers.ts';
 import './sealed-rows/space.ts';
 import './sealed-rows/deleting.ts';

@@ -1,10 +1,10 @@
 /**
- * The cluster of a test file that has several topics, each in a module of its own:
+ * The cluster shared by a test file with several topics, each in its own module:
  *
  *   members.test.ts ── shareCluster() starts it once
  *     └── imports members/requests.ts, members/users.ts, …, whose tests run in this order
  *
- * Each topic has databases of its own, and leaves three members that are well.
+ * Each topic uses its own databases, and leaves three healthy members behind.
  */
 import { afterAll, beforeAll } from 'vitest';
 import {
@@ -22,7 +22,7 @@ import {
 export let cluster: Cluster;
 /** Gets the notifications of all members. */
 export let receiver: NotificationReceiver;
-/** Connects the cluster's parts if it was started on it. */
+/** Connects the cluster's processes, if the cluster was started on this network. */
 export const network = new Network();
 
 export function shareCluster(args: readonly string[], options: ClusterOptions = {}): void {

@@ -1,6 +1,6 @@
 /**
- * A cluster that changes over to TLS: one member still speaks plain HTTP, two and the gateway have
- * certificates. All of them go on doing requests for each other.
+ * A cluster migrating to TLS: one member still uses plain HTTP, while the other two and the gateway
+ * have certificates. All of them keep forwarding requests to each other.
  */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -18,18 +18,18 @@ import type { Tessera } from '../support/tessera.ts';
 
 const DatabaseName = 'iot';
 
-let folder: string;
+let directory: string;
 let cluster: Cluster;
 let gateway: Tessera;
 let stranger: Tessera;
 beforeAll(async () => {
-  folder = mkdtempSync(join(tmpdir(), 'tessera-cluster-tls-'));
+  directory = mkdtempSync(join(tmpdir(), 'tessera-cluster-tls-'));
   const file = (name: string, text: string): string => {
-    writeFileSync(join(folder, name), text);
-    return join(folder, name);
+    writeFileSync(join(directory, name), text);
+    return join(directory, name);
   };
   const authority = await newAuthority();
-  // Clients know the members by their address, and these each other by a name.
+  // Clients address the members by IP address, and members address each other by host name.
   const { cert, key } = await authority.issue(['127.0.0.1', 'members.example.com']);
   const secure = ['--tls-cert', file('cert', cert), '--tls-key', file('key', key)];
   const trust = ['--tls-ca', file('ca', authority.cert), '--tls-name', 'members.example.com'];
@@ -42,7 +42,7 @@ beforeAll(async () => {
 }, 120_000);
 afterAll(async () => {
   await cluster?.dispose();
-  rmSync(folder, { recursive: true, force: true });
+  rmSync(directory, { recursive: true, force: true });
 });
 
 async function write({ write }: Tessera, TableName: string, value: number): Promise<void> {
@@ -56,7 +56,7 @@ async function write({ write }: Tessera, TableName: string, value: number): Prom
   await write.send(new WriteRecordsCommand({ DatabaseName, TableName, Records }));
 }
 
-/** Returns the rows of a table, of which each member in turn is asked for the next one. */
+/** Returns the rows of a table, requesting each page from the next member in turn. */
 async function pages(members: readonly Tessera[], table: string): Promise<readonly string[]> {
   const QueryString = `SELECT measure_value::bigint FROM iot.${table} ORDER BY 1`;
   const values: string[] = [];
@@ -70,7 +70,7 @@ async function pages(members: readonly Tessera[], table: string): Promise<readon
   return values;
 }
 
-it('members with and without TLS take writes and pages for each other', async () => {
+it('members with and without TLS forward writes and page requests to each other', async () => {
   const members = CLUSTER_ZONES.map((zone) => cluster.member(zone));
   const schemes = [...members, gateway].map(({ url }) => new URL(url).protocol);
   expect(schemes).toEqual(['http:', 'https:', 'https:', 'https:']);
@@ -84,7 +84,7 @@ it('members with and without TLS take writes and pages for each other', async ()
   }
 });
 
-it('a gateway that does not trust a certificate says so, and goes to the other members', async () => {
+it('a gateway reports an untrusted certificate, and uses the other members', async () => {
   await stranger.query.send(new QueryCommand({ QueryString: 'SELECT 1' }));
   expect(stranger.log()).toMatch(/"reason":"unable to verify .*the certificate of a member is/);
 });

@@ -1,5 +1,5 @@
 /**
- * Clients that write and read all the time, at any member that answers, and remember the answers.
+ * Clients that write and read continuously on any available member, and record the responses.
  * Acknowledged rows must be stored once, and rows that were never sent must not appear.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -13,7 +13,7 @@ import { onTestFinished } from 'vitest';
 import type { Tessera } from '../support/tessera.ts';
 
 const RECORDS = 10;
-/** Pause of each client between two requests, which leaves the processors to members that start. */
+/** Each client's pause between requests, which leaves CPU time for starting members. */
 const PAUSE_MS = 50;
 /** Age of the oldest row. Each value has a millisecond of its own after that. */
 const AGE_MS = 3_600_000;
@@ -24,7 +24,7 @@ export interface TrafficOptions {
   /** A table that no other clients write to, as all number their rows from 1. */
   readonly table: string;
   readonly writers: number;
-  /** Time after which clients give up a write. */
+  /** The client timeout for a write. */
   readonly patienceMs?: number;
   /** See PAUSE_MS. */
   readonly pauseMs?: number;
@@ -35,19 +35,19 @@ export interface TrafficOptions {
 export class Traffic {
   readonly acknowledged = new Set<number>();
   readonly sent = new Set<number>();
-  /** The longest time without an acknowledgement since it was last asked for. */
+  /** The longest time without an acknowledgement since the last reset. */
   #stallMs = 0;
   #lastMs = performance.now();
   writeErrors = 0;
   queries = 0;
   queryErrors = 0;
-  /** Errors that clients got in answers. */
+  /** Error responses that clients received. */
   readonly failures: string[] = [];
   /** Queries that missed a row that had been acknowledged before. */
   readonly stale: string[] = [];
   readonly #options: TrafficOptions;
   readonly #startMs: number;
-  /** Time that each answered request took, since it was last asked for. */
+  /** The latency of each completed request since the last reset. */
   readonly #latenciesMs: number[] = [];
   readonly #running: Promise<void>[] = [];
   #isOver = false;
@@ -63,7 +63,7 @@ export class Traffic {
     onTestFinished(() => this.stop());
   }
 
-  /** Returns the longest stall in milliseconds, and starts to measure anew. */
+  /** Returns the longest stall in milliseconds, and resets the measurement. */
   takeStall(): number {
     const stallMs = Math.max(this.#stallMs, performance.now() - this.#lastMs);
     this.#stallMs = 0;
@@ -86,7 +86,7 @@ export class Traffic {
     return `${acknowledged.size} rows; ${failed}`;
   }
 
-  /** What is wrong with the rows at a member: each acknowledged one has to be there, once. */
+  /** Returns the violations on a member: each acknowledged row must be stored exactly once. */
   async faultsAt({ query }: Tessera): Promise<readonly string[]> {
     const { database, table } = this.#options;
     const sql = `SELECT measure_value::bigint FROM ${database}.${table}`;
@@ -97,7 +97,8 @@ export class Traffic {
     const missing = [...this.acknowledged].filter((value) => !once.has(value));
     const strange = [...once].filter((value) => !this.sent.has(value));
     const twice = repeatedIn(stored);
-    // What was read, and whether the next answer has them as well, tells where they come from.
+    // The rows that were read, and whether the next result has them too, help to locate their
+    // source.
     const circumstances = async () => [
       `${twice.length} are there twice in ${table}: ${twice}`,
       `and ${repeatedIn(await valuesOf()).length} in the next answer`,
@@ -118,7 +119,7 @@ export class Traffic {
     for (let turn = writer; !this.#isOver; turn++) {
       const values = Array.from({ length: RECORDS }, () => this.#next++);
       for (const value of values) this.sent.add(value);
-      // A failed request may have been carried out, so it is repeated until it is answered.
+      // A failed request may have taken effect, so it is retried until it gets a response.
       while (!(await this.#send(values, writer, turn))) {
         turn++;
         if (this.#isOver) return;
@@ -157,10 +158,7 @@ export class Traffic {
     }
   }
 
-  /**
-   * Counts the rows again and again. There may never be fewer than were acknowledged before the
-   * query.
-   */
+  /** Counts the rows repeatedly. The count must include all rows acknowledged before the query. */
   async #read(): Promise<void> {
     const { database, table, members } = this.#options;
     for (let turn = 0; !this.#isOver; turn++) {

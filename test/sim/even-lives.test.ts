@@ -1,4 +1,4 @@
-/** Half of the simulated lives (lives.ts). */
+/** Half of the simulation runs (lives.ts). */
 import { testLives } from './lives.ts';
 
 testLives(0);

@@ -1,4 +1,4 @@
-/** Invariants of tiles, objects, memory and the log that queries do not show. */
+/** Invariants of tiles, objects, memory and the WAL that queries cannot observe. */
 import type { MemoryStore } from '../../src/memory/api.ts';
 import type { Log } from '../../src/substrate/wal/api.ts';
 import { generationsOf, overlap, type Tile, WHOLE_PLANE } from '../../src/tiles/tile.ts';

@@ -1,25 +1,26 @@
 /**
- * The life of records in tiles against a plain model (simulation.ts). The seed is printed;
+ * Checks the lifecycle of records in tiles against a simple model (simulation.ts). The seed is
+ * printed, and
  *
  *     TESSERA_TEST_SEED=123 TESSERA_SIM_STEPS=500 npx vitest run test/sim/even-lives.test.ts
  *
- * repeats one life of that many steps, as far as the engine's threads allow. TESSERA_SIM_LIVES is
- * the number of lives in each file, each with a seed of its own. They take long: odd and even ones
- * are in files of their own, which run side by side.
+ * reproduces one run of that many steps, as far as the engine's threads allow. TESSERA_SIM_LIVES is
+ * the number of runs per file, each with its own seed. Runs are slow, so odd and even seeds are in
+ * separate files that run in parallel.
  */
 import { expect, test } from 'vitest';
 import { testSeed } from '../support/test-seed.ts';
 import { simulate } from './simulation.ts';
 
-/** Even, because the two files could otherwise run the same lives. */
+/** Even, because the two files could otherwise use the same seeds. */
 const seed = 2 * testSeed;
 const steps = Number(process.env['TESSERA_SIM_STEPS'] ?? 300);
 const lives = Number(process.env['TESSERA_SIM_LIVES'] ?? 1);
 
-/** Runs lives with every other seed, beginning with `first`. */
+/** Runs the simulation with every other seed, starting at `first`. */
 export function testLives(first: 0 | 1): void {
   test.each(Array.from({ length: lives }, (_, at) => seed + first + 2 * at))(
-    `tables are what the model says (seed %i, ${steps} steps)`,
+    `tables match the model (seed %i, ${steps} steps)`,
     {
       timeout: 600_000,
     },
@@ -43,7 +44,7 @@ export function testLives(first: 0 | 1): void {
         );
       });
       if (isVerbose) process.stderr.write(`${JSON.stringify(report)}\n`);
-      // A life in which nothing happened would prove nothing.
+      // A run in which nothing happened would prove nothing.
       expect(report.rowsCompared).toBeGreaterThan(steps);
     },
   );

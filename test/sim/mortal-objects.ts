@@ -1,6 +1,6 @@
 /**
- * Objects whose owner can be killed. Operations that it has begun are then done or not, as in a
- * real crash, and later ones are never answered.
+ * An object store whose owner can be killed. As in a real crash, operations in flight may or may
+ * not take effect, and later ones never return.
  */
 import type { Objects, PutOutcome } from '../../src/substrate/objects/api.ts';
 import { never } from './sim-logs.ts';

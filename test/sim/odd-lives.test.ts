@@ -1,4 +1,4 @@
-/** The other half of the simulated lives (lives.ts). */
+/** The other half of the simulation runs (lives.ts). */
 import { testLives } from './lives.ts';
 
 testLives(1);

@@ -1,7 +1,7 @@
 /**
- * Random records: many series of all types, times in order and late, upserts of what is there.
- * A record that is neither an upsert of the same value nor a boolean has a value that no other has,
- * so that a reader can tell which of the records of a key it sees.
+ * Generates random records: many series of all types, in-order and late timestamps, and upserts of
+ * existing rows. Except for booleans and upserts of the same value, every record has a unique
+ * value, so that a reader can tell which record of a key it sees.
  */
 import type { Random } from '../../src/host/random.ts';
 import type { Cell, SimRecord } from './sim-record.ts';

@@ -62,7 +62,7 @@ export class ReplicaNode {
     for (let shard = 0; shard < ground.shards; shard++) void this.follow(shard as ShardId);
   }
 
-  /** Learns the next changes of the record; all of them when no number is given. */
+  /** Applies the next recorded changes; all of them if no count is given. */
   learn(count = Number.POSITIVE_INFINITY): void {
     const { changes } = this.#ground.record;
     const until = Math.min(changes.length, this.#known + count);
@@ -111,7 +111,7 @@ export class ReplicaNode {
     if (this.memory.forget(shard)) void this.follow(shard);
   }
 
-  /** Once the log has been opened, appends of the old owner are refused. */
+  /** Once the WAL has been opened, appends by the previous owner are rejected. */
   async own(shard: ShardId): Promise<void> {
     const log = await this.#ground.logs.open(`shard-${shard}`, { writer: this.name });
     this.#ground.record.add({ kind: 'taken', shard, node: this });

@@ -1,8 +1,8 @@
 /**
- * A random life of some nodes (replica-node.ts). After every few steps all nodes read the logs to
- * their end. Then the rows of a generation must be the same on every node, with each point once.
- * All acknowledged rows, or newer versions of them, must be there, and no rows that were never
- * sent. A node that seals a generation must find the same in it.
+ * A random run of several nodes (replica-node.ts). Every few steps, all nodes read the WALs to the
+ * end. A generation must then have the same rows on every node, with each point once. All
+ * acknowledged rows, or newer versions of them, must be present, and no rows that were never sent.
+ * A node that seals a generation must find the same rows in it.
  */
 import { assert } from '../../src/base/assert.ts';
 import type { GenerationId, ShardId } from '../../src/base/brand.ts';
@@ -26,7 +26,7 @@ const NODES = 3;
 const SHARDS = 3;
 const HOSTS = ['a', 'bb', 'c', 'dd', 'eee'];
 
-/** Holds by host and time the versions that were sent and the newest acknowledged one. */
+/** The versions that were sent and the newest acknowledged one, by host and time. */
 type Points = Map<string, { readonly sent: Set<bigint>; acknowledged: bigint }>;
 
 export interface ReplicaReport {

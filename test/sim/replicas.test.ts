@@ -1,6 +1,6 @@
 /**
- * Memory stores of several nodes over one set of logs: a random life of writes, take-overs in the
- * midst of them, seals, restarts, and metadata that is late.
+ * The memory stores of several nodes over one set of WALs: a random run of writes, concurrent
+ * takeovers, seals, restarts and delayed metadata.
  *
  *     TESSERA_TEST_SEED=123 npx vitest run test/sim/replicas.test.ts
  */
@@ -15,7 +15,7 @@ test.each(Array.from({ length: lives }, (_, at) => lives * testSeed + at))(
   { timeout: 300_000 },
   async (own) => {
     const report = await simulateReplicas({ seed: own, steps: 400 });
-    // A life in which nothing happened would prove nothing.
+    // A run in which nothing happened would prove nothing.
     expect(report.rowsCompared).toBeGreaterThan(300);
     expect(report.refused).toBeGreaterThan(0);
     expect(report.sealed).toBeGreaterThan(0);

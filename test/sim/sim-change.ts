@@ -1,4 +1,4 @@
-/** Statements of the simulation that change rows, which the engine for queries finds. */
+/** Runs the simulation's row-changing statements. The query engine finds the affected rows. */
 import { readRows } from '../../src/engine/api.ts';
 import type { RowsChange } from '../../src/query/execute/api.ts';
 import { prepareStatement } from '../../src/query/execute/prepare/prepare-statement.ts';

@@ -1,7 +1,7 @@
 /**
- * Logs in memory whose owner can be killed. An append becomes durable some turns after the call, in
- * order. A kill keeps a random number of the appends that were under way, the oldest first. Calls
- * of a dead owner are never answered, so that none of its work goes on.
+ * In-memory logs whose owner can be killed. Appends become durable in order, a few turns after the
+ * call. A kill keeps a random prefix of the appends in flight. Calls by a dead owner never return,
+ * so none of its work continues.
  */
 import { assert } from '../../src/base/assert.ts';
 import type { LogIndex } from '../../src/base/brand.ts';

@@ -1,4 +1,4 @@
-/** Queries of the simulation, which run in this thread, and the answers that the model expects. */
+/** The simulation's queries, which run in this thread, and the results that the model expects. */
 
 import type { Random } from '../../src/host/random.ts';
 import { prepareStatement } from '../../src/query/execute/prepare/prepare-statement.ts';
@@ -10,7 +10,7 @@ import type { Ground, World } from './world.ts';
 
 export interface OpenQuery {
   readonly sql: string;
-  /** The rows as sorted texts, without NULLs. It can be called once. */
+  /** The rows as sorted strings, without NULLs. Can be called only once. */
   rows(): Promise<readonly string[]>;
 }
 

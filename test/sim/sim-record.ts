@@ -1,6 +1,6 @@
 /**
- * Records of the simulation, and the rows that queries must show for them. Every value has two
- * texts: the one that is sent and the one that is read.
+ * The simulation's records, and the rows that queries must return for them. Every value has two
+ * string forms: the one that is sent and the one that is read back.
  */
 import type { SeriesDefinition } from '../../src/memory/api.ts';
 
@@ -69,8 +69,8 @@ export function wireRecord({ dimensions, measureName, value, time, version }: Si
 }
 
 /**
- * The definition of the record's series, which gives its place in space. The ids of dimensions do
- * not matter for that.
+ * The definition of the record's series, which determines its position in space regardless of the
+ * dimension ids.
  */
 export function seriesOf(
   { dimensions, measureName }: SimRecord,

@@ -1,13 +1,13 @@
 /**
- * A random life of some tables, compared with the model after every few steps. One step is one of:
+ * A random run over several tables, compared with the model every few steps. Each step is one of:
  *
- *   writes     one request; or many at once, with background work in their midst
- *   upkeep     the keeper settles; a seal, cut, compaction or merge of a random tile
- *   changes    retention, magnetic writes, the clock, rows by statements, a table created anew
- *   ends       a restart; a kill in the midst of writes, at a random point of background work
+ *   writes       one request; or many at once, concurrent with background work
+ *   maintenance  the scheduler runs until idle; a seal, cut, compaction or merge of a random tile
+ *   changes      retention, magnetic writes, the clock, rows by statements, a re-created table
+ *   exits        a restart; a kill during writes, at a random point of background work
  *
- * Queries are opened in one step and read some steps later. The seed decides everything but the
- * order in which the engine's threads finish.
+ * Queries are opened in one step and read some steps later. The seed determines everything except
+ * the order in which the engine's threads finish.
  */
 
 import { writeRecords } from '../../src/api/timestream/operations/write-records.ts';
@@ -74,7 +74,7 @@ export async function simulate(options: SimulationOptions): Promise<SimulationRe
     objectRowsMax: 40 + random.integer(400),
     rowsPerSecondMax: 50 + random.integer(400),
     splitPartsMax: 3,
-    // In some lives memory is always short, or the log is too long.
+    // Some runs have constant memory pressure, or a WAL that is too long.
     ...(random.integer(4) === 0 && { pressureBegin: 0.0015, pressureEnd: 0.001 }),
     ...(random.integer(4) === 0 && { logBytesMax: 40_000 }),
   };
@@ -270,7 +270,7 @@ class Simulation {
     }
   }
 
-  /** Does one piece of work at a time, as the keeper does. */
+  /** Runs one task at a time, as the maintenance scheduler does. */
   async #anyWork(): Promise<void> {
     const { scheduler } = this.#world;
     const kind = this.#random.integer(6);
@@ -360,7 +360,7 @@ class Simulation {
     this.#models.set(table, new TableModel(rules));
   }
 
-  /** Deletes and creates a table, now and then while it is written to and worked on. */
+  /** Deletes and re-creates a table, sometimes during writes and background work. */
   async #recreate(): Promise<void> {
     const table = this.#anyTable();
     const isBusy = this.#random.integer(2) === 0;
@@ -422,7 +422,7 @@ class Simulation {
 
   // --- ends ---
 
-  /** Kills the world while it changes rows: all of them are changed then, or none. */
+  /** Kills the world during a mutation, which must change all of its rows or none. */
   async #killChanging(): Promise<void> {
     const table = this.#anyTable();
     if (!this.#isWritten(table)) return;
@@ -505,7 +505,7 @@ class Simulation {
     await this.#compareAll();
     const { memory, catalog, log, scheduler } = this.#world;
     const faults = [...checkFreed(memory), ...checkTrimmed(log)];
-    // These hot rows have to go with their table, from the log as well.
+    // These hot rows must be removed with their table, including from the WAL.
     for (let writes = 0; writes < 4; writes++) await this.#write();
     for (const table of TABLES) await catalog.own.deleteTable({ database: 'sim', table });
     await scheduler.settle();
@@ -588,8 +588,8 @@ class Simulation {
 interface RowsStatement {
   readonly sql: string;
   /**
-   * Changes the model in the same way, and returns the number of rows. `found` are the texts of all
-   * rows that the table has then.
+   * Applies the same change to the model, and returns the row count. `found` has all rows of the
+   * table at that point, as strings.
    */
   readonly apply: (found: ReadonlySet<string>) => number;
 }

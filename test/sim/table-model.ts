@@ -1,20 +1,20 @@
 /**
- * The rows that a table must hold by the version rule of WriteRecords: for each key the record with
- * the highest version, and of equal versions the first one. Retention decides which times are
- * accepted and shown.
+ * The rows that a table must hold under the version rule of WriteRecords: for each key, the record
+ * with the highest version, and the first one among equal versions. Retention determines which
+ * timestamps are accepted and visible.
  *
- * Two things are known only in part, and then either outcome is right. The first is which
- * generation took a row that was written while its tile changed; the version rule answers at once
- * or later, depending on that. The second are rows that were once beyond the retention (`gone`).
- * They are dropped at some time, so a longer retention may bring them back or not. No record is
- * written over them any more.
+ * In two cases the model has incomplete knowledge and accepts either outcome. The first is which
+ * generation received a row that was written while its tile changed; this determines whether the
+ * version rule applies immediately or later. The second is rows that were once past the retention
+ * period (`gone`). They are dropped eventually, so a longer retention may or may not bring them
+ * back. They are never overwritten.
  */
 import { isSameValue, keyOf, rowOf, rowText, type SimRecord } from './sim-record.ts';
 
 const HOUR = 3_600_000_000_000n;
 const MINUTE = 60_000_000_000n;
 
-/** For how long deleted rows can be had back. */
+/** How long deleted rows can be restored. */
 const DELETED_KEPT = 24n * HOUR;
 
 type Holds = (record: SimRecord) => boolean;
@@ -74,8 +74,8 @@ export class TableModel {
   }
 
   /**
-   * Takes in a request and its answer, and returns the faults of the answer. `generationOf` tells
-   * which generation took a record, or undefined when that is not known.
+   * Applies a request and its response, and returns the violations in the response. `generationOf`
+   * returns the generation that received a record, or undefined if unknown.
    */
   written(
     records: readonly SimRecord[],
@@ -154,8 +154,7 @@ export class TableModel {
   }
 
   /**
-   * Takes in a request that was not answered. Each of its records may be stored or not, which the
-   * table shows.
+   * Applies a request that got no response. The table's contents show which records were stored.
    */
   unanswered(records: readonly SimRecord[], found: ReadonlySet<string>, nowNanos: bigint): void {
     for (const record of records) {
@@ -166,7 +165,7 @@ export class TableModel {
     }
   }
 
-  /** Takes in a DELETE. What is written later with the key of a deleted row is a new row. */
+  /** Applies a DELETE. A later write with the key of a deleted row creates a new row. */
   deleted(holds: Holds, nowNanos: bigint): number {
     let rows = 0;
     for (const [key, { winner }] of this.#rows) {
@@ -179,8 +178,8 @@ export class TableModel {
   }
 
   /**
-   * Takes in an UNDELETE. `found` are the texts of all rows of the table. Rows that were deleted
-   * long ago, or were once beyond the retention, may have come back or not.
+   * Applies an UNDELETE. `found` has all rows of the table as strings. Rows that were deleted long
+   * ago, or were once past the retention period, may or may not be restored.
    */
   undeleted(holds: Holds, nowNanos: bigint, found: ReadonlySet<string>): number {
     let rows = 0;
@@ -195,7 +194,7 @@ export class TableModel {
     return rows;
   }
 
-  /** Takes in an UPDATE. The rows keep their versions. */
+  /** Applies an UPDATE. The rows keep their versions. */
   updated(holds: Holds, change: (record: SimRecord) => SimRecord): number {
     const rows = [...this.#rows.values()].filter(({ winner }) => holds(winner));
     for (const row of rows) {
@@ -211,7 +210,7 @@ export class TableModel {
     for (const row of this.#rows.values()) row.generations = undefined;
   }
 
-  /** Moves the time on. Rows beyond the retention are no longer shown. */
+  /** Advances the time. Rows past the retention period are no longer visible. */
   passTime(nowNanos: bigint): void {
     const kept = this.#kept(nowNanos);
     for (const row of this.#deleted.values()) if (row.record.time < kept) row.isDoubtful = true;
@@ -223,8 +222,8 @@ export class TableModel {
   }
 
   /**
-   * Updates the model after the retention got longer. `found` are the texts of all rows of the
-   * table.
+   * Updates the model after the retention was extended. `found` has all rows of the table as
+   * strings.
    */
   takeBack(found: ReadonlySet<string>, nowNanos: bigint): void {
     const kept = this.#kept(nowNanos);

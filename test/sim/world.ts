@@ -1,9 +1,9 @@
 /**
- * All parts of a server between its network and its disk, in this process: catalog, ingest, memory
- * store, magnetic store, tile keeper, and DuckDB for queries and seals.
+ * All components of a server between its network and its disk, in this process: catalog, ingest,
+ * memory store, magnetic store, maintenance scheduler, and DuckDB for queries and seals.
  *
- * A world can end. Its Ground outlives it: logs, objects in a temporary folder, the clock and the
- * engines.
+ * A world can be stopped or killed. Its environment outlives it: logs, objects in a temporary
+ * directory, the clock and the engines.
  */
 import type { ShardId } from '../../src/base/brand.ts';
 import type { Catalog } from '../../src/catalog/api.ts';
@@ -49,7 +49,7 @@ import { MortalObjects } from './mortal-objects.ts';
 import { SimLogs } from './sim-logs.ts';
 
 const MB = 1024 * 1024;
-/** Memory for decoded objects, which is enough for some of them. */
+/** The size of the object cache, which fits only some of the objects. */
 const RESIDENT_BYTES_MAX = 200_000;
 
 /** Objects of a simulation need not survive the machine. */
@@ -73,7 +73,7 @@ const unsyncedDisk: Disk = {
 
 export interface Ground {
   readonly logs: SimLogs;
-  readonly folder: string;
+  readonly directory: string;
   readonly clock: ManualClock;
   readonly random: Random;
   readonly settings: TileSettings;
@@ -83,21 +83,21 @@ export interface Ground {
 }
 
 export async function newGround(random: Random, settings: TileSettings): Promise<Ground> {
-  const folder = await newTemporaryDirectory();
-  for (const name of ['objects', 'magnetic']) await nodeDisk.makeDirectory(`${folder}/${name}`);
+  const directory = await newTemporaryDirectory();
+  for (const name of ['objects', 'magnetic']) await nodeDisk.makeDirectory(`${directory}/${name}`);
   const engineOptions = {
     memoryLimitBytes: 256 * MB,
     threads: 1,
-    tempDirectory: `${folder}/spill`,
-    allowedDirectories: [`${folder}/objects`, `${folder}/magnetic`],
+    tempDirectory: `${directory}/spill`,
+    allowedDirectories: [`${directory}/objects`, `${directory}/magnetic`],
   };
   const queryEngine = await openEngine(engineOptions);
   registerFunctions(queryEngine);
   const sealEngine = await openEngine(engineOptions);
   return {
-    // The logs have random numbers of their own, because they ask for them in no certain order.
+    // The logs have their own random generator, because they draw from it in no fixed order.
     logs: new SimLogs(seededRandom(random.integer(2 ** 32))),
-    folder,
+    directory,
     clock: new ManualClock(START_MS),
     random,
     settings,
@@ -106,7 +106,7 @@ export async function newGround(random: Random, settings: TileSettings): Promise
     async leave() {
       await queryEngine.close();
       await sealEngine.close();
-      await removeDirectory(folder);
+      await removeDirectory(directory);
     },
   };
 }
@@ -121,9 +121,9 @@ export interface World {
   readonly scheduler: TileScheduler;
   readonly work: TileWork;
   readonly changeRows: ChangeRows;
-  /** Does what is due when the keeper's timer rings. */
+  /** Runs the work that is due when the scheduler's timer fires. */
   beat(): void;
-  /** The log of the rows. */
+  /** The WAL. */
   readonly log: Log;
   /** Errors that were logged but not thrown. */
   readonly faults: unknown[];
@@ -136,7 +136,7 @@ export interface World {
 }
 
 export async function openWorld(ground: Ground): Promise<World> {
-  const { clock, settings, folder } = ground;
+  const { clock, settings, directory } = ground;
   const faults: unknown[] = [];
   const logger = {
     warn: (...what: unknown[]) => void faults.push(what),
@@ -144,7 +144,7 @@ export async function openWorld(ground: Ground): Promise<World> {
     info: () => {},
   };
   const logs = ground.logs.owner();
-  const disk = { folder: `${folder}/objects`, disk: unsyncedDisk, random: systemRandom };
+  const disk = { directory: `${directory}/objects`, disk: unsyncedDisk, random: systemRandom };
   const objects = new MortalObjects(await DirectoryObjects.open(disk));
   const metadata = await openMetadata({
     log: guardOwnLog(await logs.open('metadata')),
@@ -160,7 +160,7 @@ export async function openWorld(ground: Ground): Promise<World> {
   const metrics = magneticMetrics(createRegistry(), () => ({ objects: 0, bytes: 0 }));
   const magnetic = await MagneticStore.open({
     objects,
-    folder: `${folder}/magnetic`,
+    directory: `${directory}/magnetic`,
     fileBytesMax: 2 ** 30,
     disk: unsyncedDisk,
     random: systemRandom,

@@ -1,4 +1,4 @@
-/** Who may use the protocols beside AWS's in a test: the owners of these keys, or everybody. */
+/** Access control for the non-AWS protocols in tests: the owners of these keys, or everyone. */
 import { Callers } from '../../src/access/api.ts';
 import { Access } from '../../src/api/common/access.ts';
 import type { AccessKey } from '../../src/host/credentials.ts';

@@ -1,4 +1,4 @@
-/** AWS's own signer of requests, for this service, on the hashes of Node.js. */
+/** AWS's request signer, configured for this service with the hash functions of Node.js. */
 import { createHash, createHmac } from 'node:crypto';
 import { SignatureV4 } from '@smithy/signature-v4';
 

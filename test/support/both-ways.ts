@@ -1,6 +1,6 @@
 /**
- * A statement's answer when a kernel computes it, and when SQL does: of real rows, by a real engine,
- * and in the way that was asked for, or the test fails.
+ * Differential testing of kernels against SQL. Both run a statement over real rows on a real
+ * engine, and the test fails if the requested execution path was not used.
  */
 
 import { expect } from 'vitest';
@@ -71,11 +71,11 @@ interface Way {
   readonly kernels: boolean;
   /** Also the rows of a second tile, as if the table had two. */
   readonly beside?: boolean;
-  /** Seconds at which hot rows are cut into parts, of each of which a kernel makes its groups. */
+  /** The seconds at which hot rows are split into fragments, which a kernel groups separately. */
   readonly cuts?: readonly number[];
-  /** Among how many threads the rows are divided, however few they are. */
+  /** The number of threads that the rows are split across, however few rows there are. */
   readonly threads?: number;
-  /** Whether objects stay on disk, so that SQL has to read what is asked of their rows. */
+  /** Whether objects stay uncached, so that SQL must read their rows from disk. */
   readonly isCold?: boolean;
 }
 
@@ -108,7 +108,7 @@ export class BothWays {
     await this.#engine.close();
   }
 
-  /** From now on another generation of the only tile takes the writes. Returns the one before. */
+  /** Switches writes to a new generation of the only tile, and returns the previous one. */
   async roll({ catalog, table }: IngestWorld): Promise<GenerationId> {
     const tile = assertDefined(catalog.state.tiles.within(table().id)[0], 'the tile');
     await catalog.changeTiles(({ next }) => ({
@@ -120,7 +120,7 @@ export class BothWays {
     return assertDefined(tile.active, 'a generation');
   }
 
-  /** The rows that the only tile takes writes for become an object of it. */
+  /** Seals the writable generation of the only tile into an object. */
   async seal(world: IngestWorld): Promise<void> {
     const { catalog, memory } = world;
     const generation = await this.roll(world);
@@ -182,7 +182,7 @@ export class BothWays {
     const { statement } = prepared;
     const hasKernel = statement.kind !== 'sql' || statement.scans.some((scan) => 'kernel' in scan);
     if (!isCold) expect([sql, hasKernel]).toEqual([sql, kernels]);
-    // Rows that compete are not left to SQL where it reads the others.
+    // Overlapping rows are not left to SQL where it reads the other rows.
     if (kernels && !isCold && statement.kind === 'sql' && !sql.includes('FULL')) {
       expect(statement.sql).not.toContain('FULL JOIN');
     }
@@ -190,7 +190,8 @@ export class BothWays {
     const { request } = new ScannedTable(plan.scans[0]!, lookup, nowNanos);
     const snapshot = way.beside ? memory.snapshot(secondTile(world), request) : undefined;
     const [own, ...others] = way.cuts ? cutTiles(world, way.cuts, request) : [];
-    // SQL reads many rows in another form than few, so half of the statements have many.
+    // SQL reads large inputs differently from small ones, so half of the statements expect many
+    // rows.
     const engine = sql.length % 2 === 0 ? withManyRows(this.#engine) : this.#engine;
     const thread = { ...this.#thread(world), engine };
     const all =
@@ -214,14 +215,14 @@ export class BothWays {
     return answer;
   }
 
-  /** The answer while no object is decoded, with summaries where they may answer. */
+  /** The result with an empty object cache, using summaries where they apply. */
   async summedAnswer(world: IngestWorld, sql: string): Promise<Answer> {
     const objectCache = this.#newResidents(world);
-    const rivals = await this.#rivalsOf(world);
+    const overlapFinder = await this.#rivalsOf(world);
     const around = {
       ...this.#parts(world),
       objectCache,
-      rivals,
+      overlapFinder,
       readsFragments: true,
     };
     const prepared = prepareStatement(sql, around);
@@ -242,8 +243,8 @@ export class BothWays {
   }
 
   /**
-   * The answer of a member that holds no hot rows. `meanwhile` happens while the first answer of
-   * the member that does is on its way.
+   * The result on a member that holds no hot rows. `meanwhile` runs while the first response from
+   * the member that holds them is in flight.
    */
   async broughtAnswer(world: IngestWorld, sql: string, meanwhile: () => Promise<unknown>) {
     const parts = this.#parts(world);
@@ -304,7 +305,7 @@ export class BothWays {
     };
   }
 
-  /** What EXPLAIN says, line by line. */
+  /** The EXPLAIN output, line by line. */
   async explain(world: IngestWorld, sql: string, isSummed = false): Promise<readonly string[]> {
     await this.#decodeAll(world);
     const asked = {
@@ -316,14 +317,14 @@ export class BothWays {
     return prepared.result.rows.map(([line]) => String(line));
   }
 
-  /** What EXPLAIN says while no object is decoded. */
+  /** The EXPLAIN output with an empty object cache. */
   async explainCold(world: IngestWorld, sql: string, isSummed = false): Promise<readonly string[]> {
     const { objectCache: _, ...parts } = this.#parts(world);
     const objectCache = this.#newResidents(world);
-    const rivals = await this.#rivalsOf(world);
+    const overlapFinder = await this.#rivalsOf(world);
     const asked = {
       ...parts,
-      rivals,
+      overlapFinder,
       ...(isSummed && { objectCache, readsFragments: true }),
     };
     const prepared = prepareStatement(`EXPLAIN ${sql}`, asked);
@@ -345,9 +346,14 @@ export class BothWays {
   }
 
   async #rivalsOf({ catalog, memory }: IngestWorld): Promise<Overlaps> {
-    const rivals = new Overlaps({ catalog, memory, magnetic: this.#magnetic, disk: nodeDisk });
-    await rivals.settled();
-    return rivals;
+    const overlapFinder = new Overlaps({
+      catalog,
+      memory,
+      magnetic: this.#magnetic,
+      disk: nodeDisk,
+    });
+    await overlapFinder.settled();
+    return overlapFinder;
   }
 
   #newResidents({ memory }: IngestWorld): ObjectCache {
@@ -369,7 +375,7 @@ export class BothWays {
     return objectCache;
   }
 
-  /** Kernels read what is in memory alone. */
+  /** Kernels read only data that is in memory. */
   async #decodeAll(world: IngestWorld): Promise<void> {
     const { catalog } = world;
     for (const table of catalog.state.tables.values()) {
@@ -392,7 +398,7 @@ export class BothWays {
     ]);
   }
 
-  /** Fails unless groups made of parts of the rows, merged, are those of all. */
+  /** Fails unless merging the groups of the fragments gives the groups of all rows. */
   async expectSameOfParts(
     world: IngestWorld,
     query: Query,
@@ -405,7 +411,7 @@ export class BothWays {
     ]);
   }
 
-  /** Fails unless many small parts, read by several threads, have the groups of all rows. */
+  /** Fails unless many small fragments, read by several threads, give the groups of all rows. */
   async expectSameOfThreads(world: IngestWorld, query: Query, threads: number): Promise<void> {
     const sql = textOf(query);
     expectSame(sql, query, [
@@ -422,7 +428,7 @@ export class BothWays {
   ): Promise<Answer> {
     const own = await this.answer(world, sql, { kernels: true, ...divided });
     const other = await this.answer(world, sql, { kernels: false });
-    // Which of two equal zeros an extreme is depends on which thread of the engine ends first.
+    // Whether min or max returns 0 or -0 depends on which engine thread finishes first.
     const isOpen = /(min|max)\(d\)/.test(sql);
     const text = (cells_: readonly Cell[]) =>
       JSON.stringify(isOpen ? cells_.map((cell) => (cell === '-0.0' ? '0.0' : cell)) : cells_);
@@ -440,7 +446,7 @@ export class BothWays {
   }
 }
 
-/** The wanted hot rows of the only table, cut by time. */
+/** The requested hot rows of the only table, split by time. */
 function cutTiles(
   { catalog, memory, table }: IngestWorld,
   cuts: readonly number[],
@@ -468,7 +474,7 @@ function tilesOf(snapshots: readonly { readonly descriptor: SnapshotDescriptor }
   return snapshots.map(({ descriptor: tile }, place) => ({ kind: 'tile', tile, place }) as const);
 }
 
-/** The statement with its scans changed, but for one of rows as they are. */
+/** Returns the statement with its scans mapped, except for a scan of raw rows. */
 async function mapScans(
   statement: Statement,
   map: <P extends Fragment>(part: P) => Promise<P>,
@@ -496,7 +502,7 @@ async function answerOf(thread: ReadingThread, statement: Statement): Promise<An
   return { rows: parsed.map(({ Data }) => Data.map(cellOf)) };
 }
 
-/** The scan with what is left of its tiles when threads have searched them for its rows. */
+/** The scan with the tiles that remain after threads have searched them for its rows. */
 async function searched(
   thread: ReadingThread,
   scan: RowsFragment,
@@ -512,7 +518,7 @@ async function searched(
   return { ...scan, sources: tilesOf(tiles) };
 }
 
-/** The scan with the groups of its parts instead of its tiles. */
+/** The scan with the groups of its fragments instead of its tiles. */
 async function dividedScan<P extends Fragment>(
   thread: ReadingThread,
   scan: P,
@@ -546,7 +552,7 @@ function secondTile({ catalog }: IngestWorld) {
   return assertDefined(catalog.state.tiles.within(id)[0]?.active, 'a generation');
 }
 
-/** Groups differ in their keys, so those put rows in order. */
+/** Group keys are unique, so they give a total order. */
 function inOrder({ rows: all }: { readonly rows: readonly (readonly Cell[])[] }, keys: number) {
   return all.toSorted((a, b) => {
     const [left, right] = [JSON.stringify(a.slice(0, keys)), JSON.stringify(b.slice(0, keys))];
@@ -554,7 +560,7 @@ function inOrder({ rows: all }: { readonly rows: readonly (readonly Cell[])[] },
   });
 }
 
-/** If several rows fail, which of them is named depends on which thread of the engine ends first. */
+/** If several rows fail, the reported one depends on which engine thread finishes first. */
 function wordsOf(failure: string): string {
   return failure.replace(/(overflow): .*/, '$1');
 }
@@ -571,13 +577,13 @@ export function expectSame(sql: string, query_: Query, [a, b]: readonly [Answer,
   for (const [at_, own] of left.entries()) {
     for (const [column, cell] of own.entries()) {
       const other = right[at_]?.[column] ?? null;
-      // The engine adds up parts of its threads, so that the last digits are open.
+      // The engine adds up per-thread partial sums, so the last digits are nondeterministic.
       if (!isMoment[column - query_.keys.length] || cell === null || other === null) continue;
       const tolerance = 1e-9 * Math.max(1, Math.abs(Number(cell)));
       expect(Math.abs(Number(cell) - Number(other))).toBeLessThanOrEqual(tolerance);
     }
   }
-  // Which of two equal zeros a value is depends on which thread of the engine ends first.
+  // Whether a value is 0 or -0 depends on which engine thread finishes first.
   const isExtreme = query_.aggregates.map((each) => /^(min|max|approx_percentile)\(d/.test(each));
   const exact = (all: typeof left) =>
     all.map((own) =>

@@ -12,12 +12,12 @@ export async function startBrowser(): Promise<Browser> {
     'chromium',
     'chromium',
   ]);
-  // Chromium has no sandbox for root, which tests in containers are.
+  // Chromium's sandbox does not work as root, and tests in containers run as root.
   return await chromium.launch({ executablePath: '/usr/bin/chromium', args: ['--no-sandbox'] });
 }
 
 export interface ConsolePage extends Page {
-  /** What the page has complained about: exceptions, and what its security policy has stopped. */
+  /** The page's errors: exceptions and content security policy violations. */
   readonly complaints: string[];
 }
 
@@ -32,8 +32,8 @@ export async function openConsole(
   const page = Object.assign(await context.newPage(), { complaints: [] as string[] });
   page.on('pageerror', (error) => page.complaints.push(String(error.stack)));
   page.on('console', (message) => {
-    // Chromium itself gives some of the text that one pastes a style, which the policy then stops. It
-    // also tells of each answer that is an error of the API, which the page handles.
+    // Chromium adds inline styles to some pasted text, which the policy then blocks. It also logs
+    // every API error response, which the page handles.
     const isUsual = /^(Applying inline style|Failed to load resource)/.test(message.text());
     if (message.type() === 'error' && !isUsual) page.complaints.push(message.text());
   });

@@ -11,10 +11,10 @@ export interface BucketsUnderTest {
   readonly bucket: string;
   /** The disk and the folder in which the test may create files. */
   readonly disk: Disk;
-  readonly folder: string;
+  readonly directory: string;
 }
 
-/** Keys that S3 allows and that would do harm as paths, or get in each other's way. */
+/** Keys that S3 allows, but that would be unsafe as paths or collide with each other. */
 export const ODD_KEYS = [
   'a',
   'a/b',
@@ -55,7 +55,7 @@ export const ODD_KEYS = [
 
 export function describeBuckets(name: string, create: () => Promise<BucketsUnderTest>): void {
   describe(`buckets ${name}`, () => {
-    it('gives back what was put, with its length, MD5 and time', async () => {
+    it('returns a stored file with its length, MD5 and time', async () => {
       const { buckets, bucket } = await create();
       await buckets.put(bucket, 'load/rows.csv', text('body'));
       expect(await contentOf(buckets, bucket, 'load/rows.csv')).toBe('body');
@@ -74,7 +74,7 @@ export function describeBuckets(name: string, create: () => Promise<BucketsUnder
       expect(await contentOf(buckets, bucket, 'k')).toBe('two');
     });
 
-    it('keeps any key apart from all others, and lists them in the order of their bytes', async () => {
+    it('keeps all keys distinct, and lists them in byte order', async () => {
       const { buckets, bucket } = await create();
       for (const key of ODD_KEYS) await buckets.put(bucket, key, text(`content of ${key}`));
       for (const key of ODD_KEYS) {
@@ -87,26 +87,26 @@ export function describeBuckets(name: string, create: () => Promise<BucketsUnder
       expect(await keysIn(buckets, bucket, 'none/')).toEqual([]);
     });
 
-    it('reads a part of a file', async () => {
+    it('reads a byte range of a file', async () => {
       const { buckets, bucket } = await create();
       await buckets.put(bucket, 'k', text('0123456789'));
       expect(await contentOf(buckets, bucket, 'k', { from: 2, until: 5 })).toBe('234');
       expect(await contentOf(buckets, bucket, 'k', { from: 8, until: 10 })).toBe('89');
     });
 
-    it('takes a large file from the disk, and leaves it there', async () => {
-      const { buckets, bucket, disk, folder } = await create();
+    it('uploads a large file from disk, and keeps the source', async () => {
+      const { buckets, bucket, disk, directory } = await create();
       const body = new Uint8Array(Buffer.alloc(9_000_000, seededRandom(7).bytes(1009)));
-      await writeWhole(disk, `${folder}/made`, body);
-      await buckets.putFile(bucket, 'large', `${folder}/made`);
-      await disk.remove(`${folder}/made`);
+      await writeWhole(disk, `${directory}/made`, body);
+      await buckets.putFile(bucket, 'large', `${directory}/made`);
+      await disk.remove(`${directory}/made`);
       const chunks: Uint8Array[] = [];
       for await (const chunk of buckets.read(bucket, 'large')) chunks.push(chunk);
       expect(Buffer.concat(chunks).equals(body)).toBe(true);
       expect((await buckets.find(bucket, 'large'))?.bytes).toBe(body.length);
     });
 
-    it('deletes, also what is not there', async () => {
+    it('deletes files, and ignores missing ones', async () => {
       const { buckets, bucket } = await create();
       await buckets.put(bucket, 'k', text('body'));
       await buckets.delete(bucket, 'k');
@@ -115,7 +115,7 @@ export function describeBuckets(name: string, create: () => Promise<BucketsUnder
       expect(await keysIn(buckets, bucket, '')).toEqual([]);
     });
 
-    it('says whether a file or its bucket is missing', async () => {
+    it('distinguishes a missing file from a missing bucket', async () => {
       const { buckets, bucket } = await create();
       const missing = 'no-such-bucket';
       await expect(contentOf(buckets, bucket, 'none')).rejects.toMatchObject({ kind: 'no-file' });

@@ -3,7 +3,7 @@ import { afterEach, describe, expect, it } from 'vitest';
 import type { Bus, BusError, Heartbeat } from '../../src/substrate/bus/api.ts';
 
 export const text = (value: string) => new TextEncoder().encode(value);
-/** Time for requests that are answered; a busy machine may be slow. */
+/** The timeout for requests that should succeed; a busy machine may be slow. */
 const timeoutMs = 10_000;
 
 export function describeBus(name: string, open: () => Promise<Bus>): void {
@@ -18,14 +18,14 @@ export function describeBus(name: string, open: () => Promise<Bus>): void {
   });
 
   describe(`bus ${name}`, () => {
-    it('carries a request to the role and the reply back', async () => {
+    it('delivers a request to the role and returns the reply', async () => {
       const bus = await openBus();
       bus.serve('memory.shard-1', 'a', async (payload) => Uint8Array.from([...payload, 33]));
       const reply = await bus.request({ role: 'memory.shard-1', payload: text('hi'), timeoutMs });
       expect([...reply]).toEqual([...text('hi!')]);
     });
 
-    it('spreads requests over the members, and asks a named one', async () => {
+    it('balances requests across members, and can address one by name', async () => {
       const bus = await openBus();
       for (const member of ['a', 'b']) bus.serve('who', member, async () => text(member));
       const ask = async (member?: string) => {
@@ -40,7 +40,7 @@ export function describeBus(name: string, open: () => Promise<Bus>): void {
       expect([await ask('b'), await ask('b'), await ask('a')]).toEqual(['b', 'b', 'a']);
     });
 
-    it('says why there is no reply', async () => {
+    it('reports why there is no reply', async () => {
       const bus = await openBus();
       const ask = (role: string, member?: string) =>
         bus
@@ -72,7 +72,7 @@ export function describeBus(name: string, open: () => Promise<Bus>): void {
       expect(await ask('slow')).toEqual(['BusError', 'closed', 'the bus is closed']);
     });
 
-    it('tells heartbeats to those who watch the role, until they stop', async () => {
+    it('delivers heartbeats to watchers of the role until they unsubscribe', async () => {
       const bus = await openBus();
       const seen: Heartbeat[] = [];
       const all: Heartbeat[] = [];

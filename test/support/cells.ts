@@ -1,4 +1,4 @@
-/** The cells of `tessera serve --cells`, as its files and its log tell of them. */
+/** Inspects the cells of `tessera serve --cells` through its files and its log. */
 import { readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { CellsJson } from '../../src/cells/cells-file.ts';
@@ -15,7 +15,7 @@ export function cellsOf({ dataDir }: Pick<Tessera, 'dataDir'>): CellsJson {
   return JSON.parse(readFileSync(join(dataDir, 'cells.json'), 'utf8'));
 }
 
-/** In the order of the cells; `url` is that of the account's own. */
+/** Returns the accounts in cell order; `url` is the address of the account's cell. */
 export function accountsOf(tessera: Pick<Tessera, 'dataDir'>): readonly Account[] {
   const { cells, accounts = {} } = cellsOf(tessera);
   const text = readFileSync(join(tessera.dataDir, 'credentials.json'), 'utf8');
@@ -26,7 +26,7 @@ export function accountsOf(tessera: Pick<Tessera, 'dataDir'>): readonly Account[
   });
 }
 
-/** As an operator does it who replaces the file. */
+/** Replaces the file, as an operator would. */
 export function changeCells(path: string, change: (file: CellsJson) => CellsJson): void {
   const file = JSON.parse(readFileSync(path, 'utf8')) as CellsJson;
   writeFileSync(`${path}.new`, JSON.stringify(change(file)));

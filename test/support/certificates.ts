@@ -2,7 +2,7 @@
 import { generate } from 'selfsigned';
 
 export interface KeyPair {
-  /** In PEM form, as the key. */
+  /** In PEM format, like the key. */
   readonly cert: string;
   readonly key: string;
 }

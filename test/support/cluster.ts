@@ -21,28 +21,31 @@ export interface Cluster {
   readonly another: Tessera | undefined;
   /** Processes that only read sealed rows, for the queries of members. */
   readonly workers: readonly Tessera[];
-  /** Starts a worker that has ended again, with its folder. */
+  /** Restarts a stopped worker with its data directory. */
   startWorker(at: number): Promise<void>;
-  /** One more, in zone a. */
+  /** Starts another gateway, in zone a. */
   startGateway(args?: readonly string[]): Promise<Tessera>;
-  /** Starts a member in the zone, with the folder that the last one there had. */
+  /** Starts a member in the zone, with the data directory of its predecessor. */
   start(zone: Zone): Promise<Tessera>;
-  /** Ends all and removes their files. */
+  /** Stops all processes and removes their files. */
   dispose(): Promise<void>;
 }
 
 export interface ClusterOptions {
   /** Returns flags for one member, in addition to those that all have. */
   readonly argsOf?: (zone: Zone) => readonly string[];
-  /** How many; none when absent. */
+  /** The number of workers; none by default. */
   readonly workers?: number;
   /** The zone that gets a second member. */
   readonly another?: Zone;
   /** Signs the certificates of members that have one, in PEM form. */
   readonly authority?: string;
-  /** On it, the cluster's parts are `member-a`, `nats-a` and so on; the store is not cut off. */
+  /**
+   * On this network the processes are named `member-a`, `nats-a` and so on. The object store is
+   * never partitioned.
+   */
   readonly network?: Network;
-  /** Where the files of the NATS servers are to be; the caller removes them. */
+  /** The directories of the NATS servers; the caller removes them. */
   readonly natsHomes?: ReadonlyMap<Zone, string>;
   /** Returns the size of a NATS server's store, each time that it starts. */
   readonly natsMaxFile?: () => string;
@@ -101,9 +104,9 @@ export interface CommonParts {
   readonly s3: S3Server;
   /** The flags that all processes have. */
   argsOf(name: string, zone: Zone): readonly string[];
-  /** A member, worker or gateway of that name, with the folder that the last one had. */
+  /** Starts the named member, worker or gateway with the data directory of its predecessor. */
   startProcess(name: string, zone: Zone, args: readonly string[]): Promise<Tessera>;
-  /** Ends all, the processes too, and removes their files. */
+  /** Stops everything, including the processes, and removes their files. */
   dispose(): Promise<void>;
 }
 
@@ -129,9 +132,9 @@ export async function startCommonParts(options: CommonPartsOptions = {}): Promis
     startNatsServers({ ...around, settings, ...(maxFile && { maxFile }) }),
     startS3Server(),
   ]);
-  const folder = await mkdtemp(join(tmpdir(), 'tessera-cluster-'));
+  const directory = await mkdtemp(join(tmpdir(), 'tessera-cluster-'));
   const processes: Tessera[] = [];
-  const credentials = join(folder, 'credentials.json');
+  const credentials = join(directory, 'credentials.json');
   const key = { accessKeyId: 'TSRACLUSTER', secretAccessKey: 'secret-of-the-cluster' };
   await writeFile(credentials, JSON.stringify({ keys: [key] }), { mode: 0o600 });
   await s3.newBucket(BUCKET);
@@ -163,7 +166,7 @@ export async function startCommonParts(options: CommonPartsOptions = {}): Promis
     argsOf,
     async startProcess(name, zone, args) {
       const started = await startTessera({
-        dataDir: join(folder, name),
+        dataDir: join(directory, name),
         started: (pid) => network?.join(name, pid),
         key,
         ...(authority && { authority }),
@@ -176,7 +179,7 @@ export async function startCommonParts(options: CommonPartsOptions = {}): Promis
     async dispose() {
       await Promise.all(processes.map((each) => each.kill()));
       await Promise.all([nats.dispose(), s3.dispose()]);
-      await rm(folder, { recursive: true, force: true });
+      await rm(directory, { recursive: true, force: true });
     },
   };
 }

@@ -1,7 +1,7 @@
 /**
- * A folder in which tests type the commands of documents, as a person would who follows them: `npm
- * start` and `npx tessera` run the program of this checkout. Nothing in the environment leads to
- * another service, whatever a document omits.
+ * A directory in which tests run the commands from the docs, as a reader would. `npm start` and
+ * `npx tessera` run the program of this checkout. Nothing in the environment points to another
+ * service, whatever a document omits.
  */
 import { type ChildProcess, type SpawnSyncReturns, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
@@ -32,13 +32,13 @@ export class CommandFolder {
     this.#writeCommand('tessera', `exec ${PROGRAM} "$@"`);
   }
 
-  /** Runs lines of the shell to their end. The first that fails is the last. */
+  /** Runs a shell script to completion, stopping at the first failing line. */
   run(script: string): SpawnSyncReturns<string> {
     const options = { cwd: this.path, env: this.#environment(), encoding: 'utf8' } as const;
     return spawnSync('bash', ['-e', '-c', script], options);
   }
 
-  /** Runs the command of a server, in the place of the one before, and waits until it serves. */
+  /** Starts a server, replacing the previous one, and waits until it is ready. */
   async start(command: string): Promise<StartedServer> {
     await this.stop();
     this.#server = spawn('bash', ['-c', `exec ${command}`], {

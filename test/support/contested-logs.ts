@@ -1,8 +1,8 @@
 /**
- * Logs in memory that owners take from each other in the midst of appends: an append is durable
- * some turns after the call, in order, and when another opens the log, a random part of what is on
- * its way still gets in, from the oldest on. The old owner is told StaleWriter of all of it, as
- * when an acknowledgement is lost.
+ * In-memory logs whose ownership changes during appends. Appends become durable in order, a few
+ * turns after the call. When another owner opens the log, a random prefix of the appends in flight
+ * is still stored. The previous owner gets StaleWriter for all of them, as when an acknowledgement
+ * is lost.
  */
 import type { LogIndex } from '../../src/base/brand.ts';
 import type { Random } from '../../src/host/random.ts';

@@ -1,6 +1,6 @@
 /**
- * The declarations that types consist of, as text without comments: those of the types themselves,
- * and of all that they name in `src`. So a test can tell whether the form of a message has changed.
+ * Prints the declarations of types, and of everything they reference in `src`, without comments. A
+ * test can use this to detect a change in a message format.
  */
 import { join } from 'node:path';
 import ts from 'typescript';
@@ -17,7 +17,7 @@ const OPTIONS: ts.CompilerOptions = {
   types: [],
 };
 
-/** `names` are types and functions that the file exports, which is named by its place in `src`. */
+/** `names` are types and functions exported by `file`, whose path is relative to `src`. */
 export function declaredForm(file: string, names: readonly string[]): string {
   const path = join(SOURCES, file);
   const program = ts.createProgram([path], OPTIONS, sourcesOnly());
@@ -46,7 +46,7 @@ export function declaredForm(file: string, names: readonly string[]): string {
   return [...found.values()].sort().join('\n');
 }
 
-/** Finds no packages, whose types take longer to read than all sources. */
+/** Resolves no packages, whose types take longer to load than all the sources. */
 function sourcesOnly(): ts.CompilerHost {
   const host = ts.createCompilerHost(OPTIONS);
   host.resolveModuleNameLiterals = (names, from) =>

@@ -1,15 +1,15 @@
 /**
- * The SDK's client as an unchanged program has it: its endpoint comes from the environment, so that
- * it discovers the address to talk to and keeps it for as long as it was told.
+ * An SDK client as an unmodified application uses it. Its endpoint comes from the environment, so
+ * it performs endpoint discovery and caches the address for the advertised period.
  */
 import { TimestreamWriteClient } from '@aws-sdk/client-timestream-write';
 import { vi } from 'vitest';
 import type { Account } from './cells.ts';
 
-/** More than the period of a file that moves accounts: a minute. */
+/** Longer than the one-minute cache period of a file that moves accounts. */
 const LATER_MS = 61_000;
 
-/** To be followed by vi.unstubAllEnvs(), after the last call. */
+/** Call vi.unstubAllEnvs() after the last request. */
 export function discoveringClient(url: string, account: Account): TimestreamWriteClient {
   const { accessKeyId, secretAccessKey } = account;
   vi.stubEnv('AWS_ENDPOINT_URL_TIMESTREAM_WRITE', url);

@@ -45,7 +45,7 @@ type Change =
   | { readonly kind: 'truncate'; readonly bytes: number };
 
 interface NameChange {
-  readonly folders: readonly string[];
+  readonly directories: readonly string[];
   readonly set: readonly (readonly [path: string, content: Content | undefined])[];
 }
 
@@ -60,7 +60,7 @@ export class FaultyDisk implements Disk {
   #names = new Map<string, Content>();
   #durableNames = new Map<string, Content>();
   #journal: NameChange[] = [];
-  readonly #folders = new Set<string>(['/']);
+  readonly #directories = new Set<string>(['/']);
   #faults: Fault[] = [];
   /** Number of power cuts so far. A handle belongs to one cycle. */
   #cycle = 0;
@@ -136,27 +136,28 @@ export class FaultyDisk implements Disk {
     });
   }
 
-  async directoryId(folder: string): Promise<string> {
-    return folder;
+  async directoryId(directory: string): Promise<string> {
+    return directory;
   }
 
   async makeDirectory(path: string): Promise<void> {
-    for (let at = path; at !== '/' && at !== '.'; at = parentDirectory(at)) this.#folders.add(at);
+    for (let at = path; at !== '/' && at !== '.'; at = parentDirectory(at))
+      this.#directories.add(at);
   }
 
-  list(folder: string): Promise<readonly DiskEntry[]> {
+  list(directory: string): Promise<readonly DiskEntry[]> {
     return this.#perform('list', () => {
-      this.#requireFolder(folder);
+      this.#requireFolder(directory);
       return [
-        ...entriesOf(folder, this.#names.keys(), 'file'),
-        ...entriesOf(folder, this.#folders, 'folder'),
+        ...entriesOf(directory, this.#names.keys(), 'file'),
+        ...entriesOf(directory, this.#directories, 'folder'),
       ].sort((a, b) => (a.name < b.name ? -1 : 1));
     });
   }
 
-  syncDirectory(folder: string): Promise<void> {
+  syncDirectory(directory: string): Promise<void> {
     return this.#perform('syncDirectory', () => {
-      const last = this.#journal.findLastIndex((change) => change.folders.includes(folder));
+      const last = this.#journal.findLastIndex((change) => change.directories.includes(directory));
       this.#makeDurable(last + 1);
     });
   }
@@ -166,7 +167,7 @@ export class FaultyDisk implements Disk {
       if (content === undefined) this.#names.delete(path);
       else this.#names.set(path, content);
     }
-    this.#journal.push({ folders: set.map(([path]) => parentDirectory(path)), set });
+    this.#journal.push({ directories: set.map(([path]) => parentDirectory(path)), set });
   }
 
   #makeDurable(changes: number): void {
@@ -195,8 +196,8 @@ export class FaultyDisk implements Disk {
     return content;
   }
 
-  #requireFolder(folder: string): void {
-    if (!this.#folders.has(folder) && folder !== '.') throw errno('ENOENT', folder);
+  #requireFolder(directory: string): void {
+    if (!this.#directories.has(directory) && directory !== '.') throw errno('ENOENT', directory);
   }
 
   #perform<T>(operation: DiskOperation, act: () => T): Promise<T> {
@@ -365,12 +366,12 @@ function syncedWrites(file: DiskFile): DiskFile {
 }
 
 function* entriesOf(
-  folder: string,
+  directory: string,
   paths: Iterable<string>,
   kind: DiskEntry['kind'],
 ): Generator<DiskEntry> {
   for (const path of paths) {
-    if (path === folder || parentDirectory(path) !== folder) continue;
+    if (path === directory || parentDirectory(path) !== directory) continue;
     yield { name: path.slice(path.lastIndexOf('/') + 1), kind };
   }
 }

@@ -1,4 +1,4 @@
-/** Gives property tests their seed (test-seed.ts). Vitest runs this before the tests of each file. */
+/** Seeds the property tests (test-seed.ts). Vitest runs this before each test file. */
 import fc from 'fast-check';
 import { testSeed } from './test-seed.ts';
 

@@ -1,4 +1,4 @@
-/** The commands of a document: its blocks of `sh` and `console`, and tables of commands. */
+/** Extracts the commands of a document from its `sh` and `console` blocks and command tables. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
@@ -52,7 +52,7 @@ export function codeBlocks(path: string): readonly { language: string; code: str
   return blocks.map(([, language = '', code = '']) => ({ language, code }));
 }
 
-/** What stands behind a prompt, with further lines of an argument in quotes. */
+/** The text after each prompt, including continuation lines of a quoted argument. */
 function typedIn(lines: readonly string[]): string {
   const typed: string[] = [];
   let isQuoted = false;

@@ -1,4 +1,6 @@
-/** A server whose clock a test moves, with small tiles: what days do to rows, in seconds. */
+/**
+ * A server with a manual clock and small tiles, which runs days of the row lifecycle in seconds.
+ */
 import { existsSync } from 'node:fs';
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -25,14 +27,14 @@ export interface Life {
   advance(by: string): Promise<void>;
   createTable(table: string, input?: Partial<CreateTableCommandInput>): Promise<void>;
   updateTable(table: string, input: Partial<UpdateTableCommandInput>): Promise<void>;
-  /** In requests of full size. */
+  /** Writes the records in full-size requests. */
   write(table: string, records: readonly Record[]): Promise<void>;
   rows(sql: string): Promise<readonly (readonly Value[])[]>;
   explain(sql: string): Promise<string>;
   metric(name: string): Promise<number>;
   /** Keys of objects below this prefix. */
   objects(prefix: string): Promise<readonly string[]>;
-  /** The files of a bucket, by their paths below its folder. */
+  /** The files of a bucket, as paths relative to its directory. */
   bucketFiles(bucket: string): Promise<readonly string[]>;
 }
 
@@ -54,7 +56,7 @@ export async function createDatabase(server: Tessera): Promise<void> {
   await server.write.send(new CreateDatabaseCommand({ DatabaseName: DATABASE }));
 }
 
-/** On a server that has the clock, and the database. */
+/** Wraps a server that already has the manual clock and the database. */
 export function lifeOn(server: Tessera): Life {
   const rows: Life['rows'] = (sql) => rowsOf(server.query, sql);
   return {
@@ -107,13 +109,13 @@ export function lifeOn(server: Tessera): Life {
   };
 }
 
-/** None if there is no such folder. */
-async function filesIn(folder: string): Promise<readonly string[]> {
-  if (!existsSync(folder)) return [];
-  const entries = await readdir(folder, { recursive: true, withFileTypes: true });
+/** Empty if the directory does not exist. */
+async function filesIn(directory: string): Promise<readonly string[]> {
+  if (!existsSync(directory)) return [];
+  const entries = await readdir(directory, { recursive: true, withFileTypes: true });
   return entries
     .filter((entry) => entry.isFile())
-    .map((entry) => join(entry.parentPath, entry.name).slice(folder.length + 1))
+    .map((entry) => join(entry.parentPath, entry.name).slice(directory.length + 1))
     .sort();
 }
 

@@ -1,4 +1,4 @@
-/** What a batch holds, as plain values, for tests. */
+/** Converts the contents of a batch to plain values, for tests. */
 
 import type { Batch } from '../../src/api/common/batch.ts';
 import { typeName } from '../../src/ingest/value-type.ts';

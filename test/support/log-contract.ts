@@ -13,7 +13,7 @@ import {
 /** `create` returns new logs. */
 export function describeLog(name: string, create: () => Promise<Logs>): void {
   describe(`log ${name}`, () => {
-    it('begins empty and numbers its entries from zero', async () => {
+    it('starts empty and numbers its entries from zero', async () => {
       const log = await open(await create());
       expect([log.first, log.durable, log.next]).toEqual([0, 0, 0]);
       expect(await log.append(text('a'))).toBe(0);
@@ -22,7 +22,7 @@ export function describeLog(name: string, create: () => Promise<Logs>): void {
       expect(await contents(log)).toEqual(['0:a', '1:b']);
     });
 
-    it('moves next at once and resolves appends in order', async () => {
+    it('advances next immediately and resolves appends in order', async () => {
       const log = await open(await create());
       const order: number[] = [];
       const appends = ['a', 'b', 'c'].map(async (entry) =>
@@ -33,7 +33,7 @@ export function describeLog(name: string, create: () => Promise<Logs>): void {
       expect(order).toEqual([0, 1, 2]);
     });
 
-    it('copies what it is given before append returns', async () => {
+    it('copies the payload before append returns', async () => {
       const log = await open(await create());
       const entry = text('mine');
       const appended = log.append(entry);
@@ -51,7 +51,7 @@ export function describeLog(name: string, create: () => Promise<Logs>): void {
       expect(Buffer.compare(found[1]!, large)).toBe(0);
     });
 
-    it('keeps everything over a close and a new open', async () => {
+    it('keeps all entries across close and reopen', async () => {
       const logs = await create();
       const log = await open(logs);
       for (let i = 0; i < 300; i++) void log.append(text(`entry ${i}`));
@@ -74,7 +74,7 @@ export function describeLog(name: string, create: () => Promise<Logs>): void {
       expect(await contents(log, 201)).toEqual([]);
     });
 
-    it('reads to what was durable when read() was called', async () => {
+    it('reads up to the durable end at the time read() was called', async () => {
       const log = await open(await create());
       await log.append(text('a'));
       const entries = log.read(0 as LogIndex);
@@ -84,7 +84,7 @@ export function describeLog(name: string, create: () => Promise<Logs>): void {
       expect(found).toEqual([0]);
     });
 
-    it('lets go of trimmed entries and says so to a late reader', async () => {
+    it('drops truncated entries and reports that to a lagging reader', async () => {
       const logs = await create();
       const log = await open(logs);
       for (let i = 0; i < 30; i++) await log.append(systemRandom.bytes(1000));
@@ -98,7 +98,7 @@ export function describeLog(name: string, create: () => Promise<Logs>): void {
       expect([again.first, again.next]).toEqual([log.first, 30]);
     });
 
-    it('keeps its position when everything is trimmed', async () => {
+    it('keeps its position when all entries are truncated', async () => {
       const logs = await create();
       const log = await open(logs);
       for (let i = 0; i < 30; i++) await log.append(systemRandom.bytes(1000));
@@ -109,7 +109,7 @@ export function describeLog(name: string, create: () => Promise<Logs>): void {
       expect(await again.append(text('on'))).toBe(30);
     });
 
-    it('refuses an earlier owner once a new one has opened it', async () => {
+    it('fences the previous owner once a new one has opened it', async () => {
       const logs = await create();
       const old = await open(logs);
       const accepted = old.append(text('accepted'));
@@ -120,7 +120,7 @@ export function describeLog(name: string, create: () => Promise<Logs>): void {
       expect(await contents(fresh)).toEqual(['0:accepted', '1:fresh']);
     });
 
-    it('refuses appends after close, and closes twice', async () => {
+    it('rejects appends after close, and can be closed twice', async () => {
       const log = await open(await create());
       const last = log.append(text('last'));
       await Promise.all([log.close(), log.close()]);
@@ -128,7 +128,7 @@ export function describeLog(name: string, create: () => Promise<Logs>): void {
       await expect(log.append(text('late'))).rejects.toBeInstanceOf(LogClosed);
     });
 
-    it('keeps logs of different names apart and lists them', async () => {
+    it('isolates logs with different names and lists them', async () => {
       const logs = await create();
       const a = await logs.open('shard-1', { writer: 'a' });
       const b = await logs.open('metadata', { writer: 'a' });

@@ -6,7 +6,7 @@ import { type FollowedLogs, type LogFollower, LogTrimmed } from '../../src/subst
 /** `create` returns new logs. */
 export function describeFollower(name: string, create: () => Promise<FollowedLogs>): void {
   describe(`a follower of a log ${name}`, () => {
-    it('sees what is there, and then each entry as it comes', async () => {
+    it('reads existing entries, then each new entry as it is appended', async () => {
       const logs = await create();
       const log = await logs.open('shard-0', { writer: 'a' });
       await log.append(text('a'));
@@ -20,7 +20,7 @@ export function describeFollower(name: string, create: () => Promise<FollowedLog
       await follower.close();
     });
 
-    it('does not fence, and sees the entries of one owner after the other', async () => {
+    it('does not fence, and reads the entries of successive owners', async () => {
       const logs = await create();
       const follower = await logs.follow('shard-0');
       const seen = take(follower, 0, 3);
@@ -34,7 +34,7 @@ export function describeFollower(name: string, create: () => Promise<FollowedLog
       await follower.close();
     });
 
-    it('knows the bounds of the log, also of one that is not there yet', async () => {
+    it('reports the bounds of the log, even if it does not exist yet', async () => {
       const logs = await create();
       const follower = await logs.follow('shard-0');
       expect(await follower.bounds()).toEqual({ first: 0, durable: 0 });
@@ -46,7 +46,7 @@ export function describeFollower(name: string, create: () => Promise<FollowedLog
       await follower.close();
     });
 
-    it('says so when the next entry is trimmed away, and goes on from the first one kept', async () => {
+    it('reports that the next entry was truncated, and resumes at the first retained one', async () => {
       const logs = await create();
       const log = await logs.open('shard-0', { writer: 'a' });
       for (let i = 0; i < 30; i++) await log.append(new Uint8Array(1000));
@@ -59,7 +59,7 @@ export function describeFollower(name: string, create: () => Promise<FollowedLog
       await follower.close();
     });
 
-    it('ends its readers when it is closed, and closes twice', async () => {
+    it('ends its readers when closed, and can be closed twice', async () => {
       const logs = await create();
       const log = await logs.open('shard-0', { writer: 'a' });
       await log.append(text('a'));

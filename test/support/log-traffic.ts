@@ -1,6 +1,6 @@
 /**
- * Appends to a log steadily, keeps what was acknowledged, and compares that with what readers find:
- * each entry once, at its index, in order.
+ * Appends to a log continuously, records the acknowledged entries, and checks that readers find
+ * each of them once, at its index and in order.
  */
 import { setTimeout } from 'node:timers/promises';
 import type { LogIndex } from '../../src/base/brand.ts';
@@ -11,16 +11,16 @@ const ENTRY_BYTES = 8192;
 
 export class LogTraffic {
   readonly #writer: string;
-  /** The acknowledged texts by their index in the log. */
+  /** The acknowledged payloads by log index. */
   readonly #acknowledged = new Map<LogIndex, string>();
   #stopped = false;
   #done: Promise<unknown> = Promise.resolve();
   #answeredMs = 0;
   #stallMs = 0;
-  /** Why the log refused an entry. */
+  /** The error with which the log rejected an entry. */
   #refusal: Error | undefined;
 
-  /** `writer` is in every entry; distinct among those that write to one log. */
+  /** `writer` is included in every entry, and must be unique among the writers of a log. */
   constructor(writer: string) {
     this.#writer = writer;
   }
@@ -33,20 +33,20 @@ export class LogTraffic {
     return this.#refusal;
   }
 
-  /** Goes on until stop(), or until the log refuses. */
+  /** Appends until stop() is called or the log rejects an entry. */
   start(log: Log): void {
     this.#stopped = false;
     this.#answeredMs = performance.now();
     this.#done = this.#appendTo(log);
   }
 
-  /** Resolves when all that was appended is acknowledged or refused. */
+  /** Resolves when all appends are acknowledged or rejected. */
   async stop(): Promise<void> {
     this.#stopped = true;
     await this.#done;
   }
 
-  /** The longest time without an acknowledgement since this was asked last. */
+  /** The longest time without an acknowledgement since the last call. */
   takeStallMs(): number {
     const longest = Math.max(this.#stallMs, performance.now() - this.#answeredMs);
     this.#stallMs = 0;
@@ -60,8 +60,8 @@ export class LogTraffic {
   }
 
   /**
-   * What is wrong with `entries`, which begin at 0: of those acknowledged here each must be there
-   * once, at its index. Others may be among them.
+   * Returns the violations in `entries`, which start at index 0. Each entry acknowledged here must
+   * appear once, at its index. Entries of other writers are allowed.
    */
   async faultsOf(entries: AsyncIterable<LogEntry>): Promise<string[]> {
     const missing = new Map(this.#acknowledged);

@@ -1,14 +1,16 @@
 /**
- * An HTTP door before a store, through which answers get lost or turn into others: what a network
- * and other makes of stores do, while the store behind is a real one.
+ * An HTTP proxy in front of a real object store that drops or replaces responses, to imitate
+ * network failures and other vendors' stores.
  */
 import { once } from 'node:events';
 import { createServer, type IncomingMessage, request, type ServerResponse } from 'node:http';
 
 /**
- * pass     the store's answer
- * lose     the store does it, and the connection breaks before its answer, or within the body
- * a status the store is not asked; with a code, that is said as S3 does
+ * The outcome of a request:
+ *
+ *   pass      the store's response is forwarded
+ *   lose      the store executes it, but the connection breaks before or during the response
+ *   a status  the request is not forwarded; an error code, if given, is returned in S3's format
  */
 export type Fate = 'pass' | 'lose' | number | Refusal;
 
@@ -54,7 +56,7 @@ function forward(
   fate: 'pass' | 'lose',
 ): void {
   const { method, url, headers } = incoming;
-  // The name of the host is signed: it stays as the client wrote it.
+  // The Host header is signed, so it is forwarded unchanged.
   const outgoing = request(store + url, { method, headers }, (response) => {
     if (fate === 'pass') {
       answer.writeHead(response.statusCode ?? 500, response.headers);

@@ -1,17 +1,19 @@
-/** A control group with a limit of memory for tests, as a container has one; Linux, as root. */
+/** A cgroup with a memory limit, like a container's, for tests. Requires Linux and root. */
 import { existsSync, mkdirSync, readFileSync, rmdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 export interface MemoryGroup {
   /** Moves a process into it. */
   take(pid: number): void;
-  /** Whether the system has killed a process in it for its memory. */
+  /** Whether the OOM killer has killed a process in it. */
   hasKilled(): boolean;
-  /** When no process is left in it. */
+  /** Removes the cgroup, which must have no processes left. */
   remove(): void;
 }
 
-/** Undefined where this process may not make one: without root, or within a locked container. */
+/**
+ * Returns undefined if this process may not create one: without root, or in a restricted container.
+ */
 export function newMemoryGroup(limitBytes: number): MemoryGroup | undefined {
   const own = readText('/proc/self/cgroup');
   const v1 = /^\d+:memory:(.*)$/m.exec(own)?.[1];

@@ -1,7 +1,7 @@
 /**
- * What the memory store must do, in the plainest way: maps and objects. Tests write the same rows
- * to the store and to the model and compare what a reader sees. Also a log whose appends resolve by
- * hand.
+ * A reference model of the memory store, built from plain maps and objects. Tests write the same
+ * rows to the store and the model, and compare what a reader sees. Also provides a log whose
+ * appends are resolved manually.
  */
 import type { GenerationId, LogIndex, Nanos, ShardId, TableId } from '../../src/base/brand.ts';
 import type { StoredType } from '../../src/base/types.ts';
@@ -194,7 +194,7 @@ interface PendingAppend {
 export class HandLog implements Log {
   first = 0 as LogIndex;
   readonly entries: Uint8Array[] = [];
-  /** Set to have the next appends refused before anything is appended. */
+  /** When set, appends are rejected with this error before anything is written. */
   refusal: Error | undefined;
   #settled = 0;
   readonly #pending: PendingAppend[] = [];

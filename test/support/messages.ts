@@ -1,4 +1,4 @@
-/** Remote write requests as bytes, for tests: protobuf, and Snappy that only knows literals. */
+/** Encodes remote write requests for tests: protobuf, and Snappy with literals only. */
 
 export interface SentSeries {
   readonly labels: Readonly<Record<string, string>>;
@@ -37,7 +37,7 @@ export function requestOf(series: readonly SentSeries[]): Buffer {
   return Buffer.from(series.flatMap((each) => field(1, seriesOf(each))));
 }
 
-/** Remote write 2.0: the texts first, then series that name them by number. */
+/** Remote write 2.0: the symbol table, then series that reference it by index. */
 export function request2Of(series: readonly SentSeries[]): Buffer {
   const symbols = [''];
   const numberOf = (each: string): number => {
@@ -54,7 +54,7 @@ export function request2Of(series: readonly SentSeries[]): Buffer {
 }
 
 export interface SentMatcher {
-  /** 0 to 3: equal, not equal, like a regular expression, not like it. */
+  /** 0 to 3: equal, not equal, regex match, regex non-match. */
   readonly type: number;
   readonly name: string;
   readonly value: string;

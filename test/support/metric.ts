@@ -1,6 +1,6 @@
-/** What a server says of itself on its page of metrics. */
+/** Reads values from a server's metrics page. */
 
-/** A metric without labels, or with them as the page has them; 0 before it was first counted. */
+/** Returns a metric's value, or 0 if it is absent. Labels must be written as on the page. */
 export async function metric(url: string, name: string): Promise<number> {
   const text = await (await fetch(`${url}/metrics`)).text();
   const line = text.split('\n').find((each) => each.startsWith(`${name} `));

@@ -1,8 +1,8 @@
 /**
- * A real NATS cluster for tests: three servers with JetStream, one in each zone, on free ports of
- * this machine. A server is named after its zone, so that a stream's leader tells which zone to hit.
+ * A real NATS cluster for tests: three JetStream servers, one per zone, on free local ports. Each
+ * server is named after its zone, so a stream's leader identifies the zone to fail.
  *
- * A server ends with the process that started it.
+ * A server exits with the process that started it.
  */
 import { type ChildProcess, execFile } from 'node:child_process';
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
@@ -29,21 +29,21 @@ export type Zone = (typeof ZONES)[number];
 export interface NatsServers {
   /** `host:port` of each server, for the members. */
   readonly addresses: readonly string[];
-  /** Addresses of their monitoring. */
+  /** The addresses of their monitoring endpoints. */
   readonly monitors: readonly string[];
   /** A connection that knows only the servers of these zones, or all; dispose() closes it. */
   connect(...zones: readonly Zone[]): Promise<NatsConnection>;
-  /** Starts the server again, with the files it had; resolves when it takes connections. */
+  /** Restarts the server with its existing files; resolves when it accepts connections. */
   start(zone: Zone): Promise<void>;
-  /** Ends it in good order: it hands over what it leads. */
+  /** Shuts the server down gracefully, so that it hands over leadership. */
   stop(zone: Zone): Promise<void>;
-  /** Ends it at once, as a crash would. */
+  /** Kills the server, as in a crash. */
   kill(zone: Zone): Promise<void>;
-  /** It stays, and says nothing any more, until resume(). */
+  /** Suspends the server until resume(). */
   pause(zone: Zone): void;
   resume(zone: Zone): void;
   pid(zone: Zone): number;
-  /** Resolves when the process has ended by itself, or was ended by others; stop() forgets it. */
+  /** Resolves when the process has exited or was killed externally; stop() then forgets it. */
   ended(zone: Zone): Promise<unknown>;
   /** What the server of the zone has printed so far. */
   log(zone: Zone): string;
@@ -51,16 +51,16 @@ export interface NatsServers {
   healthy(): Promise<void>;
   /** Counts the messages that all servers together have taken from their clients so far. */
   messages(): Promise<number>;
-  /** Ends all and removes their files. */
+  /** Stops all servers and removes their files. */
   dispose(): Promise<void>;
 }
 
 export interface NatsServersOptions {
-  /** Between the servers, and between them and those who take their addresses. */
+  /** The network between the servers, and between them and their clients. */
   readonly network?: Network;
   /**
-   * Where the servers' files are to be; the caller removes them. They are written synchronously, as
-   * in production: then an acknowledged message survives a power cut.
+   * The servers' directories, which the caller removes. Writes are synced as in production, so an
+   * acknowledged message survives a power loss.
    */
   readonly homes?: ReadonlyMap<Zone, string>;
   /** More lines for the configuration of each server. */
@@ -72,15 +72,15 @@ export interface NatsServersOptions {
 export async function startNatsServers(options: NatsServersOptions = {}): Promise<NatsServers> {
   const { network, homes, settings = '', maxFile } = options;
   await run(process.execPath, [PACKAGES, 'nats-server', 'nats-server']);
-  const folder = await mkdtemp(join(tmpdir(), 'tessera-nats-'));
+  const directory = await mkdtemp(join(tmpdir(), 'tessera-nats-'));
   const ports = await choosePorts();
   const doors = network === undefined ? ports : await openDoors(network, ports);
   const servers = new Map<Zone, Server>();
   for (const zone of ZONES) {
-    const home = homes?.get(zone) ?? join(folder, zone);
+    const home = homes?.get(zone) ?? join(directory, zone);
     await mkdir(home, { recursive: true });
     if (homes !== undefined) await run('chattr', ['+S', home]);
-    const file = join(folder, `${zone}.conf`);
+    const file = join(directory, `${zone}.conf`);
     const own = ports.get(zone)!;
     const usual = natsConfiguration(zone, home, new Map([...doors, [zone, own]]));
     const configuration = advertise(usual, doors.get(zone)!) + settings;
@@ -106,7 +106,7 @@ export async function startNatsServers(options: NatsServersOptions = {}): Promis
   const dispose = async () => {
     await Promise.all(connections.map((connection) => connection.close()));
     await Promise.all(ZONES.map((zone) => server(zone).end('SIGKILL')));
-    await rm(folder, { recursive: true, force: true });
+    await rm(directory, { recursive: true, force: true });
   };
   const healthy = async () => {
     await Promise.all(ZONES.map((zone) => server(zone).answers('/healthz')));
@@ -141,15 +141,15 @@ export async function startNatsServers(options: NatsServersOptions = {}): Promis
 
 interface ServerOptions {
   readonly zone: Zone;
-  /** A file. */
+  /** The path of the configuration file. */
   readonly configuration: string;
-  /** Writes this file. */
+  /** Writes the configuration file. */
   readonly configure: () => Promise<void>;
   readonly ports: NatsPorts;
   readonly started: (pid: number) => void;
 }
 
-/** One nats-server: its process, which may come and go. */
+/** One nats-server, whose process can be stopped and restarted. */
 class Server {
   readonly #options: ServerOptions;
   #child: ChildProcess | undefined;
@@ -220,7 +220,7 @@ async function openDoors(
   return doors;
 }
 
-/** Servers tell each other where the third one is: that has to be its door as well. */
+/** Servers gossip each other's addresses, so each must advertise its proxy. */
 function advertise(configuration: string, { cluster }: NatsPorts): string {
   return configuration.replace('cluster {', `$& advertise: "127.0.0.1:${cluster}"\n`);
 }

@@ -1,13 +1,12 @@
 /**
- * A network between processes of this machine that can be cut. What listens is reached by the
- * others through a door here; who calls is found out by its process, so all are told the same
- * addresses.
+ * A network between local processes that can be partitioned. Each listener is reached through a
+ * proxy. The caller is identified by its process, so all processes use the same addresses.
  *
- *   caller ──► door ══ cut: bytes wait here, in one direction or both ══► called
+ *   caller ──► proxy ══ partition: bytes wait here, in one direction or both ══► listener
  *
- * A cut is silent, as between rooms: connections stay open, new ones get no answer. What was sent
- * meanwhile arrives when the cut has healed, or never, if the connection was given up by then.
- * Processes that have not joined, like the clients of a test, are never cut off.
+ * A partition is silent: connections stay open, and new ones get no response. Bytes sent in the
+ * meantime arrive when it heals, or never if the connection was dropped by then. Processes that
+ * have not joined, such as test clients, are never partitioned.
  */
 import { once } from 'node:events';
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
@@ -17,7 +16,7 @@ const HOST = '127.0.0.1';
 /** The positions of columns in a line of /proc/net/tcp. */
 const COLUMN = { local: 1, remote: 2, inode: 9 } as const;
 
-/** Whether bytes of the one do not reach the other. */
+/** Whether traffic from `from` to `to` is blocked. */
 type Cut = (from: string, to: string) => boolean;
 
 const NOTHING: Cut = () => false;
@@ -28,7 +27,7 @@ export class Network {
   readonly #doors: Server[] = [];
   readonly #wires = new Set<Wire>();
   #isCut = NOTHING;
-  /** Names by connections, as callOf() writes these; of this turn of the event loop only. */
+  /** Names by connection, keyed as in callOf(). Valid only for this turn of the event loop. */
   #callers: ReadonlyMap<string, string> | undefined;
 
   /** From now on the process is known by this name, which others may have had before it. */
@@ -36,7 +35,7 @@ export class Network {
     this.#names.set(pid, name);
   }
 
-  /** The port at which others reach what listens at `port` under this name. */
+  /** Opens a proxy for the named listener at `port`, and returns the proxy's port. */
   async open(name: string, port: number): Promise<number> {
     const door = createServer({ pauseOnConnect: true }, (near) => {
       const call = callOf(near.remotePort ?? 0, near.localPort ?? 0);
@@ -57,7 +56,7 @@ export class Network {
     }
   }
 
-  /** `givenUp`: no connection has outlived the cut. */
+  /** With `givenUp`, no connection survives the partition. */
   heal({ givenUp }: { readonly givenUp: boolean }): void {
     for (const wire of this.#wires) if (givenUp && wire.isCut) wire.end();
     this.cut(NOTHING);
@@ -100,19 +99,19 @@ function callOf(callerPort: number, doorPort: number): string {
 }
 
 interface Ends {
-  /** Looks through the files of all processes, so it is called only if something is cut. */
+  /** Scans the open files of all processes, so it is called only during a partition. */
   readonly from: () => string;
   readonly to: string;
   /** Where `to` listens. */
   readonly port: number;
 }
 
-/** One connection through a door. */
+/** One proxied connection. */
 class Wire {
   readonly #near: Socket;
   readonly #ends: Ends;
   #from: string | undefined;
-  /** Not before there is a way. */
+  /** Undefined until the listener is reachable. */
   #far: Socket | undefined;
   #isCut = NOTHING;
 
@@ -172,11 +171,11 @@ function carry(source: Socket, target: Socket, passes: boolean): void {
 }
 
 function filesOf(pid: number): readonly string[] {
-  const folder = `/proc/${pid}/fd`;
+  const directory = `/proc/${pid}/fd`;
   try {
-    return readdirSync(folder).map((file) => linkOf(`${folder}/${file}`));
+    return readdirSync(directory).map((file) => linkOf(`${directory}/${file}`));
   } catch {
-    return []; // It has ended.
+    return []; // The process has exited.
   }
 }
 

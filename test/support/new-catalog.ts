@@ -1,4 +1,4 @@
-/** A catalog for tests: in memory, with a clock to move, and a second life from the same log. */
+/** An in-memory catalog for tests, with a manual clock. It can be reopened from the same log. */
 import { accountOwner } from '../../src/access/api.ts';
 import {
   type Catalog,
@@ -28,7 +28,7 @@ export interface CatalogWorld {
 
 /** The account of the catalog. */
 export const ACCOUNT = '000000000000';
-/** One who may do everything in it. */
+/** A principal with full access to the account. */
 export const OWNER = accountOwner(ACCOUNT);
 export const START_MS = 1_700_000_000_123;
 
@@ -49,7 +49,7 @@ export async function newCatalog(
   };
 }
 
-/** One over a log that others may append to. */
+/** Opens a catalog over a log that others may append to. */
 export async function shareCatalog(
   log: GuardedLog,
   objects: Objects = new InMemoryObjects(new FaultyDisk()),

@@ -36,7 +36,7 @@ export interface IngestWorld extends CatalogWorld {
   rows(): StoredRow[];
 }
 
-/** What a request of the only account comes with. */
+/** The context of a request from the only account. */
 export const CONTEXT = {
   accountId: ACCOUNT,
   caller: OWNER,

@@ -1,4 +1,4 @@
-/** A magnetic store for tests, in a folder that goes with the process. */
+/** A magnetic store for tests, in a directory that is removed when the process exits. */
 import { rmSync } from 'node:fs';
 import { createRegistry } from '../../src/host/metrics.ts';
 import { nodeDisk } from '../../src/host/node-disk.ts';
@@ -8,11 +8,11 @@ import { MagneticStore, magneticMetrics } from '../../src/magnetic/api.ts';
 import { InMemoryObjects } from '../../src/substrate/objects/api.ts';
 
 export async function newMagnetic(): Promise<MagneticStore> {
-  const folder = await newTemporaryDirectory();
-  process.once('exit', () => rmSync(folder, { recursive: true, force: true }));
+  const directory = await newTemporaryDirectory();
+  process.once('exit', () => rmSync(directory, { recursive: true, force: true }));
   return MagneticStore.open({
     objects: new InMemoryObjects(nodeDisk),
-    folder,
+    directory,
     fileBytesMax: 2 ** 30,
     disk: nodeDisk,
     random: systemRandom,

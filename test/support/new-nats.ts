@@ -1,6 +1,6 @@
 /**
- * Whether the nats-server of this machine goes on after a full disk. That of Debian 12, with which
- * the other tests run, may hang then.
+ * Whether the installed nats-server recovers from a full disk. The Debian 12 version, which the
+ * other tests use, may hang instead.
  */
 import { spawnSync } from 'node:child_process';
 import { NATS_VERSION_SAFE } from '../../src/base/limits/substrate.ts';

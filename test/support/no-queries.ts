@@ -1,4 +1,4 @@
-/** For tests of doors that only write: nobody asks it anything. */
+/** A query stub for tests of write-only endpoints, which never call it. */
 import type { QueryService } from '../../src/query/execute/api.ts';
 
 const unexpected = (): never => {

@@ -1,4 +1,4 @@
-/** For tests that do not look at what the log says of changes. */
+/** A no-op audit log, for tests that do not check audit events. */
 import { AuditLog } from '../../src/access/api.ts';
 
 export const NO_TRAIL = new AuditLog({ clock: { elapsedMs: () => 0 }, logger: { info() {} } });

@@ -1,6 +1,6 @@
 /**
- * Takes notifications for tests, on a free port of this machine: as Amazon SNS does, whose requests
- * are forms (`POST /`), and as a webhook (`POST /hook`).
+ * Receives notifications for tests on a free local port, both as Amazon SNS (form-encoded `POST /`)
+ * and as a webhook (`POST /hook`).
  */
 import { createServer, type IncomingHttpHeaders, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -14,9 +14,9 @@ export interface Received {
 export interface NotificationReceiver {
   readonly url: string;
   readonly received: Received[];
-  /** Status of the webhook's answers; `hang` for none. */
+  /** The status of the webhook's responses; `hang` never responds. */
   webhook: number | 'hang';
-  /** Ends all connections, and takes no new ones until `start`. */
+  /** Closes all connections, and accepts no new ones until `start`. */
   stop(): Promise<void>;
   start(): Promise<void>;
 }
@@ -44,7 +44,7 @@ export async function startNotificationReceiver(): Promise<NotificationReceiver>
       const body = Buffer.concat(pieces).toString();
       received.push({ by, body, headers: request.headers });
       const status = by === 'sns' ? 200 : Number(receiver.webhook);
-      // Nobody may follow this.
+      // Clients must not follow this redirect.
       response.writeHead(status, { location: '/elsewhere' }).end(by === 'sns' ? PUBLISHED : '');
     });
   await start();

@@ -8,13 +8,13 @@ export interface ObjectsUnderTest {
   readonly objects: Objects;
   /** The disk and the folder in which the test may create files. */
   readonly disk: Disk;
-  readonly folder: string;
+  readonly directory: string;
 }
 
 /** `create` returns a store without objects. */
 export function describeObjects(name: string, create: () => Promise<ObjectsUnderTest>): void {
   describe(`objects ${name}`, () => {
-    it('gives back what was put', async () => {
+    it('returns a stored object', async () => {
       const { objects } = await create();
       expect(await objects.putIfAbsent('tiles/7/a.parquet', text('body'))).toBe('stored');
       expect(await objects.get('tiles/7/a.parquet')).toEqual(text('body'));
@@ -29,12 +29,12 @@ export function describeObjects(name: string, create: () => Promise<ObjectsUnder
       expect(await objects.get('k')).toEqual(kept);
     });
 
-    it('answers undefined for a key that nobody put', async () => {
+    it('returns undefined for a missing key', async () => {
       const { objects } = await create();
       expect(await objects.get('no/such/key')).toBeUndefined();
     });
 
-    it('lists keys by prefix, in order of the keys and not of the folders', async () => {
+    it('lists keys by prefix, in key order rather than directory order', async () => {
       const { objects } = await create();
       const keys = ['a/x', 'a-b', 'a.c', 'a/y/z', 'b/1', 'a0'];
       for (const key of keys) await objects.putIfAbsent(key, text(key));
@@ -45,7 +45,7 @@ export function describeObjects(name: string, create: () => Promise<ObjectsUnder
       expect(await objects.bytesOf('a/')).toBe('a/x'.length + 'a/y/z'.length);
     });
 
-    it('deletes, also what is not there', async () => {
+    it('deletes objects, and ignores missing ones', async () => {
       const { objects } = await create();
       await objects.putIfAbsent('k', text('body'));
       await objects.delete('k');
@@ -54,30 +54,32 @@ export function describeObjects(name: string, create: () => Promise<ObjectsUnder
       expect(await listed(objects, '')).toEqual([]);
     });
 
-    it('takes over a file, whatever the outcome', async () => {
-      const { objects, disk, folder } = await create();
+    it('takes ownership of a file, whatever the outcome', async () => {
+      const { objects, disk, directory } = await create();
       for (const [body, outcome] of [
         ['first', 'stored'],
         ['second', 'present'],
       ] as const) {
-        await writeWhole(disk, `${folder}/made`, text(body));
-        expect(await objects.putFileIfAbsent('taken', `${folder}/made`)).toBe(outcome);
-        await expect(readWhole(disk, `${folder}/made`)).rejects.toMatchObject({ code: 'ENOENT' });
+        await writeWhole(disk, `${directory}/made`, text(body));
+        expect(await objects.putFileIfAbsent('taken', `${directory}/made`)).toBe(outcome);
+        await expect(readWhole(disk, `${directory}/made`)).rejects.toMatchObject({
+          code: 'ENOENT',
+        });
       }
       expect(await objects.get('taken')).toEqual(text('first'));
     });
 
-    it('writes an object into a file, and none where there is no object', async () => {
-      const { objects, disk, folder } = await create();
+    it('downloads an object to a file, and creates no file for a missing object', async () => {
+      const { objects, disk, directory } = await create();
       const body = seededRandom(7).bytes(3_000_000);
       await objects.putIfAbsent('k', body);
-      expect(await objects.getFile('k', `${folder}/got`)).toBe(true);
-      expect(Buffer.from(body).equals(await readWhole(disk, `${folder}/got`))).toBe(true);
-      expect(await objects.getFile('no/such/key', `${folder}/none`)).toBe(false);
-      await expect(readWhole(disk, `${folder}/none`)).rejects.toMatchObject({ code: 'ENOENT' });
+      expect(await objects.getFile('k', `${directory}/got`)).toBe(true);
+      expect(Buffer.from(body).equals(await readWhole(disk, `${directory}/got`))).toBe(true);
+      expect(await objects.getFile('no/such/key', `${directory}/none`)).toBe(false);
+      await expect(readWhole(disk, `${directory}/none`)).rejects.toMatchObject({ code: 'ENOENT' });
     });
 
-    it('copies neither in nor out by reference', async () => {
+    it('does not share buffers with callers on put or get', async () => {
       const { objects } = await create();
       const body = text('body');
       await objects.putIfAbsent('k', body);
@@ -87,7 +89,7 @@ export function describeObjects(name: string, create: () => Promise<ObjectsUnder
     });
 
     it.each(['../x', '/x', 'a//b', 'a/', '', '.hidden', 'a/../b', 'a/.b', 'a b', 'ä', 'a\\b'])(
-      'refuses the key %j',
+      'rejects the key %j',
       async (key) => {
         const { objects } = await create();
         expect(() => checkObjectKey(key)).toThrow('not an object key');

@@ -1,4 +1,4 @@
-/** Objects made of plain rows, by the real engine in a folder of the test's own. */
+/** Builds objects from plain rows with the real engine, in the test's own directory. */
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { textLiteral } from '../../src/base/sql-quotes.ts';
@@ -16,29 +16,29 @@ import {
 } from '../../src/magnetic/api.ts';
 import { TYPES } from '../../src/magnetic/object-layout.ts';
 
-/** Values by the names in relations; absent: NULL. Times are nanoseconds. */
+/** Values by relation column name; absent means NULL. Times are in nanoseconds. */
 export type PlainRow = Readonly<Record<string, string | number | bigint | boolean | undefined>>;
 
 export interface Workbench {
-  readonly folder: string;
+  readonly directory: string;
   readonly engine: Engine;
   close(): Promise<void>;
 }
 
 export async function openWorkbench(): Promise<Workbench> {
-  const folder = await mkdtemp(`${tmpdir()}/tessera-magnetic-`);
+  const directory = await mkdtemp(`${tmpdir()}/tessera-magnetic-`);
   const engine = await openEngine({
     memoryLimitBytes: 256 * 1024 * 1024,
     threads: 2,
-    tempDirectory: `${folder}/spill`,
-    allowedDirectories: [folder],
+    tempDirectory: `${directory}/spill`,
+    allowedDirectories: [directory],
   });
   return {
-    folder,
+    directory,
     engine,
     async close() {
       await engine.close();
-      await rm(folder, { recursive: true });
+      await rm(directory, { recursive: true });
     },
   };
 }
@@ -57,7 +57,7 @@ export const SCHEMA = TableSchema.empty.extended({
     { name: 'seen', type: 'timestamp' },
   ],
 });
-/** All of it: both dimensions, measure_value::double, the attributes. */
+/** The full layout: both dimensions, measure_value::double and the attributes. */
 export const LAYOUT = objectLayout(SCHEMA, { dimensions: [0, 1], columns: [0, 4, 5, 6, 7, 8] });
 
 const relationType = ({ type }: { readonly type: string }): string =>
@@ -78,16 +78,16 @@ export function plainRelation(layout: ObjectLayout, rows: readonly PlainRow[]): 
   return `SELECT * FROM (VALUES ${texts.join(', ')}) AS v(${names})`;
 }
 
-let drafts = 0;
+let staging = 0;
 
 export async function written(
-  { engine, folder }: Workbench,
+  { engine, directory }: Workbench,
   rows: readonly PlainRow[],
   options: { readonly layout?: ObjectLayout; readonly sortFirst?: SortKey } = {},
 ): Promise<{ readonly path: string; readonly rows: number; readonly contents: ObjectContents }> {
   const layout = options.layout ?? LAYOUT;
-  drafts += 1;
-  const path = `${folder}/object-${drafts}.parquet`;
+  staging += 1;
+  const path = `${directory}/object-${staging}.parquet`;
   const relation = plainRelation(layout, rows);
   const plan = { layout, relation, path, sortFirst: options.sortFirst };
   const contents = await writeObject(engine, plan);

@@ -1,10 +1,10 @@
 /**
- * A disk that loses power: a file system of its own, in a file that is mounted.
+ * A disk that can lose power: a separate file system on a loop-mounted file.
  *
- *   programs ──write──► memory of the machine ──sync──► file
+ *   programs ──write──► page cache ──sync──► file
  *
- * What was written and not synced is lost in a power cut. It has not reached the file, so a copy of
- * the file is what a disk would have then. Needs root and loop devices.
+ * Unsynced writes are lost in a power cut. They have not reached the file, so a copy of the file
+ * has what a real disk would have. Requires root and loop devices.
  */
 import { execFile } from 'node:child_process';
 import { mkdir, mkdtemp, readFile, rename, rm, writeFile } from 'node:fs/promises';
@@ -15,28 +15,28 @@ import { promisify } from 'node:util';
 const run = promisify(execFile);
 
 const SIZE = '512M';
-/** The system writes by itself what has not been synced for long; this is longer than any test. */
+/** The kernel flushes unsynced data periodically; this interval is longer than any test. */
 const OPTIONS = 'loop,commit=600';
 
 export class PowerDisk {
-  /** An empty folder on the disk. */
-  readonly folder: string;
+  /** An empty directory on the disk. */
+  readonly directory: string;
   readonly #home: string;
 
   private constructor(home: string) {
     this.#home = home;
-    this.folder = join(home, 'mounted', 'data');
+    this.directory = join(home, 'mounted', 'data');
   }
 
-  /** Throws where the system has no such disks, or does not let us have them. */
+  /** Throws if loop devices are unavailable or not permitted. */
   static async make(): Promise<PowerDisk> {
     const disk = new PowerDisk(await mkdtemp(join(tmpdir(), 'tessera-disk-')));
     try {
       await mkdir(disk.#mounted);
       await run('mkfs.ext4', ['-q', disk.#file, SIZE]);
       await disk.#mount();
-      await mkdir(disk.folder);
-      await run('sync', ['-f', disk.folder]);
+      await mkdir(disk.directory);
+      await run('sync', ['-f', disk.directory]);
       return disk;
     } catch (error) {
       await disk.dispose();
@@ -44,19 +44,19 @@ export class PowerDisk {
     }
   }
 
-  /** The moment of the power cut. Those who write have to stand still, and to be killed then. */
+  /** Cuts the power. Writers must be paused first, and killed afterwards. */
   async cut(): Promise<void> {
-    // So that a cut which loses nothing is found out.
+    // This canary detects a power cut that loses nothing.
     await writeFile(this.#unsynced, 'never synced');
     await run('cp', [this.#file, this.#left]);
   }
 
-  /** Power is back: the folder has what was left at the cut. */
+  /** Restores power. The directory then has what survived the cut. */
   async restore(): Promise<void> {
     await run('umount', [this.#mounted]);
     await rename(this.#left, this.#file);
     await this.#mount();
-    // Its name may have been written with the names of others.
+    // Its directory entry may have been synced along with others.
     const contents = await readFile(this.#unsynced, 'utf8').catch(() => '');
     if (contents !== '') throw new Error('the power cut has lost nothing, so it shows nothing');
   }

@@ -1,4 +1,6 @@
-/** Packages of Python for tests, in a folder of this checkout, where the next run finds them. */
+/**
+ * Installs Python packages for tests in a directory of this checkout, where later runs reuse them.
+ */
 import { spawnSync } from 'node:child_process';
 import { existsSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -10,16 +12,16 @@ export const hasPip =
 
 /** Installs the packages unless they are there, and returns the variables that let Python see them. */
 export function pythonPackages(name: string, packages: readonly string[]): NodeJS.ProcessEnv {
-  const folder = join(process.cwd(), 'node_modules', '.cache', name);
-  const list = join(folder, 'packages.txt');
+  const directory = join(process.cwd(), 'node_modules', '.cache', name);
+  const list = join(directory, 'packages.txt');
   if (!existsSync(list) || readFileSync(list, 'utf8') !== packages.join(' ')) {
-    rmSync(folder, { recursive: true, force: true });
-    const draft = `${folder}.${process.pid}`;
-    const args = ['-m', 'pip', 'install', '--quiet', '--target', draft, ...packages];
+    rmSync(directory, { recursive: true, force: true });
+    const staged = `${directory}.${process.pid}`;
+    const args = ['-m', 'pip', 'install', '--quiet', '--target', staged, ...packages];
     const { status, stderr } = spawnSync('python3', args, { encoding: 'utf8' });
     if (status !== 0) throw new Error(stderr);
-    writeFileSync(join(draft, 'packages.txt'), packages.join(' '));
-    renameSync(draft, folder);
+    writeFileSync(join(staged, 'packages.txt'), packages.join(' '));
+    renameSync(staged, directory);
   }
-  return { PYTHONPATH: folder, PYTHONDONTWRITEBYTECODE: '1' };
+  return { PYTHONPATH: directory, PYTHONDONTWRITEBYTECODE: '1' };
 }

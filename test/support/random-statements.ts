@@ -51,10 +51,10 @@ const row: fc.Arbitrary<Row> = fc.record({
   cells,
 });
 
-/** Times differ from each other, so that which row is the last of a group has one answer. */
+/** Times are unique, so the last row of a group is unambiguous. */
 export const rows = fc.uniqueArray(row, { selector: ({ second }) => second, maxLength: 120 });
 
-/** New measures for some of the rows that there are. */
+/** New measures for some of the existing rows. */
 export const changes = fc.uniqueArray(fc.tuple(fc.nat(), cells), {
   selector: ([at_]) => at_ % 40,
   maxLength: 20,
@@ -85,7 +85,7 @@ function recordOf({ host, region, measure, second, cells: values }: Row, version
   };
 }
 
-/** Gives the schema its columns, in one order; its row is outside of what the queries ask for. */
+/** Creates the schema's columns in a fixed order. No query selects this row. */
 export const FIRST: Row = {
   host: 'none',
   region: 'none',
@@ -308,7 +308,7 @@ export interface Query {
   readonly conditions: readonly string[];
 }
 
-/** What is around a grouping stays SQL, and reads what the kernel makes. */
+/** The query around a grouping stays in SQL, and reads the kernel's output. */
 export const AROUND: readonly string[] = [
   'SELECT host, count(*) AS n FROM iot.sensors GROUP BY host HAVING count(*) > 3 ORDER BY n DESC',
   'SELECT DISTINCT host, region FROM iot.sensors',
@@ -354,7 +354,7 @@ export function textOf({ keys, aggregates, conditions }: Query): string {
   return `SELECT ${list} FROM iot.sensors WHERE ${conditions.join(' AND ')}${group}`;
 }
 
-/** Groups differ in their keys, so an order by all of them leaves nothing open. */
+/** Group keys are unique, so ordering by all of them is deterministic. */
 export const ordered = fc
   .record({
     keys: fc.shuffledSubarray(['host', 'region', 'measure_name', 'bin(time, 1m)'], {
@@ -387,7 +387,7 @@ export const ordered = fc
       FROM iot.sensors ${condition} GROUP BY ${keys.join(', ')} ORDER BY ${by.join(', ')}${limit}`;
   });
 
-/** Times differ, so an order by time leaves nothing open. */
+/** Times are unique, so ordering by time is deterministic. */
 export const rowQuery = fc
   .record({
     columns: fc.subarray(['host', 'region', 'measure_name', 'time', 'd', 'b', 'v', 'o', 'ts'], {

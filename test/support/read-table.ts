@@ -1,4 +1,4 @@
-/** Reads a whole file in memory as an import does: for tests of what becomes of it. */
+/** Reads a whole in-memory file as an import does, for tests of the resulting rows. */
 import { findCsvLayout } from '../../src/formats/csv-layout.ts';
 import { CsvRows } from '../../src/formats/csv-rows.ts';
 import { textKind } from '../../src/formats/file-kind.ts';
@@ -17,7 +17,7 @@ export interface ReadTable {
   readonly records: readonly (BuiltRecord | string)[];
 }
 
-/** Goes the way of a file, in chunks of `size` bytes. */
+/** Reads the input like a file, in chunks of `size` bytes. */
 export function readTable(
   file: Uint8Array,
   hints: Partial<MappingHints> = {},

@@ -1,4 +1,6 @@
-/** Random WriteRecords requests, in one spelling or another, and what a decoder has made of one. */
+/**
+ * Random WriteRecords requests in varied JSON formatting, and a decoder's output for comparison.
+ */
 import fc from 'fast-check';
 import {
   COMMON_ROW,
@@ -9,9 +11,9 @@ import {
   WIRE_UNITS,
 } from '../../src/ingest/api.ts';
 
-/** Everything a request says, in one value to compare. */
+/** The full contents of a request as one comparable value. */
 export function told(decoded: DecodedWrite): unknown {
-  // Then the request is refused, and the cells of the values at fault hold anything.
+  // The request is then rejected, and the cells of the invalid values are unspecified.
   if (decoded.faults.length > 0) return decoded.faults;
   const rows = [...Array.from({ length: decoded.records }, (_, row) => row), COMMON_ROW];
   return {
@@ -82,14 +84,14 @@ function printText(text: string, style: Style): string {
     const unit = text.charCodeAt(i).toString(16).padStart(4, '0');
     return style.draw(3) === 0 ? `\\u${unit}` : JSON.stringify(text[i]!).slice(1, -1);
   });
-  // Halves of a pair are escaped both or not at all.
+  // Either both halves of a surrogate pair are escaped, or neither.
   return /\p{Surrogate}/u.test(JSON.parse(`"${escaped.join('')}"`) as string) ||
     /[\ud800-\udfff]/.test(text)
     ? JSON.stringify(text)
     : `"${escaped.join('')}"`;
 }
 
-/** Reordered, with members nobody knows, with nulls, and with earlier members of the same name. */
+/** Reorders the members, and adds unknown members, nulls and earlier duplicates. */
 function oddMembers(members: readonly Member[], style: Style): readonly Member[] {
   const result = [...members];
   for (let i = result.length - 1; i > 0; i--) {
@@ -132,7 +134,7 @@ const measureOf = (type: string, value: fc.Arbitrary<string>, label: fc.Arbitrar
     all([member('Type', fc.constant(type)), member('Name', label), member('Value', value)]),
   );
 
-/** Requests within the framework's constraints; `oddities` are what values and names may be, too. */
+/** Requests within the framework's constraints. `oddities` are extra values and names to use. */
 function requests(oddities: {
   readonly name: fc.Arbitrary<string>;
   readonly text: fc.Arbitrary<string>;

@@ -1,11 +1,11 @@
 /**
- * A real S3-compatible store for tests: the object gateway of Ceph, from Debian's packages, with one
- * monitor and one store behind it, on free ports of this machine. Up in about three seconds.
+ * A real S3-compatible store for tests: Ceph's object gateway from Debian's packages, backed by one
+ * monitor and one OSD, on free local ports. It starts in about three seconds.
  *
  *   SDK ──HTTP──► radosgw ──► ceph-osd ──► memory
  *
- * Objects are kept in memory: they survive a crash of the gateway, and nothing else. All of it ends
- * with the process that started it.
+ * Objects are kept in memory, so they survive only a crash of the gateway. All daemons exit with
+ * the process that started them.
  */
 import { type ChildProcess, execFile, spawn } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
@@ -22,7 +22,7 @@ const run = promisify(execFile);
 const PACKAGES = join('scripts', 'packages.mjs');
 const START_MS_MAX = 60_000;
 const COMMAND_MS_MAX = 30_000;
-/** Keys in one answer of a list, however many are asked for. Other stores give a thousand. */
+/** The maximum number of keys per list response. Other stores return a thousand. */
 export const LISTED_MAX = 50;
 
 const CREDENTIALS = { accessKeyId: 'tessera', secretAccessKey: 'tessera-test' };
@@ -32,20 +32,20 @@ export interface S3Server {
   readonly region: string;
   readonly credentials: typeof CREDENTIALS;
   newBucket(name: string): Promise<void>;
-  /** Ends the gateway at once, as a crash would; the objects stay. */
+  /** Kills the gateway, as in a crash; the objects survive. */
   kill(): Promise<void>;
-  /** Starts the gateway again; resolves when it answers. */
+  /** Restarts the gateway; resolves when it responds. */
   start(): Promise<void>;
-  /** Ends everything and removes its files. */
+  /** Stops all daemons and removes their files. */
   dispose(): Promise<void>;
 }
 
 export async function startS3Server(): Promise<S3Server> {
   await run(process.execPath, [PACKAGES, 'radosgw', 'radosgw', 'ceph-mon', 'ceph-osd']);
-  const folder = await mkdtemp(join(tmpdir(), 'tessera-s3-'));
+  const directory = await mkdtemp(join(tmpdir(), 'tessera-s3-'));
   const [monitor, port] = [await freePort(), await freePort()];
   const endpoint = `http://127.0.0.1:${port}`;
-  const store = new Ceph(folder, monitor);
+  const store = new Ceph(directory, monitor);
   let gateway: ChildProcess | undefined;
   const start = async () => {
     const listen = `--rgw-frontends=beast endpoint=127.0.0.1:${port} tcp_nodelay=1`;
@@ -57,7 +57,7 @@ export async function startS3Server(): Promise<S3Server> {
   };
   const dispose = async () => {
     await store.end();
-    await rm(folder, { recursive: true, force: true });
+    await rm(directory, { recursive: true, force: true });
   };
   try {
     await store.start();
@@ -85,24 +85,24 @@ export async function startS3Server(): Promise<S3Server> {
   return { ...access, newBucket, kill, start, dispose };
 }
 
-/** What the gateway keeps its objects in. */
+/** The storage backend of the gateway. */
 class Ceph {
-  readonly #folder: string;
+  readonly #directory: string;
   readonly #configuration: string;
   readonly #monitor: string;
   readonly #children: ChildProcess[] = [];
 
-  constructor(folder: string, monitorPort: number) {
-    this.#folder = folder;
-    this.#configuration = join(folder, 'ceph.conf');
+  constructor(directory: string, monitorPort: number) {
+    this.#directory = directory;
+    this.#configuration = join(directory, 'ceph.conf');
     this.#monitor = `[v2:127.0.0.1:${monitorPort}]`;
   }
 
   async start(): Promise<void> {
     const [cluster, disk] = [randomUUID(), randomUUID()];
-    const map = join(this.#folder, 'monmap');
-    await mkdir(join(this.#folder, 'osd'));
-    await writeFile(this.#configuration, configuration(this.#folder, cluster, this.#monitor));
+    const map = join(this.#directory, 'monmap');
+    await mkdir(join(this.#directory, 'osd'));
+    await writeFile(this.#configuration, configuration(this.#directory, cluster, this.#monitor));
     await run('monmaptool', ['--create', '--fsid', cluster, '--addv', 'a', this.#monitor, map]);
     await this.run('ceph-mon', '--mkfs', '-i', 'a', '--monmap', map);
     this.spawn('ceph-mon', '-i', 'a');
@@ -133,7 +133,7 @@ class Ceph {
       if (response?.ok) return;
       await setTimeout(20);
     }
-    const log = await readFile(join(this.#folder, 'client.rgw.log'), 'utf8').catch(String);
+    const log = await readFile(join(this.#directory, 'client.rgw.log'), 'utf8').catch(String);
     throw new Error(`the S3 server did not get ready:\n${log}`);
   }
 
@@ -149,18 +149,18 @@ async function end(child: ChildProcess): Promise<void> {
   await exited;
 }
 
-/** One copy of all, no authentication between the parts, no waiting for changes to add up. */
-function configuration(folder: string, cluster: string, monitor: string): string {
+/** One replica, no authentication between daemons, and no delay to batch changes. */
+function configuration(directory: string, cluster: string, monitor: string): string {
   const text = `
     [global]
     fsid = ${cluster}
     mon host = ${monitor}
     mon initial members = a
-    mon data = ${folder}/mon
-    osd data = ${folder}/osd
-    run dir = ${folder}
-    log file = ${folder}/$name.log
-    admin socket = ${folder}/$name.asok
+    mon data = ${directory}/mon
+    osd data = ${directory}/osd
+    run dir = ${directory}
+    log file = ${directory}/$name.log
+    admin socket = ${directory}/$name.asok
     public addr = 127.0.0.1
     ms bind msgr1 = false
     auth cluster required = none

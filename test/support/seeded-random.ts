@@ -1,4 +1,4 @@
-/** Random numbers that repeat, for tests and simulations. */
+/** Reproducible random numbers for tests and simulations. */
 import type { Random } from '../../src/host/random.ts';
 
 /** Random numbers by mulberry32, which are the same for the same seed. */

@@ -60,7 +60,7 @@ export function describeSharedMetadata(name: string, newLog: () => Promise<OpenS
       expect(metadata.state).toEqual({ a: 1 });
     });
 
-    it('lets one of two racing writers win, and the other decide again', async () => {
+    it('lets one of two racing writers win, and the other re-evaluate', async () => {
       const { open } = await newWorld();
       const [left, right] = [await open(), await open()];
       const claim = async (metadata: Metadata<State, Rec>) => {
@@ -77,7 +77,7 @@ export function describeSharedMetadata(name: string, newLog: () => Promise<OpenS
       expect(await right.catchUp()).toEqual({ owner: 1 });
     });
 
-    it('loses no change of many racing writers', async () => {
+    it('loses no change with many racing writers', async () => {
       const { open } = await newWorld();
       const writers = await Promise.all([open(), open(), open()]);
       const changes = writers.flatMap((writer) =>
@@ -87,7 +87,7 @@ export function describeSharedMetadata(name: string, newLog: () => Promise<OpenS
       for (const writer of writers) expect(await writer.catchUp()).toEqual({ n: 60 });
     });
 
-    it('tells each change, once and in order, to all who listen anywhere', async () => {
+    it('delivers each change once and in order to the listeners of all processes', async () => {
       const { open } = await newWorld();
       const [writer, follower] = [await open(), await open()];
       const seen: unknown[] = [];
@@ -105,7 +105,7 @@ export function describeSharedMetadata(name: string, newLog: () => Promise<OpenS
       expect(seen).toEqual([1, 2, 3].map((a, index) => [{ a }, 'add', index]));
     });
 
-    it('is followed over a snapshot, and opened from it', async () => {
+    it('is followed across a snapshot, and opened from it', async () => {
       const { open, openLog } = await newWorld();
       const [writer, follower] = [await open(), await open()];
       for (let i = 0; i < 5; i++) await writer.change(() => add('a'));
@@ -122,7 +122,7 @@ export function describeSharedMetadata(name: string, newLog: () => Promise<OpenS
       expect((await open()).state).toEqual({ a: 5, b: 1 });
     });
 
-    it('is given up by a follower that does not know a record', async () => {
+    it('stops a follower that encounters an unknown record', async () => {
       const { open, openLog } = await newWorld();
       const follower = await open();
       const newer = await openLog();

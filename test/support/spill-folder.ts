@@ -1,5 +1,5 @@
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-/** Where engines of tests put what exceeds their memory. DuckDB makes it, and removes it again. */
+/** The spill directory of test engines. DuckDB creates and removes it. */
 export const SPILL_FOLDER = join(tmpdir(), `tessera-spill-${process.pid}`);

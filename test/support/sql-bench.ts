@@ -71,7 +71,7 @@ export const lambda = (
   resultOf: Lambda['resultOf'],
 ): Lambda => ({ text, parameterCount, resultOf });
 
-/** 'text', 1.5, 12, 3000000000, true, NULL; anything else has to say its type. */
+/** Infers the type of 'text', 1.5, 12, 3000000000, true and NULL; others need an explicit type. */
 function literalOf(text: string): Typed {
   if (text.startsWith("'")) return { text, type: VARCHAR };
   if (text === 'NULL') return { text: 'CAST(NULL AS INTEGER)', type: UNKNOWN };

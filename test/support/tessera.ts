@@ -1,6 +1,6 @@
 /**
- * A real server for tests: the built program as a child process, on a free port, with a data folder
- * of its own, and real SDK clients for it.
+ * A real server for tests: the built program as a child process on a free port, with its own data
+ * directory and real SDK clients.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { mkdtemp, rm } from 'node:fs/promises';
@@ -23,33 +23,36 @@ export interface Tessera {
   readonly secretAccessKey: string;
   readonly write: TimestreamWriteClient;
   readonly query: TimestreamQueryClient;
-  /** What it has told its user on stdout. */
+  /** The banner that the server printed on stdout. */
   banner(): string;
   /** What the server has printed on stderr so far. */
   log(): string;
-  /** Resolves when the process has ended, with the signal that ended it; fails when it does not. */
+  /** Resolves with the terminating signal when the process exits; rejects if it does not exit. */
   ended(): Promise<NodeJS.Signals | null>;
-  /** Ends the process at once, as a power cut would as far as it can tell. */
+  /** Kills the process, which to the process is the same as a power loss. */
   kill(): Promise<void>;
   /** SIGTERM; resolves with the exit code. */
   stop(): Promise<number | null>;
-  /** stop(), and removes the data folder. Of servers that share one, the last to start goes first. */
+  /**
+   * Calls stop() and removes the data directory. Dispose servers that share one in reverse start
+   * order.
+   */
   dispose(): Promise<void>;
 }
 
 export interface StartOptions {
   /** An installed program; that of this checkout when absent. */
   readonly program?: string;
-  /** What is started; `serve` when absent. */
+  /** The command to run; `serve` by default. */
   readonly command?: readonly string[];
   readonly dataDir?: string;
-  /** The folder that it is started in. */
+  /** The working directory. */
   readonly cwd?: string;
   readonly args?: readonly string[];
   readonly startMsMax?: number;
-  /** Signs the server's certificate, in PEM form; the clients trust nobody else. */
+  /** The CA of the server's certificate, in PEM format. The clients trust no other. */
   readonly authority?: string;
-  /** For the clients of a server that has none itself. */
+  /** The clients' access key, for a server that has none of its own. */
   readonly key?: { readonly accessKeyId: string; readonly secretAccessKey: string };
   /** Called with its id before the process does anything. */
   readonly started?: (pid: number) => void;
@@ -171,7 +174,7 @@ async function exitOf(child: ChildProcess): Promise<number | null> {
   return await new Promise((resolve) => child.once('close', (code) => resolve(code)));
 }
 
-/** Resolves when the server has printed how to use it, which it does when it can serve. */
+/** Resolves when the server has printed its banner, which means that it is ready. */
 async function bannerOf(child: ChildProcess, output: Output, startMsMax: number): Promise<void> {
   await new Promise<void>((resolve, reject) => {
     const fail = (why: string) => reject(new Error(`tessera ${why}:\n${output.stderr}`));

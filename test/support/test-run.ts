@@ -1,6 +1,4 @@
-/**
- * For tests: a query from its text to its rows, through DuckDB, with given rows for each table.
- */
+/** Runs a query from SQL text to result rows through DuckDB, with given rows for each table. */
 
 import { FastPaths } from '../../src/base/fast-paths.ts';
 import { type Engine, openEngine, readRows, type VectorValue } from '../../src/engine/api.ts';

@@ -1,6 +1,6 @@
 /**
- * The seed of every test that makes its cases up: the same in each run of `npm test`, so that its
- * outcome depends on the sources alone. `npm run soak` takes another one for each round, and
- * TESSERA_TEST_SEED=N repeats what one of them has found.
+ * The seed of all randomized tests. It is the same in each run of `npm test`, so the outcome
+ * depends only on the sources. `npm run soak` uses a new seed for each round, and
+ * TESSERA_TEST_SEED=N reproduces a failure.
  */
 export const testSeed = Number(process.env['TESSERA_TEST_SEED'] ?? 1);

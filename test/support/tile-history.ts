@@ -1,6 +1,6 @@
 /**
- * Random histories of a table's tiles, played on the tile index and on a model that knows of no
- * tree: a plain list of tiles.
+ * Random histories of a table's tiles, applied both to the tile index and to a model that is a
+ * plain list of tiles.
  */
 import fc from 'fast-check';
 import { expect } from 'vitest';
@@ -23,7 +23,7 @@ const kind = fc.oneof(
   { weight: 1, arbitrary: fc.constantFrom('roll', 'seal', 'compact', 'delete') },
   { weight: 2, arbitrary: fc.constantFrom('empty', 'cut', 'divide', 'merge') },
 );
-/** `pick` chooses the tile, `parts` places inside it, in thousandths. */
+/** `pick` chooses the tile, and `parts` chooses positions inside it, in thousandths. */
 const step = fc.record({
   kind,
   pick: fc.nat(),
@@ -104,7 +104,7 @@ class Game {
     this.#replace([tile], [left]);
   }
 
-  /** Has the rows of an object deleted, or restored if there are no others. */
+  /** Deletes the rows of an object, or restores them if there are no others. */
   #delete(tile: Tile, [part]: readonly bigint[]): void {
     const { objects, deleted = [] } = tile;
     const [object] = objects;
@@ -172,7 +172,7 @@ class Game {
     this.#replace([tile], tiles);
   }
 
-  /** With the first tile that the index lets it be merged with. What it refuses is checked, too. */
+  /** Merges with the first tile that the index allows. Rejected merges are checked too. */
   #merge(tile: Tile): void {
     const partners = this.model.filter((other) => {
       const merged = this.index.withMerge({ a: tile.id, b: other.id });
@@ -209,7 +209,7 @@ function placesIn(lo: bigint, hi: bigint, parts: readonly bigint[]): bigint[] {
   return inside.sort((a, b) => (a < b ? -1 : 1));
 }
 
-/** Undefined when the union is no rectangle, or the two are one. */
+/** Undefined if the union is not a rectangle, or the two are identical. */
 function unionOf(a: Rectangle, b: Rectangle): Rectangle | undefined {
   const sameSpace = a.spaceLo === b.spaceLo && a.spaceHi === b.spaceHi;
   const sameTime = a.timeLo === b.timeLo && a.timeHi === b.timeHi;

@@ -1,23 +1,23 @@
-/** Looks for a text in all that servers have stored. */
+/** Searches everything that servers have stored for a string. */
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { GetObjectCommand, paginateListObjectsV2, S3Client } from '@aws-sdk/client-s3';
 import { jetstreamManager } from '@nats-io/jetstream';
 import { CLUSTER_ZONES, type Cluster } from './cluster.ts';
 
-/** Returns the files in a folder that have the text. */
-export async function tracesInFolder(folder: string, text: string): Promise<readonly string[]> {
-  const entries = await readdir(folder, { recursive: true, withFileTypes: true });
+/** Returns the files in a directory that contain the string. */
+export async function tracesInFolder(directory: string, text: string): Promise<readonly string[]> {
+  const entries = await readdir(directory, { recursive: true, withFileTypes: true });
   const found: string[] = [];
   for (const entry of entries.filter((each) => each.isFile())) {
     const path = join(entry.parentPath, entry.name);
     const content = await readFile(path).catch(() => Buffer.of());
-    if (content.includes(text)) found.push(path.slice(folder.length + 1));
+    if (content.includes(text)) found.push(path.slice(directory.length + 1));
   }
   return found;
 }
 
-/** Returns the files of all processes, the objects and the streams that have the text. */
+/** Returns the files of all processes, the objects and the streams that contain the string. */
 export async function tracesInCluster(cluster: Cluster, text: string): Promise<readonly string[]> {
   const found: string[] = [];
   for (const { dataDir } of [...CLUSTER_ZONES.map(cluster.member), ...cluster.workers]) {

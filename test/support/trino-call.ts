@@ -1,4 +1,4 @@
-/** Runs statements by the protocol of Trino's clients, as they do: page after page. */
+/** Runs statements over the Trino client protocol, page by page. */
 import type { SharedTessera } from './shared-tessera.ts';
 
 export interface TrinoAnswer {
@@ -20,7 +20,7 @@ interface Page {
 
 type Server = Pick<SharedTessera, 'url' | 'accessKeyId' | 'secretAccessKey'>;
 
-/** The headers of a client that has signed in, with those that it sends beside them. */
+/** The headers of an authenticated client, plus any extra headers. */
 export function trinoHeaders(
   { accessKeyId, secretAccessKey }: Server,
   more: Readonly<Record<string, string>> = {},

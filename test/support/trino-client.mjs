@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { createRequire } from 'node:module';
 
-const [, , folder, server, key, secret] = process.argv;
-const { BasicAuth, Trino } = createRequire(`${folder}/`)('trino-client');
+const [, , directory, server, key, secret] = process.argv;
+const { BasicAuth, Trino } = createRequire(`${directory}/`)('trino-client');
 const auth = new BasicAuth(key, secret);
 const trino = Trino.create({ server, catalog: 'tessera', schema: 'plant', auth });
 

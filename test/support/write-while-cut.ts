@@ -1,6 +1,6 @@
 /**
- * Tiles are cut while several clients write as fast as they can: nothing is lost or doubled, and
- * every query meanwhile sees all that was acknowledged before it began, each record once.
+ * Cuts tiles while several clients write at full speed. No record is lost or duplicated, and every
+ * concurrent query sees each record that was acknowledged before it started exactly once.
  */
 import type { _Record as Record } from '@aws-sdk/client-timestream-write';
 import { expect } from 'vitest';
@@ -16,14 +16,14 @@ const COLUMNS =
   'max(measure_value::bigint)';
 const TOTALS = `SELECT ${COLUMNS} FROM life.split`;
 
-/** What there is in the end, and how much of it a query for one measure name looks at. */
+/** The final size of the table, and how much of it a query for one measure name scans. */
 export interface CutTable {
   readonly rows: number;
   readonly tiles: number;
   readonly tilesOfOneMeasure: number;
 }
 
-/** The number is the value, and gives time and series. */
+/** The number is the value, and determines the time and series. */
 function numbered(startMs: number, number: number): Record {
   return {
     Dimensions: [{ Name: 'host', Value: `h${number % 40}` }],

@@ -1,6 +1,6 @@
 /**
- * Members that fail while clients write and read. Those who ask the members themselves see errors,
- * and no wrong answer. Clients of a gateway see no error either, though none repeats a request.
+ * Members fail while clients write and read. Clients that connect to members directly see errors,
+ * but never a wrong result. Clients of a gateway see no errors, even without retries.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { QueryCommand } from '@aws-sdk/client-timestream-query';
@@ -15,7 +15,7 @@ import { Traffic } from '../traffic.ts';
 
 const DatabaseName = 'members';
 const STEADY_MS = 1000;
-/** Longer than a gateway and the other members wait for a silent one. */
+/** Longer than a gateway and the other members wait for an unresponsive member. */
 const AWAY_MS = 2000;
 
 /**
@@ -92,7 +92,7 @@ describe('a member', () => {
     }
   });
 
-  it('that has the next page stands still, and a gateway waits for it', async () => {
+  it('that holds the next page is paused, and a gateway waits for it', async () => {
     const QueryString = 'SELECT x FROM UNNEST(sequence(1, 4)) AS t (x)';
     const page = async (NextToken?: string) => {
       const input = { QueryString, MaxRows: 1, ...(NextToken && { NextToken }) };
@@ -108,7 +108,7 @@ describe('a member', () => {
     expect([first.value, (await second).value]).toEqual(['1', '2']);
   });
 
-  it('is not what clients discover, but the gateway, which answers what it has begun when it stops', async () => {
+  it('is hidden from discovery by the gateway, which drains its requests on shutdown', async () => {
     const body = Buffer.from('{}');
     const headers = signedHeaders(gateway, 'Timestream_20181101.DescribeEndpoints', body);
     const discovered = await fetch(gateway.url, { method: 'POST', headers, body });

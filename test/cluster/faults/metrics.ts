@@ -1,11 +1,11 @@
-/** What the metrics of a member tell of a cluster that has lost something. */
+/** The metrics that a member reports for a degraded cluster. */
 import { expect, it } from 'vitest';
 import { CLUSTER_ZONES } from '../../support/cluster.ts';
 import { metric } from '../../support/metric.ts';
 import { runCommand } from '../../support/tessera.ts';
 import { cluster } from '../shared-cluster.ts';
 
-/** Longer than a member believes the last answer of the NATS servers. */
+/** Longer than a member trusts the last response of the NATS servers. */
 const timeout = 30_000;
 
 function tells(name: string) {
@@ -16,7 +16,7 @@ async function doctor(): Promise<{ readonly code: number | null; readonly stdout
   return await runCommand(['doctor', '--data', cluster.member('a').dataDir]);
 }
 
-it('the metrics of a member tell which zone and which NATS server is out, and so does the doctor', async () => {
+it('member metrics and the doctor report which zone and which NATS server is down', async () => {
   for (const zone of CLUSTER_ZONES) {
     await tells(`nats_server_ready{server="${zone}"}`).toBe(1);
     await tells(`members{zone="${zone}"}`).toBeGreaterThan(0);

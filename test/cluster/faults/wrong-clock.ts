@@ -1,4 +1,4 @@
-/** A member whose machine has a wrong clock, which clients of a gateway must not notice. */
+/** Clock skew on one member, which clients of a gateway must not notice. */
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -7,16 +7,16 @@ import { afterAll, afterEach, beforeAll, expect, it, vi } from 'vitest';
 import { metric } from '../../support/metric.ts';
 import { cluster } from '../shared-cluster.ts';
 
-/** The clock is off by more than the 15 minutes that signatures may be. */
+/** The skew exceeds the 15 minutes that request signatures allow. */
 const AHEAD_MS = 20 * 60_000;
-let folder: string;
+let directory: string;
 /** While this file exists, the member's clock is ahead. */
-const wrong = () => join(folder, 'is-wrong');
+const wrong = () => join(directory, 'is-wrong');
 
 beforeAll(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'tessera-clock-'));
+  directory = await mkdtemp(join(tmpdir(), 'tessera-clock-'));
   await writeFile(
-    join(folder, 'ahead.cjs'),
+    join(directory, 'ahead.cjs'),
     `const { existsSync } = require('node:fs');
     const now = Date.now;
     Date.now = () => now() + (existsSync(${JSON.stringify(wrong())}) ? ${AHEAD_MS} : 0);`,
@@ -24,12 +24,12 @@ beforeAll(async () => {
   await writeFile(wrong(), '');
 });
 afterEach(() => vi.unstubAllEnvs());
-afterAll(() => rm(folder, { recursive: true, force: true }));
+afterAll(() => rm(directory, { recursive: true, force: true }));
 
-it('a member whose clock is wrong says so, and gateways spare it until it is right', async () => {
+it('a member reports its clock skew, and gateways avoid it until the clock is fixed', async () => {
   // It is in the gateway's zone, so it would get all requests.
   await cluster.member('a').stop();
-  vi.stubEnv('NODE_OPTIONS', `--require=${join(folder, 'ahead.cjs')}`);
+  vi.stubEnv('NODE_OPTIONS', `--require=${join(directory, 'ahead.cjs')}`);
   const member = await cluster.start('a');
   vi.unstubAllEnvs();
   const gateway = await cluster.startGateway();

@@ -1,6 +1,6 @@
 /**
- * The members of one zone share its copy of the rows. Each holds a part, and answers about all of
- * them.
+ * The members of one zone share that zone's replica. Each holds some of the rows, and serves
+ * queries over all of them.
  */
 import { readFile } from 'node:fs/promises';
 import { deserialize, serialize } from 'node:v8';
@@ -80,7 +80,7 @@ describe('members of one zone', () => {
     }
   });
 
-  it('know each other and those of other zones, and say so', async () => {
+  it('discover and report each other and the members of other zones', async () => {
     const report = () => rowsOf(members[0].query, 'SHOW MEMBERS');
     const owned = async () =>
       (await report()).reduce((sum, [, , , , count]) => sum + Number(count), 0);
@@ -96,10 +96,10 @@ describe('members of one zone', () => {
     );
   });
 
-  it('each has a part of the rows, and sees all of them at once', async () => {
+  it('each holds some of the rows, and sees all of them immediately', async () => {
     for (const [at, table] of TABLES.entries()) await write(members[at % 3]!, table, 1);
     await expectSameAnswers();
-    // There are as many tables in each shard.
+    // Each shard has the same number of tables.
     const total = TABLES.length * ROWS;
     const shares = async () => {
       const [first, second, all] = (await rowsHeld(members)).map((rows) => (rows * SHARDS) / total);
@@ -128,7 +128,7 @@ describe('members of one zone', () => {
     expect(answer).toMatchObject({ kind: 'rows', parts: [{ statistics: { rows: ROWS } }] });
   });
 
-  it('gets groups of many rows, not the rows', async () => {
+  it('fetches partial aggregates instead of many rows', async () => {
     const [first, second, other] = members;
     const TableName = 'large';
     await first.write.send(new CreateTableCommand({ DatabaseName, TableName }));
@@ -164,7 +164,7 @@ describe('members of one zone', () => {
       const expected = await rowsOf(other.query, sql);
       for (const { query } of [first, second]) expect(await rowsOf(query, sql)).toEqual(expected);
     }
-    // One of the two has the rows, and the other one asks for them.
+    // One of the two holds the rows, and the other fetches them.
     expect((await sent()).reduce((sum, count) => sum + count)).toBeGreaterThanOrEqual(before + 3);
     const overflow = 'SELECT host, sum(huge) FROM copied.large GROUP BY host';
     for (const { query } of members) {
@@ -175,7 +175,7 @@ describe('members of one zone', () => {
     }
   });
 
-  it('the others take over the part of one that is lost', async () => {
+  it('the others take over the rows of a lost member', async () => {
     const [left, lost, other] = members;
     await lost.kill();
     for (const sql of QUERIES) {

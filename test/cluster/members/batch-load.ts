@@ -1,4 +1,6 @@
-/** A batch load task in a cluster: one member runs it, and another goes on when that one is lost. */
+/**
+ * A batch load task in a cluster: one member runs it, and another resumes it if that one is lost.
+ */
 import { setTimeout } from 'node:timers/promises';
 import { PutObjectCommand, S3Client } from '@aws-sdk/client-s3';
 import {
@@ -54,7 +56,7 @@ async function create(member: Tessera): Promise<string> {
   return TaskId;
 }
 
-it('a batch load task goes on at another member, and stores each row once', async () => {
+it('a batch load task resumes on another member, and stores each row once', async () => {
   await putFile('uploads', 'in/rows.csv');
   const members = CLUSTER_ZONES.map((zone) => cluster.member(zone));
   const [first] = members;

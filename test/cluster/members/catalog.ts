@@ -1,4 +1,4 @@
-/** A change of the catalog by one member is known to all others when they need it. */
+/** A catalog change made by one member is visible to all others by the time they need it. */
 import { setTimeout } from 'node:timers/promises';
 import {
   CreateScheduledQueryCommand,
@@ -21,7 +21,7 @@ const ROUNDS = 10;
 /** This pause is shorter than the others take to notice a change. */
 const PAUSE_MS = 150;
 
-it('a write to any member right after a table was made again is in the new one', async () => {
+it('a write to any member right after a table is re-created goes to the new table', async () => {
   const [a, ...others] = CLUSTER_ZONES.map((zone) => cluster.member(zone));
   if (a === undefined) throw new Error('a member');
   await a.write.send(new CreateDatabaseCommand({ DatabaseName: names.DatabaseName }));
@@ -44,7 +44,7 @@ it('a write to any member right after a table was made again is in the new one',
       );
     // After these writes all members know the table and have their connections open.
     await Promise.all([a, ...others].map((member, at) => write(member, at)));
-    // One member hears of the change late, and has to find the next write before it.
+    // One member is notified of the change late, and must see the next write first.
     const pid = others[round % others.length]?.pid ?? 0;
     process.kill(pid, 'SIGSTOP');
     const goneOn = setTimeout(PAUSE_MS).then(() => process.kill(pid, 'SIGCONT'));
@@ -57,7 +57,7 @@ it('a write to any member right after a table was made again is in the new one',
   expect(counts).toEqual(Array(ROUNDS).fill(String(others.length)));
 });
 
-it('a scheduled query runs at whichever member it is asked for, which tells others once', async () => {
+it('a scheduled query runs on the member that gets the request, and notifies once', async () => {
   const [a, b, c] = CLUSTER_ZONES.map((zone) => cluster.member(zone));
   if (!a || !b || !c) throw new Error('three members');
   const { Arn: ScheduledQueryArn } = await a.query.send(

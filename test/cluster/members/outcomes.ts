@@ -1,4 +1,4 @@
-/** Any member tells what becomes of each record, whoever owns its shard. */
+/** Any member reports the outcome of each record, regardless of which member owns its shard. */
 import { CreateDatabaseCommand, CreateTableCommand } from '@aws-sdk/client-timestream-write';
 import { expect, test } from 'vitest';
 import { type PartOutcome, RowSender } from '../../../src/formats/import/api.ts';
@@ -37,7 +37,7 @@ function senderTo(zone: (typeof CLUSTER_ZONES)[number]): RowSender {
   });
 }
 
-test('records that are new, repeated and lost are told apart by all members', async () => {
+test('all members distinguish new, duplicate and conflicting records', async () => {
   const { write } = cluster.member('a');
   const names = { DatabaseName: 'outcomes', TableName: 'rows' };
   await write.send(new CreateDatabaseCommand({ DatabaseName: names.DatabaseName }));

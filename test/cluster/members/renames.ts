@@ -1,4 +1,4 @@
-/** A column that one member renames is the same at all others, whichever name clients send. */
+/** A column renamed on one member is the same column on all others, whichever name clients send. */
 import {
   CreateDatabaseCommand,
   CreateTableCommand,
@@ -12,7 +12,7 @@ import { cluster } from '../shared-cluster.ts';
 const names = { DatabaseName: 'renaming', TableName: 'sensors' };
 const ROUNDS = 4;
 
-it('writes to any member right after a column was renamed are in the column', async () => {
+it('writes to any member right after a column is renamed go to that column', async () => {
   const members = CLUSTER_ZONES.map((zone) => cluster.member(zone));
   const [first] = members;
   if (first === undefined) throw new Error('a member');
@@ -20,7 +20,7 @@ it('writes to any member right after a column was renamed are in the column', as
   await first.write.send(new CreateTableCommand(names));
   const startMs = Date.now();
   let written = 0;
-  // Each host has a place of its own, so the rows belong to different members.
+  // Each host has its own position in space, so the rows belong to different members.
   const write = async (member: typeof first, dimension: string, measure: string) => {
     const at = written++;
     const record = {

@@ -1,4 +1,6 @@
-/** Members of a cluster. Each of them takes any request, and the others go on without it. */
+/**
+ * Request routing in a cluster. Any member accepts any request, and the others continue without it.
+ */
 
 import { CancelQueryCommand, QueryCommand } from '@aws-sdk/client-timestream-query';
 import {
@@ -27,14 +29,14 @@ const RECORD = {
   Time: String(Date.now()),
 };
 
-/** Each value has a time of its own, from here on. */
+/** Each value has its own timestamp, starting from this one. */
 const START_MS = Date.now();
 
 async function makeTable(member: Tessera, TableName: string): Promise<void> {
   await member.write.send(new CreateTableCommand({ DatabaseName, TableName }));
 }
 
-/** Repeats refused requests, as AWS's SDKs do: shards may still be changing their owners. */
+/** Retries rejected requests, as the AWS SDKs do, because shards may still be changing owners. */
 async function write(member: Tessera, TableName: string, values: readonly number[]) {
   const Records = values.map((value) => ({
     Dimensions: [{ Name: 'host', Value: `h${value % 7}` }],
@@ -60,7 +62,7 @@ async function sum(member: Tessera, table: string): Promise<string | undefined> 
 }
 
 describe('members of a cluster', () => {
-  it('take writes for each other, and see them all at once', async () => {
+  it('forward writes to each other, and all see them immediately', async () => {
     const [a, b, c] = CLUSTER_ZONES.map((zone) => cluster.member(zone));
     if (!a || !b || !c) throw new Error('three members');
     await a.write.send(new CreateDatabaseCommand({ DatabaseName }));
@@ -76,7 +78,7 @@ describe('members of a cluster', () => {
     }
   });
 
-  it('take many large writes for each other, which threads decode', async () => {
+  it('forward many large writes, which are decoded on threads', async () => {
     const members = CLUSTER_ZONES.map((zone) => cluster.member(zone));
     const [a] = members;
     if (!a) throw new Error('a member');
@@ -95,7 +97,7 @@ describe('members of a cluster', () => {
     expect(await decodedByThreads(members)).toBeGreaterThan(before);
   });
 
-  it('know where a query is: its pages can be had from any of them', async () => {
+  it('serve the pages of a query from any member', async () => {
     const [a, b, c] = CLUSTER_ZONES.map((zone) => cluster.member(zone));
     if (!a || !b || !c) throw new Error('three members');
     const QueryString = 'SELECT measure_value::bigint FROM iot.cpu ORDER BY 1';
@@ -113,7 +115,7 @@ describe('members of a cluster', () => {
     expect((await c.query.send(cancel)).CancellationMessage).toContain('has been cancelled');
   });
 
-  it('give clients of Trino their pages from any of them', async () => {
+  it('serve pages to Trino clients from any member', async () => {
     const [a, b, c] = CLUSTER_ZONES.map((zone) => cluster.member(zone));
     if (!a || !b || !c) throw new Error('three members');
     const headers = trinoHeaders(a);
@@ -135,7 +137,7 @@ describe('members of a cluster', () => {
     );
   });
 
-  it('count together what each of them has rejected', async () => {
+  it('list the rejections counted by every member', async () => {
     const [a, b, c] = CLUSTER_ZONES.map((zone) => cluster.member(zone));
     if (!a || !b || !c) throw new Error('three members');
     const TableName = 'strict';
@@ -153,7 +155,7 @@ describe('members of a cluster', () => {
     expect(Rows.map(({ Records }) => Records).sort()).toEqual([0, 1, 1]);
   });
 
-  it('tell each other that a client has hung up', async () => {
+  it('notify each other when a client disconnects', async () => {
     const [a, b] = CLUSTER_ZONES.map((zone) => cluster.member(zone));
     if (!a || !b) throw new Error('two members');
     const QueryString = `SELECT sum(sin(x * y + z)) FROM UNNEST(sequence(1, 10000)) AS a(x)
@@ -177,7 +179,7 @@ describe('members of a cluster', () => {
     await expect.poll(() => metric(a.url, 'tessera_query_active')).toBe(0);
   });
 
-  it('tell of a query what its first call has asked for, whoever is asked for its last page', async () => {
+  it('report a query as its first call requested, whichever member serves the last page', async () => {
     const [a, b] = CLUSTER_ZONES.map((zone) => cluster.member(zone));
     if (!a || !b) throw new Error('two members');
     const QueryString = 'SELECT host FROM iot.cpu';
@@ -197,7 +199,7 @@ describe('members of a cluster', () => {
     }
   });
 
-  it('take writes for each other in any spelling, with attributes in common', async () => {
+  it('forward writes in any JSON formatting, with common attributes', async () => {
     const hosts = ['plain', 'a "quoted" one', 'zwölf'];
     await makeTable(cluster.member('a'), 'spelled');
     for (const [at, zone] of CLUSTER_ZONES.entries()) {
@@ -224,7 +226,7 @@ describe('members of a cluster', () => {
     }
   });
 
-  it('get back the shards that somebody began to take over, and died', async () => {
+  it('reclaim shards from a member that died during a takeover', async () => {
     const logs = new JetStreamLogs({ connection: await cluster.nats.connect(), space: 'cell' });
     for (let shard = 0; shard < SHARDS; shard++) {
       await (await logs.open(shardLogName(shard), { writer: 'gone' })).close();
@@ -232,7 +234,7 @@ describe('members of a cluster', () => {
     for (const zone of CLUSTER_ZONES) expect(await sum(cluster.member(zone), 'cpu')).toBe('6 21');
   });
 
-  it('answer for each other in the words of the API', async () => {
+  it('relay API errors from other members unchanged', async () => {
     const wrong = { ...RECORD, MeasureValueType: 'DOUBLE' as const, MeasureValue: 'many' };
     for (const zone of CLUSTER_ZONES) {
       const command = new WriteRecordsCommand({ DatabaseName, TableName: 'cpu', Records: [wrong] });

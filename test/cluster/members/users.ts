@@ -1,6 +1,6 @@
 /**
- * Users of a cluster. What is changed at one member counts for the next request at all of them,
- * also at one that was away meanwhile.
+ * Users in a cluster. A change made on one member applies to the next request on all of them,
+ * including a member that was unreachable at the time.
  */
 import { once } from 'node:events';
 import { type IncomingMessage, request } from 'node:http';
@@ -30,7 +30,7 @@ const names = { DatabaseName: 'plant', TableName: 'motors' };
 const ResourceARN = 'arn:aws:timestream:us-east-1:000000000000:database/plant/table/motors';
 const REFUSED = 'AccessDeniedException';
 const UNKNOWN = 'UnrecognizedClientException';
-/** Shorter than the time after which the others give a silent member up, and longer than that. */
+/** One delay is shorter than the failure timeout for an unresponsive member, and one is longer. */
 const LATE_MS = 300;
 const AWAY_MS = 1500;
 
@@ -54,7 +54,7 @@ async function asOwner<T>(member: Tessera, act: (client: iam.IAMClient) => Promi
   return await act(client).finally(() => client.destroy());
 }
 
-/** Gives the user one policy, in place of the one before. */
+/** Replaces the user's policy. */
 async function allow(
   member: Tessera,
   Action: string,
@@ -66,7 +66,7 @@ async function allow(
   await asOwner(member, (client) => client.send(new iam.PutUserPolicyCommand(policy)));
 }
 
-/** What a write to a table and a query of it come to: 'done', or the name of the error. */
+/** The outcomes of a write to a table and a query of it: 'done', or the name of the error. */
 async function attempts(
   { url: endpoint }: Tessera,
   credentials: Keys,
@@ -116,7 +116,7 @@ describe('users', () => {
     ann = await createUser(cluster.member('a'), 'ann');
   });
 
-  test('a key, a policy and a tag count for the next request at every member', async () => {
+  test('a key, a policy and a tag apply to the next request on every member', async () => {
     expect(await everywhere(ann)).toEqual(thrice(REFUSED, REFUSED));
     const Condition = { StringEquals: { 'aws:ResourceTag/team': 'red' } };
     for (const member of members()) {
@@ -133,7 +133,7 @@ describe('users', () => {
     }
   });
 
-  test('a change is done when a member knows it that hears late', async () => {
+  test('a change completes only once a lagging member has applied it', async () => {
     const [a, b] = members() as [Tessera, Tessera];
     await allow(a, 'timestream:*');
     expect(await attempts(b, ann)).toEqual(['done', 'done']);
@@ -144,7 +144,7 @@ describe('users', () => {
     await healed;
   });
 
-  test('a new table may be used by its tags where it is not known yet', async () => {
+  test('tags authorize a new table on a member that has not seen it yet', async () => {
     const [a, b] = members() as [Tessera, Tessera];
     await allow(a, 'timestream:*', {
       Condition: { StringEquals: { 'aws:ResourceTag/team': 'new' } },
@@ -158,7 +158,7 @@ describe('users', () => {
     await healed;
   });
 
-  test('a member that was cut off finds out what has changed before it lets anybody in', async () => {
+  test('a partitioned member catches up on changes before it authorizes requests', async () => {
     const [a, b] = members() as [Tessera, Tessera];
     await allow(a, 'timestream:*');
     expect(await attempts(b, ann)).toEqual(['done', 'done']);
@@ -169,7 +169,7 @@ describe('users', () => {
     expect(await attempts(b, ann)).toEqual([REFUSED, REFUSED]);
   });
 
-  test('a page of a result that is no longer allowed is refused, and logged once', async () => {
+  test('a result page that is no longer authorized is denied, and logged once', async () => {
     const [a, b] = members() as [Tessera, Tessera];
     const bob = await createUser(a, 'bob');
     await allow(a, 'timestream:*', { UserName: 'bob' });
@@ -192,7 +192,7 @@ describe('users', () => {
     await expect.poll(lines).toEqual([0, 1]);
   });
 
-  test('a deleted user is unknown at once, also to a member that starts again', async () => {
+  test('a deleted user is rejected immediately, even by a restarted member', async () => {
     const [a, , c] = members() as [Tessera, Tessera, Tessera];
     await allow(a, 'timestream:*');
     expect(await attempts(c, ann)).toEqual(['done', 'done']);
@@ -202,7 +202,7 @@ describe('users', () => {
     expect(await everywhere(ann)).toEqual(thrice(UNKNOWN, UNKNOWN));
   });
 
-  test('a member that a gateway asks knows who has sent a wrong signature', async () => {
+  test('a member behind a gateway knows which client sent an invalid signature', async () => {
     const { url, accessKeyId } = await cluster.startGateway();
     const forger = { url, accessKeyId, secretAccessKey: 'a wrong one' };
     const body = Buffer.from('{}');

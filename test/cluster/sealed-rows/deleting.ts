@@ -1,4 +1,7 @@
-/** DELETE at one member takes rows of tiles that others own, and all members show it at once. */
+/**
+ * A DELETE on one member removes rows from tiles that others own, and all members reflect it
+ * immediately.
+ */
 import { randomBytes } from 'node:crypto';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { CLUSTER_ZONES } from '../../support/cluster.ts';
@@ -45,7 +48,7 @@ describe('DELETE in a cluster', () => {
     }
   });
 
-  it('leaves all other rows, whatever becomes of their tiles', async () => {
+  it('keeps all other rows, whatever happens to their tiles', async () => {
     await advance('1d');
     const sql = 'SELECT host, count(*) FROM life.wrong GROUP BY host ORDER BY host';
     for (const zone of CLUSTER_ZONES) {
@@ -55,7 +58,7 @@ describe('DELETE in a cluster', () => {
   });
 
   it('leaves no trace of rows that are deleted permanently', async () => {
-    // Compression leaves texts as they are in which nothing repeats itself.
+    // Compression leaves strings without repetition unchanged.
     const secret = randomBytes(40).toString('base64url');
     const write = async () => {
       const now = await life.now();

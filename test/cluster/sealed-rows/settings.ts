@@ -3,9 +3,9 @@ import type { Zone } from '../../support/nats-servers.ts';
 
 /** The rows of each test fill several tiles of this size. */
 export const TILE_ROWS = 500;
-/** The member of this zone does not divide queries. */
+/** The member in this zone does not distribute queries. */
 export const ALONE = 'c';
-/** The member of this zone has no room for the groups that others send. */
+/** The member in this zone has no memory for the groups that others send. */
 export const NARROW = 'b';
 
 export const ARGS = ['--clock', 'manual', '--tile-rows', String(TILE_ROWS)];

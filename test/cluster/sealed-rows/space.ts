@@ -1,6 +1,6 @@
 /**
- * In a cluster with several shards, tiles that take many rows a second are cut in space as well, so
- * that several members share the load of a table.
+ * In a cluster with several shards, tiles with a high write rate are also cut in space, so that
+ * several members share the load of a table.
  */
 import { WriteRecordsCommand } from '@aws-sdk/client-timestream-write';
 import { beforeAll, describe, expect, it } from 'vitest';
@@ -17,7 +17,7 @@ const HOUR = 3_600_000;
 /** Number of rows in one request. */
 const MOMENT_ROWS = 100;
 
-describe('a tile that takes many rows a second', () => {
+describe('a tile with a high write rate', () => {
   let life: Life;
   beforeAll(async () => {
     const member = cluster.member('a');
@@ -31,7 +31,7 @@ describe('a tile that takes many rows a second', () => {
       Promise.all(members.map(({ url }) => metric(url, 'tessera_memory_rows_written_total')));
     const startMs = (await life.now()) - HOUR;
     let moments = 0;
-    /** Writes rows of one time, each of a series of its own. */
+    /** Writes rows with the same timestamp, each in its own series. */
     const writeMoment = async (member: Tessera) => {
       const moment = moments++;
       const Records = Array.from({ length: MOMENT_ROWS }, (_, at) => ({
@@ -45,7 +45,7 @@ describe('a tile that takes many rows a second', () => {
         new WriteRecordsCommand({ DatabaseName: 'life', TableName: 'wide', Records }),
       );
     };
-    /** The number of rows of the next moment that each owner will take. */
+    /** The number of rows with the next timestamp that each owner will receive. */
     const sharesOfNext = async () => {
       const before = await taken();
       await writeMoment(members[0]!);
@@ -80,10 +80,10 @@ describe('a tile that takes many rows a second', () => {
     }
   });
 
-  it('writers and queries go on while tiles are cut and split', async () => {
+  it('writes and queries continue while tiles are cut and split', async () => {
     const { rows, tiles, tilesOfOneMeasure } = await writeWhileCut(life);
     expect(tiles).toBeGreaterThan(rows / TILE_ROWS / 4);
-    // Tiles that are left out for a measure name lie beside the others in space.
+    // Tiles that are pruned by measure name are adjacent to the others in space.
     expect(tilesOfOneMeasure).toBeLessThan(tiles);
   });
 
@@ -102,7 +102,7 @@ describe('a tile that takes many rows a second', () => {
       const of = (ms: number) => hosts.map((host) => point(host, now + ms, 1));
       const full = TILE_ROWS / hosts.length;
       await life.write(table, Array.from({ length: full }, (_, ms) => of(ms)).flat());
-      await life.advance('1s'); // full, and fast: cut, and what is above is cut in space
+      await life.advance('1s'); // A full tile with a high write rate is cut in time, and the upper tile is cut in space.
       await life.write(table, of(full));
       const above = `SELECT count(*) FROM life.${table} WHERE time >= from_milliseconds(${now + full})`;
       const tiles = async (sql: string) => {

@@ -1,6 +1,6 @@
 /**
- * Queries over sealed rows are divided among the processes of a cluster. Their answers are those of
- * a member that works alone, even while workers are lost.
+ * Queries over sealed rows are distributed across the processes of a cluster. Their results match
+ * those of local execution on one member, even while workers are lost.
  */
 import { QueryCommand, type TimestreamQueryClient } from '@aws-sdk/client-timestream-query';
 import {
@@ -81,7 +81,7 @@ function rounded(rows: Awaited<ReturnType<typeof cellsOf>>) {
 }
 
 describe('a query over sealed rows', () => {
-  it('gives the answers of a member that does it alone', async () => {
+  it('returns the same results as local execution', async () => {
     await writeRows();
     await sealAll();
     for (const { query } of CLUSTER_ZONES.map((zone) => cluster.member(zone))) {
@@ -111,7 +111,7 @@ describe('a query over sealed rows', () => {
     );
   });
 
-  it('tells the same of what is read, whoever reads it', async () => {
+  it('reports the same scan statistics, whichever process reads the rows', async () => {
     const input = {
       QueryString: "SELECT host, count(*) FROM fleet.cars WHERE measure_name = 'm1' GROUP BY host",
       QueryInsights: { Mode: 'ENABLED_WITH_RATE_CONTROL' },
@@ -129,7 +129,7 @@ describe('a query over sealed rows', () => {
     expect(plan).toMatch(/divided into/);
   });
 
-  it('refuses what cannot be answered in the same words', async () => {
+  it('fails with the same error messages as local execution', async () => {
     const sql = 'SELECT host, sum(b) FROM fleet.cars GROUP BY host';
     const failureOf = (zone: 'a' | 'c') =>
       cellsOf(cluster.member(zone).query, sql).catch(
@@ -139,7 +139,7 @@ describe('a query over sealed rows', () => {
     expect(await failureOf('a')).toBe(await failureOf(ALONE));
   });
 
-  it('stops its fragments when the client hangs up', async () => {
+  it('cancels its fragments when the client disconnects', async () => {
     const client = cluster.member('a').query;
     const stopped = async () => {
       const name = 'tessera_fragments_run_total{outcome="cancelled"}';
@@ -147,7 +147,7 @@ describe('a query over sealed rows', () => {
       return counts.reduce((sum, count) => sum + count, 0);
     };
     const before = await stopped();
-    // Clients have to hang up while fragments run, so they wait for another time in each round.
+    // Clients must disconnect while fragments run, so the delay differs in each round.
     let round = 0;
     const hangUp = async () => {
       const abortSignal = AbortSignal.timeout(10 * 2 ** (round++ % 6));
@@ -160,7 +160,7 @@ describe('a query over sealed rows', () => {
     await expect.poll(hangUp, { timeout: 60_000 }).toBeGreaterThan(before);
   });
 
-  it('no query fails when workers are killed or stand still', async () => {
+  it('no query fails when workers are killed or paused', async () => {
     const client = cluster.member('a').query;
     const [first, second] = cluster.workers;
     const sql = QUERIES[1]!;
@@ -195,7 +195,7 @@ describe('a query over sealed rows', () => {
   });
 });
 
-/** A query with a ClientToken would go on for a minute, as its client may come back for it. */
+/** A query with a ClientToken would keep running for a minute, as its client may retry. */
 function withoutToken(QueryString: string): QueryCommand {
   const command = new QueryCommand({ QueryString });
   command.middlewareStack.add(

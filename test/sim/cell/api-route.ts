@@ -1,4 +1,7 @@
-/** The door of a member for clients: what ApiServer does with a request, but for its signature. */
+/**
+ * The client endpoint of a member. It handles a request as ApiServer does, but skips the signature
+ * check.
+ */
 
 import type { MemberHandlers } from '../../../src/api/api.ts';
 import type { Answer, RequestContext } from '../../../src/api/timestream/operation.ts';

@@ -1,7 +1,7 @@
 /**
- * Has this thread do what Node.js leaves to others: files and compression. What other threads do
- * has no moment in simulated time, and ends in any order. To be imported before anything that uses
- * them.
+ * Runs file I/O and compression synchronously instead of on the Node.js thread pool. Work on other
+ * threads happens outside simulated time and finishes in any order. Import this module before
+ * anything that uses them.
  *
  * Files are on the real disk, where the engine reads them. They are not synced.
  */
@@ -30,15 +30,15 @@ const disk: Disk = {
   link: async (from, to) => fs.linkSync(from, to),
   remove: async (path) => fs.unlinkSync(path),
   makeDirectory: async (path) => void fs.mkdirSync(path, { recursive: true }),
-  list: async (folder) =>
+  list: async (directory) =>
     fs
-      .readdirSync(folder, { withFileTypes: true })
+      .readdirSync(directory, { withFileTypes: true })
       .map(
         (entry) => ({ name: entry.name, kind: entry.isDirectory() ? 'folder' : 'file' }) as const,
       )
       .sort((a, b) => (a.name < b.name ? -1 : 1)),
   syncDirectory: async () => {},
-  directoryId: async (folder) => folder,
+  directoryId: async (directory) => directory,
 };
 
 Object.assign(nodeDisk, disk);

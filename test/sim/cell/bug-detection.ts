@@ -9,7 +9,7 @@ import { type BugName, INJECTED_BUGS } from './injected-bugs.ts';
 
 interface Detection extends Pick<CellRunOptions, 'steps' | 'faults' | 'mutates'> {
   readonly violation: RegExp;
-  /** The first seed to try, so that the test does not pay for those that show nothing. */
+  /** The first seed to try, which skips seeds that do not trigger the bug. */
   readonly seed?: number;
 }
 

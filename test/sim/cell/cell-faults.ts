@@ -1,4 +1,4 @@
-/** What a simulated cell has to live with. Each thing happens at random, and may last for a while. */
+/** Fault injection for a simulated cell. Each fault happens at random, and may last for a while. */
 import { readdirSync, rmSync, statSync, truncateSync } from 'node:fs';
 import { NATS_SILENCE_MS_MAX } from '../../../src/base/limits/substrate.ts';
 import type { Random } from '../../../src/host/random.ts';
@@ -6,7 +6,7 @@ import { nameOf, type SimCell, ZONES, type Zone } from './sim-cell.ts';
 
 /** Members whose clocks differ by more get no requests. */
 const DRIFT_MS_MAX = 25_000;
-/** A clock that is more than a quarter of an hour behind has recent rows refused. */
+/** A member whose clock is more than 15 minutes behind rejects recent rows. */
 export const JUMP_MINUTES_MAX = 12;
 const HOUR_MS = 3_600_000;
 const PAUSE_MS_MAX = 12_000;
@@ -19,13 +19,13 @@ const OUTAGE_EXCESS_MS_MAX = 10_000;
 const OUTAGE_TRIGGERS = ['tile-sealed', 'rows-changed', ''];
 
 type Happening = readonly [weight: number, name: string, happen: () => string | undefined];
-/** These happen in every life. */
+/** These happen in every run. */
 const HARMLESS = ['nothing', 'all connections are there'];
 /** Faults that a run asks for by name are frequent in it, even if they are rare otherwise. */
 const CHOSEN_WEIGHT_MIN = 12;
 
 export class CellFaults {
-  /** How often each kind of thing has happened. */
+  /** How often each kind of fault has happened. */
   readonly happened: Record<string, number> = {};
   readonly #cell: SimCell;
   readonly #random: Random;
@@ -74,7 +74,7 @@ export class CellFaults {
       .map(([weight, name, happen]) => [Math.max(weight, weightMin), name, happen]);
   }
 
-  /** Lets one of the things happen, or nothing. Returns a sentence about it. */
+  /** Injects one random fault, or none, and returns its description. */
   happen(): string {
     const total = this.#happenings.reduce((sum, [weight]) => sum + weight, 0);
     let at = this.#random.integer(total);
@@ -87,7 +87,7 @@ export class CellFaults {
     return told ?? name;
   }
 
-  /** Ends all that lasts. Members that were killed are started by SimCell.settle(). */
+  /** Ends all ongoing faults. SimCell.settle() restarts killed members. */
   end(): void {
     const { ground, machines } = this.#cell;
     ground.network.heal();
@@ -120,7 +120,7 @@ export class CellFaults {
     return `${nameOf(zone)} does nothing for ${forMs} ms`;
   }
 
-  /** Ends a member, if the others run, and starts it again some seconds later. */
+  /** Kills a member if the others are running, and restarts it a few seconds later. */
   #kill(zone = this.#anyZone): string {
     const cell = this.#cell;
     if (cell.members.length < ZONES.length) return 'nothing, as a member is away';
@@ -173,7 +173,10 @@ export class CellFaults {
     return `the clock of zone ${zone} is ${aheadMs} ms ahead, and runs ${haste * 1000} ‰ too fast`;
   }
 
-  /** One clock is minutes off for a while. Of two wrong ones, nobody could tell which is right. */
+  /**
+   * Skews one clock by minutes for a while. With two skewed clocks, the correct one could not be
+   * identified.
+   */
   #jump(): string {
     const { machines, ground } = this.#cell;
     if (ZONES.some((zone) => this.#cell.hasWrongClock(zone))) return 'nothing, as a clock is wrong';
@@ -192,12 +195,12 @@ export class CellFaults {
     return `${network.older ?? 'no member'} is taken for one of an older version`;
   }
 
-  /** The disk of a member has only copies, of which any may be torn or lost. */
+  /** A member's disk holds only copies, any of which may be torn or lost. */
   #cutPower(): string | undefined {
     const zone = this.#anyZone;
     const told = this.#kill(zone);
     if (this.#cell.processOf(zone).isAlive) return told;
-    const damaged = tearFiles(`${this.#cell.ground.folder}/${nameOf(zone)}`, this.#random);
+    const damaged = tearFiles(`${this.#cell.ground.directory}/${nameOf(zone)}`, this.#random);
     return `${told}, with ${damaged} files torn or lost`;
   }
 
@@ -277,10 +280,12 @@ export class CellFaults {
   }
 }
 
-/** Returns how many files are not what they were. */
-function tearFiles(folder: string, random: Random): number {
-  const names = readdirSync(folder, { recursive: true, encoding: 'utf8' }).sort();
-  const files = names.map((name) => `${folder}/${name}`).filter((path) => statSync(path).isFile());
+/** Returns the number of damaged files. */
+function tearFiles(directory: string, random: Random): number {
+  const names = readdirSync(directory, { recursive: true, encoding: 'utf8' }).sort();
+  const files = names
+    .map((name) => `${directory}/${name}`)
+    .filter((path) => statSync(path).isFile());
   const damaged = files.filter(() => random.integer(3) === 0);
   for (const path of damaged) {
     if (random.integer(3) === 0) rmSync(path);

@@ -35,7 +35,7 @@ const FORBIDDEN_ERRORS =
 export interface CellReport {
   /** How often each kind of fault was chosen. */
   readonly happened: Record<string, number>;
-  /** Time with its events, and hours in which nothing happened. */
+  /** Simulated time, including the idle hours that were skipped. */
   readonly simulatedMs: number;
   readonly leaptMs: number;
   readonly rowsCompared: number;
@@ -59,7 +59,7 @@ export interface CellRunOptions {
   readonly tell?: (line: string) => void;
 }
 
-/** Rejects with the violations that were found first. */
+/** Rejects with the first violations found. */
 export async function runCell(options: CellRunOptions): Promise<CellReport> {
   let run: CellRun | undefined;
   const ground = await newGround({

@@ -9,7 +9,7 @@ import { runCell } from './cell-run.ts';
 
 const steps = Number(process.env['TESSERA_SIM_STEPS'] ?? 40);
 
-test(`a cell keeps its promises (seed ${testSeed}, ${steps} steps)`, {
+test(`a cell upholds its invariants (seed ${testSeed}, ${steps} steps)`, {
   timeout: 600_000,
 }, async () => {
   const lines: string[] = [];
@@ -31,11 +31,11 @@ test(`a cell keeps its promises (seed ${testSeed}, ${steps} steps)`, {
   expect(report.restoredRows).toBeGreaterThan(0);
 });
 
-test('a seed has the same trace each time', { timeout: 600_000 }, async () => {
+test('a seed produces the same trace each time', { timeout: 600_000 }, async () => {
   const trace = async (): Promise<readonly string[]> => {
     const lines: string[] = [];
     await runCell({ seed: testSeed, steps: 15, tell: (line) => lines.push(line) });
-    // Ids that nobody may guess do not follow from the seed.
+    // Ids that must be unguessable are not derived from the seed.
     return lines.map((line) =>
       line.replace(/[A-Z0-9]{50,}|[0-9a-fA-F]{12,}|\/tessera-[\w-]+/g, 'id'),
     );

@@ -27,7 +27,7 @@ export class ColumnEditor {
     this.#names = [this.#newName()];
   }
 
-  /** Does something, unless the client is still busy. */
+  /** Performs a random action, unless the client is still busy. */
   act(): Promise<void> {
     if (this.#working !== undefined) return Promise.resolve();
     const choice = this.#exists ? this.#table.sdk.random.integer(5) : 0;

@@ -1,9 +1,9 @@
 /**
- * A table of a simulated cell that is deleted and created anew again and again. Rows of an earlier
- * table with its name never appear in a later one.
+ * A table of a simulated cell that is repeatedly deleted and re-created. Rows of an earlier table
+ * with the same name must never appear in a later one.
  *
- * A request to create or delete it that may have been sent twice could still be carried out later.
- * Then the table gets another name.
+ * A create or delete request that may have been duplicated could still take effect later. In that
+ * case the table gets a new name.
  */
 import type { Called, SimSdk } from './sim-sdk.ts';
 
@@ -20,7 +20,7 @@ export class DroppedTable {
   #name = 'brief';
   #isNameFree = true;
   #rows = 0;
-  /** For each life the rows that may come later, or twice. */
+  /** For each incarnation of the table, the rows that may arrive late or twice. */
   readonly #doubtful = new Map<number, number>();
   #working: Promise<void> = Promise.resolve();
 
@@ -50,7 +50,7 @@ export class DroppedTable {
     this.#isNameFree &&= isClean;
   }
 
-  /** Does something, once all that it did before has ended. */
+  /** Performs an action once the previous one has finished. */
   act(): Promise<void> {
     const chosen = this.#sdk.random.integer(5);
     const work = async (): Promise<void> => {

@@ -30,7 +30,7 @@ export interface InjectedBug {
   readonly description: string;
   /** The NATS servers accept WAL entries from a previous owner. */
   readonly isUnfenced?: true;
-  /** Logs are trimmed without regard to the backup, whose lag would otherwise hide the bug. */
+  /** WALs are truncated regardless of the backup, whose lag would otherwise hide the bug. */
   readonly trimsWithoutBackup?: true;
   wrapLogs?(logs: FollowedLogs): FollowedLogs;
   wrapMetadataLog?(log: GuardedLog): GuardedLog;

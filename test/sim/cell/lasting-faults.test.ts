@@ -1,4 +1,4 @@
-/** Faults that do not end by themselves, so that a random run cannot have them. */
+/** Permanent faults, which a random run cannot inject because they never heal. */
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { seededRandom } from '../../support/seeded-random.ts';
 import { SimCell, ZONES } from './sim-cell.ts';
@@ -7,7 +7,7 @@ import { SimSdk } from './sim-sdk.ts';
 import { TableClients } from './table-clients.ts';
 
 const SHARDS = [0, 1, 2, 3];
-/** Queries are refused after twelve seconds. */
+/** Queries are rejected after twelve seconds. */
 const ANSWER_MS_MAX = 20_000;
 const HOUR_MS = 3_600_000;
 const LONG = { timeout: 120_000 };
@@ -53,7 +53,7 @@ async function startAllAgain(): Promise<void> {
   await aWhile();
 }
 
-test('members neither answer nor begin anew without the logs of rows', LONG, async () => {
+test('members neither serve nor reinitialize when the WALs are lost', LONG, async () => {
   for (const shard of SHARDS) ground.nats.vanish(`shard-${shard}`, ground.time.nowMs);
   await aWhile();
   expect(await statusOfQuery()).toBe(503);
@@ -62,12 +62,12 @@ test('members neither answer nor begin anew without the logs of rows', LONG, asy
   expect(cell.members).toEqual([]);
 });
 
-test('members neither go on nor begin anew without the log of the metadata', LONG, async () => {
+test('members neither continue nor reinitialize when the metadata log is lost', LONG, async () => {
   ground.time.leaptMs += 30 * HOUR_MS;
   await aWhile();
   ground.nats.vanish('metadata', ground.time.nowMs);
   await aWhile();
-  // A server ends when it says this.
+  // A server exits when it logs this.
   expect(told.filter((line) => line.startsWith('the metadata cannot be followed'))).toHaveLength(3);
   await startAllAgain();
   expect(cell.members).toEqual([]);

@@ -77,7 +77,7 @@ export class RestoredTable {
 
   async #restore(name: string): Promise<void> {
     const { table, state } = this.#source!;
-    const { backup, folder: stagingDir } = this.#ground;
+    const { backup, directory: stagingDir } = this.#ground;
     this.#sdk.tell(`client: restores ${table.name} as ${name}`);
     const uploaded = await uploadTable({
       table,

@@ -1,15 +1,15 @@
 /**
- * A scheduled query of a simulated cell, and what its runs leave: one row for each time of the
- * schedule, and one message to its topic.
+ * Checks a scheduled query of a simulated cell. Each scheduled time must produce one row and one
+ * message to its topic.
  */
 import type { Notification } from '../../../src/substrate/notifications/api.ts';
 import type { SimSdk } from './sim-sdk.ts';
 
 const EVERY_MS = 60 * 60_000;
 const TABLE = { DatabaseName: 'sim', TableName: 'runs' };
-/** What the clocks of members may be behind. */
+/** The maximum lag of a member's clock. */
 const CLOCKS_DIFFER_MS = 60_000;
-/** Runs that were missed are made up for, one in a second. */
+/** Missed runs are caught up at one per second. */
 const LATE_S_MAX = 100;
 
 export class ScheduleWatcher {
@@ -63,7 +63,7 @@ export class ScheduleWatcher {
     this.#createdMs = this.#sdk.nowMs;
   }
 
-  /** Takes what a member tells users. */
+  /** Records a notification that a member sends to users. */
   hear(member: string, { type, body }: Notification): void {
     if (!type.startsWith('AUTO')) return;
     const run = JSON.parse(body).scheduledQueryRunSummary;
@@ -78,7 +78,7 @@ export class ScheduleWatcher {
     this.#told.set(atS, member);
   }
 
-  /** Waits for the runs that are due, and expects the rows of all. */
+  /** Waits for all due runs, and expects a row from each. */
   async check(): Promise<void> {
     const dueMs = this.#sdk.nowMs - CLOCKS_DIFFER_MS;
     const sql = 'SELECT to_milliseconds(time) FROM sim.runs ORDER BY time';

@@ -183,7 +183,7 @@ export class SeriesEditor {
     const resend = async (): Promise<void> => {
       await sdk.sleep(sdk.random.integer(RESEND_DELAY_MS_MAX));
       await this.#store(series, this.#someOf([...named.keys()]));
-      // This statement matches no row, but has the rows sealed that were just sent.
+      // This statement matches no row, but forces a seal of the rows that were just sent.
       await this.#table.execute(`DELETE FROM ${SHARED_TABLE} ${where} v < 0`);
     };
     const sql = `UNDELETE FROM ${SHARED_TABLE} ${where} time >= from_milliseconds(${sinceMs})`;

@@ -11,7 +11,7 @@ export const ZONES = ['a', 'b', 'c'] as const;
 export type Zone = (typeof ZONES)[number];
 /** The longest that a cell takes to serve again after the last fault. */
 export const RECOVERY_MS_MAX = 60_000;
-/** Whatever runs a server starts it again when it has ended. */
+/** The delay before a process supervisor restarts a server that has exited. */
 const START_AGAIN_MS = 1000;
 
 export class SimCell {
@@ -102,7 +102,7 @@ export class SimCell {
     this.#gateways.delete(zone);
   }
 
-  /** Starts what does not run, and waits until all members serve. */
+  /** Starts all stopped processes, and waits until all members serve. */
   async settle(): Promise<void> {
     for (const zone of ZONES) {
       if (!this.processOf(zone).isAlive) this.start(zone);

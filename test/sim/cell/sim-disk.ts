@@ -1,4 +1,4 @@
-/** The disk of a simulated member. While it is full, whatever is written is cut off in the middle. */
+/** The disk of a simulated member. While it is full, every write is truncated partway. */
 import { statSync, truncateSync } from 'node:fs';
 import type { Disk, DiskFile } from '../../../src/host/disk.ts';
 import { nodeDisk } from '../../../src/host/node-disk.ts';
@@ -9,7 +9,7 @@ interface Machine {
   readonly name: string;
 }
 
-/** To be called when these files have been written without a Disk. Throws if there was no room. */
+/** Call this after writing these files without a Disk. Throws if the disk is full. */
 export function checkRoom({ ground, name }: Machine, paths: readonly string[]): void {
   if (!ground.full.has(name)) return;
   for (const path of paths) truncateSync(path, Math.floor(statSync(path).size / 2));

@@ -1,6 +1,6 @@
 /**
- * A gateway of the simulated cell: the code of gateways between clients and the members' doors.
- * Only its connections are simulated.
+ * A gateway of the simulated cell. It runs the production gateway code between clients and member
+ * endpoints; only its connections are simulated.
  */
 import { EventEmitter } from 'node:events';
 import type { IncomingMessage, RequestOptions } from 'node:http';
@@ -34,7 +34,7 @@ export interface ApiAnswer {
 /** Where clients send their requests. */
 export interface ApiDoor {
   readonly name: string;
-  /** The promise may never settle when the process ends before. */
+  /** The promise may never settle if the process exits first. */
   ask(operation: string, body: Uint8Array, signal: AbortSignal): Promise<ApiAnswer>;
 }
 
@@ -80,7 +80,7 @@ export class SimGateway implements ApiDoor {
   }
 }
 
-/** The door of a member, for clients that know its address. */
+/** The endpoint of a member, for clients that connect directly. */
 export function doorOf(network: SimNetwork, name: string): ApiDoor {
   return {
     name,
@@ -112,7 +112,7 @@ interface SentTo {
   readonly options: RequestOptions;
 }
 
-/** What a gateway uses of a ClientRequest of Node.js. */
+/** The subset of Node.js's ClientRequest that a gateway uses. */
 class SentRequest extends EventEmitter {
   readonly reusedSocket = false;
   readonly writableFinished = true;
@@ -153,7 +153,7 @@ class SentRequest extends EventEmitter {
   }
 }
 
-/** `headers` has names and values in turn. */
+/** `headers` alternates names and values. */
 function pairs(headers: readonly string[]): Readonly<Record<string, string>> {
   const names = headers.filter((_, at) => at % 2 === 0);
   return Object.fromEntries(names.map((name, at) => [name.toLowerCase(), headers[2 * at + 1]!]));

@@ -1,6 +1,6 @@
 /**
- * What outlives the members of a simulated cell: time, network, NATS servers, object store, the
- * target of the backup, and the engine that all members use.
+ * The environment that outlives the members of a simulated cell: time, network, NATS servers,
+ * object store, backup target, and the engine that all members share.
  */
 import './at-once.ts';
 import { type Engine, openEngine } from '../../../src/engine/api.ts';
@@ -19,11 +19,11 @@ import { SimTime } from './sim-time.ts';
 
 const MB = 1024 * 1024;
 
-/** What members tell the outside. */
+/** Listeners for the output of members. */
 export interface CellEars {
-  /** Told of everything that members log, and of errors that nobody expects. */
+  /** Called with everything that members log, and with unexpected errors. */
   readonly log: (member: string, level: string, what: unknown, text?: string) => void;
-  /** Told what members tell users of their scheduled queries. */
+  /** Called with the notifications of scheduled queries. */
   readonly notify: (member: string, notification: Notification) => void;
 }
 
@@ -32,18 +32,18 @@ export interface CellGround extends CellEars {
   readonly network: SimNetwork;
   readonly nats: SimNats;
   readonly objects: Objects;
-  /** Where the backup is. */
+  /** The backup target. */
   readonly backup: Objects;
   readonly random: Random;
   readonly engine: Engine;
-  readonly folder: string;
+  readonly directory: string;
   /** The users' buckets, which all members share. */
   readonly buckets: Buckets;
   /** The zone of the leader of the metadata. */
   leaderZone: string;
-  /** One in so many requests to an object store is throttled, times out or is answered late; 0 for none. */
+  /** One in N object store requests is throttled, times out or responds late; 0 for none. */
   readonly storeFaults: { throttleOneIn: number; timeoutOneIn: number; lateOneIn: number };
-  /** The set names the members whose disks are full, and has `nats` if the servers' are. */
+  /** The members whose disks are full, plus `nats` if the NATS servers' disks are. */
   readonly full: Set<string>;
   /** The bug that is injected into all members. */
   readonly bug: InjectedBug | undefined;
@@ -55,25 +55,25 @@ export interface GroundOptions extends CellEars {
 }
 
 export async function newGround({ seed, bug, log, notify }: GroundOptions): Promise<CellGround> {
-  const folder = await newTemporaryDirectory();
+  const directory = await newTemporaryDirectory();
   const engine = await openEngine({
     memoryLimitBytes: 2048 * MB,
     threads: 1,
-    tempDirectory: `${folder}/spill`,
-    allowedDirectories: [folder],
+    tempDirectory: `${directory}/spill`,
+    allowedDirectories: [directory],
   });
   registerFunctions(engine);
   const time = new SimTime();
   const random = seededRandom(seed + 2);
-  await nodeDisk.makeDirectory(`${folder}/buckets`);
+  await nodeDisk.makeDirectory(`${directory}/buckets`);
   const buckets = await DirectoryBuckets.open({
     disk: nodeDisk,
     random,
     hasCapacity: () => true,
-    folder: `${folder}/buckets`,
+    directory: `${directory}/buckets`,
   });
   const injected = bug && INJECTED_BUGS[bug];
-  const shared = { engine, folder, bug: injected, time, random, buckets, log, notify };
+  const shared = { engine, directory, bug: injected, time, random, buckets, log, notify };
   return newCell(shared, new SimNetwork(time, seededRandom(seed + 1)));
 }
 
@@ -84,7 +84,8 @@ export function besides(ground: CellGround, seed: number): CellGround {
 }
 
 function newCell(
-  shared: CellEars & Pick<CellGround, 'engine' | 'folder' | 'bug' | 'buckets' | 'time' | 'random'>,
+  shared: CellEars &
+    Pick<CellGround, 'engine' | 'directory' | 'bug' | 'buckets' | 'time' | 'random'>,
   network: SimNetwork,
 ): CellGround {
   const isFenced = shared.bug?.isUnfenced !== true;
@@ -100,7 +101,7 @@ function newCell(
   };
 }
 
-export async function leaveGround({ engine, folder }: CellGround): Promise<void> {
+export async function leaveGround({ engine, directory }: CellGround): Promise<void> {
   await engine.close();
-  await removeDirectory(folder);
+  await removeDirectory(directory);
 }

@@ -70,7 +70,7 @@ export async function openMember(context: MemberContext): Promise<SimMember> {
 
 function configOf({ ground, name, zone }: MemberContext): Config {
   const flags = {
-    data: `${ground.folder}/${name}`,
+    data: `${ground.directory}/${name}`,
     auth: 'none',
     'account-id': ACCOUNT,
     nats: UNUSED_ADDRESS,

@@ -1,13 +1,13 @@
 /**
- * The logs of a simulated cell, as NATS servers keep them: each entry is durable once, in order,
- * and the last process that has opened a log is the only one that may append to it.
+ * The logs of a simulated cell, with the semantics of NATS servers: each entry is stored once, in
+ * order, and only the last process to open a log may append to it.
  *
- * Whatever a process sends takes time to arrive, and so does the answer. So an entry may be durable
- * whose owner has died, or hears only later that another one has taken over.
+ * Requests and responses both have latency. An entry may therefore be durable although its owner
+ * has died, or learns only later that another process has taken over.
  *
- * Requests have unknown outcomes, as with the real servers. One about the metadata times out after
- * 30 seconds, and an append to a WAL can fail. In both cases the request may have taken effect, may
- * take effect later, or may never do so.
+ * Requests can have unknown outcomes, as with real servers. A metadata request times out after 30
+ * seconds, and a WAL append can fail. In both cases the request may have taken effect, may take
+ * effect later, or may never do so.
  */
 import type { BackupWatermark } from '../../../src/backup/api.ts';
 import type { LogIndex } from '../../../src/base/brand.ts';
@@ -31,9 +31,9 @@ import type { CellGround } from './sim-ground.ts';
 import type { SimProcess } from './sim-process.ts';
 
 const METADATA = 'metadata';
-/** How often a request is sent again that no leader answers. */
+/** The retry interval for a request that no leader responds to. */
 const AGAIN_MS = 250;
-/** How often owners look whether their streams exist. */
+/** How often owners check that their streams exist. */
 const LOOK_MS = 5000;
 /** A request that its sender has given up can still arrive within this time after a reconnect. */
 const STRAGGLER_MS_MAX = 3000;
@@ -41,7 +41,7 @@ const STRAGGLER_MS_MAX = 3000;
 class Stream {
   /** When the stream vanished, by simulated time. */
   goneMs = Number.POSITIVE_INFINITY;
-  /** The stream has no leader until then, and nobody answers for it. */
+  /** Until this time the stream has no leader and does not respond. */
   awayUntilMs = 0;
   readonly #entries: Uint8Array[] = [];
   readonly #waiting = new Set<() => void>();
@@ -91,7 +91,7 @@ export interface RecordEvent {
 /** The servers, which outlive all members. */
 export class SimNats {
   readonly #streams = new Map<string, Stream>();
-  /** Whether a log refuses the entries of earlier owners. */
+  /** Whether a log rejects entries from previous owners. */
   readonly isFenced: boolean;
   /** Called with each metadata record when a member sends it, and again when it is stored. */
   onRecord: ((event: RecordEvent) => void) | undefined;
@@ -117,12 +117,12 @@ export class SimNats {
     for (const stream of this.#streams.values()) if (isElected()) stream.awayUntilMs = untilMs;
   }
 
-  /** Whether the stream exists, which owners make. Those who follow it may come before. */
+  /** Whether the stream exists. Owners create it, and followers may arrive earlier. */
   has(name: string): boolean {
     return (this.#streams.get(name)?.owner ?? 0) > 0;
   }
 
-  /** Deletes a stream with all that it has. */
+  /** Deletes a stream and all its entries. */
   vanish(name: string, atMs: number): void {
     this.stream(name).goneMs = atMs;
     if (name === METADATA) this.stream(name).wake();
@@ -139,7 +139,7 @@ export interface NatsClientOptions {
   readonly process: SimProcess;
   /** The name of the member, as the network knows it. */
   readonly name: string;
-  /** Says which entries are not to be trimmed yet. */
+  /** Determines which entries must not be truncated yet. */
   readonly watermark: Pick<BackupWatermark, 'retainedFrom'> | undefined;
 }
 
@@ -155,14 +155,14 @@ export class NatsClient implements FollowedLogs {
     return this.#options.ground.nats.isOwner(stream, owner);
   }
 
-  /** Members then send no rows, so that there is room left for the metadata. */
+  /** While full, members send no rows, which leaves space for the metadata. */
   get isFull(): boolean {
     return this.#options.ground.full.has('nats');
   }
 
   /**
-   * Does something at the servers, or at the leader of a stream. The promise never settles when the
-   * process has ended.
+   * Runs `work` on the servers, or on the leader of a stream. The promise never settles if the
+   * process has exited.
    */
   async ask<T>(work: () => T, stream?: Stream): Promise<T> {
     const { ground, name, process } = this.#options;
@@ -171,7 +171,7 @@ export class NatsClient implements FollowedLogs {
     await network.reach(name, 'nats');
     await network.work('nats');
     while ((stream?.awayUntilMs ?? 0) > time.nowMs) await time.sleep(AGAIN_MS);
-    // Nobody answers for a stream that has vanished, until its owner looks whether it exists.
+    // A deleted stream does not respond until its owner checks whether it exists.
     while ((stream?.goneMs ?? Number.POSITIVE_INFINITY) < time.nowMs) {
       await time.sleep(AGAIN_MS);
       if (time.nowMs > stream!.goneMs + LOOK_MS) return await process.hear(Promise.reject(gone()));
@@ -221,7 +221,7 @@ export class NatsClient implements FollowedLogs {
     ground.nats.onRecord({ member, kind, stage });
   }
 
-  /** Lets entries go that the backup does not need either. */
+  /** Truncates the entries that the backup does not need either. */
   trim(name: string, stream: Stream, upTo: number): void {
     const keptFrom = this.#options.watermark?.retainedFrom(name) ?? Number.POSITIVE_INFINITY;
     stream.trim(Math.min(upTo, keptFrom));
@@ -380,7 +380,7 @@ class OwnedLog implements SharedLog {
     });
   }
 
-  /** Sends all entries that wait, together, until there are none. */
+  /** Sends pending entries in batches until none are left. */
   async #send(): Promise<void> {
     while (this.#pending.length > 0) {
       const group = this.#pending.splice(0);
@@ -391,7 +391,7 @@ class OwnedLog implements SharedLog {
       };
       const send = () => (this.#client.failsAppend(store) ? failed() : store());
       const refusal = await this.#client.ask(send, this.#stream).catch((error: Error) => error);
-      // Another owner may have come while the answer was on its way.
+      // Another owner may have taken over while the response was in flight.
       this.#refusal = refusal ?? (this.#isOurs ? undefined : stale());
       if (this.#refusal !== undefined) {
         for (const { reject } of [...group, ...this.#pending.splice(0)]) reject(this.#refusal);
@@ -402,7 +402,7 @@ class OwnedLog implements SharedLog {
         this.#durable += 1;
       }
     }
-    // In the same turn, so that no entry is left behind that comes after the last look.
+    // Cleared in the same turn, so that no entry queued after the last check is left behind.
     this.#sending = undefined;
   }
 
@@ -445,7 +445,7 @@ class Follower implements LogFollower {
     for (let next: number = from; this.#isOpen; ) {
       await Promise.race([this.#stream.grown(next), this.#closed]);
       if (!this.#isOpen) return;
-      // Followers of the metadata look whether their stream exists.
+      // Metadata followers check whether their stream exists.
       if (this.#stream.end === next) await this.#client.ask(() => {}, this.#stream);
       const found = await this.#client.ask(() => between(this.#stream, next, this.#stream.end));
       for (const entry of found) {

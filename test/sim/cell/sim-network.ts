@@ -1,7 +1,7 @@
 /**
- * The network of a simulated cell. A message takes some milliseconds, and any two places can be cut
- * off from each other: members by their names, the NATS servers as `nats`, the object store as
- * `store`.
+ * The network of a simulated cell. A message takes a few milliseconds, and any two nodes can be
+ * partitioned from each other. Members go by their names, the NATS servers by `nats`, and the
+ * object store by `store`.
  */
 
 import type { HttpPost } from '../../../src/host/http-post.ts';
@@ -17,9 +17,9 @@ import {
 import type { SimProcess } from './sim-process.ts';
 import type { SimTime } from './sim-time.ts';
 
-/** How often a connection that is cut is tried again. */
+/** The retry interval for a partitioned connection. */
 const RETRY_MS = 100;
-/** Most messages take a few milliseconds, and one in so many takes up to SLOW_MS. */
+/** Most messages take a few milliseconds; one in this many takes up to SLOW_MS. */
 const SLOW_ONE_IN = 50;
 const SLOW_MS = 200;
 /** Heartbeats that come late are overtaken by newer ones. */
@@ -47,14 +47,14 @@ export class SimNetwork {
   readonly #places = new Map<string, Place>();
   readonly #cuts = new Set<string>();
   readonly #severed = new Set<string>();
-  /** One in so many heartbeats is lost, and as many come twice, or late; 0 for none. */
+  /** One in this many heartbeats is lost, and as many are duplicated or late; 0 for none. */
   lostOneIn = 0;
   /**
-   * The heartbeats of this member lack what those of older versions lack. So others ask it for rows
-   * instead of groups, and do not learn how far its logs are.
+   * This member sends heartbeats as older versions do. Others therefore request rows from it
+   * instead of groups, and do not learn its log positions.
    */
   older: string | undefined;
-  /** The longest that a place takes for a request, as when its disk is slow. */
+  /** The maximum processing time of a request by node, as with a slow disk. */
   readonly #slowMs = new Map<string, number>();
 
   constructor(time: SimTime, random: Random) {
@@ -72,7 +72,7 @@ export class SimNetwork {
     return () => this.#severed.delete(pair(one, other));
   }
 
-  /** All connections are there, and quick. */
+  /** Restores all connections and their normal latency. */
   heal(): void {
     this.#cuts.clear();
     this.#slowMs.clear();
@@ -86,19 +86,19 @@ export class SimNetwork {
     this.#slowMs.set(place, ms);
   }
 
-  /** Resolves when a place has done something, which takes no time unless it is slow. */
+  /** Resolves after a node's processing time, which is zero unless the node is slow. */
   async work(place: string): Promise<void> {
     const slowMs = this.#slowMs.get(place) ?? 0;
     if (slowMs > 0) await this.#time.sleep(this.#random.integer(slowMs));
   }
 
-  /** Resolves when a message has arrived. It is sent again for as long as the way is cut. */
+  /** Resolves when a message has arrived. It is resent for as long as the link is down. */
   async reach(from: string, to: string): Promise<void> {
     await this.#time.sleep(this.#delayMs());
     while (this.isCut(from, to)) await this.#time.sleep(RETRY_MS);
   }
 
-  /** A process that starts again takes the place of the one before. */
+  /** A restarted process replaces its predecessor. */
   join(name: string, process: SimProcess): SimPlace {
     const place: Place = { process, handlers: new Map(), watchers: new Map(), routes: [] };
     this.#places.set(name, place);
@@ -110,7 +110,7 @@ export class SimNetwork {
     return 1 + this.#random.integer(isSlow ? SLOW_MS : 4);
   }
 
-  /** Heartbeats go over the NATS servers to all places, and are not sent again. */
+  /** Heartbeats are broadcast through the NATS servers, and are not resent. */
   beat(from: string, sent: Heartbeat): void {
     if (this.isCut(from, 'nats')) return;
     const { partsFormat: _, applied: __, ...status } = sent.status;
@@ -168,7 +168,7 @@ export class SimNetwork {
     return place?.process.isAlive ? place.handlers.get(role) : undefined;
   }
 
-  /** Runs something in a process once it is awake. The promise never settles after its end. */
+  /** Runs `work` in a process once it is not paused. The promise never settles after it exits. */
   #inside<T>(name: string, work: () => Promise<T>): Promise<T> {
     const { process } = this.#places.get(name)!;
     return process.hear(
@@ -192,7 +192,7 @@ export class SimNetwork {
       onConnected?.();
       const { broken, forget } = this.#broken(to, from, place.process);
       const answer = this.#inside(to, async () => {
-        // Signatures are good for a quarter of an hour.
+        // Signatures are valid for 15 minutes.
         if (this.#time.leaptMs !== leaptMs) throw new Error(`ECONNRESET ${to}: hours have passed`);
         try {
           return await route.handle(body, { query, headers }, () => signal);
@@ -213,7 +213,7 @@ export class SimNetwork {
     return await Promise.race([answered(), given]);
   }
 
-  /** Connections to a process break when it ends, which its machine tells the other side. */
+  /** When a process exits, its machine resets the connections to it. */
   #broken(to: string, from: string, process: SimProcess) {
     let forget = (): void => {};
     const broken = new Promise<never>((_, reject) => {

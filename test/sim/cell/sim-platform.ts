@@ -76,8 +76,8 @@ function objectWriter(context: MemberContext, memory: MemoryStore): ObjectWriter
     async seal(order) {
       const result = await context.process.hear(time.during(() => sealer.seal(order)));
       await context.process.timers.sleep(context.ground.random.integer(SEAL_MS_MAX));
-      const drafts = result.written.map(({ draft }) => draft);
-      checkRoom(context, drafts);
+      const staging = result.written.map(({ staged }) => staged);
+      checkRoom(context, staging);
       return result;
     },
     async run(statement) {

@@ -1,27 +1,27 @@
 /**
- * Machines and processes in simulated time. A machine has a clock, which can be wrong, and outlives
- * its processes. A process can be killed, and pause for a while.
+ * Machines and processes in simulated time. A machine has a clock, which can be skewed, and
+ * outlives its processes. A process can be killed or paused.
  */
 import type { Clock } from '../../../src/host/clock.ts';
 import type { Timers } from '../../../src/host/timers.ts';
 import type { SimTime } from './sim-time.ts';
 
-/** What happens regularly does so at multiples of this, which leaves fewer moments to simulate. */
+/** Periodic timers fire at multiples of this, which leaves fewer instants to simulate. */
 const EVERY_MS = 10;
 
 export class SimMachine {
   readonly #time: SimTime;
-  /** What the clock was ahead of the true time at `#setMs`. */
+  /** The clock's offset from the true time at `#setMs`. */
   #aheadMs = 0;
   #setMs = 0;
-  /** How much faster than time the clock runs. */
+  /** The drift rate: how much faster the clock runs than true time. */
   #haste = 0;
 
   constructor(time: SimTime) {
     this.#time = time;
   }
 
-  /** What the clock is ahead of the true time, negative if it is behind. */
+  /** The clock's offset from the true time, negative if it is behind. */
   get aheadMs(): number {
     return this.#aheadMs + this.#haste * (this.#time.nowMs - this.#setMs);
   }
@@ -49,7 +49,7 @@ export class SimProcess {
     return this.#isAlive;
   }
 
-  /** None of its timers rings any more, and what it waits for never comes. */
+  /** After this its timers never fire, and the promises it awaits never settle. */
   kill(): void {
     this.#isAlive = false;
     for (const end of this.#ends) end();
@@ -62,12 +62,12 @@ export class SimProcess {
     return () => this.#ends.delete(callback);
   }
 
-  /** The process does nothing for a while, as when its machine has no time for it. */
+  /** Pauses the process, as if it were starved of CPU time. */
   pause(forMs: number): void {
     this.#awakeMs = this.#time.nowMs + forMs;
   }
 
-  /** Calls back when the process is awake; never after its end. */
+  /** Calls back once the process is not paused; never after it has exited. */
   wake(callback: () => void): void {
     if (!this.#isAlive) return;
     const leftMs = this.#awakeMs - this.#time.nowMs;
@@ -75,7 +75,7 @@ export class SimProcess {
     else callback();
   }
 
-  /** Settles as `work` does, once the process is awake; never after its end. */
+  /** Settles like `work`, once the process is not paused; never after it has exited. */
   hear<T>(work: Promise<T>): Promise<T> {
     return new Promise((resolve, reject) => {
       work.then(
@@ -117,13 +117,13 @@ export class SimProcess {
     sleep: (delayMs) => new Promise((resolve) => this.timers.after(delayMs, resolve)),
   };
 
-  /** The clock of the machine. Hours that pass in a moment do not count as elapsed. */
+  /** The machine's clock. Skipped hours do not count as elapsed. */
   readonly clock: Clock = {
     nowMs: () => this.#time.dayMs + this.#machine.aheadMs,
     elapsedMs: () => this.#time.nowMs,
   };
 
-  /** The clock of the machine, for which hours that pass in a moment count as elapsed. */
+  /** The machine's clock, with skipped hours counted as elapsed. */
   readonly longClock: Clock = {
     nowMs: () => this.clock.nowMs(),
     elapsedMs: () => this.#time.leaptMs + this.#time.nowMs,

@@ -28,12 +28,12 @@ export async function newestPoint({ backup: files }: CellGround) {
 
 /** Fills a new cell, whose members are started afterwards, with the newest restore point. */
 export async function restoreInto(ground: CellGround): Promise<RestoreSummary> {
-  const { time, objects, random, folder } = ground;
+  const { time, objects, random, directory } = ground;
   const source = await newestPoint(ground);
   const identity = forkedIdentity(source.candidate, source.point, random);
   const process = new SimProcess(time);
   const client = new NatsClient({ ground, process, name: 'restore', watermark: undefined });
-  const stagingDir = `${folder}/restore`;
+  const stagingDir = `${directory}/restore`;
   await nodeDisk.makeDirectory(stagingDir);
   const metadata = await client.openMetadata();
   const logs = new Map<string, Log>();

@@ -1,12 +1,12 @@
 /**
- * What clients of a simulated cell have of an SDK: each request goes to any gateway or member, and
- * again to another one when no answer comes in time or the answer says that it may be repeated.
+ * A minimal SDK for the clients of a simulated cell. Each request goes to a random gateway or
+ * member, and is retried on another after a timeout or a retryable error.
  */
 import type { Random } from '../../../src/host/random.ts';
 import type { ApiDoor } from './sim-gateway.ts';
 import type { SimTime } from './sim-time.ts';
 
-/** The time after which a client gives up a request and sends it again. */
+/** The timeout after which a client retries a request. */
 const PATIENCE_MS = 5000;
 /** A call that took longer may have been sent more than once, by a gateway or a member. */
 const CLEAN_MS_MAX = 400;
@@ -18,14 +18,14 @@ export const LOST_PAGE = /Run it again|Invalid pagination token|can no longer be
 export interface SimSdkOptions {
   readonly time: SimTime;
   readonly random: Random;
-  /** Chooses where a request goes, if anything runs. */
+  /** Chooses the endpoint for a request; undefined if no process is running. */
   readonly door: () => ApiDoor | undefined;
   readonly tell: (line: string) => void;
 }
 
 export interface Called {
   readonly answer: Readonly<Record<string, unknown>>;
-  /** Whether the request was certainly carried out once, and nothing of it is on its way. */
+  /** Whether the request certainly ran exactly once, with no duplicate still in flight. */
   readonly isClean: boolean;
 }
 
@@ -69,7 +69,7 @@ export class SimSdk {
     return this.#options.time.dayMs;
   }
 
-  /** Hours that have passed in a moment. */
+  /** The total time skipped by jumps of several hours. */
   get leaptMs(): number {
     return this.#options.time.leaptMs;
   }
@@ -82,7 +82,7 @@ export class SimSdk {
     this.#options.tell(line);
   }
 
-  /** Sends a request until it is answered, however long faults last. Throws SimError. */
+  /** Retries a request until it gets a response, however long faults last. Throws SimError. */
   async call(name: string, request: object, mayRetry = () => true): Promise<Called> {
     const { time, random, tell } = this.#options;
     const startMs = time.nowMs;
@@ -92,9 +92,9 @@ export class SimSdk {
         return { answer, isClean: tries === 1 && time.nowMs - startMs < CLEAN_MS_MAX };
       } catch (error) {
         const { message } = error as Error;
-        // A repeated request may find what the first one has made.
+        // A retry may find the resource that the first attempt created.
         if (tries > 1 && /already exists/.test(message)) return { answer: {}, isClean: false };
-        // A page that has failed inside fails each time, so an SDK soon gives up.
+        // A page that failed with an internal error fails every time, so an SDK soon gives up.
         const isLast = tries >= TRIES_MAX && 'NextToken' in request;
         if (isLast && /InternalServer/.test(message)) throw new Error(`${message} Run it again.`);
         if (!RETRIED.test(message) || LOST_PAGE.test(message)) throw error;

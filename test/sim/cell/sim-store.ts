@@ -20,7 +20,7 @@ export interface StoreClientOptions {
   readonly name: string;
 }
 
-/** Clients of S3 repeat a request so often before they give up. */
+/** The number of attempts that S3 clients make before they give up. */
 const TRIES_MAX = 3;
 /** Timeouts, late responses and requests that take effect late all take up to this long. */
 const DELAY_MS_MAX = 6000;

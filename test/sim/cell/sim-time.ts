@@ -1,16 +1,16 @@
 /**
- * Simulated time. It passes only when nothing is left to do at the present moment:
+ * Simulated time. It advances only when no work is left at the current instant:
  *
- *   a timer rings ─► callbacks and promises run ─► the engine does its work ─► the next timer
+ *   a timer fires ─► callbacks and promises run ─► the engine does its work ─► the next timer
  *
- * So a run depends on its seed alone, and an idle hour takes as long as its timers do.
+ * A run therefore depends only on its seed, and an idle hour costs only the work of its timers.
  */
 import { nextTurn } from '../../../src/host/timers.ts';
 import { START_MS } from '../../support/new-catalog.ts';
 
 interface Alarm {
   readonly atMs: number;
-  /** Alarms of the same moment ring in the order in which they were set. */
+  /** Timers with the same deadline fire in the order in which they were set. */
   readonly order: number;
   ring: (() => void) | undefined;
 }
@@ -18,11 +18,11 @@ interface Alarm {
 export class SimTime {
   #nowMs = 0;
   #order = 0;
-  /** A heap whose first alarm rings next. */
+  /** A min-heap of timers by deadline. */
   readonly #alarms: Alarm[] = [];
-  /** What the engine has to do. */
+  /** Work queued for the engine. */
   readonly #work: (() => Promise<void>)[] = [];
-  /** Hours that have passed in a moment, in which nothing happened. */
+  /** The total idle time that was skipped. */
   leaptMs = 0;
 
   /** The time that was simulated. */
@@ -49,14 +49,14 @@ export class SimTime {
   }
 
   /**
-   * Has the engine do this, when all else is at rest, and lets no time pass meanwhile. It does one
-   * thing after the other, as its threads would end them in any order.
+   * Runs engine work once everything else is idle, with time stopped. Work runs serially, because
+   * the engine's threads would finish it in any order.
    */
   during<T>(work: () => Promise<T>): Promise<T> {
     return new Promise((resolve, reject) => this.#work.push(() => work().then(resolve, reject)));
   }
 
-  /** Lets time pass until the work has ended, and returns what it does. */
+  /** Advances time until `work` settles, and returns its result. */
   async until<T>(work: Promise<T>, limitMs: number): Promise<T> {
     let isOver = false;
     const end = (): void => {
@@ -73,7 +73,7 @@ export class SimTime {
     return await work;
   }
 
-  /** Rings all alarms of the next moment. Returns false if nobody waits for them any more. */
+  /** Fires all timers of the next instant. Returns false if they were all cancelled. */
   #ringUntil(nextMs: number): boolean {
     let hasRung = false;
     while ((this.#alarms[0]?.atMs ?? Number.POSITIVE_INFINITY) <= nextMs) {
@@ -86,7 +86,7 @@ export class SimTime {
     return hasRung;
   }
 
-  /** Resolves when nothing is left to do at this moment. */
+  /** Resolves when no work is left at the current instant. */
   async #calm(): Promise<void> {
     for (;;) {
       await nextTurn();

@@ -71,10 +71,10 @@ export class StoreAuditor {
   }
 
   async #read(key: string): Promise<string> {
-    const { objects, engine, folder } = this.#cell.ground;
+    const { objects, engine, directory } = this.#cell.ground;
     const bytes = Buffer.from((await objects.get(key)) ?? []);
     if (!key.endsWith('.parquet') || bytes.length === 0) return bytes.toString();
-    const path = `${folder}/audit-${this.#contents.size}.parquet`;
+    const path = `${directory}/audit-${this.#contents.size}.parquet`;
     writeFileSync(path, bytes);
     const sql = `SELECT string_agg(CAST(t AS VARCHAR)) FROM read_parquet('${path}') t`;
     const [[text] = []] = await readRows(engine, sql).finally(() => rmSync(path));

@@ -1,10 +1,10 @@
 /**
- * Clients that write to a table of a simulated cell and read it, all at once. What they expect is
- * kept here, and compared with every answer:
+ * Concurrent writers and readers of a table in a simulated cell. Every result is checked against
+ * these expectations:
  *
- *   - each row that was acknowledged before the query began is there, once;
+ *   - each row that was acknowledged before the query started appears exactly once;
  *   - it has the newest version that was acknowledged by then, or a newer one that was sent;
- *   - no row is there that nobody has sent, or that the table keeps no longer.
+ *   - no row appears that was never sent, or that is past the retention period.
  */
 import { JUMP_MINUTES_MAX } from './cell-faults.ts';
 import { SimError, type SimSdk } from './sim-sdk.ts';
@@ -14,7 +14,7 @@ const HOUR_MS = 3_600_000;
 const MEMORY_HOURS = 12;
 const MAGNETIC_DAYS = 1;
 const KEPT_MS = (MEMORY_HOURS + MAGNETIC_DAYS * 24) * HOUR_MS;
-/** What the clock of a member may differ from the true time. It decides what has expired for it. */
+/** The maximum clock skew of a member. Its clock determines which rows it treats as expired. */
 const CLOCKS_DIFFER_MS = (JUMP_MINUTES_MAX + 1) * 60_000;
 export const TABLE = { DatabaseName: 'sim', TableName: 'cell' };
 
@@ -47,7 +47,7 @@ export class TableClients {
     this.#sdk = sdk;
   }
 
-  /** Goes on with another cell, which has the same rows. */
+  /** Continues with another cell that has the same rows. */
   moveTo(sdk: SimSdk): void {
     this.#sdk = sdk;
   }
@@ -93,7 +93,7 @@ export class TableClients {
       const row = this.#rows.get(key)!;
       const reason = rejected.get(at);
       if (reason === undefined) row.acknowledged = Math.max(row.acknowledged, version);
-      // A record that a newer version has beaten tells that this newer one is stored.
+      // A rejection for a version conflict proves that the newer version is stored.
       else if (!/version/.test(reason) && !this.#isNearlyExpired(row)) {
         this.violations.push(`${key} is rejected: ${reason}`);
       }
@@ -212,7 +212,7 @@ export class TableClients {
   }
 }
 
-/** Returns the reasons by the places of the rejected records. Throws all other errors. */
+/** Returns the reasons by index of the rejected records. Rethrows all other errors. */
 function rejections(error: unknown): ReadonlyMap<number, string> {
   if (!(error instanceof SimError)) throw error;
   const rejected = (error.detail['RejectedRecords'] ?? []) as readonly {
