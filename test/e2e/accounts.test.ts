@@ -1,6 +1,6 @@
 /**
- * Two accounts of one server, which use the same names: neither sees, writes or deletes anything of
- * the other, whichever way it asks.
+ * Tests isolation between two accounts that use the same names on one server: neither can read,
+ * write or delete the other's resources through any API.
  */
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -92,7 +92,7 @@ test('each has its own rows under the same names', async () => {
   expect(await own.rows(sql)).toEqual([['TSRAOWN']]);
 });
 
-test('what only one has does not exist for the other', async () => {
+test("one account's resources do not exist for the other", async () => {
   const DatabaseName = 'private';
   await own.write.send(new CreateDatabaseCommand({ DatabaseName }));
   await own.write.send(new CreateTableCommand({ DatabaseName, TableName: 'rows' }));
@@ -112,7 +112,7 @@ test('what only one has does not exist for the other', async () => {
   expect([await own.line(DatabaseName), await other.line(DatabaseName)]).toEqual([204, 404]);
 });
 
-test('all keys of an account see and stop its queries, and those of others do not', async () => {
+test('every key of an account can list and cancel its queries, and other accounts cannot', async () => {
   const QueryString = 'SELECT x FROM UNNEST(sequence(1, 9000)) AS t (x)';
   const { QueryId } = await own.query.send(new QueryCommand({ QueryString, MaxRows: 5 }));
   const row = [QueryId, 'has more pages', QueryString, 'TSRAOWN'];
@@ -132,7 +132,7 @@ test('all keys of an account see and stop its queries, and those of others do no
   expect(await seenBy(own)).toEqual([]);
 });
 
-test('one can hand a database over', async () => {
+test('a database can be transferred to another account', async () => {
   const DatabaseName = 'handed-over';
   await own.write.send(new CreateDatabaseCommand({ DatabaseName }));
   await own.write.send(new CreateTableCommand({ DatabaseName, TableName: 'rows' }));

@@ -1,7 +1,4 @@
-/**
- * COMMENT ON and ALTER TABLE on a server whose clock the tests move, with rows in memory and in
- * objects.
- */
+/** Tests COMMENT ON and ALTER TABLE on a manual clock, with rows in memory and in objects. */
 import {
   CreateScheduledQueryCommand,
   UpdateScheduledQueryCommand,
@@ -72,7 +69,7 @@ test('comments are removed by NULL', async () => {
   expect((await life.rows('DESCRIBE life.sensors'))[0]).toHaveLength(3);
 });
 
-/** Asks for the sum of a column in ways that read memory, objects, summaries, and through SQL. */
+/** Sums a column with queries that read memory, objects and summaries, and through SQL. */
 async function expectSums(column: string, of: 'host' | 'machine', sum: number, rows: number) {
   const answer = [[`${rows}`, `${sum}.0`]];
   const asked = `SELECT count(${column}), sum(${column}) FROM life.sensors`;
@@ -87,12 +84,12 @@ async function expectSums(column: string, of: 'host' | 'machine', sum: number, r
   expect(await life.rows(some)).toHaveLength(rows / 3);
 }
 
-test('what is stored has the new name of a measure at once, and clients may send the old', async () => {
+test('renaming a measure applies to stored rows at once, and clients may send the old name', async () => {
   const sum = 3 * ((59 * 60) / 2);
   await expectSums('temprature', 'host', sum, 180);
   const rename = 'ALTER TABLE life.sensors RENAME COLUMN temprature TO temperature';
   expect(await life.rows(rename)).toEqual([['true']]);
-  // An SDK may have repeated it.
+  // An SDK may have retried it.
   expect(await life.rows(rename)).toEqual([['true']]);
   await expectSums('temperature', 'host', sum, 180);
   await expect(life.rows('SELECT temprature FROM life.sensors')).rejects.toThrow(
@@ -117,7 +114,7 @@ test('what is stored has the new name of a measure at once, and clients may send
   await expectSums('temperature', 'host', sum + 6, 183);
 });
 
-test('series keep their place when a dimension is renamed', async () => {
+test('series keep their identity when a dimension is renamed', async () => {
   const before = await life.rows('SELECT count(*) FROM life.sensors');
   const repeated = reading('h1', (await life.now()) - MINUTE, { humidity: 7 });
   await life.write('sensors', [repeated]);
@@ -133,7 +130,7 @@ test('series keep their place when a dimension is renamed', async () => {
   await expectSums('temperature', 'machine', 3 * ((59 * 60) / 2) + 6, 183);
 });
 
-test('a table is renamed with all that it has, and its old name is free', async () => {
+test('a renamed table keeps all its contents, and its old name becomes available', async () => {
   const count = await life.rows('SELECT count(*) FROM life.sensors');
   await life.rows('ALTER TABLE life.sensors RENAME TO climate');
   await expect(life.rows('SELECT 1 FROM life.sensors')).rejects.toThrow(/does not exist/);
@@ -148,7 +145,7 @@ test('a table is renamed with all that it has, and its old name is free', async 
   await life.rows('ALTER TABLE life.climate RENAME TO sensors');
 });
 
-test('what a scheduled query needs stays until that is switched off', async () => {
+test('the dependencies of a scheduled query cannot be altered until it is disabled', async () => {
   const { query } = life.server;
   const { Arn: ScheduledQueryArn } = await query.send(
     new CreateScheduledQueryCommand({
@@ -183,7 +180,7 @@ test('what a scheduled query needs stays until that is switched off', async () =
   await life.rows('ALTER TABLE life.empty RENAME TO results');
 });
 
-test('a dropped column is gone, and one that is written under its name is another', async () => {
+test('a dropped column is gone, and writing to its name creates a new column', async () => {
   const count = await life.rows('SELECT count(*) FROM life.sensors');
   await life.rows('ALTER TABLE life.sensors DROP COLUMN humidity');
   const names = async () => (await life.rows('DESCRIBE life.sensors')).map(([name]) => name);
@@ -223,7 +220,7 @@ test('a former name gets a column of its own when it is dropped', async () => {
   ]);
 });
 
-test('the log says who has changed a table', () => {
+test('the audit log records who altered a table', () => {
   expect(life.server.log()).toMatch(
     /"trail":"change","operation":"UpdateTable".*"resource":"database\/life\/table\/sensors"/,
   );
@@ -242,6 +239,6 @@ test.each([
   ['ALTER TABLE life.sensors DROP COLUMN machine', /can drop measures only/],
   ['ALTER TABLE life.sensors RENAME TO x', /must have from 3 to 256 characters/],
   ['ALTER TABLE life.sensors RENAME TO nowhere.sensors', /nowhere/],
-])('a wrong statement changes nothing: %.60s', async (sql, message) => {
+])('an invalid statement changes nothing: %.60s', async (sql, message) => {
   await expect(life.rows(sql)).rejects.toThrow(message);
 });

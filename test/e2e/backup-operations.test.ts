@@ -60,7 +60,7 @@ test('an empty directory never hides a backup, and can be restored by one flag',
   expect(refused).toMatchObject({ code: 1, stderr: expect.stringContaining('--restore-if-empty') });
   expect(await readdir(`${root}/volume`)).toEqual(['lost+found']);
 
-  // What a restore that was killed leaves behind is not served, and is replaced.
+  // The leftovers of a killed restore are not served, and are replaced.
   await mkdir(`${root}/volume/log/shard-0`, { recursive: true });
   await writeFile(`${root}/volume/restore-incomplete`, '');
   expect((await refusedStart('volume')).stderr).toContain('has not finished');
@@ -76,7 +76,7 @@ test('an empty directory never hides a backup, and can be restored by one flag',
   );
 });
 
-test('a restore asks which of two diverged timelines is meant, until one is deleted', async () => {
+test('a restore requires a choice between two diverged timelines, until one is deleted', async () => {
   const original = await serveWithRow();
   await original.server.stop();
   await backup('restore', '--into', `${root}/drill`);

@@ -1,9 +1,7 @@
 /**
- * A backup brings back any moment: a server writes, seals, replaces, changes and deletes rows, and
- * is killed again and again, while its backup is copied. What is restored as of some moments equals
- * a model of each, row for row.
- *
- * TESSERA_BACKUP_STEPS sets the number of steps.
+ * Tests point-in-time recovery. A server writes, seals, replaces, updates and deletes rows, and is
+ * killed repeatedly while its backup runs. Restores to several points in time must each match a
+ * model, row for row. TESSERA_BACKUP_STEPS sets the number of steps.
  */
 import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import type { _Record as Record } from '@aws-sdk/client-timestream-write';
@@ -22,25 +20,26 @@ const TABLES = ['plant', 'office'];
 /** The value of each point, by host and time; by table. */
 type Model = ReadonlyMap<string, ReadonlyMap<string, string>>;
 const random = seededRandom(testSeed);
-const folders: string[] = [];
+const directories: string[] = [];
 let life: Life | undefined;
 
 afterEach(async () => {
   await life?.server.dispose();
-  for (const folder of folders.splice(0)) await rm(folder, { recursive: true, force: true });
+  for (const directory of directories.splice(0))
+    await rm(directory, { recursive: true, force: true });
 });
 
 async function newFolder(): Promise<string> {
-  const folder = await makeDataDir();
-  folders.push(folder);
-  return folder;
+  const directory = await makeDataDir();
+  directories.push(directory);
+  return directory;
 }
 
 async function start(backup: string, dataDir?: string): Promise<Life> {
-  // Deleted rows can be had back as long as the test lasts, whatever its clock says.
+  // Deleted rows stay recoverable for the whole test, however far its clock advances.
   const args = ['--backup', backup, '--query-workers', '1', '--keep-deleted', '8760'];
   const started = await startLife({ tileRows: 60, args, ...(dataDir && { dataDir }) });
-  folders.push(started.server.dataDir);
+  directories.push(started.server.dataDir);
   life = started;
   return started;
 }
@@ -52,17 +51,17 @@ interface Moment {
 
 class Story {
   readonly moments: Moment[] = [];
-  /** The numbers of the moments before which a statement has changed rows. */
+  /** The indexes of the restore points that follow a mutation. */
   readonly changes: number[] = [];
   #model: Model;
-  /** The rows that UNDELETE can bring back. */
+  /** The rows that UNDELETE can restore. */
   #deleted: Model;
   /** Versions ascend, also after a restore. */
   #version = Date.now();
   #life: Life;
   readonly #backup: string;
 
-  /** `before` is the story of the server whose backup this one has. */
+  /** `before` is the history of the server that this one was restored from. */
   constructor(first: Life, backup: string, before?: Story) {
     this.#life = first;
     this.#backup = backup;
@@ -94,7 +93,7 @@ class Story {
     const late = { MagneticStoreWriteProperties: { EnableMagneticStoreWrites: true } };
     await this.#life.createTable(table, { ...retention(1, 10_000), ...late });
     this.#set(table, new Map());
-    // A table without rows has no columns that could be asked for.
+    // A table without rows has no columns to query.
     await this.#write(table, await this.#records());
   }
 
@@ -105,7 +104,7 @@ class Story {
     this.#deleted = new Map([...this.#deleted].filter(([name]) => name !== table));
   }
 
-  /** Takes rows of a host out, brings them back, or gives them other values. */
+  /** Deletes, undeletes or updates the rows of a host. */
   async #change(table: string): Promise<void> {
     const host = `h${random.integer(HOSTS)}`;
     const rows = new Map(this.#model.get(table));
@@ -151,7 +150,7 @@ class Story {
     });
   }
 
-  /** New points, late ones, and others instead of earlier ones. */
+  /** New points, late points, and replacements of earlier ones. */
   async #records(): Promise<readonly Record[]> {
     const now = await this.#life.now();
     this.#version += 1;
@@ -214,7 +213,7 @@ async function modelOn(dataDir: string): Promise<Model> {
   return await modelOf(lifeOn(server)).finally(() => server.stop());
 }
 
-/** Returns the restored folder. */
+/** Returns the restored directory. */
 async function expectMoment(backup: string, { atMs, model }: Moment): Promise<string> {
   const into = `${await newFolder()}/restored`;
   const time = new Date(atMs).toISOString();
@@ -224,7 +223,7 @@ async function expectMoment(backup: string, { atMs, model }: Moment): Promise<st
   return into;
 }
 
-test(`any moment comes back as it was (seed ${testSeed})`, async () => {
+test(`every restore point reproduces the data as it was (seed ${testSeed})`, async () => {
   const backup = `${await newFolder()}/backup`;
   const first = await start(backup);
   await expect.poll(async () => (await runCommand(['backup', 'list', backup])).code).toBe(0);
@@ -235,15 +234,15 @@ test(`any moment comes back as it was (seed ${testSeed})`, async () => {
   // The disk is lost.
   await life?.server.kill();
   const { moments } = story;
-  // A moment before a statement has the rows as they were, and the one after it as they are.
+  // A restore point before a statement has the old rows, and the one after it has the new rows.
   const changed = story.changes[random.integer(story.changes.length)]!;
   const chosen = [random.integer(moments.length), changed - 1, changed];
   for (const at of chosen) await expectMoment(backup, moments[at]!);
   const restored = await expectMoment(backup, moments.at(-1)!);
-  // A restored server goes on with the same target, which keeps the earlier moments.
+  // A restored server continues with the same target, which keeps the earlier restore points.
   const next = await start(backup, restored);
   const going = new Story(next, backup, story);
-  // The restored server has moments once all that it had at its start is copied.
+  // The restored server has restore points once all its initial data is backed up.
   await going.copied();
   for (let step = 0; step < 5; step++) await going.step();
   await going.copied();
@@ -252,7 +251,7 @@ test(`any moment comes back as it was (seed ${testSeed})`, async () => {
   await expectMoment(backup, moments[chosen[0]!]!);
 });
 
-test('a running server can be copied once, as it was at one moment', async () => {
+test('a one-off backup of a running server is consistent as of one point in time', async () => {
   const writing = await startLife({ tileRows: 16 });
   life = writing;
   await writing.createTable('kept', retention(1, 10_000));

@@ -1,4 +1,4 @@
-/** Batch load tasks as AWS's SDK for JavaScript sees them, and a server that is killed in one. */
+/** Tests batch load tasks through the AWS SDK for JavaScript, including a crash during a task. */
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
@@ -42,9 +42,9 @@ async function create(
   file: string | Buffer,
   changes: Partial<CreateBatchLoadTaskCommandInput> = {},
 ): Promise<string> {
-  const folder = join(dataDir, 'buckets', 'files');
-  mkdirSync(folder, { recursive: true });
-  writeFileSync(join(folder, `${table}.csv`), file);
+  const directory = join(dataDir, 'buckets', 'files');
+  mkdirSync(directory, { recursive: true });
+  writeFileSync(join(directory, `${table}.csv`), file);
   await server.write.send(new CreateTableCommand({ DatabaseName: 'iot', TableName: table }));
   const { TaskId = '' } = await server.write.send(
     new CreateBatchLoadTaskCommand({
@@ -75,7 +75,7 @@ async function whenIn(id: string, ...statuses: string[]): Promise<BatchLoadTaskD
   }
 }
 
-test('a task loads good rows, reports the others, and is listed', async () => {
+test('a task loads valid rows, reports the others, and is listed', async () => {
   const now = Date.now();
   const old = now - 900 * DAY_MS;
   const RecordVersion = 3;
@@ -108,7 +108,7 @@ test('a task loads good rows, reports the others, and is listed', async () => {
   expect(listed).toEqual([id]);
 });
 
-test('what UNLOAD has written is loaded as it is', async () => {
+test('UNLOAD output can be loaded unchanged', async () => {
   const now = Date.now();
   const odd = ['a "b", c', 'back\\slash', 'two\nlines', 'plain'];
   const dimensions = (at: number) => [
@@ -159,7 +159,7 @@ test('what UNLOAD has written is loaded as it is', async () => {
   );
 });
 
-test('a server that is killed during a task goes on with it, and has each row once', async () => {
+test('a server that is killed during a task resumes it, and stores each row once', async () => {
   const rows = 400_000;
   const start = Date.now() - 40 * DAY_MS;
   const lines = Array.from(

@@ -1,7 +1,4 @@
-/**
- * The buckets of a server alone, as AWS's SDK for S3 sees them, and the question to which account a
- * key belongs.
- */
+/** Tests the buckets of a single server through the AWS SDK for S3, and GetCallerIdentity. */
 import { createHash } from 'node:crypto';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -71,7 +68,7 @@ async function contentOf(Key: string, more: object = {}): Promise<string> {
 }
 
 describe('files', () => {
-  test('come back with their ETag, headers and metadata, and lie in the data folder', async () => {
+  test('are returned with their ETag, headers and metadata, and stored in the data directory', async () => {
     const put = { Bucket, Key: 'load/rows.csv', Body: 'a,1\n', ContentType: 'text/csv' };
     const { ETag } = await s3.send(new PutObjectCommand({ ...put, Metadata: { from: 'me' } }));
     expect(ETag).toBe(`"${createHash('md5').update('a,1\n').digest('hex')}"`);
@@ -86,7 +83,7 @@ describe('files', () => {
     expect(await contentOf('load/copied.csv')).toBe('by hand');
   });
 
-  test('are answered in parts, and only under the conditions given', async () => {
+  test('support range requests and conditional requests', async () => {
     const put = new PutObjectCommand({ Bucket, Key: 'digits', Body: '0123456789' });
     const { ETag } = await s3.send(put);
     expect(await contentOf('digits', { Range: 'bytes=2-4' })).toBe('234');
@@ -102,18 +99,18 @@ describe('files', () => {
   });
 
   test.each(['CRC32', 'CRC32C', 'CRC64NVME', 'SHA1', 'SHA256'] satisfies ChecksumAlgorithm[])(
-    'are compared with the %s that follows a stream',
+    'are verified against the trailing %s of a stream',
     async (ChecksumAlgorithm) => {
       const body = Buffer.alloc(300_000, 'tessera');
       const Body = Readable.from([body.subarray(0, 100_000), body.subarray(100_000)]);
       const input = { Bucket, Key: ChecksumAlgorithm, Body, ContentLength: body.length };
       await s3.send(new PutObjectCommand({ ...input, ChecksumAlgorithm }));
-      // The SDK compares the answer with the checksum, too.
+      // The SDK also verifies the response against the checksum.
       expect(await contentOf(ChecksumAlgorithm)).toBe(body.toString());
     },
   );
 
-  test('that were damaged on the way are refused, and leave the old ones', async () => {
+  test('that were corrupted in transit are rejected, and the old content stays', async () => {
     await s3.send(new PutObjectCommand({ Bucket, Key: 'kept', Body: 'old' }));
     const wrong = [{ ContentMD5: 'AAAAAAAAAAAAAAAAAAAAAA==' }, { ChecksumCRC32: 'AAAAAA==' }];
     for (const checksum of wrong) {
@@ -160,33 +157,36 @@ describe('files', () => {
     ['CRC64NVME', 'FULL_OBJECT'],
     ['CRC32', 'FULL_OBJECT'],
     ['SHA256', 'COMPOSITE'],
-  ] as const)('in parts have a %s of type %s', async (ChecksumAlgorithm, ChecksumType) => {
-    const about = { Bucket, Key: `parts-${ChecksumAlgorithm}` };
-    const begin = new CreateMultipartUploadCommand({ ...about, ChecksumAlgorithm, ChecksumType });
-    const { UploadId } = await s3.send(begin);
-    const Parts = [];
-    for (const [at, Body] of ['ab', 'cde'].entries()) {
-      const part = { ...about, UploadId, PartNumber: at + 1, Body, ChecksumAlgorithm };
-      const { $metadata: _, ...told } = await s3.send(new UploadPartCommand(part));
-      Parts.push({ ...told, PartNumber: at + 1 });
-    }
-    const complete = { ...about, UploadId, MultipartUpload: { Parts }, ChecksumType };
-    const name = `Checksum${ChecksumAlgorithm}`;
-    const wrong = new CompleteMultipartUploadCommand({ ...complete, [name]: 'AAAAAAAAAAA=' });
-    await expect(s3.send(wrong)).rejects.toMatchObject({ name: 'BadDigest' });
-    const whole = await s3.send(
-      new PutObjectCommand({ ...about, Body: 'abcde', ChecksumAlgorithm }),
-    );
-    const isWhole = ChecksumType === 'FULL_OBJECT';
-    const expected = isWhole ? Object(whole)[name] : expect.stringMatching(/=-2$/);
-    const given = isWhole && { [name]: expected };
-    const done = new CompleteMultipartUploadCommand({ ...complete, ...given, MpuObjectSize: 5 });
-    expect(await s3.send(done)).toMatchObject({ [name]: expected, ChecksumType });
-    const head = new HeadObjectCommand({ ...about, ChecksumMode: 'ENABLED' });
-    expect(await s3.send(head)).toMatchObject({ [name]: expected, ChecksumType });
-  });
+  ] as const)(
+    'from multipart uploads have a %s of type %s',
+    async (ChecksumAlgorithm, ChecksumType) => {
+      const about = { Bucket, Key: `parts-${ChecksumAlgorithm}` };
+      const begin = new CreateMultipartUploadCommand({ ...about, ChecksumAlgorithm, ChecksumType });
+      const { UploadId } = await s3.send(begin);
+      const Parts = [];
+      for (const [at, Body] of ['ab', 'cde'].entries()) {
+        const part = { ...about, UploadId, PartNumber: at + 1, Body, ChecksumAlgorithm };
+        const { $metadata: _, ...told } = await s3.send(new UploadPartCommand(part));
+        Parts.push({ ...told, PartNumber: at + 1 });
+      }
+      const complete = { ...about, UploadId, MultipartUpload: { Parts }, ChecksumType };
+      const name = `Checksum${ChecksumAlgorithm}`;
+      const wrong = new CompleteMultipartUploadCommand({ ...complete, [name]: 'AAAAAAAAAAA=' });
+      await expect(s3.send(wrong)).rejects.toMatchObject({ name: 'BadDigest' });
+      const whole = await s3.send(
+        new PutObjectCommand({ ...about, Body: 'abcde', ChecksumAlgorithm }),
+      );
+      const isWhole = ChecksumType === 'FULL_OBJECT';
+      const expected = isWhole ? Object(whole)[name] : expect.stringMatching(/=-2$/);
+      const given = isWhole && { [name]: expected };
+      const done = new CompleteMultipartUploadCommand({ ...complete, ...given, MpuObjectSize: 5 });
+      expect(await s3.send(done)).toMatchObject({ [name]: expected, ChecksumType });
+      const head = new HeadObjectCommand({ ...about, ChecksumMode: 'ENABLED' });
+      expect(await s3.send(head)).toMatchObject({ [name]: expected, ChecksumType });
+    },
+  );
 
-  test('are deleted only if they are those that the client means', async () => {
+  test("are deleted only if the request's conditions match", async () => {
     const ledger = { Bucket, Key: 'ledger' };
     const { ETag } = await s3.send(new PutObjectCommand({ ...ledger, Body: 'newest' }));
     const remove = (more: object) => s3.send(new DeleteObjectCommand({ ...ledger, ...more }));
@@ -202,7 +202,7 @@ describe('files', () => {
     await expect(remove({ IfMatch: ETag })).rejects.toMatchObject({ name: 'NoSuchKey' });
   });
 
-  test('are not replaced by what was to be added to them, or protected', async () => {
+  test('are not overwritten by an unsupported append or KMS-encrypted put', async () => {
     await s3.send(new PutObjectCommand({ Bucket, Key: 'log', Body: 'first' }));
     for (const wish of [{ WriteOffsetBytes: 5 }, { ServerSideEncryption: 'aws:kms' as const }]) {
       const put = new PutObjectCommand({ Bucket, Key: 'log', Body: 'second', ...wish });
@@ -211,7 +211,7 @@ describe('files', () => {
     expect(await contentOf('log')).toBe('first');
   });
 
-  test('have one version and no tags, as tools ask before they copy or delete', async () => {
+  test('report one version and no tags, which tools check before they copy or delete', async () => {
     await s3.send(new CreateBucketCommand({ Bucket: 'plain' }));
     const file = { Bucket: 'plain', Key: 'tools/saw.txt' };
     await s3.send(new PutObjectCommand({ ...file, Body: 'teeth' }));
@@ -228,7 +228,7 @@ describe('files', () => {
   });
 });
 
-test('uploads that are not complete are listed in pages', async () => {
+test('incomplete uploads are listed in pages', async () => {
   const keys = ['a/1', 'a/2', 'b', 'b', 'c'];
   for (const Key of keys) await s3.send(new CreateMultipartUploadCommand({ Bucket, Key }));
   const seen: (string | undefined)[] = [];
@@ -244,14 +244,14 @@ test('uploads that are not complete are listed in pages', async () => {
   expect(seen).toEqual(['a/', 'b', 'b', 'c']);
 });
 
-describe('lists', () => {
+describe('listings', () => {
   const Other = 'many-keys';
 
-  test('have any key once, in pages, and what keys have in common', async () => {
+  test('return every key once, in pages, with common prefixes', async () => {
     await s3.send(new CreateBucketCommand({ Bucket: Other }));
     // XML cannot have every character, so the client asks for escaped keys.
     for (const Key of ODD_KEYS) {
-      // The SDK takes `.` and `..` for folders of its URL.
+      // The SDK treats `.` and `..` as path segments of its URL.
       if (!/(^|\/)\.{1,2}(\/|$)/.test(Key)) {
         await s3.send(new PutObjectCommand({ Bucket: Other, Key, Body: Key }));
       }
@@ -289,7 +289,7 @@ describe('lists', () => {
   });
 });
 
-test('a bucket tells its region and owner, and a missing one is missing', async () => {
+test('a bucket reports its region and owner, and a missing bucket is not found', async () => {
   const location = await s3.send(new GetBucketLocationCommand({ Bucket }));
   expect(location.LocationConstraint).toBeUndefined();
   const acl = await s3.send(new GetBucketAclCommand({ Bucket }));
@@ -302,7 +302,7 @@ test('a bucket tells its region and owner, and a missing one is missing', async 
   await expect(s3.send(name)).rejects.toMatchObject({ name: 'InvalidBucketName' });
 });
 
-test('only the owner of an access key is answered, and other paths stay as they are', async () => {
+test('requests need a valid access key, and other routes are unaffected', async () => {
   const stranger = clientOf({ secretAccessKey: 'wrong' });
   const refused = { name: 'SignatureDoesNotMatch' };
   await expect(stranger.send(new ListBucketsCommand({}))).rejects.toMatchObject(refused);
@@ -317,7 +317,7 @@ test('only the owner of an access key is answered, and other paths stay as they 
   expect(await (await fetch(`${server.url}/metrics`)).text()).toContain('operation="s3:PutObject"');
 });
 
-test('forms of browsers are refused as S3 does it, wherever the bucket is named', async () => {
+test('browser form uploads are rejected as in S3, wherever the bucket is named', async () => {
   const form = new FormData();
   form.set('key', 'load/rows.csv');
   form.set('policy', 'e30=');

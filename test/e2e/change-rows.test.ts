@@ -1,7 +1,4 @@
-/**
- * DELETE, UNDELETE and UPDATE on a server whose clock the tests move: what all kinds of reading
- * show afterwards.
- */
+/** Tests that every read path reflects DELETE, UNDELETE and UPDATE, on a manual clock. */
 import { QueryCommand } from '@aws-sdk/client-timestream-query';
 import { TimestreamWriteClient, WriteRecordsCommand } from '@aws-sdk/client-timestream-write';
 import { afterAll, beforeAll, expect, test } from 'vitest';
@@ -35,7 +32,7 @@ beforeAll(async () => {
 });
 afterAll(() => life?.server.dispose());
 
-/** Asks in ways that are answered by the tile index, summaries, kernels and SQL. */
+/** Runs queries that are served by the tile index, summaries, kernels and SQL. */
 async function expectLeft(): Promise<void> {
   const values = [...left.values()];
   const sumOf = (some: typeof values) => some.reduce((sum, { value }) => sum + value, 0);
@@ -75,13 +72,13 @@ test('rows are deleted by dimensions and measures, in memory and in objects', as
   await expectDeleted("regexp_like(host, '[23]$')", (_, host) => /[23]$/.test(host));
 });
 
-test('the log says who deleted how many rows', () => {
+test('the audit log records who deleted how many rows', () => {
   expect(life.server.log()).toMatch(
     /"operation":"DeleteRecords",.*"address":"127.0.0.1","requestId":"\w+","rows":[1-9]\d*,/,
   );
 });
 
-test('deleted rows come back, but not over rows that have been written since', async () => {
+test('UNDELETE restores rows, but does not overwrite rows written since', async () => {
   const condition = "host = 'h4' AND measure_value::bigint < 200";
   const taken = [...left].filter(([, { host, value }]) => host === 'h4' && value < 200);
   expect(await life.rows(`DELETE FROM life.loads WHERE ${condition}`)).toEqual([
@@ -96,7 +93,7 @@ test('deleted rows come back, but not over rows that have been written since', a
   expect(await life.rows(undelete)).toEqual([['0']]);
 });
 
-test('what is written later with the key of a deleted row is a new row', async () => {
+test('a later write with the key of a deleted row creates a new row', async () => {
   const [[key, { host }] = ['', { host: '' }]] = left;
   const timeMs = Number(key.split(' ')[1]);
   const condition = `host = '${host}' AND time = from_milliseconds(${timeMs})`;
@@ -106,7 +103,7 @@ test('what is written later with the key of a deleted row is a new row', async (
   await expectLeft();
 });
 
-test('a write that a client repeats by itself does not bring deleted rows back', async () => {
+test('an automatic client retry does not resurrect deleted rows', async () => {
   const [[key, { host, value }] = ['', { host: '', value: 0 }]] = left;
   const timeMs = Number(key.split(' ')[1]);
   const condition = `host = '${host}' AND time = from_milliseconds(${timeMs})`;
@@ -142,7 +139,7 @@ test('a write that a client repeats by itself does not bring deleted rows back',
   await expectLeft();
 });
 
-test('deleted rows do not come back by background work, and their files go after a day', async () => {
+test('background work does not resurrect deleted rows, and their files are removed after a day', async () => {
   await life.advance('2h');
   await expectLeft();
   await life.advance('25h');
@@ -155,7 +152,7 @@ test('deleted rows do not come back by background work, and their files go after
   await expectLeft();
 });
 
-test('an UPDATE changes measures, and is carried out once for a repeated call', async () => {
+test('an UPDATE changes measures, and runs only once if the request is retried', async () => {
   const QueryString =
     "UPDATE life.loads SET measure_value::bigint = measure_value::bigint - 1000 WHERE host = 'h0'";
   const command = { QueryString, ClientToken: 'c'.repeat(40) };
@@ -173,7 +170,7 @@ test('an UPDATE changes measures, and is carried out once for a repeated call', 
   await expectLeft();
 });
 
-test('statements that follow each other at once meet deletion lists, which then go', async () => {
+test('back-to-back mutations respect pending deletion lists, which are later removed', async () => {
   const value = 'measure_value::bigint';
   const change = (sql: string, remainder: number, how = '') =>
     life.rows(`${sql} WHERE ${value} > 0 AND ${value} % 7 = ${remainder}${how}`);
@@ -212,7 +209,7 @@ test.each([
     'UPDATE life.loads SET measure_value::bigint = max(1) WHERE true',
     /cannot contain aggregations/,
   ],
-])('a wrong statement changes nothing: %s', async (sql, message) => {
+])('an invalid statement changes nothing: %s', async (sql, message) => {
   await expect(life.rows(sql)).rejects.toThrow(message);
   await expectLeft();
 });

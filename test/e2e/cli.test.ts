@@ -1,6 +1,4 @@
-/**
- * The commands as scripts see them: exit codes, the data on stdout, and the sentences on stderr.
- */
+/** Tests the commands as scripts see them: exit codes, data on stdout, and messages on stderr. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createServer } from 'node:http';
@@ -41,14 +39,14 @@ const query = (sql: string, ...args: readonly string[]) =>
   runCommand(['query', sql, '--data', `${tmpdir()}/tessera-nowhere`, ...args], NOBODY);
 
 describe('tessera query', () => {
-  test('prints CSV into a pipe and ends with 0', async () => {
+  test('prints CSV to a pipe and exits with 0', async () => {
     const { url: endpoint, dataDir } = server;
     const sql = `SELECT 1 AS a, 'x,"y' AS b, NULL AS c`;
     const answer = await query(sql, '--endpoint', endpoint, '--data', dataDir);
     expect(answer).toEqual({ code: 0, stdout: 'a,b,c\n1,"x,""y",\n', stderr: '' });
   });
 
-  test('ends with 1 when the statement is refused', async () => {
+  test('exits with 1 when the statement is rejected', async () => {
     const { url: endpoint, dataDir } = server;
     const answer = await query('SELEC 1', '--endpoint', endpoint, '--data', dataDir);
     expect(answer).toMatchObject({ code: 1, stdout: '' });
@@ -57,7 +55,7 @@ describe('tessera query', () => {
     );
   });
 
-  test('ends with 3 when no server answers, also without credentials', async () => {
+  test('exits with 3 when no server responds, even without credentials', async () => {
     const answer = await query('SELECT 1', '--endpoint', 'http://127.0.0.1:1');
     expect(answer).toMatchObject({ code: 3, stdout: '' });
     expect(answer.stderr).toMatch(
@@ -65,7 +63,7 @@ describe('tessera query', () => {
     );
   });
 
-  test('needs no credentials where any are taken, and no scheme in an address', async () => {
+  test('needs no credentials if the server accepts any, and no scheme in the address', async () => {
     const { host } = new URL(open.url);
     expect(await query('SELECT 1 AS a', '--endpoint', host)).toMatchObject({
       code: 0,
@@ -73,7 +71,7 @@ describe('tessera query', () => {
     });
   });
 
-  test('names what answers and is no Timestream', async () => {
+  test('reports an endpoint that responds but is not Timestream', async () => {
     const other = createServer((_, response) => response.end('<html></html>'));
     await once(other.listen(0, '127.0.0.1'), 'listening');
     const { port } = other.address() as AddressInfo;
@@ -85,14 +83,14 @@ describe('tessera query', () => {
     );
   });
 
-  test('says where the keys are when the server wants one', async () => {
+  test('says where to find the keys when the server requires one', async () => {
     const answer = await query('SELECT 1', '--endpoint', server.url);
     expect(answer).toMatchObject({ code: 1, stdout: '' });
     expect(answer.stderr).toMatch(/does not know this access key\. .*--data\.\n$/);
   });
 });
 
-test('a command does not ask the machine for keys of AWS, which a server does not know', async () => {
+test('a command does not fetch AWS credentials from the instance metadata service', async () => {
   let asked = 0;
   const metadata = createServer((_, response) => {
     asked += 1;
@@ -150,7 +148,7 @@ test.each([
   ['a missing argument', ['query']],
   ['a choice that is none', ['serve', '--auth', 'basic']],
   ['a value out of range', ['serve', '--port', '65536']],
-])('a command line with %s ends with 2', async (_, args) => {
+])('a command line with %s exits with 2', async (_, args) => {
   const { code, stdout, stderr } = await runCommand(args);
   expect({ code, stdout }).toEqual({ code: 2, stdout: '' });
   expect(stderr).toMatch(/^tessera: [^\n]+\n$/);
@@ -161,7 +159,7 @@ test.each([
   [['qurey', 'SELECT 1'], undefined, 'Did you mean query?'],
   [['query', '--endpoint', 'http://127.0.0.1:1', 'SELECT 1'], 'TESSERA_DAT', 'TESSERA_DATA?'],
   [['serve', '--port', '0', '--data', '/dev/null/none'], 'TESSERA_PROT', 'TESSERA_PORT?'],
-] as const)('%j with %j is answered with a suggestion', async (args, variable, suggestion) => {
+] as const)('%j with %j prints a suggestion', async (args, variable, suggestion) => {
   const environment = variable === undefined ? {} : { [variable]: 'x' };
   const { stderr } = await runCommand(args, { ...NOBODY, ...environment });
   expect(stderr).toContain(suggestion);
@@ -180,7 +178,7 @@ const SOMETHING_ELSE = {
   AWS_USE_FIPS_ENDPOINT: 'true',
 };
 
-describe('the server that runs on the data folder', () => {
+describe('the server running on the data directory', () => {
   const ask = (dataDir: string, environment = {}) =>
     runCommand(['query', 'SELECT 1 AS a', '--data', dataDir], {
       ...SOMETHING_ELSE,
@@ -193,7 +191,7 @@ describe('the server that runs on the data folder', () => {
     expect(stderr).toContain(`no server runs on ${dataDir}`);
   };
 
-  test('is found, port and key, whatever the environment has for other services', async () => {
+  test('is discovered with its port and key, whatever the environment sets for other services', async () => {
     const found = { code: 0, stdout: 'a\n1\n', stderr: '' };
     expect(await ask(server.dataDir)).toEqual(found);
     const profile = { AWS_ACCESS_KEY_ID: undefined, AWS_PROFILE: 'work' };
@@ -203,7 +201,7 @@ describe('the server that runs on the data folder', () => {
     expect(answer).toEqual(found);
   });
 
-  test('is named by commands that change users there', async () => {
+  test('is named in the output of commands that change its users', async () => {
     const user = (...args: string[]) => runCommand(['user', ...args, '--data', server.dataDir]);
     const made = await user('create', 'grafana', '--json');
     expect(made).toMatchObject({
@@ -222,16 +220,16 @@ describe('the server that runs on the data folder', () => {
     await inMemory.dispose();
   });
 
-  test('comes after an address that is given for Timestream, unless --data names it', async () => {
+  test('has lower precedence than a Timestream endpoint variable, unless --data is given', async () => {
     const given = { AWS_ENDPOINT_URL_TIMESTREAM_QUERY: 'http://127.0.0.1:2' };
     expect(await ask(server.dataDir, given)).toMatchObject({ code: 0 });
-    const folder = { TESSERA_DATA: server.dataDir };
-    const { code, stderr } = await runCommand(['query', 'SELECT 1'], { ...given, ...folder });
+    const directory = { TESSERA_DATA: server.dataDir };
+    const { code, stderr } = await runCommand(['query', 'SELECT 1'], { ...given, ...directory });
     expect(code).toBe(3);
     expect(stderr).toContain('http://127.0.0.1:2 (from AWS_ENDPOINT_URL_TIMESTREAM_QUERY)');
   });
 
-  test('is no longer looked for when it was stopped', async () => {
+  test('is no longer discovered after it has stopped', async () => {
     await server.stop();
     await expectNone(server.dataDir);
   });

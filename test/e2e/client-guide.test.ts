@@ -11,23 +11,23 @@ import { sharedTessera } from '../support/shared-tessera.ts';
 
 const ROOT = join(import.meta.dirname, '..', '..');
 const server = sharedTessera();
-let folder: string;
+let directory: string;
 
 beforeAll(async () => {
-  // The folder lies inside the checkout, so that the imports of the snippet are found.
-  folder = mkdtempSync(join(ROOT, 'dist', 'guide-'));
+  // The directory is inside the checkout, so that the snippet's imports resolve.
+  directory = mkdtempSync(join(ROOT, 'dist', 'guide-'));
   await server.write.send(new CreateDatabaseCommand({ DatabaseName: 'plant' }));
   const table = { DatabaseName: 'plant', TableName: 'sensors' };
   await server.write.send(new CreateTableCommand(table));
 });
 
-afterAll(() => rmSync(folder, { recursive: true, force: true }));
+afterAll(() => rmSync(directory, { recursive: true, force: true }));
 
 test('the JavaScript of the client guide writes a record and reads it', () => {
   const guide = readFileSync(join(ROOT, 'docs', 'guides', 'clients.md'), 'utf8');
   const snippet = /```js\n([\s\S]*?)```/.exec(guide)?.[1] ?? '';
   expect(snippet).toContain('WriteRecordsCommand');
-  const file = join(folder, 'snippet.mjs');
+  const file = join(directory, 'snippet.mjs');
   writeFileSync(file, snippet);
   const { stdout, status, stderr } = spawnSync(process.execPath, [file], {
     encoding: 'utf8',

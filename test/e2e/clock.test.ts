@@ -1,6 +1,6 @@
 /**
- * Clocks that are wrong, and servers that stand still for a while. Nothing is deleted because of
- * that, and the server goes on by itself.
+ * Tests clock skew and paused servers. Neither causes data to be deleted, and the server recovers
+ * without intervention.
  */
 import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -62,7 +62,7 @@ const keptTiles = (life: Life) => life.metric('tessera_tiles_kept_by_doubt');
 const COUNT = 'SELECT count(*) FROM life.kept';
 
 describe('a clock that is ahead', () => {
-  test('for one start deletes nothing', async () => {
+  test('for one run deletes nothing', async () => {
     const right = await startAhead({});
     await writeHour(right, 'kept');
     expect(await right.server.stop()).toBe(0);
@@ -93,8 +93,8 @@ describe('a clock that is ahead', () => {
   });
 });
 
-describe('a server that stood still', () => {
-  test('goes on, and answers what came meanwhile', async () => {
+describe('a server that was paused', () => {
+  test('resumes, and serves the requests that arrived meanwhile', async () => {
     const life = await startAhead({});
     await writeHour(life, 'kept');
     process.kill(life.server.pid, 'SIGSTOP');
@@ -108,20 +108,20 @@ describe('a server that stood still', () => {
     expect(await life.server.stop()).toBe(0);
   });
 
-  test('writes nothing more to a folder that another process has taken over', async () => {
+  test('stops writing to a directory that another process has taken over', async () => {
     const life = await startAhead({});
     await writeHour(life, 'kept');
     const { pid, dataDir } = life.server;
     process.kill(pid, 'SIGSTOP');
     const written = life.write('kept', [point('b', Date.now(), 1)]);
     const refused = expect(written).rejects.toThrow();
-    // The lock looks like one of another machine, of which only the signs of life can be seen.
+    // The lock appears to belong to another machine, so only its heartbeat can be observed.
     const lock = await lockDirectory({
       disk: nodeDisk,
       clock: systemClock,
       timers: systemTimers,
       random: systemRandom,
-      folder: dataDir,
+      directory: dataDir,
       processes: {
         self: () => ({ pid: 1, startedAt: undefined, space: 'elsewhere' }),
         verdict: () => 'unknown',
@@ -141,7 +141,7 @@ describe('a server that stood still', () => {
 });
 
 async function logBytes(dataDir: string): Promise<readonly number[]> {
-  const folder = join(dataDir, 'log', 'shard-0');
-  const names = (await readdir(folder)).sort();
-  return await Promise.all(names.map(async (name) => (await stat(join(folder, name))).size));
+  const directory = join(dataDir, 'log', 'shard-0');
+  const names = (await readdir(directory)).sort();
+  return await Promise.all(names.map(async (name) => (await stat(join(directory, name))).size));
 }

@@ -1,4 +1,4 @@
-/** `tessera compare` between a program and two servers, whose rows differ. */
+/** Tests `tessera compare` as a proxy between a client and two servers whose rows differ. */
 import { spawn } from 'node:child_process';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
@@ -24,7 +24,7 @@ function record(flow: string, minutesAgo: number) {
   };
 }
 
-test('programs get the answers of the first server, and people are told what differs', async () => {
+test("clients get the first server's responses, and differences are reported", async () => {
   const open = { args: ['--in-memory', '--auth', 'none'] };
   const [first, second] = await Promise.all([startTessera(open), startTessera(open)]);
   for (const { write } of [first, second]) {
@@ -51,7 +51,7 @@ test('programs get the answers of the first server, and people are told what dif
   const query = new TimestreamQueryClient(settings);
   await write.send(new WriteRecordsCommand({ ...PUMPS, Records: [record('1.5', 2)] }));
   const sql = 'SELECT measure_value::double FROM plant.pumps';
-  // The second server may be asked when later rows are there, which the conditions leave out.
+  // The second server may be queried after later rows have arrived, which the conditions exclude.
   expect(await rowsOf(query, `${sql} WHERE measure_value::double = 1.5`)).toEqual([['1.5']]);
   await expect(rowsOf(query, 'SELECT nothing')).rejects.toThrow('does not exist');
   await second.write.send(new WriteRecordsCommand({ ...PUMPS, Records: [record('7.5', 1)] }));

@@ -1,6 +1,6 @@
 /**
- * Completion in real shells: lines are typed into a terminal, with Tab keys, and a program named
- * `tessera` keeps the arguments with which the shell then calls it.
+ * Tests completion in real shells. Lines with Tab keys are typed into a terminal, and a stub named
+ * `tessera` records the arguments that the shell calls it with.
  */
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
@@ -43,25 +43,25 @@ const SHELLS = {
 /** Names that no server of ours has, and that shells would take apart, replace or run. */
 const HARD_NAMES = ["it's my plant", 'a:b\\c', '$(touch ran)'];
 
-let folder: string;
+let directory: string;
 let server: Tessera;
 const other = createServer((request, response) => void answerQuery(request, response));
 let otherAddress: string;
 
 beforeAll(async () => {
-  folder = mkdtempSync(join(tmpdir(), 'tessera-completion-'));
-  mkdirSync(join(folder, 'bin'));
-  mkdirSync(join(folder, 'zsh'));
-  mkdirSync(join(folder, 'new folder'));
-  writeFileSync(join(folder, "it's.csv"), '');
-  const program = join(folder, 'bin', 'tessera');
+  directory = mkdtempSync(join(tmpdir(), 'tessera-completion-'));
+  mkdirSync(join(directory, 'bin'));
+  mkdirSync(join(directory, 'zsh'));
+  mkdirSync(join(directory, 'new folder'));
+  writeFileSync(join(directory, "it's.csv"), '');
+  const program = join(directory, 'bin', 'tessera');
   writeFileSync(
     program,
     `#!/bin/sh
 case $1 in
   __complete | completion) exec ${PROGRAM} "$@" ;;
 esac
-{ printf '%s|' "$@"; echo; } >> "${folder}/calls"
+{ printf '%s|' "$@"; echo; } >> "${directory}/calls"
 `,
   );
   chmodSync(program, 0o755);
@@ -78,10 +78,10 @@ afterAll(async () => {
   other.closeAllConnections();
   other.close();
   await server?.dispose();
-  rmSync(folder, { recursive: true, force: true });
+  rmSync(directory, { recursive: true, force: true });
 });
 
-/** Answers queries as Timestream does, but for some names of databases. */
+/** Responds to queries as Timestream does, except for some database names. */
 async function answerQuery(request: IncomingMessage, response: ServerResponse): Promise<void> {
   const { QueryString } = (await json(request)) as { QueryString: string };
   if (QueryString.includes('silent')) return;
@@ -94,8 +94,8 @@ async function answerQuery(request: IncomingMessage, response: ServerResponse): 
 
 const environment = () => ({
   ...process.env,
-  PATH: `${join(folder, 'bin')}:${process.env['PATH']}`,
-  HOME: folder,
+  PATH: `${join(directory, 'bin')}:${process.env['PATH']}`,
+  HOME: directory,
   TERM: 'xterm',
   LC_ALL: 'C.UTF-8',
   TESSERA_DATA: server.dataDir,
@@ -105,10 +105,10 @@ const environment = () => ({
 /** Types the lines into the shell, and returns the arguments of each call that they became. */
 async function callsAfter(shell: keyof typeof SHELLS, lines: readonly string[]) {
   const { command, rc } = SHELLS[shell];
-  rmSync(join(folder, 'calls'), { force: true });
-  for (const name of ['.rc', 'zsh/.zshrc']) writeFileSync(join(folder, name), `${rc}\n`);
+  rmSync(join(directory, 'calls'), { force: true });
+  for (const name of ['.rc', 'zsh/.zshrc']) writeFileSync(join(directory, name), `${rc}\n`);
   const terminal = spawn('script', ['-qec', command, '/dev/null'], {
-    cwd: folder,
+    cwd: directory,
     env: environment(),
     stdio: ['pipe', 'pipe', 'inherit'],
   });
@@ -117,7 +117,7 @@ async function callsAfter(shell: keyof typeof SHELLS, lines: readonly string[]) 
   // The end of the input would end the shell before it has read all of it.
   terminal.stdin.write([...lines, 'exit', ''].join('\r'));
   await once(terminal, 'close');
-  const calls = readFileSync(join(folder, 'calls'), 'utf8').trimEnd().split('\n');
+  const calls = readFileSync(join(directory, 'calls'), 'utf8').trimEnd().split('\n');
   return { calls: calls.map((call) => call.split('|').slice(0, -1)), output };
 }
 
@@ -156,13 +156,25 @@ describe.each(Object.keys(SHELLS) as (keyof typeof SHELLS)[])('%s', (shell) => {
         calls.map((call) => call.at(-1)),
         output,
       ).toEqual(HARD_NAMES);
-      expect(existsSync(join(folder, 'ran'))).toBe(false);
+      expect(existsSync(join(directory, 'ran'))).toBe(false);
     },
   );
 });
 
-test.each(['silent', 'broken'])('a %s server has no names, and nothing is said', async (name) => {
-  const line = ['tessera', 'export', '--endpoint', otherAddress, '--database', name, '--table', ''];
-  const answer = await runCommand(['__complete', 'fish', ...line], environment());
-  expect(answer).toEqual({ code: 0, stdout: 'none\n', stderr: '' });
-});
+test.each(['silent', 'broken'])(
+  'a %s server yields no completions and no error output',
+  async (name) => {
+    const line = [
+      'tessera',
+      'export',
+      '--endpoint',
+      otherAddress,
+      '--database',
+      name,
+      '--table',
+      '',
+    ];
+    const answer = await runCommand(['__complete', 'fish', ...line], environment());
+    expect(answer).toEqual({ code: 0, stdout: 'none\n', stderr: '' });
+  },
+);

@@ -1,7 +1,9 @@
 /**
- * Tests the promises of docs/guides/containers.md without Docker. The settings, command and health
- * check are read from deploy/Dockerfile, and an ordinary user runs them in folders like those of
- * the image. Servers listen on the loopback address, whatever the image says.
+ * Tests the claims of docs/guides/containers.md without Docker.
+ *
+ * The settings, command and health check are read from deploy/Dockerfile, and run as an
+ * unprivileged user in directories like those of the image. Servers listen on the loopback address,
+ * regardless of the image's setting.
  */
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
 import { chmodSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -26,28 +28,28 @@ const identity = canBeOrdinary ? user : {};
 
 type Variables = Readonly<Record<string, string>>;
 
-let folder: string;
+let directory: string;
 let server: ChildProcess | undefined;
 let output: string;
 
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), 'tessera-image-'));
-  chmodSync(folder, 0o777);
+  directory = mkdtempSync(join(tmpdir(), 'tessera-image-'));
+  chmodSync(directory, 0o777);
   output = '';
 });
 
 afterEach(async () => {
   await stop();
-  rmSync(folder, { recursive: true, force: true });
+  rmSync(directory, { recursive: true, force: true });
 });
 
 /** Runs `serve` with only these settings, and waits for its ready-file. */
 async function start(settings: Variables, command = ['serve']): Promise<Variables> {
-  const file = join(folder, 'tessera.env');
+  const file = join(directory, 'tessera.env');
   const env = {
     PATH: process.env['PATH'],
     TESSERA_PORT: '0',
-    TESSERA_DATA: join(folder, 'data'),
+    TESSERA_DATA: join(directory, 'data'),
     TESSERA_READY_FILE: file,
     ...settings,
   };
@@ -79,7 +81,7 @@ function variablesIn(text: string): Variables {
   );
 }
 
-/** Runs a query as a user who has only these variables, in a folder without data of a server. */
+/** Runs a query as a user who has only these variables, in a directory without server data. */
 function query(variables: Variables): { readonly status: number | null; readonly stdout: string } {
   const env = { PATH: process.env['PATH'], ...variables };
   const args = [PROGRAM, 'query', 'SELECT 41 + 1'];
@@ -97,11 +99,11 @@ function isHealthy(settings: Variables): boolean {
   return spawnSync(program, args, { env: { ...process.env, ...settings } }).status === 0;
 }
 
-test('the image serves as an ordinary user, gets healthy, and logs no secret', async () => {
+test('the image runs as an unprivileged user, becomes healthy, and logs no secret', async () => {
   expect(dockerfile).toMatch(/^USER node$/m);
   const ofImage = (/^ENV (.*)$/m.exec(dockerfile)?.[1] ?? '')
-    .replace('=/tmp/', `=${folder}/`)
-    .replace('=/data', `=${folder}/data`);
+    .replace('=/tmp/', `=${directory}/`)
+    .replace('=/data', `=${directory}/data`);
   const port = String((await freePorts(1))[0]);
   const settings = {
     ...variablesIn(ofImage),
@@ -116,20 +118,20 @@ test('the image serves as an ordinary user, gets healthy, and logs no secret', a
   expect(output).toContain(ready['AWS_ACCESS_KEY_ID']);
   expect(output).not.toContain(ready['AWS_SECRET_ACCESS_KEY']);
   expect(await stop()).toBe(0);
-  expect(existsSync(join(folder, 'tessera.env'))).toBe(false);
+  expect(existsSync(join(directory, 'tessera.env'))).toBe(false);
 });
 
-test('with a certificate, and the key of a secret file, it is healthy and takes no other key', async () => {
+test('with a certificate and a key from a secret file, it is healthy and accepts no other key', async () => {
   const authority = await newAuthority();
   const { cert, key } = await authority.issue(['ts.example.com', '127.0.0.1']);
   const files = { cert, key, ca: authority.cert };
   const paths = Object.entries(files).map(([name, text]) => {
-    const path = join(folder, `${name}.pem`);
+    const path = join(directory, `${name}.pem`);
     writeFileSync(path, text, { mode: 0o644 });
     return path;
   });
   const [certFile = '', keyFile = '', authorityFile = ''] = paths;
-  const secret = join(folder, 'secret');
+  const secret = join(directory, 'secret');
   writeFileSync(secret, 'from+a/file\n');
   const port = String((await freePorts(1))[0]);
   const settings = {
@@ -147,10 +149,10 @@ test('with a certificate, and the key of a secret file, it is healthy and takes 
   expect(query(trusting).stdout).toContain('42');
   expect(query({ ...trusting, AWS_SECRET_ACCESS_KEY: 'another' }).status).toBe(1);
   expect(output).not.toContain('from+a/file');
-  expect(existsSync(join(folder, 'data', 'credentials.json'))).toBe(false);
+  expect(existsSync(join(directory, 'data', 'credentials.json'))).toBe(false);
 });
 
-test('auth none works on an address of a container once its user says who gets there', async () => {
+test('auth none on a container address requires TESSERA_PUBLISHED_ON_LOOPBACK', async () => {
   // This is a loopback address as well, but in a spelling that the server does not recognise.
   const settings = { TESSERA_HOST: '::ffff:127.0.0.1', TESSERA_AUTH: 'none' };
   await expect(start(settings)).rejects.toThrow('TESSERA_PUBLISHED_ON_LOOPBACK=true');
@@ -159,7 +161,7 @@ test('auth none works on an address of a container once its user says who gets t
   expect(query({ ...ready, AWS_ACCESS_KEY_ID: 'whatever' }).stdout).toContain('42');
 });
 
-test("the guide's lines for scripts start a server, and tell the shell how to reach it", () => {
+test("the guide's script starts a server, and exports its connection settings", () => {
   const guide = readFileSync(join(ROOT, 'docs', 'guides', 'containers.md'), 'utf8');
   const lines = /```sh\n(rm -f tessera\.env\n[\s\S]*?)```/.exec(guide)?.[1] ?? '';
   const program = `'${process.execPath}' '${PROGRAM}'`;
@@ -170,7 +172,7 @@ test("the guide's lines for scripts start a server, and tell the shell how to re
     'wait $!',
   ].join('\n');
   const { status, stdout, stderr } = spawnSync('sh', ['-c', script], {
-    cwd: folder,
+    cwd: directory,
     env: { PATH: process.env['PATH'] },
     encoding: 'utf8',
     timeout: READY_MS_MAX,

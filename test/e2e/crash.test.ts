@@ -1,9 +1,10 @@
 /**
- * What was acknowledged survives, once, and what was not is whole or absent: several clients write
- * through the SDK while the server is killed with SIGKILL at random moments, again and again.
+ * Tests that acknowledged writes survive exactly once, and that unacknowledged writes are atomic.
+ * Several clients write through the SDK while the server is repeatedly killed with SIGKILL at
+ * random times.
  *
- * Each request writes a numbered group of records with one value in all of them. After every
- * restart the table must hold each acknowledged group entirely, no group in part, no record twice.
+ * Each request writes a numbered group of records that share one value. After every restart the
+ * table must hold all of each acknowledged group, no partial group and no duplicate record.
  * TESSERA_CRASH_ROUNDS sets the number of kills.
  */
 import {
@@ -22,7 +23,7 @@ const CLIENTS = 4;
 const RECORDS_PER_REQUEST = 7;
 const random = seededRandom(testSeed);
 
-/** Numbers of the groups, by the answer that the client got. */
+/** Group numbers, by the response that the client received. */
 const acknowledged = new Set<number>();
 const unanswered = new Set<number>();
 let nextGroup = 0;

@@ -1,6 +1,6 @@
 /**
- * Damaged files of sealed rows. Queries that need them fail with the reason, other queries go on,
- * and late rows are not merged with damaged ones.
+ * Tests corrupt object files. Queries that need them fail with the reason, other queries still
+ * work, and late rows are not compacted with them.
  */
 import { copyFile, readFile, rename, rm, truncate, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -17,7 +17,7 @@ afterEach(async () => {
   for (const { server } of lives.splice(0).reverse()) await server.dispose();
 });
 
-/** Rows that are decoded in memory do not need the files, so by default there is no room for any. */
+/** Cached objects do not need their files, so by default the object cache has no capacity. */
 async function startWithObjects(
   args: readonly string[] = ['--object-cache-limit', '1K'],
 ): Promise<{ readonly life: Life; readonly paths: string[] }> {
@@ -53,7 +53,7 @@ const harms: Record<string, (path: string, other: string) => Promise<void>> = {
   "with another one's content": (path, other) => copyFile(other, path),
 };
 
-/** Harms the object of the first path, and replaces it by a copy at the end. */
+/** Corrupts the object at the first path, and restores it from a copy at the end. */
 async function expectFailure(
   life: Life,
   paths: readonly string[],
@@ -82,18 +82,18 @@ async function expectFailure(
 }
 
 describe('an object', () => {
-  test('that is harmed fails the queries that need it, until it is whole again', async () => {
+  test('that is corrupt fails the queries that need it, until it is repaired', async () => {
     const { life, paths } = await startWithObjects();
     for (const [name, harm] of Object.entries(harms)) await expectFailure(life, paths, name, harm);
   });
 
-  test('that is damaged is not needed while its rows are in memory', async () => {
+  test('that is corrupt is not read while it is cached', async () => {
     const { life, paths } = await startWithObjects([]);
     await flip(paths[0]!);
     expect(await life.rows(SUM)).toEqual(WHOLE);
   });
 
-  test('that changed while the server was stopped is noticed by the next one', async () => {
+  test('that changed while the server was stopped is detected after the restart', async () => {
     const { life, paths } = await startWithObjects();
     await life.server.stop();
     await flip(paths[0]!);
@@ -103,7 +103,7 @@ describe('an object', () => {
     expect(await next.rows(SUM.replace('harmed', 'other'))).toEqual(WHOLE);
   });
 
-  test('that went while the server was stopped is named by the next start', async () => {
+  test('that disappeared while the server was stopped is reported at startup', async () => {
     const { life, paths } = await startWithObjects();
     await life.server.stop();
     await rm(paths[0]!);
@@ -115,7 +115,7 @@ describe('an object', () => {
     await expect(next.rows(SUM)).rejects.toThrow('Stored rows of life.harmed are missing');
   });
 
-  test('that is damaged is not merged with late rows, which stay where they are', async () => {
+  test('that is corrupt is not compacted with late rows, which stay where they are', async () => {
     const { life, paths } = await startWithObjects();
     const harmed = await readFile(paths[0]!);
     await flip(paths[0]!);

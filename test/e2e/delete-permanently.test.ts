@@ -1,4 +1,4 @@
-/** Rows that are deleted PERMANENTLY are in no file of the server soon afterwards. */
+/** Tests that rows deleted PERMANENTLY are soon erased from every file of the server. */
 import { randomBytes } from 'node:crypto';
 import { rm } from 'node:fs/promises';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
@@ -6,7 +6,7 @@ import { type Life, point, startLife } from '../support/life.ts';
 import { makeDataDir } from '../support/tessera.ts';
 import { tracesInFolder } from '../support/traces.ts';
 
-/** Compression leaves texts as they are in which nothing repeats itself. */
+/** Compression leaves strings without repetition unchanged. */
 const SECRET = randomBytes(40).toString('base64url');
 
 let life: Life;
@@ -18,7 +18,7 @@ beforeAll(async () => {
 afterAll(() => life?.server.dispose());
 
 const secret = (timeMs: number) => ({
-  // The metadata know the values of a dimension that has few.
+  // The metadata lists the values of a low-cardinality dimension.
   ...point(SECRET, timeMs, 0),
   MeasureName: 'note',
   MeasureValue: SECRET,
@@ -27,7 +27,7 @@ const secret = (timeMs: number) => ({
 
 const traces = () => tracesInFolder(life.server.dataDir, SECRET);
 
-test('a permanent DELETE leaves no trace in logs and objects, and no UNDELETE', async () => {
+test('a permanent DELETE leaves no trace in logs or objects, and cannot be undone', async () => {
   const now = await life.now();
   const rows = Array.from({ length: 50 }, (_, at) => point(`h${at}`, now - at, at));
   await life.write('people', [...rows, secret(now - 100)]);
@@ -57,7 +57,7 @@ test('a permanent DELETE leaves no trace in logs and objects, and no UNDELETE', 
 
 const erased = (table: string) => life.server.log().includes(`"table":"life.${table}","seconds":`);
 
-test('a start does not repeat an erasure, and an Iceberg snapshot delays only its table', async () => {
+test('a restart does not repeat an erasure, and an Iceberg snapshot delays only its table', async () => {
   const backup = await makeDataDir();
   onTestFinished(() => rm(backup, { recursive: true, force: true }));
   await life.server.stop();

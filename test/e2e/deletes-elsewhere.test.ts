@@ -1,4 +1,7 @@
-/** What was deleted is in no UNLOAD, export or restored backup, and can be had back there, too. */
+/**
+ * Tests that deleted rows appear in no UNLOAD, export or restored backup, and that UNDELETE still
+ * works after a restore.
+ */
 import { mkdir, readdir, readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
@@ -8,12 +11,12 @@ import { makeDataDir, runCommand } from '../support/tessera.ts';
 const DELETED = "FROM life.loads WHERE host = 'h1'";
 
 let life: Life;
-/** Has the backup, and what is exported and restored. */
-let folder: string;
+/** Holds the backup, the exports and the restored data. */
+let directory: string;
 
 beforeAll(async () => {
-  folder = await makeDataDir();
-  life = await startLife({ args: ['--backup', join(folder, 'backup')] });
+  directory = await makeDataDir();
+  life = await startLife({ args: ['--backup', join(directory, 'backup')] });
   await life.createTable('loads');
   // Old rows are in objects, new ones in memory.
   for (const _ of ['old', 'new']) {
@@ -26,7 +29,7 @@ beforeAll(async () => {
 });
 afterAll(async () => {
   await life?.server.dispose();
-  await rm(folder, { recursive: true, force: true });
+  await rm(directory, { recursive: true, force: true });
 });
 
 /** The lines of all files of CSV, without their headers. */
@@ -39,13 +42,13 @@ async function linesIn(path: string): Promise<readonly string[]> {
   return texts.flatMap((text) => text.trimEnd().split('\n').slice(1));
 }
 
-test('UNLOAD and export have the rows that are left', async () => {
+test('UNLOAD and export contain only the remaining rows', async () => {
   const options = "WITH (format = 'CSV', compression = 'NONE', include_header = 'true')";
   const { dataDir } = life.server;
   await mkdir(join(dataDir, 'buckets', 'results'), { recursive: true });
   await life.rows(`UNLOAD (SELECT host FROM life.loads) TO 's3://results/' ${options}`);
   const unloaded = await linesIn(join(dataDir, 'buckets', 'results'));
-  const to = join(folder, 'export');
+  const to = join(directory, 'export');
   const table = ['--database', 'life', '--table', 'loads'];
   const { code } = await runCommand(['export', ...table, '--to', to, '--data', dataDir]);
   expect(code).toBe(0);
@@ -55,13 +58,13 @@ test('UNLOAD and export have the rows that are left', async () => {
   }
 });
 
-test('a restored backup has them, too, and brings the others back', async () => {
+test('a restored backup has the remaining rows, and can undelete the others', async () => {
   await life.server.stop();
-  const into = join(folder, 'restored');
+  const into = join(directory, 'restored');
   const { code, stderr } = await runCommand([
     'backup',
     'restore',
-    join(folder, 'backup'),
+    join(directory, 'backup'),
     '--into',
     into,
   ]);

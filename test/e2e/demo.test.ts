@@ -1,4 +1,6 @@
-/** `tessera demo`, and the queries that people try on its data: AWS's own, and those of Grafana. */
+/**
+ * Tests `tessera demo` with the queries that users try on its data: AWS's samples and Grafana's.
+ */
 import { readFile } from 'node:fs/promises';
 import { beforeAll, expect, test } from 'vitest';
 import { expandMacros } from '../../console/query/macros.ts';
@@ -61,7 +63,7 @@ beforeAll(async () => {
   expect(loaded).toMatchObject({ code: 0, stdout: '' });
 });
 
-test.each(SAMPLE_QUERIES)("one of AWS's sample queries has rows: %s", async (sql) => {
+test.each(SAMPLE_QUERIES)('an AWS sample query returns rows: %s', async (sql) => {
   expect(await rowsOf(query, sql)).not.toEqual([]);
 });
 

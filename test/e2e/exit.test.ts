@@ -1,6 +1,5 @@
 /**
- * A server that is told to end does so with the documented exit code, whatever its queries are
- * doing.
+ * Tests that a server exits with the documented code on shutdown, whatever its queries are doing.
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -41,7 +40,7 @@ async function startBusy(...statements: readonly string[]): Promise<Tessera> {
   return server;
 }
 
-test('a second signal ends a server with a query that computes and one that is planned', async () => {
+test('a second signal stops a server with one query executing and one being planned', async () => {
   const { pid, stop } = await startBusy(CROSS_JOIN, CONSTANT);
   const stopped = stop();
   await setTimeout(300);
@@ -51,16 +50,16 @@ test('a second signal ends a server with a query that computes and one that is p
   expect(performance.now() - startMs).toBeLessThan(END_MS_MAX);
 });
 
-test('a server ends after its drain though a query does not', async () => {
+test('a server exits after draining even if a query is still running', async () => {
   const { stop } = await startBusy(CONSTANT);
   const startMs = performance.now();
   expect(await stop()).toEqual(codeOr(0));
   expect(performance.now() - startMs).toBeLessThan(DRAIN_MS + END_MS_MAX);
 });
 
-test('a server whose npm ended while it was being prepared ends, too', async () => {
+test('a server exits if its parent npm process died during startup', async () => {
   const program = join(process.cwd(), 'bin', 'tessera.cjs');
-  // The shell ends at once, as one does whose npm was killed, and leaves the server behind.
+  // The shell exits at once, as it does when its npm is killed, and orphans the server.
   const command = `${process.execPath} ${program} serve --in-memory --port 0 --auth none & echo $!`;
   const npm = spawn('sh', ['-c', command], {
     env: { ...process.env, npm_lifecycle_event: 'start' },
@@ -74,13 +73,13 @@ test('a server whose npm ended while it was being prepared ends, too', async () 
   expect(isOver).toBe(true);
 });
 
-test.each(['SIGTERM', 'SIGKILL'] as const)('%s to `npm start` ends the server', async (signal) => {
+test.each(['SIGTERM', 'SIGKILL'] as const)('%s to `npm start` stops the server', async (signal) => {
   // `npm start` of the project itself could build first, while other tests use what is built.
-  const folder = await makeDataDir();
+  const directory = await makeDataDir();
   const start = `node ${join(process.cwd(), 'bin', 'tessera.cjs')} serve --in-memory`;
-  await writeFile(join(folder, 'package.json'), JSON.stringify({ scripts: { start } }));
+  await writeFile(join(directory, 'package.json'), JSON.stringify({ scripts: { start } }));
   const args = ['start', '--', '--port', '0', '--auth', 'none'];
-  const npm = spawn('npm', args, { cwd: folder, stdio: ['ignore', 'pipe', 'ignore'] });
+  const npm = spawn('npm', args, { cwd: directory, stdio: ['ignore', 'pipe', 'ignore'] });
   let output = '';
   while (!output.includes(' demo ')) output += String(await once(npm.stdout, 'data'));
   const url = /API\s+(http:\/\/\S+)/.exec(output)?.[1];
@@ -92,5 +91,5 @@ test.each(['SIGTERM', 'SIGKILL'] as const)('%s to `npm start` ends the server', 
       () => false,
     );
   await expect.poll(answers, { timeout: END_MS_MAX }).toBe(false);
-  await rm(folder, { recursive: true });
+  await rm(directory, { recursive: true });
 });

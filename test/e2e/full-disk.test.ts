@@ -1,6 +1,6 @@
 /**
- * A disk that other programs fill up. Writes wait for room, and everything else goes on, including
- * a start.
+ * Tests a disk that other programs fill up. Writes wait for free space, and everything else keeps
+ * working, including startup.
  */
 import { spawnSync } from 'node:child_process';
 import { mkdir, rm, statfs, writeFile } from 'node:fs/promises';
@@ -63,7 +63,7 @@ async function write({ write: client }: Tessera, value: number): Promise<void> {
 }
 
 test.runIf(IS_ROOT)(
-  'writes are refused while the disk is almost full, and then go on',
+  'writes are throttled while the disk is almost full, and then resume',
   async () => {
     const dataDir = join(disk, 'data');
     await mkdir(dataDir);

@@ -1,10 +1,10 @@
 /**
- * Runs every command of the guides as it is written there, in the order of the documents, as one
- * person would who follows them all in one folder. A document without a server of its own gets the
- * one that `npm start` starts. Commands that cannot be run here are listed with the reason.
+ * Runs every command of the guides verbatim and in document order, as a reader would who follows
+ * them all in one directory. A document that starts no server uses the one from `npm start`.
+ * Commands that cannot be run here are listed with the reason.
  *
- * Only places are changed: the folders and addresses of the documents become those of the test. The
- * sample data, which several documents load, are loaded once, and for one hour.
+ * Only directories and addresses are replaced, with those of the test. The sample data, which
+ * several documents load, is loaded once and covers one hour.
  */
 import { spawnSync } from 'node:child_process';
 import { readdirSync } from 'node:fs';
@@ -56,19 +56,19 @@ const exportLines = documents
   .flatMap(({ blocks }) => blocks)
   .find(({ script }) => script.startsWith('export AWS_ENDPOINT_URL_TIMESTREAM'));
 
-/** The folder in which all commands are typed. */
-let folder: CommandFolder;
+/** The working directory of all commands. */
+let directory: CommandFolder;
 /** The document that has started the current server, or ALL if it is one for any of them. */
 let served = '';
-/** Whether the folder of the server for all documents has them. */
+/** Whether the shared server's directory already has the sample data. */
 let hasSamples = false;
 let address = { url: '', accessKeyId: '', secretAccessKey: '' };
 
 beforeAll(() => {
-  folder = new CommandFolder();
+  directory = new CommandFolder();
 });
 
-afterAll(() => folder.remove());
+afterAll(() => directory.remove());
 
 describe.each(documents.filter(({ blocks }) => blocks.length > 0))('$path', ({ path, blocks }) => {
   for (const block of blocks) {
@@ -87,7 +87,7 @@ describe.each(documents.filter(({ blocks }) => blocks.length > 0))('$path', ({ p
   });
 });
 
-test('every reason is that of a command which is there', () => {
+test('every skip reason matches an existing command', () => {
   const scripts = documents.flatMap(({ blocks }) => blocks.map(({ script }) => script));
   const isThere = (start: string) => scripts.some((script) => script.startsWith(start));
   expect(Object.keys(NOT_RUN).filter((start) => !isThere(start))).toEqual([]);
@@ -103,7 +103,7 @@ function runBlock(script: string, path: string): void {
   // The program's own commands find the server without these variables.
   const needsExports = /^aws |\$AWS_/m.test(script);
   const pasted = needsExports ? `${exportLines?.script}\n${script}` : script;
-  const { status, stdout, stderr } = folder.run(placed(pasted, path));
+  const { status, stdout, stderr } = directory.run(placed(pasted, path));
   expect(status, `${stdout}\n${stderr}`).toBe(0);
   if (DEMO.test(script) && served === ALL) hasSamples = true;
   // A query without results prints only the names of its columns.
@@ -113,7 +113,7 @@ function runBlock(script: string, path: string): void {
 
 async function startServer(path: string, command: string): Promise<void> {
   served = command === 'npm start' ? ALL : path;
-  address = await folder.start(placed(command, path));
+  address = await directory.start(placed(command, path));
 }
 
 /** Deletes what documents have created, except for the sample data. */
@@ -131,21 +131,23 @@ async function removeTables(): Promise<void> {
   query.destroy();
 }
 
-/** Replaces the places in the text by those of the test. */
+/** Replaces the directories and addresses in the string with those of the test. */
 function placed(script: string, path: string): string {
   // The backup guide's directory is not the default one, so its commands have to name it.
-  const named = path.endsWith('/backup.md') ? join(folder.path, 'var-lib-tessera') : dataFolder();
+  const named = path.endsWith('/backup.md')
+    ? join(directory.path, 'var-lib-tessera')
+    : dataFolder();
   return script
     .replace(DEMO, hasSamples && served === ALL ? 'true' : '$& --hours 1')
     .replaceAll('http://127.0.0.1:8453', address.url)
     .replace('AWS_ACCESS_KEY_ID=…', `AWS_ACCESS_KEY_ID=${address.accessKeyId}`)
     .replace('AWS_SECRET_ACCESS_KEY=…', `AWS_SECRET_ACCESS_KEY=${address.secretAccessKey}`)
     .replaceAll('/var/lib/tessera', named)
-    .replaceAll('/backup/', `${folder.path}/backup-`)
+    .replaceAll('/backup/', `${directory.path}/backup-`)
     .replace('--port 9000', '--port 0')
     .replace(/\bDIR\b/, dataFolder());
 }
 
 function dataFolder(): string {
-  return join(folder.path, 'tessera-data');
+  return join(directory.path, 'tessera-data');
 }

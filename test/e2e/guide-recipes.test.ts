@@ -49,16 +49,16 @@ const SQL = {
 /** This block is for DuckDB, which would have to download its Iceberg extension. */
 const NOT_RUN = [recipe('iceberg', 'INSTALL iceberg')];
 
-let folder: CommandFolder;
+let directory: CommandFolder;
 let server: StartedServer;
 let clients: ReturnType<typeof clientsOf>;
 
 beforeAll(async () => {
-  folder = new CommandFolder();
-  server = await folder.start('npm start');
+  directory = new CommandFolder();
+  server = await directory.start('npm start');
   clients = clientsOf(server);
 });
-afterAll(() => folder.remove());
+afterAll(() => directory.remove());
 
 // The guides use the same names for different tables.
 afterEach(async () => {
@@ -80,7 +80,7 @@ function shell(script: string): string {
     .replace('…', server.accessKeyId)
     .replace('…', server.secretAccessKey);
   const placed = `${environment}${script}`.replaceAll('http://127.0.0.1:8453', server.url);
-  const { status, stdout, stderr } = folder.run(placed);
+  const { status, stdout, stderr } = directory.run(placed);
   expect(status, `${stdout}\n${stderr}`).toBe(0);
   return stdout;
 }
@@ -101,7 +101,7 @@ async function createTable(name: string, Records: _Record[]): Promise<void> {
 
 /** Imports CSV, which unlike WriteRecords takes rows of any age into the table that it creates. */
 function importCsv(lines: readonly string[], flags: string): string {
-  writeFileSync(join(folder.path, 'known.csv'), `${lines.join('\n')}\n`);
+  writeFileSync(join(directory.path, 'known.csv'), `${lines.join('\n')}\n`);
   return shell(`npx tessera import known.csv --table plant.sensors ${flags} 2>&1`);
 }
 
@@ -158,7 +158,7 @@ describe('alter-tables.md', () => {
     expect(await rows('SHOW MEASURES FROM plant.sensors')).toEqual([]);
   });
 
-  test('uniting two columns keeps one value for each row', async () => {
+  test('merging two columns keeps one value for each row', async () => {
     await createTable('plant.sensors', [
       multi({ host: 'both' }, Date.now(), { temperature: 1.5, temprature: 9 }),
       multi({ host: 'right' }, Date.now(), { temperature: 2.5 }),
@@ -200,7 +200,7 @@ describe('alter-tables.md', () => {
       single({ host: 'a' }, 'temperature', timeMs, 30.5),
     ]);
     // An interactive shell continues after a command that fails.
-    folder.run(`set +e\n${recipe('alter-tables', 'renamed.csv')}`);
+    directory.run(`set +e\n${recipe('alter-tables', 'renamed.csv')}`);
     const values = await rows('SELECT measure_value::double FROM plant.sensors ORDER BY 1');
     expect(values).toEqual([['20.5'], ['30.5']]);
   });
@@ -321,9 +321,9 @@ test('import-export.md: German numbers and local times survive import and export
   }
   shell(recipe('import-export', '--to ./means'));
   const filesIn = (name: string) =>
-    readdirSync(join(folder.path, name))
+    readdirSync(join(directory.path, name))
       .filter((file) => file !== 'tessera-export.json')
-      .map((file) => readFileSync(join(folder.path, name, file)));
+      .map((file) => readFileSync(join(directory.path, name, file)));
   expect(filesIn('means').map((file) => JSON.parse(`${file}`))).toEqual([
     { Standort: 'Köln', mean: (21.5 + 21.75) / 2 },
   ]);
@@ -360,7 +360,7 @@ describe('clients.md', () => {
 
   test.skipIf(!hasPythonSdk)('boto3 reads the record that it wrote', () => {
     shell(recipe('clients', 'npx tessera create'));
-    writeFileSync(join(folder.path, 'client.py'), recipe('clients', 'get_paginator'));
+    writeFileSync(join(directory.path, 'client.py'), recipe('clients', 'get_paginator'));
     expect(shell('python3 client.py')).toMatch(/^\['[^']+', 'a', '21\.5'\]\n$/);
   });
 });

@@ -1,6 +1,6 @@
 /**
- * An engine that knows nothing of Tessera reads tables by Iceberg's catalog: PyIceberg, as it comes
- * from PyPI. Whatever has become of the rows, it has to see those that a query sees.
+ * Reads tables through the Iceberg catalog with an independent engine, unmodified PyIceberg from
+ * PyPI. After any change to the rows, it must see the same rows as a query.
  */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import {
@@ -33,7 +33,7 @@ describe.skipIf(!hasPip)(python, () => {
     await life.server.dispose();
   });
 
-  test('sees what a query sees, and each snapshot stays as it was', async () => {
+  test('sees the same rows as a query, and each snapshot is immutable', async () => {
     const random = seededRandom(testSeed);
     await life.createTable('rows', {
       ...retention(1, 2),
@@ -41,7 +41,7 @@ describe.skipIf(!hasPip)(python, () => {
     });
     reader = startReader(life.server, 'life.rows', packages);
     const { read } = reader;
-    // Clients go on sending the first name of this column.
+    // Clients keep sending the original name of this column.
     let column = 'host';
     const answered = async () => {
       const sql = `SELECT ${column}, to_nanoseconds(time), measure_value::bigint FROM life.rows`;

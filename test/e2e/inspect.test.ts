@@ -1,6 +1,7 @@
 /**
- * Runs `tessera inspect` on folders of a real server: while that is running, after a clean stop,
- * after a kill, and with damage. The command must foretell what a start does, and change no byte.
+ * Runs `tessera inspect` on the data directories of a real server: while it is running, after a
+ * clean stop, after a kill, and with corruption. The command must predict what startup will do, and
+ * modify nothing.
  */
 import { createHash } from 'node:crypto';
 import { cp, readdir, readFile, rm, stat, truncate, writeFile } from 'node:fs/promises';
@@ -20,7 +21,7 @@ const SEGMENT = '00000000000000000000.log';
 const names = { DatabaseName: 'plant', TableName: 'sensors' };
 const timeMs = Date.now() - 60_000;
 const servers: Tessera[] = [];
-const folders: string[] = [];
+const directories: string[] = [];
 
 async function start(dataDir?: string): Promise<Tessera> {
   const server = await startTessera(dataDir === undefined ? {} : { dataDir });
@@ -30,23 +31,25 @@ async function start(dataDir?: string): Promise<Tessera> {
 
 afterEach(async () => {
   for (const server of servers.splice(0).reverse()) await server.dispose();
-  for (const folder of folders.splice(0)) await rm(folder, { recursive: true, force: true });
+  for (const directory of directories.splice(0))
+    await rm(directory, { recursive: true, force: true });
 });
 
-/** Folders of stopped servers, each made when it is first asked for. Tests work on copies. */
+/** Data directories of stopped servers, each created on first use. Tests work on copies. */
 const originals = new Map<() => Promise<string>, Promise<string>>();
 afterAll(async () => {
-  for (const folder of originals.values()) await rm(await folder, { recursive: true, force: true });
+  for (const directory of originals.values())
+    await rm(await directory, { recursive: true, force: true });
 });
 
-/** A copy of the folder that `make` creates. */
+/** Returns a copy of the directory that `make` creates. */
 async function copyOf(make: () => Promise<string>): Promise<string> {
   const original = originals.get(make) ?? make();
   originals.set(make, original);
-  const folder = await makeDataDir();
-  folders.push(folder);
-  await cp(await original, folder, { recursive: true, preserveTimestamps: true });
-  return folder;
+  const directory = await makeDataDir();
+  directories.push(directory);
+  await cp(await original, directory, { recursive: true, preserveTimestamps: true });
+  return directory;
 }
 
 async function createTable(server: Tessera): Promise<void> {
@@ -77,7 +80,7 @@ async function writeRows(server: Tessera, count: number, offsetMs = 0): Promise<
   );
 }
 
-/** A folder with one table and three entries of rows, of a server that was stopped in order. */
+/** A directory with one table and three WAL entries, from a server that was stopped cleanly. */
 const writtenFolder = (): Promise<string> => copyOf(makeWritten);
 
 async function makeWritten(): Promise<string> {
@@ -99,10 +102,10 @@ async function inspect(...args: readonly string[]) {
 }
 
 /** A hash of the path, size, time of change and content of all files except the lock. */
-async function fingerprint(folder: string): Promise<string> {
+async function fingerprint(directory: string): Promise<string> {
   const hash = createHash('sha256');
-  for (const name of (await readdir(folder, { recursive: true })).sort()) {
-    const path = join(folder, name);
+  for (const name of (await readdir(directory, { recursive: true })).sort()) {
+    const path = join(directory, name);
     const { mtimeMs, size } = await stat(path);
     hash.update(`${name} ${mtimeMs} ${size}\n`);
     if ((await stat(path)).isFile()) hash.update(await readFile(path));
@@ -138,7 +141,7 @@ describe('tessera inspect log', () => {
     expect(await fingerprint(dataDir)).toBe(before);
   });
 
-  test('shows the entries that are asked for, and the last ones otherwise', async () => {
+  test('shows the requested entries, or the last ones by default', async () => {
     const dataDir = await writtenFolder();
     const indexes = async (...args: readonly string[]) =>
       (await inspect('log', dataDir, '--log', 'shard-0', ...args))
@@ -150,7 +153,7 @@ describe('tessera inspect log', () => {
     expect(await indexes('--from', '7')).toEqual([]);
   });
 
-  test('reports damage with its place, fails, and a start refuses at that place', async () => {
+  test('reports corruption with its position, and startup fails at the same position', async () => {
     const dataDir = await writtenFolder();
     const file = join(dataDir, 'log', 'shard-0', SEGMENT);
     const bytes = await readFile(file);
@@ -178,7 +181,7 @@ describe('tessera inspect log', () => {
     expect((await inspect('tile', dataDir)).code).toBe(0);
   });
 
-  test('reads beside a running server, after it was killed, and with a torn tail', async () => {
+  test('works while the server is running, after a kill, and with a torn tail', async () => {
     const server = await start();
     const { dataDir, pid } = server;
     await createTable(server);
@@ -210,7 +213,7 @@ describe('tessera inspect log', () => {
     expect(entries).toBeGreaterThanOrEqual(acknowledged);
     expect(await fingerprint(dataDir)).toBe(before);
 
-    // This is no failure, and a start cuts it off.
+    // This is not an error, and startup truncates it.
     const file = join(dataDir, 'log', 'shard-0', SEGMENT);
     await truncate(file, (await stat(file)).size - 5);
     const torn = await inspectRows();
@@ -270,7 +273,7 @@ describe('tessera inspect catalog', () => {
     expect(await fingerprint(dataDir)).toBe(before);
   });
 
-  test('shows what is asked for, and fails when there is none', async () => {
+  test('shows only the requested items, and fails if there are none', async () => {
     const dataDir = await writtenFolder();
     expect((await inspect('catalog', dataDir, '--table', 'sensors')).of('table')).toHaveLength(1);
     const none = await inspect('catalog', dataDir, '--table', 'nothing');
@@ -279,7 +282,7 @@ describe('tessera inspect catalog', () => {
     expect(neither.stderr).toMatch(/no database 'nothing'/);
   });
 
-  test('of a damaged metadata log shows what was before the damage, and fails', async () => {
+  test('shows the state before the corruption in a metadata log, and fails', async () => {
     const dataDir = await writtenFolder();
     const file = join(dataDir, 'log', 'metadata', SEGMENT);
     const bytes = await readFile(file);
@@ -293,7 +296,7 @@ describe('tessera inspect catalog', () => {
   });
 });
 
-/** A folder with sealed and hot rows of one table, and an empty table. */
+/** A directory with one table that has sealed and hot rows, and an empty table. */
 async function sealedFolder(): Promise<{ readonly dataDir: string; readonly nowMs: number }> {
   const dataDir = await copyOf(makeSealed);
   return { dataDir, nowMs: sealedMs };
@@ -317,7 +320,7 @@ async function makeSealed(): Promise<string> {
 }
 
 describe('tessera inspect tile', () => {
-  test('shows tiles with their place, generations in the log, and objects', async () => {
+  test('shows tiles with their bounds, generations in the WAL, and objects', async () => {
     const { dataDir, nowMs } = await sealedFolder();
     const before = await fingerprint(dataDir);
     const { code, stderr, of } = await inspect('tile', dataDir);
@@ -361,7 +364,7 @@ describe('tessera inspect tile', () => {
     expect(await fingerprint(dataDir)).toBe(before);
   });
 
-  test('shows what is asked for, as text too, and fails when there is none', async () => {
+  test('shows only the requested tiles, also as text, and fails if there are none', async () => {
     const { dataDir } = await sealedFolder();
     const one = await inspect('tile', dataDir, '--tile', '1', '--table', 'life.sealed');
     expect(one.of('tile').map(({ tile }) => tile)).toEqual([1]);
@@ -382,7 +385,7 @@ describe('tessera inspect tile', () => {
     }
   });
 
-  test('of a damaged log shows what can be read, and fails', async () => {
+  test('shows the readable part of a corrupt log, and fails', async () => {
     const { dataDir } = await sealedFolder();
     const file = join(dataDir, 'log', 'shard-0', SEGMENT);
     const bytes = await readFile(file);
@@ -404,7 +407,7 @@ function inTiles({ of }: Awaited<ReturnType<typeof inspect>>): readonly Line[] {
 }
 
 describe('tessera inspect objects', () => {
-  test('shows objects with sizes and ages, and no drafts', async () => {
+  test('shows objects with sizes and ages, and omits staging files', async () => {
     const dataDir = await writtenFolder();
     const file = join(dataDir, 'objects', 'some.json');
     await writeFile(file, '12345');
@@ -419,7 +422,7 @@ describe('tessera inspect objects', () => {
     expect(stderr).toMatch(/^2 objects, .*B\n$/);
   });
 
-  test('compares them with the tiles, and reads them when asked', async () => {
+  test('checks objects against the tiles, and reads them on request', async () => {
     const { dataDir } = await sealedFolder();
     const before = await fingerprint(dataDir);
     const [live] = inTiles(await inspect('objects', dataDir));
@@ -444,7 +447,7 @@ describe('tessera inspect objects', () => {
     );
   });
 
-  test('are compared beside a server that replaces them', async () => {
+  test('checks objects while a running server replaces them', async () => {
     const life = await startLife({});
     servers.push(life.server);
     await life.createTable('busy', {
@@ -470,7 +473,7 @@ describe('tessera inspect objects', () => {
     await writer;
   });
 
-  test('says what is damaged, missing or nobody’s, and fails when rows are lost', async () => {
+  test('reports corrupt, missing and orphaned objects, and fails when rows are lost', async () => {
     const { dataDir } = await sealedFolder();
     const [live] = inTiles(await inspect('objects', dataDir));
     const file = join(dataDir, 'objects', String(live?.['key']));
@@ -516,7 +519,7 @@ describe('tessera inspect objects', () => {
 describe('tessera inspect', () => {
   test('says in one sentence what is wrong with a path or a flag', async () => {
     const empty = await makeDataDir();
-    folders.push(empty);
+    directories.push(empty);
     const file = join(empty, 'file');
     await writeFile(file, 'text');
     const cases: readonly (readonly [readonly string[], number, RegExp])[] = [
@@ -534,7 +537,7 @@ describe('tessera inspect', () => {
     }
   });
 
-  test('names the logs that there are when another one is asked for', async () => {
+  test('lists the existing logs when an unknown one is requested', async () => {
     const ended = await inspect('log', await writtenFolder(), '--log', 'shard-9');
     expect(ended.code).toBe(1);
     expect(ended.stderr).toContain("there is no log 'shard-9'");

@@ -1,6 +1,6 @@
 /**
- * Statements that read so much that all query workers take a share of it: their answers, pages and
- * mistakes are those of small statements.
+ * Tests statements that are large enough to be split across all query workers. Their results, pages
+ * and errors must match those of small statements.
  */
 import { QueryCommand } from '@aws-sdk/client-timestream-query';
 import { afterAll, beforeAll, expect, test } from 'vitest';
@@ -42,7 +42,7 @@ afterAll(() => server.dispose());
 const linesOf = async (sql: string) =>
   (await rowsOf(server.query, `EXPLAIN ANALYZE ${sql}`)).map(([line]) => String(line)).join('\n');
 
-test('all query workers read a share, alone and inside of SQL', async () => {
+test('all query workers read a fragment, both standalone and inside SQL', async () => {
   const grouped = `SELECT host, ${MANY}, count(*) AS c FROM plant.log GROUP BY host`;
   const inSql = `SELECT *, row_number() OVER (ORDER BY host) FROM (${grouped})`;
   for (const sql of [grouped, inSql]) {
@@ -60,7 +60,7 @@ test('all query workers read a share, alone and inside of SQL', async () => {
   );
 });
 
-test('the pages after the first have the other groups', async () => {
+test('later pages return the remaining groups', async () => {
   const QueryString = `SELECT host, ${MANY} FROM plant.log GROUP BY host ORDER BY host`;
   const hosts: unknown[] = [];
   let NextToken: string | undefined;
@@ -72,7 +72,7 @@ test('the pages after the first have the other groups', async () => {
   expect(hosts).toEqual(Array.from({ length: HOSTS }, (_, host) => `h${host}`).toSorted());
 });
 
-test('a mistake that shows only in all rows together is told as usual', async () => {
+test('an error that arises only when fragments are combined is reported as usual', async () => {
   const small = 'SELECT sum(large) FROM plant.log';
   const told = await rowsOf(server.query, small).catch((error: Error) => error.message);
   expect(told).toContain('overflow');
@@ -80,7 +80,7 @@ test('a mistake that shows only in all rows together is told as usual', async ()
   await expect(rowsOf(server.query, all)).rejects.toThrow(String(told));
 });
 
-test('a client that hangs up stops the statement, and the next one is answered', async () => {
+test('a client disconnect cancels the statement, and the next one is served', async () => {
   const QueryString = `SELECT host, ${MANY} FROM plant.log GROUP BY host`;
   const calls = Array.from({ length: 10 }, (_, at) => {
     const abortSignal = AbortSignal.timeout(1 + at);
@@ -92,7 +92,7 @@ test('a client that hangs up stops the statement, and the next one is answered',
   expect(rows).toHaveLength(HOSTS);
 });
 
-test('integers beyond what a double holds are computed exactly', async () => {
+test('integers beyond the precision of a double are computed exactly', async () => {
   const remainders = `SELECT host, sum(large % 10), ${MANY} FROM plant.log GROUP BY host`;
   const rows = await rowsOf(server.query, remainders);
   expect(rows).toHaveLength(HOSTS);
@@ -101,7 +101,7 @@ test('integers beyond what a double holds are computed exactly', async () => {
   expect(await rowsOf(server.query, few)).toEqual([['7']]);
 });
 
-test('an error in the last row is known before the first of many groups is sent', async () => {
+test('an error in the last row is detected before the first of many groups is sent', async () => {
   const sum = `sum(10 / (a - ${ROWS_PER_HOST - 1}))`;
   const QueryString = `SELECT host, bin(time, 1s), ${sum} FROM plant.log GROUP BY 1, 2`;
   const first = server.query.send(new QueryCommand({ QueryString, MaxRows: 5 }));

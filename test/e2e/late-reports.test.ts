@@ -1,7 +1,7 @@
 /**
- * Late records that lose by the version rule. They are acknowledged, and then listed in a report at
- * the place that the table names. If they lose to a row in memory, that happens at once. If they
- * lose to a row in an object, it happens when their tile is sealed.
+ * Tests late records that lose under the version rule. They are acknowledged, and then listed in a
+ * report at the table's configured location: at once if they lose to a row in memory, or when their
+ * tile is sealed if they lose to a row in an object.
  */
 import { existsSync } from 'node:fs';
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
@@ -62,7 +62,7 @@ async function reported(of: Life, before: readonly string[]) {
   return { keys, records };
 }
 
-test('are reported below the bucket and prefix of the table', async () => {
+test("are reported under the table's bucket and prefix", async () => {
   const world = await startWith({ BucketName: 'lost-rows', ObjectKeyPrefix: 'of/late' });
   const now = await world.now();
   const late = now - 48 * HOUR;
@@ -108,7 +108,7 @@ test('are reported below the bucket and prefix of the table', async () => {
   expect(await world.metric('tessera_magnetic_records_rejected_total')).toBe(5);
 });
 
-test('are counted where the table names no place', async () => {
+test('are counted if the table has no report location', async () => {
   const world = await startWith(undefined);
   const late = (await world.now()) - 48 * HOUR;
   await world.write('late', [point('a', late, 10, 2)]);
@@ -121,7 +121,7 @@ test('are counted where the table names no place', async () => {
   expect(await world.rows('SELECT measure_value::bigint FROM life.late')).toEqual([['10']]);
 });
 
-test('are told to a batch load, also those that lose to sealed rows', async () => {
+test('are reported to a batch load, including those that lose to sealed rows', async () => {
   const world = await startWith(undefined);
   const late = (await world.now()) - 48 * HOUR;
   const sealed = Array.from({ length: 50 }, (_, at) => point('a', late + 1000 * at, at));
@@ -141,9 +141,9 @@ test('are told to a batch load, also those that lose to sealed rows', async () =
 
 /** Loads lines of host, time and value. */
 async function load({ server, advance }: Life, lines: readonly string[]) {
-  const folder = join(server.dataDir, 'buckets', 'files');
-  await mkdir(folder, { recursive: true });
-  await writeFile(join(folder, 'late.csv'), `host,time,load\n${lines.join('\n')}\n`);
+  const directory = join(server.dataDir, 'buckets', 'files');
+  await mkdir(directory, { recursive: true });
+  await writeFile(join(directory, 'late.csv'), `host,time,load\n${lines.join('\n')}\n`);
   const { TaskId } = await server.write.send(
     new CreateBatchLoadTaskCommand({
       TargetDatabaseName: 'life',

@@ -1,6 +1,6 @@
 /**
- * The life of rows on a real server, from the memory store to objects until they expire, as the
- * table's retention and its changes demand. Queries must not notice any of it.
+ * Tests the lifecycle of rows on a real server, from the memory store to objects to expiry, as the
+ * table's retention and changes to it require. None of the transitions may be visible to queries.
  */
 import { QueryCommand } from '@aws-sdk/client-timestream-query';
 import {
@@ -38,8 +38,8 @@ afterEach(async () => {
 });
 
 /**
- * Stops the server in order and starts it on the same folder, where the clock is that of the
- * machine again.
+ * Stops the server cleanly and restarts it on the same directory, which resets its clock to the
+ * system time.
  */
 async function restart(): Promise<void> {
   expect(await life.server.stop()).toBe(0);
@@ -58,13 +58,13 @@ async function writeMinutes(table: string, minutes: number): Promise<void> {
 const COUNT = (table: string) => `SELECT count(*), sum(measure_value::bigint) FROM life.${table}`;
 const totals = (minutes: number) => [[`${minutes * 2}`, `${minutes * (minutes - 1)}`]];
 
-describe('rows that get old', () => {
-  test('leave the log, whose segments go when nothing in them is needed', async () => {
+describe('aging rows', () => {
+  test('leave the WAL, whose segments are deleted once they are no longer needed', async () => {
     await life.createTable('logged', retention(1, 30));
     await writeMinutes('logged', 60);
     const logged = async () => {
-      const folder = life.server.dataDir;
-      const args = ['inspect', 'log', folder, '--log', 'shard-0', '--entries', '9', '--json'];
+      const directory = life.server.dataDir;
+      const args = ['inspect', 'log', directory, '--log', 'shard-0', '--entries', '9', '--json'];
       const { stdout } = await runCommand(args);
       return stdout
         .trim()
@@ -82,7 +82,7 @@ describe('rows that get old', () => {
     expect(await life.rows(COUNT('logged'))).toEqual([['121', '3541']]);
   });
 
-  test('move from memory and log into objects, unseen by queries', async () => {
+  test('move from memory and the WAL into objects without affecting queries', async () => {
     await life.createTable('moving', retention(1, 30));
     await writeMinutes('moving', 60);
     expect(await life.objects('tiles/')).toEqual([]);
@@ -105,7 +105,7 @@ describe('rows that get old', () => {
     expect(await life.objects('tiles/')).toEqual(files);
   });
 
-  test('go with their objects when the magnetic retention has passed', async () => {
+  test('are deleted with their objects when the magnetic retention has passed', async () => {
     await life.createTable('going', retention(1, 1));
     await writeMinutes('going', 50);
     await life.advance('3h');
@@ -125,7 +125,7 @@ describe('rows that get old', () => {
     expect(await life.rows(COUNT('going'))).toEqual([['0', null]]);
   });
 
-  test('go from memory too, when nobody has sealed them before', async () => {
+  test('also expire from memory if they were never sealed', async () => {
     await life.createTable('late', retention(1, 1));
     await writeMinutes('late', 10);
     await life.advance('10d');
@@ -135,7 +135,7 @@ describe('rows that get old', () => {
 });
 
 describe('a change of retention takes effect at once', () => {
-  test('for the memory store: shorter seals, longer brings nothing back', async () => {
+  test('for the memory store: shortening seals rows, extending moves none back', async () => {
     await life.createTable('changing', retention(12, 30));
     await writeMinutes('changing', 40);
     await life.advance('4h');
@@ -152,7 +152,7 @@ describe('a change of retention takes effect at once', () => {
     expect(await life.rows(COUNT('changing'))).toEqual(totals(40));
   });
 
-  test('for the magnetic store: shorter removes, longer applies from then on', async () => {
+  test('for the magnetic store: shortening removes rows, extending applies from then on', async () => {
     await life.createTable('changing', retention(1, 30));
     await writeMinutes('changing', 40);
     await life.advance('3d');
@@ -171,7 +171,7 @@ describe('a change of retention takes effect at once', () => {
 });
 
 describe('magnetic store writes', () => {
-  test('that are turned off stop late records, and nothing else', async () => {
+  test('when disabled, reject late records and nothing else', async () => {
     const on = (EnableMagneticStoreWrites: boolean) => ({
       MagneticStoreWriteProperties: { EnableMagneticStoreWrites },
     });
@@ -191,7 +191,7 @@ describe('magnetic store writes', () => {
   });
 });
 
-describe('what is deleted', () => {
+describe('deletion', () => {
   test('frees the objects of the table, and of no other', async () => {
     for (const table of ['kept', 'deleted']) {
       await life.createTable(table, retention(1, 30));
@@ -203,7 +203,7 @@ describe('what is deleted', () => {
     const names = { DatabaseName: 'life' };
     await life.server.write.send(new DeleteTableCommand({ ...names, TableName: 'deleted' }));
     await life.advance('1s');
-    // Files are deleted a moment after the record that replaces them.
+    // Files are deleted shortly after the record that replaces them.
     const count = async () => (await life.objects('tiles/')).length;
     await expect.poll(count).toBeLessThan(before.length);
     const after = await life.objects('tiles/');
@@ -223,7 +223,7 @@ describe('what is deleted', () => {
 });
 
 describe('rows in objects', () => {
-  test('that are older than a dimension or an attribute have NULL there', async () => {
+  test('have NULL for a dimension or attribute that was added later', async () => {
     await life.createTable('grown', retention(1, 30));
     const record = async (extra: object, values: readonly [string, string, string][]) => ({
       ...extra,
@@ -320,7 +320,7 @@ test('a negative zero loses its sign in an object, and no other zero gets it', a
 });
 
 describe('a result that is being read', () => {
-  test('goes on while its rows are sealed, and while their objects expire', async () => {
+  test('continues while its rows are sealed, and while their objects expire', async () => {
     await life.createTable('read', retention(1, 1));
     await writeMinutes('read', 50);
     const open = async () => {

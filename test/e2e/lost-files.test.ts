@@ -1,6 +1,7 @@
 /**
- * A data folder that lacks files, as after an incomplete restore. The start says in one sentence
- * what is missing and what to do, and changes nothing. The folders come from a real server.
+ * Tests a data directory with missing files, as after an incomplete restore. Startup says in one
+ * sentence what is missing and what to do, and changes nothing. The directories come from a real
+ * server.
  */
 import { cp, mkdtemp, readdir, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -11,7 +12,7 @@ import { runCommand } from '../support/tessera.ts';
 
 let home: string;
 
-/** The folder has 50 sealed rows, and 50 in the log. */
+/** The directory has 50 sealed rows, and 50 in the WAL. */
 beforeAll(async () => {
   home = await mkdtemp(join(tmpdir(), 'tessera-lost-'));
   const life = await startLife({ dataDir: join(home, 'sound') });
@@ -37,16 +38,18 @@ async function fill(life: Awaited<ReturnType<typeof startLife>>): Promise<void> 
   }
 }
 
-/** A copy of the folder without the given paths. */
+/** Returns a copy of the directory without the given paths. */
 async function without(...paths: readonly string[]): Promise<string> {
-  const folder = await mkdtemp(join(home, 'copy-'));
-  await cp(join(home, 'sound'), folder, { recursive: true });
-  for (const path of paths) await rm(join(folder, path), { recursive: true });
-  return folder;
+  const directory = await mkdtemp(join(home, 'copy-'));
+  await cp(join(home, 'sound'), directory, { recursive: true });
+  for (const path of paths) await rm(join(directory, path), { recursive: true });
+  return directory;
 }
 
-async function filesOf(folder: string): Promise<readonly string[]> {
-  return (await readdir(folder, { recursive: true })).filter((name) => /\.\w+$/.test(name)).sort();
+async function filesOf(directory: string): Promise<readonly string[]> {
+  return (await readdir(directory, { recursive: true }))
+    .filter((name) => /\.\w+$/.test(name))
+    .sort();
 }
 
 async function logFiles(): Promise<readonly string[]> {
@@ -54,7 +57,7 @@ async function logFiles(): Promise<readonly string[]> {
   return files.filter((name) => name.endsWith('.log'));
 }
 
-describe('a start refuses, and says why in one sentence,', () => {
+describe('startup fails with a one-sentence reason', () => {
   test.each([
     ['without the metadata log', ['log/metadata']],
     ['without the folder of all logs', ['log']],
@@ -64,8 +67,8 @@ describe('a start refuses, and says why in one sentence,', () => {
     ['without the log of rows, in a folder of an earlier version', ['log/shard-0', 'extents']],
     ['without any log or object, in a folder of an earlier version', ['log', 'extents', 'objects']],
   ])('%s', async (_, paths) => {
-    const folder = await without(...paths);
-    await expectRefusal(folder);
+    const directory = await without(...paths);
+    await expectRefusal(directory);
   });
 
   test('without any *.log file', async () => {
@@ -73,9 +76,9 @@ describe('a start refuses, and says why in one sentence,', () => {
   });
 });
 
-test('inspect log finds out what a copy of a folder lacks', async () => {
-  const inspect = async (folder: string) => {
-    const { code, stderr } = await runCommand(['inspect', 'log', folder, '--entries', '0']);
+test('inspect log detects the files that are missing from a copied directory', async () => {
+  const inspect = async (directory: string) => {
+    const { code, stderr } = await runCommand(['inspect', 'log', directory, '--entries', '0']);
     return { code, stderr };
   };
   expect(await inspect(await without())).toEqual({ code: 0, stderr: '' });
@@ -87,7 +90,7 @@ test('inspect log finds out what a copy of a folder lacks', async () => {
   }
 });
 
-describe('a start that accepts the loss serves what is left,', () => {
+describe('a server started with the loss accepted serves the remaining data', () => {
   test.each([
     ['sealed rows without the log of rows', ['log/shard-0'], '50'],
     ['sealed rows without any log', ['log'], '50'],
@@ -118,13 +121,13 @@ describe('a start that accepts the loss serves what is left,', () => {
 });
 
 /** Starts the server twice, as a supervisor would. */
-async function expectRefusal(folder: string): Promise<void> {
-  const before = await filesOf(folder);
+async function expectRefusal(directory: string): Promise<void> {
+  const before = await filesOf(directory);
   for (let start = 0; start < 2; start++) {
-    const flags = ['--port', '0', '--data', folder, '--log-level', 'error'];
+    const flags = ['--port', '0', '--data', directory, '--log-level', 'error'];
     const { code, stderr } = await runCommand(['serve', ...flags]);
     expect(stderr).toMatch(/^tessera: the log \S+ is not complete: .* --accept-loss .*\n$/);
     expect(code).toBe(1);
-    expect(await filesOf(folder)).toEqual(expect.arrayContaining([...before]));
+    expect(await filesOf(directory)).toEqual(expect.arrayContaining([...before]));
   }
 }

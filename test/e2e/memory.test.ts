@@ -1,6 +1,6 @@
 /**
- * The memory of a server in a container that is smaller than its machine, with a log that is larger
- * than its memory store, and with clients that begin to read results and then leave them.
+ * Tests a server's memory use in a container that is smaller than its host, with a WAL that is
+ * larger than its memory store, and with clients that abandon partly read results.
  */
 import { setTimeout } from 'node:timers/promises';
 import { QueryCommand } from '@aws-sdk/client-timestream-query';
@@ -39,7 +39,7 @@ async function writeRows(
     const target = `${url}/api/v2/write?bucket=plant/log&create=all&precision=us`;
     const write = () => fetch(target, { method: 'POST', body: lines.join('\n') });
     let response = await write();
-    // A store that is full for a moment asks clients to try again.
+    // A store that is briefly full asks clients to retry.
     for (let tries = 0; response.status === 503 && tries < 10; tries++) {
       await setTimeout(500);
       response = await write();
@@ -49,7 +49,7 @@ async function writeRows(
 }
 
 test.skipIf(group === undefined)(
-  'a container starts with a log of more rows than its memory store takes',
+  'a container starts with more rows in the WAL than fit in its memory store',
   async () => {
     const dataDir = await makeDataDir();
     const now = Date.now() * 1000;
@@ -76,10 +76,10 @@ test.skipIf(group === undefined)(
   240_000,
 );
 
-test('results that are begun and left keep no writes out', async () => {
+test('abandoned results do not block writes', async () => {
   server = await startTessera({ args: ['--auth', 'none', '--memory-store-limit', '80M'] });
   const now = Date.now() * 1000;
-  // Late rows make the store write chunks anew while results are open.
+  // Late rows make the store rewrite chunks while results are open.
   const late = (row: number): number => now - ((row * 7919) % 3_400_000) * 1000 - (row % 1000);
   await writeRows(server, { from: 0, until: 20_000 }, late);
   const QueryString = 'SELECT * FROM plant.log';

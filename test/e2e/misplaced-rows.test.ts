@@ -87,7 +87,7 @@ test('a server skips the invalid seal, and moves the rows to their tiles', async
     expect(await count(`time >= from_milliseconds(${cutMs})`)).toEqual([['30', '1335']]);
   };
   await expectAllRows();
-  // Clients repeat the writes that were not answered.
+  // Clients retry the writes that got no response.
   await life.write('hosts', rows.slice(50));
   await expectAllRows();
   await life.advance('2d');

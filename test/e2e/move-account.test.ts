@@ -1,7 +1,7 @@
 /**
- * Moves an account from a cell that it shares to a new one, in the steps of docs/guides/cells.md:
- * the account is mapped to the new cell, the folder is copied, and both cells are started. Its
- * program is not changed and finds its rows, and the other account notices nothing.
+ * Moves an account from a shared cell to a new one, following docs/guides/cells.md: the account is
+ * mapped to the new cell, the data directory is copied, and both cells are started. The account's
+ * unmodified client finds its rows, and the other account is unaffected.
  */
 import { cp, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -33,7 +33,7 @@ const account = (id: string, cell: string): Account => ({
 const stays = account('1', 'cell1');
 const moves = account('2', 'cell1');
 const running: Tessera[] = [];
-let folder: string;
+let directory: string;
 let files: readonly string[];
 let port: string;
 
@@ -43,21 +43,21 @@ const addressesOf = (cell: string) => ({ [cell]: { ingest: urlOf(cell), query: u
 async function startCell(cell: string): Promise<Tessera> {
   const { hostname } = new URL(urlOf(cell));
   const args = [...files, '--cell', cell, '--host', hostname, '--port', port];
-  const server = await startTessera({ dataDir: join(folder, cell), args });
+  const server = await startTessera({ dataDir: join(directory, cell), args });
   running.push(server);
   return server;
 }
 
 beforeAll(async () => {
-  folder = await makeDataDir();
-  const [cellsFile, keysFile] = [join(folder, 'cells.json'), join(folder, 'keys.json')];
+  directory = await makeDataDir();
+  const [cellsFile, keysFile] = [join(directory, 'cells.json'), join(directory, 'keys.json')];
   files = ['--cells-file', cellsFile, '--credentials-file', keysFile];
   const keys = [stays, moves].map(({ id, ...key }) => ({ ...key, accountId: id }));
   await writeFile(keysFile, JSON.stringify({ keys }));
   port = '1';
   const map: CellsJson = { cells: addressesOf('cell1'), defaultCell: 'cell1' };
   await writeFile(cellsFile, JSON.stringify({ ...map, cachePeriodMinutes: 1 }));
-  const discovery = await startTessera({ dataDir: folder, args: files });
+  const discovery = await startTessera({ dataDir: directory, args: files });
   running.push(discovery);
   // The cells use the port of the discovery, which the system has chosen.
   port = new URL(discovery.url).port;
@@ -92,7 +92,7 @@ async function drop(client: TimestreamWriteClient, database: string): Promise<vo
   await client.send(new DeleteDatabaseCommand({ DatabaseName: database }));
 }
 
-test('an account moves with its rows, and its program goes on unchanged', async () => {
+test('an account moves with its rows, and its client keeps working unchanged', async () => {
   const cell1 = await startCell('cell1');
   const [discovery] = running;
   const staying = discoveringClient(discovery?.url ?? '', stays);
@@ -106,9 +106,9 @@ test('an account moves with its rows, and its program goes on unchanged', async 
     await writeRow(client, DatabaseName, '1');
   }
 
-  // Step 1 adds a new cell to the file and maps the account to it. From now on the old cell refuses
+  // Step 1 adds a new cell to the file and maps the account to it. From now on the old cell rejects
   // its requests.
-  changeCells(join(folder, 'cells.json'), (file) => ({
+  changeCells(join(directory, 'cells.json'), (file) => ({
     ...file,
     cells: { ...file.cells, ...addressesOf('cell2') },
     accounts: { [moves.id]: 'cell2' },
@@ -118,9 +118,9 @@ test('an account moves with its rows, and its program goes on unchanged', async 
   await expect(writeRow(moving, 'plant', '2')).rejects.toEqual(refused);
   await writeRow(staying, 'office', '2');
 
-  // Step 2 copies the folder while the old cell is stopped.
+  // Step 2 copies the directory while the old cell is stopped.
   expect(await cell1.stop()).toBe(0);
-  await cp(join(folder, 'cell1'), join(folder, 'cell2'), { recursive: true });
+  await cp(join(directory, 'cell1'), join(directory, 'cell2'), { recursive: true });
   const again = await startCell('cell1');
   const cell2 = await startCell('cell2');
 
@@ -144,7 +144,7 @@ test('an account moves with its rows, and its program goes on unchanged', async 
     ['cell1', moves, 'plant'],
     ['cell2', stays, 'office'],
   ] as const) {
-    const dataDir = join(folder, cell);
+    const dataDir = join(directory, cell);
     const server = await startTessera({ dataDir, args: files.slice(2), key });
     running.push(server);
     await drop(server.write, database);

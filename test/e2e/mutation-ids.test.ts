@@ -43,7 +43,7 @@ async function deleteWhere(condition: string): Promise<string> {
 const undelete = (id: string) => shown(`UNDELETE FROM ${table} MUTATION '${id}'`);
 
 describe('UNDELETE … MUTATION', () => {
-  test('restores the rows of one DELETE, whatever its condition means by now', async () => {
+  test('restores the rows of one DELETE, whatever its condition would match now', async () => {
     await life.write(name, [point('a', now, 1), point('b', now - 9 * MINUTE_MS, 2)]);
     await life.write(name, [point('earlier', now, 3)]);
     const earlier = await deleteWhere("host = 'earlier'");

@@ -1,6 +1,6 @@
 /**
- * What others are told of scheduled queries, through a topic of SNS and through a webhook. Both are
- * mocks on this machine, and the server gets made-up keys, so that nothing is sent elsewhere.
+ * Tests notifications about scheduled queries through an SNS topic and a webhook. Both are local
+ * mocks, and the server gets fake keys, so nothing is sent elsewhere.
  */
 import { createHmac } from 'node:crypto';
 import {
@@ -115,7 +115,7 @@ function bodiesFor(by: Received['by']): Record<string, unknown>[] {
 
 const typesFor = (by: Received['by']) => bodiesFor(by).map(({ type }) => type);
 
-test('a topic and a webhook hear of all that happens to a query, in order', async () => {
+test('a topic and a webhook receive every event of a query, in order', async () => {
   await newTable('short-lived');
   const arn = await create('told', TOPIC, 'short-lived');
   for (const State of ['DISABLED', 'DISABLED', 'ENABLED'] as const) {
@@ -187,7 +187,7 @@ test('a topic and a webhook hear of all that happens to a query, in order', asyn
   });
 });
 
-test('a FIFO topic gets the group and the id by which it keeps order and drops repetitions', async () => {
+test('a FIFO topic gets a group id and a deduplication id', async () => {
   const arn = await create('in-order', `${TOPIC}.fifo`);
   await remove(arn);
   const published = () =>
@@ -202,7 +202,7 @@ test('a FIFO topic gets the group and the id by which it keeps order and drops r
   expect(new Set([first, second].map((each) => each?.['MessageDeduplicationId'])).size).toBe(2);
 });
 
-test('a receiver that does not answer holds nobody up, and gets everything later', async () => {
+test('an unresponsive receiver blocks nothing, and receives everything later', async () => {
   receiver.webhook = 'hang';
   const arn = await create('patient');
   await execute(arn);
@@ -218,7 +218,7 @@ test('a receiver that does not answer holds nobody up, and gets everything later
   await expect.poll(() => typesFor('webhook'), { timeout: 60_000 }).toEqual(types);
 });
 
-test('a webhook that sends elsewhere is not followed, and text of clients stays in its place', async () => {
+test('a webhook redirect is not followed, and client input cannot inject headers', async () => {
   receiver.webhook = 307;
   const refused = `tessera_notifications_total{receiver="webhook",outcome="refused"}`;
   const before = await metric(server.url, refused);

@@ -1,6 +1,6 @@
 /**
- * A server whose objects are not on its disk. Here they are in memory; in a cluster they are in a
- * bucket. The server copies the objects that a query reads, and keeps as many copies as it may.
+ * Tests a server whose objects are not on its disk. Here they are in memory; in a cluster they are
+ * in a bucket. The server keeps local copies of the objects that queries read, up to a limit.
  */
 import { afterEach, describe, expect, test } from 'vitest';
 import { type Life, point, retention, startLife } from '../support/life.ts';
@@ -13,9 +13,9 @@ afterEach(async () => {
   for (const { server } of lives.splice(0).reverse()) await server.dispose();
 });
 
-describe('copies of objects', () => {
-  test('are fetched when a query needs them, and make room for others', async () => {
-    // Objects that are decoded in memory would need no copies.
+describe('local copies of objects', () => {
+  test('are fetched when a query needs them, and evicted for others', async () => {
+    // Objects in the object cache would need no copies.
     const decoded = ['--object-cache-limit', '1K'];
     const args = ['--in-memory', '--object-files-limit', '5K', ...decoded];
     const life = await startLife({ args });

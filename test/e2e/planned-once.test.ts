@@ -1,6 +1,6 @@
 /**
- * A statement is planned once, whatever its rows turn out to be like: a source that cannot answer
- * in the planned way is read in another one, where it lies.
+ * Tests that a statement is planned once, whatever its rows turn out to be. A source that cannot be
+ * read in the planned way falls back to another way locally.
  */
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { type Life, point, retention, startLife } from '../support/life.ts';
@@ -12,7 +12,7 @@ const POINTS = 400;
 
 let life: Life;
 
-/** Old rows are in objects that are not decoded, some were written late, and new ones are hot. */
+/** Old rows are in uncached objects, some were written late, and new ones are hot. */
 beforeAll(async () => {
   life = await startLife({ tileRows: 500, args: ['--object-cache-limit', '1K'] });
   await life.createTable('cars', {

@@ -1,6 +1,7 @@
 /**
- * What users may do, through AWS's SDKs against one server: every operation with a policy that just
- * allows it, without one, and for a user of another account. The users are made by the API of IAM.
+ * Tests authorization through the AWS SDKs against one server. Every operation is tried with a
+ * minimal policy, without one, and as a user of another account. Users are created through the IAM
+ * API.
  */
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -178,7 +179,7 @@ const Tags = [{ Key: 'team', Value: 'red' }];
 interface Case {
   readonly send: (by: Clients) => Promise<unknown>;
   readonly needs: readonly Need[];
-  /** What comes out when it is allowed, if not 'done'. */
+  /** The outcome when the operation is allowed, if not 'done'. */
   readonly allowed?: string;
   /** What a user of another account gets, who may do everything there. */
   readonly elsewhere: string;
@@ -435,31 +436,34 @@ const cases: Readonly<Record<string, () => Case>> = {
 };
 
 describe('a user', () => {
-  test.each(Object.entries(cases))('may do what it needs for %s, and not less', async (_, make) => {
-    const { send, needs, allowed = 'done', elsewhere } = make();
-    for (const missing of needs) {
-      await allow(
-        owner.iam,
-        needs.filter((need) => need !== missing),
-      );
+  test.each(Object.entries(cases))(
+    'needs exactly the listed permissions for %s',
+    async (_, make) => {
+      const { send, needs, allowed = 'done', elsewhere } = make();
+      for (const missing of needs) {
+        await allow(
+          owner.iam,
+          needs.filter((need) => need !== missing),
+        );
+        expect(await outcome(send(user))).toBe('AccessDeniedException');
+      }
+      await allow(owner.iam, [['*', '*']], needs.slice(0, 1));
       expect(await outcome(send(user))).toBe('AccessDeniedException');
-    }
-    await allow(owner.iam, [['*', '*']], needs.slice(0, 1));
-    expect(await outcome(send(user))).toBe('AccessDeniedException');
-    expect(await outcome(send(stranger))).toBe(elsewhere);
-    await allow(owner.iam, needs);
-    expect(await outcome(send(user))).toBe(allowed);
-  });
+      expect(await outcome(send(stranger))).toBe(elsewhere);
+      await allow(owner.iam, needs);
+      expect(await outcome(send(user))).toBe(allowed);
+    },
+  );
 });
 
-describe('names', () => {
+describe('resource names', () => {
   /** What happens to a query of the table with a policy for this resource. */
   async function reading(resource: string, table: string): Promise<string> {
     await allow(owner.iam, [['timestream:Select', resource]]);
     return await outcome(user.query.send(asking(`SELECT count(*) FROM ${table}`)));
   }
 
-  test('wildcards stand for the rest of a name, and stay within the ARN', async () => {
+  test('wildcards match the rest of a name, and stay within the ARN', async () => {
     expect(await reading(`${DATABASE}/table/mot*`, 'plant.motors')).toBe('done');
     expect(await reading(`${DATABASE}/table/motor?`, 'plant.motors')).toBe('done');
     expect(await reading(`${DATABASE}/table/motor?s`, 'plant.motors')).toBe(
@@ -470,13 +474,13 @@ describe('names', () => {
     );
   });
 
-  test('the letter case of names counts, and that of actions does not', async () => {
+  test('names are case-sensitive, and actions are not', async () => {
     expect(await reading(`${DATABASE}/table/MOTORS`, 'plant.motors')).toBe('AccessDeniedException');
     await allow(owner.iam, [['TIMESTREAM:select', MOTORS]]);
     expect(await outcome(user.query.send(asking(SUMS)))).toBe('done');
   });
 
-  test('a name is what it is, also encoded, with look-alike letters or dots', async () => {
+  test('names are matched literally, even with encoding, look-alike letters or dots', async () => {
     for (const table of ['plant."motors%2Fx"', 'plant."mоtors"', 'plant."../plant/table/secret"']) {
       expect(await reading(MOTORS, table)).toBe('AccessDeniedException');
     }
@@ -484,7 +488,7 @@ describe('names', () => {
     expect(await reading(`${DATABASE}/table/motors*`, 'plant."motors/../secret"')).toBe(INVALID);
   });
 
-  test('the region that a client signs for evades no denial', async () => {
+  test('signing for another region does not bypass a denial', async () => {
     await allow(owner.iam, [['*', '*']], [['timestream:*', MOTORS]]);
     const { credentials } = user.query.config;
     const settings = { endpoint: server.url, credentials, region: 'cn-north-1' };
@@ -493,7 +497,7 @@ describe('names', () => {
     elsewhere.destroy();
   });
 
-  test('a refusal is the same whether or not the table exists', async () => {
+  test('a denial is the same whether or not the table exists', async () => {
     await allow(owner.iam, [['timestream:Select', `${ARN}:database/own/*`]]);
     const told = async (name: string): Promise<string> => {
       const refused = user.query.send(asking(`SELECT * FROM ${name}`));
@@ -504,7 +508,7 @@ describe('names', () => {
     expect(await told('plant.motors')).toBe(await told('nothing.missing'));
   });
 
-  test('keys of files are compared as they are stored', async () => {
+  test('file keys are compared as they are stored', async () => {
     await allow(owner.iam, [['s3:GetObject', 'arn:aws:s3:::files/a/*']]);
     const get = (Key: string) =>
       outcome(user.s3.send(new s3.GetObjectCommand({ Bucket: 'files', Key })));
@@ -519,7 +523,7 @@ describe('names', () => {
   });
 });
 
-test('a change counts for the next request, also for a page of a query and a disabled key', async () => {
+test('a change applies to the next request, including query pages and disabled keys', async () => {
   await allow(owner.iam, [SELECT]);
   for (let row = 0; row < 3; row++) await owner.write.send(writing('motors'));
   const first = { QueryString: SUMS, MaxRows: 1 };
@@ -538,7 +542,7 @@ test('a change counts for the next request, also for a page of a query and a dis
   expect(await outcome(user.query.send(asking(SUMS)))).toBe('done');
 });
 
-test('other protocols ask the same policies', async () => {
+test('other protocols enforce the same policies', async () => {
   const { accessKeyId, secretAccessKey } = await user.query.config.credentials();
   const post = async (place: string, body: string): Promise<number> => {
     const headers = { authorization: `Token ${accessKeyId}:${secretAccessKey}` };
@@ -556,7 +560,7 @@ test('other protocols ask the same policies', async () => {
   expect(await post('plant', 'lines,host=a load=1\nmotors,host=a load=1')).toBe(400);
 });
 
-test('a policy of the account bounds a user, or is given to it, as Terraform does it', async () => {
+test('a managed policy works as a permissions boundary or attached, as Terraform uses it', async () => {
   const { iam: client } = owner;
   const document = (Action: string) =>
     JSON.stringify({
@@ -604,7 +608,7 @@ test('a policy of the account bounds a user, or is given to it, as Terraform doe
   await client.send(gone);
 });
 
-test('users manage users only if a policy says so', async () => {
+test('users can manage users only if a policy allows it', async () => {
   const key = new CreateAccessKeyCommand({ UserName: 'ann' });
   await allow(owner.iam, [['iam:*', `arn:aws:iam::${ACCOUNT}:user/bob`]]);
   expect(await outcome(user.iam.send(key))).toBe('AccessDenied');

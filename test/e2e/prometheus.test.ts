@@ -79,7 +79,7 @@ function fieldsOf(message: Buffer, field: number): Buffer[] {
 }
 
 describe('remote write', () => {
-  test('takes all series of a cluster, which has several hundred labels', async () => {
+  test('accepts all series of a cluster with several hundred labels', async () => {
     const series = Array.from({ length: 300 }, (_, i) =>
       one({ __name__: `unit_${i}_ready`, [`label_${i}`]: 'x', zone: 'a' }, i),
     );
@@ -88,7 +88,7 @@ describe('remote write', () => {
     expect(await rowsOf(server.query, sql)).toEqual([['300', '300', '1']]);
   });
 
-  test('keeps names apart that differ in dots and colons', async () => {
+  test('distinguishes names that differ only in dots and colons', async () => {
     const sent = [one({ __name__: 'a:b', job: 'j' }, 1), one({ __name__: 'a.b', job: 'j' }, 2)];
     expect((await post('/api/v1/write?db=metrics/names', requestOf(sent))).status).toBe(204);
     const sql =
@@ -107,7 +107,7 @@ describe('remote write', () => {
     expect(await rowsOf(server.query, sql)).toEqual([['j', 'noon']]);
   });
 
-  test('of version 2 stores the same, and says how much', async () => {
+  test('version 2 stores the same data, and reports how much was written', async () => {
     const sent = [one({ __name__: 'second', job: 'a' }, 1), one({ __name__: 'second' }, 2)];
     const response = await post('/api/v1/write?db=metrics/second', request2Of(sent), VERSION_2);
     expect(response.status).toBe(204);
@@ -141,7 +141,7 @@ describe('remote read', () => {
     expect((await post('/api/v1/write?db=metrics', requestOf(series))).status).toBe(204);
   });
 
-  test('gives back what was written, with all its labels', async () => {
+  test('returns what was written, with all its labels', async () => {
     const found = await read([name(0, 'load')]);
     expect(found).toHaveLength(2);
     expect(found).toContainEqual({ labels: series[0].labels, values: [1, 2] });
@@ -151,14 +151,14 @@ describe('remote read', () => {
     ]);
   });
 
-  test('reads all times when Prometheus is asked for series without a time', async () => {
-    // What Prometheus sends then, in milliseconds, is further away than nanoseconds can tell.
+  test('reads the full time range when Prometheus requests series without one', async () => {
+    // The bounds that Prometheus then sends, in milliseconds, are outside the range of nanoseconds.
     const always = [-9_223_309_901_257_974_000n, 9_223_309_901_257_974_999n] as const;
     const found = await read([name(0, 'load')], always);
     expect(found.flatMap((each) => each.values).toSorted()).toEqual([1, 2, 3, 5]);
   });
 
-  test('knows all four ways to compare a label, also one that is not there', async () => {
+  test('supports all four label matchers, including on an absent label', async () => {
     const values = async (...matchers: SentMatcher[]) =>
       (await read(matchers)).flatMap((each) => each.values).toSorted();
     expect(await values(name(2, '.*load.*'))).toEqual([1, 2, 3, 4]);

@@ -41,7 +41,7 @@ describe('line protocol', () => {
     ]);
   });
 
-  test('makes one point of its lines, also behind a restart and of sealed rows', async () => {
+  test('merges the lines of one point, even after a restart and with sealed rows', async () => {
     const args = ['--auth', 'none', '--clock', 'manual', '--tile-rows', '100'];
     const first = await startTessera({ args });
     const at = Date.now();
@@ -80,7 +80,7 @@ describe('line protocol', () => {
       expect(await life.rows('SELECT count(*) FROM telegraf.late')).toEqual([['2']]);
       expect(await life.metric('tessera_magnetic_records_rejected_total')).toBe(0);
 
-      // A store that is full asks clients to come again.
+      // A full store asks clients to retry.
       let response: Response | undefined;
       for (let request = 0; request < 50 && response?.status !== 503; request++) {
         const lines = Array.from(
@@ -96,7 +96,7 @@ describe('line protocol', () => {
     }
   });
 
-  test('may be compressed, and is limited when it is not any more', async () => {
+  test('may be compressed, and the size limit applies after decompression', async () => {
     const headers = { 'content-encoding': 'gzip' };
     const good = gzipSync('zipped,site=a v=1i 1\n');
     expect((await post(server, '/write?db=plant', good, headers)).status).toBe(204);
@@ -110,7 +110,7 @@ describe('line protocol', () => {
     expect(await rowsOf(server.query, 'SELECT v FROM plant.zipped')).toEqual([['1']]);
   });
 
-  test('of more than a WriteRecords request may have is stored whole', async () => {
+  test('that exceeds the WriteRecords limit is stored in full', async () => {
     const lines = Array.from(
       { length: 30_000 },
       (_, i) => `many,host=h${i % 50} a=${i},b=${i}i ${i}`,

@@ -15,7 +15,7 @@ import { clientsOf } from '../support/tessera.ts';
 const ROOT = join(import.meta.dirname, '..', '..');
 const README = readFileSync(join(ROOT, 'README.md'), 'utf8');
 const ADDRESS = 'http://127.0.0.1:8453';
-/** As Telegraf writes them with the inputs of its usual configuration, but for some fields. */
+/** Lines as Telegraf writes them with its default inputs, except for some fields. */
 const TELEGRAF_LINES = [
   'cpu,cpu=cpu-total,host=a usage_idle=97.5,usage_user=1.5',
   'mem,host=a used_percent=41.5,total=25276456960i',
@@ -30,15 +30,15 @@ interface Dashboard {
   }[];
 }
 
-let folder: CommandFolder;
+let directory: CommandFolder;
 let server: StartedServer;
 
 beforeAll(async () => {
-  folder = new CommandFolder();
-  server = await folder.start(blockUnder('Tessera'));
+  directory = new CommandFolder();
+  server = await directory.start(blockUnder('Tessera'));
 });
 
-afterAll(() => folder.remove());
+afterAll(() => directory.remove());
 
 /** The first block of code under a heading. */
 function blockUnder(heading: string): string {
@@ -49,13 +49,13 @@ function blockUnder(heading: string): string {
 }
 
 function run(script: string): string {
-  const { status, stdout, stderr } = folder.run(script);
+  const { status, stdout, stderr } = directory.run(script);
   expect(status, `${stdout}\n${stderr}`).toBe(0);
   return stdout;
 }
 
 test('importing the example files', () => {
-  symlinkSync(join(ROOT, 'examples'), join(folder.path, 'examples'));
+  symlinkSync(join(ROOT, 'examples'), join(directory.path, 'examples'));
   const lines = run(blockUnder('Import CSV files')).trim().split('\n');
   expect(lines.filter((line) => /^(hall|office),.*2026-11-02 /.test(line))).toHaveLength(10);
 });
@@ -105,14 +105,14 @@ test('Telegraf and Grafana', async () => {
 
 test('a test suite', () => {
   // `npm install FOLDER` makes such a link.
-  mkdirSync(join(folder.path, 'node_modules'));
-  symlinkSync(ROOT, join(folder.path, 'node_modules', 'tessera-db'));
+  mkdirSync(join(directory.path, 'node_modules'));
+  symlinkSync(ROOT, join(directory.path, 'node_modules', 'tessera-db'));
   const client = join(ROOT, 'node_modules', '@aws-sdk', 'client-timestream-write', 'dist-cjs');
   const more = `import aws from '${join(client, 'index.js')}';
     const client = new aws.TimestreamWriteClient({});
     console.log((await client.send(new aws.ListDatabasesCommand({}))).Databases);`;
   writeFileSync(
-    join(folder.path, 'suite.mjs'),
+    join(directory.path, 'suite.mjs'),
     `${blockUnder('Embed it in a test suite')}\n${more}`,
   );
   expect(run(`"${process.execPath}" suite.mjs`)).toBe('[]\n');

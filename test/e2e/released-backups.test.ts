@@ -43,7 +43,7 @@ test.each(readdirSync(FIXTURES))('%s is restored and continued', async (name) =>
   await original.write('rows', [point('new', Date.now(), 6)]);
   expect(await original.server.stop()).toBe(0);
   expect(JSON.parse(readFileSync(`${target}/repository.json`, 'utf8')).v).toBe(2);
-  // The original has continued its chain, and the restored copy has started one.
+  // The original has continued its timeline, and the restored copy has started a new one.
   expect(readdirSync(`${target}/points`)).toHaveLength(2);
 
   const rekeyed = await backup(['rekey'], { TESSERA_BACKUP_NEW_KEY: 'a new passphrase for it' });

@@ -1,11 +1,11 @@
 /**
- * What released versions stored and offered goes on working: for each folder of `test/released` the
- * built server opens the data that the version left, and gives the same answers; and every command
- * and flag that it had is still there.
+ * Tests backward compatibility with released versions. For each directory in `test/released`, the
+ * built server opens the data that the version left and returns the same results, and every command
+ * and flag of that version still exists.
  *
- *   data.tar.gz    a data folder, as that version stopped it
- *   answers.json   queries with their columns and rows, and calls with what the answer holds
- *   flags.txt      a line for each: `command: subcommand or flag`
+ *   data.tar.gz    a data directory, as that version left it
+ *   answers.json   queries with their columns and rows, and calls with their expected responses
+ *   flags.txt      one line each: `command: subcommand or flag`
  */
 import { execFile } from 'node:child_process';
 import { readdirSync } from 'node:fs';
@@ -83,14 +83,14 @@ describe.each(versions)('version %s', (version) => {
     return { info: page.ColumnInfo, rows };
   }
 
-  test('answers every query on its data as that version did', async () => {
+  test('returns the same result as that version for every query on its data', async () => {
     expect(answers.queries.length).toBeGreaterThan(0);
     for (const { sql, info, rows } of answers.queries) {
       expect.soft(await ask(sql), sql).toEqual({ info, rows });
     }
   });
 
-  test('answers every other call with what that version told', async () => {
+  test('returns what that version returned for every other call', async () => {
     for (const { target, body, answer } of answers.calls) {
       expect.soft(await call(target, body), target).toMatchObject(answer);
     }

@@ -1,4 +1,4 @@
-/** Other people's clients of S3 against the server's buckets: Python's, and AWS's command. */
+/** Tests third-party S3 clients against the server's buckets: Python libraries and the AWS CLI. */
 import { spawnSync } from 'node:child_process';
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -60,8 +60,8 @@ test.skipIf(!isRootOnDebian)(`AWS CLI v2 copies large files within S3${command}`
     return run('/usr/bin/aws', ['--endpoint-url', server.url, ...args], { PATH: DEBIAN });
   };
   expect(aws('--version')).toMatch(/^aws-cli\/2/);
-  const folder = mkdtempSync(join(tmpdir(), 'tessera-aws-'));
-  const file = join(folder, 'large.bin');
+  const directory = mkdtempSync(join(tmpdir(), 'tessera-aws-'));
+  const file = join(directory, 'large.bin');
   writeFileSync(file, Buffer.alloc(9_000_000, 'tessera'));
   aws('s3', 'mb', 's3://cli-files');
   aws('s3', 'cp', '--no-progress', file, 's3://cli-files/a/large.bin');
@@ -69,5 +69,5 @@ test.skipIf(!isRootOnDebian)(`AWS CLI v2 copies large files within S3${command}`
   aws('s3', 'cp', '--no-progress', 's3://cli-files/b/large.bin', `${file}.back`);
   expect(readFileSync(`${file}.back`).equals(readFileSync(file))).toBe(true);
   aws('s3', 'rb', '--force', 's3://cli-files');
-  rmSync(folder, { recursive: true });
+  rmSync(directory, { recursive: true });
 });

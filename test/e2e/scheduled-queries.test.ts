@@ -1,4 +1,4 @@
-/** Scheduled queries as an SDK sees them, on a clock that the test moves. */
+/** Tests scheduled queries through an SDK, on a manual clock. */
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import {
@@ -77,7 +77,7 @@ async function write(host: string, value: number, agoMs = 0): Promise<void> {
   );
 }
 
-test('a server that keeps its data cannot be reset, whatever its clock', async () => {
+test('a server with durable storage cannot be reset, whatever its clock', async () => {
   expect((await fetch(`${server.url}/reset`, { method: 'POST' })).status).toBe(404);
 });
 
@@ -170,7 +170,7 @@ describe('a scheduled query', () => {
     expect(tags.Tags).toEqual([{ Key: 'team', Value: 'a' }]);
   });
 
-  test('can have slashes in its name, any form of rate, and measures with names of their own', async () => {
+  test('supports slashes in its name, every rate format, and custom measure names', async () => {
     const { TargetConfiguration: target } = definition('');
     const { MultiMeasureMappings: _, ...timestream } = target?.TimestreamConfiguration ?? {};
     const arn = await create(
@@ -201,7 +201,7 @@ describe('a scheduled query', () => {
     });
   });
 
-  test('replaces what earlier runs have computed, also when many are made up for at once', async () => {
+  test('replaces the results of earlier runs, even when catching up on many at once', async () => {
     const arn = await create(
       definition('overlapping', {
         QueryString: `SELECT 'all' AS host, from_milliseconds(${START}) AS hour,
@@ -218,7 +218,7 @@ describe('a scheduled query', () => {
     await server.query.send(new DeleteScheduledQueryCommand({ ScheduledQueryArn: arn }));
   });
 
-  test('runs when it is told to, for any time, also while it is disabled', async () => {
+  test('runs on demand for any time, even while it is disabled', async () => {
     const schedule = { ScheduleConfiguration: { ScheduleExpression: 'cron(0 0 1 1 ? 2150)' } };
     const arn = await create(definition('by-hand', schedule));
     const off = { ScheduledQueryArn: arn, State: 'DISABLED' } as const;
@@ -256,8 +256,8 @@ describe('a scheduled query', () => {
     expect(run?.ExecutionStats).toMatchObject({ RecordsIngested: 2, QueryResultRows: 4 });
     const { BucketName, ObjectKey = '' } = run?.ErrorReportLocation?.S3ReportLocation ?? {};
     expect(BucketName).toBe('reports');
-    const folder = join(server.dataDir, 'buckets', 'reports');
-    const { errors } = JSON.parse(await readFile(join(folder, `${ObjectKey}%`), 'utf8'));
+    const directory = join(server.dataDir, 'buckets', 'reports');
+    const { errors } = JSON.parse(await readFile(join(directory, `${ObjectKey}%`), 'utf8'));
     expect(errors).toEqual([
       {
         reason: 'The value NaN of load cannot be stored.',
@@ -268,11 +268,11 @@ describe('a scheduled query', () => {
         records: [expect.objectContaining({ dimensions: [], measureName: 'hourly' })],
       },
     ]);
-    expect(await readdir(join(folder, 'q', 'x'))).toHaveLength(1);
+    expect(await readdir(join(directory, 'q', 'x'))).toHaveLength(1);
     await server.query.send(new DeleteScheduledQueryCommand({ ScheduledQueryArn: arn }));
   });
 
-  test('is disabled when it cannot work any more', async () => {
+  test('is disabled when it can no longer run', async () => {
     const TableName = 'gone';
     await server.write.send(new CreateTableCommand({ DatabaseName: 'iot', TableName }));
     const arn = await create(
@@ -330,12 +330,12 @@ describe('a scheduled query', () => {
     [{ QueryString: 'SELECT' }, /line 1:7/],
     [{ TargetConfiguration: undefined }, /TargetConfiguration is needed/],
     [{ QueryString: HOURLY.replace('count(*)', "'x'") }, /column n is VARCHAR, not BIGINT/],
-  ])('that cannot work is refused: %j', async (changes, reason) => {
+  ])('that is invalid is rejected: %j', async (changes, reason) => {
     const refused = create(definition('refused', changes as never));
     await expect(refused).rejects.toMatchObject({ name: 'ValidationException', message: reason });
   });
 
-  test('is made once, however often the same request comes', async () => {
+  test('is created once, however often the same request is sent', async () => {
     const input = definition('once', { ClientToken: 'a'.repeat(40) });
     expect(await create(input)).toBe(await create(input));
     const other = create({ ...input, ClientToken: 'b'.repeat(40) });

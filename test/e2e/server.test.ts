@@ -1,6 +1,6 @@
 /**
- * A server as its operator sees it: its start, banner and pages, a second start, and starts that
- * fail.
+ * Tests a server as its operator sees it: startup, banner, status endpoints, restart, and startup
+ * failures.
  */
 import { readdir, readFile, stat, writeFile } from 'node:fs/promises';
 import { connect } from 'node:net';
@@ -43,7 +43,7 @@ async function writeOne(to: Tessera, database: string): Promise<void> {
 }
 
 describe('tessera serve', () => {
-  test('says how to use it, with an access key that works', async () => {
+  test('prints usage instructions with a working access key', async () => {
     await writeOne(server, 'kept');
     expect(await rowsOf(server.query, 'SELECT measure_value::double FROM kept."table"')).toEqual([
       ['1.5'],
@@ -53,15 +53,20 @@ describe('tessera serve', () => {
     expect((await stat(join(server.dataDir, 'credentials.json'))).mode & 0o777).toBe(0o600);
   });
 
-  test.runIf(process.platform === 'linux')('lets its main thread go first', async () => {
-    const pid = /"pid":(\d+)/.exec(server.log())?.[1] ?? '';
-    const threads = await readdir(`/proc/${pid}/task`);
-    const stats = threads.map((thread) => readFile(`/proc/${pid}/task/${thread}/stat`, 'utf8'));
-    const niceness = (await Promise.all(stats)).map((text) => text.split(') ')[1]?.split(' ')[16]);
-    expect(niceness.filter((nice) => nice === '5')).toHaveLength(3);
-  });
+  test.runIf(process.platform === 'linux')(
+    'gives its main thread priority over other threads',
+    async () => {
+      const pid = /"pid":(\d+)/.exec(server.log())?.[1] ?? '';
+      const threads = await readdir(`/proc/${pid}/task`);
+      const stats = threads.map((thread) => readFile(`/proc/${pid}/task/${thread}/stat`, 'utf8'));
+      const niceness = (await Promise.all(stats)).map(
+        (text) => text.split(') ')[1]?.split(' ')[16],
+      );
+      expect(niceness.filter((nice) => nice === '5')).toHaveLength(3);
+    },
+  );
 
-  test('has threads check and decode writes, and loses none', async () => {
+  test('validates and decodes writes on worker threads, and loses none', async () => {
     await writeOne(server, 'fast');
     const names = { DatabaseName: 'fast', TableName: 'table' };
     const nowMs = Date.now();
@@ -86,12 +91,12 @@ describe('tessera serve', () => {
     expect(decoded).toBeGreaterThan(50);
   });
 
-  test('keeps nothing with --in-memory, and touches no folder', async () => {
+  test('persists nothing with --in-memory, and touches no directory', async () => {
     await writeOne(inMemory, 'gone');
     await expect(readFile(join(inMemory.dataDir, 'credentials.json'))).rejects.toThrow(/ENOENT/);
   });
 
-  test('takes any credentials with --auth none on loopback, and refuses it elsewhere', async () => {
+  test('accepts any credentials with --auth none on loopback, and rejects the flag elsewhere', async () => {
     const response = await fetch(inMemory.url, {
       method: 'POST',
       headers: { 'x-amz-target': 'Timestream_20181101.ListDatabases' },
@@ -108,13 +113,13 @@ describe('tessera serve', () => {
     expect(refused.code).toBe(2);
   });
 
-  test('refuses a data folder that another server uses, and says which process', async () => {
+  test('fails on a data directory that another server uses, and names the process', async () => {
     const second = await runCommand(['serve', '--port', '0', '--data', server.dataDir]);
     expect(second.code).toBe(1);
     expect(second.stderr).toMatch(/in use by process \d+/);
   });
 
-  test('refuses a port that is taken, and says so', async () => {
+  test('fails on a port that is in use, and says so', async () => {
     const { port } = new URL(server.url);
     const second = await runCommand(['serve', '--port', port, '--data', await makeDataDir()]);
     expect(second.code).toBe(1);
@@ -122,8 +127,8 @@ describe('tessera serve', () => {
   });
 });
 
-describe('the pages of a server', () => {
-  test('tell that it lives, that it can serve, and what it measures', async () => {
+describe('the status endpoints', () => {
+  test('report liveness, readiness and metrics', async () => {
     const page = async (path: string) => {
       const response = await fetch(server.url + path);
       return { status: response.status, text: await response.text() };
@@ -140,7 +145,7 @@ describe('the pages of a server', () => {
 });
 
 describe('a server with the manual clock', () => {
-  test('moves only when it is told to, and records and now() follow', async () => {
+  test('advances only on request, and records and now() follow', async () => {
     const clock = async (path: string, body?: string) => {
       const options = body === undefined ? {} : { method: 'POST', body };
       const answer = (await (await fetch(inMemory.url + path, options)).json()) as { now: string };
@@ -160,8 +165,8 @@ describe('a server with the manual clock', () => {
   });
 });
 
-describe('a server told to stop', () => {
-  test('answers what has begun, takes nothing new, and exits with 0', async () => {
+describe('a server that is shutting down', () => {
+  test('finishes in-flight requests, accepts no new ones, and exits with 0', async () => {
     await writeOne(server, 'drained');
     const sql =
       'SELECT count(*) FROM UNNEST(sequence(1, 3000)) a(x), UNNEST(sequence(1, 3000)) b(y)';
@@ -179,7 +184,7 @@ describe('a server told to stop', () => {
   });
 });
 
-describe('another start', () => {
+describe('a restart', () => {
   test('keeps databases, rows and the access key over a clean stop and start', async () => {
     const { dataDir, accessKeyId } = server;
     server = await startTessera({ dataDir });
@@ -191,7 +196,7 @@ describe('another start', () => {
     expect(await rowsOf(server.query, 'SELECT count(*) FROM kept."table"')).toEqual([['1']]);
   });
 
-  test('refuses to start on a log that is damaged in the middle, and names the place', async () => {
+  test('fails on a log that is corrupt in the middle, and reports the position', async () => {
     await server.stop();
     const file = join(server.dataDir, 'log', 'shard-0', '00000000000000000000.log');
     const bytes = await readFile(file);

@@ -1,6 +1,7 @@
 /**
- * Objects that no tile has any more. They are set aside for some days, and return when older
- * metadata are restored that name them. The tests are the days of one data folder.
+ * Tests objects that no tile references any more. They are set aside for some days, and return if
+ * older metadata that references them is restored. The tests are consecutive days of one data
+ * directory.
  */
 import { cp, mkdir, readdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -47,20 +48,20 @@ test('expired objects stay for a week', async () => {
 });
 
 test('orphans are set aside with a warning that says how many and where', async () => {
-  const folder = join(life.server.dataDir, 'objects', 'tiles', '77');
-  await mkdir(folder);
-  for (const name of ['a', 'b']) await writeFile(join(folder, `${name}.parquet`), name);
+  const directory = join(life.server.dataDir, 'objects', 'tiles', '77');
+  await mkdir(directory);
+  for (const name of ['a', 'b']) await writeFile(join(directory, `${name}.parquet`), name);
   await life.server.stop();
   await restart();
   expect(life.server.log()).toMatch(/"objects":2,.*no tile has.*set-aside\//);
-  expect(await readdir(folder)).toEqual([]);
+  expect(await readdir(directory)).toEqual([]);
   expect(await life.objects('set-aside/tiles/77')).toHaveLength(2);
   // The server's clock is that of the machine again, three days earlier.
   expect(await life.metric('tessera_magnetic_objects_set_aside')).toBe(3);
   expect(await life.rows(COUNT)).toEqual([[`${ROWS}`]]);
 });
 
-test('a table comes back with the metadata of before its deletion', async () => {
+test('a table is recovered by restoring metadata from before its deletion', async () => {
   const { dataDir } = life.server;
   await life.server.stop();
   const backup = join(dataDir, 'earlier');

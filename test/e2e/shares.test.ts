@@ -1,6 +1,6 @@
 /**
- * Two accounts of one server: what one floods is still there for the other, and the log tells who
- * has changed something or was refused.
+ * Tests two accounts on one server: a flood from one does not starve the other, and the audit log
+ * records who changed something or was denied.
  */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -46,7 +46,7 @@ function clientOf(credentials: (typeof KEYS)['busy']): TimestreamQueryClient {
   });
 }
 
-/** The lines of the log about changes or refusals. */
+/** The audit log lines about changes or denials. */
 function auditLog(kind: 'change' | 'refusal'): readonly unknown[] {
   const lines = tessera
     .log()
@@ -55,7 +55,7 @@ function auditLog(kind: 'change' | 'refusal'): readonly unknown[] {
   return lines.map((line) => JSON.parse(line));
 }
 
-test('the log tells who has changed which resource, and whose change was refused', async () => {
+test('the audit log records who changed which resource, and whose change was denied', async () => {
   const { write } = tessera;
   const { accessKeyId, accountId } = KEYS.busy;
   const table = { DatabaseName: 'garden', TableName: 'beds' };
@@ -80,7 +80,7 @@ test('the log tells who has changed which resource, and whose change was refused
   ]);
 });
 
-test('many wrong signatures are refused unchecked, and do not lock out the owner', async () => {
+test('a flood of bad signatures is rejected unverified, and does not lock out the owner', async () => {
   const { accessKeyId } = KEYS.quiet;
   const scope = `${accessKeyId}/20261220/us-east-1/timestream/aws4_request`;
   const authorization =
@@ -105,7 +105,7 @@ test('many wrong signatures are refused unchecked, and do not lock out the owner
   owner.destroy();
 });
 
-test('a statement is answered while many of another account wait, who are refused in time', async () => {
+test("a statement is served while another account's backlog is queued and throttled in time", async () => {
   const [busy, quiet] = [clientOf(KEYS.busy), clientOf(KEYS.quiet)];
   // This lets one of its statements run at a time.
   await busy.send(new UpdateAccountSettingsCommand({ MaxQueryTCU: 4 }));
@@ -130,7 +130,7 @@ test('a statement is answered while many of another account wait, who are refuse
   expect(running).toHaveLength(1);
   await busy.send(new CancelQueryCommand({ QueryId: String(running[0]?.[0]) }));
   await ended;
-  // SDKs repeat a refused call with the same token.
+  // SDKs retry a throttled call with the same token.
   expect((await ask(SMALL, tokenOf(39))).Rows).toEqual(Rows);
   busy.destroy();
   quiet.destroy();

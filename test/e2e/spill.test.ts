@@ -39,13 +39,13 @@ test('queries of several workers spill at the same time', async () => {
   await expect.poll(() => spilledFiles(dataDir)).toEqual([]);
 });
 
-/** The names of the spilled files; empty when a file vanishes during the look. */
+/** The names of the spill files; empty if a file disappears during the listing. */
 async function spilledFiles(dataDir: string): Promise<readonly string[]> {
   const names = await readdir(join(dataDir, 'spill'), { recursive: true }).catch(() => []);
   return names.filter((name) => name.endsWith('.tmp'));
 }
 
-test('a start removes what was left, and a query that needs more space than it may use fails', async () => {
+test('startup removes leftover spill files, and a query that exceeds the spill limit fails', async () => {
   const dataDir = await makeDataDir();
   const left = join(dataDir, 'spill', '2');
   await mkdir(left, { recursive: true });

@@ -1,4 +1,4 @@
-/** The tiles of a single server are cut in time alone, however many rows come. */
+/** Tests that the tiles of a single server are cut only by time, however many rows arrive. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { type Life, startLife } from '../support/life.ts';
 import { writeWhileCut } from '../support/write-while-cut.ts';
@@ -12,7 +12,7 @@ beforeAll(async () => {
 });
 afterAll(() => life.server.dispose());
 
-test('writers and queries go on while tiles are cut', async () => {
+test('writes and queries continue while tiles are cut', async () => {
   const { rows, tiles, tilesOfOneMeasure } = await writeWhileCut(life);
   expect(rows).toBeGreaterThan(TILE_ROWS);
   expect(tiles).toBeGreaterThan(1);

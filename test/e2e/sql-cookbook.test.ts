@@ -16,17 +16,17 @@ const recipes = readFileSync(PAGE, 'utf8')
     return sql && table ? [{ title: section.slice(0, section.indexOf('\n')), sql, table }] : [];
   });
 
-let folder: CommandFolder;
+let directory: CommandFolder;
 
 beforeAll(async () => {
-  folder = new CommandFolder();
-  await folder.start('npm start');
+  directory = new CommandFolder();
+  await directory.start('npm start');
   run(codeBlockWith(PAGE, 'npx tessera import'));
 });
-afterAll(() => folder.remove());
+afterAll(() => directory.remove());
 
 function run(script: string): string {
-  const { status, stdout, stderr } = folder.run(script);
+  const { status, stdout, stderr } = directory.run(script);
   expect(status, `${stdout}\n${stderr}`).toBe(0);
   return stdout;
 }

@@ -1,4 +1,6 @@
-/** `tessera sql` and the forms of `tessera query`, as people and scripts use them. */
+/**
+ * Tests `tessera sql` and the output formats of `tessera query`, as people and scripts use them.
+ */
 import { spawn, spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
@@ -31,18 +33,18 @@ async function run(args: readonly string[], input = '') {
   return { code, stderr, bytes: Buffer.concat(chunks), stdout: Buffer.concat(chunks).toString() };
 }
 
-test('statements from a pipe run one after the other, on as many lines as they need', async () => {
+test('piped statements run in order, and may span several lines', async () => {
   const { code, stdout } = await run(['sql'], "SELECT 1 AS a;\nSELECT\n  ';' AS b");
   expect({ code, stdout }).toEqual({ code: 0, stdout: 'a\n1\nb\n;\n' });
 });
 
-test('the first statement that fails ends a pipe, and its mistake is shown', async () => {
+test('the first failing statement stops piped input, and its error is shown', async () => {
   const { code, stdout, stderr } = await run(['sql'], 'SELEC 1;\nSELECT 2;');
   expect({ code, stdout }).toEqual({ code: 1, stdout: '' });
   expect(stderr).toContain('^ expected SELECT');
 });
 
-test('rows can be had as JSON, and as Parquet, also if two columns have one name', async () => {
+test('rows can be output as JSON and Parquet, even with duplicate column names', async () => {
   const sql = "SELECT 1 AS n, 'ü' AS t, timestamp '2026-01-31 09:30:00.000000001' AS at, 2 AS n";
   const json = await run(['query', sql, '--format', 'json']);
   const at = '2026-01-31 09:30:00.000000001';
@@ -52,13 +54,13 @@ test('rows can be had as JSON, and as Parquet, also if two columns have one name
   expect(await parquetReadObjects({ file, compressors })).toMatchObject([{ n: 1, t: 'ü', n_2: 2 }]);
 });
 
-test('a form that does not exist is refused with those that do', async () => {
+test('an unknown format is rejected with a list of the valid ones', async () => {
   const { code, stderr } = await run(['query', 'SELECT 1', '--format', 'xml']);
   expect(code).toBe(2);
   expect(stderr).toContain('table, csv, tsv, json, jsonl, markdown, parquet');
 });
 
-test('a query that is interrupted ends on the server, too', async () => {
+test('an interrupted query is also cancelled on the server', async () => {
   const many = 'UNNEST(sequence(1, 10000))';
   const sql = `SELECT count(sqrt(a * b + c)) FROM ${many} AS x (a), ${many} AS y (b), ${many} AS z (c)`;
   const child = start(['query', sql]);
@@ -73,12 +75,12 @@ test('a query that is interrupted ends on the server, too', async () => {
   await expect.poll(running).toBe(false);
 });
 
-test('a statement can come from the standard input', async () => {
+test('a statement can be read from standard input', async () => {
   const { code, stdout } = await run(['query', '-'], '-- one\nSELECT 1 AS a;\n');
   expect({ code, stdout }).toEqual({ code: 0, stdout: 'a\n1\n' });
 });
 
-test('databases and tables are made by their names, once', async () => {
+test('databases and tables are created by name, only once', async () => {
   expect((await run(['create', 'mill'])).stdout).toBe('created database mill\n');
   expect((await run(['create', 'mill.line.one'])).stdout).toMatch(/^created table line\.one in /);
   expect(await run(['create', 'mill.line.one'])).toMatchObject({
@@ -93,7 +95,7 @@ test.each([
   ['SELECT valeu FROM hints.sensors', '        ^ did you mean value?'],
   ['SELECT 1 FROM hints.sensor', 'did you mean sensors?'],
   ['SELECT 1 FROM hnits.sensors', 'did you mean hints?'],
-])('%s is refused with the name that was meant', async (sql, advice) => {
+])('%s is rejected with the intended name as a suggestion', async (sql, advice) => {
   await run(['create', 'hints.sensors']);
   const Records = [
     {
@@ -111,7 +113,7 @@ test.each([
   expect(stderr).toContain(advice);
 });
 
-test('a large result costs about as much as a table as it does as CSV', () => {
+test('a large result costs about the same to print as a table as it does as CSV', () => {
   const many = 'UNNEST(sequence(1, 100)) AS a (x), UNNEST(sequence(1, 1000)) AS b (y)';
   const sql = `SELECT x, y, 'host-' || cast(y AS varchar) AS host, x * 1.5e0 AS cpu FROM ${many}`;
   const secondsOf = (format: string): number => {

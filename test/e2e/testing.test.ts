@@ -1,6 +1,6 @@
 /**
- * The module for test suites: a server that can be reset between tests, whose clock can be moved,
- * and that ends with the process that started it.
+ * Tests the module for test suites: a server that can be reset between tests, has a manual clock,
+ * and exits with the process that started it.
  */
 import { execFileSync, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
@@ -67,7 +67,7 @@ async function loads(ClientToken?: string): Promise<readonly unknown[]> {
 }
 
 describe('reset', () => {
-  test('leaves nothing of the test before, not even answers or the time', async () => {
+  test('leaves nothing from the previous test, not even results or the time', async () => {
     const sameToken = 'a-token-of-at-least-32-characters-1';
     for (const value of [1, 2]) {
       await createTable();
@@ -80,7 +80,7 @@ describe('reset', () => {
     }
   });
 
-  test('deletes scheduled queries, and sets the settings of the account back', async () => {
+  test('deletes scheduled queries, and resets the account settings', async () => {
     await createTable();
     await writeNow(1);
     await query.send(new UpdateAccountSettingsCommand({ MaxQueryTCU: 4 }));
@@ -113,7 +113,7 @@ describe('reset', () => {
   });
 });
 
-test('advance makes rows expire, and is told in words when it is not understood', async () => {
+test('advance expires rows, and reports an invalid argument with a clear message', async () => {
   await createTable();
   await writeNow(1);
   const before = await server.advance('0s');
@@ -125,7 +125,7 @@ test('advance makes rows expire, and is told in words when it is not understood'
   await expect(server.advance('soon')).rejects.toThrow('units are ms, s, m, h, d');
 });
 
-test('a server with a folder keeps its data, on the port that it is told', async () => {
+test('a server with a directory keeps its data, and listens on the given port', async () => {
   const dataDir = mkdtempSync(join(tmpdir(), 'tessera-lasting-'));
   try {
     const [port = 0] = await freePorts(1);
@@ -144,19 +144,19 @@ test('a server with a folder keeps its data, on the port that it is told', async
   }
 });
 
-describe('the server ends with the process that has started it', () => {
+describe('the server exits with its parent process', () => {
   const program = `import { startServer } from ${JSON.stringify(LIBRARY)};
     console.log((await startServer()).url);`;
   const isGone = async (url: string) => await fetch(url).then(...[() => false, () => true]);
 
-  test('when that comes to its end without having stopped it', async () => {
+  test('when the parent exits without stopping it', async () => {
     const args = ['--input-type=module', '--eval', program];
     const { stdout, status } = spawnSync(process.execPath, args, { encoding: 'utf8' });
     expect(status).toBe(0);
     await expect.poll(() => isGone(stdout.trim())).toBe(true);
   });
 
-  test('when that is killed', async () => {
+  test('when the parent is killed', async () => {
     const running = `${program} setInterval(() => {}, 1000);`;
     const args = ['--input-type=module', '--eval', running];
     const child = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'inherit'] });
@@ -168,14 +168,14 @@ describe('the server ends with the process that has started it', () => {
 });
 
 test('the example of the guide runs with the package as it is published, and has its types', () => {
-  const folder = mkdtempSync(join(tmpdir(), 'tessera-suite-'));
+  const directory = mkdtempSync(join(tmpdir(), 'tessera-suite-'));
   const run = (program: string, ...args: readonly string[]) =>
-    spawnSync(program, args, { cwd: folder, encoding: 'utf8' });
+    spawnSync(program, args, { cwd: directory, encoding: 'utf8' });
   try {
     const guide = readFileSync(join(ROOT, 'docs', 'guides', 'testing.md'), 'utf8');
-    writeFileSync(join(folder, 'plant.test.ts'), /```ts\n([\s\S]*?)```/.exec(guide)?.[1] ?? '');
-    writeFileSync(join(folder, 'package.json'), '{ "type": "module" }');
-    installPackage(join(folder, 'node_modules'));
+    writeFileSync(join(directory, 'plant.test.ts'), /```ts\n([\s\S]*?)```/.exec(guide)?.[1] ?? '');
+    writeFileSync(join(directory, 'package.json'), '{ "type": "module" }');
+    installPackage(join(directory, 'node_modules'));
 
     const compiler = join(ROOT, 'node_modules', 'typescript', 'bin', 'tsc');
     const options = ['--noEmit', '--strict', '--module', 'nodenext', '--target', 'es2023'];
@@ -186,7 +186,7 @@ test('the example of the guide runs with the package as it is published, and has
     expect(tested.status, `${tested.stdout}${tested.stderr}`).toBe(0);
     expect(tested.stdout).toContain('1 passed');
   } finally {
-    rmSync(folder, { recursive: true, force: true });
+    rmSync(directory, { recursive: true, force: true });
   }
 });
 

@@ -1,7 +1,7 @@
 /**
- * Sends every kind of message between the main thread and the threads of the built program, several
- * times to one thread. What may move from one thread to another depends on the version of Node, so
- * this file is run on each that is supported.
+ * Sends every kind of message between the main thread and the worker threads of the built program,
+ * several times per thread. What can be transferred between threads depends on the Node version, so
+ * this file runs on every supported version.
  */
 import { EventEmitter } from 'node:events';
 import { join } from 'node:path';
@@ -29,12 +29,12 @@ import { newIngest } from '../support/new-ingest.ts';
 import { newMagnetic } from '../support/new-magnetic.ts';
 import { signedHeaders } from '../support/sign.ts';
 
-/** Each message is sent so often, as some faults appear only the second time. */
+/** How often each message is sent. Some bugs appear only the second time. */
 const ROUNDS = 3;
 const ALL_TIME = { fromTime: -(2n ** 63n) as Nanos, untilTime: (2n ** 63n) as Nanos };
 const PAGE = { rowsMax: 10_000, bytesMax: QUERY_PAGE_BYTES_MAX };
 
-/** How often each kind of message was sent or came, as none must be missing. */
+/** How often each kind of message was sent or received, to check that none is missing. */
 const counts = new Map<unknown, number>();
 const count = (message: unknown): void => {
   const { kind = 'order' } = message as { readonly kind?: string };
@@ -58,7 +58,7 @@ afterEach(() => {
   vi.restoreAllMocks();
 });
 
-/** Expects that all kinds were sent, of which the compiler knows whether they are complete. */
+/** Expects that every kind was sent. The compiler checks that the list of kinds is complete. */
 function expectAll(kinds: Record<string, 'once' | 'often'>): void {
   for (const [kind, often] of Object.entries(kinds)) {
     expect(counts.get(kind) ?? 0, kind).toBeGreaterThanOrEqual(often === 'once' ? 1 : ROUNDS);
@@ -76,7 +76,7 @@ const record = (at: number, nowMs = 0) => ({
   Time: `${nowMs - at}`,
 });
 
-/** A table with rows in memory, and a folder for what the threads write. */
+/** A table with rows in memory, and a directory for the threads' output. */
 async function newWorld() {
   const [ingest, magnetic] = [await newIngest(), await newMagnetic()];
   const nowMs = ingest.clock.nowMs();
@@ -133,7 +133,7 @@ const GROUPED: Pick<GroupsFragment, 'kernel' | 'names' | 'groupsBytesMax'> = {
   },
 };
 
-test('a query worker understands all, and is understood', async () => {
+test('a query worker exchanges every kind of message', async () => {
   const { memory, settings, snapshots } = await newWorld();
   const pending = new Set<() => void>();
   const timers = {
@@ -206,7 +206,7 @@ test('a query worker understands all, and is understood', async () => {
   } satisfies Record<(ToWorker | FromWorker)['kind'], 'once' | 'often'>);
 });
 
-test('the sealing thread understands all, and is understood', async () => {
+test('the sealing thread exchanges every kind of message', async () => {
   const { memory, magnetic, settings, snapshots, generations, table } = await newWorld();
   const sealer = new ThreadSealer({ settings, memory, module: module('seal-thread') });
   const tile = {
@@ -223,7 +223,7 @@ test('the sealing thread understands all, and is understood', async () => {
     const decoded = { table: table().id, bytesMax: 2 ** 24 };
     const { written } = await sealer.seal({ ...order, decoded });
     expect(written).toMatchObject([{ rows: 100 }]);
-    await expect(sealer.seal({ ...order, drafts: [] })).rejects.toThrow('a draft');
+    await expect(sealer.seal({ ...order, staging: [] })).rejects.toThrow('a draft');
     expect(await sealer.run('SELECT 7')).toBe(7);
   }
   await sealer.stop();
@@ -238,7 +238,7 @@ test('the sealing thread understands all, and is understood', async () => {
   } satisfies Record<(ToSealThread | FromSealThread)['kind'], 'once' | 'often'>);
 });
 
-test('a thread that decodes writes understands all, and is understood', async () => {
+test('a write-decoding thread exchanges every kind of message', async () => {
   const signer = { url: 'http://localhost', accessKeyId: 'AK', secretAccessKey: 'secret' };
   const threads = new WriteThreads({
     threads: 1,

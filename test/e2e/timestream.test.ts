@@ -1,6 +1,6 @@
 /**
- * Follows the guide for moving from Amazon Timestream, step by step, with one server in the place
- * of AWS and another one of the user's own.
+ * Follows the guide for migrating from Amazon Timestream step by step, with one server standing in
+ * for AWS and another as the user's own.
  */
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -31,12 +31,12 @@ const HOUR_MS = 3_600_000;
 
 const aws = sharedTessera();
 let own: Tessera;
-let folder: string;
+let directory: string;
 const nowMs = Date.now();
 
 beforeAll(async () => {
   own = await startTessera();
-  folder = mkdtempSync(join(tmpdir(), 'tessera-migrate-'));
+  directory = mkdtempSync(join(tmpdir(), 'tessera-migrate-'));
   const Tags = [{ Key: 'team', Value: 'press shop' }];
   await aws.write.send(new CreateDatabaseCommand({ DatabaseName: 'plant', Tags }));
   await aws.write.send(new CreateDatabaseCommand({ DatabaseName: 'other' }));
@@ -92,7 +92,7 @@ async function schedule(Name: string, table: string): Promise<void> {
 
 afterAll(async () => {
   await own?.dispose();
-  rmSync(folder, { recursive: true, force: true });
+  rmSync(directory, { recursive: true, force: true });
 });
 
 async function write(from: number, count: number): Promise<void> {
@@ -122,7 +122,7 @@ function follow(script: string): string {
     AWS_EC2_METADATA_DISABLED: 'true',
   };
   const { status, stderr } = spawnSync('bash', ['-e', '-c', command], {
-    cwd: folder,
+    cwd: directory,
     env,
     encoding: 'utf8',
   });
@@ -130,7 +130,7 @@ function follow(script: string): string {
   return stderr;
 }
 
-test('the steps of the guide bring tables, rows, tags and scheduled queries', async () => {
+test("the guide's steps migrate tables, rows, tags and scheduled queries", async () => {
   const [copy, rest, ...others] = guideBlocks(GUIDE).map(({ script }) => script);
   expect(others).toEqual([]);
   const told = follow(copy ?? '');
@@ -159,7 +159,7 @@ test('the steps of the guide bring tables, rows, tags and scheduled queries', as
   expect((await rowsOf(own.query, 'SHOW DATABASES')).flat()).toEqual(['plant']);
 });
 
-test('a database without tables comes along, too', () => {
+test('a database without tables is migrated too', () => {
   const command = 'AWS_PROFILE=work AWS_REGION=eu-west-1 npx tessera import timestream';
   expect(follow(`${command} --only attic`)).toContain('1 tags and');
 });

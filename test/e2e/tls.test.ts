@@ -17,39 +17,39 @@ import { runCommand, startTessera, type Tessera } from '../support/tessera.ts';
 
 const DAY_MS = 86_400_000;
 
-let folder: string;
+let directory: string;
 let authority: Authority;
 let server: Tessera;
 let flags: readonly string[];
 
 beforeAll(async () => {
-  folder = mkdtempSync(join(tmpdir(), 'tessera-tls-'));
+  directory = mkdtempSync(join(tmpdir(), 'tessera-tls-'));
   authority = await newAuthority();
-  writeFileSync(join(folder, 'ca.pem'), authority.cert);
+  writeFileSync(join(directory, 'ca.pem'), authority.cert);
   mount(await authority.issue(['localhost', '127.0.0.1']));
   flags = [
     '--tls-cert',
-    join(folder, 'now', 'tls.crt'),
+    join(directory, 'now', 'tls.crt'),
     '--tls-key',
-    join(folder, 'now', 'tls.key'),
+    join(directory, 'now', 'tls.key'),
   ];
   server = await startTessera({ args: flags, authority: authority.cert });
 });
 
 afterAll(async () => {
   await server?.dispose();
-  rmSync(folder, { recursive: true, force: true });
+  rmSync(directory, { recursive: true, force: true });
 });
 
 let version = 0;
 /** Replaces both files at once, as Kubernetes does with a secret. */
 function mount({ cert, key }: KeyPair): void {
-  const own = join(folder, `version-${++version}`);
+  const own = join(directory, `version-${++version}`);
   mkdirSync(own);
   writeFileSync(join(own, 'tls.crt'), `${cert}\n${authority.cert}`);
   writeFileSync(join(own, 'tls.key'), key);
-  symlinkSync(own, join(folder, 'next'));
-  renameSync(join(folder, 'next'), join(folder, 'now'));
+  symlinkSync(own, join(directory, 'next'));
+  renameSync(join(directory, 'next'), join(directory, 'now'));
 }
 
 /** Runs a module as a program that trusts the authority by an environment variable. */
@@ -57,7 +57,7 @@ async function run(program: string, environment: Readonly<Record<string, string>
   const child = spawn(process.execPath, ['--input-type=module', '--eval', program], {
     env: {
       ...process.env,
-      NODE_EXTRA_CA_CERTS: join(folder, 'ca.pem'),
+      NODE_EXTRA_CA_CERTS: join(directory, 'ca.pem'),
       AWS_ENDPOINT_URL_TIMESTREAM_WRITE: server.url,
       AWS_ENDPOINT_URL_TIMESTREAM_QUERY: server.url,
       AWS_REGION: 'us-east-1',
@@ -86,7 +86,7 @@ async function served(): Promise<string | undefined> {
   return serialNumber;
 }
 
-test('SDKs discover the server, and its other doors are behind the same certificate', async () => {
+test('SDKs discover the server, and its other endpoints use the same certificate', async () => {
   const found = await run(`
     import { CreateDatabaseCommand, TimestreamWriteClient } from '@aws-sdk/client-timestream-write';
     import { QueryCommand, TimestreamQueryClient } from '@aws-sdk/client-timestream-query';
@@ -121,7 +121,7 @@ test('commands on this machine trust the certificate of the server, and no other
   expect(stranger.stderr).toMatch(/the certificate at https:.* is refused: .*NODE_EXTRA_CA_CERTS/);
 });
 
-test('a client that speaks plain HTTP is told to use https, and the log tells once', async () => {
+test('a plain HTTP client is told to use https, and this is logged once', async () => {
   for (let times = 0; times < 2; times++) {
     const [answer] = await once(get(server.url.replace('https:', 'http:')), 'response');
     expect(answer.statusCode).toBe(400);
@@ -130,7 +130,7 @@ test('a client that speaks plain HTTP is told to use https, and the log tells on
   expect(server.log().match(/a client speaks plain HTTP/g)).toHaveLength(1);
 });
 
-test('a renewed certificate is taken, and a broken one is not', async () => {
+test('a renewed certificate is loaded, and a broken one is not', async () => {
   const open = await handshake();
   const first = await served();
   mount(await authority.issue(['localhost', '127.0.0.1']));
@@ -155,10 +155,10 @@ test('a renewed certificate is taken, and a broken one is not', async () => {
   await server.write.send(new CreateDatabaseCommand({ DatabaseName: 'after' }));
 });
 
-test('a start refuses files that do not belong together, and warns of an expired one', async () => {
+test('startup rejects a mismatched certificate and key, and warns of an expired certificate', async () => {
   const { cert } = await authority.issue(['localhost']);
   mount({ cert, key: authority.key });
-  const data = ['--data', join(folder, 'data'), '--port', '0'];
+  const data = ['--data', join(directory, 'data'), '--port', '0'];
   const refused = await runCommand(['serve', ...data, ...flags]);
   expect(refused.code).toBe(1);
   expect(refused.stderr.split('\n').at(-2)).toMatch(/^tessera: the key in .* does not belong to/);

@@ -1,6 +1,6 @@
 /**
- * `tessera import` and `tessera export` with real files and a real server: what was exported is
- * imported into an equal table, also when both are killed on the way.
+ * Tests `tessera import` and `tessera export` with real files and a real server. Importing an
+ * export yields an identical table, even if both commands are killed midway.
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -25,29 +25,29 @@ const HOUR_MS = 3_600_000;
 const PROGRAM = join(process.cwd(), 'bin', 'tessera.cjs');
 
 let server: Tessera;
-let folder: string;
+let directory: string;
 /** An hour ago, which is within the memory store of every table. */
 const startMs = Date.now() - HOUR_MS;
 
 beforeAll(async () => {
   server = await startTessera();
-  folder = mkdtempSync(join(tmpdir(), 'tessera-transfer-'));
+  directory = mkdtempSync(join(tmpdir(), 'tessera-transfer-'));
 });
 
 afterAll(async () => {
   await server.dispose();
-  rmSync(folder, { recursive: true, force: true });
+  rmSync(directory, { recursive: true, force: true });
 });
 
 const run = (command: string, ...args: readonly string[]) =>
   runCommand([command, ...args, '--data', server.dataDir]);
 
-/** Keeps the files of an import in the test's own folder. */
+/** Keeps the files of an import in the test's own directory. */
 const importInto = (table: string, ...args: readonly string[]) =>
   run(
     ...(['import', ...args, '--table', table, '--database', 'plant', '--create'] as const),
-    ...['--progress', join(folder, `${table}.progress`)],
-    ...['--rejected', join(folder, `${table}.rejected`)],
+    ...['--progress', join(directory, `${table}.progress`)],
+    ...['--rejected', join(directory, `${table}.rejected`)],
   );
 
 /** The names of the columns, and all rows. */
@@ -58,13 +58,13 @@ async function tableOf(table: string): Promise<readonly (readonly Value[])[]> {
 }
 
 function file(name: string, content: string | Uint8Array): string {
-  const path = join(folder, name);
+  const path = join(directory, name);
   writeFileSync(path, content);
   return path;
 }
 
 describe('tessera import', () => {
-  test('stores a file as spreadsheets write it, and tells how it was read', async () => {
+  test('imports a spreadsheet export, and reports how it was parsed', async () => {
     const text =
       'Zeit;Ort;Temp\r\n18.12.2026 08:00;K\u00f6ln;21,5\r\n18.12.2026 08:01;K\u00f6ln;-3\r\n';
     const path = file('german.csv', gzipSync(Buffer.from(text, 'latin1')));
@@ -77,10 +77,10 @@ describe('tessera import', () => {
       ['K\u00f6ln', 'german', '2026-12-18 07:00:00.000000000', '21.5'],
       ['K\u00f6ln', 'german', '2026-12-18 07:01:00.000000000', '-3.0'],
     ]);
-    expect(existsSync(join(folder, 'german.progress'))).toBe(false);
+    expect(existsSync(join(directory, 'german.progress'))).toBe(false);
   });
 
-  test('writes rows that are not stored into a file, with line and reason', async () => {
+  test('writes rejected rows to a file, with line and reason', async () => {
     const [good, late] = [startMs, startMs + 2 * HOUR_MS].map((ms) => new Date(ms).toISOString());
     const path = file(
       'mixed.csv',
@@ -89,13 +89,13 @@ describe('tessera import', () => {
     const { code, stderr } = await importInto('mixed', path);
     expect(code).toBe(1);
     expect(stderr).toContain('Of 4, 2 rows in plant.mixed');
-    const rejected = readFileSync(join(folder, 'mixed.rejected'), 'utf8').split('\n');
+    const rejected = readFileSync(join(directory, 'mixed.rejected'), 'utf8').split('\n');
     expect(rejected[0]).toBe('file,line,reason,row');
     expect(rejected[1]).toMatch(/mixed\.csv,3,Column n: 'x' is not a number\.,".*,b,x"$/);
     expect(rejected[2]).toMatch(/mixed\.csv,4,.*outside the time range .*,c,3"$/);
   });
 
-  test('counts old rows as the table has them, and replaces values only when told to', async () => {
+  test('counts old rows as the table stores them, and replaces values only on request', async () => {
     const day = (value: number) =>
       `time,site,n\n2026-10-01 08:00,a,1\n2026-10-01 08:00,a,1\n2026-10-01 08:01,a,${value}\n`;
     const first = await importInto('old', file('old.csv', `${day(2)}2026-10-01 08:01,a,3\n`));
@@ -114,15 +114,15 @@ describe('tessera import', () => {
     ]);
   });
 
-  test('leaves out rows without values, as a silent sensor has them, and counts them', async () => {
+  test('skips and counts rows without values, such as those of a silent sensor', async () => {
     const path = file('silent.csv', 'time,site,n\n2026-10-01 08:00,a,1\n2026-10-01 08:01,a,\n');
     const { code, stderr } = await importInto('silent', path);
     expect(stderr).toContain('1 row in plant.silent, 1 row without values: ');
     expect(code).toBe(0);
-    expect(existsSync(join(folder, 'silent.rejected'))).toBe(false);
+    expect(existsSync(join(directory, 'silent.rejected'))).toBe(false);
   });
 
-  test('puts the fields of a point together that an export of InfluxDB has apart', async () => {
+  test('merges the fields of a point that an InfluxDB export lists separately', async () => {
     const lines = ['a x=1 1', 'a x=2 2', 'a y=1 1', 'a y=2 2', 'b x=3 1'].map((text) => {
       const [host, field, at] = text.split(' ');
       return `cpu,host=${host} ${field} 179084160${at}000000000\n`;
@@ -138,8 +138,8 @@ describe('tessera import', () => {
     ]);
   });
 
-  test('asks what tells the files of a folder apart, and takes their names', async () => {
-    const loggers = join(folder, 'loggers');
+  test('asks what distinguishes the files of a directory, and can use their names', async () => {
+    const loggers = join(directory, 'loggers');
     mkdirSync(loggers);
     for (const name of ['north', 'south']) {
       file(`loggers/${name}.csv`, `time,celsius\n2026-10-01 08:00,${name.length}\n`);
@@ -156,18 +156,18 @@ describe('tessera import', () => {
     ]);
   });
 
-  test('writes to the server of --data, whatever the terminal has set, and says so', async () => {
+  test('writes to the server of --data, whatever the environment sets, and says so', async () => {
     const elsewhere = { AWS_ENDPOINT_URL_TIMESTREAM_WRITE: 'http://127.0.0.1:1' };
     const path = file('mine.csv', 'time,site,n\n2026-10-01 08:00,a,1\n');
     const target = ['--database', 'plant', '--table', 'mine', '--create'];
-    const args = ['import', path, ...target, '--progress', join(folder, 'mine.progress')];
+    const args = ['import', path, ...target, '--progress', join(directory, 'mine.progress')];
     const found = await runCommand([...args, '--data', server.dataDir], elsewhere);
     expect(found).toMatchObject({ code: 0, stderr: expect.stringContaining(server.url) });
-    const nobody = await runCommand([...args, '--data', folder], elsewhere);
+    const nobody = await runCommand([...args, '--data', directory], elsewhere);
     expect(nobody).toMatchObject({ code: 3, stderr: expect.stringContaining('no server runs on') });
   });
 
-  test('writes to servers that take no rows, such as Timestream itself', async () => {
+  test('writes to servers without LoadRows, such as Timestream itself', async () => {
     const refusal = '{"__type":"com.amazon.coral.service#UnknownOperationException"}';
     const asked = new Set<string>();
     const other = createServer((incoming, answer) => {
@@ -198,12 +198,12 @@ describe('tessera import', () => {
     expect(await tableOf('other')).toHaveLength(251);
   });
 
-  test('takes database and table as one name, as in SQL', async () => {
+  test('accepts database and table as one qualified name, as in SQL', async () => {
     const path = file(
       'dotted.csv',
       `time,site,celsius\n${new Date(startMs).toISOString()},a,1.5\n`,
     );
-    const progress = join(folder, 'dotted.progress');
+    const progress = join(directory, 'dotted.progress');
     const names = ['--table', 'plant.dotted', '--progress', progress];
     const { code, stderr } = await run('import', path, ...names, '--create');
     expect(code, stderr).toBe(0);
@@ -211,14 +211,14 @@ describe('tessera import', () => {
     expect(rows).toEqual([['a', '1.5']]);
   });
 
-  test('refuses names that no table can have, before it reads', async () => {
+  test('rejects invalid table names before reading', async () => {
     const path = file('short-name.csv', 'time,site,n\n2026-12-18 08:00,a,1\n');
     const { code, stderr } = await importInto('t1', path);
     expect(stderr).toContain("a table cannot be called 't1'; expected 3 to 256 letters");
     expect(code).toBe(2);
   });
 
-  test('asks when a date can be two days, and writes nothing', async () => {
+  test('asks when a date is ambiguous, and writes nothing', async () => {
     const path = file('dates.csv', 'time,site,n\n01/02/2026 08:00,a,1\n');
     const { code, stderr } = await importInto('dates', path);
     expect(code).toBe(2);
@@ -228,7 +228,7 @@ describe('tessera import', () => {
     expect((await rowsOf(server.query, 'SHOW TABLES FROM plant')).flat()).not.toContain('dates');
   });
 
-  test('gives columns the names and types of a table that is there', async () => {
+  test('uses the column names and types of an existing table', async () => {
     const time = new Date(startMs).toISOString();
     await importInto('known', file('first.csv', `time,Site,load\n${time},a,1.5\n`));
     const next = file('next.csv', `TIME,SITE,LOAD,seen\n${time},b,2,by eye\n`);
@@ -236,7 +236,7 @@ describe('tessera import', () => {
     expect((await tableOf('known'))[0]).toEqual(['Site', 'measure_name', 'time', 'load', 'seen']);
   });
 
-  test('writes no rejected rows over the file that it reads', async () => {
+  test('never overwrites its input file with rejected rows', async () => {
     const time = new Date(startMs).toISOString();
     const path = file('mended.rejected', `time,site,n\n${time},a,1\n`);
     const { code, stderr } = await importInto('mended', path);
@@ -245,7 +245,7 @@ describe('tessera import', () => {
     expect(existsSync(path)).toBe(true);
   });
 
-  test('takes a mapping that was mended after it had failed', async () => {
+  test('accepts a corrected mapping after a failed run', async () => {
     const path = file('day.csv', 'day,clock,site,n\n2026-12-18,08:00,a,1\n');
     const mapping = (clock: string, measure: string) =>
       file(
@@ -268,7 +268,7 @@ describe('tessera import', () => {
   });
 });
 
-/** Texts, numbers and names that files spoil easily. */
+/** Strings, numbers and names that file formats easily corrupt. */
 const ODD_TEXTS = [
   ' ',
   ' before',
@@ -315,7 +315,7 @@ function oddRecords(): readonly Record[] {
   return [...multi, ...single];
 }
 
-test('what UNLOAD has written is imported with its partitions', async () => {
+test('UNLOAD output is imported with its partitions', async () => {
   const time = new Date(startMs).toISOString();
   const rows = `${time},north,"a ""b"", c",1.5\n${time},south,\\,2.5\n`;
   await importInto('rooms', file('rooms.csv', `time,room,device,load\n${rows}`));
@@ -323,8 +323,8 @@ test('what UNLOAD has written is imported with its partitions', async () => {
   const sql = 'SELECT time, device, load, measure_name, room FROM plant.rooms';
   const options = "format = 'CSV', partitioned_by = ARRAY['room']";
   await rowsOf(server.query, `UNLOAD (${sql}) TO 's3://exports/rooms/' WITH (${options})`);
-  const folder = join(server.dataDir, 'buckets', 'exports', 'rooms');
-  const result = await importInto('rooms_again', folder);
+  const directory = join(server.dataDir, 'buckets', 'exports', 'rooms');
+  const result = await importInto('rooms_again', directory);
   expect(result.stderr).toContain('2 rows in plant.rooms_again');
   const ordered = (table: string) =>
     rowsOf(server.query, `SELECT time, room, device, load FROM plant.${table} ORDER BY room`);
@@ -332,7 +332,7 @@ test('what UNLOAD has written is imported with its partitions', async () => {
   expect(await ordered('rooms')).toHaveLength(2);
 });
 
-describe('what tessera export has written, tessera import makes an equal table of', () => {
+describe('tessera export followed by tessera import yields an identical table', () => {
   beforeAll(async () => {
     await importInto(
       'first',
@@ -352,7 +352,7 @@ describe('what tessera export has written, tessera import makes an equal table o
   test.each([['csv'], ['json', '--gzip'], ['lines'], ['parquet']].map((form) => ({ form })))(
     'as $form',
     async ({ form }) => {
-      const to = join(folder, `odd-${form.join('')}`);
+      const to = join(directory, `odd-${form.join('')}`);
       const args = ['--database', 'plant', '--table', 'odd', '--to', to, '--format', ...form];
       expect(await run('export', ...args)).toMatchObject({ code: 0, stdout: '' });
       const table = `odd_${form.join('').replaceAll('-', '')}`;
@@ -366,9 +366,9 @@ describe('what tessera export has written, tessera import makes an equal table o
   );
 
   test.each(['csv', 'json', 'parquet'])(
-    'results of queries keep their texts, too, as %s',
+    'query results also preserve their strings, as %s',
     async (format) => {
-      const to = join(folder, `texts-${format}`);
+      const to = join(directory, `texts-${format}`);
       const texts = (table: string) =>
         `SELECT time, "host name", text FROM plant.${table} WHERE text IS NOT NULL ORDER BY time`;
       await run('export', 'SELECT nothing', '--to', to);
@@ -379,10 +379,10 @@ describe('what tessera export has written, tessera import makes an equal table o
     },
   );
 
-  test('also when the table got other columns before the last file', async () => {
+  test("even if the table's columns changed before the last file", async () => {
     const times = [0, 1, 2].map((step) => new Date(startMs + step).toISOString());
     await importInto('grown', file('a.csv', `time,site,n,text\n${times[0]},a,1,b\n`));
-    const to = join(folder, 'grown-export');
+    const to = join(directory, 'grown-export');
     const args = ['--database', 'plant', '--table', 'grown', '--to', to];
     await run('export', ...args);
     const manifest = join(to, 'tessera-export.json');
@@ -400,13 +400,13 @@ describe('what tessera export has written, tessera import makes an equal table o
     );
   });
 
-  test('also when both were killed on the way', async () => {
+  test('even if both commands were killed midway', async () => {
     const rows = Array.from(
       { length: 200_000 },
       (_, at) => `${startMs + (at >> 2)},h${at & 3},${at}\n`,
     );
     const source = file('many.csv', `time,host,n\n${rows.join('')}`);
-    const progress = join(folder, 'many.progress');
+    const progress = join(directory, 'many.progress');
     const args = ['import', source, '--database', 'plant', '--table', 'many', '--create'];
     await killedAfter(progress, /"place":\{"file":0,"rows":[1-9]/, [
       ...args,
@@ -425,7 +425,7 @@ describe('what tessera export has written, tessera import makes an equal table o
     );
     expect(rest.stderr).toMatch(/Going on behind [\d,]+ rows/);
     expect(rest.stderr).toContain('200,000 rows in plant.many');
-    const to = join(folder, 'many-export');
+    const to = join(directory, 'many-export');
     const output = ['--database', 'plant', '--table', 'many', '--to', to];
     await killedAfter(join(to, 'tessera-export.json'), /files/, ['export', ...output]);
     expect(await run('export', ...output)).toMatchObject({ code: 0 });
@@ -445,7 +445,7 @@ async function settingsOf(TableName: string) {
   return { RetentionProperties, MagneticStoreWriteProperties, Schema };
 }
 
-/** Runs a command, and kills it as soon as this file has such a text. */
+/** Runs a command, and kills it as soon as this file contains the given text. */
 async function killedAfter(path: string, text: RegExp, args: readonly string[]): Promise<void> {
   const child = spawn(process.execPath, [PROGRAM, ...args, '--data', server.dataDir]);
   const ended = once(child, 'exit');

@@ -28,16 +28,16 @@ function run(command: string, args: readonly string[], more: NodeJS.ProcessEnv =
   return stdout;
 }
 
-/** Installs into a folder that later runs find again, unless it is there. */
-function installed(name: string, install: (folder: string) => void): string {
-  const folder = join(CACHE, name.replaceAll(/[^\w.=-]/g, '-'));
-  if (existsSync(folder)) return folder;
-  const draft = `${folder}.${process.pid}`;
-  mkdirSync(draft, { recursive: true });
-  install(draft);
-  rmSync(folder, { recursive: true, force: true });
-  renameSync(draft, folder);
-  return folder;
+/** Installs into a directory that later runs reuse, unless it already exists. */
+function installed(name: string, install: (directory: string) => void): string {
+  const directory = join(CACHE, name.replaceAll(/[^\w.=-]/g, '-'));
+  if (existsSync(directory)) return directory;
+  const staged = `${directory}.${process.pid}`;
+  mkdirSync(staged, { recursive: true });
+  install(staged);
+  rmSync(directory, { recursive: true, force: true });
+  renameSync(staged, directory);
+  return directory;
 }
 
 beforeAll(async () => {
@@ -55,20 +55,20 @@ test.skipIf(!hasPip)('Python, SQLAlchemy and pandas (need Python 3.11 and pip)',
 });
 
 test('Node', () => {
-  const folder = installed(NODE_PACKAGE, (target) =>
+  const directory = installed(NODE_PACKAGE, (target) =>
     run('npm', ['install', '--silent', '--no-save', '--prefix', target, NODE_PACKAGE]),
   );
   const { accessKeyId, secretAccessKey } = server;
   const script = join('test', 'support', 'trino-client.mjs');
-  run(process.execPath, [script, resolve(folder), server.url, accessKeyId, secretAccessKey]);
+  run(process.execPath, [script, resolve(directory), server.url, accessKeyId, secretAccessKey]);
 });
 
-describe.skipIf(!hasMaven)('of Java (need java and mvn)', () => {
+describe.skipIf(!hasMaven)('Java clients (need java and mvn)', () => {
   const jar = (name: keyof typeof JARS): string => {
-    const folder = installed(name, (target) =>
+    const directory = installed(name, (target) =>
       run('mvn', ['-q', '-B', COPY, `-Dartifact=${JARS[name]}`, `-DoutputDirectory=${target}`]),
     );
-    return join(folder, name);
+    return join(directory, name);
   };
 
   test('the JDBC driver', () => {

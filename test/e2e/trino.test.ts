@@ -36,7 +36,7 @@ describe('signing in', () => {
   const post = (headers: Record<string, string>) =>
     fetch(`${server.url}/v1/statement`, { method: 'POST', headers, body: 'SELECT 1' });
 
-  test('takes the secret as password, or behind the key in the name of the user', async () => {
+  test('accepts the secret as the password, or after the key in the user name', async () => {
     const { accessKeyId: id, secretAccessKey: secret } = server;
     expect((await post({ 'x-trino-user': `${id}:${secret}` })).status).toBe(200);
     expect((await post({ 'x-presto-user': `${id}:${secret}` })).status).toBe(200);
@@ -47,7 +47,7 @@ describe('signing in', () => {
     expect((await post({ 'x-trino-user': `${id}:wrong` })).status).toBe(401);
   });
 
-  test('is needed for every page, and another key gets none', async () => {
+  test('is required for every page, and another key gets no pages', async () => {
     const headers = trinoHeaders(server);
     const begun = await fetch(`${server.url}/v1/statement`, {
       method: 'POST',
@@ -90,7 +90,7 @@ test('users see the tables that they may read', async () => {
   expect((await reader('SELECT v FROM long')).error?.errorName).toBe('PERMISSION_DENIED');
 });
 
-test('values have the types of Trino', async () => {
+test('values have Trino types', async () => {
   const { types, rows } = await call(`SELECT 1, 9000000000, 0.5, nan(), true, 'it''s', NULL,
     date '2026-01-02', time '01:02:03', timestamp '2026-01-02 03:04:05.123456789',
     interval '90' minute, interval '14' month, ARRAY[1, NULL], ROW(1, 'a'), create_time_series(t, v)
@@ -137,7 +137,7 @@ test('values have the types of Trino', async () => {
   expect([old.types, old.rows]).toEqual([['timestamp'], [['2026-01-02 03:04:05.123']]]);
 });
 
-test('errors have the names of Trino', async () => {
+test('errors have Trino names', async () => {
   const errorOf = async (sql: string) => (await call(sql)).error?.errorName;
   expect(await errorOf('SELEC 1')).toBe('SYNTAX_ERROR');
   expect(await errorOf('SELECT * FROM nothing')).toBe('TABLE_NOT_FOUND');
@@ -152,7 +152,7 @@ test('errors have the names of Trino', async () => {
   });
 });
 
-test('tables are found by one, two or three names', async () => {
+test('tables are resolved by one-, two- or three-part names', async () => {
   for (const name of ['climate', 'plant.climate', '"tessera"."plant"."climate"']) {
     expect((await call(`SELECT celsius, ${name}.open FROM ${name}`)).rows).toEqual([[21.5, false]]);
   }
@@ -163,7 +163,7 @@ test('tables are found by one, two or three names', async () => {
   expect(elsewhere.error?.errorName).toBe('SCHEMA_NOT_FOUND');
 });
 
-test('a long result comes in pages, which can be repeated', async () => {
+test('a long result is returned in pages, which can be fetched again', async () => {
   const { rows, pages } = await call('SELECT v, host FROM long');
   expect(new Set(rows.map(([v]) => v)).size).toBe(LINES);
   expect(pages).toBeGreaterThan(1);
@@ -183,7 +183,7 @@ test('a query is cancelled by its client', async () => {
 });
 
 describe('a session', () => {
-  test('is changed by headers of answers', async () => {
+  test('is changed by response headers', async () => {
     const changes = async (sql: string) => (await call(sql)).changes;
     expect(await changes('USE tessera.plant')).toEqual({
       'x-trino-set-catalog': 'tessera',

@@ -1,4 +1,4 @@
-/** A deleted table is gone for everybody, and can be had back for a day. */
+/** Tests that a deleted table is invisible to all clients, and can be restored for a day. */
 import {
   DeleteTableCommand,
   ListTablesCommand,
@@ -24,7 +24,7 @@ const names = async () => {
 const count = () => life.rows('SELECT count(*) FROM life.loads');
 const undelete = () => life.rows('UNDELETE TABLE life.loads');
 
-test('a deleted table comes back with its rows, from memory and from objects', async () => {
+test('a deleted table is restored with its rows, from memory and from objects', async () => {
   await life.createTable('loads');
   const rows = async () => {
     const now = await life.now();
@@ -50,7 +50,7 @@ test('a deleted table comes back with its rows, from memory and from objects', a
   expect(await count()).toEqual([['301']]);
 });
 
-test('its name is free, and after a day its files go', async () => {
+test('its name becomes available, and its files are deleted after a day', async () => {
   await drop();
   await life.createTable('loads');
   expect(await count()).toEqual([['0']]);

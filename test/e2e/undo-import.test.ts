@@ -1,4 +1,7 @@
-/** Imports and batch loads that are taken back: what they have stored goes, what they replaced returns. */
+/**
+ * Tests undoing imports and batch loads: the rows that they stored are removed, and the rows that
+ * they replaced are restored.
+ */
 import { spawn } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -49,7 +52,7 @@ async function importedWith(flags: readonly string[], lines: Lines): Promise<str
   return stderr;
 }
 
-test('an import is taken back, but for rows that others have written', async () => {
+test('an import is undone, except for rows that others have written', async () => {
   await imported([1, 'first', 1], [2, 'shared', 2]);
   const lines = [
     [2, 'shared', 2],
@@ -86,12 +89,12 @@ test('an import is taken back, but for rows that others have written', async () 
   expect(await life.rows(`UNDELETE FROM life.loads WHERE ts_load = '${id}'`)).toEqual([['2']]);
 });
 
-test('a batch load task is taken back by its id alone', async () => {
+test('a batch load task is undone by its id alone', async () => {
   const before = await rows();
-  const folder = join(life.server.dataDir, 'buckets', 'files');
-  mkdirSync(folder, { recursive: true });
+  const directory = join(life.server.dataDir, 'buckets', 'files');
+  mkdirSync(directory, { recursive: true });
   writeFileSync(
-    join(folder, 'more.csv'),
+    join(directory, 'more.csv'),
     csv([
       [5, 'd', 7],
       [40 * DAY_MS, 'e', 8],
@@ -135,7 +138,7 @@ async function replaced(...lines: Lines): Promise<string> {
 
 const undone = async (id: string) => (await run('--undo', id, '--table', 'life.loads')).stderr;
 
-test('what imports have replaced comes back, from memory and from objects', async () => {
+test('rows that imports replaced are restored, from memory and from objects', async () => {
   await life.rows('DELETE FROM life.loads WHERE true');
   await imported([50 * DAY_MS, 'old', 1]);
   await life.advance('2h');
@@ -158,7 +161,7 @@ test('what imports have replaced comes back, from memory and from objects', asyn
   expect(await rows()).toEqual(original);
 });
 
-test('replaced rows return for no other UNDELETE, and not after a permanent DELETE', async () => {
+test('replaced rows are not restored by any other UNDELETE, or after a permanent DELETE', async () => {
   const id = await replaced([6, 'hot', 21], [7, 'kept', 31]);
   await life.rows("DELETE FROM life.loads WHERE host = 'hot'");
   expect(await life.rows("UNDELETE FROM life.loads WHERE host = 'hot' AND load = 2")).toEqual([
@@ -169,12 +172,12 @@ test('replaced rows return for no other UNDELETE, and not after a permanent DELE
   expect((await rows()).join(' ')).toBe('hot,2 old,1');
 });
 
-test('an import that is not known is told', async () => {
+test('an unknown import is reported', async () => {
   expect((await run('--undo', 'NOTHING')).stderr).toContain('--table says where the rows');
   expect((await run()).stderr).toContain("missing required argument 'files'");
 });
 
-test('an import that is stopped says how it is taken back, and then begins anew', async () => {
+test('an interrupted import says how to undo it, and then starts from scratch', async () => {
   const path = join(life.server.dataDir, 'many.csv');
   const progress = `${path}.progress`;
   const lines = Array.from({ length: 100_000 }, (_, at) => [at, 'stopped', at] as const);

@@ -35,20 +35,20 @@ let s3: S3Client;
 /** DuckDB reads the CSV files. */
 let engine: Engine;
 /** The files that were downloaded. */
-let folder: string;
-let folders = 0;
+let directory: string;
+let directories = 0;
 
 beforeAll(async () => {
   const { url: endpoint, accessKeyId, secretAccessKey } = server;
   const credentials = { accessKeyId, secretAccessKey };
   s3 = new S3Client({ endpoint, region: 'us-east-1', credentials, forcePathStyle: true });
   await s3.send(new CreateBucketCommand({ Bucket: 'exports' }));
-  folder = await mkdtemp(join(tmpdir(), 'tessera-unload-'));
+  directory = await mkdtemp(join(tmpdir(), 'tessera-unload-'));
   engine = await openEngine({
     memoryLimitBytes: 256 * 1024 * 1024,
     threads: 1,
     tempDirectory: SPILL_FOLDER,
-    allowedDirectories: [folder],
+    allowedDirectories: [directory],
   });
   await server.write.send(new CreateDatabaseCommand({ DatabaseName: 'lab' }));
   await server.write.send(new CreateTableCommand({ DatabaseName: 'lab', TableName: 'climate' }));
@@ -75,7 +75,7 @@ beforeAll(async () => {
 afterAll(async () => {
   s3?.destroy();
   await engine?.close();
-  await rm(folder, { recursive: true, force: true });
+  await rm(directory, { recursive: true, force: true });
 });
 
 async function query(sql: string): Promise<QueryCommandOutput> {
@@ -104,7 +104,7 @@ async function download(url = ''): Promise<Buffer> {
 const jsonAt = async (url?: string) => JSON.parse((await download(url)).toString());
 
 async function unload(sql: string, options: string): Promise<Unloaded> {
-  const target = `s3://exports/${++folders}/`;
+  const target = `s3://exports/${++directories}/`;
   const answer = await query(`UNLOAD (${sql}) TO '${target}' WITH (${options})`);
   const cells = new Map(
     answer.ColumnInfo?.map(({ Name }, at) => [Name, answer.Rows?.[0]?.Data?.[at]?.ScalarValue]),
@@ -118,7 +118,7 @@ async function unload(sql: string, options: string): Promise<Unloaded> {
     expect(url.startsWith(`${target}results/`)).toBe(true);
     const bytes = await download(url);
     expect(bytes.length).toBe(size.content_length_in_bytes);
-    const path = join(folder, url.slice(url.lastIndexOf('/') + 1));
+    const path = join(directory, url.slice(url.lastIndexOf('/') + 1));
     await writeFile(path, bytes);
     const names = url.slice(`${target}results/`.length).split('/').slice(0, -1);
     const partition = names.map((name: string) => decodeURIComponent(name.replace(/^.*?=/, '')));
@@ -261,7 +261,7 @@ const ALL_TYPES = `
     AS t (k, text)
   GROUP BY k, text ORDER BY k`;
 
-test('Parquet has the rows of the query, for all types and odd texts', async () => {
+test('Parquet has the rows of the query, for all types and unusual strings', async () => {
   const expected = await selected(ALL_TYPES);
   expect(expected).toHaveLength(TEXTS.length + 1);
   for (const compression of ['GZIP', 'NONE']) {
@@ -283,7 +283,7 @@ test.each([
   expect(await csvRows(unloaded, form)).toEqual(await selected(ALL_TYPES));
 });
 
-test('partitions are folders, in both formats', async () => {
+test('partitions are directories, in both formats', async () => {
   const sql = 'SELECT time, celsius, note, sensor, measure_name, room FROM lab.climate';
   const expected = await selected(`${sql} ORDER BY room, sensor`);
   expect(expected).toHaveLength(60);
@@ -302,7 +302,7 @@ test('partitions are folders, in both formats', async () => {
   expect(inOrder(await csvRows(csv))).toEqual(inOrder(expected));
 });
 
-test('insights tell what has been written', async () => {
+test('insights report what was written', async () => {
   const { QueryInsightsResponse: insights } = await server.query.send(
     new QueryCommand({
       QueryString: `UNLOAD (SELECT time, room FROM lab.climate) TO 's3://exports/insights'
@@ -343,7 +343,7 @@ test('the statement can be prepared and explained, but not scheduled', async () 
   await expect(scheduled).rejects.toThrow('A scheduled query cannot contain UNLOAD.');
 });
 
-test('a bucket that is not there is told at once', async () => {
+test('a missing bucket is reported immediately', async () => {
   const missing = query("UNLOAD (SELECT 1 AS one) TO 's3://no-such-bucket/x'");
   await expect(missing).rejects.toThrow('no-such-bucket');
 });
