@@ -1,6 +1,6 @@
 /**
- * Invalid requests get an error of the API, with the right status and name, a request id and no
- * stack trace. The server goes on, and no part of such a request is stored.
+ * Tests that invalid requests get an API error with the right status and name, a request id and no
+ * stack trace. The server keeps running, and stores no part of such a request.
  */
 import { connect } from 'node:net';
 import { gzipSync } from 'node:zlib';
@@ -65,7 +65,7 @@ afterAll(async () => {
   await server.dispose();
 });
 
-describe('a request that cannot be read', () => {
+describe('a malformed request', () => {
   test.each([
     ['malformed JSON', '{"DatabaseName": "bad"'],
     ['text after the document', `${write([record()])} x`],
@@ -78,7 +78,7 @@ describe('a request that cannot be read', () => {
     ['deep nesting', `{"x":${'['.repeat(100_000)}${']'.repeat(100_000)}}`],
     ['invalid UTF-8', Buffer.from([0x7b, 0x22, 0xff, 0xfe, 0x22, 0x3a, 0x31, 0x7d])],
     ['a lone surrogate half', '{"DatabaseName":"\\ud800","TableName":"input","Records":[]}'],
-  ])('is refused with 400: %s', async (_, body) => {
+  ])('is rejected with 400: %s', async (_, body) => {
     const answer = await send(body);
     expect(answer.status).toBe(400);
     expect(['SerializationException', 'ValidationException']).toContain(answer.type);
@@ -87,12 +87,12 @@ describe('a request that cannot be read', () => {
     expect(answer.text).not.toMatch(/\bat .*\.(js|ts)|node_modules|node:/);
   });
 
-  test('is refused with 413 when it is too large', async () => {
+  test('is rejected with 413 when it is too large', async () => {
     const answer = await send(Buffer.alloc(REQUEST_BODY_BYTES_MAX + 1, 0x20)).catch(String);
     expect(answer).toMatchObject({ status: 413, type: 'RequestEntityTooLargeException' });
   });
 
-  test('is refused when its gzip is broken or swells beyond the limit, and taken otherwise', async () => {
+  test('is rejected if its gzip is corrupt or inflates past the limit, and accepted otherwise', async () => {
     const headers = { 'content-encoding': 'gzip' };
     const target = 'Timestream_20181101.DescribeEndpoints';
     expect((await send('nonsense', { headers })).type).toBe('MalformedHttpRequestException');
@@ -108,9 +108,9 @@ describe('a request that cannot be read', () => {
   });
 });
 
-describe('a request to no operation', () => {
+describe('a request for an unknown operation', () => {
   test.each(['Timestream_20181101.Nothing', 'DynamoDB_20120810.GetItem', 'WriteRecords', '.'])(
-    'is answered 404 as the service does: %s',
+    'gets a 404, as from the service: %s',
     async (target) => {
       const answer = await send('{}', { target });
       expect(answer.status).toBe(404);
@@ -119,10 +119,10 @@ describe('a request to no operation', () => {
   );
 });
 
-describe('a request that is not signed well', () => {
+describe('a request with an invalid signature', () => {
   const target = 'Timestream_20181101.ListDatabases';
 
-  test('is refused with 403 and the name that says why', async () => {
+  test('is rejected with 403 and an error name that gives the reason', async () => {
     const body = Buffer.from('{}');
     const good = signedHeaders(server, target, body);
     const typeWith = async (headers: Record<string, string>) => {
@@ -150,7 +150,7 @@ describe('a request that is not signed well', () => {
   });
 });
 
-describe('records that may not be stored', () => {
+describe('invalid records', () => {
   const long = 'x'.repeat(2049);
 
   test.each([
@@ -166,7 +166,7 @@ describe('records that may not be stored', () => {
     ['an unknown type', [record({ MeasureValueType: 'DECIMAL' })]],
     ['a scalar timestamp', [record({ MeasureValueType: 'TIMESTAMP' })]],
     ['version 0', [record({ Version: 0 })]],
-  ])('are refused whole: %s', async (_, bad) => {
+  ])('are rejected as a whole: %s', async (_, bad) => {
     const records = bad.length === 1 ? [record(), ...bad] : bad;
     const answer = await send(write(records));
     expect({ status: answer.status, type: answer.type }).toEqual({
@@ -177,7 +177,7 @@ describe('records that may not be stored', () => {
   });
 });
 
-describe('what is not even HTTP', () => {
+describe('input that is not valid HTTP', () => {
   const raw = async (bytes: string): Promise<string> =>
     await new Promise((resolve, reject) => {
       const { hostname, port } = new URL(server.url);
@@ -188,7 +188,7 @@ describe('what is not even HTTP', () => {
       socket.on('error', reject);
     });
 
-  test('and bodies that break off are not taken for failures of the server', async () => {
+  test('and truncated bodies do not count as server failures', async () => {
     const { hostname, port } = new URL(server.url);
     await new Promise<void>((resolve) => {
       const socket = connect(Number(port), hostname, () => {
@@ -200,23 +200,23 @@ describe('what is not even HTTP', () => {
     expect(server.log()).not.toMatch(/"level":(50|60)/);
   });
 
-  test('is answered in our form', async () => {
+  test('gets a response in the API error format', async () => {
     expect(await raw('\u0000\u0001nonsense\r\n\r\n')).toMatch(/^HTTP\/1\.1 400 [\s\S]*__type/);
   });
 
-  test('is named in the log, once, when it is the handshake of a client with TLS', async () => {
+  test('is logged once if it is a TLS handshake', async () => {
     const https = server.url.replace('http:', 'https:');
     for (let times = 0; times < 2; times++) await expect(fetch(https)).rejects.toThrow();
     expect(server.log().match(/a client speaks TLS to this port, which has none/g)).toHaveLength(1);
   });
 
-  test('is answered 431 when its headers are too large', async () => {
+  test('gets a 431 when its headers are too large', async () => {
     const headers = `x-long: ${'y'.repeat(40_000)}\r\n`;
     expect(await raw(`POST / HTTP/1.1\r\nHost: a\r\n${headers}\r\n`)).toMatch(/^HTTP\/1\.1 431 /);
   });
 });
 
-test('the server has served all this without an error of its own', async () => {
+test('none of these requests caused an internal server error', async () => {
   const health = (await (await fetch(`${server.url}/health`)).json()) as { status: string };
   expect(health.status).toBe('pass');
   expect(server.log()).not.toMatch(/"level":(50|60)/);

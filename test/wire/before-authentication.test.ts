@@ -1,4 +1,4 @@
-/** What a server reads and parses for a caller that it has not authenticated is bounded. */
+/** Tests that a server reads and parses only a bounded amount for an unauthenticated caller. */
 import { request } from 'node:http';
 import { gzipSync } from 'node:zlib';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
@@ -50,7 +50,7 @@ describe('a route that needs no credentials', () => {
     ['GET', '/console'],
     ['GET', '/ping'],
     ['GET', '/v1/info'],
-  ])('takes only a small body, compressed or not: %s %s', async (method, path) => {
+  ])('accepts only a small body, compressed or not: %s %s', async (method, path) => {
     const largest = 'a'.repeat(UNAUTHENTICATED_BODY_BYTES_MAX);
     expect((await send({ method, path, body: largest })).status).not.toBe(413);
     const body = `${largest}a`;

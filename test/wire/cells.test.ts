@@ -1,7 +1,7 @@
 /**
- * Several cells, and clients that know only one address. The unchanged SDK for JavaScript, set up
- * by environment variables alone, finds the cell of its account, and follows the account when it
- * moves. A failure in one cell is not noticed in another.
+ * Tests several cells with clients that know only one address. The unmodified SDK for JavaScript,
+ * configured only by environment variables, discovers its account's cell and follows the account
+ * when it moves. A failure in one cell does not affect another.
  */
 import {
   CreateDatabaseCommand,
@@ -66,7 +66,7 @@ async function call(
 }
 
 describe('an account', () => {
-  test('finds its cell from the one address of all, and sees that cell only', async () => {
+  test('discovers its cell from the shared address, and sees only that cell', async () => {
     for (const [account, DatabaseName] of [
       [first, 'mine'],
       [second, 'yours'],
@@ -91,19 +91,19 @@ describe('an account', () => {
     expect(nowhere).toMatchObject({ code: 3, stderr: expect.stringContaining('ECONNREFUSED') });
     const direct = await show('', '--endpoint', cells.url);
     expect(direct.stderr).toMatch(/ is for discovery only\. Set /);
-    // A command that is given the data folder asks the first cell.
+    // A command that is given the data directory queries the first cell.
     const found = await runCommand(['query', 'SHOW DATABASES', '--data', cells.dataDir]);
     expect(found).toMatchObject({ code: 0, stdout: 'Database\nmine\n' });
   });
 
-  test('is sent away with InvalidEndpointException by a cell not its own', async () => {
+  test('gets InvalidEndpointException from any other cell', async () => {
     const { status, answer } = await call(first, second.url, 'ListDatabases');
     expect(status).toBe(421);
     expect(answer['__type']).toBe('com.amazonaws.timestream.v20181101#InvalidEndpointException');
     expect(answer['Message']).toMatch(/^The requested endpoint was not valid: account 0+1 is /);
   });
 
-  test('is told its cell by every cell, and served nothing else by the discovery', async () => {
+  test('can discover its cell from every cell, and the discovery endpoint serves nothing else', async () => {
     const { hostname } = new URL(first.url);
     for (const url of [cells.url, first.url, second.url]) {
       const { answer } = await call(first, url, 'DescribeEndpoints');
@@ -117,7 +117,7 @@ describe('an account', () => {
     });
   });
 
-  test('writes lines in its own cell only, and is asked to keep them elsewhere', async () => {
+  test('writes line protocol only to its own cell, and gets a 503 from the others', async () => {
     const send = async (url: string) => {
       const authorization = `Token ${second.accessKeyId}:${second.secretAccessKey}`;
       const request = { method: 'POST', headers: { authorization }, body: 'lines,d=1 v=1' };
@@ -161,7 +161,7 @@ describe('a cell', () => {
   const ROUNDS = 20;
   const TableName = 'rows';
   const databaseOf = (account: Account) => (account === first ? 'mine' : 'yours');
-  /** Writes, and after each write asks for the row. */
+  /** Writes rows, and queries each one after its write. */
   const answers = async (account: Account) => {
     const DatabaseName = databaseOf(account);
     const counted = `SELECT count(*) FROM ${DatabaseName}.${TableName} WHERE time = `;
@@ -173,7 +173,7 @@ describe('a cell', () => {
       const written = { request: { DatabaseName, TableName, Records } };
       const { status } = await call(account, account.url, 'WriteRecords', written);
       const QueryString = `${counted}from_milliseconds(${Time})`;
-      // Workers may still be ending what others have given up. Clients repeat a refused query.
+      // Workers may still be cancelling abandoned queries. Clients retry a throttled query.
       const answer = await vi.waitFor(async () => {
         const asked = await call(account, account.url, 'Query', { request: { QueryString } });
         const refused = { __type: expect.stringMatching(/#ThrottlingException$/) };
@@ -193,7 +193,7 @@ describe('a cell', () => {
     }
   });
 
-  test('serves on while another one has far more to do than it can', async () => {
+  test('keeps serving while another one is overloaded', async () => {
     const load = new AbortController();
     const request = { QueryString: ENDLESS_QUERY };
     const queries = Array.from({ length: 2 * QUERIES_WAITING_MAX }, () =>
@@ -208,7 +208,7 @@ describe('a cell', () => {
     expect(await answers(first)).toEqual(allServed);
   });
 
-  test('serves on while another one stands still', async () => {
+  test('keeps serving while another one is paused', async () => {
     const pid = assertDefined(pidsOf(cells, first.cell).at(-1), 'the process of the first cell');
     process.kill(pid, 'SIGSTOP');
     try {
@@ -219,7 +219,7 @@ describe('a cell', () => {
     expect(await answers(first)).toEqual(allServed);
   });
 
-  test('serves on while another one is killed, which is started again with all it had', async () => {
+  test('keeps serving while another one is killed and restarted with all its data', async () => {
     const [pid] = pidsOf(cells, first.cell);
     const neighbours = pidsOf(cells, second.cell);
     process.kill(assertDefined(pid, 'the process of the first cell'), 'SIGKILL');
@@ -232,7 +232,7 @@ describe('a cell', () => {
   });
 });
 
-test('several cells stop in order, and leave nothing running', async () => {
+test('several cells shut down cleanly, and leave nothing running', async () => {
   const pids = [first, second].map(({ cell }) => pidsOf(cells, cell).at(-1));
   expect(await cells.stop()).toBe(0);
   for (const pid of pids) {

@@ -1,6 +1,6 @@
 /**
- * Connections that clients leave open do not take the descriptors that the server needs. When the
- * whole process may have only a few, it closes idle connections and goes on.
+ * Tests that idle client connections do not exhaust the server's file descriptors. Under a low
+ * descriptor limit, the server closes idle connections and keeps serving.
  */
 import { spawnSync } from 'node:child_process';
 import { readdirSync } from 'node:fs';

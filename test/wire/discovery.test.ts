@@ -1,6 +1,7 @@
 /**
- * Unchanged programs: the SDK finds the server through its environment variable, discovers the
- * endpoint, and uses the address that it gets, which has a port of its own.
+ * Tests endpoint discovery with unmodified clients. The SDK finds the server through its
+ * environment variable, discovers the endpoint, and uses the returned address, which has its own
+ * port.
  */
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
@@ -19,7 +20,7 @@ describe('DescribeEndpoints', () => {
     ['aws-sdk-go-v2/1.30.0', ({ host }: URL) => host],
     ['aws-sdk-rust/1.0', ({ host }: URL) => host],
     ['something else', ({ host }: URL) => host],
-  ])('answers %s in the form it needs', async (userAgent, expected) => {
+  ])('responds to %s in the format that it needs', async (userAgent, expected) => {
     const body = Buffer.from('{}');
     const headers = signedHeaders(server, 'Timestream_20181101.DescribeEndpoints', body);
     const response = await fetch(server.url, {

@@ -1,4 +1,4 @@
-/** The catalog for other engines, as its protocol goes over the wire. */
+/** Tests the wire protocol of the Iceberg catalog. */
 import {
   CreateAccessKeyCommand,
   CreateUserCommand,
@@ -70,7 +70,7 @@ test('databases and tables are listed, whole or in pages', async () => {
   expect(second.body).toEqual({ identifiers: named('two'), 'next-page-token': null });
 });
 
-test('what is not there, not allowed or not possible has the errors of the specification', async () => {
+test('missing, forbidden and unsupported requests get the errors of the specification', async () => {
   expect(await ask('namespaces/none')).toEqual(refused(404, 'NoSuchNamespaceException'));
   expect(await ask('namespaces/none/tables')).toEqual(refused(404, 'NoSuchNamespaceException'));
   expect(await ask('namespaces/plant/tables/none')).toEqual(refused(404, 'NoSuchTableException'));
@@ -162,7 +162,7 @@ test('a table comes with credentials for its files, and for nothing else', async
     const [, Bucket, Key] = /^s3:\/\/([^/]+)\/(.*)$/.exec(metadata.snapshots[0]!['manifest-list'])!;
     return { Bucket, Key };
   };
-  // Trino tells the format of files by their names.
+  // Trino infers the format of a file from its name.
   expect(placeOf(one).Key).toMatch(/\.avro$/);
   const list = await client.send(new GetObjectCommand(placeOf(one)));
   expect(Buffer.from((await list.Body!.transformToByteArray()).slice(0, 3)).toString()).toBe('Obj');
@@ -183,7 +183,7 @@ test('a table comes with credentials for its files, and for nothing else', async
 test.each([
   ['three', ''],
   ['two', ' PERMANENTLY'],
-])('a row deleted from plant.%s%s is not in what engines get from then on', async (name, how) => {
+])('a row deleted from plant.%s%s is absent from later snapshots', async (name, how) => {
   const rows = async () => {
     const { metadata } = (await ask(`namespaces/plant/tables/${name}`)).body as Loaded;
     return metadata.snapshots.map(({ summary }) => summary);

@@ -1,6 +1,6 @@
 /**
- * Results of many pages, whose memory the server uses again: an answer that is still on its way to
- * a slow client keeps its bytes, whatever others fetch meanwhile.
+ * Tests multi-page results, whose buffers the server reuses. A response that is still being sent to
+ * a slow client must stay intact, whatever other clients fetch meanwhile.
  */
 import { connect } from 'node:net';
 import { expect, test } from 'vitest';
@@ -10,7 +10,7 @@ import { signedHeaders } from '../support/sign.ts';
 
 const tessera = sharedTessera();
 
-/** The result has five pages, and each row has a text of its own. */
+/** The result has five pages, and each row has a distinct string. */
 const SQL = `SELECT n, rpad(CAST(n AS VARCHAR), 450, '.') FROM UNNEST(SEQUENCE(1, 10000)) AS t(n)`;
 
 interface Page {
@@ -32,13 +32,13 @@ async function pageOf(token?: string): Promise<Page> {
 
 const firstOf = (page: Page) => Number(page.Rows[0]?.Data[0]?.ScalarValue);
 
-/** Expects rows that count on from `first`, each with its text. */
+/** Expects consecutive rows starting at `first`, each with its string. */
 function expectWhole(page: Page, first: number): void {
   const rows = page.Rows.map(({ Data }) => Data.map(({ ScalarValue }) => ScalarValue));
   expect(rows).toEqual(rows.map((_, at) => [`${first + at}`, `${first + at}`.padEnd(450, '.')]));
 }
 
-test('a result of many pages comes whole and in order', async () => {
+test('a multi-page result arrives complete and in order', async () => {
   let next = 1;
   let pages = 0;
   for (let token: string | undefined = '', isFirst = true; token !== undefined; isFirst = false) {
@@ -52,7 +52,7 @@ test('a result of many pages comes whole and in order', async () => {
   expect(pages).toBeGreaterThan(4);
 });
 
-/** Asks for one page many times over one connection, and reads nothing until it is told to. */
+/** Requests one page many times over one connection, and reads nothing until resumed. */
 function slowReader(token: string, times: number) {
   const { hostname, port } = new URL(tessera.url);
   const { headers, body } = requestOf(token);
@@ -82,11 +82,11 @@ function slowReader(token: string, times: number) {
   };
 }
 
-test('a client that reads slowly gets its page whole, while others fetch all that follow', async () => {
+test('a slow client gets its page intact while others fetch all later pages', async () => {
   const first = await pageOf();
   const secondToken = assertDefined(first.NextToken, 'a token');
   const second = await pageOf(secondToken);
-  // The answers are larger than the buffers that the system has for one connection.
+  // The responses are larger than the socket buffers of one connection.
   const slow = slowReader(secondToken, 16);
   await new Promise((resolve) => setTimeout(resolve, 500));
   for (let token = second.NextToken; token !== undefined; ) token = (await pageOf(token)).NextToken;

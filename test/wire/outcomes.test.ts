@@ -1,4 +1,4 @@
-/** Callers that want to know learn what became of each record, also of whole files of rows. */
+/** Tests that callers can request the outcome of each record, including for whole files of rows. */
 import { CreateDatabaseCommand, CreateTableCommand } from '@aws-sdk/client-timestream-write';
 import { beforeAll, expect, test } from 'vitest';
 import { type SharedTessera, sharedTessera } from '../support/shared-tessera.ts';
@@ -34,7 +34,7 @@ const record = (at: number, value: string, ms = NOW_MS) => ({
 const request = (Records: readonly object[]) =>
   JSON.stringify({ DatabaseName, TableName: 'rows', Records });
 
-/** A part of LoadRows with the same records. */
+/** A LoadRows batch with the same records. */
 function part(rows: readonly string[], changed: object = {}): string {
   const text = rows.map((row) => `${row}\n`).join('');
   const head = {
@@ -66,7 +66,7 @@ async function post(operation: string, body: string, headers: Record<string, str
   return { headers: response.headers, answer: (await response.json()) as object };
 }
 
-test('each part of a request with rows has its own outcome', async () => {
+test('each batch of a LoadRows request has its own outcome', async () => {
   const at = (ms: number, value: string, host = 'a') => `${ms},${host},${value}`;
   const parts = [
     part([at(NOW_MS - 1, '1'), at(NOW_MS - 2, '2')]),
@@ -98,7 +98,7 @@ test('each part of a request with rows has its own outcome', async () => {
   });
 });
 
-test('one request of WriteRecords tells it, if its client asks by a header', async () => {
+test('WriteRecords reports outcomes if the client requests them with a header', async () => {
   const wanted = { 'x-tessera-outcomes': 'all' };
   const late = request([record(10, '1', LATE_MS), record(11, '1', LATE_MS)]);
   await post('WriteRecords', late, wanted);

@@ -1,6 +1,6 @@
 /**
- * Clients that wait for less time than their query takes. The query goes on, and they get its
- * result when they ask again.
+ * Tests clients that time out before their query finishes. The query keeps running, and they get
+ * its result when they retry.
  */
 import { setTimeout } from 'node:timers/promises';
 import { CancelQueryCommand, QueryCommand } from '@aws-sdk/client-timestream-query';
@@ -21,7 +21,7 @@ const SLOW = `SELECT sum(sin(x * y + z)) FROM UNNEST(sequence(1, 10000)) AS a(x)
 
 const active = (): Promise<number> => metric(server.url, 'tessera_query_active');
 
-/** A client that hung up before gets an answer after a second, and this is less. */
+/** A client that disconnected earlier gets a response after one second, and this is shorter. */
 const HANG_UP_MS = 500;
 
 async function askAndHangUp(members: object): Promise<void> {
@@ -32,11 +32,11 @@ async function askAndHangUp(members: object): Promise<void> {
     signal: AbortSignal.timeout(HANG_UP_MS),
   });
   await expect(asked).rejects.toThrow(/aborted/);
-  // SDKs wait a moment as well before they repeat a call.
+  // SDKs also wait briefly before they retry a call.
   await setTimeout(200);
 }
 
-/** Returns the time until the first answer. The query is then cancelled. */
+/** Returns the time to the first response. The query is then cancelled. */
 async function ask(ClientToken: string): Promise<number> {
   const askedMs = Date.now();
   const command = new QueryCommand({ QueryString: SLOW, ClientToken });
@@ -52,7 +52,7 @@ async function ask(ClientToken: string): Promise<number> {
 describe('a query that outlasts its client', () => {
   afterEach(() => expect.poll(active).toBe(0));
 
-  test('is still there when the same call comes again, and answered soon', async () => {
+  test('is still running when the call is retried, and responds early', async () => {
     const ClientToken = 'a-client-that-does-not-wait-for-long';
     await askAndHangUp({ ClientToken });
     await askAndHangUp({ ClientToken });
@@ -61,7 +61,7 @@ describe('a query that outlasts its client', () => {
     expect(await ask(ClientToken)).toBeLessThan(5000);
   });
 
-  test('has another token each time that its client has waited in vain', async () => {
+  test('returns a new token after each poll that yields no rows', async () => {
     const ClientToken = 'a-client-that-stops-at-the-same-token';
     await askAndHangUp({ ClientToken });
     const first = await server.query.send(new QueryCommand({ QueryString: SLOW, ClientToken }));
@@ -72,7 +72,7 @@ describe('a query that outlasts its client', () => {
     await server.query.send(new CancelQueryCommand({ QueryId }));
   });
 
-  test('ends when the client cannot ask for it again', async () => {
+  test('is cancelled if the client cannot retry it', async () => {
     await askAndHangUp({});
     await expect.poll(active).toBe(0);
   });

@@ -55,7 +55,7 @@ async function insightsOf(QueryString: string): Promise<QueryInsightsResponse | 
   return (await newClient().client.send(new QueryCommand(input))).QueryInsightsResponse;
 }
 
-describe('the range of time', () => {
+describe('the temporal range', () => {
   test.each([
     ['BETWEEN', 'WHERE time BETWEEN ago(24h) AND ago(1h)', 82_800_000_000_000],
     ['an end that is not included', 'WHERE time >= ago(40m) AND time < now()', 2_399_999_999_999],
@@ -66,7 +66,7 @@ describe('the range of time', () => {
   });
 });
 
-describe('the share of the space', () => {
+describe('the spatial coverage', () => {
   test.each([
     ['year', "measure_name = 'load'", 'measure_name', 2 ** -32],
     ['year', "host = 'a'", 'measure_name', 1],
@@ -80,7 +80,7 @@ describe('the share of the space', () => {
   });
 });
 
-test('a paginator gets them with the last page, and they are of the whole result', async () => {
+test('a paginator gets insights with the last page, and they cover the whole result', async () => {
   const { client, region } = newClient();
   const QueryString = `SELECT a.host FROM life.year a JOIN life.keyed b ON a.host = b.host
     WHERE a.time > ago(1h) ORDER BY 1`;
@@ -106,7 +106,7 @@ test('a paginator gets them with the last page, and they are of the whole result
   });
 });
 
-test('calls for further pages need not ask again', async () => {
+test('requests for later pages need not enable insights again', async () => {
   const { client } = newClient();
   const QueryString = 'SELECT host FROM life.year ORDER BY host';
   const first = await client.send(new QueryCommand({ QueryString, QueryInsights, MaxRows: 2 }));
@@ -120,13 +120,13 @@ test('calls for further pages need not ask again', async () => {
 test.each([
   ['SELECT 1', 1],
   ['SHOW TABLES FROM life', 2],
-])('of a statement without tables there are no ranges: %s', async (sql, rows) => {
+])('a statement without tables has no ranges: %s', async (sql, rows) => {
   const { OutputBytes, ...insights } = (await insightsOf(sql)) ?? {};
   expect(OutputBytes).toBeGreaterThan(0);
   expect(insights).toEqual({ QueryTableCount: 0, OutputRows: rows });
 });
 
-test('nobody gets them unasked', async () => {
+test('insights are returned only on request', async () => {
   const { client } = newClient();
   const QueryString = 'SELECT host FROM life.year';
   for (const input of [{}, { QueryInsights: { Mode: 'DISABLED' } }] as const) {
@@ -137,7 +137,7 @@ test('nobody gets them unasked', async () => {
   expect((await client.send(prepare)).Columns).toHaveLength(1);
 });
 
-test('a ClientToken stands for a query with them or for one without', async () => {
+test('a ClientToken identifies a query either with or without insights', async () => {
   const { client } = newClient();
   const input = { QueryString: 'SELECT 1', ClientToken: 'one-token-for-the-same-query-only' };
   await client.send(new QueryCommand(input));
@@ -146,7 +146,7 @@ test('a ClientToken stands for a query with them or for one without', async () =
   );
 });
 
-test('one query a second may ask for them; others are not held up', async () => {
+test('insights are limited to one query per second, and other queries are not throttled', async () => {
   const { client } = newClient();
   const ask = async (more: Partial<QueryCommandInput> = { QueryInsights }) =>
     await client.send(new QueryCommand({ QueryString: 'SELECT 1', ...more }));

@@ -58,7 +58,7 @@ describe('a signed request', () => {
     );
   });
 
-  test('can leave out its body', async () => {
+  test('can leave its payload unsigned', async () => {
     const left = { 'x-amz-content-sha256': 'UNSIGNED-PAYLOAD' };
     const { headers } = await awsSigner(server).sign(unsigned(left));
     expect(await post('/', headers)).toBe('200');
