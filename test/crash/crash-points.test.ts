@@ -1,10 +1,12 @@
 /**
- * Servers that die at each step of background work neither lose nor double rows. All use one data
- * folder, one after the other. Each is brought to one of CRASH_POINTS, where it kills itself, while
- * clients write. The next one must have all acknowledged rows, and goes on with what is unfinished.
- * The last one finishes all work, leaves no file behind and takes writes.
+ * Tests that a crash at any step of background work neither loses nor duplicates rows.
  *
- * The seed of the tests sets the order of the points, and TESSERA_CRASH_LIVES how many servers die.
+ * The servers run one after another on the same data directory. Each is driven to one of
+ * CRASH_POINTS, where it kills itself while clients are writing. The next server must have every
+ * acknowledged row, and resumes the unfinished work. The last one finishes all work, leaves no file
+ * behind and accepts writes.
+ *
+ * The test seed sets the order of the points, and TESSERA_CRASH_LIVES the number of crashes.
  */
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -22,7 +24,7 @@ const HOUR = 3_600_000;
 const PAUSE_MS = 30;
 const lives = Number(process.env['TESSERA_CRASH_LIVES'] ?? CRASH_POINTS.length);
 
-/** What each server has written, and for how long its table keeps it. */
+/** The rows that each server has written, and the retention of its table. */
 const written: { readonly ledger: Ledger; readonly magneticDays: number }[] = [];
 const dataDir = makeDataDir();
 let life: Life | undefined;
@@ -58,8 +60,8 @@ async function faults(of: Life, sinceMs: (magneticDays: number) => number | unde
 }
 
 /**
- * The clock of a new server is that of the machine, which is behind the one that others have
- * reached. Rows that had expired there may be left or not.
+ * A new server starts with the system clock, which is behind the time that earlier servers reached.
+ * Rows that had expired by that time may or may not remain.
  */
 const unlessExpired = (magneticDays: number) => (magneticDays === 1 ? undefined : 0);
 
@@ -81,7 +83,7 @@ test.each(pointsToMeet().map((point, at) => [point, at] as const))(
       for (let writer = 0; writer < count; writer++) writers.push(writeOn(server, ledger));
       await lead(server, ledger);
     };
-    // A server may also die early, while it goes on with what the one before has left.
+    // A server may also crash early, while it resumes the work of its predecessor.
     const end = await live().catch((error: Error) => error);
     if (!/ended with null while starting/.test(String(end))) {
       expect(await life?.server.ended(), String(end)).toBe('SIGKILL');
@@ -123,6 +125,6 @@ async function writeOn(of: Life, ledger: Ledger): Promise<void> {
       await setTimeout(PAUSE_MS);
     }
   } catch {
-    // What was on its way stays undecided in the ledger.
+    // The outcome of in-flight requests stays undecided in the ledger.
   }
 }

@@ -1,13 +1,14 @@
 /**
- * The rows that a table must hold, derived from the answers to its writers. For each host and time
- * there is a list of possible values. A request that was answered leaves one value, the newest. A
- * request without an answer leaves the value before it and its own.
+ * A model of the rows that a table must hold, derived from the responses to its writers.
+ *
+ * Each host and time has a list of possible values. An acknowledged request leaves one value, the
+ * newest. A request without a response leaves both the previous value and its own.
  */
 import type { _Record as Record } from '@aws-sdk/client-timestream-write';
 import { type Life, point } from '../support/life.ts';
 
 const MINUTE = 60_000;
-/** Requests have few rows, so that many requests are under way at any time. */
+/** Requests are small, so that many are in flight at any time. */
 const REQUEST_ROWS = 6;
 const HOSTS = 7;
 
@@ -59,7 +60,7 @@ export class Ledger {
     for (const row of rows) row.possible = [undefined];
   }
 
-  /** Sends several requests at once. Rejects with the first error when all have been answered. */
+  /** Sends several requests concurrently. Once all have settled, rejects with the first error. */
   async #send(life: Life, rows: readonly Row[]): Promise<void> {
     const requests: Promise<void>[] = [];
     for (let from = 0; from < rows.length; from += REQUEST_ROWS) {

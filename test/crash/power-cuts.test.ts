@@ -1,8 +1,9 @@
 /**
- * Acknowledged rows survive a power cut, in which all data are lost that were written but not
- * synced. The cut hits a single server, or all zones of a cluster at once. Each disk is a file
- * system in a file of its own (test/support/power-disk.ts). TESSERA_POWER_CUTS sets how often it is
- * cut.
+ * Tests that acknowledged rows survive a power cut, which loses all data that was written but not
+ * synced. The cut hits a single server, or all zones of a cluster at once.
+ *
+ * Each disk is a file system in its own file (test/support/power-disk.ts). TESSERA_POWER_CUTS sets
+ * the number of cuts.
  */
 import { readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -31,7 +32,7 @@ afterEach(async () => {
   for (const disk of disks.splice(0)) await disk.dispose();
 });
 
-/** Makes the disks. Where that is impossible, the test is skipped with the reason. */
+/** Creates the disks. If that is impossible, the test is skipped with the reason. */
 async function newDisks(count: number, skip: (reason: string) => never): Promise<PowerDisk[]> {
   try {
     while (disks.length < count) disks.push(await PowerDisk.make());
@@ -43,18 +44,18 @@ async function newDisks(count: number, skip: (reason: string) => never): Promise
 }
 
 /**
- * Removes the lock. Otherwise the start would wait for ten seconds, in case another machine uses
- * the folder.
+ * Removes the lock. Otherwise startup would wait ten seconds, in case another machine is using the
+ * directory.
  */
-async function unlock(folder: string): Promise<void> {
-  const locks = (await readdir(folder)).filter((name) => name.startsWith('lock-'));
-  for (const lock of locks) await rm(join(folder, lock));
+async function unlock(directory: string): Promise<void> {
+  const locks = (await readdir(directory)).filter((name) => name.startsWith('lock-'));
+  for (const lock of locks) await rm(join(directory, lock));
 }
 
-describe('what was acknowledged survives a power cut', () => {
+describe('acknowledged writes survive a power cut', () => {
   test('of a single server', async ({ skip }) => {
     const [disk] = await newDisks(1, skip);
-    const dataDir = disk!.folder;
+    const dataDir = disk!.directory;
     const DatabaseName = 'power';
     server = await startTessera({ dataDir });
     await server.write.send(new CreateDatabaseCommand({ DatabaseName }));
@@ -83,7 +84,7 @@ describe('what was acknowledged survives a power cut', () => {
 
   test('of all zones of a cluster', async ({ skip }) => {
     await newDisks(ZONES.length, skip);
-    const homes = new Map(ZONES.map((zone, at) => [zone, disks[at]!.folder]));
+    const homes = new Map(ZONES.map((zone, at) => [zone, disks[at]!.directory]));
     servers = await startNatsServers({ homes });
     const { pause, kill, start } = servers;
     const logs = new JetStreamLogs({ connection: await servers.connect(), space: 'power' });

@@ -1,6 +1,7 @@
 /**
- * Steps that lead a server to each kind of background work: writes, and moves of the clock. Tiles
- * take 100 rows, late rows are sealed when there are five, and objects have about 50 rows.
+ * Scenarios of writes and clock advances that drive a server into each kind of background work.
+ *
+ * Tiles hold 100 rows, late rows are sealed once there are five, and objects have about 50 rows.
  */
 import { assertDefined } from '../../src/base/assert.ts';
 import type { CrashPoint } from '../../src/maintenance/api.ts';
@@ -40,7 +41,7 @@ const SCENARIOS: Readonly<Record<string, Scenario>> = {
     async lead(life, ledger) {
       await ledger.write(life, { rows: 30, backMinutes: 50 });
       await life.advance('3h');
-      // Late rows make a generation that is merged with the objects.
+      // Late rows form a generation that is compacted with the objects.
       await ledger.write(life, { rows: 3, backMinutes: 200 });
       await life.advance('2d');
     },
@@ -68,7 +69,7 @@ const SCENARIOS: Readonly<Record<string, Scenario>> = {
   compact: { magneticDays: 30, writers: 0, lead: writeNeighbours },
 };
 
-/** Makes tiles of a few rows, one after the other in time. */
+/** Creates consecutive tiles of a few rows each. */
 async function writeNeighbours(life: Life, ledger: Ledger): Promise<void> {
   for (let round = 0; round < 4; round++) {
     await ledger.write(life, { rows: 8, backMinutes: 50 });
