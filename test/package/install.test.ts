@@ -1,6 +1,6 @@
 /**
- * Installs the file that npm would publish outside of this checkout, and uses the program: by its
- * address, as people can who have no registry with it; globally; and in a job of GitHub Actions.
+ * Installs the tarball that npm would publish outside this checkout, and runs the program. It is
+ * installed by URL, as users without a registry would, globally, and in a GitHub Actions job.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -13,21 +13,21 @@ import { basename, join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { expectMainJob, shell } from './installed.ts';
 
-let folder: string;
+let directory: string;
 let file: string;
 
 beforeAll(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'tessera-package-'));
-  const name = await shell(`npm pack --silent --pack-destination ${folder}`, { cwd: '.' });
-  file = join(folder, name.trim());
+  directory = await mkdtemp(join(tmpdir(), 'tessera-package-'));
+  const name = await shell(`npm pack --silent --pack-destination ${directory}`, { cwd: '.' });
+  file = join(directory, name.trim());
 });
 
 afterAll(async () => {
-  await rm(folder, { recursive: true, force: true });
+  await rm(directory, { recursive: true, force: true });
 });
 
-test('by its address, as a dependency, which brings DuckDB and runs no script', async () => {
-  const cwd = join(folder, 'project');
+test('by URL, as a dependency, which installs DuckDB and runs no script', async () => {
+  const cwd = join(directory, 'project');
   await mkdir(cwd);
   const files = createServer((_, response) => createReadStream(file).pipe(response));
   await once(files.listen(0, '127.0.0.1'), 'listening');
@@ -59,17 +59,17 @@ test('has an SBOM that lists the bundled packages and DuckDB, but no build tools
 });
 
 test('globally', async () => {
-  const prefix = join(folder, 'global');
-  await shell(`npm install --global --prefix ${prefix} ${file}`, { cwd: folder });
+  const prefix = join(directory, 'global');
+  await shell(`npm install --global --prefix ${prefix} ${file}`, { cwd: directory });
   const programs = join(prefix, 'bin');
   const program = join(programs, 'tessera');
-  await expectMainJob({ program, command: 'tessera', cwd: folder, programs });
+  await expectMainJob({ program, command: 'tessera', cwd: directory, programs });
 });
 
 test('by the GitHub Action, for the later steps of a job', async () => {
   const action = readFileSync(join('deploy', 'github-action', 'action.yml'), 'utf8');
   const [, script = ''] = /^ {6}run: \|\n((?: {8}.*\n)+)/m.exec(action) ?? [];
-  const cwd = join(folder, 'job');
+  const cwd = join(directory, 'job');
   await mkdir(cwd);
   const paths = { GITHUB_ENV: join(cwd, 'env'), GITHUB_PATH: join(cwd, 'path') };
   // As in a job, no npm waits for the server.

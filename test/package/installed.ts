@@ -1,6 +1,6 @@
 /**
- * Shared parts of the package's tests: npm with the Node of the test, and the main job of an
- * installed program.
+ * Helpers for the package tests: running npm with the test's Node, and a smoke test of an installed
+ * program.
  */
 import { execFile } from 'node:child_process';
 import { dirname } from 'node:path';
@@ -14,12 +14,12 @@ import { expect } from 'vitest';
 import { startTessera } from '../support/tessera.ts';
 
 const run = promisify(execFile);
-/** Installing from the repository also brings everything that building needs. */
+/** Installing from the repository also installs the build dependencies. */
 const COMMAND_MS_MAX = 280_000;
 
 interface Place {
   readonly cwd: string;
-  /** A folder with programs that the shell finds beside the usual ones. */
+  /** A directory of programs that is added to the shell's PATH. */
   readonly programs?: string;
 }
 
@@ -35,7 +35,7 @@ export async function shell(lines: string, { cwd, programs = '' }: Place): Promi
 }
 
 /**
- * Starts a server, writes a record, and asks for it as the server's banner suggests: with its
+ * Starts a server, writes a record, and queries it as the server's banner suggests: with its
  * settings pasted into another shell, and with the command that it names.
  */
 export async function expectMainJob(

@@ -1,6 +1,6 @@
 /**
- * A Node that is too old gets one sentence about it, from a checkout and from the installed
- * program.
+ * Tests that an unsupported Node version gets a one-sentence error, both from a checkout and from
+ * the installed program.
  */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { join } from 'node:path';

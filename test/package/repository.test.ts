@@ -6,19 +6,19 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, test } from 'vitest';
 import { expectMainJob, shell } from './installed.ts';
 
-let folder: string;
+let directory: string;
 
 beforeAll(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'tessera-repository-'));
+  directory = await mkdtemp(join(tmpdir(), 'tessera-repository-'));
 });
 
 afterAll(async () => {
-  await rm(folder, { recursive: true, force: true });
+  await rm(directory, { recursive: true, force: true });
 });
 
 /** Makes a repository of the files as they are here, whether they are committed or not. */
 async function makeRepository(): Promise<string> {
-  const repository = join(folder, 'repository');
+  const repository = join(directory, 'repository');
   const parts = ['bin', 'console', 'scripts', 'src', 'package.json', 'package-lock.json', '.npmrc'];
   for (const part of parts) await cp(part, join(repository, part), { recursive: true });
   const git = (...args: readonly string[]) => execFileSync('git', args, { cwd: repository });
@@ -30,7 +30,7 @@ async function makeRepository(): Promise<string> {
 
 test('from its git repository', async () => {
   const repository = await makeRepository();
-  const cwd = join(folder, 'project');
+  const cwd = join(directory, 'project');
   await mkdir(cwd);
   await shell(`npm install git+file://${repository}`, { cwd });
   const program = join(cwd, 'node_modules', '.bin', 'tessera');
