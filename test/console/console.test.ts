@@ -1,4 +1,4 @@
-/** The console in a real browser, used as people use it, against a real server. */
+/** Tests the console in a real browser against a real server. */
 import {
   CreateDatabaseCommand,
   CreateTableCommand,
@@ -29,7 +29,7 @@ const FLOW =
   "SELECT bin(time, 1m) AS minute, pump, avg(measure_value::double) AS flow\nFROM plant.pumps WHERE measure_name = 'flow' AND time > ago(2h) GROUP BY 1, 2 ORDER BY 1";
 
 describe('the console', () => {
-  test('signs in by the printed link, and keeps the secret out of the address', async () => {
+  test('signs in with the printed link, and keeps the secret out of the URL', async () => {
     const page = await open();
     expect(page.url()).toBe(`${server().url}/console`);
     await page.getByRole('button', { name: 'pumps' }).click();
@@ -70,7 +70,7 @@ describe('the console', () => {
     await context.close();
   });
 
-  test('runs a query and draws its chart, and a zoom changes the times of the statement', async () => {
+  test("runs a query and draws its chart, and zooming changes the query's time range", async () => {
     const page = await open();
     await writeSql(page, FLOW);
     await page.keyboard.press('Control+Enter');
@@ -87,7 +87,7 @@ describe('the console', () => {
       .waitFor();
   });
 
-  test('underlines a mistake where it stands, and says what is wrong', async () => {
+  test('underlines an error at its position, and shows the message', async () => {
     const page = await open();
     await writeSql(page, 'SELECT pupm FROM plant.pumps');
     const mark = page.locator('.cm-lintRange-error');
@@ -109,7 +109,7 @@ describe('the console', () => {
     await page.locator('.cm-completionLabel', { hasText: 'measure_value::double' }).waitFor();
   });
 
-  test('stops a query that takes long', async () => {
+  test('cancels a long-running query', async () => {
     const page = await open();
     const many = 'UNNEST(sequence(1, 10000))';
     await writeSql(
@@ -121,7 +121,7 @@ describe('the console', () => {
     await page.getByRole('status').getByText('stopped after').waitFor();
   });
 
-  test('stops a query by Esc, wherever the focus is', async () => {
+  test('cancels a query on Esc, wherever the focus is', async () => {
     const page = await open();
     const many = 'UNNEST(sequence(1, 10000))';
     await writeSql(
@@ -150,7 +150,7 @@ describe('the console', () => {
     expect(await cells.allTextContents()).toEqual(['1', '2', '3']);
   });
 
-  test('keeps the texts of two windows apart, and opens a link in one that is open', async () => {
+  test('keeps separate editor contents per window, and opens a link in an existing window', async () => {
     const page = await open();
     await writeSql(page, 'SELECT 1');
     const other = await page.context().newPage();
@@ -164,7 +164,7 @@ describe('the console', () => {
     await page.locator('.cm-content').getByText('SELECT 3').waitFor();
   });
 
-  test('keeps for each tab what can be undone, also while another page is shown', async () => {
+  test("keeps each tab's undo history, even while another page is shown", async () => {
     const page = await open();
     await writeSql(page, 'SELECT 1');
     await page.getByRole('button', { name: 'New query' }).click();
@@ -179,7 +179,7 @@ describe('the console', () => {
     await page.locator('.cm-content').getByText('SELECT 2').waitFor();
   });
 
-  test('shows text from data as text', async () => {
+  test('renders strings from data as plain text', async () => {
     const page = await open();
     await writeSql(page, FLOW);
     await page.keyboard.press('Control+Enter');
@@ -188,14 +188,14 @@ describe('the console', () => {
     expect(await page.title()).toBe('Tessera');
   });
 
-  test('draws the tiles of a table, and says what is in the chosen one', async () => {
+  test('draws the tiles of a table, and shows details of the selected one', async () => {
     const page = await open();
     await page.getByRole('link', { name: 'Tiles' }).click();
     await page.getByRole('button', { name: /^Tile \d+, 60 rows/ }).click();
     await page.getByText('60 rows,').waitFor();
   });
 
-  test('makes a table by a form that shows the call of the AWS CLI', async () => {
+  test('creates a table from a form that shows the equivalent AWS CLI command', async () => {
     const page = await open();
     await page.getByRole('link', { name: 'Tables' }).click();
     await page.getByRole('button', { name: 'New table' }).click();
@@ -225,7 +225,7 @@ describe('the console', () => {
     expect(Table?.MagneticStoreWriteProperties).toMatchObject(late);
   });
 
-  test('imports a file that is dropped on it, after it has shown what becomes of its columns', async () => {
+  test('imports a dropped file after previewing its column mapping', async () => {
     const page = await open();
     await page.getByRole('link', { name: 'Tables' }).click();
     const rows = ['\ufeffDatum;Ort;Grad', '31.01.2026 08:00;Köln;1,5', '31.01.2126 08:00;Köln;2,5'];
@@ -248,7 +248,7 @@ describe('the console', () => {
     await page.getByRole('rowheader', { name: 'wetter' }).waitFor();
   });
 
-  test('asks about ids that a spreadsheet has cut, and for the zone of times', async () => {
+  test('asks about ids that a spreadsheet has truncated, and for the time zone', async () => {
     const page = await open({ timezoneId: 'Europe/Berlin' });
     await page.getByRole('link', { name: 'Tables' }).click();
     const file = (name: string, rows: readonly string[]) => ({
@@ -278,7 +278,7 @@ describe('the console', () => {
     expect(times[0]?.[0]).toMatch(/ 2[23]:00:00/);
   });
 
-  test('takes files that come together into one table, and asks what tells them apart', async () => {
+  test('imports several files into one table, and offers to distinguish them by file name', async () => {
     const page = await open();
     await page.getByRole('link', { name: 'Tables' }).click();
     const files = ['north', 'south'].map((name, at) => ({
@@ -300,7 +300,7 @@ describe('the console', () => {
     ]);
   });
 
-  test('notices a table that was made elsewhere when somebody comes back to it', async () => {
+  test('notices a table that was created elsewhere when the user returns', async () => {
     const page = await open();
     await page.getByRole('treeitem', { name: 'pumps' }).waitFor();
     const names = { DatabaseName: 'plant', TableName: 'made_elsewhere' };
@@ -309,7 +309,7 @@ describe('the console', () => {
     await page.getByRole('treeitem', { name: 'made_elsewhere' }).waitFor();
   });
 
-  test('waits for a server that does not answer yet, and signs in then', async () => {
+  test('waits for a server that is not responding yet, then signs in', async () => {
     const page = await open();
     await page.route(/:\d+\/$/, (route) => route.abort());
     await page.reload();
@@ -318,7 +318,7 @@ describe('the console', () => {
     await page.locator('.cm-content').waitFor();
   });
 
-  test('shows what could not be loaded as soon as the server answers again', async () => {
+  test('retries failed loads as soon as the server responds again', async () => {
     const page = await open();
     await page.route(/./, (route) => route.abort());
     await page.getByRole('link', { name: 'Tables' }).click();
@@ -327,7 +327,7 @@ describe('the console', () => {
     await page.getByRole('rowheader', { name: 'pumps' }).waitFor();
   });
 
-  test('asks for another key when the server no longer takes this one, and keeps texts', async () => {
+  test('asks for a new key when the current one is rejected, and keeps editor contents', async () => {
     const page = await open();
     await writeSql(page, 'SELECT 1 AS kept');
     await page.route(/:\d+\/$/, (route) => {
@@ -344,7 +344,7 @@ describe('the console', () => {
     await page.locator('.cm-content').getByText('SELECT 1 AS kept').waitFor();
   });
 
-  test('imports Parquet, too, with a part that is loaded for it', async () => {
+  test('imports Parquet with a lazily loaded module', async () => {
     const page = await open();
     await page.getByRole('link', { name: 'Tables' }).click();
     const columnData = [
@@ -364,14 +364,14 @@ describe('the console', () => {
     expect(cities).toEqual([[' Köln '], ['NULL']]);
   });
 
-  test('shows what the server does now', async () => {
+  test("shows the server's current activity", async () => {
     const page = await open();
     await page.getByRole('link', { name: 'Now' }).click();
     await page.getByText('Rows in memory').waitFor();
     await page.getByText(/^6\d$/).waitFor();
   });
 
-  test('says that it has to be loaded again when an update has replaced its parts', async () => {
+  test('asks for a reload when an upgrade has replaced its modules', async () => {
     const page = await open();
     await page.route(/tiles-.*[.]js$/, (route) => route.fulfill({ status: 404 }));
     await page.getByRole('link', { name: 'Tiles' }).click();
@@ -434,7 +434,7 @@ describe('the console', () => {
     },
   );
 
-  test('draws only what can be seen of many tables, and finds their columns', async () => {
+  test('renders only the visible entries of a long table list, and finds their columns', async () => {
     const DatabaseName = 'many';
     await server().write.send(new CreateDatabaseCommand({ DatabaseName }));
     for (let at = 0; at < 200; at++) {

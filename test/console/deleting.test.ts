@@ -1,4 +1,4 @@
-/** Deleting what one looks at in the console, and taking that back, in a real browser. */
+/** Tests deleting the displayed rows in the console, and undoing it, in a real browser. */
 import { expect, test } from 'vitest';
 import { type ConsolePage, writeSql } from '../support/browser.ts';
 import { rowsOf } from '../support/rows.ts';
@@ -29,7 +29,7 @@ async function openRows(): Promise<ConsolePage> {
   return page;
 }
 
-test('marked rows are counted, deleted, and restored by Undo', async () => {
+test('selected rows are counted, deleted, and restored by Undo', async () => {
   const page = await openRows();
   const cell = (row: number) => page.getByRole('row').nth(row).getByRole('gridcell').first();
   await cell(1).click();
@@ -51,7 +51,7 @@ test('marked rows are counted, deleted, and restored by Undo', async () => {
   await page.getByRole('status').getByText('60 rows in').waitFor();
 });
 
-test('a stretch of the chart is marked with the Shift key', async () => {
+test('a range of the chart is selected with the Shift key', async () => {
   const page = await openRows();
   const chart = await page.locator('.chart .u-over').boundingBox();
   if (chart === null) throw new Error('there is no chart');
@@ -68,7 +68,7 @@ test('a stretch of the chart is marked with the Shift key', async () => {
     /^DELETE FROM plant\.pumps\nWHERE time BETWEEN TIMESTAMP '.*' AND TIMESTAMP '.*'$/,
   );
   await dialog.getByRole('button', { name: /^Delete [1-9]\d* rows$/ }).waitFor();
-  // The statement can be changed, and what it takes is counted anew.
+  // The statement can be edited, and the matching rows are then counted again.
   await statement.fill('DELETE FROM plant.pumps WHERE measure_value::double > 100');
   await dialog.getByRole('button', { name: 'Delete 1 row', exact: true }).click();
   await dialog.getByText('1 row deleted.').waitFor();

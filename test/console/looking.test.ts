@@ -1,4 +1,4 @@
-/** Data that one sees without writing a statement: charts, their choices, and the query builder. */
+/** Tests exploring data without writing SQL: charts, their options, and the query builder. */
 import { expect, test } from 'vitest';
 import { type ConsolePage, writeSql } from '../support/browser.ts';
 import { serveConsole } from './serve-console.ts';
@@ -26,7 +26,7 @@ function linesOf(page: ConsolePage) {
   return page.locator('.legend-names .line-name');
 }
 
-test('a click on a table draws its measures of the last hour, by their units', async () => {
+test('clicking a table charts its measures for the last hour, grouped by unit', async () => {
   const page = await open();
   await openTable(page);
   await linesOf(page).first().waitFor();
@@ -36,7 +36,7 @@ test('a click on a table draws its measures of the last hour, by their units', a
   await expect.poll(() => linesOf(page).allTextContents()).toEqual(['load_percent', 'sent_bytes']);
 });
 
-test('choices write a statement, with lines for a dimension, a filter, and totals as bars', async () => {
+test('the query builder generates SQL for lines per dimension, a filter, and totals as bars', async () => {
   const page = await open();
   await openTable(page);
   await page.getByLabel('Measure').selectOption('load_percent');
@@ -68,7 +68,7 @@ test('of 500 lines the largest are drawn, and a search finds others', async () =
   await expect.poll(() => linesOf(page).allTextContents()).toEqual(['host 77']);
 });
 
-test('there is a way back from a zoom, and times are written as people read them', async () => {
+test('a zoom can be undone, and times are shown in a readable format', async () => {
   const page = await open();
   await writeSql(page, 'SELECT time, sent_bytes FROM plant.pumps');
   await page.keyboard.press('Control+Enter');
@@ -85,7 +85,7 @@ test('there is a way back from a zoom, and times are written as people read them
   await page.getByRole('button', { name: 'Zoom out' }).waitFor({ state: 'hidden' });
 });
 
-test('results refresh by themselves, and keep how they are sorted', async () => {
+test('results refresh automatically, and keep their sort order', async () => {
   const page = await open();
   await writeSql(page, 'SELECT count(*) AS n, now() AS at FROM plant.pumps GROUP BY pump');
   await page.keyboard.press('Control+Enter');

@@ -1,4 +1,4 @@
-/** What the console makes of results and mistakes, seen and used in a real browser. */
+/** Tests how the console displays results and errors, in a real browser. */
 import { expect, test } from 'vitest';
 import { type ConsolePage, writeSql } from '../support/browser.ts';
 import { serveConsole } from './serve-console.ts';
@@ -28,7 +28,7 @@ async function run(page: ConsolePage, sql: string): Promise<void> {
     .waitFor();
 }
 
-test('a failed statement is shown at its place, which a button leads to', async () => {
+test('an error is shown at the failed statement, and a button jumps to it', async () => {
   const page = await open();
   await run(page, 'SELECT 1;\nSELECT *\nFROM plant.pumps WHERE $__timeFilter AND pupm = 1');
   const failure = page.getByRole('alert');
@@ -38,12 +38,12 @@ test('a failed statement is shown at its place, which a button leads to', async 
   await page.locator('.cm-content').getByText('AND site = pump OR pupm').waitFor();
 });
 
-test('Enter begins a line behind a whole word, and a result closes the proposals', async () => {
+test('Enter after a complete word inserts a newline, and a result closes the completions', async () => {
   const page = await open();
   await writeSql(page, 'SELECT time FROM plant.pumps ORDER BY ');
   await page.keyboard.type('time');
   await page.locator('.cm-tooltip-autocomplete').waitFor();
-  // The list takes no keys in its first moment.
+  // The completion list ignores keys for a short time after it opens.
   await page.waitForTimeout(200);
   await page.keyboard.press('Enter');
   await page.keyboard.type('DESC, time');
@@ -54,7 +54,7 @@ test('Enter begins a line behind a whole word, and a result closes the proposals
   expect(await page.locator('.cm-tooltip-autocomplete').count()).toBe(0);
 });
 
-test('a chart names lines by what they differ in, and shows those that are chosen', async () => {
+test('a chart labels lines by the values that differ, and shows the selected ones', async () => {
   const page = await open({ colorScheme: 'light' });
   await run(page, ALL);
   const names = page.locator('.chart figcaption .line-name');
@@ -69,7 +69,7 @@ test('a chart names lines by what they differ in, and shows those that are chose
   await expect.poll(drawing).not.toBe(all);
 });
 
-test('all columns of a wide result can be reached by keys, and a row be read whole', async () => {
+test('the keyboard reaches every column of a wide result, and a row can be viewed in full', async () => {
   const page = await open({ viewport: { width: 900, height: 600 } });
   const wide = Array.from({ length: 30 }, (_, at) => `${at} AS column_${at}`).join(', ');
   await run(page, `SELECT ${wide}, rpad('long', 400, '.') || 'end' AS tail`);
@@ -86,7 +86,7 @@ test('all columns of a wide result can be reached by keys, and a row be read who
   await dialog.waitFor({ state: 'hidden' });
 });
 
-test('rows are counted while they arrive, and the time until the first ones', async () => {
+test('shows the row count while rows arrive, and the time to the first rows', async () => {
   const page = await open();
   const many = 'UNNEST(sequence(1, 10000))';
   await writeSql(page, `SELECT a * b AS product FROM ${many} AS x (a), ${many} AS y (b)`);
@@ -106,7 +106,7 @@ test('rows are counted while they arrive, and the time until the first ones', as
   await page.keyboard.press('Escape');
 });
 
-test('of 500 columns only those are drawn that can be seen', async () => {
+test('only the visible columns out of 500 are rendered', async () => {
   const page = await open();
   const wide = Array.from({ length: 500 }, (_, at) => `a + ${at} AS column_${at}`).join(', ');
   await run(page, `SELECT ${wide} FROM UNNEST(sequence(1, 100)) AS t (a)`);
@@ -117,7 +117,7 @@ test('of 500 columns only those are drawn that can be seen', async () => {
   expect(await cells.count()).toBeLessThan(800);
 });
 
-test('times and numbers are shown without digits that say nothing, and copied whole', async () => {
+test('times and numbers are shown without insignificant digits, and copied in full', async () => {
   const page = await open();
   await run(page, "SELECT TIMESTAMP '2026-01-31 20:30:00' AS t, 0.1e0 + 0.2e0 AS n");
   await page.getByRole('gridcell').getByText('2026-01-31 20:30:00', { exact: true }).waitFor();
@@ -126,7 +126,7 @@ test('times and numbers are shown without digits that say nothing, and copied wh
   await expect.poll(() => textOf(page)).toBe('0.30000000000000004');
 });
 
-test('rows can be reached below the chart in a low window', async () => {
+test('rows below the chart are reachable in a short window', async () => {
   const page = await open({ viewport: { width: 1280, height: 560 } });
   await run(page, ALL);
   const chart = await page.locator('.chart').boundingBox();
@@ -136,12 +136,12 @@ test('rows can be reached below the chart in a low window', async () => {
     const { y = 0, height = 0 } = (await page.locator('.grid').boundingBox()) ?? {};
     return y + height;
   };
-  // Parts of a pixel cannot be scrolled to.
+  // Scroll positions are rounded to whole pixels.
   await expect.poll(lowest).toBeLessThan(561);
   expect((await page.locator('.grid').boundingBox())?.height).toBeGreaterThan(100);
 });
 
-test('times can be shown in the zone of the browser, and are copied in UTC', async () => {
+test("times can be shown in the browser's time zone, and are copied in UTC", async () => {
   const page = await open({ timezoneId: 'Asia/Tokyo' });
   await run(page, "SELECT TIMESTAMP '2026-01-31 20:30:00.000000001' AS t");
   await page.getByRole('button', { name: /^last hour/ }).click();
@@ -152,7 +152,7 @@ test('times can be shown in the zone of the browser, and are copied in UTC', asy
   await expect.poll(() => textOf(page)).toBe('2026-01-31 20:30:00.000000001');
 });
 
-test('a link shows the same result, and can be copied from pages without a certificate', async () => {
+test('a link shows the same result, and can be copied on pages served without TLS', async () => {
   const page = await open();
   await run(page, 'SELECT count(*) AS n, $__timeTo AS until FROM plant.pumps');
   await page.getByRole('button', { name: 'Table', exact: true }).click();
@@ -171,7 +171,7 @@ test('a link shows the same result, and can be copied from pages without a certi
   await other.getByRole('button', { name: 'Table', exact: true, pressed: true }).waitFor();
 });
 
-test('a link runs nothing that writes', async () => {
+test('a link never runs a statement that writes', async () => {
   const page = await open();
   const text = "SELECT 1; UNLOAD (SELECT 1) TO 's3://bucket/folder'";
   await page.goto(`${page.url()}#query=${encodeURIComponent(JSON.stringify({ text }))}`);
@@ -180,7 +180,7 @@ test('a link runs nothing that writes', async () => {
   expect(await page.getByRole('status').count()).toBe(0);
 });
 
-test('a result without rows says which range of time it was limited to', async () => {
+test('an empty result shows the time range that it was limited to', async () => {
   const page = await open();
   await run(page, 'SELECT * FROM plant.pumps WHERE $__timeFilter AND time > now() + 1h');
   await page.getByText('no rows in the range beside Run, last hour').waitFor();

@@ -1,4 +1,4 @@
-/** What the tests of the console share: a server with a table, a browser, and pages in it. */
+/** Shared fixtures for the console tests: a server with a table, a browser, and its pages. */
 import {
   type _Record,
   CreateDatabaseCommand,
@@ -18,8 +18,8 @@ export interface ServedConsole {
 }
 
 /**
- * Gives the tests of a file one server, whose table plant.pumps has the records, and one browser.
- * A test fails when a page that it has opened has complained.
+ * Sets up one browser and one server for a test file, with the records in the table plant.pumps. A
+ * test fails if a page that it opened reports an error.
  */
 export function serveConsole(
   Records: _Record[],

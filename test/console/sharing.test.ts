@@ -1,4 +1,4 @@
-/** What the console keeps for the account, and what it tells of tables. */
+/** Tests what the console stores per account, and the information it shows about tables. */
 import {
   DescribeScheduledQueryCommand,
   ListScheduledQueriesCommand,
@@ -31,7 +31,7 @@ async function run(page: ConsolePage, sql: string): Promise<void> {
     .waitFor();
 }
 
-test('a saved query is there for others, who open it by its link', async () => {
+test('other users can open a saved query by its link', async () => {
   const page = await open();
   await run(page, 'SELECT count(*) AS records FROM plant.pumps');
   await page.getByRole('button', { name: 'Saved' }).click();
@@ -44,7 +44,7 @@ test('a saved query is there for others, who open it by its link', async () => {
   await other.locator('.cm-content').getByText('AS records').waitFor();
 });
 
-test('results are pinned to a dashboard, which has an address and goes with the range', async () => {
+test('results are pinned to a dashboard, which has a URL and follows the time range', async () => {
   const page = await open();
   await run(page, 'SELECT time, pump, measure_value::double FROM plant.pumps WHERE $__timeFilter');
   const pin = async (title: string) => {
@@ -69,6 +69,10 @@ test('results are pinned to a dashboard, which has an address and goes with the 
     .waitFor();
   await other.getByRole('button', { name: 'Remove Most' }).click();
   await other.getByRole('region', { name: 'Most' }).waitFor({ state: 'hidden' });
+  // The first page still shows that panel. Removing it again must not remove another one.
+  await page.getByRole('button', { name: 'Remove Most' }).click();
+  await page.getByRole('region', { name: 'Most' }).waitFor({ state: 'hidden' });
+  expect(await page.getByRole('region', { name: 'Flow' }).count()).toBe(1);
   await other.getByRole('button', { name: /^last hour/ }).click();
   await other.getByLabel('From').fill('2020-01-01');
   await other.getByLabel('To', { exact: true }).fill('2020-01-02');
@@ -76,7 +80,7 @@ test('results are pinned to a dashboard, which has an address and goes with the 
   await other.getByText('No rows in this range.').waitFor();
 });
 
-test('a dashboard runs nothing that writes, whoever has made it', async () => {
+test('a dashboard never runs a statement that writes, regardless of its author', async () => {
   const text = "UNLOAD (SELECT 1) TO 's3://bucket/folder'";
   const Content = JSON.stringify({ panels: [{ title: 'Trap', text, look: {} }] });
   const body = Buffer.from(JSON.stringify({ Kind: 'DASHBOARD', Name: 'Bad', Content }));
@@ -90,7 +94,7 @@ test('a dashboard runs nothing that writes, whoever has made it', async () => {
   expect(statements.filter((each) => each.includes('UNLOAD'))).toEqual([]);
 });
 
-test('the history tells what became of a statement', async () => {
+test('the history shows the outcome of a statement', async () => {
   const page = await open();
   await run(page, 'SELECT 1 AS fine');
   await run(page, 'SELECT nothing FROM plant.pumps');
@@ -99,7 +103,7 @@ test('the history tells what became of a statement', async () => {
   await page.getByRole('button', { name: /failed, .* SELECT nothing/ }).waitFor();
 });
 
-test('a query of a chart is scheduled with everything filled in', async () => {
+test("scheduling a chart's query prefills the form", async () => {
   const page = await open();
   await page.getByRole('button', { name: 'pumps', exact: true }).click();
   await page.getByLabel('For each').selectOption('pump');
@@ -127,7 +131,7 @@ test('a query of a chart is scheduled with everything filled in', async () => {
   await row.getByText('manual trigger success').waitFor();
 });
 
-test('a table tells which dimension makes its series, and what its columns have', async () => {
+test('a table shows which dimension drives its cardinality, and what its columns contain', async () => {
   const record = { MeasureName: 'flow', MeasureValue: '1', Time: '1' };
   const names = { DatabaseName: 'plant', TableName: 'pumps' };
   const ancient = { ...record, Dimensions: [{ Name: 'pump', Value: 'north' }] };

@@ -1,4 +1,4 @@
-/** The first page of a server without data, and the ways from there to a chart. */
+/** Tests the welcome page of an empty server, and the paths from there to a chart. */
 import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { openConsole, startBrowser } from '../support/browser.ts';
@@ -16,7 +16,7 @@ afterAll(async () => {
   await server?.dispose();
 });
 
-test('one click loads sample data and draws it, without the editor until then', async () => {
+test('one click loads sample data and charts it, without loading the editor first', async () => {
   const page = await openConsole(browser, server);
   await page.getByRole('heading', { name: 'Import files' }).waitFor();
   await page.getByText('AWS_ENDPOINT_URL_TIMESTREAM_WRITE=http').waitFor();
@@ -31,7 +31,7 @@ test('one click loads sample data and draws it, without the editor until then', 
   await page.context().close();
 });
 
-test('a file of last year becomes a chart of all its time', async () => {
+test('a file from last year is charted over its full time range', async () => {
   const page = await openConsole(browser, server);
   const days = Array.from({ length: 200 }, (_, day) => {
     const date = new Date(Date.UTC(2025, 0, 1 + day)).toISOString().slice(0, 10);
