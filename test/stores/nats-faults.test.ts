@@ -1,7 +1,7 @@
 /**
- * NATS servers that die, hang and start again. A log must keep what it has acknowledged, once and
- * in order, and messages between processes arrive again. `npm run bench -- zone-loss` measures how
- * long writes are held up meanwhile.
+ * Tests NATS servers that crash, hang and restart. A log must keep every acknowledged entry, once
+ * and in order, and messaging between processes must recover. `npm run bench -- zone-loss` measures
+ * how long writes stall meanwhile.
  */
 import { setTimeout } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
@@ -35,7 +35,7 @@ beforeAll(async () => {
 afterAll(async () => await servers?.dispose());
 
 describe('log on JetStream', () => {
-  it('has the leaders of its lanes in the two zones where its owner is not', async () => {
+  it("places its lane leaders in the two zones other than the owner's", async () => {
     space = 'apart';
     const log = await open('b');
     await vi.waitFor(
@@ -45,7 +45,7 @@ describe('log on JetStream', () => {
     await log.close();
   });
 
-  it('goes on when the server that leads a lane dies, and is followed by who is connected to it', async () => {
+  it('continues when a lane leader dies, as does a follower connected to that server', async () => {
     const { log, traffic } = await startTraffic('dies');
     const near = await leaderOf(0);
     const connection = await connectNats({ servers: servers.addresses, name: 'test', near });
@@ -73,7 +73,7 @@ describe('log on JetStream', () => {
   it.each([
     ['leads a lane', 'leader'],
     ['the owner is connected to', 'own'],
-  ])('goes on when the server that %s hangs', async (_, which) => {
+  ])('continues when the server that %s hangs', async (_, which) => {
     const { log, traffic, server } = await startTraffic(`hangs${which}`);
     const zone = which === 'own' ? server : await leaderOf(0);
     servers.pause(zone);
@@ -83,7 +83,7 @@ describe('log on JetStream', () => {
     await expectAll(traffic, log);
   });
 
-  it('acknowledges nothing while two zones are dead, and heals with them', async () => {
+  it('acknowledges nothing while two zones are down, and recovers when they return', async () => {
     const { log, traffic } = await startTraffic('two');
     await Promise.all([servers.kill('a'), servers.kill('b')]);
     await setTimeout(500);
@@ -95,7 +95,7 @@ describe('log on JetStream', () => {
     await expectAll(traffic, log);
   });
 
-  it('refuses the old owner, who has many entries under way, and keeps those it accepted', async () => {
+  it('fences an old owner with many entries in flight, and keeps the accepted ones', async () => {
     const { traffic: old } = await startTraffic('old');
     const fresh = await open();
     const traffic = new LogTraffic('new');
@@ -108,8 +108,8 @@ describe('log on JetStream', () => {
   });
 });
 
-describe('when all servers start again', () => {
-  it('streams have the same end, and what was not trimmed', async () => {
+describe('when all servers restart', () => {
+  it('streams keep their end position and their untruncated entries', async () => {
     const { log, traffic } = await startTraffic('trimmed');
     const kept = (SOME / 2) as LogIndex;
     await log.trim(kept);
@@ -131,7 +131,7 @@ describe('when all servers start again', () => {
     await lane.make();
     await append(lane, 3);
 
-    // Servers repeat the last thing that they did, which includes a trim.
+    // Servers replay their last operation, which may be a truncation.
     await Promise.all(ZONES.map((zone) => servers.kill(zone)));
     await Promise.all(ZONES.map((zone) => servers.start(zone)));
     expect(await lane.end()).toBe(3);
@@ -152,7 +152,7 @@ describe('when all servers start again', () => {
 });
 
 describe('a bus on NATS', () => {
-  it('serves again when the server that a process is connected to hangs', async () => {
+  it('recovers when the server that a process is connected to hangs', async () => {
     const connection = await servers.connect('a', 'b');
     const hanging = connection.info?.server_name === 'a' ? 'a' : 'b';
     const bus = new NatsBus(connection, 'test');
@@ -162,7 +162,7 @@ describe('a bus on NATS', () => {
     const ask = () => other.request(request).then(String, (error: BusError) => error.reason);
     await expect.poll(ask).toBe('here');
     servers.pause(hanging);
-    // It may answer once more after it was told to stop.
+    // It may respond once more after it was signalled to stop.
     await expect.poll(ask).toBe('timeout');
     await expect.poll(ask).toBe('here');
     servers.resume(hanging);
@@ -170,7 +170,7 @@ describe('a bus on NATS', () => {
 });
 
 describe('the end of a stream', () => {
-  it('is not what a server says that has missed the last messages', async () => {
+  it('is not taken from a server that has missed the latest messages', async () => {
     const name = 'tessera-end';
     const writer = await StreamLane.of({ connection: await servers.connect('a', 'b'), name });
     await writer.make();

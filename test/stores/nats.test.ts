@@ -1,6 +1,6 @@
 /**
- * Logs and messages between processes on real NATS servers, which are well: what all logs and
- * buses have to do, and what becomes of streams that an operator has changed.
+ * Tests logs and inter-process messaging on healthy, real NATS servers: the contracts of all logs
+ * and buses, and the handling of streams that an operator has changed.
  */
 import { DiscardPolicy, jetstreamManager, type StreamConfig } from '@nats-io/jetstream';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -49,7 +49,7 @@ describe('bus on NATS', () => {
     await expect.poll(isSeen).toEqual(beat);
   });
 
-  it('is reached through the server of the own zone, while that is there', async () => {
+  it('connects through the server in its own zone while that server is up', async () => {
     const zoneOf = async (near: Zone) => {
       const connection = await connectNats({ servers: servers.addresses, name: 'test', near });
       const name = connection.info?.server_name;
@@ -64,7 +64,7 @@ describe('bus on NATS', () => {
   });
 });
 
-it('a log whose first stream was lost gets an owner again, and goes on far behind its end', async () => {
+it('a log whose first stream was lost gets a new owner, and resumes far past its old end', async () => {
   const connection = await servers.connect();
   const told: string[] = [];
   const observer = { failed: (log: string, { message }: Error) => told.push(`${log}: ${message}`) };
@@ -95,7 +95,7 @@ it('a log whose first stream was lost gets an owner again, and goes on far behin
   await third.close();
 });
 
-it('a log whose streams are all gone says so, and begins anew only when that is accepted', async () => {
+it('a log that lost all its streams reports it, and starts over only if the loss is accepted', async () => {
   const connection = await servers.connect();
   const told: string[] = [];
   const observer = { failed: (log: string, { message }: Error) => told.push(`${log}: ${message}`) };
@@ -122,7 +122,7 @@ describe('a stream that an operator has changed', () => {
     duplicate_window: 60e9,
   };
 
-  it('is used as before, if that does no harm', async () => {
+  it('is used as before if the change is harmless', async () => {
     const connection = await servers.connect();
     const logs = new JetStreamLogs({ connection, space: 'edited' });
     await (await logs.open('shard-0', { writer: 'a' })).close();
@@ -137,7 +137,7 @@ describe('a stream that an operator has changed', () => {
   it.each<[string, Partial<StreamConfig>, string]>([
     ['max_age', { max_age: 3600e9 }, 'max_age is set, by which it loses rows; remove that limit'],
     ['fewer replicas', { num_replicas: 1 }, "it has to have 3 replicas, or a zone's loss stops it"],
-  ])('is named when it has %s', async (what, change, sentence) => {
+  ])('is reported when it has %s', async (what, change, sentence) => {
     const connection = await servers.connect();
     const space = `harmed${what.length}`;
     const logs = new JetStreamLogs({ connection, space });
@@ -155,7 +155,7 @@ describe('a stream that an operator has changed', () => {
   });
 });
 
-it('servers that may lose acknowledged rows are named, and those that do not tell', async () => {
+it('servers that may lose acknowledged rows, or do not respond, are reported', async () => {
   const { info } = await servers.connect();
   const silent = 'http://127.0.0.1:1';
   const doubts = await durabilityWarnings([...servers.monitors, silent], info!);
@@ -168,7 +168,7 @@ it('servers that may lose acknowledged rows are named, and those that do not tel
   ]);
 });
 
-it('servers tell how full they are, and which streams have a limit of their own', async () => {
+it('servers report their storage usage, and which streams have their own limit', async () => {
   const connection = await servers.connect();
   const log = await openGuardedStream(connection, { name: 'room' });
   expect(await log.appendAt(log.first, new Uint8Array(1_000_000))).toBe('appended');
@@ -185,7 +185,7 @@ it('servers tell how full they are, and which streams have a limit of their own'
   expect(streams).toEqual(new Map([['tessera-room', expect.closeTo(0.5, 1)]]));
 });
 
-it('a server that hangs is named by its address to those who have never heard it', async () => {
+it('a hung server whose name was never seen is reported by its address', async () => {
   const connection = await servers.connect('a', 'c');
   servers.pause('b');
   const { servers: told } = await firstState(connection).finally(() => servers.resume('b'));
@@ -194,7 +194,7 @@ it('a server that hangs is named by its address to those who have never heard it
   expect(told.get(hanging)).toMatchObject({ fault: 'does not answer' });
 });
 
-/** What a member finds out at its first look, which is also the last one here. */
+/** The state that a member sees on its first poll, which is also the last one here. */
 async function firstState(connection: NatsConnection): Promise<ServersState> {
   const watched = { connection, prefix: 'tessera-', monitors: servers.monitors, trust: undefined };
   const state = await new Promise<ServersState>((onState) => {

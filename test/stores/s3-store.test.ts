@@ -1,4 +1,4 @@
-/** What Tessera does with the buckets of a real S3 store. */
+/** Tests Tessera's use of buckets in a real S3 store. */
 import './s3/objects.ts';
 import './s3/refusals.ts';
 import './s3/accounts.ts';

@@ -1,6 +1,6 @@
 /**
- * The store of a test file that has several topics, each in a module of its own. Each topic has
- * buckets of its own.
+ * The S3 store shared by a test file with several topics. Each topic has its own module and its own
+ * buckets.
  */
 import { afterAll, beforeAll } from 'vitest';
 import { type S3Server, startS3Server } from '../support/s3-server.ts';

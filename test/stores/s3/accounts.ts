@@ -1,7 +1,7 @@
 /**
- * Two accounts of a server whose buckets are in a real S3 store, where a name is the same bucket
- * for both. The server's own account uses every bucket. The other one uses what it was given,
- * whichever way it names a bucket.
+ * Tests two accounts on a server whose buckets are in a real S3 store, where a name means the same
+ * bucket for both. The server's own account can use every bucket. The other can use only those
+ * granted to it, however it refers to a bucket.
  */
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -168,7 +168,7 @@ async function writeLoser(): Promise<void> {
   }
 }
 
-describe('an account beside the own one', () => {
+describe('an additional account', () => {
   beforeAll(async () => {
     s3 = new S3Client({ ...store, forcePathStyle: true });
     for (const Bucket of ['files', 'other-files']) {
@@ -198,7 +198,7 @@ describe('an account beside the own one', () => {
     await server?.dispose();
   });
 
-  it('can name no bucket if it was given none, while the own one can name any', async () => {
+  it("can use no bucket unless granted one, while the server's own account can use any", async () => {
     await expect(other.unload('s3://files/out/')).rejects.toMatchObject({
       ...DENIED,
       message:
@@ -218,7 +218,7 @@ describe('an account beside the own one', () => {
     }
   });
 
-  it('uses the buckets that it is given, until they are taken back', async () => {
+  it('can use the buckets granted to it, until they are revoked', async () => {
     await restart('--account-buckets', `${OTHER}:other-*`);
     await other.unload('s3://other-files/out/');
     expect(await keysIn('other-files', 'out/')).toHaveLength(3);
@@ -241,7 +241,7 @@ describe('an account beside the own one', () => {
     const report = await runSchedule(Arn, 1_700_000_000_000);
     expect(await keysIn('other-files', 'runs/')).toEqual([report]);
 
-    // What was named before is not written any more.
+    // Locations that were configured earlier are no longer written to.
     await restart();
     const before = await keysIn('other-files');
     await writeLoser();

@@ -1,4 +1,4 @@
-/** Tests an encrypted backup in a real S3 store, which is away for a while. */
+/** Tests an encrypted backup in a real S3 store that is temporarily unavailable. */
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -7,7 +7,7 @@ import { lifeOn, point, startLife } from '../../support/life.ts';
 import { runCommand, startTessera } from '../../support/tessera.ts';
 import { store } from '../shared-s3-server.ts';
 
-test('a backup in a store goes on when the store is back, and can be restored', async () => {
+test('a backup resumes after a store outage, and can be restored', async () => {
   const { endpoint, credentials } = store;
   await store.newBucket('backups');
   const target = 's3://backups/plant/one';
@@ -32,7 +32,7 @@ test('a backup in a store goes on when the store is back, and can be restored', 
       credentials.secretAccessKey,
     ],
   });
-  const folder = await mkdtemp(join(tmpdir(), 'tessera-'));
+  const directory = await mkdtemp(join(tmpdir(), 'tessera-'));
   try {
     const copied = () =>
       expect.poll(() => life.metric('tessera_backup_lag_seconds'), { timeout: 90_000 }).toBe(0);
@@ -54,7 +54,7 @@ test('a backup in a store goes on when the store is back, and can be restored', 
     expect((await runCommand(['backup', 'rekey', target, '--reencrypt'], rekeying)).stderr).toBe(
       '',
     );
-    const into = `${folder}/restored`;
+    const into = `${directory}/restored`;
     const restore = ['backup', 'restore', target, '--into', into];
     expect((await runCommand(restore, changed)).stderr).toBe('');
     const restored = await startTessera({ dataDir: into });
@@ -63,6 +63,6 @@ test('a backup in a store goes on when the store is back, and can be restored', 
     await restored.stop();
   } finally {
     await life.server.dispose();
-    await rm(folder, { recursive: true, force: true });
+    await rm(directory, { recursive: true, force: true });
   }
 });

@@ -25,17 +25,17 @@ import { BUCKET, store } from '../shared-s3-server.ts';
 
 /** Every test has a cell of its own, so that it finds no objects. */
 let cells = 0;
-let folder: string;
+let directory: string;
 const cleanups: (() => void | Promise<void>)[] = [];
 
 beforeAll(async () => {
-  folder = await mkdtemp(`${tmpdir()}/tessera-s3-objects-`);
+  directory = await mkdtemp(`${tmpdir()}/tessera-s3-objects-`);
 });
 afterEach(async () => {
   for (const cleanup of cleanups.splice(0).reverse()) await cleanup();
 });
 afterAll(async () => {
-  await rm(folder, { recursive: true });
+  await rm(directory, { recursive: true });
 });
 
 async function openObjects(endpoint = store.endpoint): Promise<S3Objects> {
@@ -61,7 +61,7 @@ async function openBehind(decide: (request: IncomingMessage) => Fate): Promise<S
 describeObjects('in a bucket', async () => ({
   objects: await openObjects(),
   disk: nodeDisk,
-  folder: await mkdtemp(`${folder}/`),
+  directory: await mkdtemp(`${directory}/`),
 }));
 
 let buckets = 0;
@@ -73,7 +73,7 @@ async function openStoreBuckets() {
   buckets += 1;
   const bucket = `exchange-${buckets}`;
   await store.newBucket(bucket);
-  return { buckets: opened, bucket, disk: nodeDisk, folder: await mkdtemp(`${folder}/`) };
+  return { buckets: opened, bucket, disk: nodeDisk, directory: await mkdtemp(`${directory}/`) };
 }
 
 describeBuckets('in a store, of which an account may use some', async () => {
@@ -88,13 +88,13 @@ it('a bucket in a store is neither read nor changed for an account that may not 
   const { buckets: all, bucket } = await openStoreBuckets();
   const given = new RestrictedBuckets(all, (name) => name !== bucket);
   await all.put(bucket, 'k', text('1'));
-  await writeFile(`${folder}/other`, '2');
+  await writeFile(`${directory}/other`, '2');
   const attempts = [
     () => given.find(bucket, 'k'),
     () => given.list(bucket, '').next(),
     () => given.read(bucket, 'k').next(),
     () => given.put(bucket, 'k', text('2')),
-    () => given.putFile(bucket, 'k', `${folder}/other`),
+    () => given.putFile(bucket, 'k', `${directory}/other`),
     () => given.delete(bucket, 'k'),
   ];
   for (const attempt of attempts)
@@ -122,15 +122,15 @@ describe('objects in a bucket', () => {
     expect(pages).toBe(3);
   });
 
-  it('are made of large files in parts, once', async () => {
+  it('are uploaded from large files in parts, once', async () => {
     const objects = await openObjects();
     const body = Buffer.concat([seededRandom(3).bytes(1_000_003), Buffer.alloc(19_000_000, 'x')]);
-    await writeFile(`${folder}/large`, body);
-    expect(await objects.putFileIfAbsent('large', `${folder}/large`)).toBe('stored');
-    await writeFile(`${folder}/large`, Buffer.alloc(body.length));
-    expect(await objects.putFileIfAbsent('large', `${folder}/large`)).toBe('present');
-    expect(await objects.getFile('large', `${folder}/got`)).toBe(true);
-    expect(body.equals(await readWhole(nodeDisk, `${folder}/got`))).toBe(true);
+    await writeFile(`${directory}/large`, body);
+    expect(await objects.putFileIfAbsent('large', `${directory}/large`)).toBe('stored');
+    await writeFile(`${directory}/large`, Buffer.alloc(body.length));
+    expect(await objects.putFileIfAbsent('large', `${directory}/large`)).toBe('present');
+    expect(await objects.getFile('large', `${directory}/got`)).toBe(true);
+    expect(body.equals(await readWhole(nodeDisk, `${directory}/got`))).toBe(true);
   });
 
   it('are put and read while the store restarts', async () => {
@@ -145,7 +145,7 @@ describe('objects in a bucket', () => {
     expect(await objects.get('during')).toEqual(text('2'));
   });
 
-  it('know their own put again when its answer was lost', async () => {
+  it('recognise their own put when its response was lost', async () => {
     const lost: string[] = [];
     const objects = await openBehind(({ method, url = '' }) => {
       if (method !== 'PUT' || !url.includes('/data/') || lost.includes(url)) return 'pass';
@@ -157,15 +157,15 @@ describe('objects in a bucket', () => {
     expect(lost).toHaveLength(1);
   });
 
-  it('know their own upload in parts again when its last answer was lost', async () => {
+  it('recognise their own multipart upload when its last response was lost', async () => {
     let completions = 0;
     const objects = await openBehind(({ method, url = '' }) => {
       if (method !== 'POST' || !url.includes('uploadId=')) return 'pass';
       completions += 1;
       return completions === 1 ? 'lose' : 'pass';
     });
-    await writeFile(`${folder}/parts`, Buffer.alloc(9_000_000, 'x'));
-    expect(await objects.putFileIfAbsent('parts', `${folder}/parts`)).toBe('stored');
+    await writeFile(`${directory}/parts`, Buffer.alloc(9_000_000, 'x'));
+    expect(await objects.putFileIfAbsent('parts', `${directory}/parts`)).toBe('stored');
     expect(completions).toBe(2);
   });
 
@@ -178,13 +178,13 @@ describe('objects in a bucket', () => {
     });
     const body = seededRandom(4).bytes(2_000_000);
     await objects.putIfAbsent('data/a', body);
-    expect(await objects.getFile('data/a', `${folder}/again`)).toBe(true);
-    expect(Buffer.from(body).equals(await readWhole(nodeDisk, `${folder}/again`))).toBe(true);
+    expect(await objects.getFile('data/a', `${directory}/again`)).toBe(true);
+    expect(Buffer.from(body).equals(await readWhole(nodeDisk, `${directory}/again`))).toBe(true);
     expect(Buffer.from(body).equals((await objects.get('data/a'))!)).toBe(true);
     expect(reads).toBe(4);
   });
 
-  it('are copied by the store itself, unless they are in another one or must not be read', async () => {
+  it('are copied server-side, unless they are in another store or must not be read', async () => {
     const [source, far] = [await openObjects(), await openBehind(() => 'pass')];
     const target = await openObjects();
     await source.putIfAbsent('data/a', text('1'));
@@ -203,7 +203,7 @@ describe('objects in a bucket', () => {
     expect(await refusing.copyIfAbsent('copies/c', refusing, 'data/c')).toBeUndefined();
   });
 
-  it('are put once also by a store that knows no conditions', async () => {
+  it('are put only once even if the store lacks conditional writes', async () => {
     const objects = await openBehind(({ headers }) => ('if-none-match' in headers ? 501 : 'pass'));
     expect(await objects.putIfAbsent('k', text('1'))).toBe('stored');
     expect(await objects.putIfAbsent('k', text('2'))).toBe('present');
@@ -211,7 +211,7 @@ describe('objects in a bucket', () => {
   });
 });
 
-describe('magnetic stores of one bucket', () => {
+describe('magnetic stores that share a bucket', () => {
   async function openStore(prefix: string): Promise<MagneticStore> {
     const options = { disk: nodeDisk, random: systemRandom, timers: systemTimers };
     const objects = await openS3Objects({ ...options, access: store, bucket: BUCKET, prefix });
@@ -219,19 +219,19 @@ describe('magnetic stores of one bucket', () => {
     return await MagneticStore.open({
       ...options,
       objects,
-      folder: await mkdtemp(`${folder}/`),
+      directory: await mkdtemp(`${directory}/`),
       fileBytesMax: 2 ** 30,
       metrics: magneticMetrics(new Registry(), () => ({ objects: 0, bytes: 0 })),
       logger: { warn: () => {} },
     });
   }
 
-  it('read what the others have put, also when they have just retired it', async () => {
+  it("read each other's objects, even ones that were just retired", async () => {
     const [one, other] = [await openStore('shared'), await openStore('shared')];
     const body = seededRandom(5).bytes(500_000);
-    const draft = one.newStagingPath();
-    await writeFile(draft, body);
-    const stored = await one.put(1 as TableId, draft);
+    const staged = one.newStagingPath();
+    await writeFile(staged, body);
+    const stored = await one.put(1 as TableId, staged);
     one.retire([stored.key]);
     await one.settled();
 

@@ -1,6 +1,6 @@
 /**
- * Errors of a real store, and a bucket that does not allow everything. A member tries again, or
- * says at its start what is wrong.
+ * Tests errors from a real store, and a bucket with restricted permissions. A member either
+ * retries, or reports the problem at startup.
  */
 import type { IncomingMessage } from 'node:http';
 import { afterEach, describe, expect, it, vi } from 'vitest';
@@ -38,12 +38,12 @@ async function openBehind(
   return objects;
 }
 
-describe('a store that refuses', () => {
+describe('a request that the store rejects', () => {
   it.each([
     ['a body that came too slowly', { status: 400, code: 'RequestTimeout' }],
     ['a clock that is wrong', { status: 403, code: 'RequestTimeTooSkewed' }],
     ['too many requests', { status: 503, code: 'SlowDown' }],
-  ])('%s is asked again', async (what, refusal) => {
+  ])('%s is retried', async (what, refusal) => {
     let refused = 0;
     const objects = await openBehind(({ url = '' }) => {
       if (!url.includes('/data/')) return 'pass';
@@ -56,7 +56,7 @@ describe('a store that refuses', () => {
     expect(refused).toBe(4);
   });
 
-  it('what was signed at a wrong time is asked again with its own time', async () => {
+  it("for clock skew is retried with the store's time", async () => {
     // Without conditional puts the first request is a HEAD, and its error has no text.
     const objects = await openBehind(({ headers }) => ('if-none-match' in headers ? 501 : 'pass'));
     vi.useFakeTimers({ toFake: ['Date'], now: Date.now() + HOUR_MS });
@@ -68,7 +68,7 @@ describe('a store that refuses', () => {
   });
 });
 
-it('a store is sent large bodies without being asked whether it wants them', async () => {
+it('large bodies are sent without waiting for 100 Continue', async () => {
   const expected: unknown[] = [];
   const objects = await openBehind(({ method, headers }) => {
     if (method === 'PUT') expected.push(headers.expect);
@@ -78,7 +78,7 @@ it('a store is sent large bodies without being asked whether it wants them', asy
   expect(expected.filter((header) => header !== undefined)).toEqual([]);
 });
 
-it('a store that is away is waited for by those who want to, and they say so', async () => {
+it('callers can opt to wait for an unavailable store, and report that they are waiting', async () => {
   let isAway = true;
   const gateway = await openLossyGateway(store.endpoint, () => (isAway ? 503 : 'pass'));
   cleanups.push(() => gateway.close());
@@ -89,7 +89,7 @@ it('a store that is away is waited for by those who want to, and they say so', a
     prefix: 'cell',
     disk: nodeDisk,
     random: systemRandom,
-    // Requests are repeated for a minute otherwise.
+    // Otherwise requests are retried for a minute.
     timers: {
       ...systemTimers,
       after: (_: number, call: () => void) => systemTimers.after(50, call),
@@ -107,7 +107,7 @@ it('a store that is away is waited for by those who want to, and they say so', a
   expect(said[0]).toMatch(/^the bucket tessera cannot be used: /);
 });
 
-describe('a bucket that allows all but', () => {
+describe('a bucket that allows everything except', () => {
   const denied = { status: 403, code: 'AccessDenied' };
 
   it.each<[string, (request: { method: string; url: string }) => boolean]>([
@@ -119,7 +119,7 @@ describe('a bucket that allows all but', () => {
       's3:AbortMultipartUpload',
       ({ method, url }) => method === 'DELETE' && url.includes('uploadId'),
     ],
-  ])('%s ends the start, and is named', async (action, needs) => {
+  ])('%s fails startup with an error that names the action', async (action, needs) => {
     const opening = openBehind(({ method = '', url = '' }) =>
       needs({ method, url }) ? denied : 'pass',
     );
@@ -132,7 +132,7 @@ describe('a bucket that allows all but', () => {
   });
 });
 
-it('a bucket cannot be opened with a wrong secret, or where there is none', async () => {
+it('opening a bucket fails with a wrong secret, or if it does not exist', async () => {
   const credentials = { ...store.credentials, secretAccessKey: 'wrong' };
   await expect(openBehind(() => 'pass', { credentials })).rejects.toThrow(
     /^the bucket tessera cannot be used: SignatureDoesNotMatch: .*; see --s3-access-key and/,
