@@ -44,7 +44,7 @@ test('the dashboard has more than one graph', () => {
 });
 
 test.each([...expressions, ...shown])(
-  '%s has metrics and labels that the server has',
+  '%s uses only metrics and labels that the server exports',
   (expression) => {
     const names = expression.match(/tessera_\w+/g) ?? [];
     expect(names.filter((name) => !metrics.has(name))).toEqual([]);
@@ -56,7 +56,7 @@ test.each([...expressions, ...shown])(
   },
 );
 
-test('the runbooks of alerts are there', () => {
+test("every alert's runbook exists", () => {
   for (const [, file = '', anchor] of rules.matchAll(/runbook: ([^#\s]+)(?:#(\S+))?/g)) {
     expect(existsSync(join(ROOT, file)), file).toBe(true);
     const headings = [...read(file).matchAll(/^#+ (.+)$/gm)].map(([, text = '']) =>

@@ -1,6 +1,6 @@
 /**
- * Every text of the console can be read in both themes: at least 4.5 to 1, as WCAG 2 asks for at
- * its level AA.
+ * Checks that all text in the console has a contrast ratio of at least 4.5:1 in both themes, as
+ * WCAG 2 level AA requires.
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,6 +1,6 @@
 /**
- * Checks the documents that people write: all links lead somewhere, every decision is listed, and
- * the changelog knows the version. reference.test.ts checks the generated documents.
+ * Checks the documents that are not generated: every link resolves, every decision is listed, and
+ * the changelog has the current version. reference.test.ts checks the generated documents.
  */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -49,11 +49,11 @@ test('headings have the anchors that GitHub gives them', () => {
 });
 
 describe('the documents', () => {
-  test('are found: the rules below read something', () => {
+  test('are found, so the checks below are not vacuous', () => {
     expect(documents.length).toBeGreaterThan(20);
   });
 
-  test('have no link to a file that is not there', () => {
+  test('have no link to a missing file', () => {
     const broken = documents.flatMap((path) =>
       [...read(path).matchAll(/\]\(([^)#\s]+)(?:#[^)]*)?\)/g)]
         .map(([, target = '']) => target)
@@ -64,8 +64,8 @@ describe('the documents', () => {
     expect(broken).toEqual([]);
   });
 
-  test('have no link to a heading that is not there', () => {
-    // The changelog tells of earlier versions, whose documents had other headings.
+  test('have no link to a missing heading', () => {
+    // The changelog describes earlier versions, whose documents had other headings.
     const current = documents.filter((path) => path !== 'CHANGELOG.md');
     const broken = current.flatMap((path) =>
       [...withoutCode(read(path)).matchAll(/\]\(([^)#\s]*)#([^)\s]+)\)/g)]
@@ -95,13 +95,13 @@ describe('the documents', () => {
     }
   });
 
-  test('tell of the version that this is', () => {
+  test('mention the current version', () => {
     const { version } = JSON.parse(read('package.json')) as { version: string };
     expect(read('CHANGELOG.md')).toContain(`## ${version}`);
   });
 });
 
-test('what is in deploy/ names only settings that there are', () => {
+test('files in deploy/ use only settings that exist', () => {
   const files = readdirSync(join(ROOT, 'deploy'), { withFileTypes: true })
     .filter((entry) => entry.isFile())
     .map(({ name }) => read(join('deploy', name)));

@@ -29,15 +29,15 @@ const checkedIn = readdirSync(FOLDER, { recursive: true, withFileTypes: true })
   .map((entry) => join(entry.parentPath, entry.name).slice(FOLDER.length + 1));
 
 describe('docs/reference', () => {
-  test(`has the pages that the sources make, and no others (else: ${COMMAND})`, () => {
+  test(`has exactly the pages generated from the sources (else: ${COMMAND})`, () => {
     expect([...checkedIn].sort()).toEqual([...pages.keys()].sort());
   });
 
-  test.each([...pages])(`%s says what the sources say (else: ${COMMAND})`, (path, text) => {
+  test.each([...pages])(`%s matches the sources (else: ${COMMAND})`, (path, text) => {
     expect(readFileSync(join(FOLDER, path), 'utf8')).toBe(text);
   });
 
-  test('has no link that leads nowhere', () => {
+  test('has no broken link', () => {
     const broken = [...pages].flatMap(([path, text]) =>
       [...text.matchAll(/\]\(([^)#]+)(?:#([^)]*))?\)/g)]
         .filter(([, target = '', anchor]) => !leadsSomewhere(path, target, anchor))
@@ -48,7 +48,7 @@ describe('docs/reference', () => {
 });
 
 describe('the tables of the reference', () => {
-  test('name every metrics.ts there is', () => {
+  test('include every metrics.ts', () => {
     const found = readdirSync(join(ROOT, 'src'), { recursive: true })
       .map(String)
       .filter((path) => path.endsWith('/metrics.ts') && path !== 'host/metrics.ts');
@@ -56,12 +56,12 @@ describe('the tables of the reference', () => {
     expect(named.toSorted()).toEqual(found.toSorted());
   });
 
-  test('name every module with limits', () => {
+  test('include every module that defines limits', () => {
     const found = readdirSync(join(ROOT, 'src', 'base', 'limits'));
     expect(LIMIT_MODULES.map((module) => `${basename(module)}.ts`).toSorted()).toEqual(found);
   });
 
-  test('are the only place where metrics are made', () => {
+  test('are the only place where metrics are created', () => {
     const elsewhere = readdirSync(join(ROOT, 'src'), { recursive: true })
       .map(String)
       .filter((path) => /(?<!\.test|\/metrics)\.ts$/.test(path))
@@ -89,7 +89,7 @@ describe('the tables of the reference', () => {
     expect(described.filter(([, text]) => !isSentence(text)).map(([name]) => name)).toEqual([]);
   });
 
-  test('say of every SQL function what it does', () => {
+  test('describe every SQL function', () => {
     const functions = documentedFunctions().flatMap((family) => family.functions);
     expect(functions.filter(({ doc }) => !isSentence(doc)).map(({ name }) => name)).toEqual([]);
   });

@@ -20,9 +20,9 @@ const read = (path: string): SourceFile => ({
   text: readFileSync(join(ROOT, path), 'utf8'),
 });
 
-const filesUnder = (folder: string): readonly SourceFile[] =>
-  readdirSync(join(ROOT, folder), { recursive: true })
-    .map((name) => join(folder, String(name)))
+const filesUnder = (directory: string): readonly SourceFile[] =>
+  readdirSync(join(ROOT, directory), { recursive: true })
+    .map((name) => join(directory, String(name)))
     .filter((path) => /\.tsx?$/.test(path))
     .map(read);
 
@@ -43,7 +43,7 @@ function linesMatching(files: readonly SourceFile[], pattern: RegExp): readonly 
 }
 
 describe('every source file', () => {
-  test('is found: the rules below read something', () => {
+  test('is found, so the checks below are not vacuous', () => {
     expect(sources.length).toBeGreaterThan(100);
   });
 
@@ -52,7 +52,7 @@ describe('every source file', () => {
     expect(bare.map(({ path }) => path)).toEqual([]);
   });
 
-  test(`has no line of more than ${LINE_LENGTH_MAX} characters, but for texts`, () => {
+  test(`has no line of more than ${LINE_LENGTH_MAX} characters, except for strings`, () => {
     const long = everything.flatMap(({ path, text }) =>
       text
         .split('\n')
@@ -63,13 +63,13 @@ describe('every source file', () => {
     expect(long).toEqual([]);
   });
 
-  test('holds no unfinished work', () => {
+  test('contains no unfinished work', () => {
     const marks = new RegExp(`\\b(${['TO', 'DO'].join('')}|${['FIX', 'ME'].join('')})\\b`);
     expect(everything.filter(({ text }) => marks.test(text)).map(({ path }) => path)).toEqual([]);
   });
 });
 
-describe('the machine is touched in one place', () => {
+describe('access to the host system is confined', () => {
   const above = sources.filter(
     ({ path }) =>
       !/^console\/|^src\/(host|substrate|engine|server|cli)\/|^src\/[^/]+\.ts$/.test(path),
@@ -81,18 +81,18 @@ describe('the machine is touched in one place', () => {
     ['the environment', /\bprocess\.(env|exit|argv|cwd)\b/],
     ['timers', /\b(setTimeout|setInterval|setImmediate)\(/],
     ['the terminal', /\bconsole\.(log|error|warn|info)\(/],
-  ])('%s is asked for only under host/, substrate/, engine/, server/ and cli/', (_, pattern) => {
+  ])('%s is used only under host/, substrate/, engine/, server/ and cli/', (_, pattern) => {
     expect(linesMatching(above, pattern)).toEqual([]);
   });
 });
 
-test('threads send each other messages only by post(), which knows what may move', () => {
+test('threads send messages only through post(), which knows what can be transferred', () => {
   const others = sources.filter(({ path }) => path !== 'src/host/thread-messages.ts');
   expect(linesMatching(others, /\bpostMessage\(/)).toEqual([]);
 });
 
 describe('tests', () => {
-  test('run all of what they hold', () => {
+  test('use no only, skip, todo or fails modifier', () => {
     const partial = /\b(test|it|describe)\.(only|skip|todo|fails)\b/;
     const files = everything.filter(({ path }) => path.endsWith('.test.ts'));
     expect(linesMatching(files, partial)).toEqual([]);
