@@ -134,12 +134,11 @@ function Board({ name, attempt }: BoardProps) {
             onZoom={zoom}
             onBack={back}
             onChange={(next) =>
-              change((all) =>
-                next(
-                  all,
-                  all.findIndex((each) => keyOf(each) === keyOf(panel)),
-                ),
-              )
+              change((all) => {
+                const at = all.findIndex((each) => keyOf(each) === keyOf(panel));
+                // Another user may have removed the panel since this page was loaded.
+                return at === -1 ? all : next(all, at);
+              })
             }
           />
         ))}
