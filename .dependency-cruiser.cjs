@@ -23,14 +23,14 @@ const NOT_A_TEST = '\\.(test|bench)\\.ts$';
 
 /** No folder imports from a higher layer, or from another folder of its own layer. */
 const upwards = LAYERS.slice(0, -1).flatMap((layer, level) =>
-  layer.map((folder) => ({
-    name: `${folder}-imports-only-downwards`,
+  layer.map((directory) => ({
+    name: `${directory}-imports-only-downwards`,
     severity: 'error',
-    from: { path: `^src/${folder}/`, pathNot: NOT_A_TEST },
+    from: { path: `^src/${directory}/`, pathNot: NOT_A_TEST },
     to: {
       path: [
         ...LAYERS.slice(level + 1).flat(),
-        ...layer.filter((neighbour) => neighbour !== folder),
+        ...layer.filter((neighbour) => neighbour !== directory),
       ].map((other) => `^src/${other}/`),
     },
   })),
@@ -38,12 +38,12 @@ const upwards = LAYERS.slice(0, -1).flatMap((layer, level) =>
 
 /** Modules of other folders import only the api.ts of a folder. */
 const entryPoints = LAYERS.flat()
-  .filter((folder) => !['base', 'host', 'http', 'server'].includes(folder))
-  .map((folder) => ({
-    name: `${folder}-is-entered-by-its-api`,
+  .filter((directory) => !['base', 'host', 'http', 'server'].includes(directory))
+  .map((directory) => ({
+    name: `${directory}-is-entered-by-its-api`,
     severity: 'error',
-    from: { path: '^src/[^/]+/', pathNot: [NOT_A_TEST, `^src/${folder}/`] },
-    to: { path: `^src/${folder}/`, pathNot: ['/api\\.ts$'] },
+    from: { path: '^src/[^/]+/', pathNot: [NOT_A_TEST, `^src/${directory}/`] },
+    to: { path: `^src/${directory}/`, pathNot: ['/api\\.ts$'] },
   }));
 
 const PURE = '^src/(base|tiles|formats|query/(parse|analyse|plan|lower))/';

@@ -1,8 +1,7 @@
 /**
- * `npm run bench [-- name [flags]]`: prepares the checkout, compiles the benchmarks beside it, and
- * runs bench/<name>.ts. Without a name it runs `dashboards` when there are flags (`npm run bench --
- * --peers`), and else those of ALL, one after the other. Sizes are small by default; the head of
- * each file names the flags by which they grow.
+ * `npm run bench [-- NAME [flags]]`: prepares the checkout, compiles the benchmarks and runs
+ * bench/NAME.ts. With flags but no name it runs `dashboards`, and with no arguments it runs those
+ * in ALL. Data sizes are small by default; each file's header lists its flags.
  */
 import { spawnSync } from 'node:child_process';
 import { createRequire } from 'node:module';
@@ -11,7 +10,7 @@ import { join } from 'node:path';
 const require = createRequire(import.meta.url);
 const { prepare, root } = require('./prepare.cjs');
 
-/** The cheapest come first. The others write millions of records, and are run by their names. */
+/** Cheapest first. The other benchmarks write millions of records and run only by name. */
 const ALL = [
   'analyse',
   'seal',

@@ -1,7 +1,7 @@
 /**
- * Puts the console into dist/console/: the page, a script, parts of it that are loaded when they are
- * needed, and a style sheet. All but the page have a hash of their content in their names, so that
- * browsers can keep them. The server gives them to browsers (src/api/admin/console-pages.ts).
+ * Builds the console into dist/console/: the page, a script, its lazily loaded chunks and a style
+ * sheet. All file names except the page's contain a content hash, so that browsers can cache them.
+ * They are served by src/api/admin/console-pages.ts.
  */
 import { createHash } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';

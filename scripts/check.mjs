@@ -1,8 +1,9 @@
 /**
- * `npm run check`: everything that can be said about the sources without running the server. With
- * `-- --quick` it leaves out the unit tests.
+ * `npm run check`: runs all checks that do not need a running server. `-- --quick` skips the unit
+ * tests.
  *
- * All steps run, so that one report shows all that is wrong; the exit code says whether any failed.
+ * All steps run even if one fails, so that one report shows every problem. The exit code is
+ * non-zero if any step failed.
  */
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
@@ -14,8 +15,8 @@ const require = createRequire(import.meta.url);
 const { root } = require('./prepare.cjs');
 
 /**
- * The compiler that is a program of its own takes a tenth of the time. The build and the check of
- * layers need the one in JavaScript, whose functions they call.
+ * The native TypeScript compiler is ten times as fast. The build and the layer check need the
+ * JavaScript one, because they call its API.
  */
 const TSC = join(root, 'node_modules', 'typescript-native', 'bin', 'tsc');
 
@@ -33,8 +34,8 @@ export const STEPS = [
 const onPath = { ...process.env, PATH: `${root}/node_modules/.bin:${process.env.PATH}` };
 
 /**
- * Runs the steps side by side, as most of them use one core, and returns which have succeeded. Each
- * prints what it has to say when it has ended.
+ * Runs the steps in parallel, because most are single-threaded, and returns which succeeded. Each
+ * step's output is printed when it exits.
  */
 export async function runSteps(steps) {
   return await Promise.all(

@@ -1,14 +1,14 @@
 /**
- * `node scripts/other-node.mjs VERSION`: brings another version of Node, for tests of what the
- * program does there, and prints where it is. npm has the programs themselves as packages: nothing
- * of them needs to run at their installation. Each takes 100 MB in node_modules/.cache.
+ * `node scripts/other-node.mjs VERSION`: installs another Node version for compatibility tests and
+ * prints its path. The binaries are npm packages that need no install scripts. Each takes 100 MB in
+ * node_modules/.cache.
  */
 import { spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
-/** The version that users are told to take. */
+/** The version recommended to users. */
 export const NEWEST_NODE = '24.24.0';
 
 const cache = fileURLToPath(new URL('../node_modules/.cache', import.meta.url));

@@ -8,7 +8,7 @@ import { spawnSync } from 'node:child_process';
 import { accessSync, constants } from 'node:fs';
 import { delimiter, join } from 'node:path';
 
-/** Another installation may hold the package manager's lock, but not for longer than this. */
+/** Maximum time to wait for another installation to release the package manager's lock. */
 const LOCK_WAIT_SECONDS = 120;
 const STEP_MS_MAX = 300_000;
 

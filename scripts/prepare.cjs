@@ -13,7 +13,7 @@ const path = require('node:path');
 
 const root = path.join(__dirname, '..');
 const buildStamp = path.join(root, 'dist', '.tessera-build');
-/** Has the id of the process that installs or builds here. */
+/** Lock file with the id of the process that is installing or building. */
 const turn = path.join(root, '.tessera-preparing');
 const TURN_POLL_MS = 200;
 const TURN_MS_MAX = 10 * 60_000;
@@ -35,9 +35,9 @@ exports.prepare = () => {
 };
 
 /**
- * Waits until no other process prepares this checkout, as `npx tessera` does that is called while
- * `npm start` still installs: two installations at once break each other. A process that has ended
- * without removing its file does not count.
+ * Waits until no other process is preparing this checkout, because concurrent installations corrupt
+ * each other. That happens if `npx tessera` is called while `npm start` is still installing. A
+ * stale lock file of an exited process is ignored.
  */
 function takeTurn() {
   for (;;) {
@@ -94,9 +94,7 @@ function build() {
   fs.writeFileSync(buildStamp, sources);
 }
 
-/**
- * A hash of the names, sizes and times of all sources, which shows a change without reading them.
- */
+/** Hashes the names, sizes and times of all sources, to detect changes without reading them. */
 function sourcesFingerprint() {
   const hash = createHash('sha256');
   const visit = (folder) => {

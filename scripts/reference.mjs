@@ -1,6 +1,6 @@
 /**
- * `npm run reference`: writes docs/reference/ anew from the tables in the sources. A unit test
- * (test/tidy/reference.test.ts) fails when what is checked in says something else.
+ * `npm run reference`: regenerates docs/reference/ from the tables in the sources. A unit test
+ * (test/tidy/reference.test.ts) fails if the committed pages are out of date.
  */
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';

@@ -1,11 +1,11 @@
 /**
- * `node scripts/released.mjs NAME`: has this version write a data folder with something of everything
- * that it stores, into test/released/NAME. From then on tests open it with every later version. To be
- * run when a format has changed; an existing folder is never replaced.
+ * `node scripts/released.mjs NAME`: writes a compatibility fixture to test/released/NAME, a data
+ * directory with an example of everything that this version stores. Tests open it with every later
+ * version. Run it after a format change; an existing directory is never replaced.
  *
- * Rows of the past become objects when the manual clock has moved by two days; later ones stay in the
- * log, in a table with comments, renamed columns and a dropped one. Besides, there are tags, a
- * scheduled query that is off, two batch loads, an UNLOAD, a user, and a database of another account.
+ * Older rows are sealed into objects by advancing the manual clock two days. Later rows stay in the
+ * WAL, in a table with comments, renamed columns and a dropped column. The fixture also has tags, a
+ * disabled scheduled query, two batch loads, an UNLOAD, a user and a database of another account.
  */
 import { spawn, spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';

@@ -1,7 +1,7 @@
 /**
- * A reporter for Vitest: writes the outcome of all tests and the duration of each file to the file
- * that VITEST_RESULTS_FILE names, for scripts/test.mjs. Vitest's own report as JSON leaves out
- * what files take to start and to stop their servers.
+ * A Vitest reporter for scripts/test.mjs. It writes each test's outcome and each file's duration to
+ * the file named by VITEST_RESULTS_FILE. Vitest's own JSON report omits the time that files spend
+ * starting and stopping their servers.
  */
 import { writeFileSync } from 'node:fs';
 

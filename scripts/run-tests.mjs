@@ -1,8 +1,9 @@
 /**
- * Runs Vitest with a version of Node, and returns what became of each test file.
+ * Runs Vitest on a given Node version and returns the outcome of each test file.
  *
- * Tests with real processes wait for these to notice faults, and a machine that stalls for seconds
- * can make one fail. Their files get a second try, alone. What only passes then is returned as well.
+ * Tests with real processes wait for failure detection, so a machine that stalls for seconds can
+ * make them fail. Their files are retried once, in isolation. Tests that pass only on the retry are
+ * reported too.
  */
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
@@ -13,11 +14,11 @@ import { join } from 'node:path';
 const { root } = createRequire(import.meta.url)('./prepare.cjs');
 
 const HAS_PROCESSES = /^test\/(?!sim|tidy)/;
-/** When more files have failed, it is not the machine. */
+/** If more files than this fail, the cause is not a stalled machine. */
 const SECOND_TRIES_MAX = 4;
 const MESSAGE_LENGTH_MAX = 1500;
 
-/** Returns the files, and the failed tests of those that had a second try. */
+/** Returns the files' results, and the failed tests of the files that were retried. */
 export function runTests(node, args) {
   const files = runOnce(node, args);
   const failing = files.filter(hasFailed);
@@ -68,7 +69,7 @@ function readResults(file) {
   }
 }
 
-/** Leaves out where Vitest has called the test from. */
+/** Removes Vitest's own frames from a stack trace. */
 function failure(name, message) {
   const lines = message.split('\n').filter((line) => !line.includes('/node_modules/'));
   return { name, message: lines.join('\n').slice(0, MESSAGE_LENGTH_MAX) };

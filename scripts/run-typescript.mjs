@@ -1,6 +1,6 @@
 /**
- * Runs a program among the tests, such as the simulation, on a version of Node that reads
- * TypeScript. If this one does not, npm installs another one.
+ * Runs a test program, such as the simulation, on a Node version that can execute TypeScript. If
+ * the current version cannot, another one is installed from npm.
  */
 import { spawnSync } from 'node:child_process';
 import { createRequire } from 'node:module';

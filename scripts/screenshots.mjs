@@ -1,5 +1,5 @@
 /**
- * `npm run screenshots`: makes the pictures of the console in docs/images/ anew, from a server with
+ * `npm run screenshots`: regenerates the console screenshots in docs/images/ from a server with
  * sample data. It needs Debian's Chromium.
  */
 import { spawn, spawnSync } from 'node:child_process';

@@ -1,7 +1,7 @@
 /**
- * `npm run soak -- MINUTES [--seed N] [--trino URL]`: runs the randomised tests, with one new seed
- * after the other, for about as long as it is told. Ends with what it has covered, and with the
- * command that repeats what it has found.
+ * `npm run soak -- MINUTES [--seed N] [--trino URL]`: runs the randomised tests with new seeds for
+ * about the given time. It then prints what it covered, and the commands that reproduce any
+ * failures.
  */
 import { createRequire } from 'node:module';
 import { parseArgs } from 'node:util';
@@ -9,7 +9,7 @@ import { failedTests, runTests } from './run-tests.mjs';
 
 const { prepare } = createRequire(import.meta.url)('./prepare.cjs');
 
-/** Each of these runs by itself, so that a soak ends soon after its time is over. */
+/** Each of these runs separately, so that a soak stops soon after its time is up. */
 const CAMPAIGNS = [
   ['test/sim/'],
   ['test/differential/differential'],

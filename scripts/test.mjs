@@ -1,9 +1,9 @@
 /**
- * `npm test`: installs and builds if need be, checks the sources, then runs every test. `npm test --
- * FILTER…` runs the test files whose paths contain one of the filters.
+ * `npm test`: installs and builds if necessary, checks the sources, then runs every test. `npm test
+ * -- FILTER…` runs the test files whose paths contain one of the filters.
  *
- * Ends with the files that took longest, with what has failed and why, and with one line of totals,
- * in which each step of the check counts as one.
+ * The summary lists the slowest files, the failures with their causes, and one line of totals, in
+ * which each check step counts as one test.
  */
 import { createRequire } from 'node:module';
 import { NEWEST_NODE, otherNode } from './other-node.mjs';
@@ -14,7 +14,7 @@ const { prepare } = createRequire(import.meta.url)('./prepare.cjs');
 prepare();
 const { runSteps, STEPS } = await import('./check.mjs');
 
-/** Other versions that the program works on, and tests of what Node does differently there. */
+/** Other supported Node versions, and the tests for behaviour that differs on them. */
 const OTHER_NODES = [
   {
     version: '20.19.0',
@@ -29,8 +29,8 @@ const OTHER_NODES = [
 ];
 
 /**
- * The largest share of the time of all files that one may take. Files run side by side, and one that
- * takes much longer than the others keeps the machine waiting at the end.
+ * Maximum share of the total test time that one file may take. Files run in parallel, so one slow
+ * file leaves the machine idle at the end.
  */
 const FILE_SHARE_MAX = 0.1;
 const SLOWEST_SHOWN = 10;
@@ -57,7 +57,7 @@ function passing(filters) {
   return isWhole ? [] : ['--passWithNoTests', ...filters];
 }
 
-/** npm has other versions than this one for Linux. */
+/** npm provides other Node versions for Linux. */
 function nodeOf(version) {
   const isHere = process.versions.node === version || process.platform !== 'linux';
   return isHere ? process.execPath : otherNode(version);

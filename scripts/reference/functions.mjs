@@ -28,7 +28,7 @@ function byFunction({ functions }) {
   return found;
 }
 
-/** Names of one definition share the lowering of each overload. */
+/** Aliases of one definition share the lowering of each overload. */
 function isAlias(overloads, others) {
   return (
     overloads.length === others.length &&
@@ -82,7 +82,7 @@ function errorsOf(overloads) {
   return errors.size > 0 ? [`Errors: ${[...errors].map(code).join(', ')}`] : [];
 }
 
-/** Overloads with the same description, which then have one together. */
+/** Groups the overloads that share a description. */
 function groups(overloads) {
   const found = new Map();
   for (const overload of overloads) {
@@ -109,9 +109,7 @@ function groupText(overloads) {
   return [...blocks, ...(notes.length > 0 ? [notes.join('\n')] : [])].join('\n\n');
 }
 
-/**
- * Signatures that differ in one type of one word become one, which has both: `year(timestamp|date)`.
- */
+/** Merges signatures that differ only in one single-word type: `year(timestamp|date)`. */
 function united(signatures) {
   const found = [];
   for (const signature of signatures) {

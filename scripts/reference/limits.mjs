@@ -76,7 +76,7 @@ function publicMeaning(comment) {
   return text.endsWith(' @public') ? text.slice(0, -' @public'.length) : undefined;
 }
 
-/** The first sentence. Those behind it are for readers of the source: why the limit is what it is. */
+/** The first sentence. The rest gives the rationale for readers of the source. */
 function cellText(meaning) {
   return meaning.split('. ', 1)[0].replace(/\.$/, '');
 }

@@ -1,4 +1,4 @@
-/** Pieces of Markdown that all reference pages are made of. Texts come from our own tables. */
+/** Markdown helpers for the reference pages. All input comes from the project's own tables. */
 
 /** A page: its title, the note on where it comes from, and its blocks, an empty line between. */
 export function page({ title, source, blocks }) {
@@ -22,7 +22,7 @@ export function kebab(text) {
     .replaceAll(/^-|-$/g, '');
 }
 
-/** First letter large, full stop at the end. */
+/** Capitalises the first letter and ends the text with a full stop. */
 export function sentence(text) {
   const ended = /[.!?:]$/.test(text) ? text : `${text}.`;
   return ended.charAt(0).toUpperCase() + ended.slice(1);

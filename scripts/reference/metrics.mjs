@@ -1,4 +1,4 @@
-/** Metrics of `/metrics`, found by making every registry there is. */
+/** The metrics of `/metrics`, collected by registering every module's metrics. */
 import { Registry } from 'prom-client';
 import { code, page, sentence, table } from './markdown.mjs';
 

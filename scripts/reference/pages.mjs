@@ -1,7 +1,7 @@
 /**
- * All pages of docs/reference/, made from the tables that the server itself runs on. Nothing is read
- * but through what is given, so that the script can use the compiled modules and the test the
- * sources.
+ * Generates all pages of docs/reference/ from the tables that the server itself uses. Modules are
+ * loaded through injected functions, so that the script can use the compiled modules and the test
+ * can use the sources.
  */
 import { commandsPage } from './commands.mjs';
 import { configurationPage } from './configuration.mjs';

@@ -110,7 +110,7 @@ export class Callers {
       if (secret !== undefined) continue;
       this.#options.logger?.warn(
         { user: user.name, accessKeyId: key.id, sealedBy: key.secrets.map(({ by }) => by) },
-        'a key of a user does not work: the access keys that could open its secret are gone',
+        "a user's key is unusable: the access keys that could decrypt its secret were removed",
       );
     }
     this.#userManager = users;

@@ -37,8 +37,8 @@ const STEPS = 150;
 const MINUTE = 60_000;
 const random = seededRandom(testSeed);
 const root = mkdtempSync(join(tmpdir(), 'tessera-shared-'));
-const place = { kind: 'folder', folder: `${root}/target`, passphrase: undefined } as const;
-const files = new ReadOnlyDirectoryObjects(nodeDisk, place.folder);
+const place = { kind: 'folder', directory: `${root}/target`, passphrase: undefined } as const;
+const files = new ReadOnlyDirectoryObjects(nodeDisk, place.directory);
 const close = async (): Promise<void> => {};
 const noObjects = { fetch: async () => false, onCopied: () => {}, onLost: () => {} };
 const UNCHANGING = {

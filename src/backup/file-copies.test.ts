@@ -14,7 +14,7 @@ import { openTarget } from './target.ts';
 
 const random = seededRandom(testSeed);
 const root = mkdtempSync(join(tmpdir(), 'tessera-files-'));
-const folder = `${root}/buckets`;
+const directory = `${root}/buckets`;
 const timeline = 'abc';
 const MINUTE = 60_000;
 const STEPS = 30;
@@ -24,11 +24,11 @@ afterEach(() => rmSync(root, { recursive: true, force: true }));
 it(`has the files of each kept time, and nothing else (seed ${testSeed})`, async () => {
   let nowMs = Date.parse('2026-01-01T00:00:00Z');
   const machine = { disk: nodeDisk, random, timers: systemTimers };
-  const place = { kind: 'folder', folder: `${root}/target`, passphrase: undefined } as const;
+  const place = { kind: 'folder', directory: `${root}/target`, passphrase: undefined } as const;
   const target = { ...(await openTarget(place, machine)), stagingDir: root };
   const clock = { nowMs: () => nowMs, elapsedMs: () => nowMs };
   const deps = { logger: { warn: () => {} }, onCopied: () => {} };
-  const open = () => new FileCopies({ ...machine, ...deps, clock, directory: folder });
+  const open = () => new FileCopies({ ...machine, ...deps, clock, directory });
   let copies = open();
   const files = new Map<string, string>();
   const states: { readonly atMs: number; readonly files: ReadonlyMap<string, string> }[] = [];
@@ -36,12 +36,12 @@ it(`has the files of each kept time, and nothing else (seed ${testSeed})`, async
     nowMs += MINUTE;
     for (let count = random.integer(4); count > 0; count--) {
       const path = `${['one', 'two'][random.integer(2)]}/a/${random.integer(5)}`;
-      if (files.delete(path)) await rm(`${folder}/${path}`);
+      if (files.delete(path)) await rm(`${directory}/${path}`);
       if (random.integer(3) === 0) continue;
       const text = `${step} ${random.integer(1e9)}`;
-      await mkdir(dirname(`${folder}/${path}`), { recursive: true });
-      await writeFile(`${folder}/${path}`, text);
-      await utimes(`${folder}/${path}`, nowMs / 1000, nowMs / 1000);
+      await mkdir(dirname(`${directory}/${path}`), { recursive: true });
+      await writeFile(`${directory}/${path}`, text);
+      await utimes(`${directory}/${path}`, nowMs / 1000, nowMs / 1000);
       files.set(path, text);
     }
     if (random.integer(5) === 0) copies = open();
@@ -63,5 +63,7 @@ it(`has the files of each kept time, and nothing else (seed ${testSeed})`, async
   const stored: string[] = [];
   for await (const key of target.objects.list('objects/')) stored.push(key);
   expect(stored).toEqual([...used].sort());
-  expect(await readFile(`${folder}/${[...files.keys()][0]}`, 'utf8')).toBe([...files.values()][0]);
+  expect(await readFile(`${directory}/${[...files.keys()][0]}`, 'utf8')).toBe(
+    [...files.values()][0],
+  );
 });

@@ -41,7 +41,7 @@ export async function openTarget(
   deps: TargetDeps,
 ): Promise<Target<ReplaceableObjects>> {
   if (place.kind === 'folder') {
-    const objects = await DirectoryObjects.open({ ...deps, folder: place.folder });
+    const objects = await DirectoryObjects.open({ ...deps, directory: place.directory });
     return { objects, stagingDir: objects.stagingDir, close: () => {} };
   }
   const objects = await openS3Objects({ ...deps, ...place });
@@ -51,7 +51,7 @@ export async function openTarget(
 /** Opens a target without changing it, so that it needs no permission to write. */
 export async function readTarget(place: BackupLocation, deps: TargetDeps): Promise<ReadOnlyTarget> {
   if (place.kind === 'folder') {
-    return { objects: directoryFiles(deps.disk, place.folder), close: () => {} };
+    return { objects: directoryFiles(deps.disk, place.directory), close: () => {} };
   }
   const store = await openS3Objects({ ...deps, ...place, isReadOnly: true });
   const objects: BackupFiles = {

@@ -81,6 +81,7 @@ export {
   TABLE_RESTORE_FORMAT,
   type TileRecord,
 } from './records.ts';
+export { memoryHorizon, retentionHorizon } from './retention.ts';
 export type { SavedView } from './saved-view.ts';
 export type {
   AttributeMapping,

@@ -248,9 +248,9 @@ const request: fc.Arbitrary<Ask> = fc.oneof(
       (state) => {
         const id = state.tables.sortedKeys[pick];
         if (id === undefined) return undefined;
-        const draft = new SchemaBuilder(state.tables.get(id)!.schema);
-        draft.take(wanted);
-        const { additions } = draft;
+        const staged = new SchemaBuilder(state.tables.get(id)!.schema);
+        staged.take(wanted);
+        const { additions } = staged;
         return additions && { v: 1, kind: 'schema-extended', table: id, additions };
       },
   ),

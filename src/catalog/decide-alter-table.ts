@@ -78,11 +78,15 @@ function checkedColumnName(
   if (error !== undefined) return validation(error);
   if (schema.column(to) !== undefined) {
     const advice =
-      kind === 'multi' ? `: UPDATE can copy the values of '${name}' into it before` : '';
+      kind === 'multi'
+        ? `: to merge them, copy '${name}' into it with UPDATE, then drop '${name}'`
+        : '';
     return validation(`Column '${to}' already exists${advice}`);
   }
   if (partitionKey.kind === 'dimension' && partitionKey.name === to) {
-    return validation(`'${to}' is the partition key, by which rows have been placed without it`);
+    return validation(
+      `'${to}' is the partition key, and existing rows were partitioned without it`,
+    );
   }
   return tooManyFormer(table) ?? { kind: 'rename-column', column: name, to };
 }
@@ -98,8 +102,8 @@ function checkedDrop(table: TableEntry, written: string): TableChange | ServiceE
   if (kind === 'multi') return tooManyFormer(table) ?? { kind: 'drop-column', column: name };
   return validation(
     kind === 'measure_value'
-      ? `Column '${name}' has measures of many names. DELETE can remove their rows instead`
-      : `DROP COLUMN can drop measures only, and '${name}' says which row it is`,
+      ? `Column '${name}' is shared by many measure names. DELETE can remove their rows instead`
+      : `DROP COLUMN can drop measures only, and '${name}' is part of the key of each row`,
   );
 }
 
@@ -122,6 +126,6 @@ function columnNamed({ schema }: TableEntry, name: string): SchemaColumn | Servi
   // Single-measure records have the name in the column measure_name.
   return validation(
     `${text}: '${name}' is a measure name, which rows have in the column measure_name. ` +
-      'Write them anew with another one, and delete these.',
+      'To rename it, write the rows again under the new name, and delete the old ones.',
   );
 }

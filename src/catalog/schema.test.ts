@@ -175,25 +175,25 @@ describe('SchemaBuilder', () => {
 
   test('takes what fits and refuses the rest, record by record', async () => {
     const { catalog, table } = await withTable();
-    const draft = new SchemaBuilder(table.schema);
-    expect(draft.take(record('cpu', 'double', ['host']))).toBeUndefined();
-    expect(draft.take(record('cpu', 'bigint', ['rack']))).toMatchObject({
+    const staged = new SchemaBuilder(table.schema);
+    expect(staged.take(record('cpu', 'double', ['host']))).toBeUndefined();
+    expect(staged.take(record('cpu', 'bigint', ['rack']))).toMatchObject({
       kind: 'measure-type-conflict',
     });
-    expect(draft.take(record('mem', 'bigint', ['az']))).toBeUndefined();
-    const outcome = await catalog.extendSchema(table.id, draft.additions!);
+    expect(staged.take(record('mem', 'bigint', ['az']))).toBeUndefined();
+    const outcome = await catalog.extendSchema(table.id, staged.additions!);
     expect(outcome).toMatchObject({ kind: 'extended' });
     const { schema } = catalog.tableById(table.id)!;
-    expect(schema.toJson()).toEqual(draft.schema.toJson());
+    expect(schema.toJson()).toEqual(staged.schema.toJson());
     expect(schema.dimensions).toEqual(['host', 'az']);
   });
 
   test('has no additions while everything is known', () => {
     const schema = TableSchema.empty.extended(additions([measure('cpu')]));
-    const draft = new SchemaBuilder(schema);
-    expect(draft.take(record('cpu', 'double', ['host']))).toBeUndefined();
-    expect(draft.additions).toBeUndefined();
-    expect(draft.schema).toBe(schema);
+    const staged = new SchemaBuilder(schema);
+    expect(staged.take(record('cpu', 'double', ['host']))).toBeUndefined();
+    expect(staged.additions).toBeUndefined();
+    expect(staged.schema).toBe(schema);
   });
 });
 

@@ -134,7 +134,7 @@ function settings(server: ServerAddress) {
   // Instance credentials are only valid for AWS, and looking them up elsewhere takes seconds.
   process.env['AWS_EC2_METADATA_DISABLED'] = 'true';
   const httpsAgent = agentFor(server);
-  const key = running ? (running.accessKey ?? NO_KEY) : keyInFolder(dataDir);
+  const key = running ? (running.accessKey ?? NO_KEY) : keyInDirectory(dataDir);
   return {
     region,
     // The SDK rejects a custom endpoint if FIPS or dual-stack endpoints are enabled.
@@ -154,7 +154,7 @@ function addressOf(url: string): string {
 }
 
 /** The access key of a server on this machine, unless the environment names another one. */
-function keyInFolder(dataDir: string): AccessKey | undefined {
+function keyInDirectory(dataDir: string): AccessKey | undefined {
   if (process.env['AWS_ACCESS_KEY_ID'] || process.env['AWS_PROFILE']) return undefined;
   const file = credentialsFileOf(dataDir);
   return existsSync(file) ? readCredentials(file).keys[0] : undefined;

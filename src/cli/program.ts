@@ -226,13 +226,13 @@ function addInspect(program: Command): void {
         'tessera inspect objects --verify',
       ),
     );
-  const folder = process.env[environmentName('data')] ?? './tessera-data';
+  const directory = process.env[environmentName('data')] ?? './tessera-data';
   const subcommand = (name: string, description: string, ...lines: readonly string[]) =>
     inspect
       .command(name)
       .description(description)
       .addHelpText('before', examples(`tessera inspect ${name}`, ...lines))
-      .argument('[folder]', 'data directory', folder)
+      .argument('[folder]', 'data directory', directory)
       .option('--json', 'print one JSON object per line');
 
   const logs = 'show segments and entries of the WAL and metadata log; fails on corruption';

@@ -56,7 +56,7 @@ export function announceServer(
       if (!isWithdrawn) replaceFile(file, text, OWNER_ONLY);
     } catch (err) {
       // The server works without the file; the disk may be full or, in a container, read-only.
-      logger.warn({ err }, 'commands on this machine have to be told the address of this server');
+      logger.warn({ err }, 'local commands cannot discover this server; pass --endpoint to them');
     }
   };
   announce();

@@ -93,7 +93,7 @@ async function startOne(config: Config, logger: Logger): Promise<Started & Ready
 
 /** Logs each component's memory budget, to help diagnose an OOM kill. */
 function logMemoryBudgets(config: Config, logger: Logger): void {
-  logger.info({ memory: memoryShares(config) }, 'memory is divided');
+  logger.info({ memory: memoryShares(config) }, 'memory budget');
   const warning = memoryWarning(config);
   if (warning !== undefined) logger.warn(warning);
 }

@@ -243,7 +243,7 @@ export class ShardController {
     const changing = change()
       .catch(async (error) => {
         if (error instanceof LogDiverged) onDiverged(shard);
-        logger.warn({ err: error, shard }, 'a shard did not change its owner; trying again');
+        logger.warn({ err: error, shard }, 'shard failover failed; retrying');
         await timers.sleep(error instanceof LogIncomplete ? LOST_RETRY_MS : SHARD_RETRY_MS);
       })
       .finally(() => this.#changing.delete(shard));

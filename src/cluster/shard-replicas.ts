@@ -78,7 +78,7 @@ export class ShardReplicas {
   reread(shard: ShardId): void {
     this.#options.logger.warn(
       { shard },
-      'rows are not those of the log; reading all of them again',
+      'a replica has diverged from the WAL; replaying it from the start',
     );
     const replica = this.#replicas.get(shard);
     if (replica === undefined) {
@@ -175,7 +175,7 @@ export class ShardReplicas {
       } catch (error) {
         if (error instanceof LogClosed) continue;
         if (error instanceof LogDiverged) this.reread(shard);
-        else logger.warn({ err: error, shard }, 'a shard is not followed; trying again');
+        else logger.warn({ err: error, shard }, 'replication of a shard failed; retrying');
       }
       if (!signal.aborted) await timers.sleep(SHARD_RETRY_MS);
     }

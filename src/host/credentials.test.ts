@@ -10,26 +10,26 @@ import {
   readCredentials,
 } from './credentials.ts';
 
-let folder: string;
+let directory: string;
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), 'tessera-credentials-'));
+  directory = mkdtempSync(join(tmpdir(), 'tessera-credentials-'));
 });
-afterEach(() => rmSync(folder, { recursive: true, force: true }));
+afterEach(() => rmSync(directory, { recursive: true, force: true }));
 
 describe('openCredentials', () => {
   it('makes one key, readable by its owner only, and gives it again', () => {
-    const made = openCredentials(folder);
+    const made = openCredentials(directory);
     expect(made.keys).toHaveLength(1);
     const file = made.file ?? '';
     chmodSync(file, 0o644);
-    expect(openCredentials(folder).keys).toEqual(made.keys);
+    expect(openCredentials(directory).keys).toEqual(made.keys);
     expect(statSync(file).mode & 0o777).toBe(0o600);
   });
 
   it('reads a file that begins with a byte-order mark', () => {
-    const { keys } = openCredentials(folder);
-    writeFileSync(credentialsFileOf(folder), `\uFEFF${JSON.stringify({ keys })}`);
-    expect(openCredentials(folder).keys).toEqual(keys);
+    const { keys } = openCredentials(directory);
+    writeFileSync(credentialsFileOf(directory), `\uFEFF${JSON.stringify({ keys })}`);
+    expect(openCredentials(directory).keys).toEqual(keys);
   });
 
   it.each([
@@ -51,16 +51,16 @@ describe('openCredentials', () => {
       '{"keys":[{"accessKeyId":"A","secretAccessKey":"B","accountId":123456789012}]}',
     ],
   ])('refuses a file that is %s, and says what it must hold', (_, text) => {
-    writeFileSync(join(folder, 'credentials.json'), text);
-    expect(() => openCredentials(folder)).toThrow(InvalidCredentials);
-    expect(() => openCredentials(folder)).toThrow(/credentials\.json must hold .*fix it/);
+    writeFileSync(join(directory, 'credentials.json'), text);
+    expect(() => openCredentials(directory)).toThrow(InvalidCredentials);
+    expect(() => openCredentials(directory)).toThrow(/credentials\.json must hold .*fix it/);
   });
 });
 
 describe('keysForAccounts', () => {
   it('makes a key for each account that has none, and keeps those that are there', () => {
-    const file = credentialsFileOf(folder);
-    const [own] = openCredentials(folder).keys;
+    const file = credentialsFileOf(directory);
+    const [own] = openCredentials(directory).keys;
     const [first, ofOne] = keysForAccounts(file, ['000000000001']);
     expect(first).toEqual(own);
     const keys = keysForAccounts(file, ['000000000001', '000000000002']);
@@ -76,7 +76,7 @@ describe('keysForAccounts', () => {
 
 describe('readCredentials', () => {
   it('makes no file of its own', () => {
-    const file = credentialsFileOf(folder);
+    const file = credentialsFileOf(directory);
     expect(() => readCredentials(file)).toThrow(`there is no file of access keys at ${file}`);
   });
 

@@ -25,35 +25,38 @@ afterEach(async () => {
 
 describe('folder lock between processes', () => {
   it('is refused to this process while another one holds it, and free once that is killed', async () => {
-    const folder = await mkdtemp(`${tmpdir()}/tessera-lock-`);
-    cleanups.push(() => rm(folder, { recursive: true }));
+    const directory = await mkdtemp(`${tmpdir()}/tessera-lock-`);
+    cleanups.push(() => rm(directory, { recursive: true }));
     const holder = spawn(process.execPath, ['-e', 'setInterval(() => {}, 1000)']);
     cleanups.push(() => void holder.kill('SIGKILL'));
     await once(holder, 'spawn');
     const identity = systemProcesses.identify(holder.pid!);
     await lockDirectory({
-      ...realOptions(folder),
+      ...realOptions(directory),
       processes: { self: () => identity, verdict: systemProcesses.verdict },
       timers: { ...systemTimers, every: () => () => {} },
     });
 
-    await expect(lockDirectory(realOptions(folder))).rejects.toThrow(
+    await expect(lockDirectory(realOptions(directory))).rejects.toThrow(
       `in use by process ${holder.pid}`,
     );
-    expect(await directoryHolder(realOptions(folder))).toEqual({ pid: holder.pid, certain: true });
+    expect(await directoryHolder(realOptions(directory))).toEqual({
+      pid: holder.pid,
+      certain: true,
+    });
     holder.kill('SIGKILL');
     await once(holder, 'exit');
-    expect(await directoryHolder(realOptions(folder))).toBeUndefined();
-    const lock = await lockDirectory(realOptions(folder));
+    expect(await directoryHolder(realOptions(directory))).toBeUndefined();
+    const lock = await lockDirectory(realOptions(directory));
     expect(lock.stillHeld()).toBe(true);
-    expect(await readdir(folder)).toEqual([lock.name]);
+    expect(await readdir(directory)).toEqual([lock.name]);
     await lock.release();
-    expect(await readdir(folder)).toEqual([]);
+    expect(await readdir(directory)).toEqual([]);
   });
 
   it.runIf(process.platform === 'linux')('is not held by a zombie', async () => {
-    const folder = await mkdtemp(`${tmpdir()}/tessera-lock-`);
-    cleanups.push(() => rm(folder, { recursive: true }));
+    const directory = await mkdtemp(`${tmpdir()}/tessera-lock-`);
+    cleanups.push(() => rm(directory, { recursive: true }));
     // The parent becomes a program that never waits for its child, which therefore becomes a
     // zombie.
     const parent = spawn('sh', ['-c', 'sleep 60 & echo $!; exec sleep 60']);
@@ -62,23 +65,23 @@ describe('folder lock between processes', () => {
     const pid = Number(line.toString());
     const identity = systemProcesses.identify(pid);
     await lockDirectory({
-      ...realOptions(folder),
+      ...realOptions(directory),
       processes: { self: () => identity, verdict: systemProcesses.verdict },
       timers: { ...systemTimers, every: () => () => {} },
     });
-    await expect(lockDirectory(realOptions(folder))).rejects.toThrow(`in use by process ${pid}`);
+    await expect(lockDirectory(realOptions(directory))).rejects.toThrow(`in use by process ${pid}`);
     process.kill(pid, 'SIGKILL');
-    await (await lockDirectory(realOptions(folder))).release();
+    await (await lockDirectory(realOptions(directory))).release();
     expect(() => process.kill(pid, 0)).not.toThrow();
   });
 
   it('is refused to a second holder in one process', async () => {
-    const folder = await mkdtemp(`${tmpdir()}/tessera-lock-`);
-    cleanups.push(() => rm(folder, { recursive: true }));
-    const lock = await lockDirectory(realOptions(folder));
-    await expect(lockDirectory(realOptions(folder))).rejects.toBeInstanceOf(DirectoryLocked);
+    const directory = await mkdtemp(`${tmpdir()}/tessera-lock-`);
+    cleanups.push(() => rm(directory, { recursive: true }));
+    const lock = await lockDirectory(realOptions(directory));
+    await expect(lockDirectory(realOptions(directory))).rejects.toBeInstanceOf(DirectoryLocked);
     await lock.release();
-    await (await lockDirectory(realOptions(folder))).release();
+    await (await lockDirectory(realOptions(directory))).release();
   });
 });
 
@@ -157,14 +160,14 @@ describe('folder lock', () => {
     await disk.makeDirectory('/copy');
     await copyWhole(disk, `/data/${lock.name}`, `/copy/${lock.name}`);
 
-    const copy = { ...world.options(2, 2), folder: '/copy' };
+    const copy = { ...world.options(2, 2), directory: '/copy' };
     expect(await directoryHolder(copy)).toBeUndefined();
     const copyLock = await lockDirectory(copy);
     expect(copyLock.stillHeld()).toBe(true);
     await world.advance(20_000);
     expect([lock.stillHeld(), copyLock.stillHeld()]).toEqual([true, true]);
-    for (const folder of ['/data', '/copy']) {
-      const second = lockDirectory({ ...world.options(3, 3), folder });
+    for (const directory of ['/data', '/copy']) {
+      const second = lockDirectory({ ...world.options(3, 3), directory });
       await expect(second).rejects.toBeInstanceOf(DirectoryLocked);
     }
   });
@@ -197,12 +200,12 @@ describe('folder lock', () => {
   });
 });
 
-function realOptions(folder: string): DirectoryLockOptions {
+function realOptions(directory: string): DirectoryLockOptions {
   const onLost = (cause: Error) => {
     throw cause;
   };
   return {
-    folder,
+    directory,
     disk: nodeDisk,
     processes: systemProcesses,
     clock: systemClock,
@@ -252,7 +255,7 @@ function newWorld() {
     options(pid: number, seed: number): DirectoryLockOptions {
       return {
         disk,
-        folder: '/data',
+        directory: '/data',
         random: seededRandom(seed),
         clock: { nowMs: () => nowMs, elapsedMs: () => nowMs },
         processes: {

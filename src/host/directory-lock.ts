@@ -68,7 +68,7 @@ export class DirectoryLocked extends Error {
 
 export interface DirectoryLockOptions {
   readonly disk: Disk;
-  readonly folder: string;
+  readonly directory: string;
   readonly processes: Pick<ProcessTable, 'self' | 'verdict'>;
   readonly clock: Clock;
   readonly timers: Timers;
@@ -85,7 +85,7 @@ interface LockFile extends ProcessIdentity {
 }
 
 export async function lockDirectory(options: DirectoryLockOptions): Promise<DirectoryLock> {
-  const { timers, random, clock, folder, logger } = options;
+  const { timers, random, clock, directory, logger } = options;
   const endingUntilMs = clock.elapsedMs() + LOCK_ENDING_MS_MAX;
   let isWaiting = false;
   for (let attempt = 1; ; ) {
@@ -95,14 +95,14 @@ export async function lockDirectory(options: DirectoryLockOptions): Promise<Dire
     await lock.release();
     const { pid, space } = other;
     if (other.isEnding && clock.elapsedMs() < endingUntilMs) {
-      if (!isWaiting) logger?.info({ folder, pid }, 'waiting for a killed process to exit');
+      if (!isWaiting) logger?.info({ directory, pid }, 'waiting for a killed process to exit');
       isWaiting = true;
       await timers.sleep(LOCK_POLL_MS);
       continue;
     }
     if (attempt++ === TRIES_MAX) {
       throw new DirectoryLocked(
-        `the data folder ${folder} is in use by process ${pid} (${space}); ` +
+        `the data folder ${directory} is in use by process ${pid} (${space}); ` +
           'stop that process, or use another folder',
       );
     }
@@ -139,15 +139,15 @@ export class DirectoryLock implements WriterLease {
 
   /** The file is written under another name first, so that no other process reads half of it. */
   static async place(options: DirectoryLockOptions): Promise<DirectoryLock> {
-    const { disk, folder, processes, random } = options;
+    const { disk, directory, processes, random } = options;
     const token = randomHex(random, 8);
-    const directoryId = await disk.directoryId(folder);
-    const stagingPath = `${folder}/new-${LOCK_PREFIX}${token}`;
+    const directoryId = await disk.directoryId(directory);
+    const stagingPath = `${directory}/new-${LOCK_PREFIX}${token}`;
     const file = await disk.open(stagingPath, 'journal');
     const name = `${LOCK_PREFIX}${token}`;
     const lock = new DirectoryLock(options, { name, file, directoryId });
     await file.write([lockBytes({ ...processes.self(), beat: 0, directoryId })], 0);
-    await disk.rename(stagingPath, `${folder}/${name}`);
+    await disk.rename(stagingPath, `${directory}/${name}`);
     lock.#stopBeating = options.timers.every(HEARTBEAT_PERIOD_MS, () => lock.#advance());
     return lock;
   }
@@ -191,7 +191,7 @@ export class DirectoryLock implements WriterLease {
 
   async #beatOnce(): Promise<void> {
     if (this.#lost) return;
-    const { folder, processes, clock } = this.#options;
+    const { directory, processes, clock } = this.#options;
     const trustedUntil = readClocks(clock, LEASE_MS);
     this.#beat += 1;
     const directoryId = this.#directoryId;
@@ -199,7 +199,7 @@ export class DirectoryLock implements WriterLease {
     const failure = await this.#file.write([bytes], 0).catch((error: unknown) => ({ error }));
     // An open file outlives its name, so only a listing shows whether another process removed it.
     if (!(await this.#isNamed()) && !(await this.#takeBack()) && !(await this.#isNamed())) {
-      throw new DirectoryLocked(`another process took over ${folder}`);
+      throw new DirectoryLocked(`another process took over ${directory}`);
     }
     if (failure !== undefined) throw failure.error;
     this.#beatsFailed = 0;
@@ -207,7 +207,7 @@ export class DirectoryLock implements WriterLease {
   }
 
   async #isNamed(): Promise<boolean> {
-    const entries = await this.#options.disk.list(this.#options.folder);
+    const entries = await this.#options.disk.list(this.#options.directory);
     return entries.some(({ name }) => name === this.name);
   }
 
@@ -235,7 +235,7 @@ export class DirectoryLock implements WriterLease {
   }
 
   #path(): string {
-    return `${this.#options.folder}/${this.name}`;
+    return `${this.#options.directory}/${this.name}`;
   }
 }
 
@@ -253,13 +253,13 @@ function readClocks(clock: Clock, afterMs: number): ClockReading {
  * `certain` is false for a lock from another machine or container, which may be stale.
  */
 export async function directoryHolder(
-  options: Pick<DirectoryLockOptions, 'disk' | 'folder' | 'processes'>,
+  options: Pick<DirectoryLockOptions, 'disk' | 'directory' | 'processes'>,
 ): Promise<{ readonly pid: number; readonly certain: boolean } | undefined> {
-  const { disk, folder, processes } = options;
-  const directoryId = await disk.directoryId(folder);
-  for (const { name } of await disk.list(folder)) {
+  const { disk, directory, processes } = options;
+  const directoryId = await disk.directoryId(directory);
+  for (const { name } of await disk.list(directory)) {
     if (!name.startsWith(LOCK_PREFIX)) continue;
-    const holder = await readLock(disk, `${folder}/${name}`);
+    const holder = await readLock(disk, `${directory}/${name}`);
     if (holder === undefined || isCopied(holder, directoryId)) continue;
     const verdict = processes.verdict(holder);
     if (verdict === 'dead') continue;
@@ -285,12 +285,12 @@ async function findLiveHolder(
   options: DirectoryLockOptions,
   ownName: string,
 ): Promise<LiveHolder | undefined> {
-  const { disk, folder } = options;
-  const directoryId = await disk.directoryId(folder);
+  const { disk, directory } = options;
+  const directoryId = await disk.directoryId(directory);
   for (let pass = 0; pass < 2; pass++) {
-    for (const { name } of await disk.list(folder)) {
+    for (const { name } of await disk.list(directory)) {
       if (!name.startsWith(LOCK_PREFIX) || name === ownName) continue;
-      const path = `${folder}/${name}`;
+      const path = `${directory}/${name}`;
       const other = await readLock(disk, path);
       if (other === undefined) continue;
       const liveness = options.processes.verdict(other);
@@ -315,9 +315,9 @@ async function breakStaleLock(
   path: string,
   other: LockFile,
 ): Promise<boolean> {
-  const { disk, timers, folder, logger } = options;
+  const { disk, timers, directory, logger } = options;
   const seconds = HEARTBEAT_TIMEOUT_MS / 1000;
-  logger?.info({ folder, pid: other.pid, seconds }, 'checking whether another process is alive');
+  logger?.info({ directory, pid: other.pid, seconds }, 'checking whether another process is alive');
   for (let silentMs = 0; silentMs < HEARTBEAT_TIMEOUT_MS; silentMs += LOCK_POLL_MS) {
     await timers.sleep(LOCK_POLL_MS);
     const now = await readLock(disk, path);

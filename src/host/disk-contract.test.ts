@@ -19,23 +19,23 @@ afterEach(async () => {
   for (const cleanup of cleanups.splice(0)) await cleanup();
 });
 
-const implementations: Record<string, () => Promise<{ disk: Disk; folder: string }>> = {
+const implementations: Record<string, () => Promise<{ disk: Disk; directory: string }>> = {
   'on node:fs': async () => {
-    const folder = await mkdtemp(`${tmpdir()}/tessera-disk-`);
-    cleanups.push(() => rm(folder, { recursive: true }));
-    return { disk: nodeDisk, folder };
+    const directory = await mkdtemp(`${tmpdir()}/tessera-disk-`);
+    cleanups.push(() => rm(directory, { recursive: true }));
+    return { disk: nodeDisk, directory };
   },
   simulated: async () => {
     const disk = new FaultyDisk();
     await disk.makeDirectory('/disk');
-    return { disk, folder: '/disk' };
+    return { disk, directory: '/disk' };
   },
 };
 
 describe.each(Object.entries(implementations))('disk %s', (_name, create) => {
   it('writes many buffers at a position and reads them back', async () => {
-    const { disk, folder } = await create();
-    const file = await disk.open(`${folder}/f`, 'create');
+    const { disk, directory } = await create();
+    const file = await disk.open(`${directory}/f`, 'create');
     const buffers = Array.from({ length: 3000 }, (_, i) => Uint8Array.of(i, i >> 8));
     await file.write(buffers, 3);
     expect(await file.size()).toBe(6003);
@@ -49,33 +49,38 @@ describe.each(Object.entries(implementations))('disk %s', (_name, create) => {
   });
 
   it('opens as asked: must exist, must not exist', async () => {
-    const { disk, folder } = await create();
-    await expect(disk.open(`${folder}/f`, 'read')).rejects.toMatchObject({ code: 'ENOENT' });
-    await expect(disk.open(`${folder}/f`, 'update')).rejects.toMatchObject({ code: 'ENOENT' });
-    await expect(disk.open(`${folder}/no/f`, 'create')).rejects.toMatchObject({ code: 'ENOENT' });
-    await writeWhole(disk, `${folder}/f`, Uint8Array.of(1));
+    const { disk, directory } = await create();
+    await expect(disk.open(`${directory}/f`, 'read')).rejects.toMatchObject({ code: 'ENOENT' });
+    await expect(disk.open(`${directory}/f`, 'update')).rejects.toMatchObject({ code: 'ENOENT' });
+    await expect(disk.open(`${directory}/no/f`, 'create')).rejects.toMatchObject({
+      code: 'ENOENT',
+    });
+    await writeWhole(disk, `${directory}/f`, Uint8Array.of(1));
     for (const mode of ['create', 'journal'] as const) {
-      await expect(disk.open(`${folder}/f`, mode)).rejects.toMatchObject({ code: 'EEXIST' });
+      await expect(disk.open(`${directory}/f`, mode)).rejects.toMatchObject({ code: 'EEXIST' });
     }
   });
 
   it('renames over, links once, removes and lists', async () => {
-    const { disk, folder } = await create();
-    for (const name of ['b', 'a']) await writeWhole(disk, `${folder}/${name}`, Buffer.from(name));
-    await disk.rename(`${folder}/b`, `${folder}/a`);
-    expect(Buffer.from(await readWhole(disk, `${folder}/a`)).toString()).toBe('b');
-    await disk.link(`${folder}/a`, `${folder}/z`);
-    await expect(disk.link(`${folder}/a`, `${folder}/z`)).rejects.toMatchObject({ code: 'EEXIST' });
-    await makeDurableDirectory(disk, `${folder}/m/n`, folder);
-    expect(await disk.list(folder)).toEqual([
+    const { disk, directory } = await create();
+    for (const name of ['b', 'a'])
+      await writeWhole(disk, `${directory}/${name}`, Buffer.from(name));
+    await disk.rename(`${directory}/b`, `${directory}/a`);
+    expect(Buffer.from(await readWhole(disk, `${directory}/a`)).toString()).toBe('b');
+    await disk.link(`${directory}/a`, `${directory}/z`);
+    await expect(disk.link(`${directory}/a`, `${directory}/z`)).rejects.toMatchObject({
+      code: 'EEXIST',
+    });
+    await makeDurableDirectory(disk, `${directory}/m/n`, directory);
+    expect(await disk.list(directory)).toEqual([
       { name: 'a', kind: 'file' },
       { name: 'm', kind: 'folder' },
       { name: 'z', kind: 'file' },
     ]);
-    await disk.remove(`${folder}/a`);
-    await expect(disk.remove(`${folder}/a`)).rejects.toMatchObject({ code: 'ENOENT' });
-    await expect(disk.list(`${folder}/none`)).rejects.toMatchObject({ code: 'ENOENT' });
-    expect(parentDirectory(`${folder}/a`)).toBe(folder);
+    await disk.remove(`${directory}/a`);
+    await expect(disk.remove(`${directory}/a`)).rejects.toMatchObject({ code: 'ENOENT' });
+    await expect(disk.list(`${directory}/none`)).rejects.toMatchObject({ code: 'ENOENT' });
+    expect(parentDirectory(`${directory}/a`)).toBe(directory);
   });
 });
 

@@ -6,17 +6,17 @@ import { followFiles } from './followed-file.ts';
 import { nodeDisk } from './node-disk.ts';
 import type { Timers } from './timers.ts';
 
-let folder: string;
+let directory: string;
 let path: string;
 let other: string;
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), 'tessera-followed-'));
-  path = join(folder, 'file');
-  other = join(folder, 'other');
+  directory = mkdtempSync(join(tmpdir(), 'tessera-followed-'));
+  path = join(directory, 'file');
+  other = join(directory, 'other');
   writeFileSync(path, 'first');
   writeFileSync(other, '-');
 });
-afterEach(() => rmSync(folder, { recursive: true, force: true }));
+afterEach(() => rmSync(directory, { recursive: true, force: true }));
 
 /** The replacement is atomic, because the file may be read at any time. */
 function replace(text: string): void {
@@ -26,8 +26,8 @@ function replace(text: string): void {
 
 /** Has the folder's files come from another folder, as Kubernetes does it. */
 function swap(text: string): void {
-  writeFileSync(join(folder, text), text);
-  symlinkSync(join(folder, text), `${path}.new`);
+  writeFileSync(join(directory, text), text);
+  symlinkSync(join(directory, text), `${path}.new`);
   renameSync(`${path}.new`, path);
 }
 

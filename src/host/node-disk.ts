@@ -38,23 +38,23 @@ export const nodeDisk: Disk = {
   async makeDirectory(path) {
     await fs.promises.mkdir(path, { recursive: true, mode: 0o700 });
   },
-  async list(folder) {
-    const entries = await fs.promises.readdir(folder, { withFileTypes: true });
+  async list(directory) {
+    const entries = await fs.promises.readdir(directory, { withFileTypes: true });
     const found = entries.map(
       (entry): DiskEntry => ({ name: entry.name, kind: entry.isDirectory() ? 'folder' : 'file' }),
     );
     return found.sort((a, b) => (a.name < b.name ? -1 : 1));
   },
-  async syncDirectory(folder) {
-    const fd = await openFile(folder, 'r');
+  async syncDirectory(directory) {
+    const fd = await openFile(directory, 'r');
     try {
       await syncFile(fd);
     } finally {
       await closeFile(fd);
     }
   },
-  async directoryId(folder) {
-    const { dev, ino } = await fs.promises.stat(folder, { bigint: true });
+  async directoryId(directory) {
+    const { dev, ino } = await fs.promises.stat(directory, { bigint: true });
     return `${dev}:${ino}`;
   },
 };

@@ -56,7 +56,7 @@ test.each([
   ],
 ])(
   'in %s messages suggest a command that works there',
-  (_, programDir, called, folder, command) => {
-    expect(commandFor({ programDir, called, workingDir: folder })).toBe(command);
+  (_, programDir, called, directory, command) => {
+    expect(commandFor({ programDir, called, workingDir: directory })).toBe(command);
   },
 );

@@ -117,8 +117,7 @@ export class Connections {
       break;
     }
     metrics.connectionsClosed.inc();
-    if (!this.#isFull)
-      logger.warn({ connectionsMax }, 'too many connections: idle ones are closed');
+    if (!this.#isFull) logger.warn({ connectionsMax }, 'too many connections; closing idle ones');
     this.#isFull = true;
   }
 }

@@ -33,22 +33,22 @@ export function admitRecords(
   table: TableEntry,
   { window, dimensionsMax }: { readonly window: TimeWindow; readonly dimensionsMax: number },
 ): SchemaAdditions | undefined {
-  const draft = new SchemaBuilder(table.schema, dimensionsMax);
-  const deps = { table, window, draft };
+  const builder = new SchemaBuilder(table.schema, dimensionsMax);
+  const deps = { table, window, builder };
   for (let row = 0; row < rows.count; row++) {
     rows.rejection[row] = checkRecord(rows, row, deps);
   }
-  return draft.additions;
+  return builder.additions;
 }
 
 interface AdmissionContext {
   readonly table: TableEntry;
   readonly window: TimeWindow;
-  readonly draft: SchemaBuilder;
+  readonly builder: SchemaBuilder;
 }
 
 function checkRecord(rows: MergedRows, row: number, deps: AdmissionContext): Rejection | undefined {
-  const { table, window, draft } = deps;
+  const { table, window, builder } = deps;
   const dimensions = rows.dimensions[row]!;
   if (dimensions.bytes > SERIES_BYTES_MAX) return SERIES_TOO_LARGE;
   const tooLarge = rows.measures[row] && totalSizeRejection(rows.valueBytes[row]!);
@@ -67,7 +67,7 @@ function checkRecord(rows: MergedRows, row: number, deps: AdmissionContext): Rej
   if (!isKnown(rows, row, table)) {
     // A record that is rejected for its time must not change the schema.
     const taker =
-      placement === 'outside' ? new SchemaBuilder(draft.schema, draft.dimensionsMax) : draft;
+      placement === 'outside' ? new SchemaBuilder(builder.schema, builder.dimensionsMax) : builder;
     const error = taker.take(shapeOf(rows, row));
     if (error !== undefined) return schemaRejection(error);
   }

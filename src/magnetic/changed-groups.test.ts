@@ -24,7 +24,7 @@ let object: { readonly path: string; readonly rows: number };
 
 beforeAll(async () => {
   bench = await openWorkbench();
-  const path = `${bench.folder}/object.parquet`;
+  const path = `${bench.directory}/object.parquet`;
   const relation = `SELECT NULL::VARCHAR AS d0, 'h' || (1000 + i // 500) AS d1,
     'cpu' AS measure_name, 1700000000000000000 + i AS "time", 1::BIGINT AS ts_version,
     NULL::DOUBLE AS c0, CASE WHEN i % 7 > 0 THEN i / 3 END AS c4, i AS c5,
@@ -37,23 +37,23 @@ afterAll(() => bench.close());
 let files = 0;
 
 /** DuckDB remembers the footers of files by their names, which are therefore used once. */
-const newFile = () => `${bench.folder}/file-${files++}.parquet`;
+const newFile = () => `${bench.directory}/file-${files++}.parquet`;
 
 /** Compares all rows in their order, and what a filter finds. */
 async function expectSame(condition: string, wanted: NamedRows['wanted'], left: number) {
   const { engine } = bench;
-  const [positions, draft] = [newFile(), newFile()];
+  const [positions, staged] = [newFile(), newFile()];
   const changed = wanted === 'all' ? [4, 6] : [];
   const values = wanted === 'all' ? ", 0.25::DOUBLE, 'new'" : '';
   const select = `SELECT i${values} FROM range(${ROWS}) AS t(i) WHERE ${condition}`;
   await readRows(engine, positionsStatement(select, { path: positions, changed }));
   const named = { path: positions, wanted, changed };
-  const change = { path: object.path, layout: LAYOUT, named, sortFirst: SORT, draft };
+  const change = { path: object.path, layout: LAYOUT, named, sortFirst: SORT, staged };
   const written = await writeChangedGroups(engine, nodeDisk, change);
   expect(written?.rows).toBe(left);
   const columns = LAYOUT.map(({ holds }) => holds);
   const whole = objectsRelation({ objects: [object], columns, named });
-  const read = { objects: [{ path: draft, rows: left }], columns, hasPositions: true } as const;
+  const read = { objects: [{ path: staged, rows: left }], columns, hasPositions: true } as const;
   const names = LAYOUT.map(({ name }) => name).join(', ');
   const hashOf = (relation = '') =>
     readRows(
@@ -69,7 +69,7 @@ async function expectSame(condition: string, wanted: NamedRows['wanted'], left: 
   const some = (relation = '') =>
     readRows(engine, `SELECT count(*) FROM (${relation}) WHERE c6 = 'state 17' AND d1 = 'h1009'`);
   expect(await some(own)).toEqual(await some(whole));
-  const file = await ObjectColumns.open(nodeDisk, draft);
+  const file = await ObjectColumns.open(nodeDisk, staged);
   expect(file.groups.at(-1)?.until).toBe(left);
   for (const group of file.groups) for (const held of columns) await file.read(group, held);
   await file.close();
@@ -88,10 +88,10 @@ test('rows get new values', async () => {
 });
 
 test('an object that changes all over is left to others', async () => {
-  const [positions, draft] = [newFile(), newFile()];
+  const [positions, staged] = [newFile(), newFile()];
   const select = `SELECT i FROM range(${ROWS}) AS t(i) WHERE i % 100 = 0`;
   await readRows(bench.engine, positionsStatement(select, { path: positions }));
   const named = { path: positions, wanted: 'others' } as const;
-  const change = { path: object.path, layout: LAYOUT, named, sortFirst: SORT, draft };
+  const change = { path: object.path, layout: LAYOUT, named, sortFirst: SORT, staged };
   expect(await writeChangedGroups(bench.engine, nodeDisk, change)).toBeUndefined();
 });

@@ -27,7 +27,7 @@ export interface ChangedObject {
   readonly named: NamedRows;
   readonly sortFirst: SortKey | undefined;
   /** Path of the new file. It is also the prefix of the temporary files. */
-  readonly draft: string;
+  readonly staged: string;
 }
 
 export interface ChangedFile {
@@ -50,7 +50,7 @@ export async function writeChangedGroups(
   disk: Disk,
   change: ChangedObject,
 ): Promise<ChangedFile | undefined> {
-  const { path, named, draft } = change;
+  const { path, named, staged } = change;
   const footer = await footerOf(disk, path);
   const layout = storedLayout(footer, change);
   const { row_groups: groups } = footer;
@@ -65,7 +65,7 @@ export async function writeChangedGroups(
       const rows = Number(group.num_rows);
       if (hits[at] === 0) pieces.push({ path, group });
       else if (named.wanted === 'all' || assertDefined(hits[at], 'hits') < rows) {
-        const tempFile = `${draft}.${at}`;
+        const tempFile = `${staged}.${at}`;
         tempFiles.push(tempFile);
         const file = { path, footer, group, rows, from };
         const written = await writeGroup(engine, disk, { ...change, layout }, file, tempFile);
@@ -74,7 +74,7 @@ export async function writeChangedGroups(
       }
       from += rows;
     }
-    await join(disk, draft, footer, pieces);
+    await join(disk, staged, footer, pieces);
   } finally {
     for (const tempFile of tempFiles) await removeIfThere(disk, tempFile);
   }

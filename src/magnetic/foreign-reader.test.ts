@@ -73,7 +73,7 @@ it('is read by another implementation: every type, NULLs, nanoseconds, any text'
 
 it('is read by another implementation: row groups, encodings of many values, a summary', async () => {
   const rows = 150_000;
-  const path = `${bench.folder}/many.parquet`;
+  const path = `${bench.directory}/many.parquet`;
   const relation = `SELECT NULL::VARCHAR AS d0, 'host-' || (i % 10) AS d1, 'cpu' AS measure_name,
       ${T0} + i AS "time", 1::BIGINT AS ts_version, NULL::DOUBLE AS c0, sqrt(i) AS c4,
       i * i AS c5, 'text ' || i AS c6, i % 3 = 0 AS c7, i * 1000 AS c8

@@ -25,13 +25,13 @@ afterEach(async () => {
 class World {
   readonly clock = new ManualClock(Date.parse('2026-12-20T10:00:00Z'));
   readonly live = new Set<string>();
-  readonly folder: string;
+  readonly directory: string;
   readonly objects: Objects;
   #beats: (() => void)[] = [];
   #stores = 0;
 
-  constructor(folder: string, objects: Objects) {
-    this.folder = folder;
+  constructor(directory: string, objects: Objects) {
+    this.directory = directory;
     this.objects = objects;
   }
 
@@ -39,15 +39,15 @@ class World {
     guards: Omit<ObjectReferences, 'live'> = {},
   ): Promise<FoundObjects & { readonly store: MagneticStore }> {
     this.#stores += 1;
-    const folder = `${this.folder}/magnetic-${this.#stores}`;
-    await mkdir(folder);
+    const directory = `${this.directory}/magnetic-${this.#stores}`;
+    await mkdir(directory);
     const every = (_: number, callback: () => void) => {
       this.#beats.push(callback);
       return () => {};
     };
     const store = await MagneticStore.open({
       objects: this.objects,
-      folder,
+      directory,
       fileBytesMax: 2 ** 30,
       disk: nodeDisk,
       random: systemRandom,
@@ -80,25 +80,29 @@ class World {
   }
 
   async put(store: MagneticStore): Promise<StoredFile> {
-    const draft = store.newStagingPath();
-    await writeFile(draft, 'rows');
-    const stored = await store.put(5 as TableId, draft);
+    const staged = store.newStagingPath();
+    await writeFile(staged, 'rows');
+    const stored = await store.put(5 as TableId, staged);
     this.live.add(stored.key);
     return stored;
   }
 }
 
-const kinds: Record<string, (folder: string) => Promise<Objects>> = {
-  'a folder': (folder) =>
-    DirectoryObjects.open({ folder: `${folder}/objects`, disk: nodeDisk, random: systemRandom }),
+const kinds: Record<string, (directory: string) => Promise<Objects>> = {
+  'a folder': (directory) =>
+    DirectoryObjects.open({
+      directory: `${directory}/objects`,
+      disk: nodeDisk,
+      random: systemRandom,
+    }),
   'a bucket': async () => new InMemoryObjects(nodeDisk),
 };
 
 describe.each(Object.entries(kinds))('objects of %s that no tile has', (_, create) => {
   async function newWorld(): Promise<World> {
-    const folder = await mkdtemp(`${tmpdir()}/tessera-aside-`);
-    cleanups.push(() => rm(folder, { recursive: true }));
-    return new World(folder, await create(folder));
+    const directory = await mkdtemp(`${tmpdir()}/tessera-aside-`);
+    cleanups.push(() => rm(directory, { recursive: true }));
+    return new World(directory, await create(directory));
   }
 
   it('stay for a day when their rows are elsewhere, and for a week when they are not', async () => {

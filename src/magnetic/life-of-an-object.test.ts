@@ -25,19 +25,23 @@ afterEach(async () => {
   for (const cleanup of cleanups.splice(0).reverse()) await cleanup();
 });
 
-const implementations: Record<string, (folder: string) => Promise<Objects>> = {
-  'a folder': (folder) =>
-    DirectoryObjects.open({ folder: `${folder}/objects`, disk: nodeDisk, random: systemRandom }),
+const implementations: Record<string, (directory: string) => Promise<Objects>> = {
+  'a folder': (directory) =>
+    DirectoryObjects.open({
+      directory: `${directory}/objects`,
+      disk: nodeDisk,
+      random: systemRandom,
+    }),
   memory: async () => new InMemoryObjects(nodeDisk),
 };
 
-async function open(create: (folder: string) => Promise<Objects>) {
-  const folder = await mkdtemp(`${tmpdir()}/tessera-magnetic-`);
-  cleanups.push(() => rm(folder, { recursive: true }));
-  await mkdir(`${folder}/magnetic`);
+async function open(create: (directory: string) => Promise<Objects>) {
+  const directory = await mkdtemp(`${tmpdir()}/tessera-magnetic-`);
+  cleanups.push(() => rm(directory, { recursive: true }));
+  await mkdir(`${directory}/magnetic`);
   const store = await MagneticStore.open({
-    objects: await create(folder),
-    folder: `${folder}/magnetic`,
+    objects: await create(directory),
+    directory: `${directory}/magnetic`,
     fileBytesMax: 2 ** 30,
     disk: nodeDisk,
     random: systemRandom,
@@ -47,7 +51,7 @@ async function open(create: (folder: string) => Promise<Objects>) {
   const engine = await openEngine({
     memoryLimitBytes: 128 * 1024 * 1024,
     threads: 2,
-    tempDirectory: `${folder}/spill`,
+    tempDirectory: `${directory}/spill`,
     allowedDirectories: store.engineDirs,
   });
   cleanups.push(() => engine.close());
@@ -120,8 +124,8 @@ it.each(Object.entries(implementations))('with objects in %s', async (_name, cre
 
 it('an engine reaches no other folder of the server', async () => {
   const { store, engine } = await open(implementations['a folder']!);
-  const [drafts = ''] = store.engineDirs;
-  const path = drafts.replace(/drafts$/, 'elsewhere.parquet');
+  const [staging = ''] = store.engineDirs;
+  const path = staging.replace(/drafts$/, 'elsewhere.parquet');
   const plan = { layout: LAYOUT, relation: plainRelation(LAYOUT, [{}]), sortFirst: undefined };
   await expect(writeObject(engine, { ...plan, path })).rejects.toThrow('elsewhere.parquet');
 });

@@ -19,45 +19,49 @@ afterEach(async () => {
 interface Parts {
   readonly store: MagneticStore;
   readonly objects: Objects;
-  readonly folder: string;
+  readonly directory: string;
   readonly registry: Registry;
   readonly warnings: string[];
 }
 
-type Implementation = (folder: string) => Promise<Objects>;
+type Implementation = (directory: string) => Promise<Objects>;
 
 const implementations: Record<string, Implementation> = {
-  'a folder': (folder) =>
-    DirectoryObjects.open({ folder: `${folder}/objects`, disk: nodeDisk, random: systemRandom }),
+  'a folder': (directory) =>
+    DirectoryObjects.open({
+      directory: `${directory}/objects`,
+      disk: nodeDisk,
+      random: systemRandom,
+    }),
   memory: async () => new InMemoryObjects(nodeDisk),
 };
 
 async function open(create: Implementation): Promise<Parts> {
-  const folder = await mkdtemp(`${tmpdir()}/tessera-magnetic-`);
-  cleanups.push(() => rm(folder, { recursive: true }));
-  return openIn(folder, await create(folder));
+  const directory = await mkdtemp(`${tmpdir()}/tessera-magnetic-`);
+  cleanups.push(() => rm(directory, { recursive: true }));
+  return openIn(directory, await create(directory));
 }
 
-async function openIn(folder: string, objects: Objects): Promise<Parts> {
-  await mkdir(`${folder}/magnetic`, { recursive: true });
+async function openIn(directory: string, objects: Objects): Promise<Parts> {
+  await mkdir(`${directory}/magnetic`, { recursive: true });
   const registry = new Registry();
   const warnings: string[] = [];
   const store = await MagneticStore.open({
     objects,
-    folder: `${folder}/magnetic`,
+    directory: `${directory}/magnetic`,
     fileBytesMax: 2 ** 30,
     disk: nodeDisk,
     random: systemRandom,
     metrics: magneticMetrics(registry, () => ({ objects: 3, bytes: 4 })),
     logger: { warn: (_fields: unknown, message?: string) => warnings.push(message ?? '') },
   });
-  return { store, objects, folder, registry, warnings };
+  return { store, objects, directory, registry, warnings };
 }
 
 async function put({ store }: Pick<Parts, 'store'>, text: string): Promise<StoredFile> {
-  const draft = store.newStagingPath();
-  await writeFile(draft, text);
-  return await store.put(TABLE, draft);
+  const staged = store.newStagingPath();
+  await writeFile(staged, text);
+  return await store.put(TABLE, staged);
 }
 
 async function keysOf(objects: Objects): Promise<string[]> {
@@ -69,11 +73,11 @@ async function keysOf(objects: Objects): Promise<string[]> {
 describe.each(Object.entries(implementations))('a magnetic store in %s', (_name, create) => {
   it('makes objects of drafts, with their size and checksum', async () => {
     const parts = await open(create);
-    const { store, objects, folder, registry } = parts;
+    const { store, objects, directory, registry } = parts;
     const body = 'x'.repeat(3_000_000);
-    const draft = store.newStagingPath();
-    await writeFile(draft, body);
-    const stored = await store.put(TABLE, draft);
+    const staged = store.newStagingPath();
+    await writeFile(staged, body);
+    const stored = await store.put(TABLE, staged);
     expect(stored).toEqual({
       key: expect.stringMatching(/^tiles\/5\/[0-9a-f]{24}\.parquet$/),
       bytes: body.length,
@@ -82,12 +86,12 @@ describe.each(Object.entries(implementations))('a magnetic store in %s', (_name,
     });
     expect(await readFile(store.path(stored.key), 'utf8')).toBe(body);
     expect(await keysOf(objects)).toEqual([stored.key]);
-    expect(await readdir(`${folder}/magnetic/drafts`)).toEqual([]);
+    expect(await readdir(`${directory}/magnetic/drafts`)).toEqual([]);
     const [readable] = [...store.engineDirs].filter((one) =>
       store.path('tiles/1/a').startsWith(one),
     );
     expect(readable).toBeDefined();
-    expect(store.engineDirs.some((one) => draft.startsWith(one))).toBe(true);
+    expect(store.engineDirs.some((one) => staged.startsWith(one))).toBe(true);
     const metrics = await registry.metrics();
     expect(metrics).toContain('tessera_magnetic_objects_written_total 1');
     expect(metrics).toContain(`tessera_magnetic_written_bytes_total ${body.length}`);
@@ -95,12 +99,12 @@ describe.each(Object.entries(implementations))('a magnetic store in %s', (_name,
   });
 
   it('discards drafts, written or not', async () => {
-    const { store, folder } = await open(create);
-    const draft = store.newStagingPath();
-    await store.discard(draft);
-    await writeFile(draft, 'x');
-    await store.discard(draft);
-    expect(await readdir(`${folder}/magnetic/drafts`)).toEqual([]);
+    const { store, directory } = await open(create);
+    const staged = store.newStagingPath();
+    await store.discard(staged);
+    await writeFile(staged, 'x');
+    await store.discard(staged);
+    expect(await readdir(`${directory}/magnetic/drafts`)).toEqual([]);
   });
 
   it('deletes a retired object at once, or when its last pin goes', async () => {
@@ -171,8 +175,8 @@ describe('the start of a magnetic store', () => {
     await before.objects.putIfAbsent('metadata/x', new Uint8Array(1));
     await writeFile(before.store.newStagingPath(), 'unfinished');
 
-    const after = await openIn(before.folder, before.objects);
-    expect(await readdir(`${after.folder}/magnetic/drafts`)).toEqual([]);
+    const after = await openIn(before.directory, before.objects);
+    expect(await readdir(`${after.directory}/magnetic/drafts`)).toEqual([]);
     const { key: fresh } = await put(after, 'fresh');
     const found = await after.store.collectGarbage({
       live: async () => new Set([live, 'tiles/5/lost']),

@@ -48,7 +48,7 @@ export interface MagneticStoreOptions {
   /**
    * An existing directory for this store's exclusive use, on the same file system as the objects.
    */
-  readonly folder: string;
+  readonly directory: string;
   /**
    * The most bytes that local copies of objects take. It has no effect where the objects are local
    * files themselves.
@@ -108,7 +108,7 @@ export class MagneticStore {
     this.#disk = options.disk;
     this.#random = options.random;
     this.#metrics = options.metrics;
-    this.#stagingDir = `${options.folder}/drafts`;
+    this.#stagingDir = `${options.directory}/drafts`;
     this.#files = files;
     this.#checks = checks;
     const { clock = systemClock, timers } = options;
@@ -116,17 +116,17 @@ export class MagneticStore {
   }
 
   static async open(options: MagneticStoreOptions): Promise<MagneticStore> {
-    const { objects, folder, fileBytesMax: bytesMax, tableName } = options;
-    await emptyDirectory(`${folder}/drafts`);
+    const { objects, directory, fileBytesMax: bytesMax, tableName } = options;
+    await emptyDirectory(`${directory}/drafts`);
     const tableOf = (key: string) => tableName?.(tableOfKey(key));
     const checks = await ObjectChecks.open({ clock: systemClock, ...options, tableOf });
     const isLocal = objects.localPath(`${PREFIX}any`) !== undefined;
     if (isLocal) return new MagneticStore(options, checks, undefined);
-    await options.disk.makeDirectory(`${folder}/files`);
+    await options.disk.makeDirectory(`${directory}/files`);
     const files = await ObjectFiles.open({
       ...options,
       checks,
-      folder: `${folder}/files`,
+      directory: `${directory}/files`,
       bytesMax,
     });
     return new MagneticStore(options, checks, files);
@@ -134,7 +134,7 @@ export class MagneticStore {
 
   /** The directories that an engine must be allowed to read and write. */
   get engineDirs(): readonly string[] {
-    return [this.#stagingDir, this.#files?.folder ?? this.#localPath(PREFIX.slice(0, -1))];
+    return [this.#stagingDir, this.#files?.directory ?? this.#localPath(PREFIX.slice(0, -1))];
   }
 
   /** Returns a path where no file exists yet, for the engine to write to. */

@@ -31,11 +31,11 @@ async function joinedRows(rows: readonly PlainRow[], name: string) {
 
 /** Reads both files as one. */
 async function joinedFile(object: { readonly path: string; readonly rows: number }, name: string) {
-  const times = `${bench.folder}/${name}.times`;
+  const times = `${bench.directory}/${name}.times`;
   const run = (statement: string) => readRows(bench.engine, statement);
   const wanted = { columns: TIMES, path: times };
   const joined = await writeMicroTimes({ disk: nodeDisk, run }, object, wanted);
-  const whole = `${bench.folder}/${name}.whole`;
+  const whole = `${bench.directory}/${name}.whole`;
   await writeFile(whole, Buffer.concat([await readFile(object.path), await readFile(times)]));
   expect((await stat(whole)).size).toBe(joined.bytes);
   const file = await asyncBufferFromFile(whole);
@@ -89,7 +89,7 @@ it('has no column for nanoseconds that are all 0', async () => {
 });
 
 it('finds each time with its row, however the rows are grouped', async () => {
-  const path = `${bench.folder}/groups.parquet`;
+  const path = `${bench.directory}/groups.parquet`;
   const ranges = [3000, 1, 2500, 4000, 7].map((rows, at) => {
     return `SELECT ${at * 10_000} + i AS n FROM range(${rows}) AS r(i)`;
   });
@@ -109,7 +109,7 @@ it('finds each time with its row, however the rows are grouped', async () => {
 it('names the rows before a time by their positions', async () => {
   const rows = [1n, 2n, 3n].map((time) => ({ d1: 'a', measure_name: 'm', time, ts_version: 1n }));
   const { path } = await written(bench, rows);
-  const names = `${bench.folder}/earlier.parquet`;
+  const names = `${bench.directory}/earlier.parquet`;
   const about = { before: 3n as Nanos, location: "s3://it's/a", path: names };
   await readRows(bench.engine, omittedRowsStatement({ path, rows: 3 }, about));
   const found = await readRows(bench.engine, `SELECT file_path, pos FROM '${names}' ORDER BY pos`);
@@ -123,7 +123,7 @@ it('names the rows of a deletion list as well, each once', async () => {
   const times = [1n, 2n, 3n, 4n];
   const rows = times.map((time) => ({ d1: 'a', measure_name: 'm', time, ts_version: 1n }));
   const base = { path: (await written(bench, rows)).path, rows: 4 };
-  const [list, names] = [`${bench.folder}/list.parquet`, `${bench.folder}/listed.parquet`];
+  const [list, names] = [`${bench.directory}/list.parquet`, `${bench.directory}/listed.parquet`];
   await readRows(bench.engine, positionsStatement('SELECT unnest([3, 0])::BIGINT', { path: list }));
   const about = { before: 3n as Nanos, location: 'a', path: names };
   await readRows(bench.engine, omittedRowsStatement({ path: list, rows: 2, base }, about));

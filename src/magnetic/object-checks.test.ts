@@ -16,23 +16,23 @@ const OBJECT = { key: 'tiles/1/a', bytes: 4, crc32: crc32('rows') };
 /** This is longer than a tick of the kernel's clock, which gives files their times. */
 const TICK_MS = 40;
 const clock = new ManualClock(0);
-let folder = '';
+let directory = '';
 let path = '';
 let warnings: unknown[] = [];
 
 beforeEach(async () => {
-  folder = await mkdtemp(`${tmpdir()}/tessera-checks-`);
-  path = `${folder}/a`;
+  directory = await mkdtemp(`${tmpdir()}/tessera-checks-`);
+  path = `${directory}/a`;
   warnings = [];
   await writeFile(path, 'rows');
   await setTimeout(TICK_MS);
 });
-afterEach(() => rm(folder, { recursive: true }));
+afterEach(() => rm(directory, { recursive: true }));
 
 function open(): Promise<ObjectChecks> {
   const metrics = magneticMetrics(new Registry(), () => ({ objects: 0, bytes: 0 }));
   const logger = { warn: (fields: unknown) => void warnings.push(fields) };
-  return ObjectChecks.open({ folder, disk: nodeDisk, clock, metrics, logger });
+  return ObjectChecks.open({ directory, disk: nodeDisk, clock, metrics, logger });
 }
 
 it('a file is trusted once it was read, and until it changes, whatever its times say', async () => {
@@ -54,8 +54,8 @@ it('the next process trusts what this one did, unless its notes are damaged', as
   const checks = await open();
   await checks.check(path, OBJECT);
   await checks.save();
-  expect((await open()).isTrusted(`${folder}/./a`)).toBe(true);
-  const notes = `${folder}/trusted.json`;
+  expect((await open()).isTrusted(`${directory}/./a`)).toBe(true);
+  const notes = `${directory}/trusted.json`;
   await writeFile(notes, (await readFile(notes, 'utf8')).slice(0, -9));
   expect((await open()).isTrusted(path)).toBe(false);
   expect(warnings).toHaveLength(1);

@@ -37,7 +37,7 @@ export type ObjectState = 'whole' | 'damaged' | 'missing' | 'unreadable';
 
 export interface ObjectChecksOptions {
   /** The directory in which the list of verified files is persisted. */
-  readonly folder: string;
+  readonly directory: string;
   readonly disk: Disk;
   readonly clock: Clock;
   readonly metrics: MagneticMetrics;
@@ -77,12 +77,12 @@ export class ObjectChecks {
 
   static async open(options: ObjectChecksOptions): Promise<ObjectChecks> {
     const checks = new ObjectChecks(options);
-    const { disk, folder, logger } = options;
+    const { disk, directory, logger } = options;
     try {
-      const bytes = await readWhole(disk, `${folder}/${TRUSTED}`);
+      const bytes = await readWhole(disk, `${directory}/${TRUSTED}`);
       const { files } = JSON.parse(new TextDecoder().decode(bytes)) as TrustedJson;
       for (const [path, stamp, checkedMs] of files) {
-        checks.#trusted.set(join(folder, path), { stamp, checkedMs });
+        checks.#trusted.set(join(directory, path), { stamp, checkedMs });
       }
     } catch (err) {
       if (!isMissing(err))
@@ -109,12 +109,12 @@ export class ObjectChecks {
   }
 
   async #write(): Promise<void> {
-    const { disk, folder } = this.#options;
+    const { disk, directory } = this.#options;
     const files = [...this.#trusted].map(([path, { stamp, checkedMs }]) => {
-      return [relative(folder, path), stamp, checkedMs] as const;
+      return [relative(directory, path), stamp, checkedMs] as const;
     });
     const json: TrustedJson = { v: 1, files };
-    await replaceWhole(disk, `${folder}/${TRUSTED}`, Buffer.from(JSON.stringify(json)));
+    await replaceWhole(disk, `${directory}/${TRUSTED}`, Buffer.from(JSON.stringify(json)));
   }
 
   /** Whether the file was verified and has not changed since. */

@@ -81,7 +81,7 @@ it('has the same values in every column', async () => {
       const relation = `SELECT 'eu' AS d0, 'host-' || (i % 10) AS d1, 'cpu' AS measure_name,
         (${time})::BIGINT AS "time", 1::BIGINT AS ts_version, ${items.join(', ')}
         FROM range(${rows}) AS t(i)`;
-      const path = `${bench.folder}/columns-${objects++}.parquet`;
+      const path = `${bench.directory}/columns-${objects++}.parquet`;
       const plan = { layout: LAYOUT, relation, path, sortFirst: { kind: 'measure' as const } };
       await writeObject(bench.engine, plan);
       const read = objectsRelation({ objects: [{ path, rows }], columns: heldBy(LAYOUT) });
@@ -99,7 +99,7 @@ it('has the same values in every column', async () => {
 }, 120_000);
 
 it('is refused if a page cannot be decompressed', async () => {
-  const path = `${bench.folder}/damaged.parquet`;
+  const path = `${bench.directory}/damaged.parquet`;
   const relation = `SELECT 'eu' AS d0, 'a' AS d1, 'cpu' AS measure_name, i AS "time",
     1::BIGINT AS ts_version, 1.5 AS c0, i % 9 / 2 AS c4, i AS c5, 'x' AS c6, true AS c7, i AS c8
     FROM range(3000) AS t(i)`;

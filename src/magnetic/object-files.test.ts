@@ -29,24 +29,24 @@ class ScriptedObjects extends InMemoryObjects {
 
 interface Parts {
   readonly objects: ScriptedObjects;
-  readonly folder: string;
+  readonly directory: string;
   open(bytesMax?: number): Promise<ObjectFiles>;
   /** Stores an object of this size. */
   put(name: string, bytes: number): Promise<StoredFile>;
 }
 
 async function newParts(): Promise<Parts> {
-  const folder = await mkdtemp(`${tmpdir()}/tessera-object-files-`);
-  cleanups.push(() => rm(folder, { recursive: true }));
+  const directory = await mkdtemp(`${tmpdir()}/tessera-object-files-`);
+  cleanups.push(() => rm(directory, { recursive: true }));
   const objects = new ScriptedObjects(nodeDisk);
   return {
     objects,
-    folder,
+    directory,
     open: async (bytesMax = 1000) => {
       const metrics = magneticMetrics(new Registry(), () => ({ objects: 0, bytes: 0 }));
       const around = { disk: nodeDisk, metrics, logger: { warn: () => {} } };
-      const checks = await ObjectChecks.open({ ...around, folder, clock: systemClock });
-      return await ObjectFiles.open({ ...around, objects, folder, bytesMax, checks });
+      const checks = await ObjectChecks.open({ ...around, directory, clock: systemClock });
+      return await ObjectFiles.open({ ...around, objects, directory, bytesMax, checks });
     },
     async put(name, bytes) {
       const key = `tiles/1/${name}`;
@@ -80,7 +80,7 @@ describe('files of objects', () => {
   });
 
   it('make room for others when they have been idle for longest, but not while pinned', async () => {
-    const { folder, open, put } = await newParts();
+    const { directory, open, put } = await newParts();
     const [a, b, c, d] = await Promise.all(['a', 'b', 'c', 'd'].map((name) => put(name, 400)));
     const files = await open(1000);
     const pin = files.pin([a!]);
@@ -88,14 +88,14 @@ describe('files of objects', () => {
     await read(files, b!);
     await read(files, c!);
     await files.settled();
-    expect(await readdir(folder)).toEqual(['tiles-1-a', 'tiles-1-c']);
+    expect(await readdir(directory)).toEqual(['tiles-1-a', 'tiles-1-c']);
     pin.release();
     await read(files, d!);
     await files.settled();
-    expect(await readdir(folder)).toEqual(['tiles-1-a', 'tiles-1-d']);
+    expect(await readdir(directory)).toEqual(['tiles-1-a', 'tiles-1-d']);
     await read(files, b!, c!);
     await files.settled();
-    expect(await readdir(folder)).toEqual(['tiles-1-b', 'tiles-1-c']);
+    expect(await readdir(directory)).toEqual(['tiles-1-b', 'tiles-1-c']);
   });
 
   it('are refused when they do not fit, at once or beside what is being read', async () => {
@@ -112,7 +112,7 @@ describe('files of objects', () => {
   });
 
   it('are fetched anew after a failure, which all who waited hear of', async () => {
-    const { objects, folder, open, put } = await newParts();
+    const { objects, directory, open, put } = await newParts();
     const a = await put('a', 10);
     const files = await open();
     objects.onFetch = async (_key, path) => {
@@ -125,7 +125,7 @@ describe('files of objects', () => {
       'the line is cut',
     ]);
     await files.settled();
-    expect(await readdir(folder)).toEqual([]);
+    expect(await readdir(directory)).toEqual([]);
     objects.onFetch = async () => undefined;
     await read(files, a);
     expect(objects.fetched).toHaveLength(2);
@@ -139,7 +139,7 @@ describe('files of objects', () => {
   });
 
   it('are fetched again when they came damaged, and given up when that goes on', async () => {
-    const { objects, folder, open, put } = await newParts();
+    const { objects, directory, open, put } = await newParts();
     const a = await put('a', 10);
     const files = await open();
     objects.onFetch = async (_key, path) => {
@@ -154,27 +154,27 @@ describe('files of objects', () => {
     objects.onFetch = async (_key, path) => writeFile(path, 'x').then(() => true);
     await expect(read(files, b)).rejects.toThrow('Stored rows are damaged');
     await files.settled();
-    expect(await readdir(folder)).toEqual(['tiles-1-a']);
+    expect(await readdir(directory)).toEqual(['tiles-1-a']);
   });
 
   it('are taken over from a former process when they are whole', async () => {
-    const { objects, folder, open, put } = await newParts();
+    const { objects, directory, open, put } = await newParts();
     const [whole, torn, short] = [await put('a', 10), await put('b', 10), await put('c', 10)];
     await read(await open(), whole, torn, short);
     objects.fetched.length = 0;
-    await writeFile(`${folder}/tiles-1-b`, 'bbbbbbbbb\0');
-    await writeFile(`${folder}/tiles-1-c`, 'ccc');
+    await writeFile(`${directory}/tiles-1-b`, 'bbbbbbbbb\0');
+    await writeFile(`${directory}/tiles-1-c`, 'ccc');
     const files = await open();
     await read(files, whole, torn, short);
     expect(objects.fetched.toSorted()).toEqual([torn.key, short.key]);
   });
 
   it('of a former process are removed when they are more than may be', async () => {
-    const { folder, open, put } = await newParts();
+    const { directory, open, put } = await newParts();
     await read(await open(), await put('a', 400), await put('b', 400));
     const files = await open(500);
     await files.settled();
-    expect(await readdir(folder)).toHaveLength(1);
+    expect(await readdir(directory)).toHaveLength(1);
   });
 
   it('are not fetched for those who gave up before it was their turn', async () => {

@@ -29,7 +29,7 @@ export interface ObjectPin {
 export interface ObjectFilesOptions {
   readonly objects: Objects;
   /** An existing directory for the exclusive use of this cache. */
-  readonly folder: string;
+  readonly directory: string;
   readonly bytesMax: number;
   readonly checks: ObjectChecks;
   readonly disk: Disk;
@@ -66,8 +66,8 @@ export class ObjectFiles {
 
   static async open(options: ObjectFilesOptions): Promise<ObjectFiles> {
     const files = new ObjectFiles(options);
-    for (const { name } of await options.disk.list(options.folder)) {
-      const file = await options.disk.open(`${options.folder}/${name}`, 'read');
+    for (const { name } of await options.disk.list(options.directory)) {
+      const file = await options.disk.open(`${options.directory}/${name}`, 'read');
       files.#add({ name, bytes: await file.size(), state: 'unchecked' });
       await file.close();
     }
@@ -75,12 +75,12 @@ export class ObjectFiles {
     return files;
   }
 
-  get folder(): string {
-    return this.#options.folder;
+  get directory(): string {
+    return this.#options.directory;
   }
 
   path(key: string): string {
-    return `${this.#options.folder}/${nameOf(key)}`;
+    return `${this.#options.directory}/${nameOf(key)}`;
   }
 
   /**
@@ -257,13 +257,15 @@ export class ObjectFiles {
   }
 
   #remove(file: LocalFile): void {
-    const { folder, checks, disk, logger } = this.#options;
-    const path = `${folder}/${file.name}`;
+    const { directory, checks, disk, logger } = this.#options;
+    const path = `${directory}/${file.name}`;
     this.#files.delete(file.name);
     this.#bytes -= file.bytes;
     checks.forget(path);
     const removal = removeIfThere(disk, path)
-      .catch((err) => logger.warn({ err, file: file.name }, 'a file of an object was not removed'))
+      .catch((err) =>
+        logger.warn({ err, file: file.name }, 'failed to remove the local file of an object'),
+      )
       .finally(() => {
         if (this.#removals.get(file.name) === removal) this.#removals.delete(file.name);
       });

@@ -109,10 +109,10 @@ describe('objectsRelation()', () => {
     const row = { d1: 'a', measure_name: 'm', time: 1n, ts_version: 1n };
     for (const name of ["it's", 'd1=x', 'a*b', '[ab]', 'q?', 'ünï {a,b}']) {
       const { path, rows } = await written(bench, [row]);
-      const folder = `${bench.folder}/${name}`;
-      await mkdir(folder);
-      await rename(path, `${folder}/a.parquet`);
-      const objects = [{ path: `${folder}/a.parquet`, rows }];
+      const directory = `${bench.directory}/${name}`;
+      await mkdir(directory);
+      await rename(path, `${directory}/a.parquet`);
+      const objects = [{ path: `${directory}/a.parquet`, rows }];
       expect(await readObjects(bench.engine, { objects, columns: [HOST] })).toEqual([['a']]);
     }
   });

@@ -38,7 +38,7 @@ function relationOf(start: bigint, idle = '(hash(i) % 1000) / 4 - 100'): string 
 
 async function summarised(relation: string) {
   objects += 1;
-  const path = `${bench.folder}/summarised-${objects}.parquet`;
+  const path = `${bench.directory}/summarised-${objects}.parquet`;
   const plan = { layout: LAYOUT, relation, path, sortFirst: undefined };
   const contents = await writeObject(bench.engine, plan);
   if (contents === undefined) throw new Error('no rows were written');

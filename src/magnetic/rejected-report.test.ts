@@ -183,7 +183,7 @@ describe('a report of rejected records', () => {
     await reports.write({ ...table, location: { bucketName: 'b' }, records: [] });
     await reports.write({ ...table, location: { bucketName: 'broken' }, records: [record] });
     expect(puts).toEqual([]);
-    expect(warnings).toEqual(['a report of rejected records was not put']);
+    expect(warnings).toEqual(['failed to store a report of rejected records']);
     const metrics = await registry.metrics();
     expect(metrics).toContain('tessera_magnetic_records_rejected_total 3');
     expect(metrics).toContain('tessera_magnetic_reports_failed_total 1');

@@ -71,7 +71,10 @@ export class RejectedReports {
         await this.#put(location.bucketName, { ...rejected, records: some });
       } catch (error) {
         metrics.reportsFailed.inc();
-        logger.warn({ err: error, database, table }, 'a report of rejected records was not put');
+        logger.warn(
+          { err: error, database, table },
+          'failed to store a report of rejected records',
+        );
       }
     }
   }

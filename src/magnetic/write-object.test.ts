@@ -71,7 +71,7 @@ describe('writeObject()', () => {
   });
 
   it('lists values over all row groups, and NULL is none', async () => {
-    const path = `${bench.folder}/groups.parquet`;
+    const path = `${bench.directory}/groups.parquet`;
     const relation = `SELECT CASE WHEN i >= 130000 THEN 'r' || (i % 3) END AS d0,
       CASE WHEN i < 122880 THEN 'h' ELSE 'h' || (i % 40) END AS d1,
       'load' AS measure_name, ${T0} + i AS "time", 1::BIGINT AS ts_version, i::DOUBLE AS c0
@@ -90,7 +90,7 @@ describe('writeObject()', () => {
 
   it('answers undefined when there are no rows', async () => {
     const relation = `${plainRelation(LAYOUT, [{}])} WHERE false`;
-    const path = `${bench.folder}/empty.parquet`;
+    const path = `${bench.directory}/empty.parquet`;
     const plan = { layout: LAYOUT, relation, path, sortFirst: undefined };
     expect(await writeObject(bench.engine, plan)).toBeUndefined();
   });
@@ -153,7 +153,7 @@ describe('writeObject()', () => {
         'cpu' AS measure_name, ${T0} + i * 10000000000 AS "time", 1::BIGINT AS ts_version,
         ${values.join(', ')} FROM range(100) AS a(h), range(1440) AS b(i)
         WINDOW w AS (PARTITION BY h ORDER BY i)`;
-      const path = `${bench.folder}/size-${value.length}.parquet`;
+      const path = `${bench.directory}/size-${value.length}.parquet`;
       await writeObject(bench.engine, { layout, relation, path, sortFirst: undefined });
       return (await stat(path)).size / (100 * 1440 * columns.length);
     };

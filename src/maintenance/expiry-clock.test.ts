@@ -10,7 +10,7 @@ const QUIET = { info: () => {}, warn: () => {}, error: () => {} };
 
 function startAt(disk: FaultyDisk, nowMs: number) {
   const clock = { nowMs: () => nowMs, elapsedMs: () => 0 };
-  return { clock, logger: QUIET, keptIn: { disk, folder: '/data' } };
+  return { clock, logger: QUIET, keptIn: { disk, directory: '/data' } };
 }
 
 test('the time of the last run outlives it, and a clock that is ahead', async () => {

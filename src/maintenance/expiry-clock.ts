@@ -21,7 +21,7 @@ const FILE_NAME = 'clock.json';
 export interface ExpiryClockOptions {
   readonly clock: Clock;
   /** Where the trusted time is persisted. If absent, it is not persisted. */
-  readonly keptIn?: { readonly disk: Disk; readonly folder: string };
+  readonly keptIn?: { readonly disk: Disk; readonly directory: string };
   readonly logger: Pick<Logger, 'info' | 'warn' | 'error'>;
 }
 
@@ -106,8 +106,8 @@ export class ExpiryClock {
     if (keptIn === undefined || time === undefined) return;
     if (elapsedMs - this.#persistedMs < CLOCK_KEPT_EVERY_MS) return;
     this.#persistedMs = elapsedMs;
-    const { disk, folder } = keptIn;
-    const path = `${folder}/${FILE_NAME}`;
+    const { disk, directory } = keptIn;
+    const path = `${directory}/${FILE_NAME}`;
     try {
       await replaceWhole(disk, path, new TextEncoder().encode(`${JSON.stringify(time)}\n`));
     } catch (err) {
@@ -130,7 +130,7 @@ export class ExpiryClock {
     const { keptIn, logger } = this.#options;
     if (keptIn === undefined) return undefined;
     try {
-      const bytes = await readWhole(keptIn.disk, `${keptIn.folder}/${FILE_NAME}`);
+      const bytes = await readWhole(keptIn.disk, `${keptIn.directory}/${FILE_NAME}`);
       return parseTime(new TextDecoder().decode(bytes));
     } catch (err) {
       if (!isMissing(err))

@@ -54,7 +54,7 @@ export function planSeal({ table, tile, snapshots, keepsReplaced }: SealSources)
       const displaced = keepsReplaced &&
         snapshots.some(hasLoads) && {
           layout: layoutOf(table, [...columns, REPLACED_COLUMN_ID]),
-          drafts: snapshots.map((snapshot) => (hasLoads(snapshot) ? newStagingPaths() : [])),
+          staging: snapshots.map((snapshot) => (hasLoads(snapshot) ? newStagingPaths() : [])),
         };
       const held = layout.map(({ holds }) => holds);
       return {
@@ -66,7 +66,7 @@ export function planSeal({ table, tile, snapshots, keepsReplaced }: SealSources)
         }),
         sortFirst: sortKeyOf(table),
         objectRowsMax,
-        drafts: newStagingPaths(),
+        staging: newStagingPaths(),
         ...(displaced && { displaced }),
       };
     },

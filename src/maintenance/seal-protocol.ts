@@ -39,12 +39,12 @@ export interface SealJob {
   readonly sortFirst: SortKey;
   readonly objectRowsMax: number;
   /** Staging paths for the output files, enough for the worst case. */
-  readonly drafts: readonly string[];
+  readonly staging: readonly string[];
   /** Output for rows that loads overwrite. Absent if they are not retained or there is no load. */
   readonly displaced?: {
     readonly layout: ObjectLayout;
     /** For each generation as many paths as `drafts`, or none if it has no rows of loads. */
-    readonly drafts: readonly (readonly string[])[];
+    readonly staging: readonly (readonly string[])[];
   };
   /**
    * Also return the decoded form of objects up to `bytesMax`, for the object cache. Absent if there
@@ -62,7 +62,7 @@ export function objectsFor(rows: number, objectRowsMax: number): number {
 }
 
 export type WrittenFile = ObjectContents & {
-  readonly draft: string;
+  readonly staged: string;
   readonly summary: Uint8Array | undefined;
   /** The decoded object; absent if it is too large, or too small for a summary. */
   readonly decoded?: DecodedObject | undefined;

@@ -19,7 +19,7 @@ test('a seal fails when its thread cannot start, and so does the next one', asyn
     generations: [],
     sortFirst: { kind: 'measure' },
     objectRowsMax: 1,
-    drafts: [],
+    staging: [],
   };
   for (let attempt = 0; attempt < 2; attempt++) {
     await expect(sealer.seal(order)).rejects.toThrow('seal-thread.js');

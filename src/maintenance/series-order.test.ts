@@ -107,7 +107,7 @@ async function sealed(partitionKey: PartitionKey, objectRowsMax: number) {
   const rows = written.reduce((sum, one) => sum + one.rows, 0);
   expect(rows).toBe(snapshots[0]?.statistics.rows);
   snapshots[0]?.release();
-  return written.map(({ draft }) => draft);
+  return written.map(({ staged }) => staged);
 }
 
 describe('sealing one generation', () => {
@@ -119,18 +119,18 @@ describe('sealing one generation', () => {
       ...([1_000_000, 1, 'region, host, measure_name, time'] as const),
     ],
   ] as const)('by %j, %i rows an object', async (partitionKey, rowsMax, objects, order) => {
-    const drafts = await sealed(partitionKey, rowsMax);
-    expect(drafts).toHaveLength(objects);
-    for (const draft of drafts) {
+    const staging = await sealed(partitionKey, rowsMax);
+    expect(staging).toHaveLength(objects);
+    for (const staged of staging) {
       const columns = 'measure_name, host, region, epoch_ns(time)';
       const stored = await readRows(
         engine,
-        `SELECT ${columns} FROM read_parquet('${draft}', file_row_number = true)
+        `SELECT ${columns} FROM read_parquet('${staged}', file_row_number = true)
          ORDER BY file_row_number`,
       );
       const sorted = await readRows(
         engine,
-        `SELECT ${columns} FROM read_parquet('${draft}') ORDER BY ${order}`,
+        `SELECT ${columns} FROM read_parquet('${staged}') ORDER BY ${order}`,
       );
       expect(stored).toEqual(sorted);
     }

@@ -14,7 +14,7 @@
  */
 
 import type { GenerationId, Nanos, TileId } from '../base/brand.ts';
-import type { Retention } from '../catalog/api.ts';
+import { memoryHorizon, type Retention, retentionHorizon } from '../catalog/api.ts';
 import type { GenerationUsage, TimeExtent } from '../memory/api.ts';
 import { generationsOf, storedIn, type Tile, type TileObject } from '../tiles/api.ts';
 import { hasMisplacedRows } from './misplaced-rows.ts';
@@ -114,9 +114,7 @@ export function horizons({
   readonly memory: bigint;
   readonly kept: bigint;
 } {
-  const memoryNanos = BigInt(retention.memoryHours) * HOUR;
-  const magneticNanos = BigInt(retention.magneticDays) * 24n * HOUR;
-  return { memory: now - memoryNanos, kept: expiryNow - memoryNanos - magneticNanos };
+  return { memory: memoryHorizon(retention, now), kept: retentionHorizon(retention, expiryNow) };
 }
 
 /** Picks the task for a tile that lies entirely before the memory store's retention window. */

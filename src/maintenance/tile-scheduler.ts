@@ -458,7 +458,7 @@ export class TileScheduler {
     } catch (error) {
       this.#metrics?.failed(kind);
       this.#retryMs.set(tile, clock.elapsedMs() + RETRY_MS);
-      logger.error({ err: error, tile, kind }, 'tile work failed; it will be tried again');
+      logger.error({ err: error, tile, kind }, 'tile work failed; retrying later');
     }
     return true;
   }

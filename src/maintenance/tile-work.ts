@@ -397,8 +397,8 @@ export class TileWork {
         result,
       );
     } finally {
-      const drafts = [job?.drafts ?? [], ...(job?.displaced?.drafts ?? [])].flat();
-      for (const staged of drafts) await magnetic.discard(staged);
+      const staging = [job?.staging ?? [], ...(job?.displaced?.staging ?? [])].flat();
+      for (const staged of staging) await magnetic.discard(staged);
       pin.release();
     }
   }
@@ -407,7 +407,7 @@ export class TileWork {
     const { magnetic, reached, objectCache } = this.#options;
     const put: TileObject[] = [];
     try {
-      for (const { draft: staged, summary, decoded, ...contents } of written) {
+      for (const { staged, summary, decoded, ...contents } of written) {
         const file = await magnetic.put(table.id, staged, summary);
         put.push({ ...contents, ...file });
         if (decoded !== undefined) await objectCache?.take(magnetic.path(file.key), decoded);

@@ -97,8 +97,8 @@ async function seal(rows: Rows, objects: readonly TileObject[], objectRowsMax = 
   pin.release();
   snapshots[0]?.release();
   const added: TileObject[] = [];
-  for (const { draft, summary, ...contents } of written) {
-    added.push({ ...contents, ...(await magnetic.put(TABLE, draft, summary)) });
+  for (const { staged, summary, ...contents } of written) {
+    added.push({ ...contents, ...(await magnetic.put(TABLE, staged, summary)) });
   }
   return { added, replaced, rejected };
 }

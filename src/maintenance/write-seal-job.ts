@@ -147,7 +147,7 @@ async function writeParts(engine: Engine, sources: Sources): Promise<SealResult>
   for (let at = 0; at < spans.length; at += pieces) {
     const merges = spans.slice(at, at + pieces).map((span) => mergeOf(sources, span));
     const stagingPath = assertDefined(
-      job.drafts[at / pieces],
+      job.staging[at / pieces],
       'a staging path for each output file',
     );
     const changed = spans.length === 1 ? await changedGroups(engine, job, stagingPath) : undefined;
@@ -166,7 +166,7 @@ async function writeParts(engine: Engine, sources: Sources): Promise<SealResult>
       const summary = await summariseObject(engine, { path: stagingPath, contents, layout, sink });
       written.push({
         ...contents,
-        draft: stagingPath,
+        staged: stagingPath,
         summary,
         decoded: summary && sink?.decoded(),
       });
@@ -195,15 +195,15 @@ async function writeDisplaced(
   const written: WrittenFile[] = [];
   // Objects come before all generations, as one source.
   const first = merges[0]!.sources.length - generations.length;
-  for (const [at, drafts] of displaced.drafts.entries()) {
-    const stagingPath = drafts[part];
+  for (const [at, staging] of displaced.staging.entries()) {
+    const stagingPath = staging[part];
     if (stagingPath === undefined || first + at === 0) continue;
     const pieces = merges.map((merge) => replacedRelation(merge, first + at));
     const relation = await materialize(engine, pieces);
     const plan = { layout: displaced.layout, relation, path: stagingPath, sortFirst };
     const contents = await writeObject(engine, plan);
     if (contents !== undefined)
-      written.push({ ...contents, draft: stagingPath, summary: undefined });
+      written.push({ ...contents, staged: stagingPath, summary: undefined });
   }
   return written;
 }
@@ -221,7 +221,7 @@ async function changedGroups(engine: Engine, job: SealJob, stagingPath: string) 
     base && job.named === undefined ? ({ path, wanted: 'others' } as const) : undefined;
   const named = base ? listed : job.named;
   if (named === undefined || named.wanted === 'these') return undefined;
-  const change = { path: (base ?? object).path, layout, named, sortFirst, draft: stagingPath };
+  const change = { path: (base ?? object).path, layout, named, sortFirst, staged: stagingPath };
   return await writeChangedGroups(engine, nodeDisk, change);
 }
 

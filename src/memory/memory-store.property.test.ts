@@ -173,16 +173,16 @@ describe('the memory store', () => {
           const { descriptor } = holder.snapshot(TILE, request);
           const image = imageOf(new TileReader(holder.slabs, descriptor), new Set(columns));
           const { usedBytes } = asker.usage();
-          const brought = await asker.bring(deserialize(serialize(image)));
+          const remoteRows = await asker.bring(deserialize(serialize(image)));
           expect(asker.usage()).toMatchObject({ usedBytes });
           const narrow = readRows(holder.slabs, descriptor).map((row) => {
             const cells = new Map([...row.cells].filter(([column]) => columns.includes(column)));
             return rowText({ ...row, cells });
           });
-          const snapshot = brought.snapshot(ALL_TIME);
+          const snapshot = remoteRows.snapshot(ALL_TIME);
           expect(textsOf(asker, snapshot)).toEqual(narrow.sort(byCodeUnits));
           snapshot.release();
-          brought.drop();
+          remoteRows.drop();
           expect(asker.usage()).toMatchObject({ usedBytes, remoteBytes: 0 });
         },
       ),

@@ -32,7 +32,7 @@ export interface EarlierRowsOptions {
   readonly memory: MemoryStore;
   readonly magnetic: MagneticStore;
   readonly objectCache: ObjectCache;
-  readonly rivals: Overlaps;
+  readonly overlapFinder: Overlaps;
   /** Called if an object cannot be decoded. */
   readonly onFailed: (error: unknown) => void;
 }
@@ -76,7 +76,7 @@ export class EarlierRows {
         await this.#checkAgainstObject(object, {
           rows,
           met: candidates,
-          fates: outcomes,
+          outcomes,
           table: sources.table,
         });
       }
@@ -103,7 +103,7 @@ export class EarlierRows {
     object: TileObject,
     tile: TileId,
   ): Promise<readonly number[]> {
-    const seriesTimes = await this.#options.rivals.timesOf(object, tile);
+    const seriesTimes = await this.#options.overlapFinder.timesOf(object, tile);
     const { minTime, maxTime } = object;
     return [...rows.keys()].filter((at) => {
       const time = times[at]!;
@@ -119,12 +119,12 @@ export class EarlierRows {
     check: {
       readonly rows: readonly CheckedRow[];
       readonly met: readonly number[];
-      readonly fates: RowOutcome[];
+      readonly outcomes: RowOutcome[];
       readonly table: TableEntry;
     },
   ): Promise<void> {
     const { magnetic, objectCache, onFailed } = this.#options;
-    const { rows, met: candidates, fates: outcomes, table } = check;
+    const { rows, met: candidates, outcomes, table } = check;
     const decodable = decodableObject(object, { table, magnetic, columns: measuresOf(table) });
     if (cachedBytes(decodable.resident) > objectCache.bytesMax) return;
     try {

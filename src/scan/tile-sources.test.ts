@@ -66,11 +66,11 @@ function sourcesOf(
 
 const generationOf = ({ descriptor }: TileSnapshot): number => descriptor.generation;
 
-function named({ hot, objects, contests }: Pick<TileSources, 'hot' | 'objects' | 'contests'>) {
+function named({ hot, objects, overlaps }: Pick<TileSources, 'hot' | 'objects' | 'overlaps'>) {
   return {
     hot: hot.map(generationOf),
     objects: objects.map(({ key }) => key),
-    contests: contests.map((contest) => ({
+    overlaps: overlaps.map((contest) => ({
       hot: contest.hot.map(generationOf),
       objects: contest.objects.map(({ key }) => key),
     })),
@@ -93,7 +93,7 @@ describe('sources of one tile', () => {
     expect(sourcesOf(tiles, { 1: [20, 29], 2: [30, 39] })).toMatchObject({
       hot: [1, 2],
       objects: ['a', 'b'],
-      contests: [],
+      overlaps: [],
     });
   });
 
@@ -103,42 +103,42 @@ describe('sources of one tile', () => {
       1,
       { a: [0, 20], b: [30, 40] },
       { 1: [20, 25] },
-      { hot: [1], objects: ['b'], contests: [{ hot: [1], objects: ['a'] }] },
+      { hot: [1], objects: ['b'], overlaps: [{ hot: [1], objects: ['a'] }] },
     ],
     [
       'hot rows within an object',
       1,
       { a: [0, 100] },
       { 1: [20, 25] },
-      { hot: [], objects: [], contests: [{ hot: [1], objects: ['a'] }] },
+      { hot: [], objects: [], overlaps: [{ hot: [1], objects: ['a'] }] },
     ],
     [
       'an object within hot rows',
       1,
       { a: [20, 25] },
       { 1: [0, 100] },
-      { hot: [1, 1], objects: [], contests: [{ hot: [1], objects: ['a'] }] },
+      { hot: [1, 1], objects: [], overlaps: [{ hot: [1], objects: ['a'] }] },
     ],
     [
       'two generations, oldest first',
       2,
       { a: [0, 9] },
       { 1: [10, 30], 2: [30, 50] },
-      { hot: [1, 2], objects: ['a'], contests: [{ hot: [1, 2], objects: [] }] },
+      { hot: [1, 2], objects: ['a'], overlaps: [{ hot: [1, 2], objects: [] }] },
     ],
     [
       'some of the generations',
       3,
       { a: [40, 45] },
       { 1: [0, 9], 2: [40, 41], 3: [60, 70] },
-      { hot: [1, 3], objects: [], contests: [{ hot: [2], objects: ['a'] }] },
+      { hot: [1, 3], objects: [], overlaps: [{ hot: [2], objects: ['a'] }] },
     ],
     [
       'a chain of them, merged together',
       2,
       { a: [0, 10], b: [25, 30] },
       { 1: [10, 20], 2: [20, 25] },
-      { hot: [], objects: [], contests: [{ hot: [1, 2], objects: ['a', 'b'] }] },
+      { hot: [], objects: [], overlaps: [{ hot: [1, 2], objects: ['a', 'b'] }] },
     ],
   ])('compete: %s', (_, generations, objects, hot, expected) => {
     expect(sourcesOf(oneTile(generations, objects), hot)).toMatchObject(expected);
@@ -160,12 +160,12 @@ describe('sources of one tile', () => {
 
   test('do not compete when they are objects: no row is in two', () => {
     const tiles = oneTile(1, { a: [0, 20], b: [10, 30] });
-    expect(sourcesOf(tiles, {})).toMatchObject({ hot: [], objects: ['a', 'b'], contests: [] });
+    expect(sourcesOf(tiles, {})).toMatchObject({ hot: [], objects: ['a', 'b'], overlaps: [] });
   });
 
   test('without rows are left out, but were looked at', () => {
     const found = sourcesOf(oneTile(2, { a: [0, 20] }), { 2: [30, 40] });
-    expect(found).toMatchObject({ hot: [2], objects: ['a'], contests: [], snapshots: [1, 2] });
+    expect(found).toMatchObject({ hot: [2], objects: ['a'], overlaps: [], snapshots: [1, 2] });
   });
 
   test('that the predicate excludes do not compete', () => {
@@ -173,13 +173,13 @@ describe('sources of one tile', () => {
     const narrow = { fromTime: 400n as Nanos };
     expect(sourcesOf(tiles, { 1: [505, 600] }, { request: narrow })).toMatchObject({
       objects: [],
-      contests: [{ hot: [1], objects: ['b'] }],
+      overlaps: [{ hot: [1], objects: ['b'] }],
     });
     const other = { measureNames: ['mem'] };
     expect(sourcesOf(tiles, { 1: [0, 600] }, { request: other })).toMatchObject({
       hot: [1],
       objects: [],
-      contests: [],
+      overlaps: [],
     });
   });
 });
@@ -200,7 +200,7 @@ describe('tiles', () => {
       tiles: 5,
       hot: [1, 2, 3],
       objects: ['a'],
-      contests: [],
+      overlaps: [],
       snapshots: [1, 2, 3, 4, 5],
     });
   });

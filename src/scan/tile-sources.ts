@@ -51,7 +51,7 @@ export interface TileSources {
   readonly hot: readonly MemorySource[];
   /** Objects that are not cached. */
   readonly objects: readonly TileObject[];
-  readonly contests: readonly Overlap[];
+  readonly overlaps: readonly Overlap[];
 }
 
 export interface SourcesDeps {
@@ -76,7 +76,7 @@ export function tileSources(
 ): TileSources {
   const { tiles, space } = prunedTiles(deps.tiles, deps.table, request);
   const plain: { hot: MemorySource[]; objects: TileObject[] } = { hot: [], objects: [] };
-  const contests: Overlap[] = [];
+  const overlaps: Overlap[] = [];
   const taken = <S extends TileSnapshot>(snapshot: S): S => {
     onSnapshot(snapshot);
     return snapshot;
@@ -102,9 +102,9 @@ export function tileSources(
       const [fromTime, untilTime] = [span.from as Nanos, (span.to + 1n) as Nanos];
       return taken(deps.hotRows(generation, { ...request, fromTime, untilTime }));
     };
-    partitionByOverlap(sources, { plain, contests, mayOverlap: deps.mayOverlap, cut });
+    partitionByOverlap(sources, { plain, overlaps, mayOverlap: deps.mayOverlap, cut });
   }
-  return { tiles: tiles.length, space, ...plain, contests };
+  return { tiles: tiles.length, space, ...plain, overlaps };
 }
 
 /** Returns the tiles that can have rows for a scan, and the space that it reads. */
@@ -151,7 +151,7 @@ function inMemory(snapshot: MemorySource): readonly Source[] {
 
 interface Partitioning {
   readonly plain: { readonly hot: MemorySource[]; readonly objects: TileObject[] };
-  readonly contests: Overlap[];
+  readonly overlaps: Overlap[];
   readonly mayOverlap: SourcesDeps['mayOverlap'];
   /** Takes a snapshot of the requested rows of a generation within a time range. */
   readonly cut: (generation: GenerationId, span: TimeSpan) => MemorySource;
@@ -163,7 +163,7 @@ interface Partitioning {
  */
 function partitionByOverlap(
   sources: readonly Source[],
-  { plain, contests, mayOverlap = () => true, cut }: Partitioning,
+  { plain, overlaps, mayOverlap = () => true, cut }: Partitioning,
 ): void {
   /** For each overlapping source, the time range of the sources that it overlaps. */
   const overlapSpans = new Map<Source, TimeSpan>();
@@ -210,7 +210,7 @@ function partitionByOverlap(
       );
     }
   }
-  if (overlap.hot.length > 0) contests.push(overlap);
+  if (overlap.hot.length > 0) overlaps.push(overlap);
 }
 
 function isWithin(inner: TimeSpan, outer: TimeSpan): boolean {

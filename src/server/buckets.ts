@@ -35,7 +35,7 @@ export interface OpenBuckets {
 
 export async function openBuckets(
   { config: { store }, platform }: ServerDeps,
-  { bucketDir: folder, objects }: Storage,
+  { bucketDir: directory, objects }: Storage,
   deps: {
     readonly catalog: Catalog;
     readonly disk: DiskUsage;
@@ -55,7 +55,7 @@ export async function openBuckets(
     return { buckets, ownBuckets: undefined, close: () => all.close() };
   }
   const hasCapacity = () => !disk.isShort;
-  const buckets = await DirectoryBuckets.open({ ...machine, folder, hasCapacity });
+  const buckets = await DirectoryBuckets.open({ ...machine, directory, hasCapacity });
   // Earlier versions stored reports as objects, where they stay, too.
   await buckets.adoptOnce('reports', storedReports(objects));
   const ownBuckets = (account: string) =>

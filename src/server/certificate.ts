@@ -41,7 +41,7 @@ function openCertificate({ tls }: Config, logger: Logger): OwnCertificate | unde
   let current = readCertificate(tls);
   if (!isTimely(current, systemClock.nowMs())) {
     const { validFrom, validTo } = current.own;
-    logger.warn({ ...tls, validFrom, validTo }, 'clients refuse the certificate at this time');
+    logger.warn({ ...tls, validFrom, validTo }, 'the certificate is expired or not yet valid');
   }
   const failed = (err: unknown): void => {
     logger.error({ err, ...tls }, 'the certificate cannot be renewed; keeping the current one');

@@ -21,7 +21,7 @@ export function watchClock(
     const isFound = problem !== undefined && wasOff;
     wasOff = problem !== undefined;
     if (isFound && readiness.fault === undefined) logger.warn({ aheadMs }, problem);
-    if (!wasOff && readiness.fault !== undefined) logger.info('the clock is right again');
+    if (!wasOff && readiness.fault !== undefined) logger.info('the clock is in sync again');
     readiness.fault = isFound ? problem : undefined;
   });
 }

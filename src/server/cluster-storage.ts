@@ -64,7 +64,7 @@ export async function clusterStorage(options: ClusterStorageOptions): Promise<St
   };
   const lock = await lockDirectory({
     ...machine,
-    folder: dataDir,
+    directory: dataDir,
     processes: systemProcesses,
     onLost: options.onLockLost,
   });

@@ -39,10 +39,10 @@ export async function openMagneticStore(
 ): Promise<MagneticStore> {
   const { catalog, metrics } = dependencies;
   const { disk, random, timers } = platform;
-  const keptIn = config.inMemory ? {} : { keptIn: { disk, folder: config.dataDir } };
+  const keptIn = config.inMemory ? {} : { keptIn: { disk, directory: config.dataDir } };
   const magnetic = await MagneticStore.open({
     objects: storage.objects,
-    folder: storage.magneticDir,
+    directory: storage.magneticDir,
     fileBytesMax: config.objectFilesBytesMax,
     timers,
     // Set-aside objects are deleted after a grace period, which a clock jump must not shorten.

@@ -110,13 +110,13 @@ export async function startMember<L extends Listener>(
   await callers.open(catalog, rows.catalogBarrier);
 
   const reading = openReading(context, stores, storage, disk);
-  const { room: workerPool, objectCache, rivals: overlaps } = reading;
-  const warm = platform.warmUp({ room: workerPool, magnetic });
+  const { workerPool, objectCache, overlapFinder } = reading;
+  const warm = platform.warmUp({ workerPool, magnetic });
   const queries = newQueries(context, stores, { ...reading, later: () => ({ backup, writing }) });
   const deps = {
     queries,
     objectCache,
-    rivals: overlaps,
+    overlapFinder,
     disk,
     notifying: await openNotifications(context),
   };
@@ -160,7 +160,7 @@ async function stop(context: ServerDeps, storage: Storage, running: Running): Pr
   // The backup has its own timeout, and runs even if background work has not stopped.
   const isBackedUp = await backup.stop();
   const components = {
-    queries: () => Promise.all([reading.objectCache.stop(), reading.room.stop()]),
+    queries: () => Promise.all([reading.objectCache.stop(), reading.workerPool.stop()]),
     stores: () => stores.close(),
     storage: () => storage.release(),
   };

@@ -44,7 +44,7 @@ export function nodePlatform(config: Config, certificates: Certificates, logger:
     watchDisk: (options) => DiskSpace.watch(options),
     startQueryWorkers: (options) => new WorkerPool(options),
     startSealer: (options) => new ThreadSealer(options),
-    warmUp: ({ room, magnetic }) => warmUp({ room, magnetic, logger }),
+    warmUp: ({ workerPool, magnetic }) => warmUp({ workerPool, magnetic, logger }),
     memberClient: (headers) => httpPost(newOutgoing({ config, certificates, logger }), headers),
     openBuckets: (store) =>
       openS3Buckets({ ...machine, access: { ...store, region: config.region } }),

@@ -38,7 +38,10 @@ export interface Platform {
   startQueryWorkers(options: ConstructorParameters<typeof WorkerPool>[0]): QueryWorkers;
   startSealer(options: ConstructorParameters<typeof ThreadSealer>[0]): ObjectWriter;
   /** Gets the query code compiled before the first request arrives. Never rejects. */
-  warmUp(deps: { readonly room: QueryWorkers; readonly magnetic: MagneticStore }): Promise<void>;
+  warmUp(deps: {
+    readonly workerPool: QueryWorkers;
+    readonly magnetic: MagneticStore;
+  }): Promise<void>;
   /** Returns a client for other members, which sends these headers with every request. */
   memberClient(headers: Readonly<Record<string, string>>): HttpPost;
   /** Connects to the S3-compatible store that holds the users' buckets. */

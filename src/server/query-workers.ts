@@ -101,17 +101,18 @@ export function openObjectCache(
     }),
     decode: (object, lent) => workerPool.decode(object, lent),
     isIdle: () => workerPool.isIdle,
-    onFailed: (err) => logger.warn({ err }, 'an object could not be decoded; SQL reads it'),
+    onFailed: (err) =>
+      logger.warn({ err }, 'an object could not be cached; falling back to the SQL engine'),
   });
 }
 
 export function fragmentReader(
   { registry, platform }: Pick<WorkerPoolDeps, 'registry' | 'platform'>,
   deps: Omit<FragmentRunnerOptions, 'read' | 'threads' | 'timers' | 'metrics'> & {
-    readonly room: QueryWorkers;
+    readonly workerPool: QueryWorkers;
   },
 ): ReadFragments {
-  const { room: workerPool } = deps;
+  const { workerPool } = deps;
   const runner = new FragmentRunner({
     ...deps,
     read: (fragment, signal) => workerPool.read(fragment, signal),

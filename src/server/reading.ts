@@ -27,9 +27,9 @@ import type { Stores } from './stores.ts';
 
 /** The worker pool and object cache that all queries of a process share. */
 export interface Reading {
-  readonly room: QueryWorkers;
+  readonly workerPool: QueryWorkers;
   readonly objectCache: ObjectCache;
-  readonly rivals: Overlaps;
+  readonly overlapFinder: Overlaps;
   /** Runs query fragments, including those of other members. */
   readonly readFragments: ReadFragments;
   /** Metrics of fragments sent to other processes; absent for a single server. */
@@ -53,19 +53,19 @@ export function openReading(
   const threadsOf = (accountId: string): number =>
     queryConcurrencyOf(catalog.forAccount(accountId).state.settings);
   const readers = {
-    room: workerPool,
+    workerPool,
     objectCache,
     memory,
     magnetic,
     threadsOf,
     ...(hot && { hot }),
   };
-  const overlaps = new Overlaps({ catalog, memory, magnetic, disk: context.platform.disk });
+  const overlapFinder = new Overlaps({ catalog, memory, magnetic, disk: context.platform.disk });
   const sent = others && remoteFragmentMetrics(context.registry);
   return {
-    room: workerPool,
+    workerPool,
     objectCache,
-    rivals: overlaps,
+    overlapFinder,
     sent,
     readFragments: fragmentReader(context, readers),
   };
@@ -81,9 +81,9 @@ export function newQueries(
   { config, logger, clock, registry, platform }: ServerDeps,
   { catalog, rows, magnetic, buckets }: Stores,
   {
-    room: workerPool,
+    workerPool,
     objectCache,
-    rivals: overlaps,
+    overlapFinder,
     readFragments,
     sent,
     later,
@@ -93,7 +93,7 @@ export function newQueries(
 ): QueryService {
   const { memory, others, idPrefix, members } = rows;
   const queries = createQueryService({
-    rivals: overlaps,
+    overlapFinder,
     catalog,
     memory,
     magnetic,
@@ -101,7 +101,7 @@ export function newQueries(
     objectCache,
     readFragments,
     groupsBytesMax: config.fragmentGroupsBytesMax,
-    room: workerPool,
+    workerPool,
     clock,
     timers: platform.timers,
     logger,

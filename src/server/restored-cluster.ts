@@ -50,7 +50,8 @@ export async function storageOfCluster({
     dataDir: scratch,
     observer: {},
     hasBackup: false,
-    onLockLost: (err) => logger.error({ err }, 'the folder for copies of objects is lost'),
+    onLockLost: (err) =>
+      logger.error({ err }, 'lost the lock on the directory for local copies of objects'),
     onWarning: (sentence) => logger.warn(sentence),
     security: natsSecurity({ config, certificates, logger }),
   });

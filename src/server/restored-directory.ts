@@ -105,7 +105,7 @@ async function entriesOf(dataDir: string): Promise<readonly string[]> {
 async function markAsIncomplete(dataDir: string): Promise<void> {
   await makeDurableDirectory(nodeDisk, dataDir, dataDir);
   const lock = await lockDirectory({
-    folder: dataDir,
+    directory: dataDir,
     disk: nodeDisk,
     clock: systemClock,
     random: systemRandom,

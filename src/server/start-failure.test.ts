@@ -41,7 +41,7 @@ describe('explainStart', () => {
     new MetadataDamaged('the metadata log is empty, but there are objects'),
   ])('offers to start without what is lost: %s', (error) => {
     expect(textOf(error)).toBe(
-      `${error.message}; restore the data from a backup, or start with --accept-loss to go on ` +
+      `${error.message}; restore the data from a backup, or start with --accept-loss to continue ` +
         'with what is left',
     );
   });

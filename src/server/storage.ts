@@ -42,7 +42,7 @@ import {
   objectDirOf,
   spillDirOf,
 } from './data-directory.ts';
-import { traceInDirectory } from './traces.ts';
+import { evidenceOfUse } from './evidence-of-use.ts';
 
 /** What the members of a cluster share, in addition to logs and objects. */
 export interface ClusterSubstrate {
@@ -128,7 +128,7 @@ export async function directoryStorage(options: DirectoryStorageOptions): Promis
   await makeDurableDirectory(nodeDisk, dataDir, dataDir);
   const lock = await lockDirectory({
     ...machine,
-    folder: dataDir,
+    directory: dataDir,
     processes: systemProcesses,
     timers: systemTimers,
     logger: options.logger,
@@ -139,13 +139,13 @@ export async function directoryStorage(options: DirectoryStorageOptions): Promis
   const objectDir = objectDirOf(dataDir);
   const magneticDir = magneticDirOf(dataDir);
   const spillDir = spillDirOf(dataDir);
-  const trace = await traceInDirectory(nodeDisk, dataDir);
+  const trace = await evidenceOfUse(nodeDisk, dataDir);
   await makeDurableDirectory(nodeDisk, logDir, dataDir);
   await makeDurableDirectory(nodeDisk, extents, dataDir);
   await makeDurableDirectory(nodeDisk, objectDir, dataDir);
   await makeDurableDirectory(nodeDisk, magneticDir, dataDir);
   await emptyDirectory(spillDir);
-  const objects = await DirectoryObjects.open({ ...machine, folder: objectDir });
+  const objects = await DirectoryObjects.open({ ...machine, directory: objectDir });
   const aside = asideDirOf(dataDir, new Date(systemClock.nowMs()));
   // Every directory has an identity, so that `tessera backup create` need not write to it.
   await directoryIdentity(nodeDisk, dataDir).readOrCreate(systemRandom);
@@ -153,7 +153,7 @@ export async function directoryStorage(options: DirectoryStorageOptions): Promis
   let hasMetadata = false;
   const logs = new LocalLogs({
     ...machine,
-    folder: logDir,
+    directory: logDir,
     extents,
     lease: lock,
     observer: backup === undefined ? options.observer : both(backup, options.observer),

@@ -125,7 +125,7 @@ export async function openStorage(deps: ServerDeps, dataDir: string): Promise<St
       ),
   };
   const onLockLost = (cause: Error): void =>
-    fatal(deps, cause, 'the lock of the data folder is lost; stopping');
+    fatal(deps, cause, 'lost the lock on the data directory; stopping');
   const { cluster, region, store, acceptLoss } = config;
   if (cluster !== undefined && store !== undefined) {
     // Not fatal in a cluster: another member takes over the log, or this one reopens it.

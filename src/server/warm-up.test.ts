@@ -18,7 +18,7 @@ const UNASKED = new Proxy(
 test('the statements of the warm-up succeed, in place, without the engine and the objects', async () => {
   const warnings: unknown[] = [];
   await warmUp({
-    room: UNASKED as unknown as WorkerPool,
+    workerPool: UNASKED as unknown as WorkerPool,
     magnetic: UNASKED as unknown as MagneticStore,
     logger: { warn: (fields: unknown) => warnings.push(fields) } as unknown as Logger,
   });

@@ -27,7 +27,7 @@ import type { QueryWorkers } from './platform.ts';
 
 export interface WarmUpDeps {
   /** The worker pool and the magnetic store stay idle, because the few rows are all hot. */
-  readonly room: QueryWorkers;
+  readonly workerPool: QueryWorkers;
   readonly magnetic: MagneticStore;
   readonly logger: Logger;
 }
@@ -96,7 +96,7 @@ const ACCOUNT = '000000000000';
 const REGION = 'us-east-1';
 
 /** Builds a throwaway in-memory catalog, memory store and query service. */
-async function newSandbox({ room, magnetic, logger }: WarmUpDeps) {
+async function newSandbox({ workerPool, magnetic, logger }: WarmUpDeps) {
   const logs = new InMemoryLogs();
   const writer = { writer: 'warm-up' };
   const metadata = await openMetadata({
@@ -117,7 +117,7 @@ async function newSandbox({ room, magnetic, logger }: WarmUpDeps) {
     catalog,
     memory,
     magnetic,
-    room,
+    workerPool,
     logger,
     clock: systemClock,
     timers: systemTimers,

@@ -61,7 +61,7 @@ export async function startWorker(config: Config, logger: Logger): Promise<Worke
       observer: {},
       hasBackup: false,
       onLockLost: (err) =>
-        fatal({ logger, platform }, err, 'the lock of the data folder is lost; stopping'),
+        fatal({ logger, platform }, err, 'lost the lock on the data directory; stopping'),
       // Members warn of NATS servers that may lose rows. A worker stores none there.
       onWarning: () => {},
       security: natsSecurity({ config, certificates, logger }),
@@ -109,7 +109,7 @@ async function startOn(storage: Storage, parts: WorkerDeps): Promise<WorkerServe
   const objectCache = openObjectCache(deps, workerPool);
   await workerPool.started();
   handlers.readFragments = fragmentReader(parts, {
-    room: workerPool,
+    workerPool,
     objectCache,
     magnetic,
     memory,
@@ -152,12 +152,12 @@ function sweepCopies(magnetic: MagneticStore, logger: Logger): () => void {
 }
 
 async function openObjects(
-  { objects, magneticDir: folder }: Storage,
+  { objects, magneticDir: directory }: Storage,
   { config, logger, registry }: WorkerDeps,
 ): Promise<MagneticStore> {
   return await MagneticStore.open({
     objects,
-    folder,
+    directory,
     fileBytesMax: config.objectFilesBytesMax,
     disk: nodeDisk,
     random: systemRandom,

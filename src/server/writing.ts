@@ -68,7 +68,7 @@ export function startWriting(
     readonly callers: Callers;
     readonly queries: QueryService;
     readonly objectCache: ObjectCache;
-    readonly rivals: Overlaps;
+    readonly overlapFinder: Overlaps;
     readonly disk: DiskUsage;
     readonly notifying: Notifying;
   },
@@ -162,18 +162,18 @@ function newIngest(
     readonly disk: DiskUsage;
     readonly losses: ReportQueue;
     readonly objectCache: ObjectCache;
-    readonly rivals: Overlaps;
+    readonly overlapFinder: Overlaps;
   },
 ): Ingest {
-  const { catalog, rows, disk, losses, magnetic, objectCache, rivals } = stores;
+  const { catalog, rows, disk, losses, magnetic, objectCache, overlapFinder } = stores;
   const { memory, shards, peers: others, olderMembers } = rows;
   const logDisk = cluster ? natsDisk(cluster) : config.inMemory ? undefined : disk;
   const earlier = new EarlierRows({
     memory,
     magnetic,
     objectCache,
-    rivals,
-    onFailed: (err) => logger.warn({ err }, 'rows could not be compared with those of an object'),
+    overlapFinder,
+    onFailed: (err) => logger.warn({ err }, 'failed to check rows for conflicts with an object'),
   });
   return new Ingest({
     catalog,
@@ -255,7 +255,7 @@ function newTileScheduler(
   const { memory, rows } = stores;
   return new TileScheduler({
     ...stores,
-    ...(!config.inMemory && { keptIn: { disk: context.platform.disk, folder: config.dataDir } }),
+    ...(!config.inMemory && { keptIn: { disk: context.platform.disk, directory: config.dataDir } }),
     isOwned: (tile) => memory.isOwned(shardOf(tile, rows.shards)),
     settings: tileSettingsOf(context, stores),
     reached: crashingAt(context),

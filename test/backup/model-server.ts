@@ -63,7 +63,7 @@ export class World {
   }
 
   get place(): BackupLocation {
-    return { kind: 'folder', folder: this.target, passphrase: this.passphrase };
+    return { kind: 'folder', directory: this.target, passphrase: this.passphrase };
   }
 
   unique(prefix: string): string {

@@ -167,7 +167,7 @@ test('startup rejects a mismatched certificate and key, and warns of an expired 
   mount(await authority.issue(['localhost'], { notBeforeDate, notAfterDate }));
   const late = await startTessera({ args: flags });
   expect(late.url).toMatch(/^https:\/\/localhost:/);
-  expect(late.log()).toContain('clients refuse the certificate at this time');
+  expect(late.log()).toContain('the certificate is expired or not yet valid');
   expect((await runCommand(['query', 'SELECT 1', '--data', late.dataDir])).code).toBe(0);
   await late.dispose();
 });

@@ -20,13 +20,13 @@ const TRIES_MAX = 10;
 export class RowsElsewhere {
   readonly #options: RowsElsewhereOptions;
   readonly #due: DueRows;
-  readonly #brought: RemoteRows;
+  readonly #remoteRows: RemoteRows;
   #tries = 0;
 
   private constructor(options: RowsElsewhereOptions, due: DueRows) {
     this.#options = options;
     this.#due = due;
-    this.#brought = new RemoteRows(options.memory, true);
+    this.#remoteRows = new RemoteRows(options.memory, true);
   }
 
   static async begin(options: RowsElsewhereOptions): Promise<RowsElsewhere> {
@@ -40,7 +40,7 @@ export class RowsElsewhere {
       'columnId' in each ? [each.columnId] : [],
     );
     const requested = { scanId: SCAN, table, request, columns, kernel: undefined };
-    const missing = this.#brought.missing(requested, {
+    const missing = this.#remoteRows.missing(requested, {
       tiles: catalog.state.tiles,
       shards: others.shards,
       isHere: (shard) =>
@@ -54,12 +54,12 @@ export class RowsElsewhere {
     generation: Parameters<MemoryStore['snapshot']>[0],
     request: SnapshotRequest,
   ): TileSnapshot | undefined {
-    return this.#brought.snapshot(SCAN, generation, request);
+    return this.#remoteRows.snapshot(SCAN, generation, request);
   }
 
   /** Call once all snapshots are released. */
   drop(): void {
-    this.#brought.drop();
+    this.#remoteRows.drop();
   }
 
   async #send(missing: Parameters<typeof sendFragments>[0]): Promise<void> {
@@ -70,7 +70,7 @@ export class RowsElsewhere {
       throw new ServiceError('ServiceQuotaExceededException', text);
     }
     if (sent.kind === 'read') {
-      for (const [at, rows] of sent.rows.entries()) await this.#brought.add(missing[at]!, rows);
+      for (const [at, rows] of sent.rows.entries()) await this.#remoteRows.add(missing[at]!, rows);
     } else if (++this.#tries < TRIES_MAX) await this.#options.catalog.catchUp();
     else throw new ServiceError('ServiceUnavailableException', 'The rows are being moved.');
   }

@@ -14,7 +14,7 @@ import type { Nanos, TableId, TileId } from '../../base/brand.ts';
 import { ServiceError } from '../../base/errors.ts';
 import { SNAPSHOT_FILES_MAX } from '../../base/limits/requests.ts';
 import { ALL_TIMES } from '../../base/types.ts';
-import type { Catalog, TableEntry } from '../../catalog/api.ts';
+import { type Catalog, retentionHorizon, type TableEntry } from '../../catalog/api.ts';
 import { type Clock, nowNanos } from '../../host/clock.ts';
 import { type Disk, writeWhole } from '../../host/disk.ts';
 import { randomId } from '../../host/random-id.ts';
@@ -96,8 +96,6 @@ export function locationOf(table: TableId): string {
   return `s3://${TABLES_BUCKET}/${table}`;
 }
 
-const HOUR_NANOS = 3_600_000_000_000n;
-
 export class TableFiles {
   readonly #deps: TableFilesDeps;
   readonly #table: TableId;
@@ -110,7 +108,7 @@ export class TableFiles {
   readonly #ofTiles = new Map<TileId, MergedTile>();
   /** All files, by their locations. */
   readonly #made = new Map<string, TableFile>();
-  #broughtTimes = 0;
+  #remoteFetches = 0;
 
   constructor(deps: TableFilesDeps, table: TableId) {
     this.#deps = deps;
@@ -128,8 +126,7 @@ export class TableFiles {
       if (bringing === undefined) break;
       await bringing;
     }
-    const { memoryHours, magneticDays } = table.retention;
-    const oldest = nowNanos(clock) - BigInt(memoryHours + magneticDays * 24) * HOUR_NANOS;
+    const oldest = retentionHorizon(table.retention, nowNanos(clock));
     const atMs = clock.nowMs();
     // Do not await until all sources are pinned, so that they form a consistent snapshot.
     const taken = this.#takenTiles(table, oldest as Nanos, elsewhere);
@@ -225,11 +222,11 @@ export class TableFiles {
       const pinned = objects.filter((object) => this.#isFresh(object));
       const pins = new Map(pinned.map((object) => [object.key, magnetic.pin([object])]));
       const generations = generationsOf(tile);
-      const brought = generations.map((each) => elsewhere?.snapshot(each, ALL_TIMES));
-      const hot = generations.map((each, at) => brought[at] ?? memory.snapshot(each, ALL_TIMES));
+      const remoteRows = generations.map((each) => elsewhere?.snapshot(each, ALL_TIMES));
+      const hot = generations.map((each, at) => remoteRows[at] ?? memory.snapshot(each, ALL_TIMES));
       // Changes to remote rows cannot be detected, so they count as new every time.
       const states = generations.map((each, at) =>
-        brought[at] ? `brought ${++this.#broughtTimes}` : memory.usageOf(each)?.state,
+        remoteRows[at] ? `brought ${++this.#remoteFetches}` : memory.usageOf(each)?.state,
       );
       const state = [...states, ...objects.map(({ key }) => key)].join(' ');
       return { tile: { ...tile, objects }, state, hot, pins };
@@ -262,11 +259,11 @@ export class TableFiles {
     const plan = snapshots.length > 0 ? planSeal({ table, tile, snapshots }) : undefined;
     const order = plan?.order(magnetic, objectRowsMax);
     if (order === undefined) return { state, files: [], replaced: [] };
-    const unused = new Set(order.drafts);
+    const unused = new Set(order.staging);
     const files: MadeFile[] = [];
     try {
       const { written, replaced } = await sealer.seal(order);
-      for (const { draft: path, rows, minTime } of written) {
+      for (const { staged: path, rows, minTime } of written) {
         const about = { path, rows, minTime };
         const drop = () => this.#discard([path]);
         unused.delete(path);

@@ -39,10 +39,10 @@ export async function readSamples(
   context.caller.require('timestream:Select', tableResource({ database, table }));
   context.catalog.database(database);
   const results: (readonly ReadSeries[])[] = [];
-  let room = REMOTE_READ_SAMPLES_MAX;
+  let samplesLeft = REMOTE_READ_SAMPLES_MAX;
   for (const requested of readQueries(decompressSnappy(body, REMOTE_WRITE_BODY_BYTES_MAX))) {
-    const found = await seriesOf(requested, { database, table, room }, context);
-    room -= found.reduce((sum, { samples }) => sum + samples.length, 0);
+    const found = await seriesOf(requested, { database, table, samplesLeft }, context);
+    samplesLeft -= found.reduce((sum, { samples }) => sum + samples.length, 0);
     results.push(found);
   }
   return {
@@ -55,16 +55,16 @@ export async function readSamples(
 
 async function seriesOf(
   query: ReadQuery,
-  from: { readonly database: string; readonly table: string; readonly room: number },
+  from: { readonly database: string; readonly table: string; readonly samplesLeft: number },
   context: RequestDeps,
 ): Promise<readonly ReadSeries[]> {
-  const { database, table, room } = from;
+  const { database, table, samplesLeft } = from;
   const schema = context.catalog.findTable({ database, table })?.schema;
   const name = `"${database}"."${table}"`;
   const statement = schema && readStatement(query, { name, schema });
   if (statement === undefined) return [];
   const series = new Map<string, ReadSeries>();
-  const rows = rowsOf(statement.sql, room, context);
+  const rows = rowsOf(statement.sql, samplesLeft, context);
   for await (const [measure = '', time = '', value = '', ...labels] of rows) {
     const key = JSON.stringify([measure, ...labels]);
     let found = series.get(key);
@@ -80,7 +80,7 @@ async function seriesOf(
 /** Throws ValidationException if the rows exceed the limit. */
 async function* rowsOf(
   sql: string,
-  room: number,
+  samplesLeft: number,
   { queries, caller, signal }: RequestDeps,
 ): AsyncGenerator<readonly (string | undefined)[]> {
   let nextToken: string | undefined;
@@ -92,7 +92,7 @@ async function* rowsOf(
     answer.release?.();
     nextToken = answer.nextToken;
     count += rows.length;
-    if (count > room) {
+    if (count > samplesLeft) {
       if (nextToken !== undefined) queries.cancel(answer.queryId, caller);
       throw tooMany();
     }

@@ -28,12 +28,12 @@ export async function listUploads(call: S3Call): Promise<S3Answer> {
   let isTruncated = false;
   for (const { key, id, begunMs } of left) {
     const end = delimiter === '' ? -1 : key.indexOf(delimiter, prefix.length);
-    const folder = key.slice(0, end + delimiter.length);
-    if (end >= 0 && common.has(folder)) continue;
+    const directory = key.slice(0, end + delimiter.length);
+    if (end >= 0 && common.has(directory)) continue;
     isTruncated = Upload.length + common.size >= most;
     if (isTruncated) break;
-    last = end < 0 ? { key, id } : { key: folder, id: '' };
-    if (end >= 0) common.add(folder);
+    last = end < 0 ? { key, id } : { key: directory, id: '' };
+    if (end >= 0) common.add(directory);
     else {
       const Initiated = isoTime(begunMs);
       Upload.push({ Key: textOf(query, key), UploadId: id, Initiated, StorageClass: 'STANDARD' });

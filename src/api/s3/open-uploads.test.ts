@@ -5,7 +5,7 @@ import { Uploads } from './open-uploads.ts';
 
 test('an account that begins very many uploads ends its own first one, and none of others', async () => {
   const uploads = new Uploads();
-  const accountOf = () => ({ drafts: {} }) as DirectoryBuckets;
+  const accountOf = () => ({ staging: {} }) as DirectoryBuckets;
   const [one, other] = [accountOf(), accountOf()];
   const begin = async (buckets: DirectoryBuckets) => {
     const about = { buckets, bucket: 'files', key: 'a' };

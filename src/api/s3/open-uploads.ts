@@ -57,7 +57,7 @@ export class Uploads {
       if (!isLate && !isSurplus) continue;
       if (isOwn(earlier)) surplus--;
       this.#open.delete(id);
-      await removeAll(earlier.parts, earlier.buckets.drafts);
+      await removeAll(earlier.parts, earlier.buckets.staging);
     }
     const id = randomId(ID_LENGTH);
     this.#open.set(id, { ...upload, begunMs: nowMs, parts: new Map() });
@@ -100,7 +100,7 @@ export class Uploads {
 
 export async function removeAll(
   parts: ReadonlyMap<number, StagedFile>,
-  drafts: StagingArea,
+  staging: StagingArea,
 ): Promise<void> {
-  for (const part of parts.values()) await drafts.remove(part);
+  for (const part of parts.values()) await staging.remove(part);
 }

@@ -68,11 +68,11 @@ async function addPart(call: S3Call, bytes: AsyncIterable<Uint8Array>): Promise<
   const { uploads, buckets, query, body } = call;
   const { checksum } = uploads.of(call);
   if (checksum !== undefined) body.begin(checksum.header);
-  const part = { ...(await buckets.drafts.of(bytes)), checksums: body.checksums };
+  const part = { ...(await buckets.staging.of(bytes)), checksums: body.checksums };
   const number = Number(query.get('partNumber'));
   const isNumber = Number.isInteger(number) && number >= 1 && number <= BUCKET_PARTS_MAX;
   if (!isNumber || !uploads.isOpen(call)) {
-    await buckets.drafts.remove(part);
+    await buckets.staging.remove(part);
     uploads.of(call);
     const range = `between 1 and ${BUCKET_PARTS_MAX}, inclusive`;
     throw new S3Error('InvalidArgument', `Part number must be an integer ${range}`);
@@ -80,7 +80,7 @@ async function addPart(call: S3Call, bytes: AsyncIterable<Uint8Array>): Promise<
   const { parts } = uploads.of(call);
   const replaced = parts.get(number);
   parts.set(number, part);
-  if (replaced !== undefined) await buckets.drafts.remove(replaced);
+  if (replaced !== undefined) await buckets.staging.remove(replaced);
   return part;
 }
 
@@ -96,8 +96,8 @@ export async function completeUpload(call: S3Call): Promise<S3Answer> {
     const chosen = chosenParts(upload, listOf(request['Part']));
     requireSize(headers['x-amz-mp-object-size'], chosen);
     checksum = await checksumOf(call, upload, chosen);
-    const draft = await buckets.drafts.joined(chosen);
-    ({ etag } = await buckets.place(draft, {
+    const staged = await buckets.staging.joined(chosen);
+    ({ etag } = await buckets.place(staged, {
       ...upload,
       headers: { ...upload.headers, ...checksum },
       admit: (present) => admitChange(headers, present),
@@ -106,7 +106,7 @@ export async function completeUpload(call: S3Call): Promise<S3Answer> {
     uploads.putBack(call, upload);
     throw error;
   }
-  await removeAll(upload.parts, buckets.drafts);
+  await removeAll(upload.parts, buckets.staging);
   const Location = `/${Bucket}/${Key}`;
   const members = { Location, Bucket, Key, ETag: quoted(etag) };
   const told = Object.entries(checksum).map((each) => checksumMembers(...each));
@@ -172,7 +172,7 @@ function chosenParts(
 
 export async function abortUpload(call: S3Call): Promise<S3Answer> {
   const { parts } = call.uploads.take(call);
-  await removeAll(parts, call.buckets.drafts);
+  await removeAll(parts, call.buckets.staging);
   return { status: 204 };
 }
 

@@ -13,9 +13,9 @@ import { listOf, readXml, type XmlMembers, xmlOf } from './xml.ts';
 export async function putObject(call: S3Call): Promise<S3Answer> {
   const { buckets, bucket, key, headers, body } = call;
   await buckets.requireBucket(bucket);
-  const draft = await buckets.drafts.of(body.read());
+  const staged = await buckets.staging.of(body.read());
   const { checksums } = body;
-  const { etag } = await buckets.place(draft, {
+  const { etag } = await buckets.place(staged, {
     bucket,
     key,
     headers: { ...storedHeaders(headers), ...checksums },
@@ -29,8 +29,8 @@ export async function copyObject(call: S3Call): Promise<S3Answer> {
   await buckets.requireBucket(bucket);
   const source = await openSource(call);
   try {
-    const draft = await buckets.drafts.of(body.copied(source.read()));
-    const { etag, modifiedMs } = await buckets.place(draft, {
+    const staged = await buckets.staging.of(body.copied(source.read()));
+    const { etag, modifiedMs } = await buckets.place(staged, {
       bucket,
       key,
       headers: headersOfCopy(call, source),

@@ -134,7 +134,7 @@ export class ApiServer {
       void this.#reject(request, response, tooManyFields());
       return;
     }
-    const other = this.#otherDoorOf(request);
+    const other = this.#serviceEndpointOf(request);
     if (other !== undefined) {
       void this.#serveOther(other, request, response);
       return;
@@ -334,7 +334,7 @@ export class ApiServer {
     }
   }
 
-  #otherDoorOf(request: IncomingMessage): ServiceEndpoint | undefined {
+  #serviceEndpointOf(request: IncomingMessage): ServiceEndpoint | undefined {
     const { serviceEndpoints = [] } = this.#options;
     const { headers, url } = request;
     // Nearly all requests are for operations of the API, which are signed for it.
@@ -361,7 +361,7 @@ export class ApiServer {
       metrics.requests.inc({ operation, status });
       metrics.duration.observe({ operation }, (systemClock.elapsedMs() - startMs) / 1000);
     } catch (err) {
-      logger.error({ err }, 'an answer broke off');
+      logger.error({ err }, 'a response failed while it was being sent');
       response.destroy();
     }
     metrics.inFlight.dec();

@@ -23,14 +23,14 @@ afterEach(async () => {
 });
 
 /** Members in the zones a, b, c, and a gateway in a. */
-async function newCluster(...fates: readonly Fate[]) {
+async function newCluster(...outcomes: readonly Fate[]) {
   const deps = { bus: new InProcessBus(systemTimers), clock: systemClock, timers: systemTimers };
   const choice = new MemberChoice({ ...deps, zone: 'a' });
   cleanups.push(() => choice.stop());
   const asked: string[] = [];
   const members = new Map<string, Members>();
   const urls: string[] = [];
-  for (const [at, fate] of fates.entries()) {
+  for (const [at, fate] of outcomes.entries()) {
     const zone = 'abc'[at]!;
     const server = createServer(async (incoming, answer) => {
       asked.push(zone);

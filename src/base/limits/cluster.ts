@@ -75,8 +75,8 @@ export const CLOCK_POLL_MS = 1000;
 export const FRAGMENTS_PER_PROCESS_MAX = 4;
 /**
  * Bytes of hot rows, with all their columns, that one process sends to a statement in another. Both
- * processes hold them in memory until the statement ends. Groupings do not need them
- * (query/execute/division.ts).
+ * processes hold them in memory until the statement ends. Aggregations that are
+ * pushed down to the owner do not need them.
  */
 export const REMOTE_ROWS_BYTES_MAX = 512 * 1024 * 1024;
 /**

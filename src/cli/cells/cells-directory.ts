@@ -44,14 +44,14 @@ export function firstAccountOf(at: number): string {
 
 /** Throws InvalidCells or InvalidCredentials. */
 export function openCellsDirectory(
-  folder: string,
+  directory: string,
   places: readonly CellAddress[],
   scheme: 'http' | 'https',
 ): CellsDirectory {
-  const cellsFile = join(folder, 'cells.json');
+  const cellsFile = join(directory, 'cells.json');
   try {
     const map = writeCells(cellsFile, places, scheme);
-    const credentialsFile = credentialsFileOf(folder);
+    const credentialsFile = credentialsFileOf(directory);
     const ids = [...map.accounts.keys()];
     const keys = keysForAccounts(credentialsFile, ids);
     const accounts = [...map.accounts].map(([id, cell]) => ({

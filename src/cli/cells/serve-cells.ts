@@ -30,15 +30,15 @@ const RESTART_PAUSE_MS = 1000;
 export async function serveCells(deps: StartDeps): Promise<Started> {
   const { config, logger } = deps;
   const startedMs = performance.now();
-  const folder = await holdCells(config, logger);
+  const directory = await holdCells(config, logger);
   const running: { stop(): Promise<void> }[] = [];
   const stop = async (): Promise<void> => {
     await Promise.all(running.map((each) => each.stop()));
-    await folder.release();
+    await directory.release();
   };
   try {
     const { port, places } = await findCellAddresses(config.cells, config.port);
-    const files = openCellsDirectory(folder.path, places, schemeOf(config));
+    const files = openCellsDirectory(directory.path, places, schemeOf(config));
     const { cellsFile, credentialsFile } = files;
     const own = { ...config, port, host: DISCOVERY_HOST, cellsFile, credentialsFile };
     const discovery = await startDiscovery(own, logger);
@@ -46,7 +46,7 @@ export async function serveCells(deps: StartDeps): Promise<Started> {
     const starts = places.map(async (address, at) => {
       const flags = {
         ...deps.flags,
-        ...cellFlags(config, { folder: folder.path, files, place: address, at }),
+        ...cellFlags(config, { directory: directory.path, files, place: address, at }),
       };
       running.push(
         await SupervisedProcess.start({
@@ -64,7 +64,7 @@ export async function serveCells(deps: StartDeps): Promise<Started> {
     return { banner, stop };
   } catch (error) {
     await stop();
-    throw explainStart(error, { ...config, dataDir: folder.path });
+    throw explainStart(error, { ...config, dataDir: directory.path });
   }
 }
 
@@ -89,7 +89,7 @@ async function holdCells(config: Config, logger: Logger): Promise<HeldDirectory>
 function cellFlags(
   config: Config,
   cell: {
-    readonly folder: string;
+    readonly directory: string;
     readonly files: CellsDirectory;
     readonly place: CellAddress;
     readonly at: number;
@@ -105,7 +105,7 @@ function cellFlags(
     'account-id': firstAccountOf(cell.at),
     host: address.host,
     port: String(address.port),
-    data: `${cell.folder}/cells/${address.name}`,
+    data: `${cell.directory}/cells/${address.name}`,
     'memory-limit': share(config.processBytesMax),
     'memory-store-limit': share(config.memoryStoreBytesMax),
     'query-memory-limit': share(config.queryMemoryBytesMax),

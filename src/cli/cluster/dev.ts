@@ -72,14 +72,14 @@ export async function clusterDev(flags: ClusterDevFlags): Promise<void> {
 
 /** The settings shared by all processes. */
 interface Plan {
-  readonly folder: string;
+  readonly directory: string;
   readonly nats: ReadonlyMap<Zone, NatsPorts>;
   readonly gateways: ReadonlyMap<Zone, number>;
   readonly members: ReadonlyMap<Zone, number>;
   readonly logger: Logger;
 }
 
-async function startZones(folder: string, port: number, logger: Logger): Promise<Started> {
+async function startZones(directory: string, port: number, logger: Logger): Promise<Started> {
   const startedMs = performance.now();
   const program = findNatsServer();
   if (program === undefined) {
@@ -89,11 +89,11 @@ async function startZones(folder: string, port: number, logger: Logger): Promise
   const giveUp = (): never => process.exit(EXIT.interrupted);
   process.on('SIGINT', giveUp).on('SIGTERM', giveUp);
   try {
-    const held = await holdDirectory(folder, logger);
-    const { keys } = openCredentials(folder);
-    const plan = { folder, logger, ...(await choosePorts(port)) };
+    const held = await holdDirectory(directory, logger);
+    const { keys } = openCredentials(directory);
+    const plan = { directory, logger, ...(await choosePorts(port)) };
     const store = await openObjectStore({
-      folder: join(folder, 'store'),
+      directory: join(directory, 'store'),
       region: REGION,
       bucket: BUCKET,
       logger,
@@ -121,7 +121,7 @@ async function startZones(folder: string, port: number, logger: Logger): Promise
       },
     };
   } catch (error) {
-    throw explainStart(error, { host: HOST, port, dataDir: folder, inMemory: false });
+    throw explainStart(error, { host: HOST, port, dataDir: directory, inMemory: false });
   } finally {
     process.off('SIGINT', giveUp).off('SIGTERM', giveUp);
   }
@@ -144,7 +144,7 @@ async function choosePorts(port: number): Promise<Pick<Plan, 'nats' | 'gateways'
 }
 
 async function startNats(plan: Plan, zone: Zone, program: string): Promise<SupervisedProcess> {
-  const home = join(plan.folder, zone);
+  const home = join(plan.directory, zone);
   const streams = join(home, 'nats');
   const configuration = join(home, 'nats.conf');
   mkdirSync(streams, { recursive: true });
@@ -168,8 +168,8 @@ async function startRole(
     role,
     host: HOST,
     port: String(ports?.get(zone) ?? 0),
-    data: join(plan.folder, zone, role),
-    'credentials-file': credentialsFileOf(plan.folder),
+    data: join(plan.directory, zone, role),
+    'credentials-file': credentialsFileOf(plan.directory),
     // These are emptied, because the environment may have them for another server.
     'access-key': '',
     'secret-key': '',
@@ -196,7 +196,7 @@ function keep(plan: Plan, zone: Zone, part: string, kind: ProcessKind): Promise<
     name: `${part} of zone ${zone}`,
     kind,
     restartPauseMs: RESTART_PAUSE_MS,
-    record: join(plan.folder, zone, part),
+    record: join(plan.directory, zone, part),
     logger: plan.logger,
   });
 }
@@ -211,15 +211,15 @@ function clusterBanner(
       .map(([zone, port]) => `http://${HOST}:${port}   in zone ${zone}`)
       .join(`\n${MARGIN}`);
   const url = `http://${HOST}:${plan.gateways.get('a')}`;
-  const folder = relative('', plan.folder) || '.';
-  const pids = (zone: Zone, part = '*') => `$(cat ${join(folder, zone, `${part}.pid`)})`;
+  const directory = relative('', plan.directory) || '.';
+  const pids = (zone: Zone, part = '*') => `$(cat ${join(directory, zone, `${part}.pid`)})`;
   return [
     `tessera ${VERSION}   3 zones ready in ${(readyMs / 1000).toFixed(1)} s`,
     `  API        ${listed(plan.gateways)}; gateways: they find a member that is well`,
     `  Members    ${listed(plan.members)}`,
     `  Console    ${url}/console`,
     `  Buckets    ${endpoint}   an S3 store, for files that are exchanged with the cluster`,
-    `  Data       ${plan.folder}   with the logs of all processes`,
+    `  Data       ${plan.directory}   with the logs of all processes`,
     '  Durability acknowledged writes survive the loss of any process, but no power cut',
     '  Point an AWS SDK here:',
     ...endpointLines(url),

@@ -20,14 +20,14 @@ afterEach(async () => {
 });
 
 async function newFolder(): Promise<string> {
-  const folder = await mkdtemp(join(tmpdir(), 'tessera-store-'));
-  cleanups.push(() => rm(folder, { recursive: true }));
-  return folder;
+  const directory = await mkdtemp(join(tmpdir(), 'tessera-store-'));
+  cleanups.push(() => rm(directory, { recursive: true }));
+  return directory;
 }
 
-async function openObjects(folder: string): Promise<S3Objects> {
+async function openObjects(directory: string): Promise<S3Objects> {
   const store = await openObjectStore({
-    folder: join(folder, 'store'),
+    directory: join(directory, 'store'),
     region: 'us-east-1',
     bucket: 'tessera',
     logger: pino({ level: 'silent' }),
@@ -47,49 +47,49 @@ async function openObjects(folder: string): Promise<S3Objects> {
 }
 
 describeObjects('in the store of a cluster on one machine', async () => {
-  const folder = await newFolder();
-  return { objects: await openObjects(folder), disk: nodeDisk, folder };
+  const directory = await newFolder();
+  return { objects: await openObjects(directory), disk: nodeDisk, directory };
 });
 
 describe('the store of a cluster on one machine', () => {
   it('keeps objects when it is started again', async () => {
-    const folder = await newFolder();
-    await (await openObjects(folder)).putIfAbsent('a', text('1'));
+    const directory = await newFolder();
+    await (await openObjects(directory)).putIfAbsent('a', text('1'));
     for (const cleanup of cleanups.splice(1).reverse()) await cleanup();
-    const objects = await openObjects(folder);
+    const objects = await openObjects(directory);
     expect(await objects.get('a')).toEqual(text('1'));
     expect(await objects.putIfAbsent('a', text('2'))).toBe('present');
   });
 
   it('takes large objects in parts', async () => {
-    const folder = await newFolder();
-    const objects = await openObjects(folder);
+    const directory = await newFolder();
+    const objects = await openObjects(directory);
     const body = Buffer.concat([seededRandom(3).bytes(1_000_003), Buffer.alloc(8_000_000, 'x')]);
-    await writeFile(join(folder, 'large'), body);
-    expect(await objects.putFileIfAbsent('large', join(folder, 'large'))).toBe('stored');
-    expect(await objects.getFile('large', join(folder, 'got'))).toBe(true);
-    expect(body.equals(await readWhole(nodeDisk, join(folder, 'got')))).toBe(true);
+    await writeFile(join(directory, 'large'), body);
+    expect(await objects.putFileIfAbsent('large', join(directory, 'large'))).toBe('stored');
+    expect(await objects.getFile('large', join(directory, 'got'))).toBe(true);
+    expect(body.equals(await readWhole(nodeDisk, join(directory, 'got')))).toBe(true);
   });
 
   it('lists in pages', async () => {
-    const folder = await newFolder();
-    const objects = await openObjects(folder);
+    const directory = await newFolder();
+    const objects = await openObjects(directory);
     const keys = Array.from({ length: 1001 }, (_, at) => `many/${String(at).padStart(4, '0')}`);
-    const stored = join(folder, 'store', 'buckets', 'tessera', 'cell');
+    const stored = join(directory, 'store', 'buckets', 'tessera', 'cell');
     mkdirSync(join(stored, 'many'));
     for (const key of keys) writeFileSync(join(stored, `${key}%`), '');
     expect(await listed(objects, 'many/')).toEqual(keys);
   });
 
   it('has the objects that version 0.2 has stored', async () => {
-    const folder = await newFolder();
-    const old = join(folder, 'store', 'objects');
+    const directory = await newFolder();
+    const old = join(directory, 'store', 'objects');
     mkdirSync(join(old, '.drafts'), { recursive: true });
     mkdirSync(join(old, 'tessera', 'cell', 'tiles'), { recursive: true });
     writeFileSync(join(old, 'tessera', 'cell', '=.probe'), '');
     writeFileSync(join(old, 'tessera', 'cell', 'tiles', 'a.parquet'), 'rows');
     writeFileSync(join(old, 'tessera', 'cell', 'tiles', 'plain'), 'text');
-    const objects = await openObjects(folder);
+    const objects = await openObjects(directory);
     expect(await objects.get('tiles/a.parquet')).toEqual(text('rows'));
     expect(await objects.get('tiles/plain')).toEqual(text('text'));
     expect(await listed(objects, '')).toEqual(['tiles/a.parquet', 'tiles/plain']);

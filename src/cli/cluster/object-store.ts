@@ -26,7 +26,7 @@ export interface ObjectStore {
 
 export interface ObjectStoreOptions {
   /** Only one store may use a directory at a time. */
-  readonly folder: string;
+  readonly directory: string;
   readonly region: string;
   /** The bucket of the cluster, which is created. */
   readonly bucket: string;
@@ -35,16 +35,16 @@ export interface ObjectStoreOptions {
 
 /** Opens the store on a free port. */
 export async function openObjectStore(options: ObjectStoreOptions): Promise<ObjectStore> {
-  const { folder, region, bucket, logger } = options;
+  const { directory, region, bucket, logger } = options;
   const buckets = await DirectoryBuckets.open({
-    folder: join(folder, 'buckets'),
+    directory: join(directory, 'buckets'),
     disk: nodeDisk,
     random: systemRandom,
     hasCapacity: () => true,
   });
   await buckets.create(bucket);
   // Version 0.2 kept objects in another directory, with a slightly different layout.
-  const earlier = join(folder, 'objects');
+  const earlier = join(directory, 'objects');
   await buckets.adoptOnce('objects', earlierFiles(earlier));
   await removeDirectory(earlier);
   const s3 = new S3Endpoint({
@@ -76,8 +76,8 @@ export async function openObjectStore(options: ObjectStoreOptions): Promise<Obje
 }
 
 /** Names that began with a dot had a `=` in front. */
-async function* earlierFiles(folder: string): AsyncGenerator<AdoptedFile> {
-  const objects = new ReadOnlyDirectoryObjects(nodeDisk, folder);
+async function* earlierFiles(directory: string): AsyncGenerator<AdoptedFile> {
+  const objects = new ReadOnlyDirectoryObjects(nodeDisk, directory);
   for await (const name of objects.list('')) {
     const [bucket = '', ...segments] = name.split('/');
     const key = segments.map((segment) => segment.replace(/^=/, '')).join('/');

@@ -29,12 +29,12 @@ export async function namesFrom(
 
 /** A command that takes a data directory completes names only from that directory's server. */
 function serverFor(given: Candidates['given']): ServerAddress | undefined {
-  const folder = given('folder');
-  const named = folder ?? given('data');
+  const directory = given('folder');
+  const named = directory ?? given('data');
   const data = named === undefined ? undefined : expandPath(named);
-  const isOwn = folder !== undefined && data !== undefined;
+  const isOwn = directory !== undefined && data !== undefined;
   const endpoint = isOwn ? findRunningServer(data)?.url : given('endpoint');
-  if (folder !== undefined && endpoint === undefined) return undefined;
+  if (directory !== undefined && endpoint === undefined) return undefined;
   const flags = {
     ...(data !== undefined && { data }),
     ...(endpoint !== undefined && { endpoint }),

@@ -33,12 +33,12 @@ export class ObjectChecker {
     this.#engine = engine;
   }
 
-  static async open(folder: string): Promise<ObjectChecker> {
+  static async open(directory: string): Promise<ObjectChecker> {
     const engine = await openEngine({
       memoryLimitBytes: ENGINE_BYTES,
       threads: 1,
       tempDirectory: `${tmpdir()}/tessera-inspect-${process.pid}`,
-      allowedDirectories: [folder],
+      allowedDirectories: [directory],
     });
     return new ObjectChecker(engine);
   }

@@ -40,9 +40,9 @@ export async function inspectObjects(path: string, flags: InspectObjectsFlags): 
  */
 export async function lostObjects(stored: StoredDirectory): Promise<string | undefined> {
   const known = objectsOf((await stored.catalog()).state);
-  const folder = objectDirOf(stored.dataDir);
+  const directory = objectDirOf(stored.dataDir);
   const counts = { missing: 0, damaged: 0 };
-  for await (const { state } of foundObjects({ stored, folder, known, checker: undefined })) {
+  for await (const { state } of foundObjects({ stored, directory, known, checker: undefined })) {
     if (state === 'missing' || state === 'damaged') counts[state] += 1;
   }
   return lossText(counts);
@@ -69,13 +69,13 @@ interface FoundObject {
 
 async function* objectItems(path: string, flags: InspectObjectsFlags): AsyncGenerator<Item> {
   const stored = await StoredDirectory.open(path);
-  const folder = objectDirOf(stored.dataDir);
+  const directory = objectDirOf(stored.dataDir);
   const known = await knownObjects(stored);
-  const checker = flags.verify ? await ObjectChecker.open(folder) : undefined;
+  const checker = flags.verify ? await ObjectChecker.open(directory) : undefined;
   const counts = new Map<ObjectState, number>();
   let totalBytes = 0;
   try {
-    for await (const found of foundObjects({ stored, folder, known, checker })) {
+    for await (const found of foundObjects({ stored, directory, known, checker })) {
       counts.set(found.state, (counts.get(found.state) ?? 0) + 1);
       totalBytes += found.file?.size ?? 0;
       yield objectItem(found);
@@ -101,9 +101,9 @@ type KnownObjects = ReadonlyMap<string, TileObject>;
  * The objects that the catalog names; undefined when it cannot be read, since sizes and ages are
  * useful without it.
  */
-async function knownObjects(folder: StoredDirectory): Promise<KnownObjects | undefined> {
+async function knownObjects(directory: StoredDirectory): Promise<KnownObjects | undefined> {
   try {
-    const { state, damage } = await folder.catalog();
+    const { state, damage } = await directory.catalog();
     if (damage === undefined) return objectsOf(state);
     remark('objects are not compared with the tiles, as the metadata is damaged');
   } catch (error) {
@@ -121,14 +121,14 @@ function objectsOf({ tables, tiles }: CatalogState): KnownObjects {
 /** All objects that exist, in the order of their keys, followed by those that are missing. */
 async function* foundObjects(look: {
   readonly stored: StoredDirectory;
-  readonly folder: string;
+  readonly directory: string;
   readonly known: KnownObjects | undefined;
   readonly checker: ObjectChecker | undefined;
 }): AsyncGenerator<FoundObject> {
-  const { stored, folder, known, checker } = look;
+  const { stored, directory, known, checker } = look;
   const seen = new Set<string>();
-  for await (const key of new ReadOnlyDirectoryObjects(nodeDisk, folder).list('')) {
-    const path = `${folder}/${key}`;
+  for await (const key of new ReadOnlyDirectoryObjects(nodeDisk, directory).list('')) {
+    const path = `${directory}/${key}`;
     const file = await ifExists(() => stat(path));
     if (file === undefined) continue;
     seen.add(key);

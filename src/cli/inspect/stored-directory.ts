@@ -55,7 +55,7 @@ export class StoredDirectory {
     }
     const holder = await directoryHolder({
       disk: nodeDisk,
-      folder: dataDir,
+      directory: dataDir,
       processes: systemProcesses,
     });
     if (holder !== undefined) {

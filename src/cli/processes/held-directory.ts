@@ -20,7 +20,7 @@ export interface HeldDirectory {
 export async function holdDirectory(path: string, logger: Logger): Promise<HeldDirectory> {
   await makeDurableDirectory(nodeDisk, path, path);
   const lock = await lockDirectory({
-    folder: path,
+    directory: path,
     disk: nodeDisk,
     clock: systemClock,
     random: systemRandom,
@@ -28,7 +28,7 @@ export async function holdDirectory(path: string, logger: Logger): Promise<HeldD
     timers: systemTimers,
     logger,
     // The servers have locks of their own, so only a second start is no longer prevented.
-    onLost: (err) => logger.error({ err }, 'the lock of the data folder is lost'),
+    onLost: (err) => logger.error({ err }, 'lost the lock on the data directory'),
   });
   return { path, release: () => lock.release() };
 }

@@ -92,7 +92,7 @@ export class SupervisedProcess {
     for (;;) {
       const [code, signal] = await endOf(this.#child);
       if (this.#isStopping) return;
-      logger.error({ process: name, code, signal }, 'a process has ended; it is started again');
+      logger.error({ process: name, code, signal }, 'a process exited; restarting it');
       await Promise.race([systemTimers.sleep(restartPauseMs), this.#stopRequested]);
       if (this.#isStopping) return;
       this.#child = this.#begin();

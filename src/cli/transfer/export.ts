@@ -53,7 +53,7 @@ const TRANSIENT = /^(?:Throttling|InternalServer|ServiceUnavailable|Timeout)/;
 
 interface ExportJob {
   readonly client: TimestreamQueryClient;
-  readonly folder: string;
+  readonly directory: string;
   readonly kind: FileKind;
   readonly isCompressed: boolean;
 }
@@ -77,8 +77,8 @@ export async function writeFiles(
   const kind = flags.format;
   const isCompressed = flags.gzip === true;
   if (isCompressed && kind === 'parquet') throw usage('Parquet is compressed without --gzip');
-  const job = { client: queryClient(server), folder: flags.to, kind, isCompressed };
-  mkdirSync(job.folder, { recursive: true });
+  const job = { client: queryClient(server), directory: flags.to, kind, isCompressed };
+  mkdirSync(job.directory, { recursive: true });
   const manifest = await startOrResume(job, sql, flags);
   await exportSlices(manifest, { ...job, connections });
 }
@@ -89,7 +89,7 @@ async function startOrResume(
   flags: ExportFlags,
 ): Promise<ExportManifest> {
   const query = sql ?? `SELECT * FROM ${tableSource(flags)}`;
-  const begun = readManifest(job.folder);
+  const begun = readManifest(job.directory);
   const { kind, isCompressed } = job;
   const isSame =
     begun?.query === query && begun.kind === kind && begun.isCompressed === isCompressed;
@@ -99,7 +99,7 @@ async function startOrResume(
     const manifest = await (sql === undefined
       ? tableManifest(job, flags, query)
       : queryManifest(job, query));
-    saveManifest(job.folder, manifest);
+    saveManifest(job.directory, manifest);
     return manifest;
   }
   if (isSame && begun.files.some(({ rows }) => rows === undefined)) {
@@ -107,7 +107,9 @@ async function startOrResume(
     return begun;
   }
   const has = isSame ? 'this export, complete' : 'another export';
-  throw usage(`${job.folder} has ${has}; name a new folder, or remove ${manifestPath(job.folder)}`);
+  throw usage(
+    `${job.directory} has ${has}; name a new folder, or remove ${manifestPath(job.directory)}`,
+  );
 }
 
 /** The table with the conditions of the flags, as it follows FROM. */
@@ -202,7 +204,7 @@ async function exportSlices(
       const { rows, columns } = await exportSlice(file, { begun, job, progress });
       const files = manifest.files.map((each) => (each.name === name ? { ...each, rows } : each));
       manifest = { ...manifest, columns: distinctNames(columns.map((each) => each.name)), files };
-      saveManifest(job.folder, manifest);
+      saveManifest(job.directory, manifest);
     }
   };
   try {
@@ -213,7 +215,7 @@ async function exportSlices(
   const rows = exportedRows(manifest);
   const { seconds } = progress;
   process.stderr.write(
-    `${rowsText(rows)} in ${job.folder}: ${durationText(seconds)}, ` +
+    `${rowsText(rows)} in ${job.directory}: ${durationText(seconds)}, ` +
       `${numberText((rows - rowsBefore) / seconds)} rows/s\n`,
   );
 }
@@ -247,7 +249,7 @@ async function exportSlice(
       progress.add({ rows, bytes: rows });
     };
     try {
-      const path = join(job.folder, name);
+      const path = join(job.directory, name);
       return await exportFile({ ...job, sql: sql + span, path, mapping, onRows });
     } catch (error) {
       const isTransient = isConnectionError(error) || TRANSIENT.test((error as Error).name);

@@ -137,7 +137,7 @@ function keepSources(sources: readonly SourceFile[], written: Readonly<Record<st
   const paths = new Set(sources.map(({ path }) => resolve(path)));
   for (const [flag, path] of Object.entries(written)) {
     if (!paths.has(resolve(path))) continue;
-    throw usage(`${path} is to be imported, and would be written over; name another ${flag} file`);
+    throw usage(`${path} is an input file and would be overwritten; choose another ${flag} file`);
   }
 }
 

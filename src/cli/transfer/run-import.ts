@@ -73,7 +73,7 @@ export async function runImport(begun: ImportState, options: RunOptions): Promis
     });
   } catch (error) {
     printUndoHint(done.state, options);
-    process.stderr.write('tessera: stopped; the same command goes on from here.\n');
+    process.stderr.write('tessera: stopped; run the same command to resume.\n');
     throw error;
   } finally {
     release();
@@ -83,7 +83,7 @@ export async function runImport(begun: ImportState, options: RunOptions): Promis
   const { rejected } = done.state;
   if (signal.aborted) {
     printUndoHint(done.state, options);
-    const message = `stopped behind ${rowsText(doneIn(done.state))}; the same command goes on.`;
+    const message = `stopped after ${rowsText(doneIn(done.state))}; run the same command to resume.`;
     throw new CommandError(EXIT.interrupted, message);
   }
   if (options.settings !== undefined && begun.isNewTable) {

@@ -5,17 +5,19 @@ import { expect, test } from 'vitest';
 import { openUnloaded } from './unloaded-directory.ts';
 
 test('results of several queries are read together only if they have the same columns', async () => {
-  const folder = mkdtempSync(join(tmpdir(), 'tessera-unloaded-'));
+  const directory = mkdtempSync(join(tmpdir(), 'tessera-unloaded-'));
   const add = (query: string, ...names: readonly string[]) => {
     const ColumnInfo = names.map((Name) => ({ Name }));
-    writeFileSync(join(folder, `${query}_metadata.json`), JSON.stringify({ ColumnInfo }));
-    writeFileSync(join(folder, 'results', `${query}.csv`), '2026-12-18 08:00:00,a\n');
+    writeFileSync(join(directory, `${query}_metadata.json`), JSON.stringify({ ColumnInfo }));
+    writeFileSync(join(directory, 'results', `${query}.csv`), '2026-12-18 08:00:00,a\n');
   };
-  mkdirSync(join(folder, 'results'));
+  mkdirSync(join(directory, 'results'));
   add('A', 'time', 'site');
   add('B', 'time', 'site');
-  expect(await openUnloaded(folder)).toHaveLength(2);
+  expect(await openUnloaded(directory)).toHaveLength(2);
   add('C', 'time', 'room');
-  await expect(openUnloaded(folder)).rejects.toThrow(/other columns, too, as C_metadata.json says/);
-  rmSync(folder, { recursive: true });
+  await expect(openUnloaded(directory)).rejects.toThrow(
+    /other columns, too, as C_metadata.json says/,
+  );
+  rmSync(directory, { recursive: true });
 });

@@ -29,9 +29,9 @@ export class FileClashes {
 export function fileNames(paths: readonly string[]): readonly string[] {
   const parts = paths.map((path) => path.split(/[/\\]/));
   const names = parts.map((path) => path.at(-1)?.replace(/(.)(?:\.[a-z]\w{1,7})+$/i, '$1') ?? '');
-  const folders = parts.map((path) => path.at(-2) ?? '');
+  const directories = parts.map((path) => path.at(-2) ?? '');
   const isUnique = new Set(names).size === paths.length;
-  return isUnique || new Set(folders).size < paths.length ? names : folders;
+  return isUnique || new Set(directories).size < paths.length ? names : directories;
 }
 
 /** Adds a column with the file's name to the rows of each file. */

@@ -23,15 +23,15 @@ const VALUES = `SELECT
   CASE i % 3 WHEN 0 THEN 'Köln "K"' WHEN 1 THEN '' END AS place
 FROM range(9) AS t(i)`;
 
-let folder: string;
+let directory: string;
 beforeAll(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'tessera-parquet-'));
+  directory = await mkdtemp(join(tmpdir(), 'tessera-parquet-'));
 });
-afterAll(() => rm(folder, { recursive: true, force: true }));
+afterAll(() => rm(directory, { recursive: true, force: true }));
 
 async function write(name: string, sql: string, options: string): Promise<string> {
-  const path = join(folder, name);
-  await withEngine(folder, async (engine) => {
+  const path = join(directory, name);
+  await withEngine(directory, async (engine) => {
     const stream = await engine.run(`COPY (${sql}) TO '${path}' (FORMAT parquet, ${options})`);
     while ((await stream.next()) !== null);
   });
@@ -59,7 +59,7 @@ test.each(['UNCOMPRESSED', 'SNAPPY', 'GZIP', 'ZSTD', 'BROTLI', 'LZ4_RAW'])(
       cells.map((cell, at) => (columns[at] === 'decimal' ? `${cell}0` : cell)),
     );
     const sql = `SELECT COLUMNS(*)::VARCHAR FROM read_parquet('${path}')`;
-    expect(found).toEqual(await withEngine(folder, (engine) => readRows(engine, sql)));
+    expect(found).toEqual(await withEngine(directory, (engine) => readRows(engine, sql)));
     expect(rows.map(({ line }) => line)).toEqual([1, 2, 3, 4, 5, 6, 7, 8, 9]);
   },
 );

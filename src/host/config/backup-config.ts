@@ -7,7 +7,7 @@ export type BackupLocation = {
   /** Undefined for a backup that is not encrypted. */
   readonly passphrase: string | undefined;
 } & (
-  | { readonly kind: 'folder'; readonly folder: string }
+  | { readonly kind: 'folder'; readonly directory: string }
   | {
       readonly kind: 's3';
       readonly bucket: string;
@@ -74,7 +74,7 @@ export function backupLocation(
 ): BackupLocation {
   const passphrase = passphraseOf('backup-key', value('backup-key'));
   if (!/^[a-z][a-z0-9]+:\/\//i.test(target)) {
-    return { kind: 'folder', folder: resolve(target), passphrase };
+    return { kind: 'folder', directory: resolve(target), passphrase };
   }
   const [, bucket, prefix = ''] = /^s3:\/\/([^/]+)\/(.*?)\/*$/.exec(target) ?? [];
   if (bucket === undefined || !PREFIX.test(prefix)) {
@@ -99,10 +99,10 @@ export function backupLocation(
 /** Rejects a backup directory that would be lost with the data directory. Throws ConfigError. */
 export function checkLocation(place: BackupLocation, dataDir: string): void {
   if (place.kind !== 'folder') return;
-  const [backup, data] = [`${place.folder}/`, `${resolve(dataDir)}/`];
+  const [backup, data] = [`${place.directory}/`, `${resolve(dataDir)}/`];
   if (!backup.startsWith(data) && !data.startsWith(backup)) return;
   throw new ConfigError(
-    `the backup ${place.folder} and the data folder ${resolve(dataDir)} lie in each other; ` +
+    `the backup ${place.directory} and the data folder ${resolve(dataDir)} lie in each other; ` +
       'name a folder elsewhere, best on another disk',
   );
 }

@@ -215,10 +215,10 @@ describe('the memory of the process', () => {
 });
 
 describe('the access key', () => {
-  const folder = mkdtempSync(join(tmpdir(), 'tessera-config-'));
-  afterAll(() => rmSync(folder, { recursive: true }));
+  const directory = mkdtempSync(join(tmpdir(), 'tessera-config-'));
+  afterAll(() => rmSync(directory, { recursive: true }));
   const fileOf = (text: string): string => {
-    const file = join(folder, `secret-${text.length}`);
+    const file = join(directory, `secret-${text.length}`);
     writeFileSync(file, text);
     return file;
   };

@@ -7,18 +7,18 @@ import { InvalidCertificate, isFor, isTimely, readCertificate } from './certific
 
 const DAY_MS = 86_400_000;
 
-let folder: string;
+let directory: string;
 let authority: Authority;
 let pair: KeyPair;
 beforeAll(async () => {
-  folder = mkdtempSync(join(tmpdir(), 'tessera-certificate-'));
+  directory = mkdtempSync(join(tmpdir(), 'tessera-certificate-'));
   authority = await newAuthority();
   pair = await authority.issue(['ts.example.com', '10.0.0.7']);
 });
-afterAll(() => rmSync(folder, { recursive: true, force: true }));
+afterAll(() => rmSync(directory, { recursive: true, force: true }));
 
 function read(cert: string, key: string) {
-  const files = { certFile: join(folder, 'cert.pem'), keyFile: join(folder, 'key.pem') };
+  const files = { certFile: join(directory, 'cert.pem'), keyFile: join(directory, 'key.pem') };
   writeFileSync(files.certFile, cert);
   writeFileSync(files.keyFile, key);
   return readCertificate(files);
@@ -62,6 +62,6 @@ test.each([
 });
 
 test('names a file that cannot be read', () => {
-  const files = { certFile: join(folder, 'none.pem'), keyFile: join(folder, 'key.pem') };
+  const files = { certFile: join(directory, 'none.pem'), keyFile: join(directory, 'key.pem') };
   expect(() => readCertificate(files)).toThrow(/^tls-cert is '.*none\.pem'; .* read \(ENOENT\)$/);
 });

@@ -24,7 +24,7 @@ const sleep = async (ms: number) => {
 beforeEach(async () => {
   world = await newIngest();
   buckets = await DirectoryBuckets.open({
-    folder: '/buckets',
+    directory: '/buckets',
     disk: new FaultyDisk(),
     random: seededRandom(1),
     hasCapacity: () => true,

@@ -81,7 +81,7 @@ export class BatchLoadScheduler {
     const { id } = task;
     const buckets = this.#options.buckets(account.accountId);
     const deps = { ...this.#options, catalog: account, buckets };
-    logger.info({ task: id }, 'batch load task begins');
+    logger.info({ task: id }, 'batch load task started');
     try {
       const { status, progress, message } = await new LoadRun(task, deps, signal).run();
       this.#retryMs.delete(id);
@@ -91,7 +91,7 @@ export class BatchLoadScheduler {
     } catch (err) {
       if (signal.aborted) return;
       this.#retryMs.set(id, clock.elapsedMs() + RETRY_MS);
-      logger.error({ err, task: id }, 'a batch load task broke off, and will go on');
+      logger.error({ err, task: id }, 'a batch load task failed unexpectedly; it will be resumed');
     }
   }
 }

@@ -138,7 +138,7 @@ class RowLoader {
       reader.end();
       for (let row = 1; reader.next(); row++) {
         this.#records.read(reader);
-        if (writer.isBusy) await writer.room();
+        if (writer.isBusy) await writer.waitForCapacity();
         if (row % ROWS_PER_TURN === 0) await nextTurn();
       }
       await writer.settled();

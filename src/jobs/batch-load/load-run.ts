@@ -247,7 +247,7 @@ export class LoadRun {
     while (reader.next()) {
       if (reader.lastLine <= linesBefore) continue;
       this.#counts.recordsProcessed += records.read(reader);
-      if (writer.isBusy) await writer.room();
+      if (writer.isBusy) await writer.waitForCapacity();
       if (++rows % ROWS_PER_TURN > 0) continue;
       await nextTurn();
       this.#advance(reader, from);

@@ -75,7 +75,7 @@ export class RecordWriter {
   }
 
   /** Resolves when another batch can be sent. Rethrows a write failure. */
-  async room(): Promise<void> {
+  async waitForCapacity(): Promise<void> {
     while (this.isBusy && this.#failure === undefined) await Promise.race(this.#inFlight);
     this.#check();
   }

@@ -28,9 +28,9 @@ export async function unloadedFile(
   bucket: string,
   key: string,
 ): Promise<UnloadedFile | undefined> {
-  const [, folder, partitions = '', queryId] = RESULT.exec(key) ?? [];
+  const [, directory, partitions = '', queryId] = RESULT.exec(key) ?? [];
   if (queryId === undefined) return undefined;
-  for await (const { key: other } of buckets.list(bucket, `${folder}${queryId}_`)) {
+  for await (const { key: other } of buckets.list(bucket, `${directory}${queryId}_`)) {
     if (!other.endsWith(METADATA)) continue;
     const columns = namesIn(await textOf(buckets.read(bucket, other)));
     const fixed = partitionsIn(partitions);
@@ -49,8 +49,8 @@ function namesIn(text: string): readonly string[] | undefined {
   }
 }
 
-function partitionsIn(folders: string): UnloadedFile['fixed'] {
-  const parts = folders.split('/').filter((part) => part !== '');
+function partitionsIn(directories: string): UnloadedFile['fixed'] {
+  const parts = directories.split('/').filter((part) => part !== '');
   return new Map(
     parts.map((part) => {
       const at = part.indexOf('=');

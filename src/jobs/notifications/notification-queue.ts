@@ -163,7 +163,7 @@ export class NotificationQueue {
   #log(): void {
     const { receiver, logger } = this.#options;
     const fields = { receiver: receiver.name, ...this.#unlogged };
-    logger.warn(fields, 'notifications of scheduled queries do not arrive');
+    logger.warn(fields, 'failed to deliver scheduled query notifications');
     Object.assign(this.#unlogged, { failures: 0, dropped: 0 });
   }
 }

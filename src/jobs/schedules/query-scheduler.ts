@@ -174,7 +174,7 @@ export class QueryScheduler {
     } catch (err) {
       if (signal.aborted) return;
       this.#retryMs.set(query, clock.elapsedMs() + RETRY_MS);
-      logger.error({ err, query: id }, 'a run of a scheduled query broke off');
+      logger.error({ err, query: id }, 'a run of a scheduled query failed unexpectedly');
     }
   }
 

@@ -151,7 +151,7 @@ class FreeBlocks {
   }
 
   /** Marks the block as a chunk: only snapshots that have copied its address can find it. */
-  isChunk(address: Address): void {
+  markAsChunk(address: Address): void {
     if (this.#pins.length === 0) return;
     // While series grow, the same address is allocated and retired thousands of times. Deleting and
     // re-adding it each time would degrade the Map, which retains the slots of deleted entries.
@@ -372,7 +372,7 @@ export class SharedArena {
   /** Allocates a block that snapshots reach only through their own copy of its address. */
   allocateChunk(bytes: number): Address {
     const address = this.allocate(bytes);
-    this.#blocks.isChunk(address);
+    this.#blocks.markAsChunk(address);
     return address;
   }
 
@@ -394,7 +394,7 @@ export class SharedArena {
   /** Accounts for a chunk that the borrower built in lent memory. */
   adoptChunk(address: Address, bytes: number): void {
     this.#usedUnits += unitsFor(bytes);
-    this.#blocks.isChunk(address);
+    this.#blocks.markAsChunk(address);
   }
 
   /** `bytes` is the size that the block was allocated with. */

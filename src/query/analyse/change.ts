@@ -144,7 +144,10 @@ function measureNamed(
     columns.find((each) => each.name === name) ?? columns.find((each) => sameName(each.name, name));
   if (column === undefined) throw analysisError(at, `Column '${name}' cannot be resolved`);
   if (column.kind === 'measure_value' || column.kind === 'multi') return column;
-  throw analysisError(at, `UPDATE can set measures only, and '${name}' says which row it is`);
+  throw analysisError(
+    at,
+    `UPDATE can set measures only, and '${name}' is part of the key of each row`,
+  );
 }
 
 function checkOnce({ assignments }: ast.Change, values: readonly NewValue[]): void {

@@ -102,9 +102,9 @@ test('says which part of the key of its files is too long for S3', () => {
   const end = 'will exceed the S3 allowed key length. See documentation for more details.';
   const long = 'x'.repeat(1000);
   const short = 'x'.repeat(500);
-  const target = (folder: string, column: string) => () =>
+  const target = (directory: string, column: string) => () =>
     unload(
-      `UNLOAD (SELECT 1 AS a, 2 AS ${column}) TO 's3://b/${folder}' ` +
+      `UNLOAD (SELECT 1 AS a, 2 AS ${column}) TO 's3://b/${directory}' ` +
         `WITH (partitioned_by = ARRAY['${column}'])`,
     );
   const key = 'UNLOAD result file key when using';

@@ -95,14 +95,17 @@ function optionsOf({ options }: ast.Unload): Options {
 }
 
 function targetOf({ value, at }: ast.StringLiteral): Pick<Unload, 'bucket' | 'prefix'> {
-  const [, bucket, folder = ''] = /^s3:\/\/([^/]+)(?:\/(.*))?$/is.exec(value) ?? [];
+  const [, bucket, directory = ''] = /^s3:\/\/([^/]+)(?:\/(.*))?$/is.exec(value) ?? [];
   if (bucket === undefined) {
     throw analysisError(
       at,
       `The target of UNLOAD must have the form 's3://bucket/folder', not '${value}'`,
     );
   }
-  return { bucket, prefix: folder === '' || folder.endsWith('/') ? folder : `${folder}/` };
+  return {
+    bucket,
+    prefix: directory === '' || directory.endsWith('/') ? directory : `${directory}/`,
+  };
 }
 
 /** Rejects types that the files cannot represent, at any nesting depth in a column. */
@@ -167,17 +170,17 @@ function checkPartitions(
 
 /** The values of the partitions are not known yet, so they count as empty here. */
 function checkKeyLength(prefix: string, partitions: readonly string[]): void {
-  const room = BUCKET_KEY_BYTES_MAX - UNLOAD_NAME_BYTES - 'results/'.length;
+  const bytesLeft = BUCKET_KEY_BYTES_MAX - UNLOAD_NAME_BYTES - 'results/'.length;
   const ofPrefix = utf8Bytes(prefix);
   const ofPartitions = sumOf(partitions, (name) => utf8Bytes(name) + '=/'.length);
   const names = partitions.join(', ');
   const using =
-    ofPrefix > room
+    ofPrefix > bytesLeft
       ? `the S3 prefix [${prefix}] provided in the destination`
-      : ofPartitions > room
+      : ofPartitions > bytesLeft
         ? `partitioned_by [${names}]`
         : `the S3 prefix [${prefix}] along with the partitioned_by [${names}]`;
-  if (ofPrefix + ofPartitions <= room) return;
+  if (ofPrefix + ofPartitions <= bytesLeft) return;
   throw validation(
     `UNLOAD result file key when using ${using} will exceed the S3 allowed key length. ` +
       'See documentation for more details.',

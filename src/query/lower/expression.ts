@@ -269,10 +269,10 @@ function capturing(captures: Captures, context: ExpressionContext): ExpressionCo
 
 function quantifiedOf(expression: ExpressionOf<'quantified'>, context: ExpressionContext): string {
   const captures = new Captures(context.newName);
-  const around = capturing(captures, context);
+  const outer = capturing(captures, context);
   // The comparison is hoisted out of a TRY with all its inputs. The TRY is still NULL if the value
   // fails.
-  const within = context.inTry ? { ...around, hoistVolatile: around.hoist } : around;
+  const within = context.inTry ? { ...outer, hoistVolatile: outer.hoist } : outer;
   const value = expressionText(expression.value, within);
   const fails = context.inTry && expression.value.kind !== 'column';
   const compared = fails ? `TRY(${value})` : value;

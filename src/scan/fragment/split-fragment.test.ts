@@ -43,10 +43,10 @@ function tileOf(number: number, rows: readonly number[]): SnapshotDescriptor {
 function partOf(tiles: readonly SnapshotDescriptor[], contested: readonly number[] = []): Fragment {
   const all = tiles.map((tile, place) => ({ kind: 'tile' as const, tile, place }));
   const competing = all.filter(({ place }) => contested.includes(place));
-  const contests = [{ kind: 'contest' as const, objects: [], tiles: competing }];
+  const overlaps = [{ kind: 'contest' as const, objects: [], tiles: competing }];
   const sources = [
     ...all.filter((tile) => !competing.includes(tile)),
-    ...(competing.length > 0 ? contests : []),
+    ...(competing.length > 0 ? overlaps : []),
   ];
   return { kind: 'part', scanId: 0, sources, kernel: KERNEL, names: [] };
 }
@@ -81,10 +81,10 @@ test('the parts have each slice once, and whole contests', () => {
         const parts = splitFragment(whole, threads, 1);
         expect(slicesOf(parts).toSorted()).toEqual(slicesOf([whole]).toSorted());
         expect(parts.length).toBeLessThanOrEqual(threads);
-        const contests = parts.flatMap(({ sources }) =>
+        const overlaps = parts.flatMap(({ sources }) =>
           sources.flatMap((source) => (source.kind === 'contest' ? source : [])),
         );
-        const places = contests.map((each) => each.tiles.map(({ place }) => place));
+        const places = overlaps.map((each) => each.tiles.map(({ place }) => place));
         expect(places).toEqual(contest ? [contest] : []);
       },
     ),

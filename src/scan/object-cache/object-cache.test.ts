@@ -115,13 +115,13 @@ async function sealed(): Promise<(...names: string[]) => DecodableObject> {
   const reading = { slabs: memory.slabs, dictionaries: new TileDictionaries() };
   const tiles = await openRows(scan.sources, reading, { turn: async () => {} });
   const id = engine.addScan(new TileScanSource(scan, tiles));
-  const draft = magnetic.newStagingPath();
+  const staged = magnetic.newStagingPath();
   const relation = text.replace('tile_scan(1)', `tile_scan(${id})`);
-  const plan = { layout, relation, path: draft, sortFirst: { kind: 'measure' } as const };
+  const plan = { layout, relation, path: staged, sortFirst: { kind: 'measure' } as const };
   const contents = assertDefined(await writeObject(engine, plan), 'contents');
   engine.dropScan(id);
   snapshot.release();
-  const file = { ...contents, ...(await magnetic.put(table.id, draft)) };
+  const file = { ...contents, ...(await magnetic.put(table.id, staged)) };
   const columnsOf = (names: readonly string[]): CachedObject['columns'] =>
     schema.columns.flatMap((column) =>
       column.kind === 'multi' && names.includes(column.name)

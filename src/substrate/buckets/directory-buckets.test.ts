@@ -21,22 +21,27 @@ afterEach(async () => {
 });
 
 async function inRealFolder() {
-  const folder = await mkdtemp(`${tmpdir()}/tessera-buckets-`);
-  cleanups.push(() => rm(folder, { recursive: true }));
-  const options = { folder: `${folder}/buckets`, disk: nodeDisk, random: systemRandom };
+  const directory = await mkdtemp(`${tmpdir()}/tessera-buckets-`);
+  cleanups.push(() => rm(directory, { recursive: true }));
+  const options = { directory: `${directory}/buckets`, disk: nodeDisk, random: systemRandom };
   const buckets = await DirectoryBuckets.open({ ...options, hasCapacity: () => true });
   await buckets.create('mine');
-  return { buckets, bucket: 'mine', disk: nodeDisk, folder };
+  return { buckets, bucket: 'mine', disk: nodeDisk, directory };
 }
 
 const implementations: Record<string, () => Promise<BucketsUnderTest>> = {
   'in a real folder': inRealFolder,
   'in a simulated folder': async () => {
     const disk = new FaultyDisk();
-    const options = { folder: '/buckets', disk, random: seededRandom(1), hasCapacity: () => true };
+    const options = {
+      directory: '/buckets',
+      disk,
+      random: seededRandom(1),
+      hasCapacity: () => true,
+    };
     const buckets = await DirectoryBuckets.open(options);
     await buckets.create('mine');
-    return { buckets, bucket: 'mine', disk, folder: '' };
+    return { buckets, bucket: 'mine', disk, directory: '' };
   },
 };
 
@@ -44,12 +49,12 @@ for (const [name, create] of Object.entries(implementations)) describeBuckets(na
 
 describe('buckets in folders', () => {
   it('keep files where a user finds them, and find those that a user puts there', async () => {
-    const { buckets, folder } = await inRealFolder();
+    const { buckets, directory } = await inRealFolder();
     await buckets.put('mine', 'results/year=2024/rows.csv', text('1,2'));
-    const path = `${folder}/buckets/mine/results/year=2024/rows.csv`;
+    const path = `${directory}/buckets/mine/results/year=2024/rows.csv`;
     expect(await readFile(path, 'utf8')).toBe('1,2');
-    await mkdir(`${folder}/buckets/other`);
-    await writeFile(`${folder}/buckets/other/rows.csv`, 'copied');
+    await mkdir(`${directory}/buckets/other`);
+    await writeFile(`${directory}/buckets/other/rows.csv`, 'copied');
     expect(await contentOf(buckets, 'other', 'rows.csv')).toBe('copied');
     expect((await buckets.find('other', 'rows.csv'))?.etag).toMatch(/^[0-9a-f]{32}-1$/);
     const before = await buckets.find('mine', 'results/year=2024/rows.csv');
@@ -60,20 +65,20 @@ describe('buckets in folders', () => {
   });
 
   it('leave no drafts behind', async () => {
-    const { buckets, folder } = await inRealFolder();
+    const { buckets, directory } = await inRealFolder();
     await buckets.put('mine', 'a/b', text('1'));
     await expect(buckets.put('mine', '', text('2'))).rejects.toMatchObject({ kind: 'refused' });
     await expect(buckets.put('../x', 'a', text('3'))).rejects.toMatchObject({ kind: 'no-bucket' });
-    expect(await readdir(`${folder}/buckets/.drafts`)).toEqual([]);
+    expect(await readdir(`${directory}/buckets/.drafts`)).toEqual([]);
   });
 
   it('adopt files of this disk once, which a deletion then removes for good', async () => {
-    const { buckets, folder } = await inRealFolder();
-    await writeFile(`${folder}/report`, 'old');
+    const { buckets, directory } = await inRealFolder();
+    await writeFile(`${directory}/report`, 'old');
     async function* files() {
       for (const key of ['a/x.json', 'b', ''])
-        yield { bucket: 'old', key, path: `${folder}/report` };
-      yield { bucket: '..', key: 'x', path: `${folder}/report` };
+        yield { bucket: 'old', key, path: `${directory}/report` };
+      yield { bucket: '..', key: 'x', path: `${directory}/report` };
     }
     await buckets.adoptOnce('test', files());
     expect(await contentOf(buckets, 'old', 'a/x.json')).toBe('old');
@@ -81,7 +86,7 @@ describe('buckets in folders', () => {
     await buckets.delete('old', 'b');
     await buckets.adoptOnce('test', files());
     expect(await buckets.find('old', 'b')).toBeUndefined();
-    expect(await readFile(`${folder}/report`, 'utf8')).toBe('old');
+    expect(await readFile(`${directory}/report`, 'utf8')).toBe('old');
   });
 
   it('adopt files of another disk whole, although a power cut interrupted the first attempt', async () => {
@@ -94,7 +99,7 @@ describe('buckets in folders', () => {
       const disk = new FaultyDisk();
       await writeWhole(disk, '/report', old);
       await disk.syncDirectory('/');
-      const options = { folder: '/buckets', disk, random, hasCapacity: () => true };
+      const options = { directory: '/buckets', disk, random, hasCapacity: () => true };
       const interrupted = await DirectoryBuckets.open(options);
       disk.failNth('link', 1, { error: Object.assign(new Error('EXDEV'), { code: 'EXDEV' }) });
       const adopting = interrupted.adoptOnce('test', files()).catch(() => {});
@@ -123,7 +128,12 @@ describe('buckets in folders', () => {
 
   it('refuse files when the disk has no room for them', async () => {
     const disk = new FaultyDisk();
-    const options = { folder: '/buckets', disk, random: seededRandom(1), hasCapacity: () => false };
+    const options = {
+      directory: '/buckets',
+      disk,
+      random: seededRandom(1),
+      hasCapacity: () => false,
+    };
     const buckets = await DirectoryBuckets.open(options);
     await expect(buckets.put('mine', 'a', text('1'))).rejects.toMatchObject({
       kind: 'unavailable',
@@ -135,7 +145,7 @@ describe('buckets in folders', () => {
     for (let seed = 0; seed < 200; seed++) {
       const random = seededRandom(seed);
       const disk = new FaultyDisk();
-      const options = { folder: '/buckets', disk, random, hasCapacity: () => true };
+      const options = { directory: '/buckets', disk, random, hasCapacity: () => true };
       const buckets = await DirectoryBuckets.open(options);
       await buckets.put('mine', 'a/b/c', old);
       let stored = false;

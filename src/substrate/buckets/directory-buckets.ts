@@ -76,7 +76,7 @@ export interface BucketEntry {
 export type DirectoryBucketsOf = (account: string) => DirectoryBuckets;
 
 export class DirectoryBuckets implements Buckets {
-  readonly drafts: StagingArea;
+  readonly staging: StagingArea;
   readonly #dir: string;
   readonly #disk: Disk;
   readonly #directories: DurableDirectories;
@@ -84,13 +84,13 @@ export class DirectoryBuckets implements Buckets {
   readonly #accounts = new Map<string, DirectoryBuckets>();
 
   private constructor(
-    { folder: dir, disk }: Pick<StagingAreaOptions, 'folder' | 'disk'>,
-    drafts: StagingArea,
+    { directory: dir, disk }: Pick<StagingAreaOptions, 'directory' | 'disk'>,
+    staging: StagingArea,
   ) {
     this.#dir = dir;
     this.#disk = disk;
     this.#directories = new DurableDirectories(disk, dir);
-    this.drafts = drafts;
+    this.staging = staging;
   }
 
   /** Removes all staging files, so only one process may have the directory open. */
@@ -105,7 +105,7 @@ export class DirectoryBuckets implements Buckets {
     let buckets = this.#accounts.get(account);
     if (buckets === undefined) {
       const dir = `${this.#dir}/${ACCOUNTS}/${account}`;
-      buckets = new DirectoryBuckets({ folder: dir, disk: this.#disk }, this.drafts);
+      buckets = new DirectoryBuckets({ directory: dir, disk: this.#disk }, this.staging);
       this.#accounts.set(account, buckets);
     }
     return buckets;
@@ -140,11 +140,11 @@ export class DirectoryBuckets implements Buckets {
   }
 
   async put(bucket: string, key: string, body: Uint8Array): Promise<void> {
-    await this.#putStaged(bucket, key, await this.drafts.of([body]));
+    await this.#putStaged(bucket, key, await this.staging.of([body]));
   }
 
   async putFile(bucket: string, key: string, path: string): Promise<void> {
-    await this.#putStaged(bucket, key, await this.drafts.ofFile(path));
+    await this.#putStaged(bucket, key, await this.staging.ofFile(path));
   }
 
   /** `admit` is a precondition check; see PutRequest. */
@@ -190,7 +190,7 @@ export class DirectoryBuckets implements Buckets {
       await this.requireBucket(bucket);
       const { etag, bytes, modifiedMs } = staged;
       const note = { etag, bytes, modifiedMs, headers };
-      const sidecar = await this.drafts.of([encodeSidecar(note)]);
+      const sidecar = await this.staging.of([encodeSidecar(note)]);
       stagedSidecar = sidecar;
       await this.#directories.ensure(parentDirectory(sidecarPath(path)));
       await this.#turns.take(path, async () => {
@@ -206,8 +206,8 @@ export class DirectoryBuckets implements Buckets {
       if (isMissing(error)) this.#directories.forget();
       throw error;
     } finally {
-      await this.drafts.remove(staged);
-      if (stagedSidecar !== undefined) await this.drafts.remove(stagedSidecar);
+      await this.staging.remove(staged);
+      if (stagedSidecar !== undefined) await this.staging.remove(stagedSidecar);
     }
   }
 
@@ -261,7 +261,7 @@ export class DirectoryBuckets implements Buckets {
     await this.requireBucket(bucket);
     const dir = this.#bucketDir(bucket);
     if (await this.#hasFiles(dir)) return false;
-    const removed = this.drafts.newPath();
+    const removed = this.staging.newPath();
     await this.#disk.rename(dir, removed);
     this.#directories.forget();
     // A file may have been added concurrently.
@@ -278,7 +278,7 @@ export class DirectoryBuckets implements Buckets {
   async clear(): Promise<void> {
     for (const others of this.#accounts.values()) await others.clear();
     for (const { name } of await this.buckets()) {
-      const removed = this.drafts.newPath();
+      const removed = this.staging.newPath();
       await this.#disk.rename(this.#bucketDir(name), removed);
       this.#directories.forget();
       await removeDirectory(removed);
@@ -315,7 +315,7 @@ export class DirectoryBuckets implements Buckets {
       this.#path(bucket, key);
       await this.create(bucket);
     } catch (error) {
-      await this.drafts.remove(staged);
+      await this.staging.remove(staged);
       throw error;
     }
     await this.place(staged, { bucket, key });
@@ -323,7 +323,7 @@ export class DirectoryBuckets implements Buckets {
 
   /** Copies through a staging file, so that a crash cannot leave a partial file at `path`. */
   async #copy(from: string, path: string): Promise<void> {
-    const staged = this.drafts.newPath();
+    const staged = this.staging.newPath();
     await copyWhole(this.#disk, from, staged);
     await this.#disk.rename(staged, path);
   }

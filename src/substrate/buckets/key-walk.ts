@@ -17,7 +17,7 @@ interface WalkPosition extends KeyPrefix {
 }
 
 interface Item extends WalkPosition {
-  readonly isFolder: boolean;
+  readonly isDirectory: boolean;
   readonly order: Uint8Array;
 }
 
@@ -33,8 +33,8 @@ export async function* walkKeys(
 
   async function* walk(within: WalkPosition): AsyncGenerator<string> {
     for (const item of await itemsOf(disk, dir, within)) {
-      const { text, path, isFolder, order } = item;
-      if (isFolder) {
+      const { text, path, isDirectory, order } = item;
+      if (isDirectory) {
         const mayMatch = text.startsWith(prefix) || prefix.startsWith(text);
         const mayFollow = after.startsWith(text) || Buffer.compare(order, afterBytes) > 0;
         if (mayMatch && mayFollow) yield* walk(item);
@@ -53,9 +53,10 @@ async function itemsOf(disk: Disk, dir: string, within: WalkPosition): Promise<r
   for (const entry of (await disk.list(path).catch(ifMissing)) ?? []) {
     if (entry.name.startsWith('.')) continue;
     const part = extendKeyPrefix(within, entry);
-    const isFolder = entry.kind === 'folder';
-    const path = `${within.path}${entry.name}${isFolder ? '/' : ''}`;
-    if (part.begun === '') items.push({ ...part, path, isFolder, order: Buffer.from(part.text) });
+    const isDirectory = entry.kind === 'folder';
+    const path = `${within.path}${entry.name}${isDirectory ? '/' : ''}`;
+    if (part.begun === '')
+      items.push({ ...part, path, isDirectory, order: Buffer.from(part.text) });
     else items.push(...(await itemsOf(disk, dir, { ...part, path })));
   }
   return items.sort((a, b) => Buffer.compare(a.order, b.order));

@@ -16,7 +16,7 @@ import { bytesOf } from './file-bytes.ts';
 
 export interface StagingAreaOptions {
   /** The root directory of the buckets. */
-  readonly folder: string;
+  readonly directory: string;
   readonly disk: Disk;
   readonly random: Random;
   /** Whether the disk has enough free space for more files. */
@@ -40,14 +40,14 @@ export class StagingArea {
 
   private constructor(options: StagingAreaOptions) {
     this.#options = options;
-    this.#dir = `${options.folder}/.drafts`;
+    this.#dir = `${options.directory}/.drafts`;
   }
 
   /** Removes staging files left behind by a killed process. */
   static async open(options: StagingAreaOptions): Promise<StagingArea> {
-    const { disk, folder } = options;
+    const { disk, directory } = options;
     const area = new StagingArea(options);
-    await makeDurableDirectory(disk, area.#dir, folder);
+    await makeDurableDirectory(disk, area.#dir, directory);
     for (const { name, kind } of await disk.list(area.#dir)) {
       const path = `${area.#dir}/${name}`;
       await (kind === 'file' ? disk.remove(path) : removeDirectory(path));

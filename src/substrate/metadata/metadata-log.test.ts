@@ -360,10 +360,10 @@ async function crashSomewhere(seed: number): Promise<void> {
   const open = async () => {
     const life = ++lives;
     const lease = { stillHeld: () => life === lives };
-    const folders = { folder: '/logs', extents: '/extents' };
-    const options = { ...folders, disk, clock: systemClock, random, lease };
+    const directories = { directory: '/logs', extents: '/extents' };
+    const options = { ...directories, disk, clock: systemClock, random, lease };
     const logs = new LocalLogs({ ...options, segmentBytes: 256 });
-    const objects = await DirectoryObjects.open({ folder: '/objects', disk, random });
+    const objects = await DirectoryObjects.open({ directory: '/objects', disk, random });
     const log = guardOwnLog(await logs.open('metadata', { writer: 'test' }));
     return openMetadata({
       log,

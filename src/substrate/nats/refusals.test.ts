@@ -34,20 +34,20 @@ const LATE_MS = 150;
 let authority: Authority;
 let stranger: Authority;
 let own: KeyPair;
-let folder: string;
+let directory: string;
 const servers: Server[] = [];
 beforeAll(async () => {
   [authority, stranger] = [await newAuthority(), await newAuthority('a stranger')];
   own = await authority.issue(['127.0.0.1']);
   // The system's own authorities take longer to read than everything here.
-  folder = mkdtempSync(join(tmpdir(), 'tessera-refusals-'));
-  writeFileSync(join(folder, 'authorities'), authority.cert);
-  vi.stubEnv('SSL_CERT_FILE', join(folder, 'authorities'));
+  directory = mkdtempSync(join(tmpdir(), 'tessera-refusals-'));
+  writeFileSync(join(directory, 'authorities'), authority.cert);
+  vi.stubEnv('SSL_CERT_FILE', join(directory, 'authorities'));
 });
 afterAll(() => {
   for (const server of servers) server.close();
   vi.unstubAllEnvs();
-  rmSync(folder, { recursive: true, force: true });
+  rmSync(directory, { recursive: true, force: true });
 });
 
 async function listen(onSocket: (socket: Socket) => void): Promise<string> {

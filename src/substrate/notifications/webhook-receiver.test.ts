@@ -9,7 +9,7 @@ import { type Authority, newAuthority } from '../../../test/support/certificates
 import { systemClock } from '../../host/clock.ts';
 import { WebhookReceiver } from './webhook-receiver.ts';
 
-const folder = mkdtempSync(join(tmpdir(), 'tessera-webhook-'));
+const directory = mkdtempSync(join(tmpdir(), 'tessera-webhook-'));
 const NOTIFICATION = { id: '1', topicArn: 'none', queryArn: 'arn', type: 'T', body: '{"ö":1}' };
 let authority: Authority;
 let server: Server;
@@ -32,7 +32,7 @@ afterAll(() => {
   vi.unstubAllEnvs();
   server.close();
   server.closeAllConnections();
-  rmSync(folder, { recursive: true });
+  rmSync(directory, { recursive: true });
 });
 
 function send() {
@@ -43,7 +43,7 @@ function send() {
 test('a certificate counts if the system trusts its authority', async () => {
   await expect(send()).rejects.toThrow(/certificate/);
   expect(bodies).toEqual([]);
-  const file = join(folder, 'ca.crt');
+  const file = join(directory, 'ca.crt');
   writeFileSync(file, authority.cert);
   vi.stubEnv('AWS_CA_BUNDLE', file);
   expect(await send()).toEqual({ kind: 'taken' });

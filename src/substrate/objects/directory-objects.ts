@@ -26,7 +26,7 @@ import { ReadOnlyDirectoryObjects } from './read-only-directory-objects.ts';
 const STAGING = '.drafts';
 
 export interface DirectoryObjectsOptions {
-  readonly folder: string;
+  readonly directory: string;
   readonly disk: Disk;
   readonly random: Random;
 }
@@ -38,19 +38,19 @@ export class DirectoryObjects implements ReplaceableObjects {
   readonly #stored: ReadOnlyDirectoryObjects;
   readonly #directories: DurableDirectories;
 
-  private constructor({ folder, disk, random }: DirectoryObjectsOptions) {
-    this.#dir = folder;
+  private constructor({ directory, disk, random }: DirectoryObjectsOptions) {
+    this.#dir = directory;
     this.#disk = disk;
     this.#random = random;
-    this.#directories = new DurableDirectories(disk, folder);
-    this.#stored = new ReadOnlyDirectoryObjects(disk, folder);
+    this.#directories = new DurableDirectories(disk, directory);
+    this.#stored = new ReadOnlyDirectoryObjects(disk, directory);
   }
 
   /** Removes all staging files, so only one process may have the directory open. */
   static async open(options: DirectoryObjectsOptions): Promise<DirectoryObjects> {
-    const { folder, disk } = options;
-    const staging = `${folder}/${STAGING}`;
-    await makeDurableDirectory(disk, staging, folder);
+    const { directory, disk } = options;
+    const staging = `${directory}/${STAGING}`;
+    await makeDurableDirectory(disk, staging, directory);
     for (const { name } of await disk.list(staging)) await disk.remove(`${staging}/${name}`);
     return new DirectoryObjects(options);
   }
@@ -133,8 +133,8 @@ export class DirectoryObjects implements ReplaceableObjects {
   /** Links a synced file to its key and removes the original name. */
   async #publish(from: string, key: string): Promise<PutOutcome> {
     const path = this.localPath(key);
-    const folder = parentDirectory(path);
-    await this.#directories.ensure(folder);
+    const directory = parentDirectory(path);
+    await this.#directories.ensure(directory);
     let outcome: PutOutcome = 'stored';
     try {
       await this.#disk.link(from, path);
@@ -143,7 +143,7 @@ export class DirectoryObjects implements ReplaceableObjects {
       outcome = 'present';
     }
     // Sync the directory even if the object existed, because its writer may not have done so yet.
-    await this.#disk.syncDirectory(folder);
+    await this.#disk.syncDirectory(directory);
     await this.#disk.remove(from);
     return outcome;
   }

@@ -21,18 +21,18 @@ afterEach(async () => {
 const implementations: Record<string, () => Promise<ObjectsUnderTest>> = {
   'in memory': async () => {
     const disk = new FaultyDisk();
-    return { objects: new InMemoryObjects(disk), disk, folder: '' };
+    return { objects: new InMemoryObjects(disk), disk, directory: '' };
   },
   'in a real folder': async () => {
-    const folder = await mkdtemp(`${tmpdir()}/tessera-objects-`);
-    cleanups.push(() => rm(folder, { recursive: true }));
-    const options = { folder: `${folder}/objects`, disk: nodeDisk, random: systemRandom };
-    return { objects: await DirectoryObjects.open(options), disk: nodeDisk, folder };
+    const directory = await mkdtemp(`${tmpdir()}/tessera-objects-`);
+    cleanups.push(() => rm(directory, { recursive: true }));
+    const options = { directory: `${directory}/objects`, disk: nodeDisk, random: systemRandom };
+    return { objects: await DirectoryObjects.open(options), disk: nodeDisk, directory };
   },
   'in a simulated folder': async () => {
     const disk = new FaultyDisk();
-    const options = { folder: '/objects', disk, random: seededRandom(1) };
-    return { objects: await DirectoryObjects.open(options), disk, folder: '' };
+    const options = { directory: '/objects', disk, random: seededRandom(1) };
+    return { objects: await DirectoryObjects.open(options), disk, directory: '' };
   },
 };
 
@@ -40,11 +40,11 @@ for (const [name, create] of Object.entries(implementations)) describeObjects(na
 
 describe('directory objects', () => {
   it('leave no drafts behind', async () => {
-    const { objects, folder } = await implementations['in a real folder']!();
+    const { objects, directory } = await implementations['in a real folder']!();
     await objects.putIfAbsent('a/b', text('1'));
     await objects.putIfAbsent('a/b', text('2'));
-    expect(await readdir(`${folder}/objects/.drafts`)).toEqual([]);
-    expect(objects.localPath('a/b')).toBe(`${folder}/objects/a/b`);
+    expect(await readdir(`${directory}/objects/.drafts`)).toEqual([]);
+    expect(objects.localPath('a/b')).toBe(`${directory}/objects/a/b`);
   });
 
   it('are whole or absent after a power cut at any operation, and there once acknowledged', async () => {
@@ -52,7 +52,7 @@ describe('directory objects', () => {
     for (let seed = 0; seed < 200; seed++) {
       const random = seededRandom(seed);
       const disk = new FaultyDisk();
-      const options = { folder: '/objects', disk, random };
+      const options = { directory: '/objects', disk, random };
       const objects = await DirectoryObjects.open(options);
       let stored = false;
       const put = objects.putIfAbsent('a/b/c', body).then(

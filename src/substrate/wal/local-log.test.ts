@@ -304,8 +304,8 @@ async function fixture(lease = { stillHeld: () => true }) {
   type Observer = NonNullable<ConstructorParameters<typeof LocalLogs>[0]['observer']>;
   /** Opens the log as a new process would, which knows nothing of the earlier owner. */
   const reopen = (observer: Observer = {}): Promise<Log> => {
-    const folders = { folder: '/data', extents: '/extents' };
-    const options = { ...folders, disk, clock: systemClock, random, lease, observer };
+    const directories = { directory: '/data', extents: '/extents' };
+    const options = { ...directories, disk, clock: systemClock, random, lease, observer };
     return new LocalLogs({ ...options, segmentBytes: 2048 }).open('shard-0', { writer: 'test' });
   };
   return { disk, reopen };

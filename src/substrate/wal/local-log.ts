@@ -58,7 +58,7 @@ import { type EntryPosition, readSegmentHeader, scanSegment } from './segment-sc
 
 export interface LocalLogOptions {
   readonly name: string;
-  readonly folder: string;
+  readonly directory: string;
   readonly disk: Disk;
   readonly clock: Clock;
   readonly lease: WriterLease;
@@ -173,7 +173,7 @@ export class LocalLog implements Log {
 
   async trim(unneeded: LogIndex): Promise<void> {
     assert(unneeded <= this.#next, `trim(${unneeded}) of a log that ends at ${this.#next}`);
-    const { disk, folder: dir, record, keptFrom } = this.#options;
+    const { disk, directory: dir, record, keptFrom } = this.#options;
     const upTo = Math.min(unneeded, keptFrom());
     const kept = this.#segments.findLast((segment) => segment.first <= upTo);
     if (kept === undefined || kept === this.#segments[0]) return;
@@ -373,7 +373,7 @@ async function createSegment(
   { first, epoch }: { readonly first: number; readonly epoch: number },
   existing: 'replace' | 'must-be-new' = 'replace',
 ): Promise<{ segment: Segment; file: DiskFile }> {
-  const { disk, folder: dir, salt, sync } = options;
+  const { disk, directory: dir, salt, sync } = options;
   const path = `${dir}/${segmentName(first)}`;
   const staged = `${path}${TEMPORARY_SUFFIX}`;
   const file = await disk.open(staged, sync === 'always' ? 'journal' : 'create');

@@ -19,7 +19,7 @@ import { salvageLog } from './salvage.ts';
 
 export interface LocalLogsOptions {
   /** The directory must exist, and its directory entry must be durable. */
-  readonly folder: string;
+  readonly directory: string;
   readonly disk: Disk;
   readonly clock: Clock;
   readonly random: Random;
@@ -67,8 +67,8 @@ export class LocalLogs implements Logs {
   async replace(name: string, next: number, aside: string): Promise<void> {
     const { disk } = this.#options;
     await this.#fence(name, 'a new log');
-    const dir = `${this.#options.folder}/${name}`;
-    await makeDurableDirectory(disk, aside, parentDirectory(this.#options.folder));
+    const dir = `${this.#options.directory}/${name}`;
+    await makeDurableDirectory(disk, aside, parentDirectory(this.#options.directory));
     await this.begin(name, next);
     for (const entry of await disk.list(dir)) {
       await disk.rename(`${dir}/${entry.name}`, `${aside}/${entry.name}`);
@@ -95,7 +95,7 @@ export class LocalLogs implements Logs {
   }
 
   async list(): Promise<readonly string[]> {
-    const entries = await this.#options.disk.list(this.#options.folder);
+    const entries = await this.#options.disk.list(this.#options.directory);
     return entries.filter((entry) => entry.kind === 'folder').map((entry) => entry.name);
   }
 
@@ -116,19 +116,19 @@ export class LocalLogs implements Logs {
   async #openAfter(fenced: Promise<void>, name: string): Promise<LocalLog> {
     await fenced;
     const { disk, clock, random, lease, observer, traceOf, asideFor, keptFrom } = this.#options;
-    const dir = `${this.#options.folder}/${name}`;
+    const dir = `${this.#options.directory}/${name}`;
     await disk.makeDirectory(dir);
-    await disk.syncDirectory(this.#options.folder);
+    await disk.syncDirectory(this.#options.directory);
     const record = await this.#recordOf(name);
     const aside = asideFor?.(name);
     if (aside !== undefined && record !== undefined) {
-      const loss = await salvageLog({ disk, name, folder: dir, record, aside });
+      const loss = await salvageLog({ disk, name, directory: dir, record, aside });
       if (loss !== undefined) observer?.lost?.(loss);
     }
     const salt = random.integer(2 ** 32);
     return LocalLog.open({
       name,
-      folder: dir,
+      directory: dir,
       disk,
       clock,
       lease,

@@ -37,10 +37,10 @@ describe('local log', () => {
 });
 
 async function onRealDisk(): Promise<Logs> {
-  const folder = await mkdtemp(`${tmpdir()}/tessera-log-`);
-  cleanups.push(() => rm(folder, { recursive: true }));
+  const directory = await mkdtemp(`${tmpdir()}/tessera-log-`);
+  cleanups.push(() => rm(directory, { recursive: true }));
   return new LocalLogs({
-    folder,
+    directory,
     disk: nodeDisk,
     clock,
     random: systemRandom,
@@ -53,5 +53,5 @@ async function onSimulatedDisk(): Promise<Logs> {
   const disk = new FaultyDisk();
   await disk.makeDirectory('/logs');
   const random = seededRandom(1);
-  return new LocalLogs({ folder: '/logs', disk, clock, random, lease, segmentBytes });
+  return new LocalLogs({ directory: '/logs', disk, clock, random, lease, segmentBytes });
 }

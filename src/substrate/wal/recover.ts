@@ -38,14 +38,14 @@ const REWRITE_BYTES = 1024 * 1024;
 export interface RecoverOptions {
   readonly disk: Disk;
   readonly name: string;
-  readonly folder: string;
+  readonly directory: string;
   readonly extent: LogExtent | undefined;
   readonly traceOf: ((log: string) => Promise<string | undefined>) | undefined;
 }
 
 /** Throws LogCorruption, or LogIncomplete when entries are missing. */
 export async function recoverLog(options: RecoverOptions): Promise<Recovered> {
-  const { disk, name, folder: dir, extent, traceOf } = options;
+  const { disk, name, directory: dir, extent, traceOf } = options;
   const found = await recoverSegments(disk, dir, extent);
   const missing = extent && missingEnds(name, found, extent);
   if (missing !== undefined) throw missing;

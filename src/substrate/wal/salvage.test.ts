@@ -88,11 +88,11 @@ async function expectRest(
 /** A log of several segments and two owners. */
 async function writtenLog() {
   const disk = new FaultyDisk();
-  for (const folder of ['/data/log', '/data/extents']) await disk.makeDirectory(folder);
+  for (const directory of ['/data/log', '/data/extents']) await disk.makeDirectory(directory);
   const losses: LogLoss[] = [];
   const open = (acceptsLoss = false): Promise<Log> => {
     const logs = new LocalLogs({
-      folder: '/data/log',
+      directory: '/data/log',
       extents: '/data/extents',
       disk,
       clock: systemClock,

@@ -32,7 +32,7 @@ import {
 export interface SalvageOptions {
   readonly disk: Disk;
   readonly name: string;
-  readonly folder: string;
+  readonly directory: string;
   readonly record: ExtentRecord;
   /** Quarantine directory for the replaced files, created on demand. */
   readonly aside: string;
@@ -83,7 +83,7 @@ export async function salvageLog(options: SalvageOptions): Promise<LogLoss | und
 /** If the header of a segment cannot be read, that of a neighbour is used. */
 async function findSegments({
   disk,
-  folder: dir,
+  directory: dir,
 }: SalvageOptions): Promise<readonly FoundSegment[]> {
   const found: { first: number; path: string; header: SegmentHeader | undefined }[] = [];
   for (const { name } of await disk.list(dir)) {
@@ -153,7 +153,7 @@ async function markBeginning(options: SalvageOptions, oldest: FoundSegment): Pro
   const first = oldest.first - 1;
   const header = { ...oldest.header, first };
   const range = { from: first, until: oldest.first, loss: 'of-several-owners' } as const;
-  const path = `${options.folder}/${segmentName(first)}`;
+  const path = `${options.directory}/${segmentName(first)}`;
   const segment = Buffer.concat([encodeSegmentHeader(header), placeholders(header, range)]);
   await replaceWhole(options.disk, path, segment);
 }
@@ -181,7 +181,7 @@ async function replaceSegment(
   path: string,
   parts: readonly Uint8Array[],
 ): Promise<void> {
-  const { disk, folder: dir, aside } = options;
+  const { disk, directory: dir, aside } = options;
   await makeDurableDirectory(disk, aside, parentDirectory(parentDirectory(dir)));
   await disk.link(path, `${aside}${path.slice(dir.length)}`).catch((error: unknown) => {
     // An interrupted attempt has already saved the file. That first copy is the original.

@@ -101,7 +101,7 @@ describe('the examination of a log', () => {
     const open = await reopen();
     await open.append(text('a'));
     const growing = {
-      list: (folder: string) => disk.list(folder),
+      list: (directory: string) => disk.list(directory),
       async open(path: string, mode: 'read') {
         const file = await disk.open(path, mode);
         return {
@@ -126,7 +126,7 @@ async function fixture() {
   await disk.makeDirectory('/data');
   const lease = { stillHeld: () => true };
   const random = seededRandom(3);
-  const options = { folder: '/data', disk, clock: systemClock, random, lease };
+  const options = { directory: '/data', disk, clock: systemClock, random, lease };
   const reopen = (): Promise<Log> =>
     new LocalLogs({ ...options, segmentBytes: 2048 }).open('shard-0', { writer: 'test' });
   return { disk, reopen };

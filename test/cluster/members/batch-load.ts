@@ -65,7 +65,7 @@ it('a batch load task resumes on another member, and stores each row once', asyn
   await first?.write.send(new CreateTableCommand(table));
   const TaskId = await create(members[1]!);
 
-  const isRunning = (member: Tessera) => member.log().includes('batch load task begins');
+  const isRunning = (member: Tessera) => member.log().includes('batch load task started');
   await expect.poll(() => members.some(isRunning), { timeout: 30_000 }).toBe(true);
   await setTimeout(500);
   const lost = CLUSTER_ZONES.find((zone) => isRunning(cluster.member(zone)))!;

@@ -28,7 +28,7 @@ const NO_WORD = -1;
 /** New words as they arrive in the other thread, where they have lost their classes. */
 export interface NewWords {
   /** Whether the dictionary is reset. */
-  readonly isAnew: boolean;
+  readonly isReset: boolean;
   readonly dimensions: readonly Pick<DimensionSet, 'names' | 'values'>[];
   readonly measureNames: readonly string[];
   readonly shapes: readonly Pick<MeasureShape, 'names' | 'types'>[];
@@ -39,7 +39,7 @@ export class WordWriter {
   readonly #measureNames = new Numbering<string>();
   readonly #shapes = new Numbering<MeasureShape>();
   readonly #wordsMax: number;
-  #isAnew = false;
+  #isReset = false;
 
   /** Takes the dictionary size per kind, which must be at least the number of rows in a request. */
   constructor(wordsMax: number) {
@@ -48,17 +48,17 @@ export class WordWriter {
 
   /** Writes the rows' numbers. Returns the new words; undefined when there are none. */
   write(decoded: DecodedWrite, numbers: Int32Array): NewWords | undefined {
-    if (this.#kinds.some((kind) => kind.size + ROWS > this.#wordsMax)) this.#beginAnew();
+    if (this.#kinds.some((kind) => kind.size + ROWS > this.#wordsMax)) this.#resetWords();
     for (let row = 0; row < decoded.records; row++) this.#writeRow(decoded, numbers, row);
     this.#writeRow(decoded, numbers, COMMON_ROW);
-    if (!this.#isAnew && this.#kinds.every((kind) => kind.news.length === 0)) return undefined;
+    if (!this.#isReset && this.#kinds.every((kind) => kind.news.length === 0)) return undefined;
     const news = {
-      isAnew: this.#isAnew,
+      isReset: this.#isReset,
       dimensions: this.#dimensions.takeNews(),
       measureNames: this.#measureNames.takeNews(),
       shapes: this.#shapes.takeNews(),
     };
-    this.#isAnew = false;
+    this.#isReset = false;
     return news;
   }
 
@@ -66,9 +66,9 @@ export class WordWriter {
     return [this.#dimensions, this.#measureNames, this.#shapes];
   }
 
-  #beginAnew(): void {
+  #resetWords(): void {
     for (const kind of this.#kinds) kind.clear();
-    this.#isAnew = true;
+    this.#isReset = true;
   }
 
   #writeRow(decoded: DecodedWrite, numbers: Int32Array, row: number): void {
@@ -124,8 +124,8 @@ export class WordReader {
   #shapes: MeasureShape[] = [];
 
   /** Adds new words, in the order in which they were written. */
-  learn({ isAnew, dimensions, measureNames, shapes }: NewWords): void {
-    if (isAnew) {
+  learn({ isReset, dimensions, measureNames, shapes }: NewWords): void {
+    if (isReset) {
       this.#dimensions = [];
       this.#measureNames = [];
       this.#shapes = [];

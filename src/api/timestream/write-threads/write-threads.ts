@@ -179,7 +179,7 @@ class WriteThread {
       this.#isReady = true;
     });
     worker.on('message', (result: DecodeResult) => this.#take(result));
-    worker.on('error', (err) => logger.error({ err }, 'a thread for writes failed'));
+    worker.on('error', (err) => logger.error({ err }, 'a write thread failed'));
     worker.on('exit', () => this.#forget());
     return worker;
   }

@@ -205,8 +205,8 @@ const moving = (['+', '-'] as const).flatMap((sign): readonly Row[] => [
 
 const swapped =
   (text: SqlTextOf): SqlTextOf =>
-  ([a = '', b = ''], ...around) =>
-    text([b, a], ...around);
+  ([a = '', b = ''], ...rest) =>
+    text([b, a], ...rest);
 
 const ROWS: readonly Row[] = [
   ...moving,

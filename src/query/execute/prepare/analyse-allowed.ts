@@ -57,8 +57,8 @@ export function analysed(
   const unloading = statement.kind === 'explain' ? statement.statement : statement;
   if (unloading.kind === 'unload') {
     const { bucket, prefix } = unloading.unload;
-    for (const folder of [prefix, `${prefix}results/`]) {
-      lookup.use('s3:PutObject', `${bucket}/${folder}`);
+    for (const directory of [prefix, `${prefix}results/`]) {
+      lookup.use('s3:PutObject', `${bucket}/${directory}`);
     }
   }
   return { statement, lookup };

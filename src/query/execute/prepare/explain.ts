@@ -149,7 +149,7 @@ export function reportOf(
       read: objects.length,
       all: sumOf(all, (tile) => tile.objects.length),
     },
-    merged: sources.contests.length,
+    merged: sources.overlaps.length,
     hotSeries: sum('series'),
     rows: sum('rows') + sumOf(objects, (object) => object.rows),
     bytes: sum('bytes') + sumOf(objects, (object) => object.bytes),

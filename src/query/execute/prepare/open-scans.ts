@@ -74,14 +74,14 @@ export interface ScanDeps {
   /** How several processes share the reading of objects; absent if there is only one. */
   readonly sharing?: Sharing;
   /** Hot rows of other members; absent if all rows are in `memory`. */
-  readonly brought?: RemoteRows;
+  readonly remoteRows?: RemoteRows;
   /** Whether fragments and object summaries can be read before the statement runs. */
   readonly readsFragments?: boolean;
   /**
    * Rules out duplicates between hot rows and objects. Without it, any sources whose time ranges
    * overlap are deduplicated.
    */
-  readonly rivals?: Pick<Overlaps, 'mayOverlap'>;
+  readonly overlapFinder?: Pick<Overlaps, 'mayOverlap'>;
 }
 
 /**
@@ -96,11 +96,11 @@ const PLANNED_SCANS_MAX = 2 ** 20;
 
 /** Removes the dependencies that only disabled fast paths use. */
 function withoutDisabled(deps: ScanDeps, fastPaths: FastPaths): ScanDeps {
-  const { objectCache, rivals, sharing, ...others } = deps;
+  const { objectCache, overlapFinder, sharing, ...others } = deps;
   return {
     ...others,
     ...(objectCache && fastPaths.allows('object_cache') && { objectCache }),
-    ...(rivals && fastPaths.allows('overlap_check') && { rivals }),
+    ...(overlapFinder && fastPaths.allows('overlap_check') && { overlapFinder }),
     ...(sharing && fastPaths.allows('remote_aggregation') && { sharing }),
   };
 }
@@ -149,9 +149,9 @@ export class OpenScans {
    * instead of some of the rows.
    */
   add(scanned: ScannedTable): boolean {
-    const { magnetic, brought } = this.#deps;
+    const { magnetic, remoteRows } = this.#deps;
     const { scan: scanId, nearest } = scanned.plan;
-    if (brought?.groupsOf(scanId) !== undefined) return false;
+    if (remoteRows?.groupsOf(scanId) !== undefined) return false;
     const { sources: found } = this.#open(scanned);
     const isFile = (object: TileObject): boolean =>
       nearest === undefined &&
@@ -171,7 +171,7 @@ export class OpenScans {
     }
     const hot = nearest ? [] : hotOf(sources).map(({ statistics }) => statistics);
     this.sqlRows += rowsOf([...hot, ...objectsOf(sources)]);
-    if (sources.objects.length === 0 && sources.contests.length === 0) {
+    if (sources.objects.length === 0 && sources.overlaps.length === 0) {
       this.tasks.push(this.#sqlFragment(scanned, sources));
     } else this.#addRelation(scanned, sources);
     return true;
@@ -179,7 +179,7 @@ export class OpenScans {
 
   /** Returns the fragment for the scan's kernel, or undefined if the kernel cannot run. */
   kernel(scanned: ScannedTable): GroupsFragment | undefined {
-    const { readsFragments = false, brought, memory, sharing } = this.#deps;
+    const { readsFragments = false, remoteRows, memory, sharing } = this.#deps;
     const { scan: scanId, kernel: planned } = scanned.plan;
     const kernel = assertDefined(scanned.kernel, 'a kernel');
     const scan = this.#open(scanned);
@@ -189,7 +189,7 @@ export class OpenScans {
     const answered = this.#answerFromMetadata(scanned, kernel, sources);
     const rest = answered ? without(sources, answered.objects) : sources;
     const described = this.#described(scanned);
-    const local = [...described.tiles(rest.hot), ...described.contests(rest.contests)];
+    const local = [...described.tiles(rest.hot), ...described.overlaps(rest.overlaps)];
     const before =
       objectsOf(rest).length === 0
         ? []
@@ -209,14 +209,14 @@ export class OpenScans {
       this.#objects.push(...answered.summed);
       for (const { bytes } of answered.objects) this.bytes -= bytes;
     }
-    if (rest.contests.length > 0) this.#fastPaths.recordUse('memory_deduplication');
+    if (rest.overlaps.length > 0) this.#fastPaths.recordUse('memory_deduplication');
     const summed = answered ? described.summed(answered.summed, sources.hot) : [];
-    this.#objects.push(...rest.contests.flatMap((overlap) => overlap.objects));
+    this.#objects.push(...rest.overlaps.flatMap((overlap) => overlap.objects));
     const names = assertDefined(planned, 'a kernel').columns.map(({ id }) => columnName(id));
     const fragment = { kind: 'part', scanId, kernel, names } as const;
     const limited = { ...fragment, ...(sharing && { groupsBytesMax: sharing.groupsBytesMax }) };
     this.parts.push(...before.map((objects) => ({ ...limited, sources: objects })));
-    const remote = brought?.groupsOf(scanId) ?? [];
+    const remote = remoteRows?.groupsOf(scanId) ?? [];
     if (remote.length > 0) this.#fastPaths.recordUse('remote_aggregation');
     const groups = [...remote, ...(answered?.groups ?? [])];
     return {
@@ -293,7 +293,7 @@ export class OpenScans {
   #open(scanned: ScannedTable): OpenScan {
     const earlier = this.#scans.get(scanned.plan.scan);
     if (earlier !== undefined) return { ...earlier, scanned };
-    const { memory, brought, objectCache, magnetic, rivals } = this.#deps;
+    const { memory, remoteRows, objectCache, magnetic, overlapFinder } = this.#deps;
     const { plan, table, request } = scanned;
     const cachedObjectOf = (object: TileObject) => {
       const columns = columnsIn(object, scanned.measures);
@@ -303,12 +303,15 @@ export class OpenScans {
       tiles: this.#tiles,
       table,
       hotRows: (generation: GenerationId, requested: typeof request) =>
-        brought?.snapshot(plan.scan, generation, requested) ??
+        remoteRows?.snapshot(plan.scan, generation, requested) ??
         memory.snapshot(generation, requested),
       cachedObjectOf,
-      ...(rivals && {
+      ...(overlapFinder && {
         mayOverlap: (generation: GenerationId, object: TileObject) => {
-          if (brought?.has(plan.scan, generation) || rivals.mayOverlap(generation, object))
+          if (
+            remoteRows?.has(plan.scan, generation) ||
+            overlapFinder.mayOverlap(generation, object)
+          )
             return true;
           this.#fastPaths.recordUse('overlap_check');
           return false;
@@ -359,8 +362,8 @@ export class OpenScans {
   }
 
   /** Whether a thread may read the sources itself, which includes deduplicating their rows. */
-  #mayRead({ contests }: TileSources): boolean {
-    return contests.length === 0 || this.#fastPaths.allows('memory_deduplication');
+  #mayRead({ overlaps }: TileSources): boolean {
+    return overlaps.length === 0 || this.#fastPaths.allows('memory_deduplication');
   }
 
   #described(scanned: ScannedTable): DescribedSources {
@@ -385,7 +388,7 @@ export class OpenScans {
     if (!this.#isInMemory(scan)) return false;
     const hot = hotOf(scan.sources);
     if (sumOf(hot, ({ statistics }) => statistics.series) > ORDERED_SERIES_MAX) return false;
-    const late = scan.sources.contests.reduce((sum, overlap) => {
+    const late = scan.sources.overlaps.reduce((sum, overlap) => {
       const sizes = overlap.hot.map(({ statistics }) => statistics.rows);
       return sum + rowsOf(overlap.hot.map(({ statistics }) => statistics)) - Math.max(...sizes);
     }, 0);
@@ -416,7 +419,7 @@ export class OpenScans {
   #addRelation(scanned: ScannedTable, sources: TileSources): void {
     const { magnetic } = this.#deps;
     const decided = this.#deduplicated(scanned, sources);
-    const read = decided === undefined ? sources : { ...sources, contests: [] };
+    const read = decided === undefined ? sources : { ...sources, overlaps: [] };
     this.#objects.push(...objectsOf(read));
     const { text, scans } = tableRelation({
       table: scanned.table,
@@ -440,7 +443,7 @@ export class OpenScans {
    * memory. The thread that opens the tiles then finds the newest versions, far faster than SQL.
    */
   #deduplicated(scanned: ScannedTable, all: TileSources): RowsFragment | undefined {
-    if (all.contests.length === 0 || !this.#mayRead(all)) return undefined;
+    if (all.overlaps.length === 0 || !this.#mayRead(all)) return undefined;
     const sources = { ...all, hot: [], objects: [] };
     return this.#isInMemory({ scanned, sources }) ? this.#sqlFragment(scanned, sources) : undefined;
   }
@@ -455,12 +458,12 @@ export class OpenScans {
 
   #rowsFragment(
     scanned: ScannedTable,
-    { hot, contests }: TileSources,
+    { hot, overlaps }: TileSources,
     requested: Pick<RowsFragment, 'columns' | 'filters' | 'nearest'>,
   ): RowsFragment {
-    if (contests.length > 0) this.#fastPaths.recordUse('memory_deduplication');
+    if (overlaps.length > 0) this.#fastPaths.recordUse('memory_deduplication');
     const described = this.#described(scanned);
-    const sources = [...described.tiles(hot), ...described.contests(contests)];
+    const sources = [...described.tiles(hot), ...described.overlaps(overlaps)];
     return { kind: 'part', scanId: scanned.plan.scan, sources, ...requested };
   }
 

@@ -123,26 +123,26 @@ async function openShared(
   deps: StatementDeps,
   { elsewhere, asRows }: { readonly elsewhere: RemoteRowFetcher; readonly asRows: boolean },
 ): Promise<PreparedStatement | undefined> {
-  const brought = new RemoteRows(deps.memory, asRows);
+  const remoteRows = new RemoteRows(deps.memory, asRows);
   let prepared: PreparedStatement | undefined;
   try {
     const tables = tablesOf(planned, planned.plan);
-    let missing = elsewhere.missing(tables, brought);
+    let missing = elsewhere.missing(tables, remoteRows);
     while (missing.length > 0) {
-      if (!(await elsewhere.bring(missing, brought))) return undefined;
-      missing = elsewhere.missing(tables, brought);
+      if (!(await elsewhere.bring(missing, remoteRows))) return undefined;
+      missing = elsewhere.missing(tables, remoteRows);
     }
     // Nothing is awaited since the last missing(), so the snapshots have all rows that it found.
     const { tiles } = deps.catalog.state;
     const isOutdated = tables.some((table) =>
-      brought.hasOutdatedGroups(requestedRowsOf(table), tiles),
+      remoteRows.hasOutdatedGroups(requestedRowsOf(table), tiles),
     );
-    if (!isOutdated) prepared = opened(planned, { ...deps, brought });
+    if (!isOutdated) prepared = opened(planned, { ...deps, remoteRows });
   } finally {
-    if (prepared?.kind !== 'query') brought.drop();
+    if (prepared?.kind !== 'query') remoteRows.drop();
   }
   if (prepared === undefined) return await openShared(planned, deps, { elsewhere, asRows: true });
-  return prepared.kind === 'query' ? endingWith(prepared, () => brought.drop()) : prepared;
+  return prepared.kind === 'query' ? endingWith(prepared, () => remoteRows.drop()) : prepared;
 }
 
 /** Returns undefined if SQL needs rows for which only aggregated groups were fetched. */

@@ -30,7 +30,7 @@ export class RemoteRowFetcher {
   }
 
   /** Returns the fragments that remain to be fetched, given the current tiles and shards. */
-  missing(tables: readonly ScannedTable[], brought: RemoteRows): readonly Fragment[] {
+  missing(tables: readonly ScannedTable[], remoteRows: RemoteRows): readonly Fragment[] {
     const { catalog, memory, others, due } = this.#options;
     const deps = {
       tiles: catalog.state.tiles,
@@ -38,19 +38,19 @@ export class RemoteRowFetcher {
       isHere: (shard: Parameters<MemoryStore['applied']>[0]) =>
         others.isHeld(shard) && memory.applied(shard) >= (due.get(shard) ?? 0),
     };
-    return tables.flatMap((table) => brought.missing(requestedRowsOf(table), deps));
+    return tables.flatMap((table) => remoteRows.missing(requestedRowsOf(table), deps));
   }
 
   /**
    * Resolves with false if a generation does not exist any more. The catalog then knows where its
    * rows are. Throws ServiceUnavailableException if no member has the rows.
    */
-  async bring(missing: readonly Fragment[], brought: RemoteRows): Promise<boolean> {
+  async bring(missing: readonly Fragment[], remoteRows: RemoteRows): Promise<boolean> {
     const { catalog, signal } = this.#options;
     const sent = await sendFragments(missing, this.#options, signal);
     if (sent.kind === 'too-many') throw tooMany();
     if (sent.kind === 'read') {
-      for (const [at, rows] of sent.rows.entries()) await brought.add(missing[at]!, rows);
+      for (const [at, rows] of sent.rows.entries()) await remoteRows.add(missing[at]!, rows);
       return true;
     }
     await catalog.catchUp();

@@ -8,7 +8,7 @@ import { assertDefined, assertNever } from '../../../base/assert.ts';
 import type { Nanos } from '../../../base/brand.ts';
 import { noOtherFields } from '../../../base/fast-paths.ts';
 import { ALL_TIMES } from '../../../base/types.ts';
-import type { SchemaColumn, TableEntry } from '../../../catalog/api.ts';
+import { retentionHorizon, type SchemaColumn, type TableEntry } from '../../../catalog/api.ts';
 import type { MagneticStore } from '../../../magnetic/api.ts';
 import type { SnapshotRequest } from '../../../memory/api.ts';
 import {
@@ -34,8 +34,6 @@ import type { TileObject } from '../../../tiles/api.ts';
 import type { ColumnRef } from '../../analyse/api.ts';
 import type { DirectRows, ScanPlan } from '../../plan/api.ts';
 import { type CatalogLookup, HIDDEN_COLUMNS } from './catalog-lookup.ts';
-
-const HOUR_NANOS = 3_600_000_000_000n;
 
 export class ScannedTable {
   readonly plan: ScanPlan;
@@ -101,8 +99,7 @@ function requestOf(plan: ScanPlan, table: TableEntry, nowNanos: bigint): Snapsho
   } = others;
   const { scan: _id, table: _table, input: _input, ...rest } = names;
   noOtherFields(rest);
-  const { memoryHours, magneticDays } = table.retention;
-  const oldest = nowNanos - BigInt(memoryHours + magneticDays * 24) * HOUR_NANOS;
+  const oldest = retentionHorizon(table.retention, nowNanos);
   const { from = ALL_TIMES.fromTime, until = ALL_TIMES.untilTime } = time;
   const fromTime = larger(from, oldest) as Nanos;
   return {
@@ -145,14 +142,14 @@ export function kindsOf(sources: TileSources) {
   };
 }
 
-export function hotOf({ hot, contests }: TileSources): readonly MemorySource[] {
-  return contests.length === 0 ? hot : [...hot, ...contests.flatMap((contest) => contest.hot)];
+export function hotOf({ hot, overlaps }: TileSources): readonly MemorySource[] {
+  return overlaps.length === 0 ? hot : [...hot, ...overlaps.flatMap((contest) => contest.hot)];
 }
 
 /** Returns the objects that are not cached. */
-export function objectsOf({ objects, contests }: TileSources): readonly TileObject[] {
-  if (contests.length === 0) return objects;
-  return [...objects, ...contests.flatMap((contest) => contest.objects)];
+export function objectsOf({ objects, overlaps }: TileSources): readonly TileObject[] {
+  if (overlaps.length === 0) return objects;
+  return [...objects, ...overlaps.flatMap((contest) => contest.objects)];
 }
 
 /** Removes the given objects, cached or not, from the sources that need no deduplication. */
@@ -205,8 +202,8 @@ export class DescribedSources {
     return hot.map(({ descriptor: tile }) => ({ kind: 'tile', tile, place: this.#ordinal++ }));
   }
 
-  contests(contests: readonly Overlap[]): readonly OverlapSource[] {
-    return contests.map(({ objects, hot }) => {
+  overlaps(overlaps: readonly Overlap[]): readonly OverlapSource[] {
+    return overlaps.map(({ objects, hot }) => {
       return { kind: 'contest', objects: this.objects(objects, 'kept'), tiles: this.tiles(hot) };
     });
   }

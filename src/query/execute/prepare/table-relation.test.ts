@@ -96,10 +96,10 @@ async function store(world: IngestWorld, ...rows: readonly Row[]): Promise<void>
   const relation =
     `SELECT * FROM (VALUES ${values.join(', ')}) ` +
     'AS v(d0, d1, measure_name, time, ts_version, c4, c5)';
-  const draft = magnetic.newStagingPath();
-  const plan = { layout, relation, path: draft, sortFirst: { kind: 'measure' as const } };
+  const staged = magnetic.newStagingPath();
+  const plan = { layout, relation, path: staged, sortFirst: { kind: 'measure' as const } };
   const contents = assertDefined(await writeObject(engine, plan), 'rows');
-  const object = { ...contents, ...(await magnetic.put(id, draft)) };
+  const object = { ...contents, ...(await magnetic.put(id, staged)) };
   await world.catalog.changeTiles(() => ({
     v: 1,
     kind: 'tile-sealed',

@@ -65,8 +65,8 @@ class RelationBuilder {
   }
 
   branches(): readonly string[] {
-    const { hot, objects, contests } = this.#request.sources;
-    const branches = contests.map((overlap) => this.#named(this.#merged(overlap)));
+    const { hot, objects, overlaps } = this.#request.sources;
+    const branches = overlaps.map((overlap) => this.#named(this.#merged(overlap)));
     const { decided, newScanId } = this.#request;
     if (decided !== undefined) {
       const scan = { ...decided, scanId: newScanId() };

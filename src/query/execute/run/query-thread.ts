@@ -33,7 +33,7 @@ const pages = new SparePages();
 const spillLimit = new Float64Array(settings.spillLimit);
 const files: FilesLocation = {
   disk: nodeDisk,
-  folder: `${settings.tempDir}-files`,
+  directory: `${settings.tempDir}-files`,
   bytesMax: () => Math.min(UNLOAD_DISK_BYTES_MAX, (spillLimit[0] ?? 0) * UNLOAD_DISK_SHARE_MAX),
   takenBytes: 0,
 };

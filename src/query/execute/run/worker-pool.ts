@@ -232,7 +232,7 @@ export class WorkerPool {
   #retire(worker: QueryWorker): void {
     const index = this.#workers.indexOf(worker);
     if (this.#stopping || index < 0 || this.#retired.size >= WORKERS_RETIRED_MAX) return;
-    this.#options.logger.error('query worker does not react to a cancel; starting another');
+    this.#options.logger.error('query worker ignored a cancellation; starting another');
     this.#retired.add(worker);
     this.#workers[index] = this.#newWorker();
     worker.retire();

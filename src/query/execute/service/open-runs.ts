@@ -168,7 +168,10 @@ export class OpenRuns {
     let ended = 0;
     while (ended < most && this.#expireOldest(isUrgent ? 0 : RESULT_UNREAD_MS_MAX)) ended += 1;
     if (ended === 0) return;
-    this.#options.logger.warn({ ended, limboBytes }, 'ended results that kept memory from writes');
+    this.#options.logger.warn(
+      { ended, limboBytes },
+      'closed idle query results to free memory for writes',
+    );
   }
 
   /**

@@ -304,7 +304,10 @@ class Queries implements QueryService {
     if (error instanceof BucketError) return errorOfBucket(error);
     if (!(error instanceof RunFailure)) return error;
     if (error.kind === 'internal') {
-      this.#options.logger.error({ queryId, error: error.message }, 'query failed inside');
+      this.#options.logger.error(
+        { queryId, error: error.message },
+        'query failed with an internal error',
+      );
     }
     return errorOfFailure(error, queryId);
   }

@@ -10,8 +10,8 @@ it('a statement fails as soon as an object cannot be fetched, and stops its part
     await once(signal, 'abort');
     happened.push('stopped');
   };
-  const room = { workers: 1, summaryBytesMax: 0 };
-  const pages = new StatementPages({ room, preparer: { send } } as never);
+  const workerPool = { workers: 1, summaryBytesMax: 0 };
+  const pages = new StatementPages({ workerPool, preparer: { send } } as never);
   const prepared = {
     kind: 'query',
     parts: [{ scanId: 1 }],

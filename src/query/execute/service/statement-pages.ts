@@ -53,7 +53,7 @@ import type { StatementPreparer, StatementRequest } from './statement-preparer.t
 
 export interface StatementPagesOptions {
   readonly catalog: Catalog;
-  readonly room: QueryPool;
+  readonly workerPool: QueryPool;
   readonly slabs: Slabs;
   readonly clock: Clock;
   readonly timers: Pick<Timers, 'after'>;
@@ -98,9 +98,9 @@ export class StatementPages {
       engine: undefined,
       slabs: options.slabs,
       dictionaries: new TileDictionaries(),
-      summaries: new SummaryCache(nodeDisk, options.room.summaryBytesMax),
+      summaries: new SummaryCache(nodeDisk, options.workerPool.summaryBytesMax),
     };
-    this.#permits = new Semaphore(options.room.workers * QUERIES_RUNNING_PER_WORKER, {
+    this.#permits = new Semaphore(options.workerPool.workers * QUERIES_RUNNING_PER_WORKER, {
       lineMax: QUERIES_WAITING_MAX,
       maxOf: (accountId) =>
         queryConcurrencyOf(options.catalog.forAccount(accountId).state.settings),
@@ -285,8 +285,8 @@ export class StatementPages {
 
   /** Each page is admitted separately. The queueing time of the first page is limited. */
   #inWorkerPool(statement: Statement, release: () => void, accountId: string): PageSource {
-    const { room, metrics, timers } = this.#options;
-    const run = room.run(statement, release);
+    const { workerPool, metrics, timers } = this.#options;
+    const run = workerPool.run(statement, release);
     let hasBegun = false;
     let leave: CancelWait = () => {};
     const onWait = (leaveLine: CancelWait): void => {

@@ -45,8 +45,8 @@ export interface PreparerOptions {
   /** Without an object cache, SQL reads all objects from their files. */
   readonly objectCache?: ObjectCache;
   /** Rules out duplicates between hot rows and objects whose time ranges overlap. */
-  readonly rivals?: Overlaps;
-  readonly room: QueryPool;
+  readonly overlapFinder?: Overlaps;
+  readonly workerPool: QueryPool;
   readonly clock: Clock;
   readonly timers: Timers;
   readonly logger: Logger;
@@ -89,7 +89,7 @@ export class StatementPreparer {
 
   constructor(options: PreparerOptions) {
     this.#options = options;
-    const { shared, room, groupsBytesMax, thresholds = SIZE_THRESHOLDS } = options;
+    const { shared, workerPool, groupsBytesMax, thresholds = SIZE_THRESHOLDS } = options;
     const cellsMin = thresholds.parallelCellsMin;
     this.#deps = {
       ...options,
@@ -97,7 +97,7 @@ export class StatementPreparer {
       plans: options.metrics.plans,
       readsFragments: shared !== undefined || options.readFragments !== undefined,
       ...(shared && { sharing: shared.sharing }),
-      ...(groupsBytesMax && { readers: { threads: room.workers, groupsBytesMax, cellsMin } }),
+      ...(groupsBytesMax && { readers: { threads: workerPool.workers, groupsBytesMax, cellsMin } }),
     };
   }
 

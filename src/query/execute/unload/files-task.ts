@@ -31,7 +31,7 @@ export interface FilesTask {
 export interface ResultFile {
   readonly path: string;
   /** The partition's directory, with a trailing slash; empty if there are no partitions. */
-  readonly folder: string;
+  readonly directory: string;
   readonly rows: number;
   readonly bytes: number;
 }
@@ -40,7 +40,7 @@ export interface ResultFile {
 export interface FilesLocation {
   readonly disk: Disk;
   /** A directory that is created on demand. */
-  readonly folder: string;
+  readonly directory: string;
   /** Bytes that one statement may have in it at present. */
   readonly bytesMax: () => number;
   /** Bytes that the files of all statements have at present. */

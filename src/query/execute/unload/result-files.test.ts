@@ -35,18 +35,18 @@ interface Column {
 }
 
 interface Written {
-  readonly folder: string;
+  readonly directory: string;
   readonly rows: number;
   readonly bytes: Buffer;
   readonly path: string;
 }
 
 let engine: Engine;
-let folder: string;
+let directory: string;
 let bytesMax: number;
 
 beforeAll(async () => {
-  folder = await newTemporaryDirectory();
+  directory = await newTemporaryDirectory();
   engine = await openEngine({
     memoryLimitBytes: 256 * 1024 * 1024,
     threads: 1,
@@ -59,7 +59,7 @@ beforeEach(() => {
 });
 afterAll(async () => {
   await engine.close();
-  await removeDirectory(folder);
+  await removeDirectory(directory);
 });
 
 function textColumn(name: string, ...texts: readonly (string | null)[]): Column {
@@ -74,7 +74,7 @@ async function unload(
   after = '',
 ): Promise<readonly Written[]> {
   const items = columns.map(({ sql }, at) => `${sql} AS c${at}`);
-  const place = { disk: nodeDisk, folder, bytesMax: () => bytesMax, takenBytes: 0 };
+  const place = { disk: nodeDisk, directory, bytesMax: () => bytesMax, takenBytes: 0 };
   const run = new ThreadRun(
     {
       engine,
@@ -104,7 +104,7 @@ async function unload(
     }
   } finally {
     await run.close();
-    expect(await nodeDisk.list(folder)).toEqual([]);
+    expect(await nodeDisk.list(directory)).toEqual([]);
     expect(place.takenBytes).toBe(0);
   }
 }
@@ -252,7 +252,7 @@ test('each partition has files of its own, without its columns', async () => {
     { name: 'r', type: { kind: 'varchar' }, sql: "[NULL, 'a/b', '', 'a b'][1 + i % 4]" },
   ];
   const files = await unload(columns, { partitionColumns: 2 }, 'FROM range(8) r(i)');
-  expect(files.map((file) => [file.folder, file.bytes.toString()])).toEqual([
+  expect(files.map((file) => [file.directory, file.bytes.toString()])).toEqual([
     ['d=1970-01-01/r=__HIVE_DEFAULT_PARTITION__/', '0\n2\n'],
     ['d=1970-01-01/r=a%2Fb/', '1\n'],
     ['d=1970-01-01/r=a b/', '3\n'],

@@ -35,7 +35,7 @@ import { valueText } from './value-text.ts';
 
 interface OpenFile {
   readonly file: DiskFile;
-  readonly folder: string;
+  readonly directory: string;
   readonly encoder: FileEncoder<unknown>;
   rows: number;
   bytes: number;
@@ -58,7 +58,7 @@ export class ResultFiles {
   readonly #location: FilesLocation;
   readonly #turn: () => Promise<void>;
   readonly #open = new Map<string, OpenFile>();
-  readonly #folders = new Set<string>();
+  readonly #directories = new Set<string>();
   /** The files of the last page, and of the one before. */
   #handedOut: readonly (readonly ResultFile[])[] = [[], []];
   #finished: ResultFile[] = [];
@@ -101,7 +101,7 @@ export class ResultFiles {
       if (chunk.rows === 0) continue;
       rows += chunk.rows;
       const bound = this.#format.bind(chunk);
-      const whole = { folder: '', from: 0, until: chunk.rows };
+      const whole = { directory: '', from: 0, until: chunk.rows };
       const hasPartitions = this.#partitionColumns.length > 0;
       const runs = hasPartitions ? partitionRuns(chunk, this.#partitionColumns) : [whole];
       await this.#add(bound, runs);
@@ -137,8 +137,8 @@ export class ResultFiles {
 
   async #add(bound: unknown, runs: readonly PartitionRun[]): Promise<void> {
     const changed = new Set<OpenFile>();
-    for (const { folder, from, until } of runs) {
-      const open = this.#open.get(folder) ?? (await this.#begin(folder));
+    for (const { directory, from, until } of runs) {
+      const open = this.#open.get(directory) ?? (await this.#begin(directory));
       open.encoder.add(bound, from, until);
       open.rows += until - from;
       changed.add(open);
@@ -182,17 +182,17 @@ export class ResultFiles {
     }
   }
 
-  async #begin(folder: string): Promise<OpenFile> {
-    this.#folders.add(folder);
-    if (this.#folders.size > UNLOAD_PARTITIONS_MAX) {
+  async #begin(directory: string): Promise<OpenFile> {
+    this.#directories.add(directory);
+    if (this.#directories.size > UNLOAD_PARTITIONS_MAX) {
       const text = `Exceeded limit of ${UNLOAD_PARTITIONS_MAX} open writers for partitions`;
       throw new RunFailure('user', text);
     }
-    const { disk, folder: place } = this.#location;
+    const { disk, directory: place } = this.#location;
     await disk.makeDirectory(place);
     const file = await disk.open(`${place}/unload-${++lastFile}`, 'create');
-    const open = { file, folder, encoder: this.#format.open(), rows: 0, bytes: 0 };
-    this.#open.set(folder, open);
+    const open = { file, directory, encoder: this.#format.open(), rows: 0, bytes: 0 };
+    this.#open.set(directory, open);
     return open;
   }
 
@@ -211,12 +211,12 @@ export class ResultFiles {
   }
 
   async #end(open: OpenFile): Promise<void> {
-    assert(this.#open.get(open.folder) === open, 'a file ends once');
+    assert(this.#open.get(open.directory) === open, 'a file ends once');
     open.encoder.end();
     await this.#write(open);
-    this.#open.delete(open.folder);
-    const { folder, rows, bytes, file } = open;
-    this.#finished.push({ path: file.path, folder, rows, bytes });
+    this.#open.delete(open.directory);
+    const { directory, rows, bytes, file } = open;
+    this.#finished.push({ path: file.path, directory, rows, bytes });
     await file.close();
   }
 
@@ -224,7 +224,7 @@ export class ResultFiles {
    * An empty, unpartitioned result still gets one file, with its columns if the format has them.
    */
   async #complete(): Promise<void> {
-    const isEmpty = this.#folders.size === 0 && this.#partitionColumns.length === 0;
+    const isEmpty = this.#directories.size === 0 && this.#partitionColumns.length === 0;
     if (isEmpty) await this.#begin('');
     for (const open of [...this.#open.values()]) await this.#end(open);
     this.#isComplete = true;
@@ -238,7 +238,7 @@ export class ResultFiles {
  *     region=eu%2Fwest/host=a/        NULL and the empty text: region=__HIVE_DEFAULT_PARTITION__/
  */
 export interface PartitionRun {
-  readonly folder: string;
+  readonly directory: string;
   readonly from: number;
   /** Exclusive. */
   readonly until: number;
@@ -263,15 +263,15 @@ export function partitionRuns(
   let values = keys.map(({ textOf }) => textOf(0));
   for (let row = 1; row <= chunk.rows; row++) {
     if (row < chunk.rows && keys.every(({ textOf }, i) => textOf(row) === values[i])) continue;
-    const folder = keys.map(({ name }, i) => folderName(name, values[i] ?? null)).join('');
-    runs.push({ folder, from, until: row });
+    const directory = keys.map(({ name }, i) => directoryName(name, values[i] ?? null)).join('');
+    runs.push({ directory, from, until: row });
     from = row;
     if (row < chunk.rows) values = keys.map(({ textOf }) => textOf(row));
   }
   return runs;
 }
 
-function folderName(name: string, value: string | null): string {
+function directoryName(name: string, value: string | null): string {
   if (value !== null && OTHER_THAN_ASCII.test(value)) {
     const text = `The column ${name} partitions the result, so its values may only contain ASCII`;
     throw new RunFailure('user', `${text} characters: '${value}'`);

@@ -33,7 +33,7 @@ export interface UnloadPagesOptions {
 export class UnloadPages implements PageSource {
   readonly #source: PageSource;
   readonly #options: UnloadPagesOptions;
-  readonly #folders = new Set<string>();
+  readonly #directories = new Set<string>();
   readonly #files: ManifestFile[] = [];
   #progress = 0;
   #isCancelled = false;
@@ -103,21 +103,21 @@ export class UnloadPages implements PageSource {
     await Promise.all(Array.from({ length: UNLOAD_UPLOADS_MAX }, uploadNext));
   }
 
-  async #uploadOne({ path, folder, rows, bytes }: ResultFile): Promise<void> {
+  async #uploadOne({ path, directory, rows, bytes }: ResultFile): Promise<void> {
     const { buckets, unload } = this.#options;
-    const key = this.#key(`results/${folder}`, `.${extensionOf(unload)}`);
+    const key = this.#key(`results/${directory}`, `.${extensionOf(unload)}`);
     if (Buffer.byteLength(key) > BUCKET_KEY_BYTES_MAX) {
       const text = `The generated S3 object key: ${key} is too long.`;
       throw new RunFailure('user', `${text} See documentation for more details.`);
     }
     await buckets.putFile(unload.bucket, key, path);
-    if (folder !== '') this.#folders.add(folder);
+    if (directory !== '') this.#directories.add(directory);
     this.#files.push({ url: this.#url(key), rows, bytes });
   }
 
-  #key(folder: string, end: string): string {
+  #key(directory: string, end: string): string {
     const { unload, queryId } = this.#options;
-    return `${unload.prefix}${folder}${queryId}_${randomUuid()}${end}`;
+    return `${unload.prefix}${directory}${queryId}_${randomUuid()}${end}`;
   }
 
   #url(key: string): string {
@@ -127,7 +127,7 @@ export class UnloadPages implements PageSource {
   #size(): UnloadedSize {
     const files = this.#files;
     return {
-      partitions: this.#folders.size,
+      partitions: this.#directories.size,
       rows: sumOf(files, ({ rows }) => rows),
       bytes: sumOf(files, ({ bytes }) => bytes),
     };

@@ -8,8 +8,8 @@
 import { type Disk, ifMissing } from '../host/disk.ts';
 import { logDirOf, magneticDirOf, shardLogName } from './data-directory.ts';
 
-/** Returns the first evidence, other than objects, that the directory once had metadata. */
-export async function traceInDirectory(disk: Disk, dataDir: string): Promise<string | undefined> {
+/** Returns the first evidence that the directory once had metadata. Data files are not checked. */
+export async function evidenceOfUse(disk: Disk, dataDir: string): Promise<string | undefined> {
   const logs = await namesIn(disk, logDirOf(dataDir));
   const rows = logs.find((name) => name.startsWith(shardLogName(0).slice(0, -1)));
   if (rows !== undefined) return `there is a log of rows (${rows})`;
@@ -19,7 +19,7 @@ export async function traceInDirectory(disk: Disk, dataDir: string): Promise<str
   return `a server has worked in ${dataDir} before`;
 }
 
-async function namesIn(disk: Disk, folder: string): Promise<readonly string[]> {
-  const entries = (await disk.list(folder).catch(ifMissing)) ?? [];
+async function namesIn(disk: Disk, directory: string): Promise<readonly string[]> {
+  const entries = (await disk.list(directory).catch(ifMissing)) ?? [];
   return entries.map(({ name }) => name);
 }
