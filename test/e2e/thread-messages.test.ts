@@ -223,7 +223,7 @@ test('the sealing thread exchanges every kind of message', async () => {
     const decoded = { table: table().id, bytesMax: 2 ** 24 };
     const { written } = await sealer.seal({ ...order, decoded });
     expect(written).toMatchObject([{ rows: 100 }]);
-    await expect(sealer.seal({ ...order, staging: [] })).rejects.toThrow('a draft');
+    await expect(sealer.seal({ ...order, staging: [] })).rejects.toThrow('a staging path');
     expect(await sealer.run('SELECT 7')).toBe(7);
   }
   await sealer.stop();
