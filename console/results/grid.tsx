@@ -146,7 +146,10 @@ function Body({ rows, rowAt, looks, drawn, view, active, opened, marked }: BodyP
             rows={rows}
             row={rowAt(view.first + at)}
             isMarked={marked?.value.has(rowAt(view.first + at)) ?? false}
-            {...{ looks, drawn, active, onMark }}
+            looks={looks}
+            drawn={drawn}
+            active={active}
+            onMark={onMark}
           />
         ))}
       </div>

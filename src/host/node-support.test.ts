@@ -26,6 +26,6 @@ test('the package and the README name the versions of the program', () => {
   const { engines } = JSON.parse(read('package.json')) as { engines: { node: string } };
   expect(engines.node).toBe(`>=${oldest}`);
   expect(read('README.md')).toMatch(
-    new RegExp(`Node ${oldest} or\\s+newer.*take Node ${madeFor}`, 's'),
+    new RegExp(`Node ${oldest} or\\s+newer \\(${madeFor} is recommended`, 's'),
   );
 });

@@ -241,7 +241,7 @@ describe('tessera import', () => {
     const path = file('mended.rejected', `time,site,n\n${time},a,1\n`);
     const { code, stderr } = await importInto('mended', path);
     expect(code).toBe(2);
-    expect(stderr).toMatch(/mended\.rejected is to be imported.* another --rejected file/);
+    expect(stderr).toMatch(/mended\.rejected is an input file.* another --rejected file/);
     expect(existsSync(path)).toBe(true);
   });
 

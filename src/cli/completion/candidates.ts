@@ -29,7 +29,7 @@ export interface Candidates extends Values {
 const KINDS: Readonly<Record<string, Values>> = {
   file: { paths: 'files' },
   files: { paths: 'files' },
-  directory: { paths: 'folders' },
+  folder: { paths: 'folders' },
   policy: { paths: 'files', names: 'policies' },
   get timezone() {
     return { fixed: Intl.supportedValuesOf('timeZone').map((value) => ({ value })) };
