@@ -58,7 +58,7 @@ export function Dashboards() {
           There is no dashboard yet. Draw a table or run a query, and press Pin beside its result.
         </p>
       )}
-      {savedViews.value && name !== undefined && <Board key={name} {...{ name, attempt }} />}
+      {savedViews.value && name !== undefined && <Board key={name} name={name} attempt={attempt} />}
     </main>
   );
 }

@@ -74,7 +74,9 @@ export function PanelView({ panel, version, onZoom, onBack, onChange }: PanelVie
           {run.error.message}
         </p>
       )}
-      {run && !run.error && <Shown {...{ rows: run.rows, look, onLook, onZoom, onBack }} />}
+      {run && !run.error && (
+        <Shown rows={run.rows} look={look} onLook={onLook} onZoom={onZoom} onBack={onBack} />
+      )}
     </section>
   );
 }

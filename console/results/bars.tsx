@@ -27,7 +27,13 @@ export function Bars({ data: { names, bars, more } }: { data: BarData }) {
                 {label}
               </th>
               {values.map((value, at) => (
-                <Value key={at} {...{ value, at }} size={sizes[at] ?? 0} name={names[at] ?? ''} />
+                <Value
+                  key={at}
+                  value={value}
+                  at={at}
+                  size={sizes[at] ?? 0}
+                  name={names[at] ?? ''}
+                />
               ))}
             </tr>
           ))}

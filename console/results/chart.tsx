@@ -73,7 +73,7 @@ export function Chart({ lines, look, onLook, onZoom, onMark, onBack }: ChartProp
               }}
             />
           )}
-          <Looks {...{ measures, look, onLook }} isAlone={lines.length < 2} />
+          <Looks measures={measures} look={look} onLook={onLook} isAlone={lines.length < 2} />
           {onBack && (
             <button type="button" title="Or a double click on the chart" onClick={onBack}>
               Zoom out

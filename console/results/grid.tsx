@@ -84,7 +84,16 @@ export function Grid({ rows, version, doublings, marked }: GridProps) {
         style={{ '--columns': widths.map((each) => `${each}ch`).join(' ') }}
       >
         <Head columns={rows.columns} sorting={sorting} />
-        <Body {...{ rows, rowAt, looks, drawn, view, active, opened, marked }} />
+        <Body
+          rows={rows}
+          rowAt={rowAt}
+          looks={looks}
+          drawn={drawn}
+          view={view}
+          active={active}
+          opened={opened}
+          marked={marked}
+        />
       </div>
       {opened.value !== undefined && rows.length > 0 && (
         <RowDialog

@@ -118,7 +118,7 @@ function Result({ run }: { run: Run }) {
       )}
       {bars !== undefined && (now === 'both' || now === 'chart') && <Bars data={bars} />}
       {hasRows && (now === 'both' || now === 'table') && (
-        <Grid rows={run.rows} {...{ version, doublings }} marked={marks.marked} />
+        <Grid rows={run.rows} version={version} doublings={doublings} marked={marks.marked} />
       )}
       {state === 'done' && hasRows && run.rows.length === 0 && now !== 'plan' && (
         <NoRows text={run.text} />
