@@ -199,7 +199,7 @@ async function mayWrite(
   { identity, hasData }: Writer,
 ): Promise<boolean> {
   if (identity !== undefined && identity.database === manifest?.database) return true;
-  // Version 0.3.0 recorded no owner. Whoever has written here before may continue to.
+  // Version 0.3.0 recorded no owner. A server that has written here before may continue.
   const own = [identity?.timeline, ...(identity?.ancestors ?? []).map(({ timeline }) => timeline)];
   const chains = [...(await listChains(objects)).keys()];
   if (chains.some((chain) => own.includes(timelineOf(chain)))) return true;

@@ -18,19 +18,19 @@ interface Answer {
 async function newDoors() {
   const world = await newIngest();
   const registry = createRegistry();
-  const doors = new ProtocolEndpoints({
+  const protocols = new ProtocolEndpoints({
     access: accessOf(),
     metrics: endpointMetrics(registry),
   });
   const open = () =>
-    doors.open({ ...world, queries: NO_QUERIES, auditLog: NO_TRAIL, region: 'us-east-1' });
+    protocols.open({ ...world, queries: NO_QUERIES, auditLog: NO_TRAIL, region: 'us-east-1' });
   const post = async (
     url: string,
     body: Uint8Array | string,
     headers: Record<string, string> = {},
   ): Promise<Answer> => {
     const [path, query] = url.split('?');
-    const route = doors.routes.find((each) => each.path === path)!;
+    const route = protocols.routes.find((each) => each.path === path)!;
     const head = { query: new URLSearchParams(query), headers };
     const page = (await route.admit?.(head)) ?? (await handled());
     return { status: page.status, body: String(page.body), headers: page.headers };

@@ -226,7 +226,7 @@ export class TableFiles {
       const hot = generations.map((each, at) => remoteRows[at] ?? memory.snapshot(each, ALL_TIMES));
       // Changes to remote rows cannot be detected, so they count as new every time.
       const states = generations.map((each, at) =>
-        remoteRows[at] ? `brought ${++this.#remoteFetches}` : memory.usageOf(each)?.state,
+        remoteRows[at] ? `remote ${++this.#remoteFetches}` : memory.usageOf(each)?.state,
       );
       const state = [...states, ...objects.map(({ key }) => key)].join(' ');
       return { tile: { ...tile, objects }, state, hot, pins };

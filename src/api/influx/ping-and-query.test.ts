@@ -11,12 +11,12 @@ import { ProtocolEndpoints } from '../common/protocol-endpoints.ts';
 async function newQuestions(keys?: readonly AccessKey[]) {
   const world = await newIngest();
   const metrics = endpointMetrics(createRegistry());
-  const doors = new ProtocolEndpoints({ access: accessOf(keys), metrics });
-  doors.open({ ...world, queries: NO_QUERIES, auditLog: NO_TRAIL, region: 'us-east-1' });
+  const protocols = new ProtocolEndpoints({ access: accessOf(keys), metrics });
+  protocols.open({ ...world, queries: NO_QUERIES, auditLog: NO_TRAIL, region: 'us-east-1' });
   const ask = async (url: string, form = '') => {
     const [path, query] = url.split('?');
     const method = form === '' ? 'GET' : 'POST';
-    const route = doors.routes.find((each) => each.path === path && each.method === method)!;
+    const route = protocols.routes.find((each) => each.path === path && each.method === method)!;
     const head = { query: new URLSearchParams(query), headers: {} };
     const signal = () => new AbortController().signal;
     const answer = async () => {

@@ -78,9 +78,9 @@ async function newWorld(): Promise<{
 }> {
   const world = await newIngest();
   const metrics = endpointMetrics(createRegistry());
-  const doors = new ProtocolEndpoints({ access: accessOf(), metrics });
-  doors.open({ ...world, queries: NO_QUERIES, auditLog: NO_TRAIL, region: 'us-east-1' });
-  const route = doors.routes.find(({ path }) => path === '/write')!;
+  const protocols = new ProtocolEndpoints({ access: accessOf(), metrics });
+  protocols.open({ ...world, queries: NO_QUERIES, auditLog: NO_TRAIL, region: 'us-east-1' });
+  const route = protocols.routes.find(({ path }) => path === '/write')!;
   const query = new URLSearchParams('db=iot&rp=sensors&precision=s');
   return {
     world,
