@@ -59,8 +59,16 @@ test('a chart labels lines by the values that differ, and shows the selected one
   await run(page, ALL);
   const names = page.locator('.chart figcaption .line-name');
   expect((await names.allTextContents()).toSorted()).toEqual(PUMPS);
-  const drawing = () => page.evaluate("document.querySelector('.chart canvas').toDataURL()");
-  const all = await drawing();
+  const drawing = () => page.evaluate("document.querySelector('.chart canvas')?.toDataURL()");
+  // The canvas is created after the legend, and is redrawn once its size is known.
+  let all: unknown;
+  const isStable = async () => {
+    const before = all;
+    await page.evaluate('new Promise((r) => requestAnimationFrame(() => requestAnimationFrame(r)))');
+    all = await drawing();
+    return all !== undefined && all === before;
+  };
+  await expect.poll(isStable).toBe(true);
   await names.filter({ hasText: 'west' }).click();
   await expect.poll(drawing).not.toBe(all);
   await names.filter({ hasText: 'west' }).click();
