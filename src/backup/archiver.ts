@@ -3,7 +3,9 @@
  * and after any failure it reconnects. No write waits for it. While the target is unreachable, the
  * logs retain what the backup lacks, up to a limit.
  */
+
 import { BACKUP_INTERVAL_MS, BACKUP_STOP_RETRY_MS } from '../base/limits/backup.ts';
+import { BackgroundTask } from '../host/background-task.ts';
 import { type Timers, within } from '../host/timers.ts';
 import { LogDiverged, LogTrimmed } from '../substrate/wal/api.ts';
 import { ArchiveSession, type ArchiveSessionDeps } from './archive-session.ts';
@@ -30,9 +32,9 @@ export class Archiver {
   #unconfirmedSinceMs: number | undefined;
   #error: string | undefined;
   #truncatedRounds = 0;
-  #phase: 'running' | 'stopping' | 'stopped' = 'running';
-  #wake: () => void = () => {};
-  #running: Promise<boolean> = Promise.resolve(false);
+  #rounds: BackgroundTask | undefined;
+  #finished: Promise<boolean> | undefined;
+  #isStopped = false;
 
   constructor(options: ArchiverOptions) {
     this.#options = options;
@@ -53,41 +55,35 @@ export class Archiver {
   }
 
   start(): void {
-    this.#running = this.#run();
+    this.#rounds = new BackgroundTask({
+      timers: this.#options.timers,
+      intervalMs: BACKUP_INTERVAL_MS,
+      runsAtStart: true,
+      run: async () => void (await this.#round(false)),
+    }).start();
   }
 
   /** Archives what is left. Resolves with whether that has succeeded within the time. */
   async stop(timeoutMs: number): Promise<boolean> {
-    this.#phase = 'stopping';
-    this.#wake();
     const limit = { limitMs: timeoutMs, late: () => false };
-    const isArchived = await within(this.#options.timers, limit, this.#running);
-    this.#phase = 'stopped';
+    this.#finished ??= this.#finish();
+    const isArchived = await within(this.#options.timers, limit, this.#finished);
+    this.#isStopped = true;
     this.#session.disconnect();
     return isArchived;
   }
 
-  async #run(): Promise<boolean> {
-    const { timers } = this.#options;
-    while (this.#phase !== 'stopped') {
-      const isLast = this.#phase === 'stopping';
-      const error = await this.#round(isLast);
-      if (isLast && error === undefined) return this.#error === undefined;
-      if (isLast && error instanceof RepositoryMismatch) return false;
-      if (isLast) await timers.sleep(BACKUP_STOP_RETRY_MS);
-      else if (this.#phase === 'running') await this.#pause();
+  /** Repeats the last round until it succeeds or stop() gives up. */
+  async #finish(): Promise<boolean> {
+    if (this.#rounds === undefined) return false;
+    await this.#rounds.stop();
+    while (!this.#isStopped) {
+      const error = await this.#round(true);
+      if (error === undefined) return this.#error === undefined;
+      if (error instanceof RepositoryMismatch) return false;
+      await this.#options.timers.sleep(BACKUP_STOP_RETRY_MS);
     }
     return false;
-  }
-
-  #pause(): Promise<void> {
-    return new Promise((resolve) => {
-      const cancel = this.#options.timers.after(BACKUP_INTERVAL_MS, resolve);
-      this.#wake = () => {
-        cancel();
-        resolve();
-      };
-    });
   }
 
   /** Never rejects, but resolves with the error of a failed round. */

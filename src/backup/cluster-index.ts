@@ -8,10 +8,13 @@
  * that were in flight. The points are held in memory. If they are lost with the process, the first
  * one of the next leader covers them.
  */
+
 import {
   BACKUP_RESTORE_POINT_MS,
   BACKUP_RESTORE_POINTS_QUEUED_MAX,
 } from '../base/limits/backup.ts';
+import { SerialQueue } from '../base/serial-queue.ts';
+import { BackgroundTask } from '../host/background-task.ts';
 import type { Clock } from '../host/clock.ts';
 import { type Random, randomHex } from '../host/random.ts';
 import type { Timers } from '../host/timers.ts';
@@ -57,27 +60,25 @@ export class ClusterIndex implements RestorePointIndex {
   #token = '';
   /** Since when the shard owners have not answered. */
   #unknownSinceMs: number | undefined;
-  #polling: Promise<void> = Promise.resolve();
-  readonly #stopTimer: () => void;
+  readonly #polls = new SerialQueue();
+  readonly #poller: BackgroundTask;
 
   constructor(options: ClusterIndexOptions) {
     this.#options = options;
     this.#name = randomHex(options.random, NAME_BYTES);
-    let isPolling = false;
-    this.#stopTimer = options.timers.every(BACKUP_RESTORE_POINT_MS, () => {
-      if (isPolling || this.#first.size === 0 || options.changeToken() === this.#token) return;
-      isPolling = true;
-      // After a failure, the next tick or the archiver polls again.
-      void this.#poll()
-        .catch(() => {})
-        .finally(() => {
-          isPolling = false;
-        });
-    });
+    this.#poller = new BackgroundTask({
+      timers: options.timers,
+      intervalMs: BACKUP_RESTORE_POINT_MS,
+      run: async () => {
+        if (this.#first.size > 0 && options.changeToken() !== this.#token) await this.#poll();
+      },
+      // After a failure, the next run or the archiver polls again.
+      onError: () => {},
+    }).start();
   }
 
   stop(): void {
-    this.#stopTimer();
+    void this.#poller.stop();
   }
 
   get end(): IndexPosition {
@@ -136,7 +137,7 @@ export class ClusterIndex implements RestorePointIndex {
   /** Adds a restore point if anything has been stored since the last one. */
   #poll(): Promise<void> {
     const { ends, changeToken, clock } = this.#options;
-    const polling = this.#polling.then(async () => {
+    return this.#polls.run(async () => {
       const token = changeToken();
       const atMs = clock.nowMs();
       this.#unknownSinceMs ??= atMs;
@@ -147,8 +148,6 @@ export class ClusterIndex implements RestorePointIndex {
       this.#ends = found;
       if (changed.length > 0) this.#add(new Map(changed), atMs);
     });
-    this.#polling = polling.catch(() => {});
-    return polling;
   }
 
   #add(ends: ReadonlyMap<string, number>, atMs = this.#options.clock.nowMs()): void {

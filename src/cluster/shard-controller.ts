@@ -20,6 +20,7 @@
  * the leader's zone own no shards if other members are available, so a zone outage loses either
  * owners or the leader, never both.
  */
+
 import type { ShardId } from '../base/brand.ts';
 import {
   MEMBER_SILENCE_MS,
@@ -29,6 +30,7 @@ import {
   SHARD_WATCH_MS,
 } from '../base/limits/cluster.ts';
 import type { Catalog } from '../catalog/api.ts';
+import { BackgroundTask } from '../host/background-task.ts';
 import type { Clock } from '../host/clock.ts';
 import type { Logger } from '../host/logger.ts';
 import type { Timers } from '../host/timers.ts';
@@ -78,7 +80,6 @@ export class ShardController {
   /** The time when each shard was last known to have an owner that accepts rows. */
   readonly #heldMs = new Map<ShardId, number>();
   #metadataZone: string | undefined;
-  #isPollingLeader = false;
   /** The current candidates for ownership, and when that set last changed. */
   #present = { names: '', sinceMs: 0 };
   #isStopped = false;
@@ -90,14 +91,20 @@ export class ShardController {
   start(): void {
     const { timers, catalog, clock } = this.#options;
     this.#startMs = clock.elapsedMs();
+    const leaderPoller = new BackgroundTask({
+      timers,
+      intervalMs: LEADER_WATCH_MS,
+      runsAtStart: true,
+      run: () => this.#pollLeaderZone(),
+    });
     this.#disposers.push(
       timers.every(SHARD_WATCH_MS, () => this.#reconcile()),
-      timers.every(LEADER_WATCH_MS, () => void this.#pollLeaderZone()),
+      () => void leaderPoller.stop(),
       catalog.onChange((change) => {
         if (change.kind === 'shard-owned') this.#reconcile();
       }),
     );
-    void this.#pollLeaderZone();
+    leaderPoller.start();
   }
 
   /** Call when the WAL has rejected an append because another member owns the shard. */
@@ -228,12 +235,9 @@ export class ShardController {
   }
 
   async #pollLeaderZone(): Promise<void> {
-    if (this.#isPollingLeader) return;
-    this.#isPollingLeader = true;
     // Keep the last known zone while there is no leader or no response.
     const zone = await this.#options.metadataZone().catch(() => undefined);
     this.#metadataZone = zone ?? this.#metadataZone;
-    this.#isPollingLeader = false;
   }
 
   /** Runs one transition per shard at a time. The next #reconcile() picks up any remaining work. */

@@ -32,6 +32,7 @@ import {
   LOCK_HEARTBEATS_FAILED_MAX,
   LOCK_POLL_MS,
 } from '../base/limits/time.ts';
+import { SerialQueue } from '../base/serial-queue.ts';
 import type { Clock } from './clock.ts';
 import { type Disk, type DiskFile, ifMissing, isMissing, readWhole } from './disk.ts';
 import type { Logger } from './logger.ts';
@@ -123,7 +124,7 @@ export class DirectoryLock implements WriterLease {
   #trustedUntil: ClockReading;
   #beatsFailed = 0;
   #stopBeating: () => void = () => {};
-  #beating: Promise<void> = Promise.resolve();
+  readonly #beats = new SerialQueue();
   #lost: boolean = false;
 
   private constructor(
@@ -159,7 +160,7 @@ export class DirectoryLock implements WriterLease {
 
   async release(): Promise<void> {
     this.#stopBeating();
-    await this.#beating;
+    await this.#beats.drained();
     await this.#file.close();
     this.#lost = true;
     await didFind(this.#options.disk.remove(this.#path()));
@@ -185,8 +186,7 @@ export class DirectoryLock implements WriterLease {
   }
 
   #advance(): Promise<void> {
-    this.#beating = this.#beating.then(() => this.#beatOnce()).catch((error) => this.#miss(error));
-    return this.#beating;
+    return this.#beats.run(() => this.#beatOnce().catch((error) => this.#miss(error)));
   }
 
   async #beatOnce(): Promise<void> {

@@ -8,6 +8,7 @@
  * It polls several times a second, so that a write only has to read a field. The spill limit is
  * published in shared memory, and each engine gets an equal share of the total.
  */
+
 import { readdir, stat, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
 import {
@@ -17,6 +18,7 @@ import {
   DISK_WRITES_SHARE_MIN,
   SPILL_STEP_BYTES,
 } from '../base/limits/store.ts';
+import { BackgroundTask } from './background-task.ts';
 import type { Logger } from './logger.ts';
 import type { Timers } from './timers.ts';
 
@@ -52,21 +54,22 @@ export class DiskSpace {
   #isLow = false;
   /** Whether the last check failed. The failure is logged once, not at every check. */
   #isUnread = false;
-  #stopPolling: (() => void) | undefined;
-  #polling: Promise<void> | undefined;
+  readonly #poller: BackgroundTask;
 
   private constructor(options: DiskSpaceOptions) {
     this.#options = options;
+    const { timers } = options;
+    this.#poller = new BackgroundTask({
+      timers,
+      intervalMs: DISK_POLL_MS,
+      run: () => this.#poll(),
+    });
   }
 
   static async watch(options: DiskSpaceOptions): Promise<DiskSpace> {
     const space = new DiskSpace(options);
     await space.#poll();
-    space.#stopPolling = options.timers.every(DISK_POLL_MS, () => {
-      space.#polling ??= space.#poll().finally(() => {
-        space.#polling = undefined;
-      });
-    });
+    space.#poller.start();
     return space;
   }
 
@@ -81,8 +84,7 @@ export class DiskSpace {
   }
 
   async stop(): Promise<void> {
-    this.#stopPolling?.();
-    await this.#polling;
+    await this.#poller.stop();
   }
 
   async #poll(): Promise<void> {

@@ -24,19 +24,19 @@ function replace(text: string): void {
   renameSync(`${path}.new`, path);
 }
 
-/** Has the folder's files come from another folder, as Kubernetes does it. */
+/** Replaces the file by swapping a symbolic link, as Kubernetes does. */
 function swap(text: string): void {
   writeFileSync(join(directory, text), text);
   symlinkSync(join(directory, text), `${path}.new`);
   renameSync(`${path}.new`, path);
 }
 
-test('tells each change of one or all files once, and once that one is missing', async () => {
+test('reports each change once, and a missing file once', async () => {
   const seen: string[] = [];
-  let look = (): void => {};
+  let due: (() => void) | undefined;
   const timers = {
-    every: (_: number, callback: () => void) => {
-      look = callback;
+    after: (_: number, callback: () => void) => {
+      due = callback;
       return () => seen.push('ended');
     },
   } as unknown as Timers;
@@ -54,11 +54,13 @@ test('tells each change of one or all files once, and once that one is missing',
    */
   const after = async (change: () => void, count: number) => {
     change();
-    const looked = () => {
-      look();
+    const poll = () => {
+      const callback = due;
+      due = undefined;
+      callback?.();
       return seen;
     };
-    await expect.poll(looked).toHaveLength(count);
+    await expect.poll(poll).toHaveLength(count);
   };
   await after(() => replace('second'), 1);
   await after(() => rmSync(path), 2);

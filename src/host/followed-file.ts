@@ -7,6 +7,7 @@
  * A change is reported only when two consecutive reads agree. Related files can therefore be
  * replaced one after the other, and a half-written file is not mistaken for a corrupt one.
  */
+import { BackgroundTask } from './background-task.ts';
 import { type Disk, readWhole } from './disk.ts';
 import type { Timers } from './timers.ts';
 
@@ -33,7 +34,6 @@ export function followFiles(options: FollowedFilesOptions): () => void {
   const { disk, paths, changed, failed } = options;
   let reported = options.texts.join('\0');
   let seen = reported;
-  let isPolling = false;
   const poll = async (): Promise<void> => {
     const reading = Promise.all(paths.map((path) => readText(disk, path)));
     const found = await reading.catch((error: Error) => error);
@@ -45,11 +45,10 @@ export function followFiles(options: FollowedFilesOptions): () => void {
     if (found instanceof Error) failed(found);
     else changed(found);
   };
-  return options.timers.every(POLL_MS, () => {
-    if (isPolling) return;
-    isPolling = true;
-    void poll().finally(() => {
-      isPolling = false;
-    });
-  });
+  const task = new BackgroundTask({
+    timers: options.timers,
+    intervalMs: POLL_MS,
+    run: poll,
+  }).start();
+  return () => void task.stop();
 }

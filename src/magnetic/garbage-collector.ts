@@ -23,6 +23,7 @@
  * Processes that share the objects each run a collector; deletion is idempotent. Without timers
  * there is no grace period, and objects are deleted as soon as they are added.
  */
+
 import type { TableId } from '../base/brand.ts';
 import {
   OBJECT_DELETIONS_AT_ONCE_MAX,
@@ -33,6 +34,8 @@ import {
   UNIQUE_OBJECT_KEPT_WHEN_FULL_MS,
 } from '../base/limits/store.ts';
 import { Semaphore } from '../base/semaphore.ts';
+import { SerialQueue } from '../base/serial-queue.ts';
+import { BackgroundTask } from '../host/background-task.ts';
 import type { Clock } from '../host/clock.ts';
 import { type Disk, isMissing, parentDirectory } from '../host/disk.ts';
 import { freeSpace } from '../host/disk-space.ts';
@@ -119,7 +122,7 @@ export class GarbageCollector {
    */
   readonly #entries = new Map<string, Entry>();
   readonly #permits = new Semaphore(OBJECT_DELETIONS_AT_ONCE_MAX);
-  #work: Promise<void> = Promise.resolve();
+  readonly #work = new SerialQueue();
   #references: ObjectReferences = { live: async () => new Set() };
   #recordedMs = Number.NEGATIVE_INFINITY;
 
@@ -180,7 +183,12 @@ export class GarbageCollector {
 
   /** Begins to delete objects when their grace period is over. */
   start(): void {
-    this.#options.timers?.every(PASS_MS, () => this.#queue(() => this.#pass()));
+    const { timers } = this.#options;
+    const run = (): Promise<void> => {
+      this.#queue(() => this.#pass());
+      return this.#work.drained();
+    };
+    if (timers !== undefined) new BackgroundTask({ timers, intervalMs: PASS_MS, run }).start();
     this.#queue(() => this.#pass());
   }
 
@@ -204,7 +212,7 @@ export class GarbageCollector {
     const left = () => keys.flatMap((key) => this.#entries.get(key) ?? []);
     return async () => {
       this.#queue(() => this.#collect(left()));
-      await this.#work;
+      await this.#work.drained();
       return left().length === 0;
     };
   }
@@ -212,12 +220,12 @@ export class GarbageCollector {
   /** Resolves when all objects that were added are recorded, or deleted where nothing is kept. */
   async settled(): Promise<void> {
     if (this.#options.timers !== undefined) this.#queue(() => this.#record());
-    await this.#work;
+    await this.#work.drained();
   }
 
   #queue(work: () => Promise<void>): void {
     const { metrics, logger } = this.#options;
-    this.#work = this.#work.then(work).catch((err: unknown) => {
+    this.#work.run(work).catch((err: unknown) => {
       metrics.deletionsFailed.inc();
       logger.warn({ err }, 'garbage collection of unreferenced objects failed');
     });

@@ -13,10 +13,12 @@
  *
  * If this file is missing or corrupt, all objects are verified again.
  */
+
 import { join, normalize, relative } from 'node:path';
 import { ServiceError } from '../base/errors.ts';
 import { OBJECT_CHECKS_AT_ONCE_MAX } from '../base/limits/store.ts';
 import { Semaphore } from '../base/semaphore.ts';
+import { SerialQueue } from '../base/serial-queue.ts';
 import type { Clock } from '../host/clock.ts';
 import { type Disk, isMissing, readWhole, replaceWhole } from '../host/disk.ts';
 import { type FileStamp, fileStamp } from '../host/file-stamp.ts';
@@ -69,7 +71,7 @@ export class ObjectChecks {
   readonly #lost = new Set<string>();
 
   #isSaved = true;
-  #saving: Promise<void> = Promise.resolve();
+  readonly #saves = new SerialQueue();
 
   private constructor(options: ObjectChecksOptions) {
     this.#options = options;
@@ -96,7 +98,7 @@ export class ObjectChecks {
    * verifies more files.
    */
   save(): Promise<void> {
-    this.#saving = this.#saving.then(async () => {
+    return this.#saves.run(async () => {
       if (this.#isSaved) return;
       this.#isSaved = true;
       try {
@@ -105,7 +107,6 @@ export class ObjectChecks {
         this.#options.logger.warn({ err }, 'failed to save the list of verified objects');
       }
     });
-    return this.#saving;
   }
 
   async #write(): Promise<void> {

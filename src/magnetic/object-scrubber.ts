@@ -5,7 +5,9 @@
  *
  * The scrubber runs at most 2 % of the time, and skips objects verified within the last week.
  */
+
 import { OBJECT_RECHECK_MS } from '../base/limits/store.ts';
+import { BackgroundTask } from '../host/background-task.ts';
 import type { Clock } from '../host/clock.ts';
 import type { Timers } from '../host/timers.ts';
 import type { ObjectChecks, StoredFile } from './object-checks.ts';
@@ -34,7 +36,8 @@ export class ObjectScrubber {
   }
 
   start(): void {
-    this.#after(REST_MS_MIN);
+    const { timers } = this.#options;
+    new BackgroundTask({ timers, intervalMs: REST_MS_MIN, run: () => this.#step() }).start();
   }
 
   /** Waits until the list of verified files has been persisted. */
@@ -42,24 +45,20 @@ export class ObjectScrubber {
     await this.#options.checks.save();
   }
 
-  #after(delayMs: number): void {
-    this.#options.timers.after(delayMs, () => void this.#step());
-  }
-
-  async #step(): Promise<void> {
+  /** Checks one object, or begins a round. Resolves with the pause before the next step. */
+  async #step(): Promise<number> {
     const { checks, pathOf, live, clock } = this.#options;
     const next = this.#due.pop();
     if (next === undefined) {
       this.#due = this.#overdue();
       await checks.save();
-      this.#after(this.#due.length === 0 ? ROUND_MS : REST_MS_MIN);
-      return;
+      return this.#due.length === 0 ? ROUND_MS : REST_MS_MIN;
     }
     const startMs = clock.elapsedMs();
     const state = await checks.check(pathOf(next.key), next);
     // An object that has left its tile in the meantime may be missing.
     if (state === 'whole' || live().some(({ key }) => key === next.key)) checks.note(next, state);
-    this.#after(Math.max(REST_MS_MIN, (clock.elapsedMs() - startMs) * REST_PER_WORK));
+    return Math.max(REST_MS_MIN, (clock.elapsedMs() - startMs) * REST_PER_WORK);
   }
 
   #overdue(): StoredFile[] {

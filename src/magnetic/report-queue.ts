@@ -8,7 +8,9 @@
  * arrive faster than they can be written are counted but not reported, so that reports do not take
  * memory needed for rows.
  */
+
 import { REPORT_RECORDS_MAX, REPORT_RECORDS_WAITING_MAX } from '../base/limits/store.ts';
+import { SerialQueue } from '../base/serial-queue.ts';
 import type { Timers } from '../host/timers.ts';
 import type { RejectedRecord } from './rejected-record.ts';
 import type { RejectedOf, RejectedReports } from './rejected-report.ts';
@@ -25,7 +27,7 @@ export class ReportQueue {
   readonly #gathered = new Map<string, Gathered>();
   /** The number of records that are gathered or being written. */
   #waiting = 0;
-  #writing: Promise<void> = Promise.resolve();
+  readonly #writes = new SerialQueue();
   #cancelTimer: (() => void) | undefined;
 
   constructor(reports: RejectedReports, timers: Timers) {
@@ -58,12 +60,12 @@ export class ReportQueue {
     this.#cancelTimer?.();
     this.#cancelTimer = undefined;
     for (const [key, gathered] of this.#gathered) this.#write(key, gathered);
-    await this.#writing;
+    await this.#writes.drained();
   }
 
   #write(key: string, gathered: Gathered): void {
     this.#gathered.delete(key);
-    this.#writing = this.#writing.then(async () => {
+    void this.#writes.run(async () => {
       await this.#reports.write(gathered);
       this.#waiting -= gathered.records.length;
     });

@@ -10,6 +10,7 @@
  * The last step ends with a record, and each member logs the completed erasure when it applies that
  * record. The same member also removes deleted tables once they can no longer be restored.
  */
+
 import type { ShardId, TableId } from '../base/brand.ts';
 import { PURGE_POLL_MS, PURGE_RETRY_MS } from '../base/limits/write.ts';
 import {
@@ -21,6 +22,7 @@ import {
   erasureOf,
   storedObjects,
 } from '../catalog/api.ts';
+import { BackgroundTask } from '../host/background-task.ts';
 import type { Clock } from '../host/clock.ts';
 import type { Logger } from '../host/logger.ts';
 import type { Timers } from '../host/timers.ts';
@@ -70,7 +72,9 @@ export class Erasures {
     const { catalog, timers } = this.#options;
     this.#reconcile();
     this.#cleanups.add(catalog.onChange(() => this.#reconcile()));
-    this.#cleanups.add(timers.every(TABLES_MS, () => void this.settle()));
+    const removal = new BackgroundTask({ timers, intervalMs: TABLES_MS, run: () => this.settle() });
+    this.#cleanups.add(() => void removal.stop());
+    removal.start();
   }
 
   /** Removes the deleted tables that cannot be restored any more. */

@@ -1,6 +1,6 @@
 /** Submits jobs to the sealing thread one at a time, and restarts the thread if it dies. */
 import { Worker } from 'node:worker_threads';
-import { Turns } from '../base/turns.ts';
+import { SerialQueue } from '../base/serial-queue.ts';
 import { post } from '../host/thread-messages.ts';
 import type { MemoryStore, SlabFeed } from '../memory/api.ts';
 import type {
@@ -36,7 +36,7 @@ type Outcome = Exclude<FromSealThread, { readonly kind: 'ready' }>;
 
 export class ThreadSealer implements Sealer {
   readonly #options: SealerOptions;
-  readonly #turns = new Turns();
+  readonly #queue = new SerialQueue();
   #isStopped = false;
   #thread: Thread | undefined;
   #pending: ((outcome: Outcome) => void) | undefined;
@@ -62,7 +62,7 @@ export class ThreadSealer implements Sealer {
 
   /** Jobs run in submission order. */
   #submit(job: SealThreadJob): Promise<Outcome> {
-    return this.#turns.take('thread', async () => {
+    return this.#queue.run(async () => {
       if (this.#isStopped) return { kind: 'failed', text: 'the sealing thread was stopped' };
       const thread = this.#started();
       await thread.ready;

@@ -13,9 +13,12 @@
  * Tiles owned by another process are watched too, because ownership may move here, but no tasks run
  * on them.
  */
+
 import { assertDefined } from '../base/assert.ts';
 import type { GenerationId, Nanos, TileId } from '../base/brand.ts';
+import { SerialQueue } from '../base/serial-queue.ts';
 import type { CatalogChange } from '../catalog/api.ts';
+import { BackgroundTask } from '../host/background-task.ts';
 import { type Clock, nowNanos } from '../host/clock.ts';
 import type { Logger } from '../host/logger.ts';
 import type { Registry } from '../host/metrics.ts';
@@ -79,16 +82,20 @@ export class TileScheduler {
   readonly #stats = new Map<GenerationId, GenerationStats>();
   readonly #retryMs = new Map<TileId, number>();
   #throttledUntilMs = 0;
-  #nextPassMs = 0;
   #isUnderPressure = false;
-  #cleanups: (() => void)[] = [];
-  #passing: Promise<unknown> = Promise.resolve();
-  #isPassing = false;
+  #unsubscribe: (() => void) | undefined;
+  readonly #tasks = new SerialQueue();
+  readonly #passes: BackgroundTask;
   #isStopped = false;
 
   constructor(options: TileSchedulerOptions) {
     this.#options = options;
     this.#expiry = new ExpiryClock(options);
+    this.#passes = new BackgroundTask({
+      timers: options.timers,
+      intervalMs: PASS_MS,
+      run: () => this.#passInBackground(),
+    });
     const usage = () => ({
       tiles: options.catalog.state.tiles.tileCount,
       watched: this.#watched.size,
@@ -112,25 +119,26 @@ export class TileScheduler {
   }
 
   start(): void {
-    const { catalog, timers } = this.#options;
+    const { catalog } = this.#options;
     for (const table of catalog.state.tables.keys()) {
       for (const tile of catalog.state.tiles.within(table)) {
         this.#watched.add(tile.id);
         for (const generation of generationsOf(tile)) this.#statsOf(generation);
       }
     }
-    this.#cleanups.push(catalog.onChange((change) => this.#follow(change)));
+    this.#unsubscribe = catalog.onChange((change) => this.#follow(change));
     void this.#queue(() => this.#expiry.open(() => this.#newestStoredMs()));
     // A crash between a seal and the WAL truncation leaves obsolete entries.
     this.#trimInBackground();
-    this.#cleanups.push(timers.every(PASS_MS, () => this.#passInBackground()));
+    this.#passes.start();
   }
 
   /** Stops after the current task. Remaining work resumes at the next startup. */
   async stop(): Promise<void> {
     this.#isStopped = true;
-    for (const end of this.#cleanups.splice(0)) end();
-    await this.#passing;
+    this.#unsubscribe?.();
+    await this.#passes.stop();
+    await this.#tasks.drained();
     await this.#options.sealer.stop();
   }
 
@@ -179,32 +187,25 @@ export class TileScheduler {
     this.#work.retire(objects);
   }
 
-  #passInBackground(): void {
+  /** Runs passes until one finds nothing to do. Resolves with the pause before the next one. */
+  async #passInBackground(): Promise<number> {
     const { clock } = this.#options;
-    if (this.#isPassing || this.#isStopped || clock.elapsedMs() < this.#nextPassMs) return;
-    void this.#queue(async () => {
-      for (let isDone = true; isDone && !this.#isStopped; ) {
+    let idlePassMs = 0;
+    if (!this.#tasks.isIdle) return PASS_MS;
+    await this.#queue(async () => {
+      for (let hasWorked = true; hasWorked && !this.#isStopped; ) {
         const startMs = clock.elapsedMs();
-        isDone = await this.#pass({ rests: true });
-        const endMs = clock.elapsedMs();
-        this.#nextPassMs = endMs + (endMs - startMs) * PASS_IDLE_FACTOR;
+        hasWorked = await this.#pass({ rests: true });
+        idlePassMs = clock.elapsedMs() - startMs;
       }
     });
+    return Math.max(PASS_MS, idlePassMs * PASS_IDLE_FACTOR);
   }
 
   #queue(work: () => Promise<void>): Promise<void> {
-    const done = this.#passing.then(async () => {
-      this.#isPassing = true;
-      try {
-        await work();
-      } catch (error) {
-        this.#options.logger.error({ err: error }, 'tile maintenance pass failed');
-      } finally {
-        this.#isPassing = false;
-      }
-    });
-    this.#passing = done;
-    return done;
+    return this.#tasks
+      .run(work)
+      .catch((err) => this.#options.logger.error({ err }, 'tile maintenance pass failed'));
   }
 
   /** Also watches tiles whose next task depends only on time, such as those due to expire. */

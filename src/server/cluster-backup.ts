@@ -6,6 +6,7 @@
  * segment exists already, and reloads the progress from the repository. The same mechanism lets the
  * last members of a cluster that is shutting down archive their writes, although none owns a shard.
  */
+
 import {
   Archiver,
   type ArchiverOptions,
@@ -21,6 +22,7 @@ import {
   BACKUP_RESTORE_POINT_ATTEMPTS_MAX,
   BACKUP_RESTORE_POINT_MS,
 } from '../base/limits/backup.ts';
+import { BackgroundTask } from '../host/background-task.ts';
 import type { FollowedLogs, LogBounds, LogEntry } from '../substrate/wal/api.ts';
 import { LogTrimmed } from '../substrate/wal/api.ts';
 import { METADATA_LOG, shardLogName } from './data-directory.ts';
@@ -48,16 +50,17 @@ export class ClusterBackup {
   readonly #options: ClusterBackupOptions;
   readonly #watermark: BackupWatermark;
   #leading: Pick<Archiver, 'status' | 'stop'> | undefined;
-  #transition: Promise<unknown> = Promise.resolve();
-  #isInTransition = false;
-  readonly #stopPolling: () => void;
+  readonly #election: BackgroundTask;
 
   constructor(options: ClusterBackupOptions) {
     this.#options = options;
     this.#watermark = assertDefined(options.cluster.backupWatermark, 'the watermark of the backup');
-    const { timers } = options.common;
-    this.#stopPolling = timers.every(BACKUP_RESTORE_POINT_MS, () => this.#reconcile());
-    this.#reconcile();
+    this.#election = new BackgroundTask({
+      timers: options.common.timers,
+      intervalMs: BACKUP_RESTORE_POINT_MS,
+      runsAtStart: true,
+      run: () => this.#reconcile(),
+    }).start();
   }
 
   /** Every member reports what the leader says. */
@@ -69,8 +72,7 @@ export class ClusterBackup {
   /** While other members keep running, they archive this one's writes, and there is no need to wait. */
   async stop(timeoutMs: number): Promise<boolean> {
     const { rows } = this.#options;
-    this.#stopPolling();
-    await this.#transition;
+    await this.#election.stop();
     await this.#leading?.stop(BACKUP_HANDOVER_MS_MAX);
     if (rows.members().some(({ name, state }) => name !== rows.name && state === 'running')) {
       return true;
@@ -79,19 +81,16 @@ export class ClusterBackup {
     return await this.#leading.stop(timeoutMs);
   }
 
-  #reconcile(): void {
+  async #reconcile(): Promise<void> {
     const leading = this.#leading;
     const isLeader = isFirst(this.#options.rows.memory);
-    if (this.#isInTransition || isLeader === (leading !== undefined)) return;
+    if (isLeader === (leading !== undefined)) return;
     if (leading === undefined) {
       this.#leading = this.#lead(() => this.#endsAtOwners());
       return;
     }
     this.#leading = undefined;
-    this.#isInTransition = true;
-    this.#transition = leading.stop(BACKUP_HANDOVER_MS_MAX).finally(() => {
-      this.#isInTransition = false;
-    });
+    await leading.stop(BACKUP_HANDOVER_MS_MAX);
   }
 
   #lead(rowEnds: () => Promise<LogEnds>): Pick<Archiver, 'status' | 'stop'> {

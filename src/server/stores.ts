@@ -4,6 +4,7 @@ import type { StoreRule } from '../access/api.ts';
 import { METADATA_SAVE_MS } from '../base/limits/substrate.ts';
 import { type Catalog, COMMIT_PROTOCOL_FORMAT, createCatalog } from '../catalog/api.ts';
 import { MEMBER_TOKEN_HEADER } from '../cluster/api.ts';
+import { BackgroundTask } from '../host/background-task.ts';
 import type { MagneticMetrics, MagneticStore } from '../magnetic/api.ts';
 import type { BucketsOf, DirectoryBucketsOf } from '../substrate/buckets/api.ts';
 import { type LogObserver, logMetrics } from '../substrate/wal/api.ts';
@@ -68,9 +69,13 @@ export async function openStores(
   });
   const rows = await openRows(deps, storage, { ...member, catalog });
   olderMembers = rows.olderMembers;
-  const stopSaving = platform.timers.every(METADATA_SAVE_MS, () => {
-    if (isFirst(rows.memory)) void metadata.save();
-  });
+  const saving = new BackgroundTask({
+    timers: platform.timers,
+    intervalMs: METADATA_SAVE_MS,
+    run: async () => {
+      if (isFirst(rows.memory)) await metadata.save();
+    },
+  }).start();
   return {
     metadata,
     catalog,
@@ -80,7 +85,8 @@ export async function openStores(
     buckets,
     ownBuckets,
     async close() {
-      stopSaving();
+      // Closing the metadata waits for a snapshot that is in progress.
+      void saving.stop();
       await magnetic.settled();
       await rows.close();
       await metadata.close();

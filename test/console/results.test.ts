@@ -64,7 +64,9 @@ test('a chart labels lines by the values that differ, and shows the selected one
   let all: unknown;
   const isStable = async () => {
     const before = all;
-    await page.evaluate('new Promise((r) => requestAnimationFrame(() => requestAnimationFrame(r)))');
+    await page.evaluate(
+      'new Promise((r) => requestAnimationFrame(() => requestAnimationFrame(r)))',
+    );
     all = await drawing();
     return all !== undefined && all === before;
   };

@@ -198,7 +198,7 @@ it('a hung server whose name was never seen is reported by its address', async (
 async function firstState(connection: NatsConnection): Promise<ServersState> {
   const watched = { connection, prefix: 'tessera-', monitors: servers.monitors, trust: undefined };
   const state = await new Promise<ServersState>((onState) => {
-    void watchNatsServers({ ...watched, onState });
+    watchNatsServers({ ...watched, onState });
   });
   await connection.close();
   return state;

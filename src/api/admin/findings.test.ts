@@ -71,20 +71,25 @@ test('findings are told and counted, until their cause is gone', async () => {
   const lost = new Gauge({ name: 'tessera_magnetic_objects_lost', help: '-', registers });
   new Gauge({ name: 'tessera_findings', help: '-', labelNames: ['finding'], registers });
   const failed = new Counter({ name: 'tessera_tile_work_failed_total', help: '-', registers });
-  let look = (): void => {};
-  const every = (_: number, callback: () => void) => {
-    look = callback;
+  let due: (() => void) | undefined;
+  const after = (_: number, callback: () => void) => {
+    due = callback;
     return () => {};
   };
-  findings.watch({ every });
+  const poll = async () => {
+    const callback = await vi.waitUntil(() => due);
+    due = undefined;
+    callback();
+  };
+  findings.watch({ after });
   lost.set(2);
   const names = async () => (await findings.current()).map(({ name }) => name);
-  look();
+  await poll();
   await vi.waitFor(async () => expect(await names()).toContain('objects-lost'));
   expect(await registry.metrics()).toContain('tessera_findings{finding="objects-lost"} 1');
   lost.set(0);
   failed.inc(5);
-  look();
+  await poll();
   await vi.waitFor(async () => expect(await names()).toContain('tile-work-fails'));
   expect(await names()).not.toContain('objects-lost');
 });

@@ -3,17 +3,19 @@
  * /ready, where `tessera doctor` and the console read them. The metric `tessera_findings` exports
  * their names.
  *
- *   metrics ──► look(), every 30 seconds ──► rules ──► findings
+ *   metrics ──► evaluate(), every 30 seconds ──► rules ──► findings
  *
  * Rules use only metrics, so an operator can verify each finding, and alerting rules can test the
  * same conditions (deploy/prometheus/alerts.yaml).
  */
+
 import type { Gauge } from 'prom-client';
 import {
   FINDINGS_FRESH_MS,
   FINDINGS_POLL_MS,
   FINDINGS_WINDOW_POLLS,
 } from '../../base/limits/time.ts';
+import { BackgroundTask } from '../../host/background-task.ts';
 import { systemClock } from '../../host/clock.ts';
 import type { Registry } from '../../host/metrics.ts';
 import type { Timers } from '../../host/timers.ts';
@@ -53,21 +55,27 @@ export class Findings {
 
   /** The current findings, at most a few seconds old. */
   async current(): Promise<readonly Finding[]> {
-    if (systemClock.elapsedMs() - this.#evaluatedMs > FINDINGS_FRESH_MS) await this.look();
+    if (systemClock.elapsedMs() - this.#evaluatedMs > FINDINGS_FRESH_MS) await this.evaluate();
     return this.#current;
   }
 
   /** Evaluates the rules now, and periodically until the returned function is called. */
-  watch(timers: Pick<Timers, 'every'>): () => void {
-    const look = async (): Promise<void> => {
-      this.#samples.push(await this.look());
+  watch(timers: Pick<Timers, 'after'>): () => void {
+    const run = async (): Promise<void> => {
+      this.#samples.push(await this.evaluate());
       if (this.#samples.length > FINDINGS_WINDOW_POLLS) this.#samples.shift();
     };
-    void look();
-    return timers.every(FINDINGS_POLL_MS, () => void look());
+    const task = new BackgroundTask({
+      timers,
+      intervalMs: FINDINGS_POLL_MS,
+      runsAtStart: true,
+      run,
+    });
+    task.start();
+    return () => void task.stop();
   }
 
-  async look(): Promise<Sample> {
+  async evaluate(): Promise<Sample> {
     this.#evaluatedMs = systemClock.elapsedMs();
     const now = await sampleOf(this.#registry);
     this.#current = findIn(now, this.#samples[0] ?? now, systemClock.nowMs());

@@ -5,8 +5,10 @@
  *   client ─► Query ─┬─► first server ──► client
  *                    └─► second server ─► compared, afterwards
  */
+
 import * as queries from '@aws-sdk/client-timestream-query';
 import * as writes from '@aws-sdk/client-timestream-write';
+import { SerialQueue } from '../../base/serial-queue.ts';
 import { queryClient, type ServerAddress, writeClient } from '../client.ts';
 import { type AnyCommand, replaceBody } from '../replace-body.ts';
 import { differencesOf, type WholeResult } from './differences.ts';
@@ -32,8 +34,8 @@ export class RequestMirror {
   /** Rows that clients have got, by query. */
   readonly #results = new Map<string, queries.Row[]>();
   readonly #comparing = new Set<Promise<void>>();
-  /** Resolves when the second server has the records that the first one has. */
-  #written = Promise.resolve();
+  /** Drained when the second server has the records that the first one has. */
+  readonly #writes = new SerialQueue();
 
   constructor(
     first: ServerAddress,
@@ -51,7 +53,11 @@ export class RequestMirror {
     const isWrite = operation === 'WriteRecords';
     // Writes are forwarded as raw JSON, because JavaScript would round nanosecond record versions.
     const response = await this.#first(operation, input, isWrite ? written : undefined);
-    if (isWrite) this.#written = this.#write(input, written);
+    if (isWrite) {
+      // The requests run concurrently. The queue only tracks their completion.
+      const mirrored = this.#write(input, written);
+      void this.#writes.run(() => mirrored);
+    }
     if (operation === 'Query')
       this.#take(input as queries.QueryCommandInput, response as queries.QueryResponse);
     return response;
@@ -59,18 +65,16 @@ export class RequestMirror {
 
   /** Resolves when everything has been compared. */
   async end(): Promise<void> {
-    await this.#written;
+    await this.#writes.drained();
     await Promise.all(this.#comparing);
   }
 
   async #write(input: object, written: string): Promise<void> {
-    const earlier = this.#written;
     try {
       await this.#second('WriteRecords', input, written);
     } catch (error) {
       this.#onCompared({ statement: 'WriteRecords', differences: [failureText(error)] });
     }
-    await earlier;
   }
 
   #take(
@@ -88,7 +92,7 @@ export class RequestMirror {
 
   async #compare(statement: string, expected: WholeResult): Promise<void> {
     try {
-      await this.#written;
+      await this.#writes.drained();
       const found = await this.#whole(statement);
       this.#onCompared({ statement, differences: differencesOf(statement, expected, found) });
     } catch (error) {

@@ -5,8 +5,8 @@
 import { type TimestreamWriteClient, WriteRecordsCommand } from '@aws-sdk/client-timestream-write';
 import { type PartOutcome, RowSender } from '../../formats/import/api.ts';
 import { replaceBody } from '../replace-body.ts';
-import { Backoff } from './backoff.ts';
 import { RequestSender, type VersionedTable } from './request-sender.ts';
+import { transferBackoff, waitToRetry } from './retry-policy.ts';
 
 const TARGET = 'Timestream_20181101.LoadRows';
 
@@ -19,17 +19,17 @@ export function openSender(
     readonly load: string | undefined;
   },
 ): Pick<RowSender, 'send'> {
-  const backoff = new Backoff();
+  const backoff = transferBackoff();
   const requests = new RequestSender(client, to, backoff);
   let isKnown = true;
   const rows = new RowSender({
     ...to,
     async post(body) {
       const outcomes = await postRows(client, body);
-      backoff.renew();
+      backoff.reset();
       return outcomes;
     },
-    pause: (error) => backoff.wait(error),
+    pause: (error) => waitToRetry(backoff, error),
   });
   return {
     async send(records) {

@@ -13,9 +13,10 @@ import {
 import { RECORDS_PER_WRITE_MAX } from '../../base/limits/write.ts';
 import type { BuiltRecord } from '../../formats/api.ts';
 import type { Sent } from '../../formats/import/api.ts';
+import type { Backoff } from '../../host/backoff.ts';
 import type { TableName } from '../demo/write.ts';
 import { replaceBody } from '../replace-body.ts';
-import type { Backoff } from './backoff.ts';
+import { waitToRetry } from './retry-policy.ts';
 
 export interface VersionedTable extends TableName {
   /** The version of all records; by default the service's own. */
@@ -60,7 +61,7 @@ export class RequestSender {
     for (;;) {
       try {
         await this.#client.send(command);
-        this.#backoff.renew();
+        this.#backoff.reset();
         return [];
       } catch (error) {
         if (error instanceof RejectedRecordsException) {
@@ -71,7 +72,7 @@ export class RequestSender {
         }
         const { name, message } = error as Error;
         if (name !== 'ValidationException') {
-          await this.#backoff.wait(error as Error);
+          await waitToRetry(this.#backoff, error as Error);
           continue;
         }
         if (records.length === 1) return [{ index: first, reason: message }];

@@ -157,8 +157,8 @@ function nothing() {
 
 /** Throttles instead of waiting, so that the client retries. */
 const FAIL_FAST = {
-  wait(reason: string): never {
-    throw new ServiceError('ThrottlingException', reason);
+  wait({ message }: Error): never {
+    throw new ServiceError('ThrottlingException', message);
   },
-  renew(): void {},
+  reset(): void {},
 };

@@ -7,6 +7,7 @@
  * After a crash, the rows after the recorded position are written again. The records are identical,
  * so the version rule accepts them without duplicates, and they are counted once.
  */
+
 import { type Action, type CreatorOf, tableResource } from '../../base/caller.ts';
 import { ServiceError } from '../../base/errors.ts';
 import {
@@ -15,6 +16,7 @@ import {
   BATCH_LOAD_FILES_MAX,
   BATCH_LOAD_RESUMABLE_MS,
   BATCH_LOAD_STEP_MS,
+  BATCH_LOAD_WAIT_MS_MAX,
 } from '../../base/limits/batch-load.ts';
 import {
   type AccountCatalog,
@@ -26,6 +28,7 @@ import {
   type TableName,
 } from '../../catalog/api.ts';
 import { CsvReader } from '../../formats/api.ts';
+import { Backoff, type RetryPolicy } from '../../host/backoff.ts';
 import type { Clock } from '../../host/clock.ts';
 import type { Timers } from '../../host/timers.ts';
 import { nextTurn } from '../../host/timers.ts';
@@ -36,15 +39,22 @@ import {
   type Buckets,
   type ByteRange,
 } from '../../substrate/buckets/api.ts';
-import { Backoff, LoadStopped } from './backoff.ts';
 import { CsvRecords } from './csv-records.ts';
 import { asUtf8, type FileHead, readHead, UTF_8 } from './file-head.ts';
 import { LoadErrors } from './load-errors.ts';
 import { type LoadPlan, planOf, sourcesOf } from './load-plan.ts';
 import { putLoadReport } from './load-report.ts';
+import { LoadStopped } from './load-stopped.ts';
 import { RecordWriter } from './record-writer.ts';
 import { escapesByBackslash, type UnloadedFile, unloadedFile } from './unloaded-file.ts';
 import { DecompressionError, isGzip, unpacked } from './unpacked.ts';
+
+/** The delay does not grow, so that a load continues as soon as the memory store has capacity. */
+const RETRY_POLICY: RetryPolicy = {
+  minDelayMs: 100,
+  maxDelayMs: 100,
+  timeLimitMs: BATCH_LOAD_WAIT_MS_MAX,
+};
 
 export interface LoadDeps {
   /** The catalog of the account that the task belongs to. */
@@ -82,7 +92,7 @@ export class LoadRun {
     this.#task = task;
     this.#deps = deps;
     this.#signal = signal;
-    this.#backoff = new Backoff({ ...deps, signal });
+    this.#backoff = new Backoff(RETRY_POLICY, { ...deps, signal });
     this.#counts = { ...progress };
     this.#errors = new LoadErrors(faults);
     this.#position = place;
@@ -334,11 +344,11 @@ export class LoadRun {
     for (;;) {
       try {
         const result = await act();
-        this.#backoff.renew();
+        this.#backoff.reset();
         return result;
       } catch (error) {
         if (!(error instanceof BucketError) || error.kind !== 'unavailable') throw error;
-        await this.#backoff.wait(error.message);
+        await this.#backoff.wait(new LoadStopped(error.message));
       }
     }
   }

@@ -10,8 +10,9 @@
 import { ServiceError } from '../../base/errors.ts';
 import { BATCH_LOAD_BATCHES_MAX } from '../../base/limits/batch-load.ts';
 import { RECORDS_PER_WRITE_MAX } from '../../base/limits/write.ts';
+import type { Backoff } from '../../host/backoff.ts';
 import { DecodedWrite, type Ingest } from '../../ingest/api.ts';
-import type { Backoff } from './backoff.ts';
+import { LoadStopped } from './load-stopped.ts';
 
 export class RecordBatch {
   readonly decoded = new DecodedWrite();
@@ -25,7 +26,7 @@ export interface RecordWriterOptions {
   readonly accountId: string;
   readonly database: string;
   readonly table: string;
-  readonly backoff: Pick<Backoff, 'wait' | 'renew'>;
+  readonly backoff: Pick<Backoff, 'wait' | 'reset'>;
   /** The id of the import or the task, by which its rows can be found again; empty if there is none. */
   readonly load: string;
   /**
@@ -117,7 +118,7 @@ export class RecordWriter {
     const { ingest, accountId, hasCapacity, backoff, onStored, onRefused } = this.#options;
     const { decoded, lines, file } = batch;
     for (;;) {
-      while (!hasCapacity()) await backoff.wait('The memory store is full.');
+      while (!hasCapacity()) await backoff.wait(new LoadStopped('The memory store is full.'));
       try {
         const outcome = await ingest.write(decoded, accountId);
         const rejected = outcome.kind === 'rejected' ? outcome.rejected : [];
@@ -125,11 +126,11 @@ export class RecordWriter {
           onRefused(reason, file, [lines[2 * row]!, lines[2 * row + 1]!]);
         }
         onStored(decoded.records - rejected.length, outcome.repeated);
-        backoff.renew();
+        backoff.reset();
         return;
       } catch (error) {
         if (!(error instanceof ServiceError) || !TRANSIENT.has(error.name)) throw error;
-        await backoff.wait(error.message);
+        await backoff.wait(new LoadStopped(error.message));
       }
     }
   }

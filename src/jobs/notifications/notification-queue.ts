@@ -9,6 +9,7 @@
  * Notifications of one query are sent in order; several queries are served concurrently. The queue
  * is in memory only. It is lost in a crash, or if the receiver does not accept it during shutdown.
  */
+
 import {
   NOTIFICATION_ATTEMPT_MS_MAX,
   NOTIFICATION_PAUSE_MS_MAX,
@@ -17,6 +18,7 @@ import {
   NOTIFICATIONS_STOP_MS_MAX,
   NOTIFICATIONS_WAITING_MAX,
 } from '../../base/limits/catalog.ts';
+import { backoffDelayMs } from '../../host/backoff.ts';
 import type { Clock } from '../../host/clock.ts';
 import type { Logger } from '../../host/logger.ts';
 import type { Timers } from '../../host/timers.ts';
@@ -136,8 +138,8 @@ export class NotificationQueue {
 
   #pause({ notification, sinceMs, attempts }: Waiting): void {
     this.#waiting.unshift({ notification, sinceMs, attempts: attempts + 1 });
-    const pauseMs = Math.min(PAUSE_MS_MIN * 2 ** attempts, NOTIFICATION_PAUSE_MS_MAX);
-    this.#options.timers.after(pauseMs, () => {
+    const policy = { minDelayMs: PAUSE_MS_MIN, maxDelayMs: NOTIFICATION_PAUSE_MS_MAX };
+    this.#options.timers.after(backoffDelayMs(policy, attempts), () => {
       this.#held.delete(notification.queryArn);
       this.#begin();
     });

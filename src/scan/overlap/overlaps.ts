@@ -20,6 +20,7 @@ import {
   OVERLAP_SERIES_MAX,
   SERIES_TIMES_BYTES_MAX,
 } from '../../base/limits/query.ts';
+import { SerialQueue } from '../../base/serial-queue.ts';
 import { ALL_TIMES } from '../../base/types.ts';
 import type { Catalog, TableSchema } from '../../catalog/api.ts';
 import type { Disk } from '../../host/disk.ts';
@@ -45,8 +46,7 @@ export class Overlaps {
   });
   /** Keys of objects without a summary, which are small. */
   readonly #withoutSummary = new LRUCache<string, true>({ max: OBJECTS_COUNTED_MAX });
-  /** Resolves when all summary loads queued so far have finished. */
-  #reading: Promise<void> = Promise.resolve();
+  readonly #summaryLoads = new SerialQueue();
 
   constructor(options: OverlapsOptions) {
     this.#options = options;
@@ -72,14 +72,13 @@ export class Overlaps {
   async timesOf(object: TileObject, tile: TileId): Promise<SeriesTimes | undefined> {
     const cached = this.#times.get(object.key);
     if (cached !== undefined || this.#withoutSummary.has(object.key)) return cached;
-    this.#reading = this.#reading.then(() => this.#read(object, tile));
-    await this.#reading;
+    await this.#summaryLoads.run(() => this.#read(object, tile));
     return this.#times.get(object.key);
   }
 
   /** Resolves when all summary loads queued so far have finished. */
   settled(): Promise<void> {
-    return this.#reading;
+    return this.#summaryLoads.drained();
   }
 
   #prefetch(id: TileId): void {
@@ -87,7 +86,7 @@ export class Overlaps {
     if (tile === undefined || tile.objects.length === 0 || generationsOf(tile).length === 0) return;
     const missing = tile.objects.filter(({ key }) => !this.#times.has(key));
     if (missing.length === 0) return;
-    this.#reading = this.#reading.then(async () => {
+    void this.#summaryLoads.run(async () => {
       for (const object of missing) await this.#read(object, id);
     });
   }

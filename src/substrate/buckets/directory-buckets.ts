@@ -12,7 +12,7 @@
  */
 import { assert } from '../../base/assert.ts';
 import { BUCKET_KEY_BYTES_MAX } from '../../base/limits/buckets.ts';
-import { Turns } from '../../base/turns.ts';
+import { KeyedQueue } from '../../base/serial-queue.ts';
 import {
   copyWhole,
   type Disk,
@@ -80,7 +80,7 @@ export class DirectoryBuckets implements Buckets {
   readonly #dir: string;
   readonly #disk: Disk;
   readonly #directories: DurableDirectories;
-  readonly #turns = new Turns();
+  readonly #queue = new KeyedQueue();
   readonly #accounts = new Map<string, DirectoryBuckets>();
 
   private constructor(
@@ -150,7 +150,7 @@ export class DirectoryBuckets implements Buckets {
   /** `admit` is a precondition check; see PutRequest. */
   async delete(bucket: string, key: string, admit?: PutRequest['admit']): Promise<void> {
     const path = this.#path(bucket, key);
-    await this.#turns.take(path, async () => {
+    await this.#queue.run(path, async () => {
       if (admit !== undefined) admit(await this.#metadataOf(path));
       if (!(await removeIfThere(this.#disk, path))) return;
       await this.#disk.syncDirectory(parentDirectory(path));
@@ -161,7 +161,7 @@ export class DirectoryBuckets implements Buckets {
   /** Opens a file, or returns undefined if it does not exist. The caller must close it. */
   async openFile(bucket: string, key: string): Promise<OpenFile | undefined> {
     const path = this.#path(bucket, key);
-    return await this.#turns.take(path, async () => {
+    return await this.#queue.run(path, async () => {
       const file = await this.#disk.open(path, 'read').catch(ifMissing);
       if (file === undefined) return undefined;
       try {
@@ -193,7 +193,7 @@ export class DirectoryBuckets implements Buckets {
       const sidecar = await this.staging.of([encodeSidecar(note)]);
       stagedSidecar = sidecar;
       await this.#directories.ensure(parentDirectory(sidecarPath(path)));
-      await this.#turns.take(path, async () => {
+      await this.#queue.run(path, async () => {
         if (admit !== undefined) admit(await this.#metadataOf(path));
         await this.#disk.rename(staged.path, path);
         await this.#disk.rename(sidecar.path, sidecarPath(path));

@@ -14,6 +14,7 @@
  *   follow    the stream republishes stored messages. A leader change can drop some, so gaps
  *             are fetched and the stream's last sequence is polled
  */
+
 import {
   type JetStreamClient,
   type JetStreamManager,
@@ -29,6 +30,7 @@ import {
   METADATA_KEPT_RECORDS,
   NATS_ATTEMPT_MS_MAX,
 } from '../../base/limits/substrate.ts';
+import { SerialQueue } from '../../base/serial-queue.ts';
 import { UnusableDependency } from '../../base/unusable-dependency.ts';
 import { systemClock } from '../../host/clock.ts';
 import { systemRandom } from '../../host/random.ts';
@@ -132,8 +134,7 @@ class GuardedStream implements GuardedLog {
   readonly #entries = new StreamEntries();
   /** Republished messages by sequence, buffered to avoid fetching them. */
   readonly #buffered = new Map<number, StreamMessage>();
-  /** Settles when the last queued read has finished. */
-  #reading: Promise<unknown> = Promise.resolve();
+  readonly #reads = new SerialQueue();
   #wake = () => {};
   #appends = 0;
   /** Duration of this process's last append, if it became the entry. */
@@ -287,11 +288,8 @@ class GuardedStream implements GuardedLog {
   }
 
   /** Processes the messages up to `last`, queued behind any read in progress. */
-  async #readTo(last: number): Promise<void> {
-    const reading = this.#reading.then(() => this.#readOn(last));
-    // The caller receives the error, and the next read retries.
-    this.#reading = reading.catch(() => {});
-    await reading;
+  #readTo(last: number): Promise<void> {
+    return this.#reads.run(() => this.#readOn(last));
   }
 
   async #readOn(last: number): Promise<void> {

@@ -19,6 +19,7 @@ import {
   METADATA_RESEND_MS,
   METADATA_SNAPSHOT_RECORDS,
 } from '../../base/limits/substrate.ts';
+import { SerialQueue } from '../../base/serial-queue.ts';
 import { systemTimers, type Timers } from '../../host/timers.ts';
 import type { Objects } from '../objects/api.ts';
 import type { Log, LogEntry } from '../wal/api.ts';
@@ -95,8 +96,7 @@ class MetadataLog<State, Rec extends MetadataRecord> implements Metadata<State, 
   /** The newest known snapshot. */
   #mark: SnapshotMark | undefined;
   readonly #listeners = new Set<(state: State, record: Rec, index: LogIndex) => void>();
-  /** Settles when all queued changes have settled. */
-  #queue: Promise<unknown> = Promise.resolve();
+  readonly #queue = new SerialQueue();
   /**
    * A queued catch-up that has not started yet and is shared by all further callers. While the log
    * is unavailable, dozens of callers may pile up, and separate requests would delay changes long
@@ -124,7 +124,7 @@ class MetadataLog<State, Rec extends MetadataRecord> implements Metadata<State, 
   }
 
   append(record: Rec, expected: LogIndex): Promise<'appended' | 'conflict'> {
-    return this.#enqueue(() => this.#appendNow(record, expected));
+    return this.#queue.run(() => this.#appendNow(record, expected));
   }
 
   change(decide: (state: State) => Rec | Error | undefined): Promise<State> {
@@ -132,7 +132,7 @@ class MetadataLog<State, Rec extends MetadataRecord> implements Metadata<State, 
   }
 
   #change(decide: (state: State) => Rec | SnapshotMark | Error | undefined): Promise<State> {
-    return this.#enqueue(async () => {
+    return this.#queue.run(async () => {
       for (let attempt = 0; attempt < METADATA_CHANGE_TRIES_MAX; attempt++) {
         let decided = decide(this.#state);
         // The rejection may be based on stale state, so catch up and decide again.
@@ -148,7 +148,7 @@ class MetadataLog<State, Rec extends MetadataRecord> implements Metadata<State, 
   }
 
   catchUp(): Promise<State> {
-    this.#catchingUp ??= this.#enqueue(async () => {
+    this.#catchingUp ??= this.#queue.run(async () => {
       this.#catchingUp = undefined;
       await this.#hasLagged();
       return this.#state;
@@ -208,7 +208,7 @@ class MetadataLog<State, Rec extends MetadataRecord> implements Metadata<State, 
   async close(): Promise<void> {
     await this.#snapshot?.catch(() => {});
     if (this.#options.snapshotAtEnd) await this.save();
-    await this.#queue;
+    await this.#queue.drained();
     this.#open = false;
     await this.#options.log.close();
   }
@@ -217,16 +217,10 @@ class MetadataLog<State, Rec extends MetadataRecord> implements Metadata<State, 
   async follow(): Promise<void> {
     const { log, onLost } = this.#options;
     try {
-      for await (const _grown of log.follow()) await this.#enqueue(() => this.#foldTail());
+      for await (const _grown of log.follow()) await this.#queue.run(() => this.#foldTail());
     } catch (error) {
       if (this.#open) onLost(error);
     }
-  }
-
-  #enqueue<T>(work: () => Promise<T>): Promise<T> {
-    const done = this.#queue.then(work);
-    this.#queue = done.catch(() => {});
-    return done;
   }
 
   async #appendNow(record: Rec | SnapshotMark, expected: LogIndex) {
@@ -256,7 +250,7 @@ class MetadataLog<State, Rec extends MetadataRecord> implements Metadata<State, 
     return new OutcomeUnknown(cause, async () => {
       while (append.isAppended === undefined) {
         if (!this.#open) throw cause;
-        await this.#enqueue(sendAgain).catch(() => timers.sleep(METADATA_RESEND_MS));
+        await this.#queue.run(sendAgain).catch(() => timers.sleep(METADATA_RESEND_MS));
       }
       return append.isAppended;
     });

@@ -129,7 +129,7 @@ async function monitorServers(
   const monitorTrust = info.tls_required || info.tls_available ? trust : undefined;
   for (const warning of await durabilityWarnings(monitors, info, monitorTrust)) onWarning(warning);
   if (onState === undefined) return;
-  await watchNatsServers({ connection, prefix, monitors, trust: monitorTrust, onState });
+  watchNatsServers({ connection, prefix, monitors, trust: monitorTrust, onState });
 }
 
 /** Connects to the preferred server if it is reachable now, and otherwise to any other. */

@@ -5,6 +5,7 @@
  * election, and for part of that time servers report that JetStream is unavailable. These errors
  * are treated as transient. The request must be idempotent.
  */
+
 import { JetStreamApiError } from '@nats-io/jetstream';
 import {
   ConnectionError,
@@ -14,13 +15,14 @@ import {
 } from '@nats-io/transport-node';
 import { ServiceError } from '../../base/errors.ts';
 import { NATS_SILENCE_MS_MAX } from '../../base/limits/substrate.ts';
+import { Backoff } from '../../host/backoff.ts';
 import { systemClock } from '../../host/clock.ts';
 import { systemTimers } from '../../host/timers.ts';
 
 /** The replicas of a new stream cannot be placed, because one of the three servers is down. */
 const NO_PEERS = 10005;
-const PAUSE_MS_MIN = 10;
-const PAUSE_MS_MAX = 400;
+const POLICY = { minDelayMs: 10, maxDelayMs: 400, timeLimitMs: NATS_SILENCE_MS_MAX };
+const DEPS = { clock: systemClock, timers: systemTimers };
 
 /**
  * Thrown when the servers did not respond within NATS_SILENCE_MS_MAX. The request may have been
@@ -42,8 +44,8 @@ export async function retryJetStream<T>(
   what: string,
   attempt: () => Promise<T | 'not yet'>,
 ): Promise<T> {
-  const until = systemClock.elapsedMs() + NATS_SILENCE_MS_MAX;
-  for (let pauseMs = PAUSE_MS_MIN; ; pauseMs = Math.min(2 * pauseMs, PAUSE_MS_MAX)) {
+  const backoff = new Backoff(POLICY, DEPS).start();
+  for (;;) {
     let cause: unknown;
     try {
       const result = await attempt();
@@ -52,8 +54,7 @@ export async function retryJetStream<T>(
       if (!isUnavailable(error)) throw error;
       cause = error;
     }
-    if (systemClock.elapsedMs() > until) throw new NatsSilent(what, cause);
-    await systemTimers.sleep(pauseMs);
+    await backoff.wait(new NatsSilent(what, cause));
   }
 }
 

@@ -5,6 +5,7 @@
  *
  * Server state comes from each monitoring port. Stream usage can come from any server.
  */
+
 import { jetstreamManager } from '@nats-io/jetstream';
 import type { NatsConnection } from '@nats-io/transport-node';
 import {
@@ -14,6 +15,7 @@ import {
   NATS_NEARLY_FULL_SHARE,
   NATS_VERSION_SAFE,
 } from '../../base/limits/substrate.ts';
+import { BackgroundTask } from '../../host/background-task.ts';
 import { systemTimers } from '../../host/timers.ts';
 import { checkServerHealth, fetchVarz } from './monitoring.ts';
 import type { ServerTrust } from './server-trust.ts';
@@ -50,11 +52,11 @@ export interface WatchOptions {
 }
 
 /** Polls until the connection is closed. */
-export async function watchNatsServers(options: WatchOptions): Promise<void> {
+export function watchNatsServers(options: WatchOptions): void {
   const { connection, onState, monitors, trust } = options;
   const watched = monitors.map((monitor) => new WatchedServer(monitor, trust));
   let { streams } = STATE_UNKNOWN;
-  while (!connection.isClosed()) {
+  const run = async (): Promise<number> => {
     const [latest] = await Promise.all([
       // During a leader election, the last known usage is kept.
       streamUsage(options).catch(() => undefined),
@@ -68,9 +70,12 @@ export async function watchNatsServers(options: WatchOptions): Promise<void> {
     });
     const used = watched.map(({ state }) => state.used ?? 0);
     const isNearlyFull = Math.max(...used, ...streams.values()) > NATS_NEARLY_FULL_SHARE;
-    const pauseMs = isNearlyFull ? NATS_NEARLY_FULL_POLL_MS : NATS_CAPACITY_POLL_MS;
-    await new Promise<void>((resolve) => systemTimers.after(pauseMs, resolve));
-  }
+    return isNearlyFull ? NATS_NEARLY_FULL_POLL_MS : NATS_CAPACITY_POLL_MS;
+  };
+  const intervalMs = NATS_CAPACITY_POLL_MS;
+  const task = new BackgroundTask({ timers: systemTimers, intervalMs, runsAtStart: true, run });
+  if (!connection.isClosed()) task.start();
+  void connection.closed().then(() => task.stop());
 }
 
 class WatchedServer {

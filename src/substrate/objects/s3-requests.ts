@@ -8,12 +8,14 @@
  * The SDK's retries are disabled: they do not cover reading the response body, and give up after
  * two seconds.
  */
+
 import { S3Client, S3ServiceException } from '@aws-sdk/client-s3';
 import {
   OBJECT_CONNECT_MS_MAX,
   OBJECT_RETRY_MS_MAX,
   OBJECT_SILENCE_MS_MAX,
 } from '../../base/limits/substrate.ts';
+import { backoffDelayMs } from '../../host/backoff.ts';
 import type { Timers } from '../../host/timers.ts';
 
 export interface S3Access {
@@ -30,8 +32,7 @@ export interface S3Access {
 // operators.
 process.env['AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED'] ??= 'true';
 
-const PAUSE_MS_MIN = 100;
-const PAUSE_MS_MAX = 2000;
+const DELAYS = { minDelayMs: 100, maxDelayMs: 2000 };
 
 export class S3Requests {
   readonly client: S3Client;
@@ -69,13 +70,13 @@ export class S3Requests {
       isLate = true;
     });
     try {
-      for (let pauseMs = PAUSE_MS_MIN; ; pauseMs = Math.min(2 * pauseMs, PAUSE_MS_MAX)) {
+      for (let failures = 0; ; failures++) {
         try {
           return await attempt();
         } catch (error) {
           if (isLate || !isTransient(error)) throw error;
         }
-        await this.#timers.sleep(pauseMs);
+        await this.#timers.sleep(backoffDelayMs(DELAYS, failures));
       }
     } finally {
       stopTimer();

@@ -10,6 +10,7 @@
  * written once per segment. A data directory from a release without extents gets one at its first
  * startup. An unreadable record is treated as missing.
  */
+import { SerialQueue } from '../../base/serial-queue.ts';
 import { type Disk, ifMissing, readWhole, replaceWhole } from '../../host/disk.ts';
 import { LogIncomplete } from './log.ts';
 
@@ -39,8 +40,7 @@ export class ExtentRecord {
   readonly #disk: Disk;
   readonly #path: string;
   #extent: LogExtent | undefined;
-  /** Settles after the last queued change. */
-  #saved: Promise<void> = Promise.resolve();
+  readonly #saves = new SerialQueue();
 
   private constructor(disk: Disk, path: string, extent: LogExtent | undefined) {
     this.#disk = disk;
@@ -64,9 +64,7 @@ export class ExtentRecord {
     const extent = { epoch: 0, first: 0, next: 0, isOpen: false, ...this.#extent, ...change };
     this.#extent = extent;
     const bytes = Buffer.from(`${JSON.stringify({ version: VERSION, ...extent })}\n`);
-    const saved = this.#saved.then(() => replaceWhole(this.#disk, this.#path, bytes));
-    this.#saved = saved.catch(() => {}); // The caller of this change gets the error.
-    return saved;
+    return this.#saves.run(() => replaceWhole(this.#disk, this.#path, bytes));
   }
 }
 

@@ -8,6 +8,7 @@
  * This check also detects that both streams were deleted, which a writer cannot distinguish from
  * having no leader.
  */
+import { BackgroundTask } from '../../host/background-task.ts';
 import type { Timers } from '../../host/timers.ts';
 import type { StreamLane } from './jetstream-stream.ts';
 
@@ -26,18 +27,15 @@ export interface LeaderOptions {
 
 /** Checks the leaders at intervals until the returned function is called. */
 export function keepLeadersApart(options: LeaderOptions): () => void {
-  let stopped = false;
-  let cancel = (): void => {};
-  const check = async (): Promise<void> => {
+  const task = new BackgroundTask({
+    timers: options.timers,
+    intervalMs: CHECK_MS,
+    runsAtStart: true,
+    run: async () => ((await moveLeaders(options)) ? SETTLE_MS : CHECK_MS),
     // If NATS is unavailable, the next check retries.
-    const moved = await moveLeaders(options).catch(() => false);
-    if (!stopped) cancel = options.timers.after(moved ? SETTLE_MS : CHECK_MS, () => void check());
-  };
-  cancel = options.timers.after(0, () => void check());
-  return () => {
-    stopped = true;
-    cancel();
-  };
+    onError: () => {},
+  }).start();
+  return () => void task.stop();
 }
 
 /** Returns whether a leader had to step down. */

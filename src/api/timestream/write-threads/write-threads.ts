@@ -17,8 +17,8 @@ import {
   WRITE_THREAD_SLOTS_MAX,
   WRITE_THREAD_WAITING_MAX,
 } from '../../../base/limits/write.ts';
+import { KeyedQueue } from '../../../base/serial-queue.ts';
 import { Shares } from '../../../base/shares.ts';
-import { Turns } from '../../../base/turns.ts';
 import type { Logger } from '../../../host/logger.ts';
 import { seriesCacheLimits } from '../../../host/series-cache-limits.ts';
 import { post } from '../../../host/thread-messages.ts';
@@ -52,7 +52,7 @@ export class WriteThreads {
   readonly #threads: readonly WriteThread[];
   readonly #requests: WriteThreadCounter;
   /** An account's requests proceed in arrival order. */
-  readonly #turns = new Turns();
+  readonly #queue = new KeyedQueue();
   /** Requests that are being checked, by account. */
   readonly #checking = new Shares(Number.POSITIVE_INFINITY);
 
@@ -95,7 +95,7 @@ export class WriteThreads {
     try {
       const [checked] = await Promise.all([
         checking,
-        this.#turns.take(accountId, async () => void (await checking)),
+        this.#queue.run(accountId, async () => void (await checking)),
       ]);
       return checked;
     } finally {
