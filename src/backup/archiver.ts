@@ -59,7 +59,9 @@ export class Archiver {
       timers: this.#options.timers,
       intervalMs: BACKUP_INTERVAL_MS,
       runsAtStart: true,
-      run: async () => void (await this.#round(false)),
+      run: async () => {
+        await this.#round(false);
+      },
     }).start();
   }
 

@@ -9,9 +9,9 @@ afterEach(() => void vi.useRealTimers());
 function startTask(options: Pick<BackgroundTaskOptions, 'run' | 'runsAtStart' | 'onError'>) {
   const startMs = Date.now();
   const starts: number[] = [];
-  const run = async () => {
+  const run = () => {
     starts.push(Date.now() - startMs);
-    return (await options.run()) ?? undefined;
+    return options.run();
   };
   const task = new BackgroundTask({ ...options, timers: systemTimers, intervalMs: 100, run });
   return { task: task.start(), starts };

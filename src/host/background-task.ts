@@ -15,7 +15,7 @@ export interface BackgroundTaskOptions {
   /** Whether the first run begins at once instead of after a pause. */
   readonly runsAtStart?: boolean;
   /** May resolve with a number, which replaces `intervalMs` for the next pause. */
-  readonly run: () => Promise<number | undefined> | Promise<void>;
+  readonly run: () => Promise<unknown>;
   /**
    * Receives the error of a run, after which the task continues. Without it, an error is a bug: it
    * becomes an unhandled rejection, which stops the process.
@@ -61,7 +61,8 @@ export class BackgroundTask {
     const { run, onError, intervalMs } = this.#options;
     let delayMs = intervalMs;
     try {
-      delayMs = (await run()) ?? intervalMs;
+      const result = await run();
+      if (typeof result === 'number') delayMs = result;
     } catch (error) {
       if (onError === undefined) throw error;
       onError(error);

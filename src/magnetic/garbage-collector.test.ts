@@ -27,7 +27,7 @@ class World {
   readonly live = new Set<string>();
   readonly directory: string;
   readonly objects: Objects;
-  #beats: (() => void)[] = [];
+  #timers: (() => void)[] = [];
   #stores = 0;
 
   constructor(directory: string, objects: Objects) {
@@ -41,8 +41,8 @@ class World {
     this.#stores += 1;
     const directory = `${this.directory}/magnetic-${this.#stores}`;
     await mkdir(directory);
-    const every = (_: number, callback: () => void) => {
-      this.#beats.push(callback);
+    const after = (_: number, callback: () => void) => {
+      this.#timers.push(callback);
       return () => {};
     };
     const store = await MagneticStore.open({
@@ -53,7 +53,7 @@ class World {
       random: systemRandom,
       metrics: magneticMetrics(new Registry(), () => ({ objects: 0, bytes: 0 })),
       logger: { warn: () => {} },
-      timers: { ...systemTimers, every },
+      timers: { ...systemTimers, after },
       clock: this.clock,
     });
     return { store, ...(await store.collectGarbage({ ...guards, live: async () => this.live })) };
@@ -61,13 +61,13 @@ class World {
 
   /** Ends the processes that were started before. */
   end(): void {
-    this.#beats = [];
+    this.#timers = [];
   }
 
   /** Lets time pass, then returns the objects that exist, wherever they are. */
   async after(ms: number, store: MagneticStore): Promise<string[]> {
     this.clock.advance(ms);
-    for (const beat of this.#beats) beat();
+    for (const callback of this.#timers.splice(0)) callback();
     await store.settled();
     const keys = (await this.keys('')).filter((key) => key.endsWith('.parquet'));
     return keys.map((key) => key.replace('set-aside/', ''));

@@ -45,18 +45,19 @@ export async function openCopiedCluster(options: {
     const what = 'these NATS servers have no such cluster, or none of them leads its metadata';
     throw new UnusableDependency(`${what}; see --cell and --nats`);
   }
-  const metadata = await storage.openMetadataLog();
-  const followers: LogFollower[] = [];
+  const readers: { close(): Promise<void> }[] = [];
   const rangeOf = async (log: string) => {
     const follower = await logs.follow(log);
-    followers.push(follower);
+    readers.push(follower);
     const { first, durable } = await follower.bounds();
     return [log, { first, durable, entries: entriesIn(follower, { first, durable }) }] as const;
   };
   return {
     objects,
     async capture() {
-      await metadata.catchUp();
+      // A log that was truncated past its reader cannot catch up, so each attempt opens it again.
+      const metadata = await storage.openMetadataLog();
+      readers.push(metadata);
       const shape = { log: metadata, objects, model: catalogModel, prefix: METADATA_LOG };
       const { state, position } = await readMetadata(shape);
       const atMs = systemClock.nowMs();
@@ -76,8 +77,7 @@ export async function openCopiedCluster(options: {
       };
     },
     async close() {
-      for (const follower of followers) await follower.close();
-      await metadata.close();
+      for (const reader of readers) await reader.close();
       await storage.release();
     },
   };

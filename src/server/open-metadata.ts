@@ -11,6 +11,7 @@ import {
   MetadataDamaged,
   openMetadata,
   restartFromSnapshot,
+  retryWhileTruncated,
   salvageMetadata,
 } from '../substrate/metadata/api.ts';
 import { LogCorruption, LogIncomplete } from '../substrate/wal/api.ts';
@@ -31,7 +32,7 @@ export async function openCatalogMetadata(
 ): Promise<CatalogMetadata> {
   const { config, logger } = deps;
   const { snapshotRecords } = storage;
-  const open = async (): Promise<CatalogMetadata> =>
+  const openOnce = async (): Promise<CatalogMetadata> =>
     openMetadata({
       ...shape,
       log: await storage.openMetadataLog(),
@@ -44,6 +45,7 @@ export async function openCatalogMetadata(
         logger.error({ err, ...record }, 'a metadata record does not apply and was skipped'),
       onLost: (cause) => fatal(deps, cause, 'the metadata cannot be followed any more; stopping'),
     });
+  const open = () => retryWhileTruncated(deps.platform, openOnce);
   try {
     return await open();
   } catch (error) {

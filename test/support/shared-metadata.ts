@@ -4,10 +4,13 @@
  */
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import type { LogIndex } from '../../src/base/brand.ts';
+import { systemClock } from '../../src/host/clock.ts';
+import { systemTimers } from '../../src/host/timers.ts';
 import {
   type GuardedLog,
   type Metadata,
   openMetadata,
+  retryWhileTruncated,
   UnknownRecord,
 } from '../../src/substrate/metadata/api.ts';
 import { InMemoryObjects } from '../../src/substrate/objects/api.ts';
@@ -30,18 +33,21 @@ export function describeSharedMetadata(name: string, newLog: () => Promise<OpenS
   const newWorld = async () => {
     const openLog = await newLog();
     const objects = new InMemoryObjects(new FaultyDisk());
-    const open = async () => {
-      const log = await openLog();
+    const open = async (openOwnLog = openLog) => {
       const onSnapshotFailed = (error: unknown) => {
         throw error;
       };
       const onLost = (error: unknown) => lost.push(error);
       const ends = { onSnapshotFailed, onLost };
-      const metadata = await openMetadata({ log, objects, model, prefix: 'meta', ...ends });
+      const metadata = await retryWhileTruncated(
+        { clock: systemClock, timers: systemTimers },
+        async () =>
+          openMetadata({ log: await openOwnLog(), objects, model, prefix: 'meta', ...ends }),
+      );
       opened.push(metadata);
       return metadata;
     };
-    return { open, openLog };
+    return { open, openLog, objects };
   };
 
   describe(`metadata shared ${name}`, () => {
@@ -121,6 +127,40 @@ export function describeSharedMetadata(name: string, newLog: () => Promise<OpenS
       await late.close();
       expect((await open()).state).toEqual({ a: 5, b: 1 });
     });
+
+    it.each(['before its log is read', 'before its snapshot is read', 'before it catches up'])(
+      'opens although an erasure removes records and snapshots %s',
+      async (when) => {
+        const { open, openLog, objects } = await newWorld();
+        const writer = await open();
+        await writer.change(() => add('a'));
+        await writer.takeSnapshot();
+        let erasure: Promise<void> | undefined;
+        const erase = async () => {
+          for (let i = 0; i < 3; i++) await writer.change(() => add('a'));
+          expect(await (await writer.renew())()).toBe(true);
+        };
+        const eraseOnce = async (now: string) => {
+          if (!when.endsWith(now)) return;
+          erasure ??= erase();
+          await erasure;
+        };
+        const get = objects.get.bind(objects);
+        objects.get = async (key) => {
+          await eraseOnce('snapshot is read');
+          const bytes = await get(key);
+          await eraseOnce('catches up');
+          return bytes;
+        };
+        const starting = await open(async () => {
+          const log = await openLog();
+          await eraseOnce('log is read');
+          return log;
+        });
+        expect(erasure).toBeDefined();
+        expect(starting.state).toEqual({ a: 4 });
+      },
+    );
 
     it('stops a follower that encounters an unknown record', async () => {
       const { open, openLog } = await newWorld();

@@ -20,7 +20,12 @@ export {
 } from './metadata.ts';
 export { guardOwnLog, type OpenMetadataOptions, openMetadata } from './metadata-log.ts';
 export type { StoredMetadata } from './read-metadata.ts';
-export { type ReadMetadata, readMetadata, replayMetadata } from './read-metadata.ts';
+export {
+  type ReadMetadata,
+  readMetadata,
+  replayMetadata,
+  retryWhileTruncated,
+} from './read-metadata.ts';
 export { encodeSnapshot, parseRecord } from './record-codec.ts';
 export {
   type LostMetadata,

@@ -4,8 +4,9 @@
  */
 
 import type { LogIndex } from '../../base/brand.ts';
+import { Backoff, type BackoffDeps } from '../../host/backoff.ts';
 import type { StoredObjects } from '../objects/api.ts';
-import type { LogEntry } from '../wal/api.ts';
+import { type LogEntry, LogTrimmed } from '../wal/api.ts';
 import {
   foldOrSkip,
   type GuardedLog,
@@ -15,8 +16,11 @@ import {
 } from './metadata.ts';
 import { decodeRecord, decodeSnapshot, isMark, type SnapshotMark } from './record-codec.ts';
 
+/** Truncating a long log takes a few seconds. */
+const REOPEN_POLICY = { minDelayMs: 20, maxDelayMs: 1000, timeLimitMs: 60_000 };
+
 export interface StoredMetadata<State, Rec extends MetadataRecord> {
-  readonly log: Pick<GuardedLog, 'first' | 'read'>;
+  readonly log: Pick<GuardedLog, 'first' | 'read'> & Partial<Pick<GuardedLog, 'catchUp'>>;
   readonly objects: StoredObjects;
   readonly model: MetadataModel<State, Rec>;
   /** Snapshots are objects whose keys begin with `<prefix>/<position>`. */
@@ -32,18 +36,15 @@ export interface ReplayStart<State> {
   readonly damaged: readonly MetadataDamaged[];
 }
 
-/** Finds the newest readable snapshot, or else begins with the first record. */
+/**
+ * Finds the newest readable snapshot, or else begins with the first record. Throws LogTrimmed if
+ * another process truncates the log meanwhile.
+ */
 export async function findReplayStart<State, Rec extends MetadataRecord>(
   stored: StoredMetadata<State, Rec>,
 ): Promise<ReplayStart<State>> {
   const { log, objects, model } = stored;
-  const marks: SnapshotMark[] = [];
-  let isEmpty = true;
-  for await (const { index, payload } of log.read(log.first)) {
-    isEmpty = false;
-    const record = decodeRecord<Rec>(payload, index, model.versions);
-    if (isMark(record)) marks.push(record);
-  }
+  const { marks, next, isEmpty } = await marksFrom(stored, log.first);
   const damaged: MetadataDamaged[] = [];
   for (const mark of marks.reverse().sort((a, b) => b.position - a.position)) {
     if (mark.position < log.first) break;
@@ -54,6 +55,11 @@ export async function findReplayStart<State, Rec extends MetadataRecord>(
       if (!(error instanceof MetadataDamaged)) throw error;
       damaged.push(error);
     }
+  }
+  // Another process may have taken newer snapshots, and deleted or truncated what was found here.
+  if (log.catchUp !== undefined && (marks.length > 0 || log.first > 0)) {
+    await log.catchUp();
+    if ((await marksFrom(stored, next)).marks.length > 0) return await findReplayStart(stored);
   }
   if (log.first > 0) {
     const message = `the metadata log begins with ${log.first} and names no snapshot`;
@@ -68,6 +74,21 @@ export async function findReplayStart<State, Rec extends MetadataRecord>(
     }
   }
   return { state: model.initial, position: 0 as LogIndex, mark: undefined, damaged };
+}
+
+/** Returns the snapshot marks from a position on, and the position after the last record. */
+async function marksFrom<State, Rec extends MetadataRecord>(
+  { log, model }: StoredMetadata<State, Rec>,
+  from: LogIndex,
+): Promise<{ marks: SnapshotMark[]; next: LogIndex; isEmpty: boolean }> {
+  const marks: SnapshotMark[] = [];
+  let next = from;
+  for await (const { index, payload } of log.read(from)) {
+    next = (index + 1) as LogIndex;
+    const record = decodeRecord<Rec>(payload, index, model.versions);
+    if (isMark(record)) marks.push(record);
+  }
+  return { marks, next, isEmpty: next === from };
 }
 
 export async function readSnapshot<State, Rec extends MetadataRecord>(
@@ -117,4 +138,24 @@ export function replayMetadata<State, Rec extends MetadataRecord>(
     position += 1;
   }
   return state;
+}
+
+/**
+ * Repeats an attempt to open and read a shared log for as long as another process truncates the
+ * records that it is about to read. An erasure does that without waiting for a process that is
+ * still starting. Each attempt must open the log again.
+ */
+export async function retryWhileTruncated<T>(
+  deps: BackoffDeps,
+  attempt: () => Promise<T>,
+): Promise<T> {
+  const backoff = new Backoff(REOPEN_POLICY, deps);
+  for (;;) {
+    try {
+      return await attempt();
+    } catch (error) {
+      if (!(error instanceof LogTrimmed)) throw error;
+      await backoff.wait(error);
+    }
+  }
 }
