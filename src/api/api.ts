@@ -4,14 +4,15 @@ export { Access } from './common/access.ts';
 export { endpointMetrics } from './common/metrics.ts';
 export { ProtocolEndpoints } from './common/protocol-endpoints.ts';
 export { iamApi } from './iam/iam.ts';
-export { QueryApiEndpoint } from './iam/query-api-endpoint.ts';
+export { isQueryApiCall, QueryApiEndpoint } from './iam/query-api-endpoint.ts';
 export { STS } from './iam/sts.ts';
 export { IcebergCatalog } from './iceberg/iceberg-catalog.ts';
 export { GivenFiles } from './iceberg/served-files.ts';
 export { TableKeys } from './iceberg/table-keys.ts';
 export { TableSnapshots } from './iceberg/table-snapshots.ts';
+export { isS3Request, mayBeUnsignedS3Request } from './s3/request-match.ts';
 export { S3Endpoint } from './s3/s3-endpoint.ts';
-export { ApiServer, type ApiServerOptions } from './timestream/api-server.ts';
+export { forwardingQueryService } from './timestream/forwarding-query-service.ts';
 export { Gateway } from './timestream/gateway.ts';
 export { fragmentsRoute, type MemberHandlers, memberRoutes } from './timestream/member-routes.ts';
 export type { Handler } from './timestream/operation.ts';
@@ -19,6 +20,10 @@ export { describeEndpoints } from './timestream/operations/describe-endpoints.ts
 export { query } from './timestream/operations/query.ts';
 export { makeOperations } from './timestream/operations/table.ts';
 export { writeRecords } from './timestream/operations/write-records.ts';
-export { queriesAtMembers } from './timestream/queries-at-members.ts';
 export { createTableRequest } from './timestream/shapes/table.ts';
+export {
+  isSignedForTimestream,
+  isTimestreamCall,
+  TimestreamEndpoint,
+} from './timestream/timestream-endpoint.ts';
 export { WriteThreads } from './timestream/write-threads/write-threads.ts';

@@ -6,7 +6,7 @@
 import type { IncomingMessage } from 'node:http';
 import { GATEWAY_CONNECT_MS_MAX } from '../base/limits/cluster.ts';
 import type { Outgoing } from '../host/outgoing.ts';
-import { FORWARDED_SCHEME, schemeOf } from './claim-of.ts';
+import { FORWARDED_SCHEME, schemeOf } from './request-info.ts';
 
 export interface MemberResponse {
   readonly status: number;

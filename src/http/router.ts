@@ -1,56 +1,75 @@
 /**
- * Finds the route of a request by its method and its whole path. Paths are compared as received:
- * they are neither decoded nor normalised, and a prefix or a suffix of a path never matches.
+ * Decides which handler gets a request: that of the first route in the table that matches it.
+ *
+ * Paths are compared as received. They are neither decoded nor normalised, and a prefix or a suffix
+ * of a path never matches.
  */
-import type { HttpRoute } from '../host/http-route.ts';
+import type { IncomingMessage } from 'node:http';
+import { assert } from '../base/assert.ts';
+import { pathOf } from './request-info.ts';
+import type { Method, Route, RouteHandler } from './route.ts';
 
-type RoutesByMethod = Map<string, HttpRoute>;
-
-interface Template {
-  readonly segments: readonly string[];
-  readonly routes: RoutesByMethod;
+/** A route in a uniform shape, which keeps the lookup monomorphic. */
+interface Entry {
+  readonly method: Method | undefined;
+  readonly matchesPath: ((path: string) => boolean) | undefined;
+  readonly when: Route['when'] | undefined;
+  readonly unknownPathsOnly: boolean;
+  readonly handler: RouteHandler;
 }
 
 export class Router {
-  readonly #literal = new Map<string, RoutesByMethod>();
-  /** Paths that have `{parameters}`. */
-  readonly #templates: Template[] = [];
+  readonly #entries: readonly Entry[];
 
-  constructor(routes: readonly HttpRoute[]) {
-    const byPath = new Map<string, RoutesByMethod>();
-    for (const route of routes) {
-      byPath.set(route.path, (byPath.get(route.path) ?? new Map()).set(route.method, route));
+  constructor(routes: readonly Route[]) {
+    const keys = routes
+      .filter(({ path, when }) => path !== undefined && when === undefined)
+      .map(({ method, path }) => `${method} ${path}`);
+    assert(new Set(keys).size === keys.length, 'no two routes have the same method and path');
+    this.#entries = routes.map(({ method, path, when, unknownPathsOnly = false, handler }) => ({
+      method,
+      matchesPath: path === undefined ? undefined : pathMatcher(path),
+      when,
+      unknownPathsOnly,
+      handler,
+    }));
+  }
+
+  /** Returns undefined if no route matches. */
+  find(request: IncomingMessage): RouteHandler | undefined {
+    const method = request.method === 'HEAD' ? 'GET' : request.method;
+    let path: string | undefined;
+    let isKnownPath = false;
+    for (const entry of this.#entries) {
+      if (entry.unknownPathsOnly && isKnownPath) continue;
+      if (entry.matchesPath !== undefined) {
+        path ??= pathOf(request);
+        if (!entry.matchesPath(path)) continue;
+        isKnownPath = true;
+      }
+      if (meetsConditions(entry, method, request)) return entry.handler;
     }
-    for (const [path, byMethod] of byPath) {
-      if (path.includes('{')) this.#templates.push({ segments: path.split('/'), routes: byMethod });
-      else this.#literal.set(path, byMethod);
-    }
-  }
-
-  /** A HEAD request gets the route for GET. */
-  find(method = 'GET', url = '/'): HttpRoute | undefined {
-    return this.#routesOf(url)?.get(method === 'HEAD' ? 'GET' : method);
-  }
-
-  /** Whether the path has a route for any method. */
-  hasPath(url = '/'): boolean {
-    return this.#routesOf(url) !== undefined;
-  }
-
-  #routesOf(url: string): RoutesByMethod | undefined {
-    const [path = '/'] = url.split('?', 1);
-    const literal = this.#literal.get(path);
-    if (literal !== undefined) return literal;
-    const given = path.split('/');
-    return this.#templates.find(({ segments }) => matches(segments, given))?.routes;
+    return undefined;
   }
 }
 
-function matches(template: readonly string[], given: readonly string[]): boolean {
-  return (
-    template.length === given.length &&
-    template.every((segment, at) =>
-      segment.startsWith('{') ? given[at] !== '' : given[at] === segment,
-    )
-  );
+function meetsConditions(entry: Entry, method: string | undefined, request: IncomingMessage) {
+  if (entry.method !== undefined && entry.method !== method) return false;
+  return entry.when === undefined || entry.when(request);
+}
+
+function pathMatcher(template: string): (path: string) => boolean {
+  if (!template.includes('{')) return (path) => path === template;
+  const prefix = template.slice(0, template.indexOf('{'));
+  const expected = template.split('/');
+  return (path) => {
+    if (!path.startsWith(prefix)) return false;
+    const actual = path.split('/');
+    return (
+      actual.length === expected.length &&
+      expected.every((segment, at) =>
+        segment.startsWith('{') ? actual[at] !== '' : actual[at] === segment,
+      )
+    );
+  };
 }

@@ -14,7 +14,14 @@ import { createRegistry } from '../host/metrics.ts';
 import { VERSION } from '../host/version.ts';
 import { openCells } from './cells.ts';
 import { openCertificates } from './certificate.ts';
-import { callersOf, listenAt, newGuard, newHttpServer } from './endpoints.ts';
+import {
+  callersOf,
+  listenAt,
+  newGuard,
+  newHttpServer,
+  newTimestreamEndpoint,
+} from './endpoints.ts';
+import { discoveryRouteTable } from './routes.ts';
 import { explainStart } from './start-failure.ts';
 
 export interface DiscoveryServer {
@@ -33,21 +40,15 @@ export async function startDiscovery(config: Config, logger: Logger): Promise<Di
   const registry = createRegistry();
   try {
     const credentials = readCredentials(config.credentialsFile ?? credentialsFileOf(dataDir));
-    const operate = { readiness, registry, clock: systemClock, version: VERSION };
-    const routes = operateRoutes(operate);
+    const monitoring = operateRoutes({ readiness, registry, clock: systemClock, version: VERSION });
     const callers = callersOf(config, credentials, logger);
     const guard = newGuard({ registry, logger }, callers);
-    const httpServer = newHttpServer({
-      config,
-      certificates: openCertificates(config, logger),
-      callers,
-      guard,
-      logger,
-      registry,
-      routes,
-    });
+    const timestream = newTimestreamEndpoint(config, callers, guard);
+    const routes = discoveryRouteTable({ timestream, monitoring });
+    const certificates = openCertificates(config, logger);
+    const httpServer = newHttpServer({ certificates, logger, registry }, routes, timestream);
     const cells = await openCells(config, logger);
-    httpServer.open([{ name: 'DescribeEndpoints', run: describeEndpoints({ cells }) }]);
+    timestream.open([{ name: 'DescribeEndpoints', run: describeEndpoints({ cells }) }]);
     const { port, url } = await listenAt(httpServer, config);
     readiness.ready();
     logger.info({ port }, 'ready, for discovery only');

@@ -1,16 +1,11 @@
-/** Builds the HTTP server for clients, its endpoints, and the access keys that it accepts. */
+/**
+ * Builds the HTTP server for clients, its endpoints, and the access keys that it accepts. The
+ * routing tables are in routes.ts.
+ */
 import { AuditLog, Callers, KeyGuard, refusalCounter, StoreRule } from '../access/api.ts';
 import {
-  clockRoutes,
-  consoleRoutes,
-  operateRoutes,
-  type ResettableServer,
-} from '../api/admin/api.ts';
-import {
   Access,
-  ApiServer,
   endpointMetrics,
-  type Gateway,
   GivenFiles,
   IcebergCatalog,
   iamApi,
@@ -19,10 +14,11 @@ import {
   S3Endpoint,
   STS,
   TableKeys,
+  TimestreamEndpoint,
   WriteThreads,
 } from '../api/api.ts';
 import { CONNECTIONS_MAX, CONNECTIONS_SHARE_MAX } from '../base/limits/requests.ts';
-import { ManualClock, systemClock } from '../host/clock.ts';
+import { systemClock } from '../host/clock.ts';
 import { type ClusterConfig, type Config, isLoopback } from '../host/config/config.ts';
 import {
   type Credentials,
@@ -31,14 +27,13 @@ import {
   temporaryCredentials,
 } from '../host/credentials.ts';
 import { descriptorsMax } from '../host/descriptors.ts';
-import type { HttpRoute } from '../host/http-route.ts';
 import type { Logger } from '../host/logger.ts';
 import type { Registry } from '../host/metrics.ts';
 import { nodeDisk } from '../host/node-disk.ts';
 import { isFor } from '../host/tls/certificate.ts';
-import { VERSION } from '../host/version.ts';
+import { ApiServer } from '../http/api-server.ts';
 import { wireMetrics, writeThreadCounter } from '../http/metrics.ts';
-import type { ServiceEndpoint } from '../http/service-endpoint.ts';
+import type { Route } from '../http/route.ts';
 import { authorizationInHeader } from '../http/sigv4/authorization.ts';
 import { SignatureVerifier } from '../http/sigv4/sigv4.ts';
 import type { Certificates } from './certificate.ts';
@@ -47,13 +42,8 @@ import type { ServerDeps } from './deps.ts';
 export interface EndpointOptions {
   readonly config: Config;
   readonly certificates: Certificates;
-  readonly callers: Callers;
-  readonly guard?: KeyGuard;
   readonly logger: Logger;
   readonly registry: Registry;
-  readonly routes: readonly HttpRoute[];
-  readonly gateway?: Gateway;
-  readonly serviceEndpoints?: readonly ServiceEndpoint[];
 }
 
 /** Access keys, shared with other servers or this server's own. Throws InvalidCredentials. */
@@ -98,17 +88,30 @@ export function newGuard(
   });
 }
 
-export function newHttpServer({ config, callers, ...deps }: EndpointOptions): ApiServer {
+export function newTimestreamEndpoint(
+  { region }: Config,
+  callers: Callers,
+  guard?: KeyGuard,
+): TimestreamEndpoint {
   const { secretOf, callerOf } = callers;
-  return new ApiServer({
-    routes: deps.routes,
-    ...(deps.gateway && { gateway: deps.gateway }),
-    ...(deps.serviceEndpoints && { serviceEndpoints: deps.serviceEndpoints }),
+  return new TimestreamEndpoint({
     verifier: secretOf && new SignatureVerifier(secretOf),
-    ...(deps.guard && { guard: deps.guard }),
+    guard,
     callerOf,
     accountOf: (accessKeyId) => callers.accountOf(accessKeyId),
-    defaultRegion: config.region,
+    defaultRegion: region,
+  });
+}
+
+/** The server counts as starting until its Timestream endpoint, if it has one, is open. */
+export function newHttpServer(
+  deps: Omit<EndpointOptions, 'config'>,
+  routes: readonly Route[],
+  timestream?: TimestreamEndpoint,
+): ApiServer {
+  return new ApiServer({
+    routes,
+    isStarting: timestream && (() => !timestream.isOpen),
     certificate: deps.certificates.own,
     connectionsMax: Math.min(CONNECTIONS_MAX, descriptorsMax() * CONNECTIONS_SHARE_MAX),
     logger: deps.logger,
@@ -132,8 +135,9 @@ export async function listenAt(
   const certificate = httpServer.certificate?.current();
   if (certificate === undefined) return { port, url: urlOf('http', host, port) };
   // Local certificates are often issued only for the name `localhost`.
-  const isNamed = isLoopback(host) && !isFor(certificate, host) && isFor(certificate, 'localhost');
-  return { port, url: urlOf('https', isNamed ? 'localhost' : host, port) };
+  const useLocalhost =
+    isLoopback(host) && !isFor(certificate, host) && isFor(certificate, 'localhost');
+  return { port, url: urlOf('https', useLocalhost ? 'localhost' : host, port) };
 }
 
 export function urlOf(scheme: 'http' | 'https', host: string, port: number): string {
@@ -186,7 +190,8 @@ export function newIcebergEndpoints(
 
 export interface ServiceEndpoints {
   readonly s3: S3Endpoint;
-  readonly all: readonly ServiceEndpoint[];
+  readonly sts: QueryApiEndpoint;
+  readonly iam: QueryApiEndpoint;
 }
 
 /** Builds the S3, IAM and STS endpoints, which share the server's access keys. */
@@ -201,26 +206,6 @@ export function newServiceEndpoints(
   const hosts = ['localhost', ...(publicUrl === undefined ? [] : [new URL(publicUrl).hostname])];
   const s3 = new S3Endpoint({ secretOf, callerOf, guard, serves, region, hosts, logger, given });
   const deps = { secretOf, callerOf, guard, region, logger };
-  const queryEndpoints = [STS, iamApi(callers)].map((api) => new QueryApiEndpoint(api, deps));
-  return { s3, all: [s3, ...queryEndpoints] };
-}
-
-export function openHttpServer(
-  context: ServerDeps,
-  deps: {
-    readonly callers: Callers;
-    readonly guard: KeyGuard;
-    readonly routes: readonly HttpRoute[];
-    readonly serviceEndpoints: readonly ServiceEndpoint[];
-    /** Returns the components that a reset needs; undefined until the server is ready. */
-    readonly server: () => ResettableServer | undefined;
-  },
-): ApiServer {
-  const { clock, config, readiness, registry } = context;
-  const { callers, guard, serviceEndpoints, server } = deps;
-  const operate = operateRoutes({ readiness, registry, clock: systemClock, version: VERSION });
-  const { inMemory } = config;
-  const moving = clock instanceof ManualClock ? clockRoutes({ clock, inMemory, server }) : [];
-  const routes = [...operate, ...consoleRoutes(), ...deps.routes, ...moving];
-  return newHttpServer({ ...context, callers, guard, routes, serviceEndpoints });
+  const sts = new QueryApiEndpoint(STS, deps);
+  return { s3, sts, iam: new QueryApiEndpoint(iamApi(callers), deps) };
 }

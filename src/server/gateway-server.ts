@@ -22,8 +22,9 @@ import { gatewayMetrics } from '../http/metrics.ts';
 import { NatsBus } from '../substrate/bus/api.ts';
 import { connectNats } from '../substrate/nats/api.ts';
 import { openCertificates } from './certificate.ts';
-import { callersOf, listenAt, newHttpServer } from './endpoints.ts';
+import { listenAt, newHttpServer } from './endpoints.ts';
 import { natsSecurity, newOutgoing } from './outgoing.ts';
+import { gatewayRouteTable } from './routes.ts';
 import { explainStart } from './start-failure.ts';
 import { stopInOrder } from './stop-in-order.ts';
 
@@ -35,8 +36,6 @@ export interface GatewayServer {
 
 /** Timeout for draining in-flight requests at shutdown. */
 const DRAIN_MS_MAX = 10_000;
-/** A gateway needs no keys, as members verify signatures. */
-const NO_KEYS = { keys: [], file: undefined };
 
 /** Resolves when the gateway knows of a member. Throws StartFailure. */
 export async function startGateway(config: Config, logger: Logger): Promise<GatewayServer> {
@@ -68,14 +67,9 @@ async function start(config: Config, logger: Logger): Promise<GatewayServer> {
   const metrics = gatewayMetrics(registry);
   const gateway = new Gateway({ members, clock, timers, outgoing, metrics });
   const readiness = new Readiness();
-  const routes = operateRoutes({ readiness, registry, clock, version: VERSION });
-  const httpServer = newHttpServer({
-    ...deps,
-    callers: callersOf(config, NO_KEYS, logger),
-    registry,
-    routes,
-    gateway,
-  });
+  const monitoring = operateRoutes({ readiness, registry, clock, version: VERSION });
+  const routes = gatewayRouteTable({ monitoring, proxy: gateway });
+  const httpServer = newHttpServer({ certificates, logger, registry }, routes);
   const { port, url } = await listenAt(httpServer, config);
   readiness.starting({ step: 'waiting for a member' });
   logger.info({ port }, 'waiting for a member');

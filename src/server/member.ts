@@ -17,7 +17,7 @@ import { assertDefined } from '../base/assert.ts';
 import type { CellDirectory } from '../cells/api.ts';
 import { memberToken } from '../cluster/api.ts';
 import type { AccessKey, Credentials } from '../host/credentials.ts';
-import type { HttpRoute } from '../host/http-route.ts';
+import type { BufferedRoute } from '../http/buffered-route.ts';
 import type { RecoverySummary } from '../memory/api.ts';
 import type { QueryService } from '../query/execute/api.ts';
 import { ServerBackup } from './backup.ts';
@@ -41,7 +41,7 @@ export interface ListenerDeps {
   /** Whether the account of this access key belongs to this cell. */
   readonly serves: (accessKeyId?: string) => boolean;
   /** Routes for other members, which are served even during recovery. */
-  readonly memberRoutes: readonly HttpRoute[];
+  readonly memberRoutes: readonly BufferedRoute[];
 }
 
 /** Accepts the requests of clients and other members. */

@@ -1,6 +1,6 @@
 /** Builds the read path: worker pool, object cache, fragment reader and query service. */
 
-import { queriesAtMembers } from '../api/api.ts';
+import { forwardingQueryService } from '../api/api.ts';
 import type { ShardId } from '../base/brand.ts';
 import type { Caller } from '../base/caller.ts';
 import { queryConcurrencyOf } from '../catalog/api.ts';
@@ -124,5 +124,5 @@ export function newQueries(
         },
       }),
   });
-  return queriesAtMembers(queries, rows.peers, config.region);
+  return forwardingQueryService(queries, rows.peers, config.region);
 }

@@ -8,11 +8,18 @@
  * runs it too.
  */
 import { resolve } from 'node:path';
-import type { ResettableServer } from '../api/admin/api.ts';
+import {
+  clockRoutes,
+  consoleRoutes,
+  operateRoutes,
+  type ResettableServer,
+} from '../api/admin/api.ts';
+import { ManualClock, systemClock } from '../host/clock.ts';
 import type { Config } from '../host/config/config.ts';
 import type { AccessKey } from '../host/credentials.ts';
 import type { Logger } from '../host/logger.ts';
 import type { OwnCertificate } from '../host/tls/certificate.ts';
+import { VERSION } from '../host/version.ts';
 import type { RecoverySummary } from '../memory/api.ts';
 import { checkClusterBackup, prepareDataDirectory } from './backup-at-start.ts';
 import { openCells } from './cells.ts';
@@ -22,10 +29,11 @@ import {
   listenAt,
   memberOf,
   newGuard,
+  newHttpServer,
   newIcebergEndpoints,
   newProtocolEndpoints,
   newServiceEndpoints,
-  openHttpServer,
+  newTimestreamEndpoint,
 } from './endpoints.ts';
 import {
   type Listener,
@@ -35,6 +43,7 @@ import {
   startMember,
 } from './member.ts';
 import { nodeDeps } from './node-platform.ts';
+import { memberRouteTable } from './routes.ts';
 import { explainStart } from './start-failure.ts';
 import type { Storage } from './storage.ts';
 import { openStorage } from './stores.ts';
@@ -95,28 +104,35 @@ interface HttpListener extends Listener {
   readonly certificate: OwnCertificate | undefined;
 }
 
-/** Opens the port. Until the member serves, only the routes for operators and members answer. */
+/** Opens the port. Until the member serves, only the routes for operators and members work. */
 async function listenOnHttp(
   context: ServerDeps,
   { callers, serves, memberRoutes }: ListenerDeps,
 ): Promise<HttpListener> {
-  const { config, clock } = context;
-  const { region, cluster } = config;
+  const { config, clock, readiness, registry } = context;
+  const { region, cluster, inMemory } = config;
   let resettable: ResettableServer | undefined;
   const guard = newGuard(context, callers);
   const { auditLog } = guard;
-  const writes = newProtocolEndpoints(context, callers, serves, guard);
+  const timestream = newTimestreamEndpoint(config, callers, guard);
+  const protocols = newProtocolEndpoints(context, callers, serves, guard);
   const tables = newIcebergEndpoints(context, callers, serves, guard);
-  const routes = [...writes.routes, ...tables.catalog.routes, ...memberRoutes];
-  const buckets = newServiceEndpoints(context, callers, serves, { guard, given: tables.files });
-  const serviceEndpoints = buckets.all;
-  const api = openHttpServer(context, {
-    callers,
-    guard,
-    routes,
-    serviceEndpoints,
-    server: () => resettable,
-  });
+  const aws = newServiceEndpoints(context, callers, serves, { guard, given: tables.files });
+  const server = () => resettable;
+  const endpoints = {
+    timestream,
+    s3: aws.s3,
+    sts: aws.sts,
+    iam: aws.iam,
+    monitoring: operateRoutes({ readiness, registry, clock: systemClock, version: VERSION }),
+    console: consoleRoutes(),
+    protocols: protocols.routes,
+    iceberg: tables.catalog.routes,
+    cluster: memberRoutes,
+    manualClock: clock instanceof ManualClock ? clockRoutes({ clock, inMemory, server }) : [],
+  };
+  const routes = memberRouteTable(endpoints, { isAuthenticated: callers.secretOf !== undefined });
+  const api = newHttpServer(context, routes, timestream);
   const { port, url } = await listenAt(api, config);
   return {
     url,
@@ -127,11 +143,11 @@ async function listenOnHttp(
       const { stores, queries, writing, snapshots, operations } = services;
       const { catalog } = stores;
       resettable = resettableBy(services);
-      api.open(operations);
-      buckets.s3.open(stores.ownBuckets);
+      timestream.open(operations);
+      aws.s3.open(stores.ownBuckets);
       tables.files.open(snapshots);
       tables.catalog.open({ catalog, snapshots, memberUrl: cluster && memberOf(cluster, url).url });
-      writes.open({ catalog, ingest: writing.ingest, queries, clock, region, auditLog });
+      protocols.open({ catalog, ingest: writing.ingest, queries, clock, region, auditLog });
     },
     drain: () => api.drain(AbortSignal.timeout(DRAIN_MS_MAX)),
   };

@@ -25,11 +25,19 @@ import { createMemoryStore } from '../memory/api.ts';
 import { type Certificates, openCertificates } from './certificate.ts';
 import { clusterStorage } from './cluster-storage.ts';
 import { fatal } from './deps.ts';
-import { callersOf, credentialsOf, listenAt, memberOf, newHttpServer } from './endpoints.ts';
+import {
+  callersOf,
+  credentialsOf,
+  listenAt,
+  memberOf,
+  newHttpServer,
+  newTimestreamEndpoint,
+} from './endpoints.ts';
 import { nodePlatform } from './node-platform.ts';
 import { natsSecurity } from './outgoing.ts';
 import type { Platform } from './platform.ts';
 import { fragmentReader, openObjectCache, openWorkerPool, watchDisk } from './query-workers.ts';
+import { workerRouteTable } from './routes.ts';
 import { explainStart } from './start-failure.ts';
 import { stopInOrder } from './stop-in-order.ts';
 import type { Storage } from './storage.ts';
@@ -66,8 +74,8 @@ export async function startWorker(config: Config, logger: Logger): Promise<Worke
       onWarning: () => {},
       security: natsSecurity({ config, certificates, logger }),
     });
-    const parts = { config, certificates, cluster, dataDir, logger, registry, platform };
-    return await startOn(storage, parts);
+    const deps = { config, certificates, cluster, dataDir, logger, registry, platform };
+    return await startOn(storage, deps);
   } catch (error) {
     throw explainStart(error, { ...config, dataDir });
   }
@@ -83,32 +91,29 @@ interface WorkerDeps {
   readonly platform: Platform;
 }
 
-async function startOn(storage: Storage, parts: WorkerDeps): Promise<WorkerServer> {
-  const { config, certificates, cluster, dataDir, logger, registry } = parts;
+async function startOn(storage: Storage, deps: WorkerDeps): Promise<WorkerServer> {
+  const { config, certificates, cluster, dataDir, logger, registry } = deps;
   const readiness = new Readiness();
   const credentials = credentialsOf(config, dataDir);
   const handlers: Pick<MemberHandlers, 'readFragments'> = {};
-  const operate = operateRoutes({ readiness, registry, clock: systemClock, version: VERSION });
-  const routes = [...operate, fragmentsRoute(handlers, memberToken(credentials.keys))];
-  const httpServer = newHttpServer({
-    config,
-    certificates,
-    callers: callersOf(config, credentials, logger),
-    logger,
-    registry,
-    routes,
+  const timestream = newTimestreamEndpoint(config, callersOf(config, credentials, logger));
+  const routes = workerRouteTable({
+    cluster: [fragmentsRoute(handlers, memberToken(credentials.keys))],
+    monitoring: operateRoutes({ readiness, registry, clock: systemClock, version: VERSION }),
+    timestream,
   });
+  const httpServer = newHttpServer({ certificates, logger, registry }, routes, timestream);
   const { port, url } = await listenAt(httpServer, config);
-  const magnetic = await openObjects(storage, parts);
+  const magnetic = await openObjects(storage, deps);
   // This store only backs the object cache, because a worker holds no hot rows.
   const memory = createMemoryStore({ memoryLimitBytes: 0, registry });
   const { spillDir } = storage;
-  const disk = await watchDisk(parts, spillDir);
-  const deps = { ...parts, memory, magnetic, spillDir, disk };
-  const workerPool = openWorkerPool(deps);
-  const objectCache = openObjectCache(deps, workerPool);
+  const disk = await watchDisk(deps, spillDir);
+  const queryDeps = { ...deps, memory, magnetic, spillDir, disk };
+  const workerPool = openWorkerPool(queryDeps);
+  const objectCache = openObjectCache(queryDeps, workerPool);
   await workerPool.started();
-  handlers.readFragments = fragmentReader(parts, {
+  handlers.readFragments = fragmentReader(deps, {
     workerPool,
     objectCache,
     magnetic,
@@ -127,12 +132,12 @@ async function startOn(storage: Storage, parts: WorkerDeps): Promise<WorkerServe
       leave();
       stopSweeping();
       await httpServer.drain(AbortSignal.timeout(DRAIN_MS_MAX));
-      const parts = {
+      const components = {
         queries: () => Promise.all([objectCache.stop(), workerPool.stop()]),
         objects: () => magnetic.settled(),
         storage: () => storage.release(),
       };
-      await stopInOrder(parts, logger);
+      await stopInOrder(components, logger);
     },
   };
 }

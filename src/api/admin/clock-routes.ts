@@ -14,7 +14,7 @@ import { ServiceError, validation } from '../../base/errors.ts';
 import { QUERY_TCU_DEFAULT } from '../../base/limits/catalog.ts';
 import type { AccountCatalog, Catalog } from '../../catalog/api.ts';
 import { type ManualClock, systemClock } from '../../host/clock.ts';
-import type { HttpPage, HttpRoute } from '../../host/http-route.ts';
+import type { BufferedRoute, HttpPage } from '../../http/buffered-route.ts';
 
 const UNITS_MS: Readonly<Record<string, number>> = {
   ms: 1,
@@ -33,14 +33,14 @@ export interface ClockRoutesOptions {
   readonly server: () => ResettableServer | undefined;
 }
 
-export function clockRoutes(options: ClockRoutesOptions): readonly HttpRoute[] {
+export function clockRoutes(options: ClockRoutesOptions): readonly BufferedRoute[] {
   const { clock, inMemory, server } = options;
   const page = (): HttpPage => ({
     status: 200,
     contentType: 'application/json',
     body: `${JSON.stringify({ now: new Date(clock.nowMs()).toISOString() })}\n`,
   });
-  const reset: HttpRoute = {
+  const reset: BufferedRoute = {
     method: 'POST',
     path: '/reset',
     async handle() {

@@ -8,10 +8,10 @@
  * may only load and run content from this server.
  */
 import { gzipSync } from 'node:zlib';
-import type { HttpPage, HttpRoute, RequestHead } from '../../host/http-route.ts';
 import { OWN_COMMAND } from '../../host/own-command.ts';
 import { builtFiles, readBuiltFile } from '../../host/program-directory.ts';
 import { randomId } from '../../host/random-id.ts';
+import type { BufferedRoute, HttpPage, RequestHead } from '../../http/buffered-route.ts';
 
 const TYPES: Readonly<Record<string, string>> = {
   js: 'text/javascript; charset=utf-8',
@@ -36,13 +36,13 @@ interface Asset {
   readonly gzip: Buffer;
 }
 
-export function consoleRoutes(): readonly HttpRoute[] {
+export function consoleRoutes(): readonly BufferedRoute[] {
   const files = builtFiles('console').filter((name) => typeOf(name) !== undefined);
   return [
     { method: 'GET', path: '/', handle: () => redirect },
     { method: 'GET', path: '/console', handle: page },
     ...files.map(
-      (name): HttpRoute => ({
+      (name): BufferedRoute => ({
         method: 'GET',
         path: `/console/${name}`,
         handle: (_, head) => asset(name, head),

@@ -3,9 +3,9 @@
  * (Prometheus text format). The probes return JSON that includes reasons.
  */
 import type { Clock } from '../../host/clock.ts';
-import type { HttpPage, HttpRoute } from '../../host/http-route.ts';
 import type { Registry } from '../../host/metrics.ts';
 import { systemTimers } from '../../host/timers.ts';
+import type { BufferedRoute, HttpPage } from '../../http/buffered-route.ts';
 import { type Finding, Findings } from './findings.ts';
 
 export interface OperateOptions {
@@ -15,7 +15,7 @@ export interface OperateOptions {
   readonly version: string;
 }
 
-export function operateRoutes(options: OperateOptions): readonly HttpRoute[] {
+export function operateRoutes(options: OperateOptions): readonly BufferedRoute[] {
   const startedMs = options.clock.elapsedMs();
   const findings = new Findings(options.registry);
   options.readiness.whileReady(() => findings.watch(systemTimers));

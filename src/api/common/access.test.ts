@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { accessOf } from '../../../test/support/access-of.ts';
-import type { RequestHead } from '../../host/http-route.ts';
+import type { RequestHead } from '../../http/buffered-route.ts';
 
 const KEYS = [
   { accessKeyId: 'TSRA1', secretAccessKey: 'secret:with-colon' },

@@ -11,7 +11,7 @@
 import { createHash, timingSafeEqual } from 'node:crypto';
 import type { CallerOf, Claim, KeyGuard } from '../../access/api.ts';
 import type { Caller } from '../../base/caller.ts';
-import type { RequestHead } from '../../host/http-route.ts';
+import type { RequestHead } from '../../http/buffered-route.ts';
 
 interface Presented {
   readonly id: string;

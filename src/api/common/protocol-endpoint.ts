@@ -9,8 +9,8 @@ import { ServiceError, type ServiceErrorName } from '../../base/errors.ts';
 import { RETRY_AFTER_SECONDS } from '../../base/limits/requests.ts';
 import type { AccountCatalog } from '../../catalog/api.ts';
 import type { Clock } from '../../host/clock.ts';
-import type { HttpPage, HttpRoute, RequestHead } from '../../host/http-route.ts';
 import { isSentAgain } from '../../host/sent-again.ts';
+import type { BufferedRoute, HttpPage, RequestHead } from '../../http/buffered-route.ts';
 import type { QueryService } from '../../query/execute/api.ts';
 import type { Access } from './access.ts';
 import type { EndpointMetrics } from './metrics.ts';
@@ -92,7 +92,7 @@ export async function admissionError(
   return { status: UNAVAILABLE, message: 'the server is starting' };
 }
 
-export function endpointRoute(endpoint: ProtocolEndpoint, deps: EndpointContext): HttpRoute {
+export function endpointRoute(endpoint: ProtocolEndpoint, deps: EndpointContext): BufferedRoute {
   const { metrics } = deps;
   const { protocol } = endpoint;
   const answered = (page: HttpPage): HttpPage => {
@@ -133,7 +133,7 @@ export function endpointRoute(endpoint: ProtocolEndpoint, deps: EndpointContext)
       if (report.failed === 0) return answered(endpoint.success?.(report) ?? NO_CONTENT);
       return refused({ status: 400, message: report.text(endpoint.noun) }, report);
     },
-    refuse: (thrown) => refused(refusalOf(thrown)),
+    formatError: (thrown) => refused(refusalOf(thrown)),
   };
 }
 

@@ -39,7 +39,7 @@ async function newDoors() {
       try {
         return await route.handle(Buffer.from(body), head, () => new AbortController().signal);
       } catch (error) {
-        return route.refuse!(error);
+        return route.formatError!(error);
       }
     }
   };

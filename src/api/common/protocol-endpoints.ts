@@ -3,13 +3,13 @@ import type { AuditLog } from '../../access/api.ts';
 import { LINE_REQUESTS_BEGUN_MAX } from '../../base/limits/requests.ts';
 import type { Catalog } from '../../catalog/api.ts';
 import { type Clock, systemClock } from '../../host/clock.ts';
-import type { HttpRoute } from '../../host/http-route.ts';
 import { RequestOrder } from '../../host/request-order.ts';
 import { systemTimers } from '../../host/timers.ts';
+import type { BufferedRoute } from '../../http/buffered-route.ts';
 import type { Ingest } from '../../ingest/api.ts';
 import type { QueryService } from '../../query/execute/api.ts';
 import { influxEndpoints } from '../influx/endpoints.ts';
-import { questionRoutes } from '../influx/ping-and-query.ts';
+import { pingAndQueryRoutes } from '../influx/ping-and-query.ts';
 import { prometheusEndpoints } from '../prometheus/endpoints.ts';
 import { trinoRoutes } from '../trino/endpoints.ts';
 import type { Access } from './access.ts';
@@ -29,7 +29,7 @@ export interface OpenOptions {
 }
 
 export class ProtocolEndpoints {
-  readonly routes: readonly HttpRoute[];
+  readonly routes: readonly BufferedRoute[];
   #parts: ((accountId: string) => EndpointDeps) | undefined;
 
   constructor(options: { readonly access: Access; readonly metrics: EndpointMetrics }) {
@@ -37,7 +37,7 @@ export class ProtocolEndpoints {
     const endpoints = [...influxEndpoints(), ...prometheusEndpoints()];
     this.routes = [
       ...endpoints.map((endpoint) => endpointRoute(endpoint, deps)),
-      ...questionRoutes(deps),
+      ...pingAndQueryRoutes(deps),
       ...trinoRoutes(deps),
     ];
   }

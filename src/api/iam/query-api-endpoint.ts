@@ -7,7 +7,7 @@
  * Each service is a table of operations (sts.ts, iam.ts). Requests are recognized by the service
  * name in their signature, so they can share the API port.
  */
-import type { IncomingMessage, ServerResponse } from 'node:http';
+import type { IncomingMessage } from 'node:http';
 import { type CallerOf, type Claim, IamError, type KeyGuard } from '../../access/api.ts';
 import type { Caller } from '../../base/caller.ts';
 import { SERVICE_ERRORS, ServiceError } from '../../base/errors.ts';
@@ -16,9 +16,10 @@ import { systemClock } from '../../host/clock.ts';
 import type { Logger } from '../../host/logger.ts';
 import { randomUuid } from '../../host/random-id.ts';
 import { BodyBuffers } from '../../http/body-buffers.ts';
-import { claimOf, isForRoot, originOf } from '../../http/claim-of.ts';
+import type { Exchange } from '../../http/exchange.ts';
 import { decode, encodingOf, readRawBody } from '../../http/read-body.ts';
-import type { Served, ServiceEndpoint } from '../../http/service-endpoint.ts';
+import { claimOf, isForRoot, originOf } from '../../http/request-info.ts';
+import type { RouteHandler } from '../../http/route.ts';
 import {
   type SecretLookup,
   SignatureVerifier,
@@ -62,49 +63,62 @@ const READS = /:(Get|List|Simulate)/;
 /** The operation, the version of its API, and the signature, if it is in the URL. */
 const OF_ALL = /^(Action|Version|X-Amz-.*)$/i;
 
-interface QueryAnswer extends Served {
+interface QueryResponse {
+  readonly operation: string;
+  readonly status: number;
   readonly body: string;
 }
 
-export class QueryApiEndpoint implements ServiceEndpoint {
+/** Returns a predicate for requests to the root that are signed for a service, by header or URL. */
+export function isQueryApiCall(service: SignedService): (request: IncomingMessage) => boolean {
+  const scope = `/${service}/aws4_request`;
+  return (request) => {
+    const { method, headers, url = '' } = request;
+    if (!isForRoot(request) || (method !== 'POST' && method !== 'GET')) return false;
+    if (headers.authorization?.includes(scope) === true) return true;
+    if (!url.startsWith('/?')) return false;
+    return new URLSearchParams(url.slice(2)).get('X-Amz-Credential')?.endsWith(scope) === true;
+  };
+}
+
+export class QueryApiEndpoint implements RouteHandler {
+  readonly operation: string;
+  readonly allowsSlowRequests = true;
   readonly #api: QueryApi;
   readonly #options: QueryApiEndpointOptions;
   readonly #verifier: SignatureVerifier | undefined;
   readonly #bodies = new BodyBuffers();
 
   constructor(api: QueryApi, options: QueryApiEndpointOptions) {
+    this.operation = api.service;
     this.#api = api;
     this.#options = options;
     const { secretOf } = options;
     this.#verifier = secretOf && new SignatureVerifier(secretOf, api.service);
   }
 
-  takes(request: IncomingMessage): boolean {
-    const { method, headers, url = '' } = request;
-    if (!isForRoot(request) || (method !== 'POST' && method !== 'GET')) return false;
-    const { service } = this.#api;
-    if (headers.authorization?.includes(`/${service}/aws4_request`) === true) return true;
-    if (!url.startsWith('/?')) return false;
-    const credential = new URLSearchParams(url.slice(2)).get('X-Amz-Credential');
-    return credential?.endsWith(`/${service}/aws4_request`) === true;
-  }
-
-  async serve(request: IncomingMessage, response: ServerResponse): Promise<Served> {
+  async serve(exchange: Exchange): Promise<undefined> {
+    const { request, response } = exchange;
     const requestId = randomUuid();
-    const { operation, status, body } = await this.#answer(request, requestId);
+    const { operation, status, body } = await this.#respond(request, requestId);
+    exchange.operation = operation;
+    exchange.closeIfDraining();
     if (!request.complete) response.setHeader('connection', 'close');
     const length = Buffer.byteLength(body);
     const headers = { 'content-type': 'text/xml', 'content-length': length };
     response.writeHead(status, { ...headers, 'x-amzn-requestid': requestId }).end(body);
-    return { operation, status };
   }
 
-  async #answer(request: IncomingMessage, RequestId: string): Promise<QueryAnswer> {
+  async #respond(request: IncomingMessage, RequestId: string): Promise<QueryResponse> {
     const { service, space } = this.#api;
     try {
       const claim = claimOf(request, RequestId, service);
       const { name, run, ...call } = await this.#read(request, claim);
-      const result = await this.#onTrail({ ...claim, operation: `${service}:${name}` }, run, call);
+      const result = await this.#runAudited(
+        { ...claim, operation: `${service}:${name}` },
+        run,
+        call,
+      );
       const members = {
         ...(result && { [`${name}Result`]: result }),
         ResponseMetadata: { RequestId },
@@ -126,7 +140,7 @@ export class QueryApiEndpoint implements ServiceEndpoint {
   }
 
   /** Executes an operation, and records the change or denial in the audit log. */
-  async #onTrail(claim: Claim, run: QueryOperation, call: QueryCall) {
+  async #runAudited(claim: Claim, run: QueryOperation, call: QueryCall) {
     const { auditLog } = this.#options.guard;
     const { caller, parameters } = call;
     const user = parameters.text('UserName');

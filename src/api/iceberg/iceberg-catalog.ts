@@ -14,7 +14,7 @@ import { ServiceError, type ServiceErrorName } from '../../base/errors.ts';
 import { CATALOG_PAGE_MAX } from '../../base/limits/requests.ts';
 import type { AccountCatalog, Catalog, Page, PageRequest } from '../../catalog/api.ts';
 import { parseForm } from '../../host/form.ts';
-import type { HttpPage, HttpRoute, RequestHead } from '../../host/http-route.ts';
+import type { BufferedRoute, HttpPage, RequestHead } from '../../http/buffered-route.ts';
 import type { Access } from '../common/access.ts';
 import { withRetryAfter } from '../common/protocol-endpoint.ts';
 import type { TableKeys } from './table-keys.ts';
@@ -71,7 +71,7 @@ const DATABASE = '/v1/namespaces/{database}';
 const TABLE = `${DATABASE}/tables/{table}`;
 const VIEW = `${DATABASE}/views/{view}`;
 /** Operations of Iceberg's specification that this catalog does not support. */
-const UNSUPPORTED: readonly (readonly [HttpRoute['method'], string])[] = [
+const UNSUPPORTED: readonly (readonly [BufferedRoute['method'], string])[] = [
   ['POST', '/v1/namespaces'],
   ['DELETE', DATABASE],
   ['POST', `${DATABASE}/properties`],
@@ -93,19 +93,19 @@ const UNSUPPORTED: readonly (readonly [HttpRoute['method'], string])[] = [
 ];
 
 export class IcebergCatalog {
-  readonly routes: readonly HttpRoute[];
+  readonly routes: readonly BufferedRoute[];
   readonly #options: IcebergCatalogOptions;
   #deps: IcebergCatalogDeps | undefined;
 
   constructor(options: IcebergCatalogOptions) {
     this.#options = options;
     const admit = (head: RequestHead) => this.#admissionError(head);
-    const read = (path: string): HttpRoute => ({
+    const read = (path: string): BufferedRoute => ({
       method: 'GET',
       path,
       admit,
       handle: (_, head) => this.#answer(head),
-      refuse: refusalPage,
+      formatError: refusalPage,
     });
     this.routes = [
       ...['/v1/config', '/v1/namespaces', DATABASE, `${DATABASE}/tables`, TABLE].map(read),
@@ -113,14 +113,14 @@ export class IcebergCatalog {
         method: 'POST',
         path: '/v1/oauth/tokens',
         handle: (body, head) => this.#token(body, head),
-        refuse: refusalPage,
+        formatError: refusalPage,
       },
       {
         method: 'POST',
         path: `${TABLE}/metrics`,
         admit,
         handle: () => ({ status: 204, contentType: 'text/plain', body: '' }),
-        refuse: refusalPage,
+        formatError: refusalPage,
       },
       ...UNSUPPORTED.map(([method, path]) => unsupportedRoute(method, path)),
     ];
@@ -259,7 +259,7 @@ function paged<T>({ query }: RequestHead, list: (requested: PageRequest) => Page
 }
 
 /** The route rejects every request before its body is read. */
-function unsupportedRoute(method: HttpRoute['method'], path: string): HttpRoute {
+function unsupportedRoute(method: BufferedRoute['method'], path: string): BufferedRoute {
   const reject = () => errorPage(NOT_SUPPORTED, 'This catalog can only be read.');
   return { method, path, admit: reject, handle: reject };
 }

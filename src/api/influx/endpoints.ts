@@ -12,7 +12,7 @@ import { validation } from '../../base/errors.ts';
 import { fromBigInt } from '../../base/int64.ts';
 import { LINE_PROTOCOL_BODY_BYTES_MAX } from '../../base/limits/requests.ts';
 import { nowNanos } from '../../host/clock.ts';
-import type { HttpPage } from '../../host/http-route.ts';
+import type { HttpPage } from '../../http/buffered-route.ts';
 import { BatchSet } from '../common/batch.ts';
 import { type Destination, destinationOf } from '../common/destination.ts';
 import type { ProtocolEndpoint, Refusal, RequestDeps } from '../common/protocol-endpoint.ts';

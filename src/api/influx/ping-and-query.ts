@@ -10,7 +10,7 @@ import type { Caller } from '../../base/caller.ts';
 import { ServiceError } from '../../base/errors.ts';
 import { INFLUXQL_BODY_BYTES_MAX } from '../../base/limits/requests.ts';
 import { parseForm } from '../../host/form.ts';
-import type { HttpPage, HttpRoute, RequestHead } from '../../host/http-route.ts';
+import type { BufferedRoute, HttpPage, RequestHead } from '../../http/buffered-route.ts';
 import {
   admissionError,
   type EndpointContext,
@@ -26,7 +26,7 @@ const INFLUXDB_VERSION = '1.8.10';
 
 const VERSION_HEADERS = { 'X-Influxdb-Version': INFLUXDB_VERSION, 'X-Influxdb-Build': 'Tessera' };
 
-const PING: HttpRoute = {
+const PING: BufferedRoute = {
   method: 'GET',
   path: '/ping',
   handle(_body, { query }) {
@@ -38,10 +38,10 @@ const PING: HttpRoute = {
   },
 };
 
-export function questionRoutes(deps: EndpointContext): readonly HttpRoute[] {
+export function pingAndQueryRoutes(deps: EndpointContext): readonly BufferedRoute[] {
   const refused = ({ status, message }: Refusal): HttpPage =>
     withRetryAfter(json(status, { error: message }));
-  const query = (method: HttpRoute['method']): HttpRoute => ({
+  const query = (method: BufferedRoute['method']): BufferedRoute => ({
     method,
     path: '/query',
     bodyBytesMax: INFLUXQL_BODY_BYTES_MAX,
@@ -60,7 +60,7 @@ export function questionRoutes(deps: EndpointContext): readonly HttpRoute[] {
       }
       return { ...json(200, { results }), headers: VERSION_HEADERS };
     },
-    refuse: (thrown) => refused(refusalOf(thrown)),
+    formatError: (thrown) => refused(refusalOf(thrown)),
   });
   return [PING, query('GET'), query('POST')];
 }

@@ -11,8 +11,8 @@
 import { BytesCache } from '../../base/bytes-cache.ts';
 import { validation } from '../../base/errors.ts';
 import { REMOTE_WRITE_BODY_BYTES_MAX } from '../../base/limits/requests.ts';
-import type { HttpPage, RequestHead } from '../../host/http-route.ts';
 import { seriesCacheLimits } from '../../host/series-cache-limits.ts';
+import type { HttpPage, RequestHead } from '../../http/buffered-route.ts';
 import { BatchSet } from '../common/batch.ts';
 import { destinationOf } from '../common/destination.ts';
 import type { ProtocolEndpoint, Refusal, RequestDeps } from '../common/protocol-endpoint.ts';

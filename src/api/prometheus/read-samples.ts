@@ -12,7 +12,7 @@ import {
   REMOTE_READ_SAMPLES_MAX,
   REMOTE_WRITE_BODY_BYTES_MAX,
 } from '../../base/limits/requests.ts';
-import type { HttpPage, RequestHead } from '../../host/http-route.ts';
+import type { HttpPage, RequestHead } from '../../http/buffered-route.ts';
 import { destinationOf } from '../common/destination.ts';
 import type { RequestDeps } from '../common/protocol-endpoint.ts';
 import { NAME_LABEL, OTHER_LABELS } from './metric-series.ts';

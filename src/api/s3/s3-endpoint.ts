@@ -22,9 +22,10 @@ import { randomId } from '../../host/random-id.ts';
 import { type BegunRequest, RequestOrder } from '../../host/request-order.ts';
 import { closeWhenSilent } from '../../host/silent-socket.ts';
 import { nextTurn, systemTimers } from '../../host/timers.ts';
-import { claimOf, originOf } from '../../http/claim-of.ts';
+import type { Exchange } from '../../http/exchange.ts';
 import { discardBody } from '../../http/read-body.ts';
-import type { Served, ServiceEndpoint } from '../../http/service-endpoint.ts';
+import { claimOf, originOf } from '../../http/request-info.ts';
+import type { RouteHandler } from '../../http/route.ts';
 import {
   type SecretLookup,
   SignatureVerifier,
@@ -38,6 +39,7 @@ import { operationOf, requireOperation } from './operations.ts';
 import { presignedByVersion2, signedByVersion2 } from './presigned-v2.ts';
 import { getObject, headObject } from './read-file.ts';
 import { ReceivedBody } from './received-body.ts';
+import { isFormUpload, isS3Request } from './request-match.ts';
 import { allHeaders, requireObeyed } from './request-rule.ts';
 import { S3Error, s3ErrorOf } from './s3-error.ts';
 import { targetOf } from './target.ts';
@@ -68,21 +70,23 @@ export interface GivenBucket {
   openFile(key: string): Promise<OpenFile | undefined>;
 }
 
+/** The store of a development cluster provides this too, without an ApiServer. */
+type S3Exchange = Pick<Exchange, 'request' | 'response' | 'operation' | 'closeIfDraining'>;
+
 /** Audited operations, which change a bucket. Changes to files are too frequent to log. */
 const BUCKET_CHANGES = new Set(['CreateBucket', 'DeleteBucket']);
 const REQUEST_ID_LENGTH = 16;
-/** A match cannot extend over the start of the next one, so that the search takes linear time. */
-const PRESIGNED_FOR_S3 = /[?&]X-Amz-Credential=[^?&]*(%2F|\/)s3(%2F|\/)/i;
-/** A URL whose path is the root or a bucket. */
-const WITHOUT_KEY = /^\/([^/?]+\/?)?(\?|$)/;
-const ELSEWHERE = 'This server has its buckets in the S3 store of its --s3-endpoint; use that.';
+const EXTERNAL_MESSAGE =
+  'This server has its buckets in the S3 store of its --s3-endpoint; use that.';
 const INTERNAL_MESSAGE = 'We encountered an internal error. The log of the server has the reason.';
 const SAFE_HEADERS = {
   'content-security-policy': 'sandbox',
   'x-content-type-options': 'nosniff',
 } as const;
 
-export class S3Endpoint implements ServiceEndpoint {
+export class S3Endpoint implements RouteHandler {
+  readonly operation = 's3';
+  readonly allowsSlowRequests = true;
   readonly #options: S3EndpointOptions;
   readonly #verifier: SignatureVerifier | undefined;
   readonly #uploads = new Uploads();
@@ -91,7 +95,7 @@ export class S3Endpoint implements ServiceEndpoint {
     timers: systemTimers,
     underWayMax: BUCKET_REQUESTS_BEGUN_MAX,
   });
-  #buckets: DirectoryBucketsOf | 'starting' | 'elsewhere' = 'starting';
+  #buckets: DirectoryBucketsOf | 'starting' | 'external' = 'starting';
 
   constructor(options: S3EndpointOptions) {
     this.#options = options;
@@ -102,30 +106,15 @@ export class S3Endpoint implements ServiceEndpoint {
 
   /**
    * Starts serving. Until then, clients get a retryable error. If the server has no buckets of its
-   * own, clients get an error saying that the buckets are elsewhere.
+   * own, clients get an error saying that the buckets are in an external store.
    */
   open(buckets: DirectoryBucketsOf | undefined): void {
-    this.#buckets = buckets ?? 'elsewhere';
+    this.#buckets = buckets ?? 'external';
   }
 
-  /** Whether a request is signed for S3, or is a form upload, which no other endpoint handles. */
-  takes(request: IncomingMessage): boolean {
-    const { headers, url = '' } = request;
-    if (isForm(request)) return true;
-    if (headers.authorization?.includes('/s3/aws4_request') === true) return true;
-    if (!url.includes('?')) return false;
-    return PRESIGNED_FOR_S3.test(url) || signedByVersion2(url);
-  }
-
-  /** Whether an otherwise unhandled request is for a bucket. */
-  takesRest({ method, url = '/' }: IncomingMessage): boolean {
-    const isPlain = ['GET', 'HEAD', 'PUT', 'DELETE'].includes(method ?? '');
-    return this.#verifier === undefined && isPlain && /^\/[^/?]/.test(url);
-  }
-
-  async serve(request: IncomingMessage, response: ServerResponse): Promise<Served> {
+  async serve(exchange: S3Exchange): Promise<undefined> {
+    const { request, response } = exchange;
     const requestId = randomId(REQUEST_ID_LENGTH);
-    const served = { operation: 's3' };
     // Processing the received body may then take any amount of time.
     closeWhenSilent(request.socket, BUCKET_SILENCE_MS_MAX);
     request.once('end', () => closeWhenSilent(request.socket, 0));
@@ -137,22 +126,19 @@ export class S3Endpoint implements ServiceEndpoint {
     try {
       begun = await this.#order.enter({ account, bytes: 0, isGone: () => response.destroyed });
       void nextTurn().then(begun.next);
-      answer = await this.#run(request, served, claim);
+      answer = await this.#run(exchange, claim);
     } catch (thrown) {
-      answer = this.#refusal(thrown, { requestId, operation: served.operation, request });
+      answer = this.#errorResponse(thrown, { requestId, operation: exchange.operation, request });
     }
+    exchange.closeIfDraining();
     await send(request, response, answer).finally(begun?.leave);
-    return { ...served, status: response.statusCode };
   }
 
-  async #run(
-    request: IncomingMessage,
-    served: { operation: string },
-    claim: Claim,
-  ): Promise<S3Answer> {
+  async #run(exchange: S3Exchange, claim: Claim): Promise<S3Answer> {
+    const { request } = exchange;
     const { guard } = this.#options;
     const { method = 'GET', url = '/' } = request;
-    if (isForm(request)) {
+    if (isFormUpload(request)) {
       const message =
         'The buckets of this server do not take forms of browsers (POST policies). ' +
         'Upload the file with PUT, to a presigned URL.';
@@ -174,10 +160,11 @@ export class S3Endpoint implements ServiceEndpoint {
     const target = targetOf(url, signed['host'], hosts);
     const headers = allHeaders(target, signed);
     const operation = operationOf(method, target, headers);
-    served.operation = `s3:${operation.name}`;
+    const name = `s3:${operation.name}`;
+    exchange.operation = name;
     const origin = originOf(request, signing?.principal.region ?? region);
     const caller = await callerOf(accessKeyId, origin);
-    const event = { ...claim, ...caller, operation: served.operation, resource: target.bucket };
+    const event = { ...claim, ...caller, operation: name, resource: target.bucket };
     const isAllowed = () => requireOperation(operation, target, caller);
     if (guard === undefined) isAllowed();
     else guard.auditLog.watch(event, isAllowed);
@@ -220,8 +207,8 @@ export class S3Endpoint implements ServiceEndpoint {
     if (this.#buckets === 'starting') {
       throw new S3Error('ServiceUnavailable', 'The server is starting. Please try again.');
     }
-    if (this.#buckets !== 'elsewhere') return this.#buckets;
-    throw new S3Error('NotImplemented', ELSEWHERE);
+    if (this.#buckets !== 'external') return this.#buckets;
+    throw new S3Error('NotImplemented', EXTERNAL_MESSAGE);
   }
 
   /**
@@ -229,8 +216,8 @@ export class S3Endpoint implements ServiceEndpoint {
    * for S3. Return 404 unless it creates a bucket or names an existing one.
    */
   async #requireBucketIfUnsigned(request: IncomingMessage): Promise<void> {
-    if (this.takes(request)) return;
-    if (this.#buckets === 'elsewhere') throw new S3Error('NoSuchBucket', ELSEWHERE);
+    if (isS3Request(request)) return;
+    if (this.#buckets === 'external') throw new S3Error('NoSuchBucket', EXTERNAL_MESSAGE);
     const { region, hosts, callerOf } = this.#options;
     const { bucket, key } = targetOf(request.url ?? '/', request.headers.host, hosts);
     if (bucket === '' || (request.method === 'PUT' && key === '')) return;
@@ -254,11 +241,11 @@ export class S3Endpoint implements ServiceEndpoint {
     return { accessKeyId: signing.principal.accessKeyId, signing };
   }
 
-  #refusal(
+  #errorResponse(
     thrown: unknown,
     about: {
       readonly requestId: string;
-      readonly operation: string;
+      readonly operation: string | undefined;
       readonly request: IncomingMessage;
     },
   ): S3Answer {
@@ -272,12 +259,6 @@ export class S3Endpoint implements ServiceEndpoint {
     const members = { Code: error.code, Message: error.message, Resource, RequestId: requestId };
     return { status: error.status, headers: error.headers, body: xmlOf('Error', members, '') };
   }
-}
-
-/** Whether a browser uploads files with a form, whose fields have the signature. */
-function isForm({ method, url = '/', headers }: IncomingMessage): boolean {
-  const type = headers['content-type'] ?? '';
-  return method === 'POST' && /^multipart\/form-data\b/i.test(type) && WITHOUT_KEY.test(url);
 }
 
 async function send(

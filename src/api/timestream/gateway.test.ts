@@ -6,14 +6,14 @@ import type { AddressInfo } from 'node:net';
 import { pino } from 'pino';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { InProcessBus } from '../../../test/support/in-process-bus.ts';
-import { Callers } from '../../access/api.ts';
 import { MemberChoice, Members } from '../../cluster/api.ts';
 import { systemClock } from '../../host/clock.ts';
 import { createRegistry } from '../../host/metrics.ts';
 import { Outgoing } from '../../host/outgoing.ts';
 import { systemTimers } from '../../host/timers.ts';
+import { ApiServer } from '../../http/api-server.ts';
 import { gatewayMetrics, wireMetrics } from '../../http/metrics.ts';
-import { ApiServer, Gateway } from '../api.ts';
+import { Gateway } from '../api.ts';
 
 type Fate = (request: IncomingMessage, answer: ServerResponse) => void;
 
@@ -51,20 +51,15 @@ async function newCluster(...outcomes: readonly Fate[]) {
   const outgoing = new Outgoing();
   const metrics = gatewayMetrics(registry);
   const gateway = new Gateway({ ...deps, members: choice, outgoing, metrics });
-  const door = new ApiServer({
-    routes: [],
-    gateway,
-    verifier: undefined,
-    callerOf: new Callers({ keys: [], accountId: '', areVerified: false }).callerOf,
-    accountOf: () => '',
-    defaultRegion: '',
+  const apiServer = new ApiServer({
+    routes: [{ handler: gateway }],
     connectionsMax: 100,
     logger: pino({ level: 'silent' }),
     metrics: wireMetrics(registry),
   });
-  const port = await door.listen(0, '127.0.0.1');
+  const port = await apiServer.listen(0, '127.0.0.1');
   cleanups.push(async () => {
-    await door.drain(AbortSignal.timeout(1));
+    await apiServer.drain(AbortSignal.timeout(1));
     outgoing.close();
   });
   const others = new Set(urls.slice(0, -1));
@@ -129,7 +124,7 @@ describe('a gateway', () => {
     expect(answered).toEqual(Buffer.from([0, 255]));
   });
 
-  it('keeps the doors of members for each other closed', async () => {
+  it('does not forward requests for member-to-member routes', async () => {
     const { url, asked } = await newCluster(answers);
     const response = await fetch(`${url}/member/write?shards=1`, { method: 'POST', body: 'x' });
     expect([response.status, asked]).toEqual([404, []]);

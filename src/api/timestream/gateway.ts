@@ -16,15 +16,19 @@ import { LRUCache } from 'lru-cache';
 import { ServiceError } from '../../base/errors.ts';
 import { GATEWAY_BREAKS_MAX, SHARD_WATCH_MS } from '../../base/limits/cluster.ts';
 import { QUERY_RETURN_MS_MAX } from '../../base/limits/query.ts';
+import { REMOTE_WRITE_BODY_BYTES_MAX, REQUEST_BODY_BYTES_MAX } from '../../base/limits/requests.ts';
 import { WRITE_ANSWER_MS_MAX } from '../../base/limits/write.ts';
 import type { Member, MemberChoice } from '../../cluster/api.ts';
 import type { Clock } from '../../host/clock.ts';
 import type { Outgoing } from '../../host/outgoing.ts';
 import type { Timers } from '../../host/timers.ts';
+import type { Exchange } from '../../http/exchange.ts';
 import type { GatewayMetrics } from '../../http/metrics.ts';
 import { type MemberResponse, type Outcome, proxyToMember } from '../../http/proxy-to-member.ts';
+import { readBody } from '../../http/read-body.ts';
 import { unknownOperation } from '../../http/respond.ts';
-import { mayRepeat } from './may-repeat.ts';
+import type { RouteHandler } from '../../http/route.ts';
+import { isIdempotent } from './idempotency.ts';
 
 export interface GatewayOptions {
   readonly members: MemberChoice;
@@ -42,50 +46,71 @@ interface Call {
 }
 
 /** The path prefix of member-to-member routes. */
-const INNER_PATHS = '/member/';
+const MEMBER_PATHS = '/member/';
 const UNAVAILABLE = 503;
 /** The API allows 128 characters. The bound matters because tokens of any caller are remembered. */
 const CLIENT_TOKEN = /"ClientToken"\s*:\s*"([^"]{1,128})"/;
 /** Maximum number of remembered calls whose clients have disconnected. */
-const LEFT_MAX = 10_000;
+const DISCONNECTED_MAX = 10_000;
 
-export class Gateway {
+export class Gateway implements RouteHandler {
+  readonly operation = 'any, at a member';
   readonly #options: GatewayOptions;
   /** The member URL of each call whose client has disconnected, by ClientToken. */
-  readonly #left = new LRUCache<string, string>({ max: LEFT_MAX, ttl: QUERY_RETURN_MS_MAX });
+  readonly #disconnected = new LRUCache<string, string>({
+    max: DISCONNECTED_MAX,
+    ttl: QUERY_RETURN_MS_MAX,
+  });
 
   constructor(options: GatewayOptions) {
     this.#options = options;
   }
 
+  async serve(exchange: Exchange): Promise<undefined> {
+    const { request, response } = exchange;
+    const body = await readBody(request, exchange.bodies, {
+      bytesMax: request.url === '/' ? REQUEST_BODY_BYTES_MAX : REMOTE_WRITE_BODY_BYTES_MAX,
+      ownEncoding: request.headers['content-encoding'],
+    });
+    const cancellation = exchange.newCancellation();
+    try {
+      const proxied = await this.forward({ request, body: body.raw, signal: cancellation.signal });
+      exchange.closeIfDraining();
+      response.writeHead(proxied.status, proxied.reason, [...proxied.headers]).end(proxied.body);
+    } finally {
+      cancellation.end();
+      body.release();
+    }
+  }
+
   /** Throws ServiceUnavailableException if no member responds. */
   async forward(call: Call): Promise<MemberResponse> {
     const { members, clock, timers } = this.#options;
-    if (call.request.url?.startsWith(INNER_PATHS)) throw unknownOperation();
+    if (call.request.url?.startsWith(MEMBER_PATHS)) throw unknownOperation();
     const untilMs = clock.elapsedMs() + WRITE_ANSWER_MS_MAX;
-    const asked = new Set<string>();
-    let refusal: MemberResponse | undefined;
+    const tried = new Set<string>();
+    let lastRejection: MemberResponse | undefined;
     let breaks = 0;
     let earlier = this.#earlier(call);
     while (!call.signal.aborted) {
-      const member = earlier ?? members.choose(asked);
+      const member = earlier ?? members.choose(tried);
       earlier = undefined;
       if (member === undefined) {
-        if (refusal !== undefined) return refusal;
+        if (lastRejection !== undefined) return lastRejection;
         if (clock.elapsedMs() > untilMs) throw unavailable('No member of the cluster answers.');
         await timers.sleep(SHARD_WATCH_MS);
-        asked.clear();
+        tried.clear();
         continue;
       }
-      asked.add(member.url);
-      const outcome = await this.#ask(member, call);
+      tried.add(member.url);
+      const outcome = await this.#send(member, call);
       if (call.signal.aborted) this.#remember(call, member);
       if (typeof outcome === 'object') {
         if (outcome.status !== UNAVAILABLE || clock.elapsedMs() > untilMs) return outcome;
-        refusal = outcome;
+        lastRejection = outcome;
       } else if (outcome !== 'unreached') {
         if (outcome === 'broken') breaks += 1;
-        if (!mayRepeat(call.request, call.body) || breaks === GATEWAY_BREAKS_MAX) throw lost();
+        if (!isIdempotent(call.request, call.body) || breaks === GATEWAY_BREAKS_MAX) throw lost();
       }
       members.avoid(member);
     }
@@ -94,13 +119,13 @@ export class Gateway {
 
   #remember(call: Call, { url }: Member): void {
     const token = clientTokenOf(call);
-    if (token !== undefined) this.#left.set(token, url);
+    if (token !== undefined) this.#disconnected.set(token, url);
   }
 
   /** The member that handled the same call before, if it is still live. */
   #earlier(call: Call): Member | undefined {
-    if (this.#left.size === 0) return undefined;
-    const url = this.#left.get(clientTokenOf(call) ?? '');
+    if (this.#disconnected.size === 0) return undefined;
+    const url = this.#disconnected.get(clientTokenOf(call) ?? '');
     if (url === undefined) return undefined;
     const others = new Set<string>();
     for (;;) {
@@ -110,12 +135,12 @@ export class Gateway {
     }
   }
 
-  async #ask(member: Member, { request, body, signal }: Call): Promise<Outcome | 'silent'> {
+  async #send(member: Member, { request, body, signal }: Call): Promise<Outcome | 'silent'> {
     const { members, timers, outgoing, metrics } = this.#options;
-    const isRepeatable = mayRepeat(request, body);
+    const isRetryable = isIdempotent(request, body);
     // The member may be closing a keep-alive connection right now, which would leave it unknown
     // whether the request was received.
-    const use = isRepeatable ? 'kept' : 'single';
+    const use = isRetryable ? 'kept' : 'single';
     const { outcome, hangUp } = proxyToMember(member.url, request, { body, outgoing, use });
     let isSilent = false;
     const giveUp = (): void => {
@@ -123,8 +148,8 @@ export class Gateway {
       hangUp();
     };
     // A silent member may just be busy, so keep waiting if the request cannot be retried.
-    const end = members.begin(member, isRepeatable ? giveUp : () => {});
-    const cancel = isRepeatable ? () => {} : timers.after(WRITE_ANSWER_MS_MAX, giveUp);
+    const end = members.begin(member, isRetryable ? giveUp : () => {});
+    const cancel = isRetryable ? () => {} : timers.after(WRITE_ANSWER_MS_MAX, giveUp);
     signal.addEventListener('abort', hangUp, { once: true });
     const found = await outcome;
     signal.removeEventListener('abort', hangUp);

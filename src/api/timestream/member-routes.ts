@@ -19,7 +19,7 @@ import {
   serveCommonRequest,
   serveFragments,
 } from '../../cluster/api.ts';
-import type { HttpPage, HttpRoute, RequestHead } from '../../host/http-route.ts';
+import type { BufferedRoute, HttpPage, RequestHead } from '../../http/buffered-route.ts';
 import { errorResponse, unknownOperation } from '../../http/respond.ts';
 import type { Ingest } from '../../ingest/api.ts';
 import { FRAGMENT_FORMAT } from '../../scan/api.ts';
@@ -37,7 +37,7 @@ export interface MemberHandlers {
 const JSON_TYPE = 'application/json';
 const BYTES_TYPE = 'application/octet-stream';
 
-export function memberRoutes(handlers: MemberHandlers, token: string): readonly HttpRoute[] {
+export function memberRoutes(handlers: MemberHandlers, token: string): readonly BufferedRoute[] {
   const decoder = new WriteRecordsDecoder();
   return [
     fragmentsRoute(handlers, token),
@@ -75,7 +75,7 @@ export function memberRoutes(handlers: MemberHandlers, token: string): readonly 
 export function fragmentsRoute(
   handlers: Pick<MemberHandlers, 'readFragments'>,
   token: string,
-): HttpRoute {
+): BufferedRoute {
   return route(token, MEMBER_FRAGMENTS_PATH, async (body, { query }, signal) => {
     checkForm(query.get('format'), String(FRAGMENT_FORMAT));
     return page(await serveFragments(body, signal(), opened(handlers.readFragments)), BYTES_TYPE);
@@ -88,7 +88,7 @@ function checkForm(form: string | null, known: string): void {
   throw new ServiceError('ServiceUnavailableException', `This process knows form ${known}.`);
 }
 
-function route(token: string, path: string, handle: HttpRoute['handle']): HttpRoute {
+function route(token: string, path: string, handle: BufferedRoute['handle']): BufferedRoute {
   return {
     method: 'POST',
     path,
@@ -97,7 +97,7 @@ function route(token: string, path: string, handle: HttpRoute['handle']): HttpRo
       if (isMemberToken(headers[MEMBER_TOKEN_HEADER], token)) return undefined;
       return refusal(new ServiceError('AccessDeniedException', 'This is for members only.'));
     },
-    refuse: refusal,
+    formatError: refusal,
   };
 }
 

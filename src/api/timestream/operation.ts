@@ -9,6 +9,7 @@ import type { Catalog } from '../../catalog/api.ts';
 import type { CellDirectory } from '../../cells/api.ts';
 import type { CatalogBarrier, Peers } from '../../cluster/api.ts';
 import type { Clock } from '../../host/clock.ts';
+import type { ReplyBody } from '../../http/send-reply.ts';
 import type { DecodedWrite, Ingest } from '../../ingest/api.ts';
 import type { QueryNotifications, QueryScheduler } from '../../jobs/api.ts';
 import type { TableRestores } from '../../maintenance/api.ts';
@@ -39,7 +40,7 @@ export interface OperationDeps {
 export type Needs<Name extends keyof OperationDeps> = Pick<OperationDeps, Name>;
 
 /** The body's buffer is reused as soon as the promise settles. */
-export type Handler = (body: Uint8Array, context: RequestContext) => Promise<Answer>;
+export type Handler = (body: Uint8Array, context: RequestContext) => Promise<ReplyBody>;
 
 export interface RequestContext extends Origin {
   readonly requestId: string;
@@ -68,15 +69,6 @@ export interface RequestContext extends Origin {
   /** The body as decoded by a write thread, if any; valid until the response is sent. */
   readonly decoded?: DecodedWrite | undefined;
 }
-
-/** A response too large to concatenate. Its chunks are sent in sequence. */
-export interface AnswerParts {
-  readonly parts: readonly (string | Uint8Array)[];
-  /** Called when the chunks are no longer read. May not be called if the response is never sent. */
-  readonly release?: () => void;
-}
-
-export type Answer = string | Uint8Array | AnswerParts;
 
 /** An operation as the server runs it. */
 export interface Operation {

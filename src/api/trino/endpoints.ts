@@ -13,8 +13,8 @@ import type { Caller } from '../../base/caller.ts';
 import { ServiceError } from '../../base/errors.ts';
 import { QUERY_STRING_BYTES_MAX } from '../../base/limits/query.ts';
 import { TRINO_CALL_WAIT_MS_MAX } from '../../base/limits/requests.ts';
-import type { HttpPage, HttpRoute, RequestHead } from '../../host/http-route.ts';
 import { randomId } from '../../host/random-id.ts';
+import type { BufferedRoute, HttpPage, RequestHead } from '../../http/buffered-route.ts';
 import { CATALOG } from '../../query/analyse/api.ts';
 import type { QueryResult, QueryService } from '../../query/execute/api.ts';
 import {
@@ -61,11 +61,11 @@ interface Answer {
   readonly error?: object;
 }
 
-export function trinoRoutes(deps: EndpointContext): readonly HttpRoute[] {
+export function trinoRoutes(deps: EndpointContext): readonly BufferedRoute[] {
   const route = (
-    method: HttpRoute['method'],
+    method: BufferedRoute['method'],
     answer: (body: Uint8Array, call: Call) => Promise<HttpPage>,
-  ): HttpRoute => ({
+  ): BufferedRoute => ({
     method,
     path: PATH,
     bodyBytesMax: QUERY_STRING_BYTES_MAX,
@@ -87,7 +87,7 @@ export function trinoRoutes(deps: EndpointContext): readonly HttpRoute[] {
       });
       return counted(await page);
     },
-    refuse: (thrown) => counted(refused(refusalOf(thrown))),
+    formatError: (thrown) => counted(refused(refusalOf(thrown))),
   });
   const counted = (page: HttpPage): HttpPage => {
     deps.metrics.requests.inc({ protocol: 'trino', status: page.status });
@@ -96,7 +96,7 @@ export function trinoRoutes(deps: EndpointContext): readonly HttpRoute[] {
   return [route('POST', begin), route('GET', next), route('DELETE', end), INFO];
 }
 
-const INFO: HttpRoute = {
+const INFO: BufferedRoute = {
   method: 'GET',
   path: '/v1/info',
   handle() {

@@ -7,7 +7,7 @@
  * Presto clients use the prefix X-Presto- instead. A statement that changes the session returns the
  * change in response headers (session-statement.ts).
  */
-import type { RequestHead } from '../../host/http-route.ts';
+import type { RequestHead } from '../../http/buffered-route.ts';
 
 export interface Session {
   /** The prefix of all header names: `X-Trino-` or `X-Presto-`. */

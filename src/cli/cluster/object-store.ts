@@ -57,7 +57,8 @@ export async function openObjectStore(options: ObjectStoreOptions): Promise<Obje
   });
   s3.open(() => buckets);
   const server = createServer((request, response) => {
-    s3.serve(request, response).catch((err: unknown) => {
+    const exchange = { request, response, operation: s3.operation, closeIfDraining() {} };
+    s3.serve(exchange).catch((err: unknown) => {
       logger.error({ err, method: request.method, url: request.url }, 'the store failed');
       response.destroy();
     });

@@ -1,13 +1,14 @@
 /**
- * The client endpoint of a member. It handles a request as ApiServer does, but skips the signature
- * check.
+ * The client endpoint of a member. It handles a request as TimestreamEndpoint does, but skips the
+ * signature check.
  */
 
 import type { MemberHandlers } from '../../../src/api/api.ts';
-import type { Answer, RequestContext } from '../../../src/api/timestream/operation.ts';
+import type { RequestContext } from '../../../src/api/timestream/operation.ts';
 import { ServiceError } from '../../../src/base/errors.ts';
-import type { HttpRoute } from '../../../src/host/http-route.ts';
+import type { BufferedRoute } from '../../../src/http/buffered-route.ts';
 import { errorResponse } from '../../../src/http/respond.ts';
+import type { ReplyBody } from '../../../src/http/send-reply.ts';
 import { ACCOUNT, OWNER } from '../../support/new-catalog.ts';
 
 const TARGET = 'x-amz-target';
@@ -22,7 +23,7 @@ export const CONTEXT = {
   userAgent: '',
 };
 
-export function apiRoute(doors: MemberHandlers): HttpRoute {
+export function apiRoute(doors: MemberHandlers): BufferedRoute {
   return {
     method: 'POST',
     path: '/',
@@ -35,11 +36,11 @@ export function apiRoute(doors: MemberHandlers): HttpRoute {
       const answer = await operation.run(body, { ...CONTEXT, signal } satisfies RequestContext);
       return { status: 200, contentType: '', body: bytesOf(answer) };
     },
-    refuse: (thrown) => ({ contentType: '', ...errorResponse(thrown) }),
+    formatError: (thrown) => ({ contentType: '', ...errorResponse(thrown) }),
   };
 }
 
-function bytesOf(answer: Answer): Uint8Array {
+function bytesOf(answer: ReplyBody): Uint8Array {
   if (typeof answer === 'string') return Buffer.from(answer);
   if (answer instanceof Uint8Array) return Uint8Array.from(answer);
   const whole = Buffer.concat(answer.parts.map((part) => Buffer.from(part as string)));

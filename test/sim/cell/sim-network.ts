@@ -5,8 +5,8 @@
  */
 
 import type { HttpPost } from '../../../src/host/http-post.ts';
-import type { HttpPage, HttpRoute } from '../../../src/host/http-route.ts';
 import type { Random } from '../../../src/host/random.ts';
+import type { BufferedRoute, HttpPage } from '../../../src/http/buffered-route.ts';
 import {
   type Bus,
   BusError,
@@ -29,7 +29,7 @@ interface Place {
   readonly process: SimProcess;
   readonly handlers: Map<string, BusHandler>;
   readonly watchers: Map<string, Set<(beat: Heartbeat) => void>>;
-  routes: readonly HttpRoute[];
+  routes: readonly BufferedRoute[];
 }
 
 export interface SimRequest {
@@ -197,8 +197,8 @@ export class SimNetwork {
         try {
           return await route.handle(body, { query, headers }, () => signal);
         } catch (error) {
-          if (route.refuse === undefined) throw error;
-          return route.refuse(error);
+          if (route.formatError === undefined) throw error;
+          return route.formatError(error);
         }
       });
       const page = await Promise.race([answer, broken]).finally(forget);
@@ -269,7 +269,7 @@ export class SimPlace implements Bus {
   }
 
   /** Lets others send requests to these routes. */
-  open(routes: readonly HttpRoute[]): void {
+  open(routes: readonly BufferedRoute[]): void {
     this.#place.routes = routes;
   }
 }

@@ -24,7 +24,7 @@ const REQUEST = {
   QueryInsights: QUERY_INSIGHTS,
 };
 
-/** Clients of other protocols do not repeat the statement with a token (queries-at-members.ts). */
+/** Clients of other protocols do not repeat the statement with a token (forwarding-query-service.ts). */
 const FORWARDED = { ...REQUEST, QueryString: required(text({ max: QUERY_STRING_BYTES_MAX })) };
 
 export function query({ queries }: Needs<'queries'>): Handler {

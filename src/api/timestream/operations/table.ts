@@ -5,8 +5,8 @@
 import { ServiceError } from '../../../base/errors.ts';
 import { WRITE_ANSWER_MS_MAX } from '../../../base/limits/write.ts';
 import type { CellDirectory } from '../../../cells/api.ts';
-import { atAllMembers } from '../at-all-members.ts';
-import { atItsMember } from '../at-its-member.ts';
+import { fanOut } from '../fan-out.ts';
+import { forwardToQueryOwner } from '../forward-to-query-owner.ts';
 import { knownToMembers, withLatestCatalog } from '../latest-catalog.ts';
 import type { Handler, Operation, OperationDeps } from '../operation.ts';
 import { withAuditLog } from '../with-audit-log.ts';
@@ -60,11 +60,11 @@ interface OperationEntry {
    * Whether a gateway may retry the request on another member when the first attempt's outcome is
    * unknown. A second execution must change nothing and return the same response.
    */
-  readonly mayRepeat: boolean;
+  readonly isIdempotent: boolean;
   /** Any cell serves it, not only the cell of the caller's account. */
   readonly inAnyCell?: true;
   /** Calls that refer to a query are served by the member that runs it. */
-  readonly atItsMember?: true;
+  readonly forwardToQueryOwner?: true;
   /** Its per-member results can be gathered from all members. */
   readonly asksAllMembers?: true;
   /** The response waits until all cluster members have applied the change. */
@@ -76,66 +76,66 @@ interface OperationEntry {
 }
 
 export const OPERATIONS: Readonly<Record<string, OperationEntry>> = {
-  DescribeEndpoints: { make: describeEndpoints, mayRepeat: true, inAnyCell: true },
+  DescribeEndpoints: { make: describeEndpoints, isIdempotent: true, inAnyCell: true },
   // A retried Create… would fail because the name is taken.
-  CreateDatabase: { make: createDatabase, mayRepeat: false },
-  DescribeDatabase: { make: describeDatabase, mayRepeat: true },
-  UpdateDatabase: { make: updateDatabase, mayRepeat: true },
+  CreateDatabase: { make: createDatabase, isIdempotent: false },
+  DescribeDatabase: { make: describeDatabase, isIdempotent: true },
+  UpdateDatabase: { make: updateDatabase, isIdempotent: true },
   // A retried Delete… could delete a resource that was recreated in between.
-  DeleteDatabase: { make: deleteDatabase, mayRepeat: false },
+  DeleteDatabase: { make: deleteDatabase, isIdempotent: false },
   // A retry would not find the database.
-  GiveDatabase: { make: giveDatabase, mayRepeat: false, knownToMembers: true },
-  ListDatabases: { make: listDatabases, mayRepeat: true },
-  CreateTable: { make: createTable, mayRepeat: false },
-  DescribeTable: { make: describeTable, mayRepeat: true },
-  UpdateTable: { make: updateTable, mayRepeat: true },
-  DeleteTable: { make: deleteTable, mayRepeat: false, knownToMembers: true },
-  ListTables: { make: listTables, mayRepeat: true },
+  GiveDatabase: { make: giveDatabase, isIdempotent: false, knownToMembers: true },
+  ListDatabases: { make: listDatabases, isIdempotent: true },
+  CreateTable: { make: createTable, isIdempotent: false },
+  DescribeTable: { make: describeTable, isIdempotent: true },
+  UpdateTable: { make: updateTable, isIdempotent: true },
+  DeleteTable: { make: deleteTable, isIdempotent: false, knownToMembers: true },
+  ListTables: { make: listTables, isIdempotent: true },
   // A second restore would stay hidden, and be removed later.
-  CreateTableRestore: { make: createTableRestore, mayRepeat: false },
-  UpdateTableRestore: { make: updateTableRestore, mayRepeat: true },
-  UploadRestoredChunk: { make: uploadRestoredChunk, mayRepeat: true },
-  CompleteTableRestore: { make: completeTableRestore, mayRepeat: true, knownToMembers: true },
-  DeleteTableRestore: { make: deleteTableRestore, mayRepeat: false },
+  CreateTableRestore: { make: createTableRestore, isIdempotent: false },
+  UpdateTableRestore: { make: updateTableRestore, isIdempotent: true },
+  UploadRestoredChunk: { make: uploadRestoredChunk, isIdempotent: true },
+  CompleteTableRestore: { make: completeTableRestore, isIdempotent: true, knownToMembers: true },
+  DeleteTableRestore: { make: deleteTableRestore, isIdempotent: false },
   // Policies may depend on tags.
-  TagResource: { make: tagResource, mayRepeat: true, knownToMembers: true },
-  UntagResource: { make: untagResource, mayRepeat: true, knownToMembers: true },
-  ListTagsForResource: { make: listTagsForResource, mayRepeat: true },
-  DescribeAccountSettings: { make: describeAccountSettings, mayRepeat: true },
-  UpdateAccountSettings: { make: updateAccountSettings, mayRepeat: true },
-  ListSavedViews: { make: listSavedViews, mayRepeat: true },
-  UpdateSavedView: { make: updateSavedView, mayRepeat: true },
-  DeleteSavedView: { make: deleteSavedView, mayRepeat: true },
+  TagResource: { make: tagResource, isIdempotent: true, knownToMembers: true },
+  UntagResource: { make: untagResource, isIdempotent: true, knownToMembers: true },
+  ListTagsForResource: { make: listTagsForResource, isIdempotent: true },
+  DescribeAccountSettings: { make: describeAccountSettings, isIdempotent: true },
+  UpdateAccountSettings: { make: updateAccountSettings, isIdempotent: true },
+  ListSavedViews: { make: listSavedViews, isIdempotent: true },
+  UpdateSavedView: { make: updateSavedView, isIdempotent: true },
+  DeleteSavedView: { make: deleteSavedView, isIdempotent: true },
   // Under the version rule, rewriting stored rows is idempotent.
   WriteRecords: {
     make: writeRecords,
-    mayRepeat: true,
+    isIdempotent: true,
     inWriteThreads: true,
     answerMsMax: WRITE_ANSWER_MS_MAX,
   },
   LoadRows: {
     make: loadRows,
-    mayRepeat: true,
+    isIdempotent: true,
     answerMsMax: WRITE_ANSWER_MS_MAX,
   },
-  ListRejections: { make: listRejections, mayRepeat: true, asksAllMembers: true },
+  ListRejections: { make: listRejections, isIdempotent: true, asksAllMembers: true },
   // A result page is kept until the next one is requested.
-  Query: { make: query, mayRepeat: true, atItsMember: true, asksAllMembers: true },
+  Query: { make: query, isIdempotent: true, forwardToQueryOwner: true, asksAllMembers: true },
   // The response differs if the query was already cancelled.
-  CancelQuery: { make: cancelQuery, mayRepeat: true, atItsMember: true },
-  PrepareQuery: { make: prepareQuery, mayRepeat: true },
-  CreateScheduledQuery: { make: createScheduledQuery, mayRepeat: false },
-  DescribeScheduledQuery: { make: describeScheduledQuery, mayRepeat: true },
-  ExecuteScheduledQuery: { make: executeScheduledQuery, mayRepeat: false },
-  UpdateScheduledQuery: { make: updateScheduledQuery, mayRepeat: true },
-  DeleteScheduledQuery: { make: deleteScheduledQuery, mayRepeat: false },
-  ListScheduledQueries: { make: listScheduledQueries, mayRepeat: true },
+  CancelQuery: { make: cancelQuery, isIdempotent: true, forwardToQueryOwner: true },
+  PrepareQuery: { make: prepareQuery, isIdempotent: true },
+  CreateScheduledQuery: { make: createScheduledQuery, isIdempotent: false },
+  DescribeScheduledQuery: { make: describeScheduledQuery, isIdempotent: true },
+  ExecuteScheduledQuery: { make: executeScheduledQuery, isIdempotent: false },
+  UpdateScheduledQuery: { make: updateScheduledQuery, isIdempotent: true },
+  DeleteScheduledQuery: { make: deleteScheduledQuery, isIdempotent: false },
+  ListScheduledQueries: { make: listScheduledQueries, isIdempotent: true },
   // SDKs send an idempotency token.
-  CreateBatchLoadTask: { make: createBatchLoadTask, mayRepeat: true },
-  DescribeBatchLoadTask: { make: describeBatchLoadTask, mayRepeat: true },
-  ListBatchLoadTasks: { make: listBatchLoadTasks, mayRepeat: true },
+  CreateBatchLoadTask: { make: createBatchLoadTask, isIdempotent: true },
+  DescribeBatchLoadTask: { make: describeBatchLoadTask, isIdempotent: true },
+  ListBatchLoadTasks: { make: listBatchLoadTasks, isIdempotent: true },
   // A retry would fail because the task is no longer waiting.
-  ResumeBatchLoadTask: { make: resumeBatchLoadTask, mayRepeat: false },
+  ResumeBatchLoadTask: { make: resumeBatchLoadTask, isIdempotent: false },
 };
 
 /** Builds all operations from one server's dependencies. */
@@ -151,8 +151,8 @@ export function makeOperations(deps: OperationDeps): readonly Operation[] {
 function handlerOf(name: string, entry: OperationEntry, deps: OperationDeps): Handler {
   const { catalog, cells, peers, catalogBarrier } = deps;
   let handler = entry.make(deps);
-  if (entry.atItsMember && peers) handler = atItsMember(name, handler, peers);
-  if (entry.asksAllMembers && peers) handler = atAllMembers(name, handler, peers);
+  if (entry.forwardToQueryOwner && peers) handler = forwardToQueryOwner(name, handler, peers);
+  if (entry.asksAllMembers && peers) handler = fanOut(name, handler, peers);
   if (entry.knownToMembers && catalogBarrier) handler = knownToMembers(handler, catalogBarrier);
   if (entry.inAnyCell) return handler;
   if (peers) handler = withLatestCatalog(handler, catalog);

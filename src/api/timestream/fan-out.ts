@@ -3,10 +3,11 @@
  * ListRejections therefore fan out to all members, whichever member or gateway receives them.
  */
 import type { Member, Peers } from '../../cluster/api.ts';
-import type { Answer, Handler, RequestContext } from './operation.ts';
+import type { ReplyBody } from '../../http/send-reply.ts';
+import type { Handler, RequestContext } from './operation.ts';
 
 /** An unresponsive member's rows are omitted. */
-const ANSWER_MS_MAX = 2000;
+const RESPONSE_MS_MAX = 2000;
 /** A longer statement cannot be SHOW QUERIES. */
 const BODY_BYTES_MAX = 4096;
 const SHOW_QUERIES =
@@ -16,13 +17,13 @@ interface Page {
   readonly Rows: readonly unknown[];
 }
 
-export function atAllMembers(operation: string, handler: Handler, peers: Peers): Handler {
+export function fanOut(operation: string, handler: Handler, peers: Peers): Handler {
   return async (body, context) => {
-    const isAsked = operation !== 'Query' || isShowQueries(body);
-    if (!isAsked || context.isForwarded) return await handler(body, context);
+    const isFannedOut = operation !== 'Query' || isShowQueries(body);
+    if (!isFannedOut || context.isForwarded) return await handler(body, context);
     const [own, ...others] = await Promise.all([
       handler(body, context).then(pageOf),
-      ...peers.others.map((member) => askMember(member, { operation, body, context, peers })),
+      ...peers.others.map((member) => callMember(member, { operation, body, context, peers })),
     ]);
     return JSON.stringify({ ...own, Rows: [own, ...others].flatMap((page) => page.Rows) });
   };
@@ -33,7 +34,7 @@ function isShowQueries(body: Uint8Array): boolean {
   return body.length <= BODY_BYTES_MAX && SHOW_QUERIES.test(Buffer.from(body).toString());
 }
 
-async function askMember(
+async function callMember(
   member: Member,
   request: {
     readonly operation: string;
@@ -45,7 +46,7 @@ async function askMember(
   const { operation, body, context, peers } = request;
   const { caller, region, address, scheme } = context;
   const client = { accessKeyId: caller.accessKeyId, region, address, scheme };
-  const signal = AbortSignal.any([context.signal(), AbortSignal.timeout(ANSWER_MS_MAX)]);
+  const signal = AbortSignal.any([context.signal(), AbortSignal.timeout(RESPONSE_MS_MAX)]);
   try {
     return pageOf(await peers.call(member, { operation, body, client, signal }));
   } catch {
@@ -53,10 +54,10 @@ async function askMember(
   }
 }
 
-function pageOf(answer: Answer): Page {
-  if (typeof answer === 'string') return JSON.parse(answer);
-  if (answer instanceof Uint8Array) return JSON.parse(Buffer.from(answer).toString());
-  const text = answer.parts.map((part) => Buffer.from(part as Uint8Array).toString()).join('');
-  answer.release?.();
+function pageOf(body: ReplyBody): Page {
+  if (typeof body === 'string') return JSON.parse(body);
+  if (body instanceof Uint8Array) return JSON.parse(Buffer.from(body).toString());
+  const text = body.parts.map((part) => Buffer.from(part as Uint8Array).toString()).join('');
+  body.release?.();
   return JSON.parse(text);
 }

@@ -1,12 +1,12 @@
 /**
  * A cluster member's query service, which forwards calls about a query to the member that started
- * it. AWS clients are forwarded earlier (at-its-member.ts); this handles other protocols.
+ * it. AWS clients are forwarded earlier (forward-to-query-owner.ts); this handles other protocols.
  */
 import type { Caller } from '../../base/caller.ts';
 import { ServiceError } from '../../base/errors.ts';
 import type { Peers } from '../../cluster/api.ts';
 import type { QueryRequest, QueryResult, QueryService } from '../../query/execute/api.ts';
-import { queryIdOf } from './at-its-member.ts';
+import { queryIdOf } from './forward-to-query-owner.ts';
 
 /** Another member's response to the Query operation. */
 interface QueryOutput {
@@ -20,7 +20,7 @@ interface QueryOutput {
   };
 }
 
-export function queriesAtMembers(
+export function forwardingQueryService(
   queries: QueryService,
   peers: Peers | undefined,
   region: string,

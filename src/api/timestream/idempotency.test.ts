@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { mayRepeat } from './may-repeat.ts';
+import { isIdempotent } from './idempotency.ts';
 
 const post = (operation: string) => ({
   method: 'POST',
@@ -19,7 +19,7 @@ it.each([
   'TagResource',
   'UntagResource',
 ])('%s may be carried out twice', (operation) => {
-  expect(mayRepeat(post(operation))).toBe(true);
+  expect(isIdempotent(post(operation))).toBe(true);
 });
 
 it.each([
@@ -31,11 +31,11 @@ it.each([
   'QueryAndDelete',
   '',
 ])('%s may not', (operation) => {
-  expect(mayRepeat(post(operation))).toBe(false);
+  expect(isIdempotent(post(operation))).toBe(false);
 });
 
 it('other protocols may write and read again, and do nothing else twice', () => {
-  const may = (method: string, url: string) => mayRepeat({ method, url, headers: {} });
+  const may = (method: string, url: string) => isIdempotent({ method, url, headers: {} });
   expect(may('GET', '/console')).toBe(true);
   for (const path of ['/write', '/query', '/api/v2/write?bucket=a', '/v1/statement']) {
     expect(may('POST', path)).toBe(true);
@@ -48,7 +48,8 @@ it('other protocols may write and read again, and do nothing else twice', () => 
 });
 
 it('an UPDATE without a ClientToken, as it may add to a value, is not repeated', () => {
-  const may = (request: object) => mayRepeat(post('Query'), Buffer.from(JSON.stringify(request)));
+  const may = (request: object) =>
+    isIdempotent(post('Query'), Buffer.from(JSON.stringify(request)));
   const QueryString = 'update a.b SET x = x + 1 WHERE true';
   expect(may({ QueryString })).toBe(false);
   expect(may({ QueryString, ClientToken: 'c'.repeat(32) })).toBe(true);

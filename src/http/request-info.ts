@@ -43,6 +43,12 @@ export function targetOf({ headers, url = '/' }: IncomingMessage): string | unde
   return url.startsWith('/?') ? new QueryParameters(url).getAnyCase('x-amz-target') : undefined;
 }
 
+/** The path as received, without the query string. */
+export function pathOf({ url = '/' }: IncomingMessage): string {
+  const mark = url.indexOf('?');
+  return mark < 0 ? url : url.slice(0, mark);
+}
+
 export function isForRoot({ url = '/' }: IncomingMessage): boolean {
   return url === '/' || url.startsWith('/?');
 }

@@ -6,7 +6,7 @@ import { ServiceError } from '../base/errors.ts';
 import { systemTimers, within } from '../host/timers.ts';
 
 /** Settles like `running`, or throws after `limitMs`. The request must be safe to retry. */
-export function inTime<T>(running: Promise<T>, limitMs: number): Promise<T> {
+export function withResponseTimeout<T>(running: Promise<T>, limitMs: number): Promise<T> {
   return within(systemTimers, { limitMs, late: tooLate }, running);
 }
 

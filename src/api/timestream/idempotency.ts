@@ -22,7 +22,7 @@ const OTHER_PATHS =
 const UPDATE = /\bUPDATE\b/i;
 const CLIENT_TOKEN = /"ClientToken"/;
 
-export function mayRepeat(
+export function isIdempotent(
   { method, url = '', headers }: Pick<IncomingMessage, 'method' | 'url' | 'headers'>,
   body: Uint8Array = NO_BODY,
 ): boolean {
@@ -34,5 +34,5 @@ export function mayRepeat(
     const text = Buffer.from(body.buffer, body.byteOffset, body.length).toString('latin1');
     if (UPDATE.test(text) && !CLIENT_TOKEN.test(text)) return false;
   }
-  return OPERATIONS[name]?.mayRepeat === true;
+  return OPERATIONS[name]?.isIdempotent === true;
 }

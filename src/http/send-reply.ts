@@ -1,18 +1,27 @@
-/** Writes the response to an operation or a route, with its request id and its length. */
+/** Writes a handler's reply, with its request id and its length. */
 import type { ServerResponse } from 'node:http';
-import type { HttpPage } from '../../host/http-route.ts';
-import type { Answer } from './operation.ts';
 
-export interface Reply extends Omit<HttpPage, 'body'> {
-  readonly body: Answer;
-  readonly requestId: string;
+/** A body too large to concatenate. Its chunks are sent in sequence. */
+export interface ChunkedBody {
+  readonly parts: readonly (string | Uint8Array)[];
+  /** Called when the chunks are no longer read. May not be called if the response is never sent. */
+  readonly release?: () => void;
+}
+
+export type ReplyBody = string | Uint8Array | ChunkedBody;
+
+export interface Reply {
+  readonly status: number;
+  readonly contentType: string;
+  readonly body: ReplyBody;
+  readonly headers?: Readonly<Record<string, string>>;
 }
 
 const NO_CONTENT = 204;
 
-export function sendReply(response: ServerResponse, answer: Reply): void {
+export function sendReply(response: ServerResponse, reply: Reply, requestId: string): void {
   if (response.destroyed || response.headersSent) return;
-  const { status, contentType, body, requestId, headers } = answer;
+  const { status, contentType, body, headers } = reply;
   // The unread rest of a rejected body must not be parsed as the next request.
   if (!response.req.complete) response.setHeader('connection', 'close');
   const own =
@@ -35,7 +44,7 @@ export function sendReply(response: ServerResponse, answer: Reply): void {
   }
 }
 
-function bytesOf(body: Answer): number {
+function bytesOf(body: ReplyBody): number {
   if (typeof body === 'string') return Buffer.byteLength(body);
   if (body instanceof Uint8Array) return body.length;
   let bytes = 0;

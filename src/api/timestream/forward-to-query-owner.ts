@@ -6,7 +6,7 @@ import type { Peers } from '../../cluster/api.ts';
 import { isJsonObject, parseJson } from '../../http/json.ts';
 import type { Handler } from './operation.ts';
 
-export function atItsMember(operation: string, handler: Handler, peers: Peers): Handler {
+export function forwardToQueryOwner(operation: string, handler: Handler, peers: Peers): Handler {
   return async (body, context) => {
     const queryId = queryIdIn(body);
     const member = queryId === undefined ? undefined : peers.memberOf(queryId);

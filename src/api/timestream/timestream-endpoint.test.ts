@@ -4,17 +4,21 @@ import { pino } from 'pino';
 import { expect, it, onTestFinished } from 'vitest';
 import { Callers } from '../../access/api.ts';
 import { createRegistry } from '../../host/metrics.ts';
+import { ApiServer } from '../../http/api-server.ts';
 import { wireMetrics } from '../../http/metrics.ts';
-import { ApiServer } from '../api.ts';
+import { isTimestreamCall, TimestreamEndpoint } from '../api.ts';
 
 it('lets a program that was started together with the server wait for it', async () => {
   const { callerOf } = new Callers({ keys: [], accountId: '', areVerified: false });
-  const server = new ApiServer({
-    routes: [],
+  const timestream = new TimestreamEndpoint({
     verifier: undefined,
     callerOf,
     accountOf: () => '',
     defaultRegion: 'us-east-1',
+  });
+  const server = new ApiServer({
+    routes: [{ when: isTimestreamCall, handler: timestream }],
+    isStarting: () => !timestream.isOpen,
     connectionsMax: 100,
     logger: pino({ level: 'silent' }),
     metrics: wireMetrics(createRegistry()),
@@ -31,6 +35,6 @@ it('lets a program that was started together with the server wait for it', async
   });
   const answer = client.send(new ListDatabasesCommand({}));
   const run = async () => '{"Databases":[{"DatabaseName":"plant"}]}';
-  setTimeout(() => server.open([{ name: 'ListDatabases', run }]), 500);
+  setTimeout(() => timestream.open([{ name: 'ListDatabases', run }]), 500);
   expect((await answer).Databases).toEqual([{ DatabaseName: 'plant' }]);
 });
