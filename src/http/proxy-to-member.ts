@@ -50,11 +50,11 @@ export function proxyToMember(
   incoming: IncomingMessage,
   { body, outgoing, use }: MemberCall,
 ): ProxiedRequest {
-  const { method, url: path, rawHeaders, headers: named } = incoming;
+  const { method, url: path, rawHeaders, headers: byName } = incoming;
   const headers = endToEnd(rawHeaders);
-  if (named[FORWARDED_SCHEME] === undefined) headers.push(FORWARDED_SCHEME, schemeOf(incoming));
+  if (byName[FORWARDED_SCHEME] === undefined) headers.push(FORWARDED_SCHEME, schemeOf(incoming));
   headers.push('x-forwarded-for', incoming.socket.remoteAddress ?? '');
-  if (named['transfer-encoding'] !== undefined) headers.push('Content-Length', `${body.length}`);
+  if (byName['transfer-encoding'] !== undefined) headers.push('Content-Length', `${body.length}`);
   const timeout = GATEWAY_CONNECT_MS_MAX;
   const sent = outgoing.request(url, use, { method, path, headers, timeout });
   let isConnected = false;

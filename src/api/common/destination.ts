@@ -22,13 +22,13 @@ const CREATES: readonly string[] = ['none', 'tables', 'all'] satisfies readonly 
 
 /** Throws ValidationException. */
 export function destinationOf(
-  place: string,
+  path: string,
   query: URLSearchParams,
   createsByDefault: Creates = 'tables',
 ): Destination {
-  const [database = '', ...rest] = place.split('/');
+  const [database = '', ...rest] = path.split('/');
   if (database === '' || rest.length > 1) {
-    throw validation(`'${place}' is not a database, nor a database/table.`);
+    throw validation(`'${path}' is not a database, nor a database/table.`);
   }
   const [table = ''] = rest;
   return {

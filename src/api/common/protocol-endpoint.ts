@@ -35,7 +35,7 @@ export interface EndpointContext {
   readonly access: Access;
   readonly metrics: EndpointMetrics;
   /** Returns the dependencies for an account; undefined while the server is starting. */
-  readonly parts: (accountId: string) => EndpointDeps | undefined;
+  readonly forAccount: (accountId: string) => EndpointDeps | undefined;
 }
 
 /** Formats a failure as a response. */
@@ -54,7 +54,7 @@ export interface ProtocolEndpoint {
   /** Rejects a request whose headers show that its body cannot be read. */
   refusesHead?(head: RequestHead): Refusal | undefined;
   /** Performs the write, or returns a page for a read request. Failures throw ServiceError. */
-  write(body: Uint8Array, head: RequestHead, parts: RequestDeps): Promise<WriteReport | HttpPage>;
+  write(body: Uint8Array, head: RequestHead, deps: RequestDeps): Promise<WriteReport | HttpPage>;
   /** The response when everything is stored; by default a status without a body. */
   success?(report: WriteReport): HttpPage;
   failure(rejection: Refusal, report?: WriteReport): HttpPage;
@@ -77,7 +77,7 @@ export async function admissionError(
   head: RequestHead,
   deps: EndpointContext,
 ): Promise<Refusal | undefined> {
-  const { access, parts } = deps;
+  const { access, forAccount } = deps;
   try {
     if (!access.allows(head)) return { status: 401, message: 'unauthorized access' };
   } catch (error) {
@@ -88,19 +88,19 @@ export async function admissionError(
     return { status: UNAVAILABLE, message: 'another cell serves this account' };
   }
   const { accountId } = await access.callerOf(head);
-  if (parts(accountId) !== undefined) return undefined;
+  if (forAccount(accountId) !== undefined) return undefined;
   return { status: UNAVAILABLE, message: 'the server is starting' };
 }
 
 export function endpointRoute(endpoint: ProtocolEndpoint, deps: EndpointContext): BufferedRoute {
   const { metrics } = deps;
   const { protocol } = endpoint;
-  const answered = (page: HttpPage): HttpPage => {
+  const counted = (page: HttpPage): HttpPage => {
     metrics.requests.inc({ protocol, status: page.status });
     return page;
   };
   const refused = (rejection: Refusal, report?: WriteReport): HttpPage =>
-    answered(withRetryAfter(endpoint.failure(rejection, report)));
+    counted(withRetryAfter(endpoint.failure(rejection, report)));
   return {
     method: 'POST',
     path: endpoint.path,
@@ -112,7 +112,7 @@ export function endpointRoute(endpoint: ProtocolEndpoint, deps: EndpointContext)
       if (protocol === 'remote_read') return undefined;
       const { accountId } = await deps.access.callerOf(head);
       try {
-        await deps.parts(accountId)?.order.admit(accountId);
+        await deps.forAccount(accountId)?.order.admit(accountId);
         return undefined;
       } catch (error) {
         return refused(refusalOf(error));
@@ -120,17 +120,17 @@ export function endpointRoute(endpoint: ProtocolEndpoint, deps: EndpointContext)
     },
     async handle(body, head, signal) {
       const caller = await deps.access.callerOf(head);
-      const parts = deps.parts(caller.accountId);
-      if (parts === undefined) throw new ServiceError('ServiceUnavailableException', 'not ready');
+      const account = deps.forAccount(caller.accountId);
+      if (account === undefined) throw new ServiceError('ServiceUnavailableException', 'not ready');
       const request = { caller, signal, isSentAgain: isSentAgain(head.headers) };
-      const writing = endpoint.write(body, head, { ...parts, ...request });
+      const writing = endpoint.write(body, head, { ...account, ...request });
       const report = await writing.catch((error) => {
-        parts.tables.logDenied(error, caller);
+        account.tables.logDenied(error, caller);
         throw error;
       });
-      if (!(report instanceof WriteReport)) return answered(report);
+      if (!(report instanceof WriteReport)) return counted(report);
       count(metrics, protocol, report);
-      if (report.failed === 0) return answered(endpoint.success?.(report) ?? NO_CONTENT);
+      if (report.failed === 0) return counted(endpoint.success?.(report) ?? NO_CONTENT);
       return refused({ status: 400, message: report.text(endpoint.noun) }, report);
     },
     formatError: (thrown) => refused(refusalOf(thrown)),

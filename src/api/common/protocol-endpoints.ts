@@ -30,10 +30,10 @@ export interface OpenOptions {
 
 export class ProtocolEndpoints {
   readonly routes: readonly BufferedRoute[];
-  #parts: ((accountId: string) => EndpointDeps) | undefined;
+  #forAccount: ((accountId: string) => EndpointDeps) | undefined;
 
   constructor(options: { readonly access: Access; readonly metrics: EndpointMetrics }) {
-    const deps = { ...options, parts: (id: string) => this.#parts?.(id) };
+    const deps = { ...options, forAccount: (id: string) => this.#forAccount?.(id) };
     const endpoints = [...influxEndpoints(), ...prometheusEndpoints()];
     this.routes = [
       ...endpoints.map((endpoint) => endpointRoute(endpoint, deps)),
@@ -54,13 +54,13 @@ export class ProtocolEndpoints {
       }),
     };
     const accounts = new Map<string, EndpointDeps>();
-    this.#parts = (accountId) => {
-      const known = accounts.get(accountId);
-      if (known !== undefined) return known;
+    this.#forAccount = (accountId) => {
+      const cached = accounts.get(accountId);
+      if (cached !== undefined) return cached;
       const catalog = whole.forAccount(accountId);
-      const parts = { ...shared, catalog, tables: new TableMaker(catalog, region, auditLog) };
-      accounts.set(accountId, parts);
-      return parts;
+      const account = { ...shared, catalog, tables: new TableMaker(catalog, region, auditLog) };
+      accounts.set(accountId, account);
+      return account;
     };
   }
 }

@@ -35,11 +35,11 @@ export function influxEndpoints(): readonly ProtocolEndpoint[] {
     bodyBytesMax: LINE_PROTOCOL_BODY_BYTES_MAX,
     path,
     failure,
-    write: (body, { query }, deps) => write(body, requested(query), { parts: deps, memory }),
+    write: (body, { query }, deps) => write(body, requested(query), { deps, memory }),
   });
   return [
     endpoint('/write', failureV1, (query) => ({
-      destination: destinationOf(placeV1(query), query),
+      destination: destinationOf(destinationV1(query), query),
       precision: precisionOf(query),
     })),
     endpoint('/api/v2/write', failureV2, (query) => ({
@@ -62,7 +62,7 @@ type Asks = (query: URLSearchParams) => Asked;
 async function write(
   body: Uint8Array,
   { destination, precision }: Asked,
-  { parts: deps, memory }: { readonly parts: RequestDeps; readonly memory: LineMemory },
+  { deps, memory }: { readonly deps: RequestDeps; readonly memory: LineMemory },
 ): Promise<WriteReport> {
   const { database, table, creates } = destination;
   requireTable(deps.caller, { database, table });
@@ -88,12 +88,12 @@ function askedV3(query: URLSearchParams): Asked {
 }
 
 function needed(query: URLSearchParams, name: 'db' | 'bucket'): string {
-  const place = query.get(name);
-  if (place !== null) return place;
+  const value = query.get(name);
+  if (value !== null) return value;
   throw validation(`The ${name} is missing: ${name}=database[/table].`);
 }
 
-function placeV1(query: URLSearchParams): string {
+function destinationV1(query: URLSearchParams): string {
   const policy = query.get('rp') ?? '';
   const database = needed(query, 'db');
   return policy === '' || policy === 'autogen' ? database : `${database}/${policy}`;

@@ -44,7 +44,7 @@ export class FieldNode {
   /** Zero-based position of an earlier field with this name and type. The last value wins. */
   readonly repeats: number | undefined;
   /** The reason why no line with these fields can be stored, if there is one. */
-  readonly fault: string | undefined;
+  readonly error: string | undefined;
   /** Names seen after this node, most recently matched first. */
   readonly recent: FieldName[] = [];
   #next: Map<string, FieldName> | undefined;
@@ -58,7 +58,7 @@ export class FieldNode {
     const ownBytes = parent === undefined || type === VARCHAR ? 0 : valueBytes(type);
     this.fixedBytes = (parent?.fixedBytes ?? 0) + ownBytes;
     this.repeats = repeatedBy(this);
-    this.fault = parent && (parent.fault ?? faultOf(this));
+    this.error = parent && (parent.error ?? errorOf(this));
   }
 
   /** Returns the name at offset `at`, if it was recently seen at this node. */
@@ -107,7 +107,7 @@ export class FieldNode {
   }
 }
 
-function faultOf(node: FieldNode): string | undefined {
+function errorOf(node: FieldNode): string | undefined {
   if (node.depth > MEASURES_PER_RECORD_MAX) return `more than ${MEASURES_PER_RECORD_MAX} fields`;
   const other = namesake(node);
   if (other !== undefined && other.type !== node.type) {

@@ -130,7 +130,7 @@ export class LineReader extends ValueReader {
     const space = findUnescaped(bytes, { from, end: this.#lineEnd() }, SPACE, SPACE);
     if (bytes[space] !== SPACE) {
       this.#skipEscapedBreaks();
-      this.fault = 'missing fields';
+      this.error = 'missing fields';
       return undefined;
     }
     // Include the space in the key, so that it cannot be a prefix of a longer series.
@@ -138,7 +138,7 @@ export class LineReader extends ValueReader {
     let series = this.#series.lookUp(view, from, end);
     if (series === undefined) {
       if (!this.isText(from, space)) {
-        this.fault = 'not valid UTF-8';
+        this.error = 'not valid UTF-8';
         return undefined;
       }
       series = decodeSeries(bytes, from, space);
@@ -149,8 +149,8 @@ export class LineReader extends ValueReader {
   }
 
   #usable(series: Series): Series | undefined {
-    if (series.fault === undefined) return series;
-    this.fault = series.fault;
+    if (series.error === undefined) return series;
+    this.error = series.error;
     return undefined;
   }
 
@@ -188,7 +188,7 @@ export class LineReader extends ValueReader {
     return row + 1 === RECORDS_PER_WRITE_MAX ? this.#take(batch) : undefined;
   }
 
-  /** The node of all fields of the line; undefined, with `fault` set, when they cannot be read. */
+  /** The node of all fields of the line; undefined, with `error` set, when they cannot be read. */
   #readFields(): FieldNode | undefined {
     this.#skipSpace();
     const first = this.decoded.cellCount;
@@ -203,8 +203,8 @@ export class LineReader extends ValueReader {
       const type = this.value();
       if (type === ABSENT) return undefined;
       const next = this.#fields.child(node, name, type);
-      if (next.fault !== undefined) {
-        this.fault = next.fault;
+      if (next.error !== undefined) {
+        this.error = next.error;
         return undefined;
       }
       if (next.repeats === undefined) node = next;
@@ -228,11 +228,11 @@ export class LineReader extends ValueReader {
     const isName = findUnescaped(bytes, { from, end: equals }, COMMA, COMMA) === equals;
     if (bytes[equals] !== EQUALS || from === equals || !isName) {
       const isAbsent = from === equals;
-      this.fault = isAbsent ? 'missing fields' : 'missing field value';
+      this.error = isAbsent ? 'missing fields' : 'missing field value';
       return undefined;
     }
     if (equals - from > NAME_SPELLING_BYTES_MAX) {
-      this.fault = 'a field name that is too long';
+      this.error = 'a field name that is too long';
       return undefined;
     }
     this.at = equals + 1;
@@ -254,14 +254,14 @@ export class LineReader extends ValueReader {
       let end = start;
       while (!isEnd(this.bytes[end])) end++;
       this.at = end;
-      if (!parseInt64(this.bytes, start, end, time.i32, row)) this.fault = 'bad timestamp';
-      else if (!this.#toNanos(row)) this.fault = 'time outside range';
-      if (this.fault !== '') return false;
+      if (!parseInt64(this.bytes, start, end, time.i32, row)) this.error = 'bad timestamp';
+      else if (!this.#toNanos(row)) this.error = 'time outside range';
+      if (this.error !== '') return false;
       this.#skipSpace();
     }
     if (this.bytes[this.at] === RETURN) this.at++;
     if (this.bytes[this.at] !== NEWLINE && this.at < this.bytes.length) {
-      this.fault = 'something behind the timestamp';
+      this.error = 'something behind the timestamp';
       return false;
     }
     this.at++;
@@ -279,9 +279,9 @@ export class LineReader extends ValueReader {
 
   /** Advances to the next line, and reports this one if it has an error. */
   #endLine(start: number): void {
-    if (this.fault !== '') {
-      this.#request.report.malform(this.#line, () => this.#told(start));
-      this.fault = '';
+    if (this.error !== '') {
+      this.#request.report.malform(this.#line, () => this.#errorMessage(start));
+      this.error = '';
     }
     this.#line += this.breaks;
     this.breaks = 0;
@@ -298,9 +298,9 @@ export class LineReader extends ValueReader {
     }
   }
 
-  #told(start: number): string {
+  #errorMessage(start: number): string {
     const end = Math.min(this.#endFrom(start), start + LINE_QUOTED_BYTES_MAX);
-    return `unable to parse '${this.bytes.toString('utf8', start, end)}': ${this.fault}`;
+    return `unable to parse '${this.bytes.toString('utf8', start, end)}': ${this.error}`;
   }
 
   #lineEnd(): number {

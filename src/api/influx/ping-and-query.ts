@@ -52,7 +52,7 @@ export function pingAndQueryRoutes(deps: EndpointContext): readonly BufferedRout
     async handle(body, head) {
       const statements = statementsOf(body, head);
       const caller = await deps.access.callerOf(head);
-      const tables = deps.parts(caller.accountId)?.tables;
+      const tables = deps.forAccount(caller.accountId)?.tables;
       if (tables === undefined) throw new ServiceError('ServiceUnavailableException', 'not ready');
       const results = [];
       for (const [at, statement] of statements.entries()) {

@@ -22,7 +22,7 @@ export interface Series {
   readonly table: string;
   readonly dimensions: DimensionSet;
   /** The reason why no line of this series can be stored, if there is one. */
-  readonly fault: string | undefined;
+  readonly error: string | undefined;
 }
 
 /** Decodes `bytes[from, end)`, which is valid UTF-8 without the space that follows. */
@@ -41,14 +41,14 @@ export function decodeSeries(bytes: Buffer, from: number, end: number): Series {
     hasBareEquals ||= findUnescaped(bytes, value, EQUALS, EQUALS) < tagEnd;
     at = tagEnd;
   }
-  const fault =
-    seriesFault(measurement, names, values) ?? (hasBareEquals ? BARE_EQUALS : undefined);
+  const error =
+    seriesError(measurement, names, values) ?? (hasBareEquals ? BARE_EQUALS : undefined);
   if (names.length === 0) {
     names.push(MEASUREMENT_DIMENSION);
     values.push(measurement);
   }
   const table = tableOf(measurement);
-  return { measurement, table, dimensions: new DimensionSet(names, values), fault };
+  return { measurement, table, dimensions: new DimensionSet(names, values), error };
 }
 
 /**
@@ -62,7 +62,7 @@ export function tableOf(measurement: string): string {
     .slice(0, NAME_LENGTH_MAX);
 }
 
-function seriesFault(
+function seriesError(
   measurement: string,
   names: readonly string[],
   values: readonly string[],

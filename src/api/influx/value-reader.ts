@@ -6,7 +6,7 @@
  *   t  TRUE  false BOOLEAN
  *   "text"         VARCHAR      may contain line breaks
  *
- * `fault` holds the reason if a value cannot be parsed. Reading past the end is harmless.
+ * `error` holds the reason if a value cannot be parsed. Reading past the end is harmless.
  */
 import { isUtf8 } from 'node:buffer';
 import { parseDouble, readShortDouble } from '../../base/double-text.ts';
@@ -33,7 +33,7 @@ export class ValueReader {
   protected view: DataView = new DataView(new ArrayBuffer(0));
   protected at = 0;
   /** The reason why the line cannot be read; empty if there is none. */
-  protected fault = '';
+  protected error = '';
   protected decoded = new DecodedWrite();
   /** Total bytes of the line's string values. */
   protected textBytes = 0;
@@ -48,7 +48,7 @@ export class ValueReader {
     this.#isUtf8 = isUtf8(body);
   }
 
-  /** Reads the value into a new cell. Returns its type's code, or ABSENT with `fault` set. */
+  /** Reads the value into a new cell. Returns its type's code, or ABSENT with `error` set. */
   protected value(): number {
     const { bytes, decoded } = this;
     const cell = decoded.addCell();
@@ -67,10 +67,10 @@ export class ValueReader {
     return BIGINT;
   }
 
-  /** Decodes UTF-8. Returns undefined, with `fault` set, when the bytes are not valid. */
+  /** Decodes UTF-8. Returns undefined, with `error` set, when the bytes are not valid. */
   protected textOf(start: number, end: number): string | undefined {
     if (this.isText(start, end)) return this.bytes.toString('utf8', start, end);
-    this.fault = 'not valid UTF-8';
+    this.error = 'not valid UTF-8';
     return undefined;
   }
 
@@ -148,8 +148,8 @@ export class ValueReader {
     i32[cell * 2 + 1] = 0;
   }
 
-  #refuse(fault: string): number {
-    this.fault = fault;
+  #refuse(error: string): number {
+    this.error = error;
     return ABSENT;
   }
 }

@@ -121,17 +121,17 @@ export class S3Endpoint implements RouteHandler {
     response.setHeader('x-amz-request-id', requestId);
     const claim = claimOf(request, requestId, 's3');
     const { accessKeyId: account = '' } = claim;
-    let answer: S3Answer;
+    let result: S3Answer;
     let begun: BegunRequest | undefined;
     try {
       begun = await this.#order.enter({ account, bytes: 0, isGone: () => response.destroyed });
       void nextTurn().then(begun.next);
-      answer = await this.#run(exchange, claim);
+      result = await this.#run(exchange, claim);
     } catch (thrown) {
-      answer = this.#errorResponse(thrown, { requestId, operation: exchange.operation, request });
+      result = this.#errorResponse(thrown, { requestId, operation: exchange.operation, request });
     }
     exchange.closeIfDraining();
-    await send(request, response, answer).finally(begun?.leave);
+    await send(request, response, result).finally(begun?.leave);
   }
 
   async #run(exchange: S3Exchange, claim: Claim): Promise<S3Answer> {
@@ -171,7 +171,7 @@ export class S3Endpoint implements RouteHandler {
     requireObeyed(operation, { query: target.query, headers }, caller);
     // Keep the connection open, so that the client can read why its file was rejected.
     const raw = request.iterator({ destroyOnReturn: false }) as AsyncIterable<Uint8Array>;
-    const answer = await operation.run({
+    const result = await operation.run({
       ...target,
       headers,
       body: new ReceivedBody(raw, headers, signing),
@@ -181,7 +181,7 @@ export class S3Endpoint implements RouteHandler {
       region,
     });
     if (BUCKET_CHANGES.has(operation.name)) guard?.auditLog.changed(event);
-    return answer;
+    return result;
   }
 
   /** Undefined for requests about other buckets. */

@@ -114,8 +114,8 @@ export async function deleteObjects(call: S3Call): Promise<S3Answer> {
       refused.push({ Key, VersionId, Code: known.code, Message: known.message });
     }
   }
-  const told = request['Quiet'] === 'true' ? [] : Deleted;
-  return { body: xmlOf('DeleteResult', { Deleted: told, Error: refused }) };
+  const reported = request['Quiet'] === 'true' ? [] : Deleted;
+  return { body: xmlOf('DeleteResult', { Deleted: reported, Error: refused }) };
 }
 
 /** Per-file conditions in a list are named like the headers of a single-file request. */

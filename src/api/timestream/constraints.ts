@@ -46,8 +46,8 @@ export class Constraints {
   violated(path: string, value: string | null, rule: string): void {
     this.#count++;
     if (this.#clauses.length === CLAUSES_MAX) return;
-    const shown = value === null ? 'null' : `'${value.slice(0, VALUE_CHARS_MAX)}'`;
-    this.#clauses.push(`Value ${shown} at '${path}' failed to satisfy constraint: ${rule}`);
+    const quoted = value === null ? 'null' : `'${value.slice(0, VALUE_CHARS_MAX)}'`;
+    this.#clauses.push(`Value ${quoted} at '${path}' failed to satisfy constraint: ${rule}`);
   }
 
   /** Throws if anything was violated. */

@@ -27,7 +27,7 @@ export function forwardingQueryService(
 ): QueryService {
   if (peers === undefined) return queries;
   /** Returns undefined if the query is not at another member. */
-  const call = (operation: string, queryId: string, request: object, by: Asking) => {
+  const call = (operation: string, queryId: string, request: object, by: Requester) => {
     const member = peers.memberOf(queryId);
     if (member === undefined) return undefined;
     const client = { accessKeyId: by.caller.accessKeyId, region, address: '', scheme: 'http' };
@@ -38,9 +38,9 @@ export function forwardingQueryService(
     async query(request) {
       const { nextToken, sql } = request;
       if (nextToken === undefined) return await queries.query(request);
-      const asked = { QueryString: sql, NextToken: nextToken };
-      const answer = await call('Query', queryIdOf(nextToken), asked, request);
-      return answer === undefined ? await queries.query(request) : answerOf(answer);
+      const input = { QueryString: sql, NextToken: nextToken };
+      const response = await call('Query', queryIdOf(nextToken), input, request);
+      return response === undefined ? await queries.query(request) : resultOf(response);
     },
     cancel(queryId, caller) {
       const signal = () => new AbortController().signal;
@@ -57,9 +57,9 @@ export function forwardingQueryService(
   };
 }
 
-type Asking = Pick<QueryRequest, 'signal'> & { readonly caller: Pick<Caller, 'accessKeyId'> };
+type Requester = Pick<QueryRequest, 'signal'> & { readonly caller: Pick<Caller, 'accessKeyId'> };
 
-function answerOf(body: Uint8Array): QueryResult {
+function resultOf(body: Uint8Array): QueryResult {
   const output = JSON.parse(Buffer.from(body).toString()) as QueryOutput;
   const { ProgressPercentage, CumulativeBytesScanned } = output.QueryStatus;
   return {

@@ -15,7 +15,7 @@ import { ApiServer } from '../../http/api-server.ts';
 import { gatewayMetrics, wireMetrics } from '../../http/metrics.ts';
 import { Gateway } from '../api.ts';
 
-type Fate = (request: IncomingMessage, answer: ServerResponse) => void;
+type Behaviour = (request: IncomingMessage, reply: ServerResponse) => void;
 
 const cleanups: (() => unknown)[] = [];
 afterEach(async () => {
@@ -23,18 +23,18 @@ afterEach(async () => {
 });
 
 /** Members in the zones a, b, c, and a gateway in a. */
-async function newCluster(...outcomes: readonly Fate[]) {
+async function newCluster(...outcomes: readonly Behaviour[]) {
   const deps = { bus: new InProcessBus(systemTimers), clock: systemClock, timers: systemTimers };
   const choice = new MemberChoice({ ...deps, zone: 'a' });
   cleanups.push(() => choice.stop());
   const asked: string[] = [];
   const members = new Map<string, Members>();
   const urls: string[] = [];
-  for (const [at, fate] of outcomes.entries()) {
+  for (const [at, behave] of outcomes.entries()) {
     const zone = 'abc'[at]!;
-    const server = createServer(async (incoming, answer) => {
+    const server = createServer(async (incoming, reply) => {
       asked.push(zone);
-      fate(incoming, answer);
+      behave(incoming, reply);
     }).listen(0, '127.0.0.1');
     await once(server, 'listening');
     const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
@@ -73,27 +73,27 @@ async function newCluster(...outcomes: readonly Fate[]) {
   return { url, asked, members, call };
 }
 
-const answers: Fate = (incoming, answer) => {
-  incoming.resume().on('end', () => answer.end('done'));
+const answers: Behaviour = (incoming, reply) => {
+  incoming.resume().on('end', () => reply.end('done'));
 };
-const starts: Fate = (_, answer) => void answer.writeHead(503).end('starting');
-const breaks: Fate = ({ socket }) => void socket.destroy();
-const breaksWithinAnswer: Fate = (_, answer) => {
-  answer.writeHead(200, { 'Content-Length': 100 });
-  answer.write('half', () => answer.destroy());
+const starts: Behaviour = (_, reply) => void reply.writeHead(503).end('starting');
+const breaks: Behaviour = ({ socket }) => void socket.destroy();
+const breaksWithinAnswer: Behaviour = (_, reply) => {
+  reply.writeHead(200, { 'Content-Length': 100 });
+  reply.write('half', () => reply.destroy());
 };
-const isSilent: Fate = () => {};
+const isSilent: Behaviour = () => {};
 
 describe('a gateway', () => {
   it('passes on what the client sent, and what the member answered', async () => {
     const bodies: Buffer[] = [];
     const heads: IncomingMessage[] = [];
-    const { url } = await newCluster((incoming, answer) => {
+    const { url } = await newCluster((incoming, reply) => {
       heads.push(incoming);
       incoming.on('data', (piece) => bodies.push(piece));
       incoming.on('end', () => {
-        answer.writeHead(419, 'Some Rejected', ['X-Own', 'a', 'X-own', 'b', 'Content-Length', '2']);
-        answer.end(Buffer.from([0, 255]));
+        reply.writeHead(419, 'Some Rejected', ['X-Own', 'a', 'X-own', 'b', 'Content-Length', '2']);
+        reply.end(Buffer.from([0, 255]));
       });
     });
     const body = Buffer.from([31, 139, 0, 255, 10]);
@@ -113,14 +113,14 @@ describe('a gateway', () => {
     });
     sent.write(body.subarray(0, 2));
     sent.end(body.subarray(2));
-    const [answer] = (await once(sent, 'response')) as [IncomingMessage];
-    const answered = Buffer.concat(await answer.toArray());
+    const [reply] = (await once(sent, 'response')) as [IncomingMessage];
+    const answered = Buffer.concat(await reply.toArray());
     const { method, url: path, rawHeaders } = heads[0]!;
     expect([method, path]).toEqual(['POST', '/write?db=a%20b']);
     expect(rawHeaders.slice(0, 8)).toEqual(headers.map((text) => text.trim()));
     expect(Buffer.concat(bodies)).toEqual(body);
-    expect([answer.statusCode, answer.statusMessage]).toEqual([419, 'Some Rejected']);
-    expect(answer.rawHeaders.slice(0, 4)).toEqual(['X-Own', 'a', 'X-own', 'b']);
+    expect([reply.statusCode, reply.statusMessage]).toEqual([419, 'Some Rejected']);
+    expect(reply.rawHeaders.slice(0, 4)).toEqual(['X-Own', 'a', 'X-own', 'b']);
     expect(answered).toEqual(Buffer.from([0, 255]));
   });
 
@@ -134,8 +134,8 @@ describe('a gateway', () => {
     ['is starting', starts],
     ['breaks off', breaks],
     ['breaks off within its answer', breaksWithinAnswer],
-  ])('asks another member when one %s, and avoids that for a while', async (_, fate) => {
-    const { call, asked } = await newCluster(fate, answers);
+  ])('asks another member when one %s, and avoids that for a while', async (_, behave) => {
+    const { call, asked } = await newCluster(behave, answers);
     expect(await call('WriteRecords')).toEqual({ status: 200, text: 'done' });
     expect(await call('Query')).toEqual({ status: 200, text: 'done' });
     expect(asked).toEqual(['a', 'b', 'b']);
@@ -143,19 +143,19 @@ describe('a gateway', () => {
 
   it('asks another member when one is not heard of any more', async () => {
     const { call, asked, members } = await newCluster(isSilent, answers);
-    const answer = call('Query');
+    const reply = call('Query');
     await expect.poll(() => asked).toEqual(['a']);
     members.get('a')?.stop();
-    expect(await answer).toEqual({ status: 200, text: 'done' });
+    expect(await reply).toEqual({ status: 200, text: 'done' });
   });
 
   it('waits on when it hears nobody', async () => {
-    const slow: Fate = (_, answer) => void setTimeout(() => answer.end('late'), 1500);
+    const slow: Behaviour = (_, reply) => void setTimeout(() => reply.end('late'), 1500);
     const { call, asked, members } = await newCluster(slow);
-    const answer = call('Query');
+    const reply = call('Query');
     await expect.poll(() => asked).toEqual(['a']);
     members.get('a')?.stop();
-    expect(await answer).toEqual({ status: 200, text: 'late' });
+    expect(await reply).toEqual({ status: 200, text: 'late' });
     expect(asked).toEqual(['a']);
   });
 
@@ -195,10 +195,7 @@ describe('a gateway', () => {
 
   it('hangs up when the client does', async () => {
     const hungUp = vi.fn();
-    const { url, asked } = await newCluster(
-      (_, answer) => void answer.on('close', hungUp),
-      answers,
-    );
+    const { url, asked } = await newCluster((_, reply) => void reply.on('close', hungUp), answers);
     const controller = new AbortController();
     const response = fetch(url, { signal: controller.signal });
     await expect.poll(() => asked).toEqual(['a']);

@@ -12,9 +12,9 @@ import type { Handler } from './operation.ts';
 /** Delays the response until all members have applied the change, up to a time limit. */
 export function knownToMembers(handler: Handler, barrier: CatalogBarrier): Handler {
   return async (body, context) => {
-    const answer = await handler(body, context);
+    const response = await handler(body, context);
     await barrier.pass();
-    return answer;
+    return response;
   };
 }
 

@@ -42,7 +42,7 @@ export function memberRoutes(handlers: MemberHandlers, token: string): readonly 
   return [
     fragmentsRoute(handlers, token),
     route(token, MEMBER_ROWS_PATH, async (body, { query }, signal) => {
-      checkForm(query.get('version'), COMMON_ROWS_VERSION);
+      checkVersion(query.get('version'), COMMON_ROWS_VERSION);
       return page(
         await serveCommonRequest(body, signal(), opened(handlers.readFragments)),
         BYTES_TYPE,
@@ -77,13 +77,13 @@ export function fragmentsRoute(
   token: string,
 ): BufferedRoute {
   return route(token, MEMBER_FRAGMENTS_PATH, async (body, { query }, signal) => {
-    checkForm(query.get('format'), String(FRAGMENT_FORMAT));
+    checkVersion(query.get('format'), String(FRAGMENT_FORMAT));
     return page(await serveFragments(body, signal(), opened(handlers.readFragments)), BYTES_TYPE);
   });
 }
 
 /** Rejects requests in another format version, which would be misread. */
-function checkForm(form: string | null, known: string): void {
+function checkVersion(form: string | null, known: string): void {
   if (form === known) return;
   throw new ServiceError('ServiceUnavailableException', `This process knows form ${known}.`);
 }
@@ -95,14 +95,14 @@ function route(token: string, path: string, handle: BufferedRoute['handle']): Bu
     handle,
     admit({ headers }) {
       if (isMemberToken(headers[MEMBER_TOKEN_HEADER], token)) return undefined;
-      return refusal(new ServiceError('AccessDeniedException', 'This is for members only.'));
+      return errorPage(new ServiceError('AccessDeniedException', 'This is for members only.'));
     },
-    formatError: refusal,
+    formatError: errorPage,
   };
 }
 
-function opened<T>(part: T | undefined): T {
-  if (part !== undefined) return part;
+function opened<T>(handler: T | undefined): T {
+  if (handler !== undefined) return handler;
   throw new ServiceError('ServiceUnavailableException', 'The member is starting.');
 }
 
@@ -119,7 +119,7 @@ async function call(
     scheme: query.get('scheme') === 'https' ? ('https' as const) : ('http' as const),
   };
   const caller = await callerOf(query.get('accessKeyId') ?? '', origin);
-  const answer = await operation.run(body, {
+  const result = await operation.run(body, {
     requestId: '',
     caller,
     accountId: caller.accountId,
@@ -130,11 +130,11 @@ async function call(
     // The forwarding member disconnects when its client does.
     signal,
   });
-  if (typeof answer === 'string' || answer instanceof Uint8Array) return answer;
+  if (typeof result === 'string' || result instanceof Uint8Array) return result;
   const whole = Buffer.concat(
-    answer.parts.map((part) => (typeof part === 'string' ? Buffer.from(part) : part)),
+    result.parts.map((part) => (typeof part === 'string' ? Buffer.from(part) : part)),
   );
-  answer.release?.();
+  result.release?.();
   return whole;
 }
 
@@ -142,7 +142,7 @@ function page(body: string | Uint8Array, contentType = JSON_TYPE): HttpPage {
   return { status: 200, contentType, body };
 }
 
-function refusal(thrown: unknown): HttpPage {
+function errorPage(thrown: unknown): HttpPage {
   const { status, body } = errorResponse(thrown);
   return { status, contentType: JSON_TYPE, body };
 }

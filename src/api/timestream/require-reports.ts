@@ -4,12 +4,12 @@
  */
 import type { Caller } from '../../base/caller.ts';
 
-interface ReportPlace {
+interface ReportLocation {
   readonly bucketName?: string;
   readonly objectKeyPrefix?: string;
 }
 
-export function requireReports(caller: Caller, place: ReportPlace | undefined): void {
-  if (place?.bucketName === undefined) return;
-  caller.require('s3:PutObject', `${place.bucketName}/${place.objectKeyPrefix ?? ''}`);
+export function requireReports(caller: Caller, location: ReportLocation | undefined): void {
+  if (location?.bucketName === undefined) return;
+  caller.require('s3:PutObject', `${location.bucketName}/${location.objectKeyPrefix ?? ''}`);
 }

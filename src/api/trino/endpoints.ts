@@ -76,9 +76,9 @@ export function trinoRoutes(deps: EndpointContext): readonly BufferedRoute[] {
     async handle(body, asked, signal) {
       const head = withCredentials(asked);
       const caller = await deps.access.callerOf(head);
-      const parts = deps.parts(caller.accountId);
-      if (parts === undefined) throw new ServiceError('ServiceUnavailableException', 'not ready');
-      const { queries, tables } = parts;
+      const account = deps.forAccount(caller.accountId);
+      if (account === undefined) throw new ServiceError('ServiceUnavailableException', 'not ready');
+      const { queries, tables } = account;
       const page = answer(body, { head, caller, queries, tables, signal }).catch((thrown) => {
         // Clients retry after 503, and report any other error to the user.
         return refusalOf(thrown).status === UNAVAILABLE

@@ -124,6 +124,6 @@ function scopeOf(credential: string, given: string) {
 }
 
 function incomplete(message: string, given: string): ServiceError {
-  const shown = given.replace(/Signature=[^,\s]+/, 'Signature=…').slice(0, 300);
-  return new ServiceError('IncompleteSignatureException', `${message} Authorization=${shown}`);
+  const redacted = given.replace(/Signature=[^,\s]+/, 'Signature=…').slice(0, 300);
+  return new ServiceError('IncompleteSignatureException', `${message} Authorization=${redacted}`);
 }
