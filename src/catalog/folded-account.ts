@@ -12,7 +12,7 @@ import {
   type AccountSettingsUpdate,
   updatedSettings,
 } from './account-settings.ts';
-import { kmsKeyArn, parseArn } from './arn.ts';
+import { parseArn } from './arn.ts';
 import type {
   BatchLoadEntry,
   BatchLoadStatus,
@@ -77,6 +77,7 @@ import {
   type Tags,
 } from './entries.ts';
 import { changedAccount } from './fold-account.ts';
+import { kmsKeyArn } from './kms-key.ts';
 import {
   listBatchLoads,
   listDatabases,

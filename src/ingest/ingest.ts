@@ -48,8 +48,9 @@ import {
   type RecordOutcome,
   recordsLeft,
 } from './record-outcomes.ts';
-import { presentTable, storeRows, TileHolds } from './store-rows.ts';
+import { presentTable, storeRows } from './store-rows.ts';
 import { NO_REJECTIONS, type Rejections, TableWrites } from './table-writes.ts';
+import { TileHolds } from './tile-holds.ts';
 import { TimeWindow } from './time-window.ts';
 
 export interface IngestOptions {

@@ -3,13 +3,13 @@
  * them, admit.ts validates them, and fill-batch.ts copies them into batches. Like DecodedWrite, the
  * object is reused.
  */
-import type { GenerationId, ShardId } from '../base/brand.ts';
+import type { ShardId } from '../base/brand.ts';
 import { RECORDS_PER_WRITE_MAX } from '../base/limits/write.ts';
-import { Cells, WriteBatch } from '../memory/api.ts';
-import type { Tile } from '../tiles/api.ts';
+import { Cells } from '../memory/api.ts';
 import type { DimensionGroup } from './dimensions.ts';
 import type { MeasureGroup } from './measures.ts';
 import type { Rejection } from './reasons.ts';
+import { RowBatches } from './row-batches.ts';
 
 const ROWS = RECORDS_PER_WRITE_MAX;
 
@@ -73,47 +73,5 @@ export class MergedRows {
     }
     if (this.texts.length > 0) this.texts.length = 0;
     this.batches.clear();
-  }
-}
-
-interface RowBatch {
-  /** The tile as it was when the rows were routed. */
-  tile: Tile;
-  generation: GenerationId;
-  readonly batch: WriteBatch;
-}
-
-/**
- * The rows of one request for the memory store, in one batch for each generation. Nearly always
- * there is only one. The object is reused.
- */
-export class RowBatches {
-  readonly #batches: RowBatch[] = [];
-  #count = 0;
-
-  /** The batch of the tile's active generation, which is created if there is none yet. */
-  of(tile: Tile, generation: GenerationId): WriteBatch {
-    for (let i = this.#count - 1; i >= 0; i--) {
-      const known = this.#batches[i]!;
-      if (known.generation === generation) return known.batch;
-    }
-    const begun = this.#batches[this.#count] ?? { tile, generation, batch: new WriteBatch() };
-    this.#batches[this.#count] = begun;
-    this.#count += 1;
-    begun.tile = tile;
-    begun.generation = generation;
-    begun.batch.clear();
-    return begun.batch;
-  }
-
-  get used(): readonly RowBatch[] {
-    return this.#batches.slice(0, this.#count);
-  }
-
-  clear(): void {
-    for (let i = 0; i < this.#count; i++) this.#batches[i]!.batch.clear();
-    // Requests over many tiles are rare, so only one batch is kept for reuse.
-    this.#batches.length = Math.min(this.#batches.length, 1);
-    this.#count = 0;
   }
 }

@@ -17,7 +17,6 @@
  * stored. A client retry then writes duplicates, which the version rule accepts.
  */
 
-import { assert } from '../base/assert.ts';
 import type { GenerationId, ShardId, TableId, TileId } from '../base/brand.ts';
 import { ServiceError } from '../base/errors.ts';
 import { ROUTING_ATTEMPTS_MAX } from '../base/limits/write.ts';
@@ -41,6 +40,7 @@ import type { DecodedWrite } from './decoded-write.ts';
 import { fillBatches } from './fill-batch.ts';
 import type { MergedRows } from './merged-rows.ts';
 import type { TableWrites } from './table-writes.ts';
+import type { TileHolds } from './tile-holds.ts';
 
 export interface RowStoreOptions {
   readonly catalog: Catalog;
@@ -84,7 +84,7 @@ export async function storeRows(
       table,
       memory,
       routes: writes.routes(catalog.state.tiles),
-      elsewhere: (tile) => shardElsewhere(tile, store, only),
+      elsewhere: (tile) => remoteShardOf(tile, store, only),
       isHeld: (tile) => holds.isHeld(tile.id),
     });
     if (unready !== undefined) {
@@ -140,14 +140,14 @@ function shouldReroute(reason: unknown): boolean {
   return reason instanceof TileChanged || reason instanceof NotOwner;
 }
 
-function shardElsewhere(
+function remoteShardOf(
   tile: Tile,
   { memory, shards }: RowStoreOptions,
   only: ReadonlySet<ShardId> | undefined,
 ): ShardId | undefined {
   const shard = shardOf(tile.id, shards);
-  const isHere = memory.isOwned(shard) && (only === undefined || only.has(shard));
-  return isHere ? undefined : shard;
+  const isLocal = memory.isOwned(shard) && (only === undefined || only.has(shard));
+  return isLocal ? undefined : shard;
 }
 
 function markStored(
@@ -168,41 +168,4 @@ async function openGeneration(catalog: Catalog, tile: TileId, after?: Generation
   };
   // The write fails if the metadata log does not respond, and an empty generation is harmless.
   await catalog.changeTiles(decide, { leavesUnknown: true });
-}
-
-/**
- * Holds tiles while they are changed in a way that a concurrent write would disturb: rows for a
- * held tile wait to be routed. A hold lasts until the outcome of one metadata record is known,
- * which takes some milliseconds unless the log is unavailable.
- */
-export class TileHolds {
-  readonly #held = new Map<TileId, Promise<void>>();
-
-  isHeld(tile: TileId): boolean {
-    return this.#held.size > 0 && this.#held.has(tile);
-  }
-
-  /** Settles when the tile is released; undefined when it is not held. */
-  released(tile: TileId): Promise<void> | undefined {
-    return this.#held.get(tile);
-  }
-
-  /**
-   * Runs the change while the tile is held, and releases the tile whether the change succeeds or
-   * fails.
-   */
-  async during<T>(tile: TileId, change: () => Promise<T>): Promise<T> {
-    assert(!this.#held.has(tile), `tile ${tile} is held already`);
-    let release = (): void => {};
-    const released = new Promise<void>((resolve) => {
-      release = resolve;
-    });
-    this.#held.set(tile, released);
-    try {
-      return await change();
-    } finally {
-      this.#held.delete(tile);
-      release();
-    }
-  }
 }

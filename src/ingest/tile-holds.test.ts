@@ -1,7 +1,7 @@
 /** Tests that writes wait while their tile is held for a change. */
 import { expect, test } from 'vitest';
 import type { TileId } from '../base/brand.ts';
-import { TileHolds } from './store-rows.ts';
+import { TileHolds } from './tile-holds.ts';
 
 const TILE = 1 as TileId;
 const OTHER = 2 as TileId;

@@ -9,7 +9,6 @@
  * until `release()`.
  */
 
-import { assertDefined } from '../../base/assert.ts';
 import type { Nanos } from '../../base/brand.ts';
 import { byteOf, type SharedArena, slabOf } from '../chunks/arena.ts';
 import {
@@ -27,8 +26,6 @@ import {
   STRIDE,
 } from '../chunks/chunk.ts';
 import { bigintOf, clampInt64, hiOf, isLess, loOf } from '../chunks/halves.ts';
-import { ChunkLayout, type ColumnDefinition } from '../chunks/layout.ts';
-import { packColumn, unpackColumn } from '../chunks/shape.ts';
 import type {
   SnapshotDescriptor,
   SnapshotRequest,
@@ -36,6 +33,7 @@ import type {
   TileSnapshot,
 } from '../contract.ts';
 import type { HotTile } from '../tile/hot-tile.ts';
+import { packLayouts } from './packed-layouts.ts';
 
 /** Positions of the integers of one slice in `SnapshotDescriptor.slices`. */
 export const SLICE = {
@@ -297,55 +295,4 @@ class SliceCollector {
       this.#max.hi = lastHi;
     }
   }
-}
-
-/**
- * The layouts of a snapshot as integers, which can be posted to a thread: for each layout the
- * number of its columns, then every column packed (shape.ts).
- *
- * A tile has few layouts, while many small queries each take a snapshot. So each layout is packed
- * only once, and an array that was not posted is unpacked only once.
- */
-const PACKED = new WeakMap<ChunkLayout, Int32Array>();
-const UNPACKED = new WeakMap<Int32Array, readonly ChunkLayout[]>();
-
-/** The result is shared: do not change or transfer it. */
-export function packLayouts(layouts: readonly ChunkLayout[]): Int32Array {
-  const packed = layouts.map(packLayout);
-  const [first] = packed;
-  return first !== undefined && packed.length === 1
-    ? first
-    : Int32Array.from(packed.flatMap((ints) => [...ints]));
-}
-
-function packLayout(layout: ChunkLayout): Int32Array {
-  let packed = PACKED.get(layout);
-  if (packed === undefined) {
-    packed = Int32Array.of(layout.columns.length, ...layout.columns.map(packColumn));
-    PACKED.set(layout, packed);
-  }
-  return packed;
-}
-
-/** Unpacks the layouts. Their ids are their indexes. */
-export function unpackLayouts(packed: Int32Array): readonly ChunkLayout[] {
-  let layouts = UNPACKED.get(packed);
-  if (layouts === undefined) {
-    layouts = unpacked(packed);
-    UNPACKED.set(packed, layouts);
-  }
-  return layouts;
-}
-
-function unpacked(packed: Int32Array): readonly ChunkLayout[] {
-  const layouts: ChunkLayout[] = [];
-  for (let at = 0; at < packed.length; ) {
-    const count = packed[at]!;
-    const columns: ColumnDefinition[] = [];
-    for (let i = 1; i <= count; i++)
-      columns.push(assertDefined(unpackColumn(packed[at + i]!), 'column'));
-    layouts.push(new ChunkLayout(layouts.length, columns));
-    at += 1 + count;
-  }
-  return layouts;
 }

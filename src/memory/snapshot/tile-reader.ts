@@ -13,7 +13,8 @@ import type { ChunkLayout } from '../chunks/layout.ts';
 import { readPagedInt } from '../chunks/paged-ints.ts';
 import type { SnapshotDescriptor } from '../contract.ts';
 import { DictionaryReader } from '../series/dictionary.ts';
-import { SLICE, SLICE_INTS, unpackLayouts } from './snapshot.ts';
+import { unpackLayouts } from './packed-layouts.ts';
+import { SLICE, SLICE_INTS } from './snapshot.ts';
 
 export class TileReader {
   readonly slabs: Slabs;

@@ -23,7 +23,7 @@ import { type Block, type BlockMemory, codesOf, copyRows, isNull } from '../chun
 import { ChunkLayout } from '../chunks/layout.ts';
 import type { TileImage } from '../contract.ts';
 import type { DictionaryReader } from '../series/dictionary.ts';
-import { packLayouts, unpackLayouts } from '../snapshot/snapshot.ts';
+import { packLayouts, unpackLayouts } from '../snapshot/packed-layouts.ts';
 import type { TileReader } from '../snapshot/tile-reader.ts';
 import { HotTile } from './hot-tile.ts';
 

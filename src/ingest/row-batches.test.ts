@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import type { GenerationId } from '../base/brand.ts';
 import type { Tile } from '../tiles/api.ts';
-import { RowBatches } from './merged-rows.ts';
+import { RowBatches } from './row-batches.ts';
 
 const generation = (id: number) => id as GenerationId;
 const TILE = {} as Tile;

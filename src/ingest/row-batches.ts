@@ -1,0 +1,45 @@
+/**
+ * The rows of one request for the memory store, in one batch for each generation. Nearly always
+ * there is only one. The object is reused.
+ */
+import type { GenerationId } from '../base/brand.ts';
+import { WriteBatch } from '../memory/api.ts';
+import type { Tile } from '../tiles/api.ts';
+
+interface RowBatch {
+  /** The tile as it was when the rows were routed. */
+  tile: Tile;
+  generation: GenerationId;
+  readonly batch: WriteBatch;
+}
+
+export class RowBatches {
+  readonly #batches: RowBatch[] = [];
+  #count = 0;
+
+  /** The batch of the tile's active generation, which is created if there is none yet. */
+  of(tile: Tile, generation: GenerationId): WriteBatch {
+    for (let i = this.#count - 1; i >= 0; i--) {
+      const existing = this.#batches[i]!;
+      if (existing.generation === generation) return existing.batch;
+    }
+    const entry = this.#batches[this.#count] ?? { tile, generation, batch: new WriteBatch() };
+    this.#batches[this.#count] = entry;
+    this.#count += 1;
+    entry.tile = tile;
+    entry.generation = generation;
+    entry.batch.clear();
+    return entry.batch;
+  }
+
+  get used(): readonly RowBatch[] {
+    return this.#batches.slice(0, this.#count);
+  }
+
+  clear(): void {
+    for (let i = 0; i < this.#count; i++) this.#batches[i]!.batch.clear();
+    // Requests over many tiles are rare, so only one batch is kept for reuse.
+    this.#batches.length = Math.min(this.#batches.length, 1);
+    this.#count = 0;
+  }
+}
