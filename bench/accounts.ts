@@ -12,14 +12,14 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { numberFlag } from './flags.ts';
-import { writeResults } from './json-file.ts';
-import { Connection, sendAll, sendOne } from './load.ts';
-import { describeMachine, median, quantile } from './machine.ts';
-import { sendPacedApart } from './paced-writer.ts';
-import { RequestSource } from './request-source.ts';
-import { BenchServer } from './server.ts';
-import { type PreparedRequest, sign, type Target } from './signed-requests.ts';
+import { numberFlag } from './lib/flags.ts';
+import { writeResults } from './lib/json-file.ts';
+import { Connection, sendAll, sendOne } from './lib/load.ts';
+import { describeMachine, median, quantile } from './lib/machine.ts';
+import { sendPacedFromChild } from './lib/paced-writer.ts';
+import { RequestSource } from './lib/request-source.ts';
+import { BenchServer } from './lib/server.ts';
+import { type PreparedRequest, sign, type Target } from './lib/signed-requests.ts';
 
 const SECONDS = numberFlag('seconds', 5);
 const CONNECTIONS = numberFlag('connections', 64);
@@ -64,11 +64,11 @@ try {
   const heavy = [sign(busy.target, 'Query', { QueryString: HEAVY })];
   const queries = await flooded(
     () => heavy,
-    () => measure(quiet, 'beside heavy queries'),
+    () => measure(quiet, 'during heavy queries'),
   );
   const writes = await flooded(
     () => busy.source.next(PREPARED),
-    () => measure(quiet, 'beside writes'),
+    () => measure(quiet, 'during writes'),
   );
   writeResults({ accounts: { machine, alone, beside_queries: queries, beside_writes: writes } });
 } finally {
@@ -111,7 +111,7 @@ async function measure(
             sign(target, 'Query', { QueryString: queries[kind] }),
           );
     const load = { port: server.port, requests, intervalMs, earlyMs: EARLY_MS };
-    const times = await sendPacedApart(load);
+    const times = await sendPacedFromChild(load);
     const latencies = { median_ms: median(times), p99_ms: quantile(times, 0.99) };
     const [middle, high] = Object.values(latencies).map((ms) => ms.toFixed(1));
     console.log(`${kind.padEnd(9)} ${when}: median ${middle} ms, p99 ${high} ms`);
@@ -126,8 +126,8 @@ async function flooded<T>(
   during: () => Promise<T>,
 ): Promise<T> {
   let isOver = false;
-  let answered = 0;
-  let refused = 0;
+  let completed = 0;
+  let throttled = 0;
   let ready: PreparedRequest[] = [];
   const send = async (): Promise<void> => {
     const connection = await Connection.open(server.port);
@@ -135,8 +135,8 @@ async function flooded<T>(
       if (ready.length === 0) ready = [...next()];
       // The busy account is expected to be throttled.
       await connection.send(ready.pop()!).then(
-        () => (answered += 1),
-        () => (refused += 1),
+        () => (completed += 1),
+        () => (throttled += 1),
       );
     }
     connection.close();
@@ -147,7 +147,7 @@ async function flooded<T>(
   const seconds = (performance.now() - startMs) / 1000;
   isOver = true;
   console.log(
-    `          the busy account: ${(answered / seconds).toFixed(1)}/s, ${refused} refused`,
+    `          the busy account: ${(completed / seconds).toFixed(1)}/s, ${throttled} throttled`,
   );
   await Promise.all(sending);
   return result;

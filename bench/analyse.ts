@@ -6,7 +6,7 @@
  */
 import { analyse, type SchemaLookup, type SqlType } from '../src/query/analyse/api.ts';
 import { parseStatement } from '../src/query/parse/api.ts';
-import { describeMachine, quantile } from './machine.ts';
+import { describeMachine, quantile } from './lib/machine.ts';
 
 const TARGET_MS = 1;
 const WARM_UP_RUNS = 300;

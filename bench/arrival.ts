@@ -10,9 +10,9 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { numberFlag, textFlag } from './flags.ts';
-import { cpuSeconds, describeMachine } from './machine.ts';
-import { BenchServer } from './server.ts';
+import { numberFlag, textFlag } from './lib/flags.ts';
+import { cpuSeconds, describeMachine } from './lib/machine.ts';
+import { BenchServer } from './lib/server.ts';
 
 const SIZES = (textFlag('rows') ?? '250000,1000000').split(',').map(Number);
 const BATCH = numberFlag('batch', 10_000);
@@ -22,14 +22,14 @@ const DATABASE = 'arrival';
 /** A prime that divides none of the sizes, so that its multiples visit each position once. */
 const SCATTER = 48_271;
 
-interface Place {
+interface Position {
   readonly host: number;
   /** Index of the row among the rows of its host, in time order. */
   readonly at: number;
 }
 
 /** Each arrival order maps the n-th of `rows` rows to its host and time index. */
-const ORDERS: Readonly<Record<string, (n: number, rows: number) => Place>> = {
+const ORDERS: Readonly<Record<string, (n: number, rows: number) => Position>> = {
   'oldest first': (n) => ({ host: n % HOSTS, at: Math.floor(n / HOSTS) }),
   'newest first': (n, rows) => ({ host: n % HOSTS, at: Math.floor((rows - 1 - n) / HOSTS) }),
   'host by host': (n, rows) => ({
@@ -53,11 +53,11 @@ try {
   await post(`/query?q=${encodeURIComponent(`CREATE DATABASE ${DATABASE}`)}`, '');
   for (const rows of SIZES) {
     let usual = 0;
-    for (const [name, place] of Object.entries(ORDERS)) {
+    for (const [name, positionOf] of Object.entries(ORDERS)) {
       const table = `${name.replace(', again', '').replaceAll(' ', '_')}_${rows}`;
       const from = cpuSeconds(server.pid);
       for (let n = 0; n < rows; n += BATCH) {
-        await post(`/api/v2/write?bucket=${DATABASE}`, lines(table, n, rows, place));
+        await post(`/api/v2/write?bucket=${DATABASE}`, lines(table, n, rows, positionOf));
       }
       const micros = ((cpuSeconds(server.pid) - from) * 1e6) / rows;
       usual ||= micros;
@@ -70,10 +70,15 @@ try {
   rmSync(directory, { recursive: true, force: true });
 }
 
-function lines(table: string, from: number, rows: number, place: (typeof ORDERS)[string]): string {
+function lines(
+  table: string,
+  from: number,
+  rows: number,
+  positionOf: (typeof ORDERS)[string],
+): string {
   const text: string[] = [];
   for (let n = from; n < Math.min(rows, from + BATCH); n++) {
-    const { host, at } = place(n, rows);
+    const { host, at } = positionOf(n, rows);
     const time = (end - BigInt(rows / HOSTS - at)) * INTERVAL_NANOS;
     text.push(`${table},host=host_${host} cpu=${values++ % 97},free=${n % 1000}i ${time}`);
   }
@@ -82,10 +87,10 @@ function lines(table: string, from: number, rows: number, place: (typeof ORDERS)
 
 async function post(path: string, body: string): Promise<void> {
   const { host, accessKeyId, secretAccessKey } = server.target;
-  const answer = await fetch(`http://${host}${path}`, {
+  const response = await fetch(`http://${host}${path}`, {
     method: 'POST',
     headers: { authorization: `Token ${accessKeyId}:${secretAccessKey}` },
     body,
   });
-  if (!answer.ok) throw new Error(await answer.text());
+  if (!response.ok) throw new Error(await response.text());
 }

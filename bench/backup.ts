@@ -13,12 +13,12 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { numberFlag } from './flags.ts';
-import { sendAll } from './load.ts';
-import { describeMachine } from './machine.ts';
-import { RequestSource } from './request-source.ts';
-import { BenchServer, logBytes } from './server.ts';
-import { RECORDS_PER_REQUEST } from './signed-requests.ts';
+import { numberFlag } from './lib/flags.ts';
+import { sendAll } from './lib/load.ts';
+import { describeMachine } from './lib/machine.ts';
+import { RequestSource } from './lib/request-source.ts';
+import { BenchServer, logBytes } from './lib/server.ts';
+import { RECORDS_PER_REQUEST } from './lib/signed-requests.ts';
 
 const ROUNDS = numberFlag('rounds', 19);
 const REQUESTS = 5000;

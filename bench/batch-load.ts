@@ -16,12 +16,12 @@ import { appendFileSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'n
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
-import { numberFlag } from './flags.ts';
-import { childrenCpuSeconds, describeMachine, median } from './machine.ts';
-import { BenchServer } from './server.ts';
+import { numberFlag } from './lib/flags.ts';
+import { childrenCpuSeconds, describeMachine, median } from './lib/machine.ts';
+import { BenchServer } from './lib/server.ts';
 
 const ROWS = numberFlag('rows', 1_000_000);
-const ROWS_PER_PIECE = 10_000;
+const ROWS_PER_CHUNK = 10_000;
 const VALUES = 10;
 const RUNS = 3;
 const KINDS = [
@@ -53,14 +53,14 @@ async function benchmark(): Promise<void> {
       const loaded = await measure(server, async (table) => await load(server, table, file));
       const imported = await measure(server, async (table) => importFile(server, table, file));
       const ratio = (imported.seconds / loaded.seconds).toFixed(2);
-      console.log(`load      ${told(rows, loaded)}`);
-      console.log(`import    ${told(rows, imported)}; ${ratio} times as long as the load`);
+      console.log(`load      ${describeCost(rows, loaded)}`);
+      console.log(`import    ${describeCost(rows, imported)}; ${ratio} times as long as the load`);
     }
   }
   await server.stop('SIGTERM');
 }
 
-interface Taken {
+interface Cost {
   readonly seconds: number;
   readonly cpu: number;
 }
@@ -69,22 +69,22 @@ interface Taken {
 async function measure(
   server: BenchServer,
   run: (table: string) => Promise<number | undefined>,
-): Promise<Taken> {
-  const taken: Taken[] = [];
+): Promise<Cost> {
+  const costs: Cost[] = [];
   for (let at = 0; at < RUNS; at++) {
     const table = await newTable(server);
     const [startMs, cpuBefore] = [performance.now(), server.cpuSeconds()];
     const own = (await run(table)) ?? 0;
     const seconds = (performance.now() - startMs) / 1000;
-    taken.push({ seconds, cpu: own + server.cpuSeconds() - cpuBefore });
+    costs.push({ seconds, cpu: own + server.cpuSeconds() - cpuBefore });
   }
   return {
-    seconds: median(taken.map(({ seconds }) => seconds)),
-    cpu: median(taken.map(({ cpu }) => cpu)),
+    seconds: median(costs.map(({ seconds }) => seconds)),
+    cpu: median(costs.map(({ cpu }) => cpu)),
   };
 }
 
-function told(rows: number, { seconds, cpu }: Taken): string {
+function describeCost(rows: number, { seconds, cpu }: Cost): string {
   return `${seconds.toFixed(2)} s, ${Math.round(rows / seconds)} rows/s, ${cpu.toFixed(2)} CPU-s`;
 }
 
@@ -103,10 +103,10 @@ async function newTable(server: BenchServer): Promise<string> {
 function importFile({ target }: BenchServer, table: string, file: string): number {
   const before = childrenCpuSeconds();
   const flags = ['--endpoint', `http://${target.host}`, '--database', 'bench', '--table', table];
-  const named = [join(directory, file), '--dimensions', 'hostname,region', '--progress'];
+  const args = [join(directory, file), '--dimensions', 'hostname,region', '--progress'];
   const { status, stderr } = spawnSync(
     process.execPath,
-    ['bin/tessera.cjs', 'import', ...named, join(dataDir, 'import.json'), ...flags],
+    ['bin/tessera.cjs', 'import', ...args, join(dataDir, 'import.json'), ...flags],
     {
       encoding: 'utf8',
       env: {
@@ -125,17 +125,17 @@ function writeRows(file: string, rows: number, { hosts, stepMs }: (typeof KINDS)
   const startMs = Date.now() - (rows / hosts) * stepMs;
   writeFileSync(file, `time,hostname,region,${names.join(',')}\n`);
   let bytes = 0;
-  for (let from = 0; from < rows; from += ROWS_PER_PIECE) {
-    const pieces = Array.from({ length: Math.min(ROWS_PER_PIECE, rows - from) }, (_, i) => {
+  for (let from = 0; from < rows; from += ROWS_PER_CHUNK) {
+    const chunks = Array.from({ length: Math.min(ROWS_PER_CHUNK, rows - from) }, (_, i) => {
       const row = from + i;
       const host = row % hosts;
       const interval = Math.floor(row / hosts);
       const values = names.map((_, at) => ((host * 31 + at * 17 + interval * 7) % 10_007) / 100);
       return `${startMs + interval * stepMs},host_${host},region_${host % 7},${values.join(',')}\n`;
     });
-    const piece = pieces.join('');
-    appendFileSync(file, piece);
-    bytes += piece.length;
+    const chunk = chunks.join('');
+    appendFileSync(file, chunk);
+    bytes += chunk.length;
   }
   return bytes;
 }
@@ -162,8 +162,8 @@ async function load(server: BenchServer, table: string, key: string): Promise<un
   });
   const { TaskId } = JSON.parse(created) as { readonly TaskId: string };
   for (;;) {
-    const answer = JSON.parse(await server.call('DescribeBatchLoadTask', { TaskId }));
-    const { TaskStatus, ErrorMessage } = answer.BatchLoadTaskDescription;
+    const response = JSON.parse(await server.call('DescribeBatchLoadTask', { TaskId }));
+    const { TaskStatus, ErrorMessage } = response.BatchLoadTaskDescription;
     if (TaskStatus === 'SUCCEEDED') return undefined;
     if (TaskStatus === 'FAILED') throw new Error(ErrorMessage);
     await setTimeout(50);

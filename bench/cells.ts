@@ -12,11 +12,11 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { Connection, sendAll, sendPaced } from './load.ts';
-import { describeMachine, latencyText } from './machine.ts';
-import { RequestSource } from './request-source.ts';
-import { BenchServer } from './server.ts';
-import { sign } from './signed-requests.ts';
+import { Connection, sendAll, sendPaced } from './lib/load.ts';
+import { describeMachine, latencyText } from './lib/machine.ts';
+import { RequestSource } from './lib/request-source.ts';
+import { BenchServer } from './lib/server.ts';
+import { sign } from './lib/signed-requests.ts';
 
 const REQUESTS = 500;
 const INTERVAL_MS = 20;

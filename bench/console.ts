@@ -9,9 +9,9 @@
 import type { Page } from 'playwright-core';
 import { startBrowser, writeSql } from '../test/support/browser.ts';
 import { startTessera } from '../test/support/tessera.ts';
-import { numberFlag } from './flags.ts';
-import { writeResults } from './json-file.ts';
-import { describeMachine, median } from './machine.ts';
+import { numberFlag } from './lib/flags.ts';
+import { writeResults } from './lib/json-file.ts';
+import { describeMachine, median } from './lib/machine.ts';
 
 const ROWS = numberFlag('rows', 1_000_000);
 const VISITS = 7;
@@ -45,8 +45,8 @@ try {
   const cells = await page.getByRole('gridcell').count();
   const fetchedMs = await show(page, LONG, '.grid-row');
   const down = await scroll(page, 'Top');
-  console.log(`paint     ${paintMs.toFixed(0)} ms until the page is first drawn, ${kilobytes} kB`);
-  console.log(`lines     ${MANY} in ${linesMs.toFixed(0)} ms, from the key to the chart`);
+  console.log(`paint     ${paintMs.toFixed(0)} ms to first paint, ${kilobytes} kB`);
+  console.log(`lines     ${MANY} in ${linesMs.toFixed(0)} ms, from key press to the chart`);
   console.log(
     `columns   ${MANY} in ${columnsMs.toFixed(0)} ms, ${cells} cells; ${textOf(sideways)}`,
   );
@@ -82,13 +82,13 @@ async function firstPaint() {
   return { paintMs, kilobytes: Math.round(bytes / 1000) };
 }
 
-/** Runs a query and returns the milliseconds until all rows are fetched and `shown` is visible. */
-async function show(page: Page, sql: string, shown: string): Promise<number> {
+/** Runs a query and returns the milliseconds until all rows are fetched and `selector` is visible. */
+async function show(page: Page, sql: string, selector: string): Promise<number> {
   await writeSql(page, sql);
   const startMs = performance.now();
   await page.keyboard.press('Control+Enter');
   await page.getByRole('status').getByText('rows in').waitFor({ timeout: 300_000 });
-  await page.locator(shown).first().waitFor();
+  await page.locator(selector).first().waitFor();
   return performance.now() - startMs;
 }
 

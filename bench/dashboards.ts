@@ -15,26 +15,26 @@
  */
 import { join } from 'node:path';
 import { measureCold } from './dashboards/cold.ts';
-import { cpuRows, type DataScope, END_MS, MEASURES, rowCount } from './dashboards/cpu-data.ts';
-import {
-  bytesPerValue,
-  measureLoad,
-  measureQueries,
-  measureThroughput,
-} from './dashboards/measure.ts';
 import {
   type Comparison,
   comparisonJson,
   type Measured,
   printComparison,
 } from './dashboards/report.ts';
-import { loadText, Stage } from './dashboards/stage.ts';
-import type { System } from './dashboards/system.ts';
-import { Tessera } from './dashboards/tessera.ts';
-import { numberFlag, switchFlag, textFlag } from './flags.ts';
-import { writeResults } from './json-file.ts';
-import { describeMachine } from './machine.ts';
-import { PEERS } from './peers/peers.ts';
+import { numberFlag, switchFlag, textFlag } from './lib/flags.ts';
+import { Harness, loadText } from './lib/harness.ts';
+import { writeResults } from './lib/json-file.ts';
+import { describeMachine } from './lib/machine.ts';
+import { PEERS } from './lib/peers/peers.ts';
+import { cpuRows, type DataScope, END_MS, MEASURES, rowCount } from './lib/tsbs/cpu-data.ts';
+import {
+  bytesPerValue,
+  measureLoad,
+  measureQueries,
+  measureThroughput,
+} from './lib/tsbs/measure.ts';
+import type { System } from './lib/tsbs/system.ts';
+import { Tessera } from './lib/tsbs/tessera.ts';
 
 const WITH_PEERS = switchFlag('peers');
 const SCOPE: DataScope = {
@@ -54,64 +54,64 @@ console.log(`machine   ${machine}`);
 console.log(
   `data      ${SCOPE.hosts} hosts, ${SCOPE.hours} h, ${rowCount(SCOPE)} rows of 10 values`,
 );
-await Stage.run(async (stage) => {
-  const tessera = await measureTessera(stage);
+await Harness.run(async (harness) => {
+  const tessera = await measureTessera(harness);
   const peers: Measured[] = [];
-  const leftOut: Comparison['leftOut'][number][] = [];
+  const skipped: Comparison['skipped'][number][] = [];
   for (const { name, install } of WITH_PEERS ? PEERS : []) {
     if (ONLY !== undefined && !ONLY.includes(name)) continue;
     try {
-      peers.push(await measurePeer(stage, await install(stage.directory)));
+      peers.push(await measurePeer(harness, await install(harness.directory)));
     } catch (error) {
-      if (stage.isInterrupted) throw error;
-      leftOut.push({ name, reason: String(error) });
-      await stage.stop();
+      if (harness.isInterrupted) throw error;
+      skipped.push({ name, reason: String(error) });
+      await harness.stop();
     }
   }
-  const comparison: Comparison = { machine, tessera, peers, leftOut };
+  const comparison: Comparison = { machine, tessera, peers, skipped };
   printComparison(comparison);
   console.log(`load      ${loadText()} after the run`);
   writeResults(comparisonJson(comparison));
 });
 
-async function measureTessera(stage: Stage): Promise<[Measured, ...Measured[]]> {
-  const dataDir = join(stage.directory, 'tessera');
+async function measureTessera(harness: Harness): Promise<[Measured, ...Measured[]]> {
+  const dataDir = join(harness.directory, 'tessera');
   const tessera = new Tessera({ dataDir, hours: SCOPE.hours, takes: 'records' });
   const { name, version } = tessera;
-  await stage.start(tessera);
+  await harness.start(tessera);
   const ingest = await measureLoad(tessera, SCOPE);
-  const hot: Measured = { name, version, ingest, ...(await measureAsked(tessera)) };
+  const hot: Measured = { name, version, ingest, ...(await measureWorkload(tessera)) };
   if (!IS_MAGNETIC) {
-    await stage.stop();
-    return WITH_PEERS ? [hot, await measureLines(stage)] : [hot];
+    await harness.stop();
+    return WITH_PEERS ? [hot, await measureLines(harness)] : [hot];
   }
   await tessera.makeMagnetic();
   const magnetic: Measured = {
     name: 'tessera, magnetic',
     version: '',
-    ...(await measureAsked(tessera)),
+    ...(await measureWorkload(tessera)),
     bytesPerValue: tessera.objectBytes() / (rowCount(SCOPE) * MEASURES.length),
   };
   const late = HAS_LATE_ROWS ? [await measureLate(tessera)] : [];
-  await stage.stop();
-  return [hot, magnetic, ...late, ...(WITH_PEERS ? [await measureLines(stage)] : [])];
+  await harness.stop();
+  return [hot, magnetic, ...late, ...(WITH_PEERS ? [await measureLines(harness)] : [])];
 }
 
 /** Upserts one row per host every few hours, so that every tile has late rows. */
 async function measureLate(tessera: Tessera): Promise<Measured> {
   const rows = [...cpuRows(SCOPE)].filter(({ timeMs }) => (END_MS - timeMs) % LATE_EVERY_MS === 0);
   await tessera.replace(rows);
-  return { name: 'tessera, late rows', version: '', ...(await measureAsked(tessera)) };
+  return { name: 'tessera, late rows', version: '', ...(await measureWorkload(tessera)) };
 }
 
 /** Loads the same rows as line protocol, the format that the other time-series databases ingest. */
-async function measureLines(stage: Stage): Promise<Measured> {
-  const dataDir = join(stage.directory, 'tessera-lines');
+async function measureLines(harness: Harness): Promise<Measured> {
+  const dataDir = join(harness.directory, 'tessera-lines');
   const tessera = new Tessera({ dataDir, hours: SCOPE.hours, takes: 'lines' });
-  await stage.start(tessera);
+  await harness.start(tessera);
   const ingest = await measureLoad(tessera, SCOPE);
   const size = await bytesPerValue(tessera, SCOPE);
-  await stage.stop();
+  await harness.stop();
   return {
     name: 'tessera, lines',
     version: '',
@@ -123,16 +123,16 @@ async function measureLines(stage: Stage): Promise<Measured> {
   };
 }
 
-async function measurePeer(stage: Stage, peer: System): Promise<Measured> {
-  await stage.start(peer);
+async function measurePeer(harness: Harness, peer: System): Promise<Measured> {
+  await harness.start(peer);
   const ingest = await measureLoad(peer, SCOPE);
   await peer.settle();
-  const asked = await measureAsked(peer);
-  await stage.stop();
-  return { name: peer.name, version: peer.version, ingest, ...asked };
+  const results = await measureWorkload(peer);
+  await harness.stop();
+  return { name: peer.name, version: peer.version, ingest, ...results };
 }
 
-async function measureAsked(
+async function measureWorkload(
   system: System,
 ): Promise<Pick<Measured, 'queries' | 'cold' | 'throughput' | 'bytesPerValue'>> {
   const queries = await measureQueries(system, { scope: SCOPE, runs: RUNS });

@@ -21,8 +21,8 @@ import {
   writeChangedGroups,
   writeObject,
 } from '../src/magnetic/api.ts';
-import { numberFlag } from './flags.ts';
-import { describeMachine } from './machine.ts';
+import { numberFlag } from './lib/flags.ts';
+import { describeMachine } from './lib/machine.ts';
 
 const ROWS = numberFlag('rows', 1_000_000);
 const HOSTS = 1000;

@@ -10,13 +10,13 @@
  */
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { type DataScope, rowCount } from './dashboards/cpu-data.ts';
-import { type AskedKind, measureLoad, measureQueries } from './dashboards/measure.ts';
-import { Stage } from './dashboards/stage.ts';
-import { Tessera } from './dashboards/tessera.ts';
-import { numberFlag, switchFlag, textFlag } from './flags.ts';
-import { writeResults } from './json-file.ts';
-import { describeMachine } from './machine.ts';
+import { numberFlag, switchFlag, textFlag } from './lib/flags.ts';
+import { Harness } from './lib/harness.ts';
+import { writeResults } from './lib/json-file.ts';
+import { describeMachine } from './lib/machine.ts';
+import { type DataScope, rowCount } from './lib/tsbs/cpu-data.ts';
+import { measureLoad, measureQueries, type QueryTypeResult } from './lib/tsbs/measure.ts';
+import { Tessera } from './lib/tsbs/tessera.ts';
 
 const BASE: DataScope = { hosts: numberFlag('hosts', 10), hours: numberFlag('hours', 12) };
 const TIMES = [1, 10, 100] as const;
@@ -26,15 +26,15 @@ const IS_MAGNETIC = switchFlag('magnetic');
 const KIND_MS_MAX = 5000;
 
 /** Results by query type, with one entry per data size. */
-type Growth = Record<string, AskedKind[]>;
+type Growth = Record<string, QueryTypeResult[]>;
 
 const machine = describeMachine();
 console.log(`machine   ${machine}`);
-await Stage.run(async (stage) => {
+await Harness.run(async (harness) => {
   const growth: Record<string, object> = {};
   for (const by of (textFlag('by') ?? 'hosts,hours').split(',')) {
     if (by !== 'hosts' && by !== 'hours') throw new Error('--by takes hosts, hours or both');
-    for (const [store, kinds] of Object.entries(await measureGrowth(stage, by))) {
+    for (const [store, kinds] of Object.entries(await measureGrowth(harness, by))) {
       print(`${store}, more ${by}`, kinds);
       growth[`${by}, ${store}`] = resultsOf(kinds);
     }
@@ -43,34 +43,34 @@ await Stage.run(async (stage) => {
 });
 
 async function measureGrowth(
-  stage: Stage,
+  harness: Harness,
   by: 'hosts' | 'hours',
 ): Promise<Readonly<Record<string, Growth>>> {
   const stores: Record<string, Growth> = { hot: {}, ...(IS_MAGNETIC ? { magnetic: {} } : {}) };
   for (const times of TIMES) {
     const scope = { ...BASE, [by]: BASE[by] * times };
-    const dataDir = join(stage.directory, `tessera-${by}-${times}`);
+    const dataDir = join(harness.directory, `tessera-${by}-${times}`);
     const tessera = new Tessera({ dataDir, hours: scope.hours, takes: 'lines' });
-    await stage.start(tessera);
+    await harness.start(tessera);
     await measureLoad(tessera, scope);
     for (const [store, growth] of Object.entries(stores)) {
       if (store === 'magnetic') await tessera.makeMagnetic();
-      const asked = await measureQueries(tessera, { scope, runs: RUNS, kindMsMax: KIND_MS_MAX });
-      for (const [name, kind] of asked) growth[name] = [...(growth[name] ?? []), kind];
+      const results = await measureQueries(tessera, { scope, runs: RUNS, kindMsMax: KIND_MS_MAX });
+      for (const [name, kind] of results) growth[name] = [...(growth[name] ?? []), kind];
     }
     console.log(`data      ${scope.hosts} hosts, ${scope.hours} h, ${rowCount(scope)} rows: done`);
-    await stage.stop();
+    await harness.stop();
     rmSync(dataDir, { recursive: true, force: true });
   }
   return stores;
 }
 
 function print(title: string, growth: Growth): void {
-  console.log(`\n${title}: rows of an answer, median ms / CPU ms`);
+  console.log(`\n${title}: result rows, median ms / CPU ms`);
   for (const [name, sizes] of Object.entries(growth)) {
-    const cells = sizes.map(({ result, answers }) => {
+    const cells = sizes.map(({ result, digests }) => {
       const times = `${result.median_ms.toFixed(2)} / ${result.cpu_ms.toFixed(2)}`;
-      return `${answers[0]?.rows}: ${times}`.padStart(28);
+      return `${digests[0]?.rows}: ${times}`.padStart(28);
     });
     console.log(`${name.padEnd(24)}${cells.join('')}`);
   }
@@ -80,7 +80,7 @@ function resultsOf(growth: Growth): object {
   return Object.fromEntries(
     Object.entries(growth).map(([name, sizes]) => [
       name,
-      sizes.map(({ result, answers }) => ({ rows: answers[0]?.rows, ...result })),
+      sizes.map(({ result, digests }) => ({ rows: digests[0]?.rows, ...result })),
     ]),
   );
 }

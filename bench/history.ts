@@ -23,30 +23,31 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { cpuRows, cpuRowsByHost, type DataScope, END_MS, rowCount } from './dashboards/cpu-data.ts';
-import { loadText, Stage } from './dashboards/stage.ts';
-import { Tessera } from './dashboards/tessera.ts';
-import { numberFlag, switchFlag, textFlag } from './flags.ts';
-import type { Rows } from './history/answers.ts';
-import { ObjectReader } from './history/object-reader.ts';
 import {
   CLICKHOUSE,
+  duckDbDialect,
   type HistoryDialect,
-  type HistoryQuestion,
-  historyQuestions,
+  type HistoryQuery,
+  historyQueries,
   TESSERA,
-} from './history/questions.ts';
+} from './history/queries.ts';
 import {
-  type Answered,
-  type AskedQuestion,
   differencesOf,
   type HistoryResult,
   historyJson,
+  type MeasuredQuery,
   printHistory,
+  type SystemResults,
 } from './history/report.ts';
-import { writeResults } from './json-file.ts';
-import { describeMachine, median } from './machine.ts';
-import { CHDB, EmbeddedPeer } from './peers/embedded-peer.ts';
+import type { Rows } from './lib/compare-results.ts';
+import { numberFlag, switchFlag, textFlag } from './lib/flags.ts';
+import { Harness, loadText } from './lib/harness.ts';
+import { writeResults } from './lib/json-file.ts';
+import { describeMachine, median } from './lib/machine.ts';
+import { ObjectReader } from './lib/object-reader.ts';
+import { CHDB, EmbeddedPeer } from './lib/peers/embedded-peer.ts';
+import { cpuRows, cpuRowsByHost, type DataScope, END_MS, rowCount } from './lib/tsbs/cpu-data.ts';
+import { Tessera } from './lib/tsbs/tessera.ts';
 
 const HOUR_MS = 3_600_000;
 const SCOPE: DataScope = {
@@ -71,20 +72,20 @@ console.log(`machine   ${machine}`);
 console.log(
   `data      ${SCOPE.hosts} hosts, ${SCOPE.hours} h, ${rowCount(SCOPE)} rows of 10 values`,
 );
-await Stage.run(async (stage) => {
-  const { fromMs, questions, ...ours } = await measureTessera(stage);
+await Harness.run(async (harness) => {
+  const { fromMs, queries, ...ours } = await measureTessera(harness);
   const theirs = switchFlag('alone')
     ? '--alone'
-    : await measureClickHouse(stage, { fromMs, questions }).catch(async (error: unknown) => {
-        if (stage.isInterrupted) throw error;
-        await stage.stop();
+    : await measureClickHouse(harness, { fromMs, queries }).catch(async (error: unknown) => {
+        if (harness.isInterrupted) throw error;
+        await harness.stop();
         return String(error);
       });
   const clickHouse = typeof theirs === 'string' ? undefined : theirs;
-  const data = { machine, rows: rowCount(SCOPE), questions };
+  const data = { machine, rows: rowCount(SCOPE), queries };
   const result: HistoryResult = { ...data, ...ours, clickHouse };
   printHistory(result);
-  if (typeof theirs === 'string') console.log(`left out: chdb: ${theirs}`);
+  if (typeof theirs === 'string') console.log(`skipped: chdb: ${theirs}`);
   console.log(`load      ${loadText()} after the run`);
   writeResults({ history: historyJson(result) });
   if (differencesOf(result).length > 0) process.exitCode = 1;
@@ -93,17 +94,17 @@ await Stage.run(async (stage) => {
 /** The start time of the data set, and the queries to run on it. */
 interface History {
   readonly fromMs: number;
-  readonly questions: readonly HistoryQuestion[];
+  readonly queries: readonly HistoryQuery[];
 }
 
 function historyFrom(fromMs: number): History {
-  return { fromMs, questions: historyQuestions(fromMs + Math.floor(SCOPE.hours / 2) * HOUR_MS) };
+  return { fromMs, queries: historyQueries(fromMs + Math.floor(SCOPE.hours / 2) * HOUR_MS) };
 }
 
 async function measureTessera(
-  stage: Stage,
+  harness: Harness,
 ): Promise<History & Pick<HistoryResult, 'tessera' | 'others'>> {
-  const dataDir = textFlag('data') ?? join(stage.directory, 'tessera');
+  const dataDir = textFlag('data') ?? join(harness.directory, 'tessera');
   const isLoaded = existsSync(dataDir);
   const memoryLimit = textFlag('memory-limit');
   const tessera = new Tessera({
@@ -113,27 +114,27 @@ async function measureTessera(
     takes: 'lines',
     flags: memoryLimit === undefined ? [] : ['--memory-limit', memoryLimit],
   });
-  await stage.start(tessera);
+  await harness.start(tessera);
   const history = historyFrom(isLoaded ? await firstMsIn(tessera) : FROM_MS);
-  const { questions } = history;
-  const unloaded: { readonly others: Answered[] } = { others: [] };
-  const { others, ...loaded } = isLoaded ? unloaded : await load(tessera, questions);
-  const first = await askAll(tessera, TESSERA, { questions, runs: 0 });
+  const { queries } = history;
+  const unloaded: { readonly others: SystemResults[] } = { others: [] };
+  const { others, ...loaded } = isLoaded ? unloaded : await load(tessera, queries);
+  const first = await executeAll(tessera, TESSERA, { queries, runs: 0 });
   // An object enters the object cache after it has been requested twice.
-  await askAll(tessera, TESSERA, { questions, runs: 0 });
+  await executeAll(tessera, TESSERA, { queries, runs: 0 });
   await tessera.settle();
   const hotRows = await tessera.metric('tessera_memory_rows');
-  if (hotRows > 0) throw new Error(`${hotRows} rows are in no object`);
-  const asked = await askAll(tessera, TESSERA, { questions, runs: RUNS });
-  if (switchFlag('delete')) others.push(...(await deleteSome(tessera, questions)));
-  await stage.stop();
-  if (isLoaded) others.push({ name: 'tessera, first answer', asked: first });
-  if (switchFlag('objects')) others.push(await measureObjects(dataDir, questions));
-  return { ...history, tessera: { name: 'tessera', ...loaded, asked }, others };
+  if (hotRows > 0) throw new Error(`${hotRows} rows are not sealed`);
+  const results = await executeAll(tessera, TESSERA, { queries, runs: RUNS });
+  if (switchFlag('delete')) others.push(...(await deleteSome(tessera, queries)));
+  await harness.stop();
+  if (isLoaded) others.push({ name: 'tessera, first query', results: first });
+  if (switchFlag('objects')) others.push(await measureObjects(dataDir, queries));
+  return { ...history, tessera: { name: 'tessera', ...loaded, results }, others };
 }
 
 /** Runs the queries right after a DELETE, and again after background work has finished. */
-async function deleteSome(tessera: Tessera, questions: History['questions']): Promise<Answered[]> {
+async function deleteSome(tessera: Tessera, queries: History['queries']): Promise<SystemResults[]> {
   const megabytes = (bytes: number) => `${(bytes / 1e6).toFixed(1)} MB`;
   const written = () => tessera.metric('tessera_magnetic_written_bytes_total');
   const measure = async (work: () => Promise<string>): Promise<void> => {
@@ -148,40 +149,42 @@ async function deleteSome(tessera: Tessera, questions: History['questions']): Pr
   const size = megabytes(tessera.objectBytes());
   const condition = `to_milliseconds(time) / ${SCOPE.intervalMs} % 100 = 7`;
   await measure(async () => {
-    const { rows } = await tessera.askSql(`DELETE FROM bench.cpu WHERE ${condition}`);
+    const { rows } = await tessera.executeSql(`DELETE FROM bench.cpu WHERE ${condition}`);
     return `${rows[0]?.[0]} rows of a table of ${size}`;
   });
-  const first = await askAll(tessera, TESSERA, { questions, runs: 0 });
+  const first = await executeAll(tessera, TESSERA, { queries, runs: 0 });
   await measure(async () => {
     await tessera.advance(SETTLE_HOURS);
-    return 'the background work that is left after these questions';
+    return 'remaining background work';
   });
-  await askAll(tessera, TESSERA, { questions, runs: 0 });
+  await executeAll(tessera, TESSERA, { queries, runs: 0 });
   await tessera.settle();
-  const asked = await askAll(tessera, TESSERA, { questions, runs: RUNS });
+  const results = await executeAll(tessera, TESSERA, { queries, runs: RUNS });
   return [
-    { name: 'first after DELETE', isPartial: true, asked: first },
-    { name: 'after DELETE', isPartial: true, asked },
+    { name: 'first after DELETE', isPartial: true, results: first },
+    { name: 'after DELETE', isPartial: true, results },
   ];
 }
 
 async function firstMsIn(tessera: Tessera): Promise<number> {
-  const { rows } = await tessera.askSql('SELECT to_milliseconds(min(time)) FROM bench.cpu');
+  const { rows } = await tessera.executeSql('SELECT to_milliseconds(min(time)) FROM bench.cpu');
   return Number(rows[0]?.[0]);
 }
 
 /** Loads the rows and lets background work seal them into objects. */
 async function load(
   tessera: Tessera,
-  questions: History['questions'],
-): Promise<Required<Pick<Answered, 'load'>> & { readonly others: Answered[] }> {
+  queries: History['queries'],
+): Promise<Required<Pick<SystemResults, 'load'>> & { readonly others: SystemResults[] }> {
   const loading = switchFlag('ahead')
     ? tessera.loadAhead(SCOPE, FROM_MS)
     : tessera.load(rowsFrom(FROM_MS), IS_BY_HOST ? 1 : undefined);
-  const others: Answered[] = IS_BY_HOST ? [await askWhile(loading, tessera, questions)] : [];
+  const others: SystemResults[] = IS_BY_HOST
+    ? [await queryDuringLoad(loading, tessera, queries)]
+    : [];
   const rowsPerSecond = rowCount(SCOPE) / (await loading);
-  const asked = await askAll(tessera, TESSERA, { questions, runs: RUNS });
-  others.push({ name: 'tessera, just loaded', asked });
+  const results = await executeAll(tessera, TESSERA, { queries, runs: RUNS });
+  others.push({ name: 'tessera, just loaded', results });
   await tessera.advance(SETTLE_HOURS);
   const diskBytes = tessera.objectBytes();
   const objects = await tessera.metric('tessera_magnetic_objects');
@@ -191,11 +194,11 @@ async function load(
 }
 
 /** Runs all queries in a loop until the load completes, and returns their median latencies. */
-async function askWhile(
+async function queryDuringLoad(
   loading: Promise<unknown>,
   tessera: Tessera,
-  questions: History['questions'],
-): Promise<Answered> {
+  queries: History['queries'],
+): Promise<SystemResults> {
   let isLoading = true;
   const end = (): void => {
     isLoading = false;
@@ -205,62 +208,71 @@ async function askWhile(
   while (isLoading && (await tessera.metric('tessera_memory_rows_written_total')) === 0) {
     await sleep(100);
   }
-  const times = new Map<string, number[]>(questions.map(({ name }) => [name, []]));
+  const times = new Map<string, number[]>(queries.map(({ name }) => [name, []]));
   while (isLoading) {
-    for (const { name, sql } of questions) {
-      if (isLoading) times.get(name)?.push((await tessera.askSql(sql(TESSERA))).ms);
+    for (const { name, sql } of queries) {
+      if (isLoading) times.get(name)?.push((await tessera.executeSql(sql(TESSERA))).ms);
     }
   }
-  const asked = [...times].map(
+  const results = [...times].map(
     ([name, all]) => [name, { rows: [], medianMs: median(all) }] as const,
   );
-  return { name: 'tessera, while loading', isPartial: true, asked: new Map(asked) };
+  return { name: 'tessera, while loading', isPartial: true, results: new Map(results) };
 }
 
-async function measureObjects(dataDir: string, questions: History['questions']): Promise<Answered> {
+async function measureObjects(
+  dataDir: string,
+  queries: History['queries'],
+): Promise<SystemResults> {
   const reader = await ObjectReader.open(dataDir);
-  const asked = await askAll(reader, reader.dialect, { questions, runs: RUNS });
+  const results = await executeAll(reader, duckDbDialect(reader.tables[0] ?? ''), {
+    queries,
+    runs: RUNS,
+  });
   await reader.close();
-  return { name: 'duckdb on objects', asked };
+  return { name: 'duckdb on objects', results };
 }
 
-async function measureClickHouse(stage: Stage, { fromMs, questions }: History): Promise<Answered> {
-  const chdb = await EmbeddedPeer.install(stage.directory, CHDB);
-  await stage.start(chdb);
+async function measureClickHouse(
+  harness: Harness,
+  { fromMs, queries }: History,
+): Promise<SystemResults> {
+  const chdb = await EmbeddedPeer.install(harness.directory, CHDB);
+  await harness.start(chdb);
   const rowsPerSecond = rowCount(SCOPE) / (await chdb.load(rowsFrom(fromMs)));
   await chdb.settle();
-  const asked = await askAll(chdb, CLICKHOUSE, { questions, runs: RUNS });
+  const results = await executeAll(chdb, CLICKHOUSE, { queries, runs: RUNS });
   const diskBytes = await chdb.diskBytes();
-  await stage.stop();
-  return { name: `chdb ${chdb.version}`, load: { rowsPerSecond, diskBytes }, asked };
+  await harness.stop();
+  return { name: `chdb ${chdb.version}`, load: { rowsPerSecond, diskBytes }, results };
 }
 
-interface TakesSql {
-  askSql(sql: string): Promise<{ readonly ms: number; readonly rows: Rows }>;
+interface SqlSystem {
+  executeSql(sql: string): Promise<{ readonly ms: number; readonly rows: Rows }>;
 }
 
 /**
  * Runs each query once for its result, warms it up for WARM_MS, and then times it at least `runs`
  * times and for at least MEASURED_MS. If `runs` is 0, the first execution is reported.
  */
-async function askAll(
-  system: TakesSql,
+async function executeAll(
+  system: SqlSystem,
   dialect: HistoryDialect,
-  { questions, runs }: Pick<History, 'questions'> & { readonly runs: number },
-): Promise<ReadonlyMap<string, AskedQuestion>> {
-  const asked = new Map<string, AskedQuestion>();
-  for (const { name, sql } of questions) {
+  { queries, runs }: Pick<History, 'queries'> & { readonly runs: number },
+): Promise<ReadonlyMap<string, MeasuredQuery>> {
+  const results = new Map<string, MeasuredQuery>();
+  for (const { name, sql } of queries) {
     const text = sql(dialect);
-    const { rows, ms } = await system.askSql(text);
-    const ask = async (): Promise<number> => (await system.askSql(text)).ms;
+    const { rows, ms } = await system.executeSql(text);
+    const execute = async (): Promise<number> => (await system.executeSql(text)).ms;
     const times: number[] = [];
     if (runs > 0) {
-      for (let warm = 0; warm < WARM_MS; ) warm += await ask();
+      for (let warm = 0; warm < WARM_MS; ) warm += await execute();
       for (let spent = 0; spent < MEASURED_MS || times.length < runs; spent += times.at(-1) ?? 0) {
-        times.push(await ask());
+        times.push(await execute());
       }
     }
-    asked.set(name, { rows, medianMs: runs === 0 ? ms : median(times) });
+    results.set(name, { rows, medianMs: runs === 0 ? ms : median(times) });
   }
-  return asked;
+  return results;
 }

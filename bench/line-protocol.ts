@@ -11,10 +11,10 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { sendAll } from './load.ts';
-import { describeMachine, latencyText } from './machine.ts';
-import { BenchServer, logBytes } from './server.ts';
-import type { PreparedRequest } from './signed-requests.ts';
+import { sendAll } from './lib/load.ts';
+import { describeMachine, latencyText } from './lib/machine.ts';
+import { BenchServer, logBytes } from './lib/server.ts';
+import type { PreparedRequest } from './lib/signed-requests.ts';
 
 const HOSTS = 1000;
 const FIELDS = 10;

@@ -8,13 +8,13 @@
  */
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { type DataScope, rowCount } from './dashboards/cpu-data.ts';
-import { type IngestResult, measureLoad, measureQueries } from './dashboards/measure.ts';
-import { Stage } from './dashboards/stage.ts';
-import { Tessera } from './dashboards/tessera.ts';
-import { numberFlag, textFlag } from './flags.ts';
-import { writeResults } from './json-file.ts';
-import { describeMachine } from './machine.ts';
+import { numberFlag, textFlag } from './lib/flags.ts';
+import { Harness } from './lib/harness.ts';
+import { writeResults } from './lib/json-file.ts';
+import { describeMachine } from './lib/machine.ts';
+import { type DataScope, rowCount } from './lib/tsbs/cpu-data.ts';
+import { type IngestResult, measureLoad, measureQueries } from './lib/tsbs/measure.ts';
+import { Tessera } from './lib/tsbs/tessera.ts';
 
 const SIZES = (textFlag('series') ?? '100000,1000000').split(',').map(Number);
 const RUNS = numberFlag('runs', 15);
@@ -33,17 +33,17 @@ interface Memory {
 
 const machine = describeMachine();
 console.log(`machine   ${machine}`);
-await Stage.run(async (stage) => {
+await Harness.run(async (harness) => {
   const sizes: Record<string, object> = {};
-  for (const series of SIZES) sizes[series] = await measureSize(stage, series);
+  for (const series of SIZES) sizes[series] = await measureSize(harness, series);
   writeResults({ many_series: { machine, sizes } });
 });
 
-async function measureSize(stage: Stage, series: number): Promise<object> {
+async function measureSize(harness: Harness, series: number): Promise<object> {
   const scope: DataScope = { hosts: series, hours: 1, intervalMs: INTERVAL_MS };
-  const dataDir = join(stage.directory, `tessera-${series}`);
+  const dataDir = join(harness.directory, `tessera-${series}`);
   const tessera = new Tessera({ dataDir, hours: 1, takes: 'records' });
-  await stage.start(tessera);
+  await harness.start(tessera);
   const before = await memoryOf(tessera);
   const ingest = await measureLoad(tessera, scope);
   const after = await memoryOf(tessera);
@@ -56,8 +56,8 @@ async function measureSize(stage: Stage, series: number): Promise<object> {
   print(scope, ingest, memory);
   const runs = { scope, runs: RUNS, kinds: KINDS, kindMsMax: KIND_MS_MAX };
   const queries: Record<string, object> = {};
-  for (const [name, { result, answers }] of await measureQueries(tessera, runs)) {
-    const rows = answers[0]?.rows ?? 0;
+  for (const [name, { result, digests }] of await measureQueries(tessera, runs)) {
+    const rows = digests[0]?.rows ?? 0;
     if (name === 'lastpoint' && rows !== series) {
       throw new Error(`lastpoint of ${series} hosts has ${rows} rows`);
     }
@@ -66,7 +66,7 @@ async function measureSize(stage: Stage, series: number): Promise<object> {
     const times = [median_ms, p95_ms, cpu_ms].map((ms) => ms.toFixed(1)).join(' / ');
     console.log(`query     ${name}, ${rows} rows: median/p95/CPU ${times} ms`);
   }
-  await stage.stop();
+  await harness.stop();
   rmSync(dataDir, { recursive: true, force: true });
   return { ingest, memory, queries };
 }
@@ -79,7 +79,7 @@ function print(scope: DataScope, ingest: IngestResult, memory: Memory): void {
   );
   console.log(
     `memory    for each series: ${each(memory.shared_bytes)} of shared memory used, ` +
-      `${each(memory.heap_bytes)} of heap with its garbage, process ${each(memory.process_bytes)}; ` +
+      `${each(memory.heap_bytes)} of heap including garbage, process ${each(memory.process_bytes)}; ` +
       `${memory.series} series in hot tiles`,
   );
 }

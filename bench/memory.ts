@@ -19,7 +19,7 @@ import { nodeDisk } from '../src/host/node-disk.ts';
 import { systemRandom } from '../src/host/random.ts';
 import { createMemoryStore, type MemoryStore, WriteBatch } from '../src/memory/api.ts';
 import { InMemoryLogs, LocalLogs, type Log } from '../src/substrate/wal/api.ts';
-import { cpuMs, describeMachine, median } from './machine.ts';
+import { cpuMs, describeMachine, median } from './lib/machine.ts';
 
 const TILE = 1 as GenerationId;
 const TABLE = 1 as TableId;
@@ -65,7 +65,7 @@ async function measureSize(series: number, rows: number): Promise<void> {
   console.log(
     `tile      ${series} series × ${rows} rows of ${MEASURES} doubles: ` +
       `${Math.round(rowBytes / (series * rows))} B/row, ` +
-      `${Math.round(seriesBytes / series)} B/series besides, ` +
+      `${Math.round(seriesBytes / series)} B/series overhead, ` +
       `snapshot of all ${median(timesMs).toFixed(2)} ms`,
   );
 }
@@ -99,7 +99,7 @@ async function recoverOnce(directory: string): Promise<void> {
   const rate = (ms: number): string => `${(bytes / 1000 / ms).toFixed(0)} MB/s`;
   console.log(
     `recovery  ${(bytes / 1e6).toFixed(0)} MB, ${rows} rows: open ${rate(replayMs - openMs)}, ` +
-      `replay ${rate(endMs - replayMs)}, both ${rate(endMs - openMs)} of CPU; ${rate(wallMs)} by the clock`,
+      `replay ${rate(endMs - replayMs)}, both ${rate(endMs - openMs)} of CPU; ${rate(wallMs)} wall-clock`,
   );
   await log.close();
 }
@@ -131,16 +131,16 @@ function defineSeries(store: MemoryStore, count: number): void {
 
 async function writeRows(store: MemoryStore, series: number, rows: number): Promise<void> {
   const batches = Array.from({ length: 16 }, () => new WriteBatch());
-  let underWay: Promise<unknown>[] = [];
+  let inFlight: Promise<unknown>[] = [];
   for (let at = 0; at < series * rows; at += ROWS_PER_BATCH) {
-    const batch = batches[underWay.length]!;
+    const batch = batches[inFlight.length]!;
     fill(batch, at % series, Math.floor(at / series));
-    underWay.push(store.write(TILE, batch, () => 'double'));
-    if (underWay.length < batches.length) continue;
-    await Promise.all(underWay);
-    underWay = [];
+    inFlight.push(store.write(TILE, batch, () => 'double'));
+    if (inFlight.length < batches.length) continue;
+    await Promise.all(inFlight);
+    inFlight = [];
   }
-  await Promise.all(underWay);
+  await Promise.all(inFlight);
 }
 
 /** Fills the batch with one row for each of ROWS_PER_BATCH series. */

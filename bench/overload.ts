@@ -21,17 +21,17 @@ import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { numberFlag, textFlag } from './flags.ts';
-import { Connection } from './load.ts';
-import { describeMachine, quantile } from './machine.ts';
-import { BenchServer } from './server.ts';
-import { type PreparedRequest, RECORDS_PER_REQUEST } from './signed-requests.ts';
+import { numberFlag, textFlag } from './lib/flags.ts';
+import { Connection } from './lib/load.ts';
+import { describeMachine, quantile } from './lib/machine.ts';
+import { BenchServer } from './lib/server.ts';
+import { type PreparedRequest, RECORDS_PER_REQUEST } from './lib/signed-requests.ts';
 
 const SECONDS = numberFlag('seconds', 20);
 const OVER = textFlag('over')?.split(',').map(Number) ?? [0.5, 1, 2, 5, 10];
 /** Time between two requests of a client. */
 const INTERVAL_MS = 500;
-const PATIENCE_MS = 5000;
+const TIMEOUT_MS = 5000;
 const ATTEMPTS_MAX = 3;
 /** Like the SDKs, clients back off for a random fraction of this time, doubled on each retry. */
 const BACKOFF_MS = 1000;
@@ -57,8 +57,8 @@ interface Sender {
 
 interface Counts {
   stored: number;
-  refused: number;
-  givenUp: number;
+  throttled: number;
+  abandoned: number;
   readonly latenciesMs: number[];
 }
 
@@ -72,17 +72,17 @@ async function benchmark(): Promise<void> {
     const { rate } = await withServer(kindOf(), (server, first) => best(server, first, SECONDS));
     console.log(`${name}: ${Math.round(rate * size)} ${unit} for ${CONNECTIONS}`);
     console.log(
-      '| offered | at best | done | of the best | per CPU-second | refused | given up | p50 | p99 |',
+      '| offered | peak | completed | share of peak | per CPU-second | throttled | abandoned | p50 | p99 |',
     );
     console.log('| ---: | ---: | ---: | ---: | ---: | ---: | ---: | ---: | ---: |');
     for (const over of OVER) {
       const length = Math.max(1, Math.round((rate * over * INTERVAL_MS) / 1000));
-      const atBest = await withClients(kindOf(), length, (server, clients) => {
+      const peakRate = await withClients(kindOf(), length, (server, clients) => {
         const senders = clients.map(({ sender }) => sender);
         return best(server, senders, SECONDS);
       });
       const cells = await withClients(kindOf(), length, (server, clients) =>
-        press(server, clients, { atBest, size }),
+        applyLoad(server, clients, { peakRate, size }),
       );
       console.log(
         `| ${over} × (${Math.round(over * rate * size)} ${unit}) | ${cells.join(' | ')} |`,
@@ -149,42 +149,42 @@ async function best(
 ): Promise<Speed> {
   const cpuBefore = server.cpuSeconds();
   const untilMs = performance.now() + seconds * 1000;
-  let answered = 0;
+  let completed = 0;
   const work = async (_: unknown, number: number): Promise<void> => {
     const connection = await Connection.open(server.port);
     for (let at = number; performance.now() < untilMs; at += CONNECTIONS) {
       await connection.send(senders[at % senders.length]!.next());
-      answered++;
+      completed++;
     }
     connection.close();
   };
   await Promise.all(Array.from({ length: CONNECTIONS }, work));
-  return { rate: answered / seconds, perCpu: answered / (server.cpuSeconds() - cpuBefore) };
+  return { rate: completed / seconds, perCpu: completed / (server.cpuSeconds() - cpuBefore) };
 }
 
 /** Applies the offered load and returns the cells of one row of the result table. */
-async function press(
+async function applyLoad(
   server: BenchServer,
   clients: readonly Client[],
-  { atBest, size }: { readonly atBest: Speed; readonly size: number },
+  { peakRate, size }: { readonly peakRate: Speed; readonly size: number },
 ): Promise<readonly (string | number)[]> {
-  const counts: Counts = { stored: 0, refused: 0, givenUp: 0, latenciesMs: [] };
+  const counts: Counts = { stored: 0, throttled: 0, abandoned: 0, latenciesMs: [] };
   const cpuBefore = server.cpuSeconds();
   const untilMs = performance.now() + SECONDS * 1000;
   const work = clients.map((one) => client(one, server.port, { untilMs, counts }));
   await sleep(SECONDS * 1000);
-  const { stored, refused, givenUp } = counts;
+  const { stored, throttled, abandoned } = counts;
   const cpu = server.cpuSeconds() - cpuBefore;
   const latenciesMs = [...counts.latenciesMs];
   await Promise.all(work);
   const done = stored / SECONDS;
   return [
-    Math.round(atBest.rate * size),
+    Math.round(peakRate.rate * size),
     Math.round(done * size),
-    `${Math.round((done / atBest.rate) * 100)} %`,
-    `${Math.round((stored / cpu / atBest.perCpu) * 100)} %`,
-    refused,
-    givenUp,
+    `${Math.round((done / peakRate.rate) * 100)} %`,
+    `${Math.round((stored / cpu / peakRate.perCpu) * 100)} %`,
+    throttled,
+    abandoned,
     `${Math.round(quantile(latenciesMs, 0.5))} ms`,
     `${Math.round(quantile(latenciesMs, 0.99))} ms`,
   ];
@@ -233,8 +233,8 @@ async function client(
         counts.latenciesMs.push(performance.now() - sentMs);
         break;
       }
-      counts[outcome === 'refused' ? outcome : 'givenUp']++;
-      if (outcome !== 'refused') {
+      counts[outcome === 'throttled' ? outcome : 'abandoned']++;
+      if (outcome !== 'throttled') {
         connection?.close();
         connection = undefined;
       }
@@ -247,15 +247,15 @@ async function client(
 async function attemptOn(
   connection: Connection | undefined,
   request: PreparedRequest,
-): Promise<'stored' | 'refused' | 'late' | 'closed'> {
+): Promise<'stored' | 'throttled' | 'late' | 'closed'> {
   let timer: NodeJS.Timeout | undefined;
   const late = new Promise<'late'>((resolve) => {
-    timer = setTimeout(() => resolve('late'), PATIENCE_MS);
+    timer = setTimeout(() => resolve('late'), TIMEOUT_MS);
   });
   const sent = connection?.send(request).then(
     () => 'stored' as const,
     // The server keeps the connection open when it throttles a request.
-    ({ message }: Error) => (message.startsWith('HTTP/') ? ('refused' as const) : 'closed'),
+    ({ message }: Error) => (message.startsWith('HTTP/') ? ('throttled' as const) : 'closed'),
   );
   const outcome = await Promise.race([sent ?? ('closed' as const), late]);
   clearTimeout(timer);
@@ -271,7 +271,7 @@ function requestOf(headers: string, body: Buffer): PreparedRequest {
 class RowSender implements Sender {
   readonly #head: Buffer;
   readonly #template: Buffer;
-  readonly #places: number[] = [];
+  readonly #offsets: number[] = [];
   #timeMs = START_MS;
 
   constructor(headers: string, text: string) {
@@ -280,13 +280,13 @@ class RowSender implements Sender {
     this.#template = body;
     const mark = String(START_MS);
     for (let at = body.indexOf(mark); at >= 0; at = body.indexOf(mark, at + 1)) {
-      this.#places.push(at);
+      this.#offsets.push(at);
     }
   }
 
   next(): PreparedRequest {
     const body = this.#template;
-    for (const [row, at] of this.#places.entries()) {
+    for (const [row, at] of this.#offsets.entries()) {
       body.write(String(this.#timeMs + (row % ROWS_PER_SERIES)), at, 'latin1');
     }
     this.#timeMs += ROWS_PER_SERIES;

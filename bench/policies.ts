@@ -23,17 +23,17 @@ import {
   IAMClient,
   PutUserPolicyCommand,
 } from '@aws-sdk/client-iam';
-import { cpuRows, type DataScope } from './dashboards/cpu-data.ts';
-import { batches, recordOf } from './dashboards/formats.ts';
-import { questionKinds } from './dashboards/questions.ts';
-import { sqlOf } from './dashboards/sql.ts';
-import { DIALECT } from './dashboards/tessera.ts';
-import { numberFlag } from './flags.ts';
-import { writeResults } from './json-file.ts';
-import { sendAll } from './load.ts';
-import { describeMachine, mainThreadMs, median } from './machine.ts';
-import { BenchServer } from './server.ts';
-import { type PreparedRequest, sign } from './signed-requests.ts';
+import { numberFlag } from './lib/flags.ts';
+import { writeResults } from './lib/json-file.ts';
+import { sendAll } from './lib/load.ts';
+import { describeMachine, mainThreadMs, median } from './lib/machine.ts';
+import { BenchServer } from './lib/server.ts';
+import { type PreparedRequest, sign } from './lib/signed-requests.ts';
+import { cpuRows, type DataScope } from './lib/tsbs/cpu-data.ts';
+import { batches, recordOf } from './lib/tsbs/formats.ts';
+import { queryTypes } from './lib/tsbs/queries.ts';
+import { sqlOf } from './lib/tsbs/sql.ts';
+import { DIALECT } from './lib/tsbs/tessera.ts';
 
 const SCOPE: DataScope = { hosts: 10, hours: 3 };
 const ROUNDS = numberFlag('rounds', 30);
@@ -55,7 +55,7 @@ const STATEMENTS = {
   ],
 } as const;
 
-interface Contestant {
+interface Variant {
   readonly kind: 'write' | 'query';
   readonly signer: string;
   readonly requests: readonly PreparedRequest[];
@@ -78,15 +78,15 @@ async function benchmark(): Promise<void> {
   const Tags = [{ Key: 'team', Value: 'red' }];
   await server.call('CreateDatabase', { DatabaseName: 'bench' });
   await server.call('CreateTable', { DatabaseName: 'bench', TableName: 'cpu', Tags });
-  const contestants = [...contestantsOf('owner', server.target)];
+  const variants = [...variantsOf('owner', server.target)];
   for (const [name, Statement] of Object.entries(STATEMENTS)) {
     const key = await newUser(name.replace(' ', '-'), Statement);
-    contestants.push(...contestantsOf(name, { ...server.target, ...key }));
+    variants.push(...variantsOf(name, { ...server.target, ...key }));
   }
-  await measure(contestants.filter(({ kind }) => kind === 'write'));
-  await measure(contestants.filter(({ kind }) => kind === 'query'));
+  await measure(variants.filter(({ kind }) => kind === 'write'));
+  await measure(variants.filter(({ kind }) => kind === 'query'));
   const results: Record<string, number> = {};
-  for (const { kind, signer, roundsUs } of contestants) {
+  for (const { kind, signer, roundsUs } of variants) {
     const us = Math.round(10 * median(roundsUs)) / 10;
     const more = 100 * (us / (results[`${kind}, owner`] ?? us) - 1);
     results[`${kind}, ${signer}`] = us;
@@ -96,14 +96,14 @@ async function benchmark(): Promise<void> {
 }
 
 /** The first round writes the rows or warms up the JIT compiler, and is not counted. */
-async function measure(contestants: readonly Contestant[]): Promise<void> {
+async function measure(variants: readonly Variant[]): Promise<void> {
   for (let round = 0; round <= ROUNDS; round++) {
-    const first = round % contestants.length;
-    for (const contestant of [...contestants.slice(first), ...contestants.slice(0, first)]) {
+    const first = round % variants.length;
+    for (const variant of [...variants.slice(first), ...variants.slice(0, first)]) {
       const beforeMs = mainThreadMs(server.pid);
-      await sendAll(server.port, contestant.requests, CONNECTIONS);
-      const us = (1000 * (mainThreadMs(server.pid) - beforeMs)) / contestant.requests.length;
-      if (round > 0) contestant.roundsUs.push(us);
+      await sendAll(server.port, variant.requests, CONNECTIONS);
+      const us = (1000 * (mainThreadMs(server.pid) - beforeMs)) / variant.requests.length;
+      if (round > 0) variant.roundsUs.push(us);
     }
   }
 }
@@ -124,7 +124,7 @@ async function newUser(UserName: string, Statement: object) {
   return { accessKeyId: AccessKeyId, secretAccessKey: SecretAccessKey };
 }
 
-function contestantsOf(signer: string, target: BenchServer['target']): readonly Contestant[] {
+function variantsOf(signer: string, target: BenchServer['target']): readonly Variant[] {
   const format = { count: RECORDS_PER_REQUEST, write: recordOf, separator: ',' };
   const bodies = [...batches(cpuRows(SCOPE), format)].slice(0, REQUESTS);
   const writes = bodies.map((records) =>
@@ -134,12 +134,12 @@ function contestantsOf(signer: string, target: BenchServer['target']): readonly 
       `{"DatabaseName":"bench","TableName":"cpu","Records":[${records}]}`,
     ),
   );
-  const [kind] = questionKinds(SCOPE, REQUESTS);
-  const queries = (kind?.questions ?? []).map((question) =>
-    sign(target, 'Query', { QueryString: sqlOf(question, DIALECT) }),
+  const [kind] = queryTypes(SCOPE, REQUESTS);
+  const queryRequests = (kind?.queries ?? []).map((query) =>
+    sign(target, 'Query', { QueryString: sqlOf(query, DIALECT) }),
   );
   return [
     { kind: 'write', signer, requests: writes, roundsUs: [] },
-    { kind: 'query', signer, requests: queries, roundsUs: [] },
+    { kind: 'query', signer, requests: queryRequests, roundsUs: [] },
   ];
 }

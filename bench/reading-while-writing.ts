@@ -14,17 +14,17 @@
  */
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { cpuRows, type DataScope, END_MS } from './dashboards/cpu-data.ts';
-import { askAll, measureLoad } from './dashboards/measure.ts';
-import { type Question, questionKinds } from './dashboards/questions.ts';
-import { Stage } from './dashboards/stage.ts';
-import { RECORDS_PER_REQUEST, Tessera } from './dashboards/tessera.ts';
-import { numberFlag } from './flags.ts';
-import { writeResults } from './json-file.ts';
-import { sendAll } from './load.ts';
-import { describeMachine, median, quantile } from './machine.ts';
-import { sendPacedApart } from './paced-writer.ts';
-import type { PreparedRequest } from './signed-requests.ts';
+import { numberFlag } from './lib/flags.ts';
+import { Harness } from './lib/harness.ts';
+import { writeResults } from './lib/json-file.ts';
+import { sendAll } from './lib/load.ts';
+import { describeMachine, median, quantile } from './lib/machine.ts';
+import { sendPacedFromChild } from './lib/paced-writer.ts';
+import type { PreparedRequest } from './lib/signed-requests.ts';
+import { cpuRows, type DataScope, END_MS } from './lib/tsbs/cpu-data.ts';
+import { executeAll, measureLoad } from './lib/tsbs/measure.ts';
+import { type Query, queryTypes } from './lib/tsbs/queries.ts';
+import { RECORDS_PER_REQUEST, Tessera } from './lib/tsbs/tessera.ts';
 
 const SCOPE: DataScope = { hosts: numberFlag('hosts', 100), hours: numberFlag('hours', 12) };
 const SECONDS = numberFlag('seconds', 5);
@@ -36,7 +36,7 @@ const CONNECTIONS = 8;
 const FULL_RUNS = 5;
 const FULL_REQUESTS = 1000;
 /** Number of distinct queries of each type, which run round-robin. */
-const QUESTIONS = 100;
+const QUERIES = 100;
 const WARM_UP_MS_MAX = 1000;
 /** Writes in the first second do not count. */
 const EARLY_SECONDS = 1;
@@ -50,10 +50,10 @@ interface Latencies {
 
 const machine = describeMachine();
 console.log(`machine   ${machine}`);
-await Stage.run(async (stage) => {
-  const dataDir = join(stage.directory, 'tessera');
+await Harness.run(async (harness) => {
+  const dataDir = join(harness.directory, 'tessera');
   const tessera = new Tessera({ dataDir, hours: SCOPE.hours, takes: 'records' });
-  await stage.start(tessera);
+  await harness.start(tessera);
   await measureLoad(tessera, SCOPE);
   await tessera.advance(AHEAD.hours);
   const writes = tessera.writes(cpuRows(AHEAD, END_MS));
@@ -66,30 +66,32 @@ await Stage.run(async (stage) => {
     const perSecond = paced / RECORDS_PER_REQUEST;
     const requests = take(writes, Math.ceil(perSecond * (EARLY_SECONDS + SECONDS)));
     const load = { port: tessera.http.port, requests, intervalMs: 1000 / perSecond };
-    return latenciesOf(await sendPacedApart({ ...load, earlyMs: EARLY_SECONDS * 1000 }));
+    return latenciesOf(await sendPacedFromChild({ ...load, earlyMs: EARLY_SECONDS * 1000 }));
   };
   const alone = await write();
   console.log(`write     alone: ${textOf(alone)}`);
-  const queries: Record<string, object> = {};
-  for (const { name, questions } of questionKinds(SCOPE, QUESTIONS)) {
-    await askAll(tessera, questions, WARM_UP_MS_MAX);
-    const own = await askUntil(tessera, questions, sleep(SECONDS * 1000));
+  const results: Record<string, object> = {};
+  for (const { name, queries } of queryTypes(SCOPE, QUERIES)) {
+    await executeAll(tessera, queries, WARM_UP_MS_MAX);
+    const own = await queryUntil(tessera, queries, sleep(SECONDS * 1000));
     const acknowledged = write();
-    const beside = await askUntil(tessera, questions, acknowledged);
+    const beside = await queryUntil(tessera, queries, acknowledged);
     console.log(`query     ${name}, alone: ${textOf(own)}`);
-    console.log(`query     ${name}, beside writes: ${textOf(beside)}`);
-    console.log(`write     beside ${name}: ${textOf(await acknowledged)}`);
-    queries[name] = { alone: own, beside_writes: beside, acknowledged: await acknowledged };
+    console.log(`query     ${name}, during writes: ${textOf(beside)}`);
+    console.log(`write     during ${name}: ${textOf(await acknowledged)}`);
+    results[name] = { alone: own, beside_writes: beside, acknowledged: await acknowledged };
   }
   const rates = { rows_per_s_max: Math.round(rowsPerSecond), rows_per_s: paced };
-  writeResults({ reading_while_writing: { machine, writes: { ...rates, alone }, queries } });
-  await stage.stop();
+  writeResults({
+    reading_while_writing: { machine, writes: { ...rates, alone }, queries: results },
+  });
+  await harness.stop();
 });
 
 /** Runs queries back to back until `end` settles. */
-async function askUntil(
+async function queryUntil(
   tessera: Tessera,
-  questions: readonly Question[],
+  queries: readonly Query[],
   end: Promise<unknown>,
 ): Promise<Latencies> {
   let isOver = false;
@@ -99,7 +101,7 @@ async function askUntil(
   void end.then(stop, stop);
   const times: number[] = [];
   while (!isOver) {
-    times.push((await tessera.ask(questions[times.length % questions.length]!)).ms);
+    times.push((await tessera.execute(queries[times.length % queries.length]!)).ms);
   }
   return latenciesOf(times);
 }

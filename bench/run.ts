@@ -11,11 +11,11 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { Connection, sendAll } from './load.ts';
-import { describeMachine, latencyText, median } from './machine.ts';
-import { RequestSource } from './request-source.ts';
-import { BenchServer, logBytes } from './server.ts';
-import { HOSTS, MEASURES_PER_RECORD, RECORDS_PER_REQUEST, sign } from './signed-requests.ts';
+import { Connection, sendAll } from './lib/load.ts';
+import { describeMachine, latencyText, median } from './lib/machine.ts';
+import { RequestSource } from './lib/request-source.ts';
+import { BenchServer, logBytes } from './lib/server.ts';
+import { HOSTS, MEASURES_PER_RECORD, RECORDS_PER_REQUEST, sign } from './lib/signed-requests.ts';
 
 /** Number of requests in each step. All of their rows fit in the memory store's retention. */
 const SIZES = [1000, 3000, 6000];
@@ -130,7 +130,7 @@ async function measureRecovery(emptyStartMs: number, rows: number): Promise<void
   console.log(
     `recovery  ${megabytes.toFixed(0)} MB of log, ${rows} rows in ${seconds.toFixed(2)} s: ` +
       `${(megabytes / seconds).toFixed(0)} MB/s (an empty start of ${emptyStartMs.toFixed(0)} ms ` +
-      'taken off)',
+      'subtracted)',
   );
   await server.stop('SIGKILL');
 }

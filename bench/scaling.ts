@@ -12,11 +12,16 @@
 import { systemTimers } from '../src/host/timers.ts';
 import { type CommonParts, startCommonParts } from '../test/support/cluster.ts';
 import type { Tessera } from '../test/support/tessera.ts';
-import { numberFlag } from './flags.ts';
-import { sendAll, sendOne } from './load.ts';
-import { cpuSeconds, describeMachine, median } from './machine.ts';
-import { RequestSource } from './request-source.ts';
-import { type PreparedRequest, RECORDS_PER_REQUEST, sign, type Target } from './signed-requests.ts';
+import { numberFlag } from './lib/flags.ts';
+import { sendAll, sendOne } from './lib/load.ts';
+import { cpuSeconds, describeMachine, median } from './lib/machine.ts';
+import { RequestSource } from './lib/request-source.ts';
+import {
+  type PreparedRequest,
+  RECORDS_PER_REQUEST,
+  sign,
+  type Target,
+} from './lib/signed-requests.ts';
 
 /** Write requests of each step, of 100 records each. */
 const REQUESTS = numberFlag('requests', 1000);
@@ -45,7 +50,7 @@ const HOT = `SELECT BIN(time, 1m) AS t, MAX(usage_0) FROM bench.cpu
 
 console.log(`machine   ${describeMachine()}`);
 const measuresOfMembers = MEMBERS.map(
-  (plan) => (parts: CommonParts) => measureMembers(parts, plan),
+  (plan) => (cluster: CommonParts) => measureMembers(cluster, plan),
 );
 for (const measure of [...measuresOfMembers, measureWorkers]) {
   const common = await startCommonParts();
@@ -57,7 +62,7 @@ for (const measure of [...measuresOfMembers, measureWorkers]) {
 }
 
 async function measureMembers(
-  parts: CommonParts,
+  cluster: CommonParts,
   { zones, steps }: (typeof MEMBERS)[number],
 ): Promise<void> {
   const members: Tessera[] = [];
@@ -65,21 +70,21 @@ async function measureMembers(
   for (const count of steps) {
     while (members.length < count) {
       const name = `member-${members.length + 1}`;
-      members.push(await parts.startProcess(name, zones[members.length]!, []));
+      members.push(await cluster.startProcess(name, zones[members.length]!, []));
     }
     if (source === undefined) await createTable(members[0]!);
     await systemTimers.sleep(SETTLE_MS);
     source ??= new RequestSource(targetOf(members[0]!));
     const hot = sign(targetOf(members[0]!), 'Query', { QueryString: HOT });
     const warmUps = WARM_UPS * count;
-    await measured(parts, members, [...source.next(warmUps), ...Array(warmUps).fill(hot)]);
-    const writes = await measured(parts, members, source.next(REQUESTS));
-    const queries = await measured(parts, members, Array(QUERIES_PER_STEP).fill(hot));
+    await measured(cluster, members, [...source.next(warmUps), ...Array(warmUps).fill(hot)]);
+    const writes = await measured(cluster, members, source.next(REQUESTS));
+    const queries = await measured(cluster, members, Array(QUERIES_PER_STEP).fill(hot));
     const rows = REQUESTS * RECORDS_PER_REQUEST;
     console.log(
       `members   ${zones.slice(0, count).join(' ')}: ${Math.round(rows / writes.seconds)} rows/s, ` +
         `${((writes.cpu / rows) * 1e6).toFixed(1)} µs of CPU a row, ` +
-        `${(writes.messages / REQUESTS).toFixed(1)} messages a request; ` +
+        `${(writes.messages / REQUESTS).toFixed(1)} messages per request; ` +
         `${Math.round(QUERIES_PER_STEP / queries.seconds)} queries/s, ` +
         `${((queries.cpu / QUERIES_PER_STEP) * 1e3).toFixed(2)} ms of CPU each, ` +
         `${(queries.messages / QUERIES_PER_STEP).toFixed(1)} messages`,
@@ -124,8 +129,8 @@ async function measured(
   return { seconds: ms / 1000, cpu, messages: Math.max(0, messages) };
 }
 
-async function measureWorkers(parts: CommonParts): Promise<void> {
-  const member = await parts.startProcess('member-1', 'a', SMALL_TILES);
+async function measureWorkers(cluster: CommonParts): Promise<void> {
+  const member = await cluster.startProcess('member-1', 'a', SMALL_TILES);
   const members = [member];
   await createTable(member);
   await sendAll(
@@ -138,7 +143,7 @@ async function measureWorkers(parts: CommonParts): Promise<void> {
   for (const count of [0, ...STEPS]) {
     while (workers.length < count) {
       const name = `worker-${workers.length + 1}`;
-      workers.push(await parts.startProcess(name, 'a', ['--role', 'worker']));
+      workers.push(await cluster.startProcess(name, 'a', ['--role', 'worker']));
     }
     await systemTimers.sleep(SETTLE_MS);
     for (const share of [0.25, 0.5, 1]) {
@@ -164,7 +169,10 @@ async function measuredScan(
   const [member] = members as [Tessera];
   // Ten requests hold the rows of one second.
   const seconds = Math.round((share * SEALED_REQUESTS) / 10);
-  const newest = await sendOne(portOf(member), ask(member, 'SELECT MAX(time) FROM bench.cpu'));
+  const newest = await sendOne(
+    portOf(member),
+    queryRequest(member, 'SELECT MAX(time) FROM bench.cpu'),
+  );
   const until = /"ScalarValue":"([^"]+)"/.exec(newest)?.[1];
   const sql = `SELECT hostname, BIN(time, 1m), AVG(usage_0), MAX(usage_1), SUM(usage_2)
     FROM bench.cpu WHERE time > TIMESTAMP '${until}' - ${seconds}s
@@ -177,7 +185,7 @@ async function measuredScan(
   const cpuBefore = cpuOf(all);
   for (let run = 0; run < RUNS; run++) {
     const startMs = performance.now();
-    await sendOne(portOf(member), ask(member, sql));
+    await sendOne(portOf(member), queryRequest(member, sql));
     times.push(performance.now() - startMs);
   }
   const perRun = (total: number): number => total / RUNS;
@@ -190,7 +198,7 @@ async function measuredScan(
   );
 }
 
-function ask(member: Tessera, QueryString: string): PreparedRequest {
+function queryRequest(member: Tessera, QueryString: string): PreparedRequest {
   return sign(targetOf(member), 'Query', { QueryString });
 }
 

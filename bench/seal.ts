@@ -28,9 +28,9 @@ import { InMemoryObjects } from '../src/substrate/objects/api.ts';
 import { InMemoryLogs } from '../src/substrate/wal/api.ts';
 import type { TileObject } from '../src/tiles/api.ts';
 import { WHOLE_PLANE } from '../src/tiles/api.ts';
-import { numberFlag } from './flags.ts';
-import { cpuMs, describeMachine } from './machine.ts';
-import { Walks } from './walks.ts';
+import { numberFlag } from './lib/flags.ts';
+import { cpuMs, describeMachine } from './lib/machine.ts';
+import { Walks } from './lib/walks.ts';
 
 const HOSTS = numberFlag('hosts', 500);
 const ROWS_PER_HOST = numberFlag('rows', 720);
@@ -102,29 +102,29 @@ async function benchmark(world: World): Promise<void> {
     hot: [hot],
     objects: [],
     rows,
-    parts: 1,
+    objectCount: 1,
   });
-  await measure(world, 'seal      hot rows', { hot: [hot], objects: [], rows, parts: 3 });
+  await measure(world, 'seal      hot rows', { hot: [hot], objects: [], rows, objectCount: 3 });
   const late = await written(world, [
     { from: 0, until: ROWS_PER_HOST, every: 20, shift: 5_000_000_000n },
     { from: 0, until: ROWS_PER_HOST, every: 20, version: 2 },
   ]);
   const all = rows + (rows * 2) / 20;
-  await measure(world, 'late rows', { hot: [late], objects: whole, rows: all, parts: 1 });
+  await measure(world, 'late rows', { hot: [late], objects: whole, rows: all, objectCount: 1 });
   const quarters: TileObject[] = [];
   for (let at = 0; at < 4; at++) {
     const from = (ROWS_PER_HOST / 4) * at;
     const quarter = await written(world, [{ from, until: from + ROWS_PER_HOST / 4 }]);
-    quarters.push(...(await seal(world, { hot: [quarter], objects: [], parts: 1 })));
+    quarters.push(...(await seal(world, { hot: [quarter], objects: [], objectCount: 1 })));
   }
-  await measure(world, 'compaction', { hot: [], objects: quarters, rows, parts: 1 });
+  await measure(world, 'compaction', { hot: [], objects: quarters, rows, objectCount: 1 });
   await world.engine.close();
 }
 
 interface Work {
   readonly hot: readonly GenerationId[];
   readonly objects: readonly TileObject[];
-  readonly parts: number;
+  readonly objectCount: number;
 }
 
 async function measure(
@@ -143,7 +143,7 @@ async function measure(
     `${name}: ${work.rows} rows, ${added.length} objects of ${(bytes / 1e6).toFixed(1)} MB: ` +
       `${Math.round(work.rows / seconds / 1000)} k rows/s, ` +
       `${(megabytes / seconds).toFixed(0)} MB/s of CPU (${seconds.toFixed(2)} s); ` +
-      `${(megabytes / wallSeconds).toFixed(0)} MB/s by the clock`,
+      `${(megabytes / wallSeconds).toFixed(0)} MB/s wall-clock`,
   );
   return added;
 }
@@ -164,7 +164,7 @@ async function seal(world: World, work: Work): Promise<readonly TileObject[]> {
   const rows =
     snapshots.reduce((sum, { statistics }) => sum + statistics.rows, 0) +
     work.objects.reduce((sum, object) => sum + object.rows, 0);
-  const order = plan.order(magnetic, Math.ceil(rows / work.parts));
+  const order = plan.order(magnetic, Math.ceil(rows / work.objectCount));
   if (order === undefined) throw new Error('there are rows');
   const result = await writeSealJob(engine, memory.slabs, order);
   for (const snapshot of snapshots) snapshot.release();

@@ -19,8 +19,8 @@ import { nodeDisk } from '../src/host/node-disk.ts';
 import { systemRandom } from '../src/host/random.ts';
 import { createMemoryStore, type MemoryStore, WriteBatch } from '../src/memory/api.ts';
 import { LocalLogs } from '../src/substrate/wal/api.ts';
-import { numberFlag } from './flags.ts';
-import { describeMachine } from './machine.ts';
+import { numberFlag } from './lib/flags.ts';
+import { describeMachine } from './lib/machine.ts';
 
 const SERIES_MAX = numberFlag('series-max', 100_000);
 /** Pairs of series count and rows per series. */

@@ -17,18 +17,18 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { BareServer } from './bare-server.ts';
-import { cpuRows, type DataScope } from './dashboards/cpu-data.ts';
-import { batches, recordOf } from './dashboards/formats.ts';
-import { questionKinds } from './dashboards/questions.ts';
-import { sqlOf } from './dashboards/sql.ts';
-import { DIALECT } from './dashboards/tessera.ts';
-import { numberFlag, textFlag } from './flags.ts';
-import { writeResults } from './json-file.ts';
-import { sendAll, sendOne } from './load.ts';
-import { describeMachine, mainThreadMs, median } from './machine.ts';
-import { BenchServer } from './server.ts';
-import { type PreparedRequest, sign } from './signed-requests.ts';
+import { BareServer } from './lib/bare-server.ts';
+import { numberFlag, textFlag } from './lib/flags.ts';
+import { writeResults } from './lib/json-file.ts';
+import { sendAll, sendOne } from './lib/load.ts';
+import { describeMachine, mainThreadMs, median } from './lib/machine.ts';
+import { BenchServer } from './lib/server.ts';
+import { type PreparedRequest, sign } from './lib/signed-requests.ts';
+import { cpuRows, type DataScope } from './lib/tsbs/cpu-data.ts';
+import { batches, recordOf } from './lib/tsbs/formats.ts';
+import { queryTypes } from './lib/tsbs/queries.ts';
+import { sqlOf } from './lib/tsbs/sql.ts';
+import { DIALECT } from './lib/tsbs/tessera.ts';
 
 const SCOPE: DataScope = { hosts: 10, hours: 3 };
 const ROUNDS = numberFlag('rounds', 9);
@@ -36,9 +36,9 @@ const REQUESTS = numberFlag('requests', 4000);
 const CONNECTIONS = 8;
 const RECORDS_PER_REQUEST = 100;
 /** Number of distinct responses that the bare server cycles through. */
-const ANSWERS = 50;
+const RESPONSES = 50;
 
-interface Contestant {
+interface Variant {
   readonly name: string;
   readonly port: number;
   readonly pid: number;
@@ -61,17 +61,17 @@ try {
 }
 
 async function benchmark(): Promise<void> {
-  const contestants = contestantsOf('tessera', await start());
+  const variants = variantsOf('tessera', await start());
   const other = textFlag('against');
   if (other !== undefined) {
-    contestants.push(...contestantsOf('the other build', await start(other)));
+    variants.push(...variantsOf('the other build', await start(other)));
   }
-  contestants.push(...(await Promise.all(contestants.slice(0, 2).map(bareContestant))));
+  variants.push(...(await Promise.all(variants.slice(0, 2).map(bareVariant))));
   // The first round warms up the JIT compiler and is not counted.
   for (let round = 0; round <= ROUNDS; round++) {
-    for (const contestant of contestants) await runRound(contestant, round > 0);
+    for (const variant of variants) await runRound(variant, round > 0);
   }
-  const results = contestants.map(({ name, cpuUs }) => [name, Math.round(median(cpuUs))] as const);
+  const results = variants.map(({ name, cpuUs }) => [name, Math.round(median(cpuUs))] as const);
   for (const [name, us] of results) console.log(`${name.padEnd(28)} ${us} µs`);
   writeResults({ small_requests: { machine, main_thread_us: Object.fromEntries(results) } });
 }
@@ -93,14 +93,14 @@ async function start(program?: string): Promise<BenchServer> {
   return server;
 }
 
-function contestantsOf(name: string, { port, pid, target }: BenchServer): Contestant[] {
-  const [kind] = questionKinds(SCOPE, REQUESTS);
-  const queries = (kind?.questions ?? []).map((question) =>
-    sign(target, 'Query', { QueryString: sqlOf(question, DIALECT) }),
+function variantsOf(name: string, { port, pid, target }: BenchServer): Variant[] {
+  const [kind] = queryTypes(SCOPE, REQUESTS);
+  const queryRequests = (kind?.queries ?? []).map((query) =>
+    sign(target, 'Query', { QueryString: sqlOf(query, DIALECT) }),
   );
   const describe = sign(target, 'DescribeDatabase', { DatabaseName: 'bench' });
   return [
-    { name: `query, ${name}`, port, pid, requests: queries, cpuUs: [] },
+    { name: `query, ${name}`, port, pid, requests: queryRequests, cpuUs: [] },
     {
       name: `describe, ${name}`,
       port,
@@ -112,17 +112,17 @@ function contestantsOf(name: string, { port, pid, target }: BenchServer): Contes
 }
 
 /** Starts a bare server that replays Tessera's responses to the same requests. */
-async function bareContestant({ name, port, requests }: Contestant): Promise<Contestant> {
-  const answers: string[] = [];
-  for (const request of requests.slice(0, ANSWERS)) answers.push(await sendOne(port, request));
+async function bareVariant({ name, port, requests }: Variant): Promise<Variant> {
+  const responses: string[] = [];
+  for (const request of requests.slice(0, RESPONSES)) responses.push(await sendOne(port, request));
   const bare = await BareServer.start();
   bareServers.push(bare);
-  await bare.answerWith(answers);
+  await bare.respondWith(responses);
   const { pid } = bare;
   return { name: `${name.split(',')[0]}, bare Node`, port: bare.port, pid, requests, cpuUs: [] };
 }
 
-async function runRound({ pid, port, requests, cpuUs }: Contestant, counts: boolean) {
+async function runRound({ pid, port, requests, cpuUs }: Variant, counts: boolean) {
   const beforeMs = mainThreadMs(pid);
   await sendAll(port, requests, CONNECTIONS);
   if (counts) cpuUs.push(((mainThreadMs(pid) - beforeMs) * 1000) / requests.length);

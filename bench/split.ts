@@ -11,12 +11,12 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { numberFlag } from './flags.ts';
-import { Fleet } from './fleet.ts';
-import { sendAll, type TimedRequest } from './load.ts';
-import { describeMachine, latencyText, quantile } from './machine.ts';
-import { BenchServer, type TileWorkDone } from './server.ts';
-import { createTable } from './write-all.ts';
+import { numberFlag } from './lib/flags.ts';
+import { Fleet } from './lib/fleet.ts';
+import { sendAll, type TimedRequest } from './lib/load.ts';
+import { describeMachine, latencyText, quantile } from './lib/machine.ts';
+import { BenchServer, type TileWorkDone } from './lib/server.ts';
+import { createTable } from './lib/write-all.ts';
 
 const REQUESTS = numberFlag('requests', 6000);
 const TILE_ROWS = numberFlag('tile-rows', 60_000);

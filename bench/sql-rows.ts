@@ -8,14 +8,14 @@
  * yield to other processes.
  */
 import { join } from 'node:path';
-import { cpuRows, type DataScope, END_MS, hostName, rowCount } from './dashboards/cpu-data.ts';
-import { measureLoad } from './dashboards/measure.ts';
-import { loadText, Stage } from './dashboards/stage.ts';
-import { Tessera } from './dashboards/tessera.ts';
-import { numberFlag } from './flags.ts';
-import { writeResults } from './json-file.ts';
-import { cpuMs, describeMachine, median } from './machine.ts';
-import { OwnTable } from './own-table.ts';
+import { numberFlag } from './lib/flags.ts';
+import { Harness, loadText } from './lib/harness.ts';
+import { writeResults } from './lib/json-file.ts';
+import { cpuMs, describeMachine, median } from './lib/machine.ts';
+import { cpuRows, type DataScope, END_MS, hostName, rowCount } from './lib/tsbs/cpu-data.ts';
+import { measureLoad } from './lib/tsbs/measure.ts';
+import { Tessera } from './lib/tsbs/tessera.ts';
+import { NativeTable } from './sql-rows/native-table.ts';
 
 const SCOPE: DataScope = { hosts: numberFlag('hosts', 1000), hours: numberFlag('hours', 12) };
 const RUNS = numberFlag('runs', 7);
@@ -35,7 +35,7 @@ const STATEMENTS: readonly (readonly [name: string, sql: Statement])[] = [
   ],
   ['rows by a sine', (cpu) => `SELECT count(*) FROM ${cpu} WHERE sin(usage_user) > 0.5`],
   [
-    'a sum for hosts by a text function',
+    'a sum for hosts by a string function',
     (cpu) => `SELECT sum(usage_user) FROM ${cpu} WHERE reverse(hostname) LIKE '7%'`,
   ],
   [
@@ -72,48 +72,54 @@ interface Cost {
 
 const machine = describeMachine();
 console.log(`machine   ${machine}`);
-await Stage.run(async (stage) => {
-  const dataDir = join(stage.directory, 'tessera');
+await Harness.run(async (harness) => {
+  const dataDir = join(harness.directory, 'tessera');
   const tessera = new Tessera({ dataDir, hours: SCOPE.hours, takes: 'lines' });
-  await stage.start(tessera);
+  await harness.start(tessera);
   await measureLoad(tessera, SCOPE);
-  const table = await OwnTable.of(cpuRows(SCOPE), hostName, join(stage.directory, 'spill'));
+  const table = await NativeTable.of(cpuRows(SCOPE), hostName, join(harness.directory, 'spill'));
   console.log(`rows      ${rowCount(SCOPE)}`);
   const statements: Record<string, object> = {};
   for (const [name, sql] of STATEMENTS) {
     const ours = sql('bench.cpu', `from_nanoseconds(${FROM})`, 'hour(time)');
     const theirs = sql('cpu', String(FROM), '(time // 3600000000000) % 24');
     const tiles: Cost[] = [];
-    const own: Cost[] = [];
+    const native: Cost[] = [];
     for (let run = 0; run <= RUNS; run++) {
-      const [one, other] = [await askTessera(tessera, ours), await askTable(table, theirs)];
-      if (one.answer !== other.answer) {
-        throw new Error(`${name}: ${one.answer} from Tessera, ${other.answer} from DuckDB`);
+      const [one, other] = [
+        await measureTessera(tessera, ours),
+        await measureNativeTable(table, theirs),
+      ];
+      if (one.value !== other.value) {
+        throw new Error(`${name}: ${one.value} from Tessera, ${other.value} from DuckDB`);
       }
       // The first run only warms up.
       if (run === 0) continue;
       tiles.push(one);
-      own.push(other);
+      native.push(other);
     }
-    const result = { tiles: middle(tiles), own_table: middle(own) };
+    const result = { tiles: middle(tiles), own_table: middle(native) };
     statements[name] = result;
     console.log(`query     ${name}: ${textOf(result.tiles, result.own_table)}, load ${loadText()}`);
   }
   writeResults({ sql_rows: { machine, rows: rowCount(SCOPE), statements } });
   await table.close();
-  await stage.stop();
+  await harness.stop();
 });
 
-async function askTessera(tessera: Tessera, sql: string): Promise<Cost & { answer: number }> {
+async function measureTessera(tessera: Tessera, sql: string): Promise<Cost & { value: number }> {
   const cpuBefore = tessera.cpuSeconds();
-  const { ms, rows } = await tessera.askSql(sql);
-  return { ms, cpuMs: (tessera.cpuSeconds() - cpuBefore) * 1000, answer: Number(rows[0]?.[0]) };
+  const { ms, rows } = await tessera.executeSql(sql);
+  return { ms, cpuMs: (tessera.cpuSeconds() - cpuBefore) * 1000, value: Number(rows[0]?.[0]) };
 }
 
-async function askTable(table: OwnTable, sql: string): Promise<Cost & { answer: number }> {
+async function measureNativeTable(
+  table: NativeTable,
+  sql: string,
+): Promise<Cost & { value: number }> {
   const [cpuBefore, startMs] = [cpuMs(), performance.now()];
-  const answer = await table.ask(sql);
-  return { ms: performance.now() - startMs, cpuMs: cpuMs() - cpuBefore, answer };
+  const value = await table.execute(sql);
+  return { ms: performance.now() - startMs, cpuMs: cpuMs() - cpuBefore, value };
 }
 
 /** Returns the median latency and the mean CPU time, which has a resolution of only 10 ms. */
@@ -122,8 +128,8 @@ function middle(costs: readonly Cost[]): Cost {
   return { ms: median(costs.map(({ ms }) => ms)), cpuMs: cpu / costs.length };
 }
 
-function textOf(tiles: Cost, own: Cost): string {
+function textOf(tiles: Cost, native: Cost): string {
   const text = ({ ms, cpuMs: cpu }: Cost): string => `${ms.toFixed(0)} ms (CPU ${cpu.toFixed(0)})`;
-  const ratio = `${(tiles.ms / own.ms).toFixed(2)} (CPU ${(tiles.cpuMs / own.cpuMs).toFixed(2)})`;
-  return `tiles ${text(tiles)}, DuckDB's table ${text(own)}, ratio ${ratio}`;
+  const ratio = `${(tiles.ms / native.ms).toFixed(2)} (CPU ${(tiles.cpuMs / native.cpuMs).toFixed(2)})`;
+  return `tiles ${text(tiles)}, DuckDB's table ${text(native)}, ratio ${ratio}`;
 }

@@ -11,11 +11,11 @@ import { mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type Engine, openEngine, readRows } from '../src/engine/api.ts';
-import { numberFlag } from './flags.ts';
-import { FLEET_MEASURES, Fleet, type ValueKind } from './fleet.ts';
-import { describeMachine } from './machine.ts';
-import { BenchServer, objectBytes } from './server.ts';
-import { createTable, writeAll } from './write-all.ts';
+import { numberFlag } from './lib/flags.ts';
+import { FLEET_MEASURES, Fleet, type ValueKind } from './lib/fleet.ts';
+import { describeMachine } from './lib/machine.ts';
+import { BenchServer, objectBytes } from './lib/server.ts';
+import { createTable, writeAll } from './lib/write-all.ts';
 
 const HOSTS = numberFlag('hosts', 100);
 const HOURS = numberFlag('hours', 2);
@@ -33,11 +33,11 @@ const PEERS = [
     ],
   ],
   [
-    'Parquet by default, a series after the other',
+    'Parquet by default, sorted by series',
     (relation: string, path: string) => [`COPY (${relation}) TO '${path}' (FORMAT parquet)`],
   ],
   [
-    'DuckDB file, a series after the other',
+    'DuckDB file, sorted by series',
     (relation: string, path: string) => [
       `ATTACH '${path}' AS peer`,
       `CREATE TABLE peer.cpu AS ${relation}`,
@@ -79,7 +79,7 @@ async function measureSize(directory: string, values: ValueKind): Promise<void> 
   const bytes = objectBytes(dataDir) / (rows * FLEET_MEASURES);
   const verdict = bytes < TARGETS[values] ? 'met' : 'MISSED';
   console.log(
-    `size      ${values}, ${rows} rows of ${HOSTS} hosts: ${bytes.toFixed(3)} bytes a value ` +
+    `size      ${values}, ${rows} rows of ${HOSTS} hosts: ${bytes.toFixed(3)} bytes per value ` +
       `(target ${TARGETS[values]}: ${verdict})`,
   );
   await measurePeers(directory, values, rows);
@@ -101,7 +101,7 @@ async function measurePeers(directory: string, values: ValueKind, rows: number):
     const path = join(directory, `peer-${at}`);
     await runAll(engine, statements(relation, path));
     const bytes = statSync(path).size / (rows * FLEET_MEASURES);
-    console.log(`peer      ${values}, ${name}: ${bytes.toFixed(3)} bytes a value`);
+    console.log(`peer      ${values}, ${name}: ${bytes.toFixed(3)} bytes per value`);
   }
   await engine.close();
 }

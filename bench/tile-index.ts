@@ -26,7 +26,7 @@ import {
   tileObjectFromJson,
   tileObjectToJson,
 } from '../src/tiles/api.ts';
-import { cpuMs, describeMachine, median } from './machine.ts';
+import { cpuMs, describeMachine, median } from './lib/machine.ts';
 
 const TABLE = 1 as TableId;
 /** The key space has 1000 strips, and each strip has 1000 consecutive tiles of six hours. */

@@ -13,8 +13,8 @@ import { Slabs } from '../src/memory/api.ts';
 import type { SqlType } from '../src/query/analyse/api.ts';
 import { ThreadRun } from '../src/query/execute/run/thread-run.ts';
 import { TileDictionaries } from '../src/scan/api.ts';
-import { numberFlag } from './flags.ts';
-import { cpuMs, describeMachine, median } from './machine.ts';
+import { numberFlag } from './lib/flags.ts';
+import { cpuMs, describeMachine, median } from './lib/machine.ts';
 
 const ROWS = numberFlag('rows', 1_000_000);
 const RUNS = 3;
@@ -101,10 +101,10 @@ async function unload(format: 'CSV' | 'PARQUET', isCompressed: boolean): Promise
   );
   let bytes = 0;
   for (let isLast = false; !isLast; ) {
-    const answer = await run.page({ rowsMax: 1, bytesMax: 1 });
-    if (answer.kind === 'failed') throw new Error(answer.text);
-    for (const file of answer.page.files?.finished ?? []) bytes += file.bytes;
-    isLast = answer.page.last;
+    const response = await run.page({ rowsMax: 1, bytesMax: 1 });
+    if (response.kind === 'failed') throw new Error(response.text);
+    for (const file of response.page.files?.finished ?? []) bytes += file.bytes;
+    isLast = response.page.last;
   }
   await run.close();
   return bytes;

@@ -12,11 +12,11 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { numberFlag } from './flags.ts';
-import { Fleet } from './fleet.ts';
-import { describeMachine } from './machine.ts';
-import { BenchServer, objectBytes } from './server.ts';
-import { createTable, writeAll } from './write-all.ts';
+import { numberFlag } from './lib/flags.ts';
+import { Fleet } from './lib/fleet.ts';
+import { describeMachine } from './lib/machine.ts';
+import { BenchServer, objectBytes } from './lib/server.ts';
+import { createTable, writeAll } from './lib/write-all.ts';
 
 const HOSTS = numberFlag('hosts', 15);
 const HOURS = numberFlag('hours', 7 * 24);
@@ -99,7 +99,7 @@ async function report(
   const mb = (bytes: number): string => (bytes / 1e6).toFixed(1);
   console.log(
     `week      ${name}: ${rows} rows, ${mb(rawBytes)} MB raw; log ${mb(log)} MB, objects ` +
-      `${mb(objects)} MB of which ${mb(kept)} MB stay; amplification ` +
+      `${mb(objects)} MB of which ${mb(kept)} MB remain; amplification ` +
       `${((log + objects) / rawBytes).toFixed(2)} of raw bytes, ` +
       `${(objects / kept).toFixed(2)} of objects; a row was read ` +
       `${(rowsRead / rows).toFixed(2)} times by seals and compactions`,

@@ -12,8 +12,8 @@ import { JetStreamLogs, type Log } from '../src/substrate/wal/api.ts';
 import { StreamLane } from '../src/substrate/wal/jetstream-stream.ts';
 import { LogTraffic } from '../test/support/log-traffic.ts';
 import { type NatsServers, startNatsServers, type Zone } from '../test/support/nats-servers.ts';
-import { numberFlag } from './flags.ts';
-import { describeMachine, latencyText } from './machine.ts';
+import { numberFlag } from './lib/flags.ts';
+import { describeMachine, latencyText } from './lib/machine.ts';
 
 const RUNS = numberFlag('runs', 3);
 const NAME = 'shard-0';
@@ -42,12 +42,12 @@ async function measure(on: NatsServers): Promise<void> {
     dies: (zone) => on.kill(zone),
     hangs: async (zone) => on.pause(zone),
   };
-  for (const [fault, strike] of Object.entries(faults)) {
+  for (const [fault, inject] of Object.entries(faults)) {
     const stalls: number[] = [];
     for (let run = 0; run < 2 * RUNS; run++) {
       const zone = (await settledLeaders(on))[run % 2]!;
       traffic.takeStallMs();
-      await strike(zone);
+      await inject(zone);
       await traffic.more(SOME);
       stalls.push(traffic.takeStallMs());
       if (fault === 'dies') await on.start(zone);
@@ -92,10 +92,12 @@ async function settledLeaders(on: NatsServers): Promise<Zone[]> {
   const untilMs = performance.now() + SETTLE_MS_MAX;
   while (performance.now() < untilMs) {
     await systemTimers.sleep(SETTLED_MS);
-    const places = await Promise.all(lanes.map((lane) => lane.servers()));
-    const leaders = places.flatMap(({ leader }) => (leader === undefined ? [] : [leader as Zone]));
-    const isWhole = places.every(({ ready }) => ready.length === 2);
-    if (isWhole && new Set([HOME, ...leaders]).size === 3) return leaders;
+    const placements = await Promise.all(lanes.map((lane) => lane.servers()));
+    const leaders = placements.flatMap(({ leader }) =>
+      leader === undefined ? [] : [leader as Zone],
+    );
+    const isFullyReplicated = placements.every(({ ready }) => ready.length === 2);
+    if (isFullyReplicated && new Set([HOME, ...leaders]).size === 3) return leaders;
   }
   throw new Error('the leaders have not settled');
 }

@@ -4,10 +4,10 @@
  */
 import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
-import type { DataScope } from './cpu-data.ts';
-import { type AskedKind, resultOf } from './measure.ts';
-import { questionKinds } from './questions.ts';
-import type { Reply, System } from './system.ts';
+import type { DataScope } from '../lib/tsbs/cpu-data.ts';
+import { type QueryTypeResult, resultOf } from '../lib/tsbs/measure.ts';
+import { queryTypes } from '../lib/tsbs/queries.ts';
+import type { System, TimedDigest } from '../lib/tsbs/system.ts';
 
 export interface ColdRuns {
   readonly scope: DataScope;
@@ -18,22 +18,22 @@ export interface ColdRuns {
 export async function measureCold(
   system: System,
   { scope, runs }: ColdRuns,
-): Promise<ReadonlyMap<string, AskedKind>> {
-  const asked = new Map<string, AskedKind>();
-  for (const { name, questions } of questionKinds(scope, runs)) {
-    const replies: Reply[] = [];
+): Promise<ReadonlyMap<string, QueryTypeResult>> {
+  const resultsByType = new Map<string, QueryTypeResult>();
+  for (const { name, queries } of queryTypes(scope, runs)) {
+    const results: TimedDigest[] = [];
     let cpuSeconds = 0;
-    for (const question of questions) {
+    for (const query of queries) {
       await system.stop();
       dropPageCache();
       await system.start();
       const cpuBefore = system.cpuSeconds();
-      replies.push(await system.ask(question));
+      results.push(await system.execute(query));
       cpuSeconds += system.cpuSeconds() - cpuBefore;
     }
-    asked.set(name, resultOf(replies, cpuSeconds));
+    resultsByType.set(name, resultOf(results, cpuSeconds));
   }
-  return asked;
+  return resultsByType;
 }
 
 /** Requires root and the host's /proc. */

@@ -1,6 +1,11 @@
 /** Formats the results of all systems as a table and as JSON. */
-import type { AskedKind, IngestResult, QueryResult, ThroughputResult } from './measure.ts';
-import { isSame } from './system.ts';
+import type {
+  IngestResult,
+  QueryResult,
+  QueryTypeResult,
+  ThroughputResult,
+} from '../lib/tsbs/measure.ts';
+import { isSame } from '../lib/tsbs/system.ts';
 
 export interface Measured {
   readonly name: string;
@@ -9,9 +14,9 @@ export interface Measured {
   readonly ingest?: IngestResult;
   /** Absent for a system that was only loaded. */
   readonly bytesPerValue?: number;
-  readonly queries: ReadonlyMap<string, AskedKind>;
+  readonly queries: ReadonlyMap<string, QueryTypeResult>;
   /** Results of queries right after a restart. Empty if they were not measured. */
-  readonly cold: ReadonlyMap<string, AskedKind>;
+  readonly cold: ReadonlyMap<string, QueryTypeResult>;
   readonly throughput: readonly ThroughputResult[];
 }
 
@@ -22,15 +27,15 @@ export interface Comparison {
    */
   readonly tessera: readonly [Measured, ...Measured[]];
   readonly peers: readonly Measured[];
-  readonly leftOut: readonly { readonly name: string; readonly reason: string }[];
+  readonly skipped: readonly { readonly name: string; readonly reason: string }[];
 }
 
 /** `queries` run back to back; each query in `cold` runs right after a restart. */
-const PARTS = ['queries', 'cold'] as const;
-type Part = (typeof PARTS)[number];
+const PHASES = ['queries', 'cold'] as const;
+type Phase = (typeof PHASES)[number];
 
-interface Asked {
-  readonly part: Part;
+interface QueryKey {
+  readonly phase: Phase;
   readonly name: string;
 }
 
@@ -38,7 +43,7 @@ const NAME_WIDTH = 28;
 const CELL_WIDTH = 25;
 
 export function printComparison(comparison: Comparison): void {
-  const { tessera, peers, leftOut } = comparison;
+  const { tessera, peers, skipped } = comparison;
   const all = [...tessera, ...peers];
   const line = (name: string, cell: (measured: Measured) => string, end = ''): void => {
     const cells = all.map((measured) => cell(measured).padStart(CELL_WIDTH)).join(' ');
@@ -47,14 +52,14 @@ export function printComparison(comparison: Comparison): void {
   const hasPeers = peers.length > 0;
   line('', ({ name, version }) => `${name} ${version}`.slice(0, CELL_WIDTH));
   line('rows; median/p95/CPU ms', () => '', hasPeers ? 'ratio   CPU' : '');
-  for (const part of PARTS) {
-    if (part === 'cold' && tessera[0].cold.size > 0) line('each after a restart', () => '');
-    for (const [name, asked] of tessera[0][part]) {
-      const cell = (measured: Measured): string => queryText(comparison, measured, { part, name });
+  for (const phase of PHASES) {
+    if (phase === 'cold' && tessera[0].cold.size > 0) line('each after a restart', () => '');
+    for (const [name, result] of tessera[0][phase]) {
+      const cell = (measured: Measured): string => queryText(comparison, measured, { phase, name });
       const ratios = (['median_ms', 'cpu_ms'] as const).map((figure) =>
-        ratioText(queryRatio(comparison, { part, name }, figure)),
+        ratioText(queryRatio(comparison, { phase, name }, figure)),
       );
-      line(`${name} ${rowsOf(asked)}`, cell, ratios.join(' '));
+      line(`${name} ${rowsOf(result)}`, cell, ratios.join(' '));
     }
   }
   const best = (of: (measured: Measured) => number | undefined, end: 'least' | 'most'): string =>
@@ -68,7 +73,7 @@ export function printComparison(comparison: Comparison): void {
   for (const [at, { connections }] of tessera[0].throughput.entries()) {
     const rate = (m: Measured): number | undefined => m.throughput[at]?.queries_per_s;
     line(
-      `1-1-1, ${connections} connected`,
+      `1-1-1, ${connections} connections`,
       (m) => {
         const cpu = m.throughput[at]?.cpu_ms.toFixed(2);
         return cpu === undefined ? '-' : `${rate(m)}/s, ${cpu} CPU ms`;
@@ -77,29 +82,29 @@ export function printComparison(comparison: Comparison): void {
     );
   }
   for (const text of differences(comparison)) console.log(`≠ ${text}`);
-  for (const { name, reason } of leftOut) console.log(`left out: ${name}: ${reason}`);
+  for (const { name, reason } of skipped) console.log(`skipped: ${name}: ${reason}`);
 }
 
-function queryText(comparison: Comparison, measured: Measured, asked: Asked): string {
-  const result = measured[asked.part].get(asked.name)?.result;
+function queryText(comparison: Comparison, measured: Measured, key: QueryKey): string {
+  const result = measured[key.phase].get(key.name)?.result;
   if (result === undefined) return '-';
   const { median_ms, p95_ms, cpu_ms } = result;
   const text = [median_ms, p95_ms, cpu_ms].map((ms) => ms.toFixed(2)).join(' / ');
-  return isRight(comparison, measured, asked) ? text : `≠ ${text}`;
+  return isCorrect(comparison, measured, key) ? text : `≠ ${text}`;
 }
 
 export function comparisonJson(comparison: Comparison): object {
-  const { machine, tessera, peers, leftOut } = comparison;
+  const { machine, tessera, peers, skipped } = comparison;
   const of = <T>(pick: (measured: Measured) => T): object => ({
     tessera: pick(tessera[0]),
     ...Object.fromEntries(tessera.slice(1).map((m) => [m.name, pick(m)])),
     peers: Object.fromEntries(peers.map((m) => [m.name, pick(m)])),
   });
-  const queries = (part: Part): object =>
+  const queries = (phase: Phase): object =>
     Object.fromEntries(
-      [...tessera[0][part]].map(([name, asked]) => [
+      [...tessera[0][phase]].map(([name, result]) => [
         name,
-        { rows: rowsOf(asked), ...of((m) => m[part].get(name)?.result) },
+        { rows: rowsOf(result), ...of((m) => m[phase].get(name)?.result) },
       ]),
     );
   return {
@@ -113,21 +118,25 @@ export function comparisonJson(comparison: Comparison): object {
     ),
     throughput: of((m) => m.throughput),
     differences: differences(comparison),
-    left_out: leftOut,
+    left_out: skipped,
   };
 }
 
 /** Mean number of rows per result. It is reported because an empty result would prove nothing. */
-function rowsOf({ answers }: AskedKind): number {
-  return Math.round(answers.reduce((sum, { rows }) => sum + rows, 0) / answers.length);
+function rowsOf({ digests }: QueryTypeResult): number {
+  return Math.round(digests.reduce((sum, { rows }) => sum + rows, 0) / digests.length);
 }
 
-function isRight({ tessera }: Comparison, measured: Measured, { part, name }: Asked): boolean {
-  const expected = tessera[0][part].get(name)?.answers ?? [];
-  const answers = measured[part].get(name)?.answers ?? [];
-  return answers.every((answer, run) => {
+function isCorrect(
+  { tessera }: Comparison,
+  measured: Measured,
+  { phase, name }: QueryKey,
+): boolean {
+  const expected = tessera[0][phase].get(name)?.digests ?? [];
+  const digests = measured[phase].get(name)?.digests ?? [];
+  return digests.every((digest, run) => {
     const other = expected[run];
-    return other !== undefined && isSame(answer, other);
+    return other !== undefined && isSame(digest, other);
   });
 }
 
@@ -135,14 +144,14 @@ function differences(comparison: Comparison): readonly string[] {
   const { tessera, peers } = comparison;
   const texts: string[] = [];
   for (const measured of [...tessera.slice(1), ...peers]) {
-    for (const part of PARTS) {
-      for (const [name, { answers }] of measured[part]) {
-        if (isRight(comparison, measured, { part, name })) continue;
-        const expected = tessera[0][part].get(name)?.answers ?? [];
-        const at = answers.findIndex((answer, run) => !isSame(answer, expected[run] ?? answer));
-        const text = (answer = answers[at]): string => `${answer?.rows} rows, sum ${answer?.sum}`;
-        const where = `${part} ${name}, run ${at + 1}`;
-        texts.push(`${where}: ${measured.name} answers ${text()}; tessera ${text(expected[at])}`);
+    for (const phase of PHASES) {
+      for (const [name, { digests }] of measured[phase]) {
+        if (isCorrect(comparison, measured, { phase, name })) continue;
+        const expected = tessera[0][phase].get(name)?.digests ?? [];
+        const at = digests.findIndex((digest, run) => !isSame(digest, expected[run] ?? digest));
+        const text = (digest = digests[at]): string => `${digest?.rows} rows, sum ${digest?.sum}`;
+        const where = `${phase} ${name}, run ${at + 1}`;
+        texts.push(`${where}: ${measured.name} returns ${text()}; tessera ${text(expected[at])}`);
       }
     }
   }
@@ -151,12 +160,12 @@ function differences(comparison: Comparison): readonly string[] {
 
 function queryRatio(
   comparison: Comparison,
-  asked: Asked,
+  key: QueryKey,
   figure: keyof QueryResult,
 ): number | undefined {
-  const { part, name } = asked;
-  const right = comparison.peers.filter((measured) => isRight(comparison, measured, asked));
-  const of = (measured: Measured): number | undefined => measured[part].get(name)?.result[figure];
+  const { phase, name } = key;
+  const right = comparison.peers.filter((measured) => isCorrect(comparison, measured, key));
+  const of = (measured: Measured): number | undefined => measured[phase].get(name)?.result[figure];
   return ratio(comparison.tessera[0], right, { of, end: 'least' });
 }
 

@@ -1,14 +1,14 @@
 /** Formats the results of `bench/history.ts` as a table and as JSON. */
-import { differenceOf, type Rows } from './answers.ts';
-import type { HistoryQuestion } from './questions.ts';
+import { differenceOf, type Rows } from '../lib/compare-results.ts';
+import type { HistoryQuery } from './queries.ts';
 
-export interface AskedQuestion {
+export interface MeasuredQuery {
   readonly rows: Rows;
   readonly medianMs: number;
 }
 
 /** The query results of one system, or of one state of a system. */
-export interface Answered {
+export interface SystemResults {
   readonly name: string;
   /**
    * Set if the data was incomplete (during the load or after a DELETE), so results are not
@@ -18,18 +18,18 @@ export interface Answered {
   /** Absent if this entry reuses the rows that were loaded for another entry. */
   readonly load?: { readonly rowsPerSecond: number; readonly diskBytes: number };
   /** Results by query name. */
-  readonly asked: ReadonlyMap<string, AskedQuestion>;
+  readonly results: ReadonlyMap<string, MeasuredQuery>;
 }
 
 export interface HistoryResult {
   readonly machine: string;
   readonly rows: number;
-  readonly questions: readonly HistoryQuestion[];
+  readonly queries: readonly HistoryQuery[];
   /** The reference that all other results are compared with. */
-  readonly tessera: Answered;
-  readonly others: readonly Answered[];
+  readonly tessera: SystemResults;
+  readonly others: readonly SystemResults[];
   /** Undefined if ClickHouse was skipped or chdb could not be installed. */
-  readonly clickHouse: Answered | undefined;
+  readonly clickHouse: SystemResults | undefined;
 }
 
 const NAME_WIDTH = 60;
@@ -40,9 +40,9 @@ export function printHistory(result: HistoryResult): void {
   const line = (name: string, cells: readonly string[]): void =>
     console.log(name.padEnd(NAME_WIDTH) + cells.map((cell) => cell.padStart(CELL_WIDTH)).join(''));
   line('median ms', [...systems.map(({ name }) => name), 'tessera / clickhouse']);
-  for (const { name } of result.questions) {
-    const rows = result.tessera.asked.get(name)?.rows.length;
-    const times = systems.map(({ asked }) => textOf(asked.get(name)?.medianMs, 1));
+  for (const { name } of result.queries) {
+    const rows = result.tessera.results.get(name)?.rows.length;
+    const times = systems.map(({ results }) => textOf(results.get(name)?.medianMs, 1));
     line(`${name} (${rows} rows)`, [...times, textOf(ratioOf(result, name), 2)]);
   }
   const loads = systems.map(({ load }) => load);
@@ -54,12 +54,12 @@ export function printHistory(result: HistoryResult): void {
 }
 
 export function historyJson(result: HistoryResult): object {
-  const questions = result.questions.map(({ name }) => [
+  const queries = result.queries.map(({ name }) => [
     name,
     {
-      rows: result.tessera.asked.get(name)?.rows.length,
+      rows: result.tessera.results.get(name)?.rows.length,
       median_ms: Object.fromEntries(
-        systemsOf(result).map((system) => [system.name, system.asked.get(name)?.medianMs]),
+        systemsOf(result).map((system) => [system.name, system.results.get(name)?.medianMs]),
       ),
       ratio: ratioOf(result, name),
     },
@@ -72,7 +72,7 @@ export function historyJson(result: HistoryResult): object {
   return {
     machine: result.machine,
     rows: result.rows,
-    questions: Object.fromEntries(questions),
+    questions: Object.fromEntries(queries),
     loads: Object.fromEntries(loads),
     differences: differencesOf(result),
   };
@@ -80,24 +80,24 @@ export function historyJson(result: HistoryResult): object {
 
 /** Returns one message for each result that differs from Tessera's. */
 export function differencesOf(result: HistoryResult): readonly string[] {
-  const { questions, tessera } = result;
+  const { queries, tessera } = result;
   const whole = systemsOf(result).filter(({ isPartial }) => !isPartial);
-  return whole.flatMap(({ name: system, asked }) =>
-    questions.flatMap((question) => {
-      const rows = (answers: Answered['asked']): Rows => answers.get(question.name)?.rows ?? [];
-      const difference = differenceOf(question, rows(tessera.asked), rows(asked));
-      return difference === undefined ? [] : [`${question.name}: ${system} has ${difference}`];
+  return whole.flatMap(({ name: system, results }) =>
+    queries.flatMap((query) => {
+      const rows = (byName: SystemResults['results']): Rows => byName.get(query.name)?.rows ?? [];
+      const difference = differenceOf(query, rows(tessera.results), rows(results));
+      return difference === undefined ? [] : [`${query.name}: ${system} has ${difference}`];
     }),
   );
 }
 
-function systemsOf({ tessera, others, clickHouse }: HistoryResult): readonly Answered[] {
+function systemsOf({ tessera, others, clickHouse }: HistoryResult): readonly SystemResults[] {
   return [tessera, ...others, ...(clickHouse === undefined ? [] : [clickHouse])];
 }
 
-function ratioOf({ tessera, clickHouse }: HistoryResult, question: string): number | undefined {
-  const theirs = clickHouse?.asked.get(question)?.medianMs;
-  const ours = tessera.asked.get(question)?.medianMs;
+function ratioOf({ tessera, clickHouse }: HistoryResult, query: string): number | undefined {
+  const theirs = clickHouse?.results.get(query)?.medianMs;
+  const ours = tessera.results.get(query)?.medianMs;
   return theirs === undefined || ours === undefined ? undefined : ours / theirs;
 }
 

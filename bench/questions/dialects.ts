@@ -3,7 +3,7 @@ import type { RandomTable } from './table.ts';
 
 export interface Dialect {
   readonly table: (table: RandomTable) => string;
-  readonly moment: (ms: number) => string;
+  readonly timestamp: (ms: number) => string;
   /** The start of the time bin that contains a row. */
   readonly bin: (minutes: number) => string;
   /** The hour of the day. */
@@ -19,7 +19,7 @@ type WithTable = (table: Dialect['table']) => Dialect;
 
 export const TESSERA: WithTable = (table) => ({
   table,
-  moment: (ms) => `from_milliseconds(${ms})`,
+  timestamp: (ms) => `from_milliseconds(${ms})`,
   bin: (minutes) => `bin(time, ${minutes}m)`,
   hour: 'hour(time)',
   newest: (column) => `max_by(${column}, time)`,
@@ -30,7 +30,7 @@ export const TESSERA: WithTable = (table) => ({
 
 export const DUCKDB: WithTable = (table) => ({
   ...TESSERA(table),
-  moment: (ms) => `make_timestamp_ns(${ms}000000)`,
+  timestamp: (ms) => `make_timestamp_ns(${ms}000000)`,
   bin: (minutes) => `time_bucket(INTERVAL '${minutes} minutes', time)`,
   newest: (column) => `arg_max(${column}, time)`,
   percentile: (column, at) => `approx_quantile(${column}, ${at})`,
@@ -50,7 +50,7 @@ export const EXACT: WithTable = (table) => ({
 
 export const CLICKHOUSE: WithTable = (table) => ({
   ...TESSERA(table),
-  moment: (ms) => `fromUnixTimestamp64Milli(${ms}, 'UTC')`,
+  timestamp: (ms) => `fromUnixTimestamp64Milli(${ms}, 'UTC')`,
   bin: (minutes) => `toStartOfInterval(time, INTERVAL ${minutes} MINUTE)`,
   hour: 'toHour(time)',
   newest: (column) => `argMax(${column}, time)`,

@@ -16,7 +16,7 @@ import type { Dialect } from './dialects.ts';
 import type { Random } from './random.ts';
 import { type Measure, type RandomTable, STATES } from './table.ts';
 
-export interface RandomQuestion {
+export interface RandomQuery {
   /** Number of leading key columns that identify a row. */
   readonly keys: number;
   /**
@@ -33,11 +33,11 @@ type Text = (dialect: Dialect, table: RandomTable) => string;
 /** Values go from 0 to 101, and approx_percentile may differ by 0.8 %. */
 const PERCENTILE_TOLERANCE = 0.81;
 
-export function randomQuestion(random: Random, table: RandomTable): RandomQuestion {
-  return new Asker(random, table).question();
+export function randomQuery(random: Random, table: RandomTable): RandomQuery {
+  return new QueryGenerator(random, table).query();
 }
 
-class Asker {
+class QueryGenerator {
   readonly #random: Random;
   readonly #table: RandomTable;
   #isApproximate = false;
@@ -47,7 +47,7 @@ class Asker {
     this.#table = table;
   }
 
-  question(): RandomQuestion {
+  query(): RandomQuery {
     const forms = [
       () => this.#groups(),
       () => this.#groups(),
@@ -59,11 +59,11 @@ class Asker {
       () => this.#search(),
       () => this.#besideAll(),
     ];
-    const question = this.#random.of(forms)();
-    return this.#isApproximate ? { ...question, tolerance: PERCENTILE_TOLERANCE } : question;
+    const query = this.#random.of(forms)();
+    return this.#isApproximate ? { ...query, tolerance: PERCENTILE_TOLERANCE } : query;
   }
 
-  #groups(): RandomQuestion {
+  #groups(): RandomQuery {
     const keys = this.#keys(this.#random.whole(0, 2));
     const aggregates = this.#aggregates(this.#random.whole(1, 3));
     const where = this.#where();
@@ -76,7 +76,7 @@ class Asker {
     };
   }
 
-  #top(): RandomQuestion {
+  #top(): RandomQuery {
     const keys = this.#keys(this.#random.whole(1, 2));
     const aggregates: Text[] = [() => 'count(*)', ...this.#aggregates(this.#random.whole(0, 2))];
     const where = this.#where();
@@ -88,7 +88,7 @@ class Asker {
     };
   }
 
-  #newest(): RandomQuestion {
+  #newest(): RandomQuery {
     const measure = this.#measure(({ share }) => share === 1);
     const where = this.#where();
     const isNumber = measure.type === 'double';
@@ -105,7 +105,7 @@ class Asker {
     };
   }
 
-  #groupsTwice(): RandomQuestion {
+  #groupsTwice(): RandomQuery {
     const dimension = this.#random.of(this.#table.dimensions).name;
     const inner = this.#random.of(['avg', 'max', 'min', 'sum']);
     const outer = this.#random.of(['avg', 'max', 'min']);
@@ -121,7 +121,7 @@ class Asker {
     };
   }
 
-  #steps(): RandomQuestion {
+  #steps(): RandomQuery {
     const { name } = this.#number();
     const where = this.#where();
     return {
@@ -133,7 +133,7 @@ class Asker {
     };
   }
 
-  #search(): RandomQuestion {
+  #search(): RandomQuery {
     const columns = this.#random.some(this.#table.measures, 3).map(({ name }) => name);
     const where = this.#where(3);
     return {
@@ -144,7 +144,7 @@ class Asker {
     };
   }
 
-  #besideAll(): RandomQuestion {
+  #besideAll(): RandomQuery {
     const dimension = this.#random.of(this.#table.dimensions).name;
     const { name } = this.#number();
     const where = this.#where();
@@ -216,9 +216,10 @@ class Asker {
     );
     return (d, t) => {
       const span = t.untilMs - t.fromMs;
-      const moment = (part: number): string => d.moment(Math.floor(t.fromMs + part * span));
+      const timestamp = (fraction: number): string =>
+        d.timestamp(Math.floor(t.fromMs + fraction * span));
       const texts = conditions.map((condition) => condition(d, t));
-      if (share < 1) texts.push(`time >= ${moment(at)} AND time < ${moment(at + share)}`);
+      if (share < 1) texts.push(`time >= ${timestamp(at)} AND time < ${timestamp(at + share)}`);
       return texts.length === 0 ? '' : ` WHERE ${texts.join(' AND ')}`;
     };
   }

@@ -5,7 +5,7 @@
  *     devices ──► dimensions: device, and others that several devices share
  *        └──────► a row every interval, unless the device is silent ──► measures, some often absent
  */
-import { Walks } from '../walks.ts';
+import { Walks } from '../lib/walks.ts';
 import { Random } from './random.ts';
 
 const HOUR_MS = 3_600_000;
@@ -63,7 +63,7 @@ export const STATES = ['idle', 'running', 'error', 'service'];
 export function randomTable(random: Random, rows: number, untilMs: number): RandomTable {
   const devices = random.magnitude(5, 2000);
   const hours = random.magnitude(12, 24 * 60);
-  const isAlwaysThere = (): boolean => random.chance(0.7);
+  const isAlwaysPresent = (): boolean => random.chance(0.7);
   return {
     devices,
     dimensions: [
@@ -76,7 +76,7 @@ export function randomTable(random: Random, rows: number, untilMs: number): Rand
     measures: [...ALWAYS, ...random.some(MEASURES, random.whole(2, 5))].map((measure, at) => ({
       ...measure,
       // Line protocol requires at least one field, so the first measure is never absent.
-      share: at === 0 || isAlwaysThere() ? 1 : random.whole(2, 9) / 10,
+      share: at === 0 || isAlwaysPresent() ? 1 : random.whole(2, 9) / 10,
     })),
     rows,
     fromMs: untilMs - hours * HOUR_MS,
@@ -88,7 +88,7 @@ export function randomTable(random: Random, rows: number, untilMs: number): Rand
 }
 
 /** Returns the most recent `share` of the table, with the same row density. */
-export function lastPart(table: RandomTable, share: number): RandomTable {
+export function recentSubset(table: RandomTable, share: number): RandomTable {
   const fromMs = table.untilMs - (table.untilMs - table.fromMs) * share;
   return { ...table, rows: Math.round(table.rows * share), fromMs };
 }

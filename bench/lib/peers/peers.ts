@@ -1,0 +1,22 @@
+/** All databases that Tessera is compared with, time-series servers first. */
+import type { System } from '../tsbs/system.ts';
+import { CHDB, DUCKDB, EmbeddedPeer } from './embedded-peer.ts';
+import { InfluxDb } from './influxdb.ts';
+import { PostgreSql } from './postgresql.ts';
+import { QuestDb } from './questdb.ts';
+import { VictoriaMetrics } from './victoria-metrics.ts';
+
+interface PeerSource {
+  readonly name: string;
+  /** Installs the database into a directory. Rejects if that is not possible on this machine. */
+  install(directory: string): Promise<System>;
+}
+
+export const PEERS: readonly PeerSource[] = [
+  { name: 'victoria-metrics', install: (directory) => VictoriaMetrics.install(directory) },
+  { name: 'influxdb', install: (directory) => InfluxDb.install(directory) },
+  { name: 'questdb', install: (directory) => QuestDb.install(directory) },
+  { name: 'duckdb', install: (directory) => EmbeddedPeer.install(directory, DUCKDB) },
+  { name: 'postgresql', install: (directory) => PostgreSql.install(directory) },
+  { name: 'chdb', install: (directory) => EmbeddedPeer.install(directory, CHDB) },
+];

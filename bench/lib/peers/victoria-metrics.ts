@@ -1,0 +1,125 @@
+/**
+ * Driver for VictoriaMetrics, which is queried in PromQL, with the query shapes of TSBS where TSBS
+ * defines one.
+ *
+ * A PromQL range excludes its start and includes its end, and each point describes the interval
+ * before it. A negative offset of one bin minus a millisecond makes both match the semantics of
+ * BIN.
+ */
+import { join } from 'node:path';
+import { directoryBytes } from '../directory-size.ts';
+import { END_MS } from '../tsbs/cpu-data.ts';
+import { NEWEST_BINS, type Query, THRESHOLD } from '../tsbs/queries.ts';
+import type { ResultDigest } from '../tsbs/system.ts';
+import { HttpPeer } from './http-peer.ts';
+import { type DebianPackage, unpackDebian } from './packages.ts';
+import { PeerProcess, sleep } from './process.ts';
+
+/** Sample interval, used as the step of queries that return every point. */
+const INTERVAL_MS = 10_000;
+/** Time for the server to merge its parts after a load. */
+const SETTLE_MS = 10_000;
+
+interface Series {
+  readonly metric: Readonly<Record<string, string>>;
+  readonly values?: readonly (readonly [number, string])[];
+  readonly value?: readonly [number, string];
+}
+
+export class VictoriaMetrics extends HttpPeer {
+  readonly name = 'victoria-metrics';
+  readonly version: string;
+  protected readonly writePath = '/write';
+  readonly #directory: string;
+  readonly #root: string;
+
+  static async install(directory: string): Promise<VictoriaMetrics> {
+    return new VictoriaMetrics(directory, await unpackDebian(directory, 'victoria-metrics'));
+  }
+
+  private constructor(directory: string, { root, version }: DebianPackage) {
+    super();
+    this.#directory = directory;
+    this.#root = root;
+    this.version = version;
+  }
+
+  protected launch(port: number): Promise<PeerProcess> {
+    return PeerProcess.start(
+      {
+        program: join(this.#root, 'usr', 'bin', 'victoria-metrics'),
+        args: [
+          `-storageDataPath=${join(this.#directory, 'victoria-metrics-data')}`,
+          `-httpListenAddr=127.0.0.1:${port}`,
+          '-retentionPeriod=100y',
+          '-search.latencyOffset=0s',
+        ],
+        logFile: join(this.#directory, 'victoria-metrics.log'),
+        stopSignal: 'SIGTERM',
+      },
+      () => fetch(`http://127.0.0.1:${port}/health`),
+    );
+  }
+
+  async settle(): Promise<void> {
+    await fetch(`http://127.0.0.1:${this.http.port}/internal/force_flush`);
+    await sleep(SETTLE_MS);
+  }
+
+  protected pathOf(query: Query): string {
+    const { kind, binMs, fromMs, untilMs } = query;
+    if (kind === 'newest-rows') {
+      const params = new URLSearchParams({ query: promQl(query), time: `${END_MS / 1000}` });
+      return `/api/v1/query?${params}`;
+    }
+    const stepMs = kind === 'above' ? INTERVAL_MS : binMs;
+    const params = new URLSearchParams({
+      query: promQl(query),
+      start: `${(kind === 'newest-bins' ? untilMs - NEWEST_BINS * binMs : fromMs) / 1000}`,
+      end: `${(untilMs - stepMs) / 1000}`,
+      step: `${stepMs / 1000}s`,
+      // Otherwise a repeated time range would be served from the result cache.
+      nocache: '1',
+    });
+    return `/api/v1/query_range?${params}`;
+  }
+
+  protected digestOf(body: unknown): ResultDigest {
+    const { data } = body as { readonly data: { readonly result: readonly Series[] } };
+    const rows = new Set<string>();
+    let sum = 0;
+    for (const { metric, values, value } of data.result) {
+      for (const [time, text] of values ?? (value === undefined ? [] : [value])) {
+        rows.add(`${time} ${metric['hostname'] ?? ''}`);
+        sum += Number(text);
+      }
+    }
+    return { rows: rows.size, sum };
+  }
+
+  diskBytes(): Promise<number> {
+    return Promise.resolve(directoryBytes(join(this.#directory, 'victoria-metrics-data')));
+  }
+}
+
+function promQl({ kind, measures, hosts, binMs }: Query): string {
+  const ofHosts = hosts.length === 0 ? '' : `hostname=~"${hosts.join('|')}"`;
+  const names = measures.map((name) => `cpu_${name}`).join('|');
+  const one = `cpu_${measures[0]}{${ofHosts}}`;
+  const some =
+    measures.length === 1 ? one : `{${[`__name__=~"${names}"`, ofHosts].filter(Boolean).join()}}`;
+  const window = `[${binMs / 1000}s] offset -${binMs - 1}ms`;
+  switch (kind) {
+    case 'max-by-time':
+    case 'newest-bins':
+      return `max(max_over_time(${some}${window})) by (__name__)`;
+    case 'average-by-host':
+      return `avg(avg_over_time(${some}${window})) by (__name__, hostname)`;
+    case 'above': {
+      const all = `{${['__name__=~"cpu_usage_.+"', ofHosts].filter(Boolean).join()}}`;
+      return `${all} and on(hostname) (${one} > ${THRESHOLD})`;
+    }
+    case 'newest-rows':
+      return some;
+  }
+}
