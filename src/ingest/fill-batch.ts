@@ -29,7 +29,7 @@ export interface BatchTarget {
   readonly memory: MemoryStore;
   readonly routes: TileRoutes;
   /** The tile's shard, if another process has to store the tile's rows. */
-  readonly elsewhere: (tile: Tile) => ShardId | undefined;
+  readonly remoteShard: (tile: Tile) => ShardId | undefined;
   /** Whether rows of the tile have to wait until a change of the tile is complete. */
   readonly isHeld: (tile: Tile) => boolean;
 }
@@ -46,15 +46,15 @@ export function fillBatches(
   rows.batches.clear();
   const { i32 } = rows.time;
   let last: Tile | undefined;
-  let elsewhere: ShardId | undefined;
+  let remoteShard: ShardId | undefined;
   for (let row = 0; row < rows.count; row++) {
     if (!isLeft(rows, row)) continue;
     const series = seriesOf(rows, row, target);
     const tile = target.routes.find(series.space, i32[row * 2]!, i32[row * 2 + 1]!);
-    if (tile !== last) elsewhere = target.elsewhere(tile);
+    if (tile !== last) remoteShard = target.remoteShard(tile);
     last = tile;
-    if (elsewhere !== undefined) {
-      rows.elsewhere[row] = elsewhere;
+    if (remoteShard !== undefined) {
+      rows.remoteShard[row] = remoteShard;
       continue;
     }
     const generation = tile.active;
@@ -66,8 +66,8 @@ export function fillBatches(
   return undefined;
 }
 
-function isLeft({ rejection, isStored, elsewhere }: MergedRows, row: number): boolean {
-  return rejection[row] === undefined && isStored[row] === 0 && elsewhere[row] === undefined;
+function isLeft({ rejection, isStored, remoteShard }: MergedRows, row: number): boolean {
+  return rejection[row] === undefined && isStored[row] === 0 && remoteShard[row] === undefined;
 }
 
 interface RowTarget {

@@ -322,7 +322,7 @@ export class Ingest {
     let magneticStore = 0;
     for (let row = 0; row < rows.count; row++) {
       const rejection = rows.rejection[row];
-      const shard = rows.elsewhere[row];
+      const shard = rows.remoteShard[row];
       if (rejection !== undefined) outcomes.push(this.#rejected(rejection, writes));
       else if (shard !== undefined) outcomes.push({ kind: 'elsewhere', shard });
       else if (rows.isLate[row] === 1) {

@@ -43,7 +43,7 @@ export class MergedRows {
    */
   readonly isRepeat = new Uint8Array(ROWS);
   /** The shard of the record, if another process has to store it. */
-  readonly elsewhere: (ShardId | undefined)[] = new Array(ROWS).fill(undefined);
+  readonly remoteShard: (ShardId | undefined)[] = new Array(ROWS).fill(undefined);
 
   readonly batches = new RowBatches();
 
@@ -69,7 +69,7 @@ export class MergedRows {
       this.measureName[row] = undefined;
       this.measures[row] = undefined;
       this.rejection[row] = undefined;
-      this.elsewhere[row] = undefined;
+      this.remoteShard[row] = undefined;
     }
     if (this.texts.length > 0) this.texts.length = 0;
     this.batches.clear();

@@ -84,7 +84,7 @@ export async function storeRows(
       table,
       memory,
       routes: writes.routes(catalog.state.tiles),
-      elsewhere: (tile) => remoteShardOf(tile, store, only),
+      remoteShard: (tile) => remoteShardOf(tile, store, only),
       isHeld: (tile) => holds.isHeld(tile.id),
     });
     if (unready !== undefined) {
