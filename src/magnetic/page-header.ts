@@ -8,6 +8,10 @@
  *
  * Integers are zigzag varints. A corrupt header throws, after time linear in the input length.
  * Pure.
+ *
+ * hyparquet's Thrift parser allocates each list at its declared length, so a corrupt header of 11
+ * bytes makes it allocate 500 MB, and a longer one more. Either parser takes less than 0.5% of the
+ * time to decode an object (page-header.bench.ts).
  */
 import type { Encoding } from 'hyparquet';
 import { assert, assertDefined } from '../base/assert.ts';
@@ -63,7 +67,7 @@ export function readPageHeader(bytes: Uint8Array, from: number): PageHeader {
   return {
     length: count(found.get(2), 'the uncompressed size'),
     compressedLength: count(found.get(3), 'the compressed size'),
-    kind: assertDefined(kind, 'the data or dictionary part of a page header'),
+    kind: assertDefined(kind, 'the data or dictionary struct of a page header'),
     values: count(page.get(1), 'the number of values'),
     encoding: assertDefined(ENCODINGS[page.get(2) ?? -1], 'the encoding in a page header'),
     end: reader.at,

@@ -6,6 +6,7 @@
  * Each query of a request becomes a statement (read-statement.ts), whose rows are gathered into
  * series here.
  */
+import { snappyCompress } from 'hyparquet-writer/src/snappy.js';
 import { tableResource } from '../../base/caller.ts';
 import { type ServiceError, validation } from '../../base/errors.ts';
 import {
@@ -18,7 +19,7 @@ import type { RequestDeps } from '../common/protocol-endpoint.ts';
 import { NAME_LABEL, OTHER_LABELS } from './metric-series.ts';
 import { type ReadSeries, readQueries, readResponse } from './read-messages.ts';
 import { type ReadQuery, readStatement } from './read-statement.ts';
-import { compressSnappy, decompressSnappy } from './snappy.ts';
+import { decompressSnappy } from './snappy.ts';
 
 /** The table of samples when a URL names only a database. */
 export const TABLE_DEFAULT = 'prometheus';
@@ -49,7 +50,7 @@ export async function readSamples(
     status: 200,
     contentType: 'application/x-protobuf',
     headers: { 'Content-Encoding': 'snappy' },
-    body: compressSnappy(readResponse(results)),
+    body: snappyCompress(readResponse(results)),
   };
 }
 

@@ -1,4 +1,5 @@
 import fc from 'fast-check';
+import { snappyCompress } from 'hyparquet-writer/src/snappy.js';
 import { describe, expect, test } from 'vitest';
 import { compressed, varint } from '../../../test/support/messages.ts';
 import { ServiceError } from '../../base/errors.ts';
@@ -10,7 +11,7 @@ const decompress = (...bytes: number[]): string =>
 const chars = (text: string): number[] => [...Buffer.from(text)];
 
 describe('a Snappy block', () => {
-  test('has literals of all forms of length', () => {
+  test('can have literals with every length encoding', () => {
     for (const size of [1, 60, 61, 256, 257, 65_536, 65_537]) {
       const body = Buffer.alloc(size, 'x');
       const length = size - 1;
@@ -22,7 +23,7 @@ describe('a Snappy block', () => {
     }
   });
 
-  test('has copies of one, two and four bytes of offset, also of what they make', () => {
+  test('can have copies with 1-, 2- and 4-byte offsets, which may overlap their output', () => {
     expect(decompress(10, 1 * 4, ...chars('ab'), 1 | (4 << 2), 2)).toBe('ababababab');
     expect(decompress(6, 2 * 4, ...chars('abc'), 2 | (2 << 2), 3, 0)).toBe('abcabc');
     expect(decompress(6, 2 * 4, ...chars('abc'), 3 | (2 << 2), 3, 0, 0, 0)).toBe('abcabc');
@@ -33,24 +34,25 @@ describe('a Snappy block', () => {
   });
 
   test.each([
-    ['nothing', []],
-    ['a length without an end', [0x80, 0x80, 0x80, 0x80, 0x80, 0x01]],
-    ['a literal that is cut off', [5, 4 * 4, 1, 2]],
+    ['empty input', []],
+    ['an unterminated length', [0x80, 0x80, 0x80, 0x80, 0x80, 0x01]],
+    ['a truncated literal', [5, 4 * 4, 1, 2]],
+    ['a literal length with the sign bit set', [1, 63 * 4, 0xfa, 0xff, 0xff, 0xff, 0]],
     ['a literal beyond the length', [1, 1 * 4, 1, 2]],
-    ['less than the length', [5, 0, 1]],
-    ['a copy from in front of the block', [9, 0, 1, 1 | (4 << 2), 2]],
-    ['a copy from nowhere', [9, 0, 1, 1 | (4 << 2), 0]],
+    ['less output than the length', [5, 0, 1]],
+    ['a copy from before the start of the output', [9, 0, 1, 1 | (4 << 2), 2]],
+    ['a copy with offset 0', [9, 0, 1, 1 | (4 << 2), 0]],
     ['a copy beyond the length', [2, 0, 1, 1 | (4 << 2), 1]],
-    ['a copy that is cut off', [9, 0, 1, 2 | (4 << 2), 1]],
-  ])('is refused with %s', (_, bytes) => {
+    ['a truncated copy', [9, 0, 1, 2 | (4 << 2), 1]],
+  ])('is rejected for %s', (_, bytes) => {
     expect(() => decompress(...bytes)).toThrow(/not in the block format/);
   });
 
-  test('is refused when it would be too large, before anything is made of it', () => {
+  test('is rejected before allocation if its output would be too large', () => {
     expect(() => decompress(...varint(MAX + 1))).toThrow(/larger than 100000 bytes/);
   });
 
-  test('of any bytes is decompressed or refused', () => {
+  test('of arbitrary bytes is decompressed or rejected', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 60 }), (bytes) => {
         try {
@@ -64,6 +66,8 @@ describe('a Snappy block', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 500 }), (bytes) => {
         expect([...decompressSnappy(compressed(bytes), MAX)]).toEqual([...bytes]);
+        const repeated = Buffer.concat([bytes, bytes, bytes]);
+        expect(decompressSnappy(snappyCompress(repeated), MAX)).toEqual(repeated);
       }),
     );
   });
