@@ -41,7 +41,7 @@ describe('parseDouble()', () => {
     );
   });
 
-  test('rounds texts of 16 to 19 digits as the runtime does, the middle of two doubles included', () => {
+  test('rounds decimals of 16 to 19 digits as the runtime does, including ties between two doubles', () => {
     const mantissa = fc.bigInt({ min: 10n ** 15n, max: 10n ** 19n - 1n });
     const middle = fc
       .tuple(fc.bigInt({ min: 2n ** 53n, max: 2n ** 54n }), fc.integer({ min: 0, max: 9 }))
@@ -86,11 +86,11 @@ describe('parseDouble()', () => {
     'None',
     '1d',
     '1e5.0',
-  ])('refuses %j', (text) => expect(parse(text)).toBeNaN());
+  ])('rejects %j', (text) => expect(parse(text)).toBeNaN());
 });
 
 describe('readShortDouble()', () => {
-  test('reads what parseDouble() reads, or leaves it to that', () => {
+  test('agrees with parseDouble() or defers to it', () => {
     const digits = fc.stringMatching(/^[0-9]{0,9}$/);
     const sign = fc.constantFrom('', '-', '+', '--');
     const rest = fc.constantFrom('', '.', 'e5', ' ', '"', ',');

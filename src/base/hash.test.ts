@@ -20,7 +20,7 @@ describe('hash32', () => {
     }
   });
 
-  it('hashes the UTF-8 of a text', () => {
+  it('hashes the UTF-8 bytes of a string', () => {
     const seed = 0x9747b28c;
     expect(hash32('aaaa', seed)).toBe(0x5a97808a);
     expect(hash32('Hello, world!', seed)).toBe(0x24884cba);
@@ -28,7 +28,7 @@ describe('hash32', () => {
     expect(hash32('The quick brown fox jumps over the lazy dog', seed)).toBe(0x2fa826cd);
   });
 
-  it('hashes texts longer than its scratch buffer', () => {
+  it('hashes strings longer than its scratch buffer', () => {
     const text = 'ä'.repeat(10_000);
     expect(hash32(text)).toBe(hash32Bytes(new TextEncoder().encode(text)));
   });

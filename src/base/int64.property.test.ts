@@ -38,7 +38,7 @@ describe('parseInt64()', () => {
     );
   });
 
-  test('refuses what does not fit', () => {
+  test('rejects values outside the int64 range', () => {
     fc.assert(
       fc.property(fc.bigInt({ min: MAX + 1n, max: 10n ** 25n }), (value) => {
         expect(parse(value.toString())).toBeUndefined();
@@ -48,7 +48,7 @@ describe('parseInt64()', () => {
   });
 
   test.each(['', '-', '+', '1.0', '1e3', ' 1', '1 ', '--1', 'None', '12345678901234a6789', '0x1'])(
-    'refuses %j',
+    'rejects %j',
     (text) => expect(parse(text)).toBeUndefined(),
   );
 });
@@ -73,7 +73,7 @@ describe('multiplyInt64()', () => {
   });
 });
 
-describe('halves', () => {
+describe('32-bit halves of an int64', () => {
   test('compare, convert and format as the BigInt does', () => {
     fc.assert(
       fc.property(int64, int64, (a, b) => {

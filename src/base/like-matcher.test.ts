@@ -18,12 +18,12 @@ test.each([
   expect(likeMatcher({ pattern })(text)).toBe(expected);
 });
 
-test('escaped wildcards are themselves', () => {
+test('escaped wildcards match literally', () => {
   const matches = likeMatcher({ pattern: 'a#%#_##', escape: '#' });
   expect(['a%_#', 'ab_#'].map(matches)).toEqual([true, false]);
   expect(() => likeMatcher({ pattern: 'a#b', escape: '#' })).toThrow('Escape character must be');
 });
 
-test('many runs over a name of one letter are matched, which could take for ever', () => {
+test('a pattern with many wildcards does not cause exponential backtracking', () => {
   expect(likeMatcher({ pattern: `${'%a'.repeat(60)}%b` })('a'.repeat(256))).toBe(false);
 });

@@ -65,7 +65,7 @@ function agreesWithMap<K extends string | number>(changes: readonly ChangeOf<K>[
 }
 
 describe('PersistentMap', () => {
-  test('agrees with a Map, and leaves every earlier copy as it was', () => {
+  test('agrees with a Map, and leaves earlier versions unchanged', () => {
     fc.assert(fc.property(changesOf<string>(texts), agreesWithMap<string>));
     fc.assert(fc.property(changesOf<number>(numbers), agreesWithMap<number>));
   });
@@ -77,7 +77,7 @@ describe('PersistentMap', () => {
     expect(texts.sortedKeys).toEqual(['B', 'a', 'b']);
   });
 
-  test('knows what it does not have', () => {
+  test('reports a missing key as absent, and ignores its removal', () => {
     const map = PersistentMap.empty<string, number>().with('a', 1);
     expect([map.has('a'), map.has('b'), map.get('b')]).toEqual([true, false, undefined]);
     expect(map.without('b')).toBe(map);

@@ -22,7 +22,7 @@ const viewOf = (content: Uint8Array, offset: number): DataView => {
 };
 
 describe('isSameBytes()', () => {
-  test('is true for the same bytes wherever they are, and for no others', () => {
+  test('is true exactly for equal bytes, at any offset', () => {
     const change = fc.record({ at: fc.nat(), by: fc.integer({ min: 1, max: 255 }) });
     fc.assert(
       fc.property(bytes, fc.nat(9), fc.nat(9), change, (content, aAt, bAt, { at, by }) => {
@@ -37,7 +37,7 @@ describe('isSameBytes()', () => {
     );
   });
 
-  test('tells zeros of either sign apart', () => {
+  test('distinguishes positive from negative zero', () => {
     const zeros = viewOf(new Uint8Array(24), 0);
     const negative = viewOf(
       Uint8Array.from({ length: 24 }, (_, i) => (i === 7 ? 0x80 : 0)),

@@ -58,7 +58,7 @@ describe('schedules', () => {
     'cron(0 0 ? * 8 *)',
     'every day',
     '',
-  ])('%j is none', (expression) => {
+  ])('%j is not a valid schedule', (expression) => {
     expect(parseSchedule(expression)).toBeUndefined();
   });
 });

@@ -39,7 +39,7 @@ function settled(): Promise<void> {
   return new Promise((resolve) => setImmediate(resolve));
 }
 
-it('an account alone has all places, and its tasks keep their order', async () => {
+it('a single account gets all permits, and its tasks run in order', async () => {
   const bench = new Bench(2);
   await bench.add('a', 5);
   expect(bench.begun).toEqual(['a1', 'a2']);
@@ -50,7 +50,7 @@ it('an account alone has all places, and its tasks keep their order', async () =
   expect(bench.places.waiting).toBe(0);
 });
 
-it('an account that comes late gets its share although all places are taken', async () => {
+it('an account that arrives later gets its share although all permits are taken', async () => {
   const bench = new Bench(4);
   await bench.add('a', 10);
   await bench.add('b', 10);
@@ -60,7 +60,7 @@ it('an account that comes late gets its share although all places are taken', as
   expect(await bench.end('b1')).toEqual(['b3']);
 });
 
-it('an account gets all places again when the others have gone', async () => {
+it('an account gets all permits again when the others have finished', async () => {
   const bench = new Bench(2);
   await bench.add('a', 4);
   await bench.add('b', 1);
@@ -68,7 +68,7 @@ it('an account gets all places again when the others have gone', async () => {
   expect(await bench.end('b1')).toEqual(['a3']);
 });
 
-it('accounts with as many places take turns', async () => {
+it('accounts with equally many permits take turns', async () => {
   const bench = new Bench(1);
   for (const account of ['a', 'b', 'c']) await bench.add(account, 3);
   expect(bench.begun).toEqual(['a1', 'b1']);
@@ -79,7 +79,7 @@ it('accounts with as many places take turns', async () => {
   expect(order).toEqual(['a2', 'b2', 'c1', 'a3', 'b3', 'c2']);
 });
 
-it('a task that fails gives its place back', async () => {
+it('a task that fails releases its permit', async () => {
   const places = new Semaphore(1);
   const failing = places.run(() => Promise.reject(new Error('no')), 'a');
   const next = places.run(() => Promise.resolve('done'), 'a');
@@ -87,7 +87,7 @@ it('a task that fails gives its place back', async () => {
   expect(await next).toBe('done');
 });
 
-it('one account cannot fill the line for others', async () => {
+it('one account cannot fill the queue for others', async () => {
   const bench = new Bench(1, { lineMax: 4 });
   await bench.add('a', 10);
   expect(bench.refused).toEqual(['a6', 'a7', 'a8', 'a9', 'a10']);
@@ -97,14 +97,14 @@ it('one account cannot fill the line for others', async () => {
   expect(bench.places.waiting).toBe(6);
 });
 
-it('the line is never longer than twice its limit, however many accounts there are', async () => {
+it('the queue never exceeds twice its limit, however many accounts there are', async () => {
   const bench = new Bench(1, { lineMax: 4 });
   for (let account = 0; account < 100; account++) await bench.add(`${account}-`, 3);
   expect(bench.places.waiting).toBe(8);
   expect(bench.begun).toHaveLength(2);
 });
 
-it('an account gets no more places than it may have, even if they are free', async () => {
+it('an account gets no more permits than its limit, even if some are free', async () => {
   const bench = new Bench(4, { maxOf: (account) => (account === 'a' ? 1 : 4) });
   await bench.add('a', 3);
   await bench.add('b', 2);
@@ -113,7 +113,7 @@ it('an account gets no more places than it may have, even if they are free', asy
   expect(await bench.end('a1')).toEqual(['a2']);
 });
 
-it('a task can leave the line, and only before it has begun', async () => {
+it('a task can leave the queue only before it has started', async () => {
   const bench = new Bench(1);
   await bench.add('a', 1);
   const left: CancelWait[] = [];

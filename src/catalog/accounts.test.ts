@@ -15,7 +15,7 @@ const region = 'us-east-1';
 const namesIn = ({ state }: AccountCatalog) => state.databases.sortedKeys;
 
 describe('accounts', () => {
-  test('have databases, tables and tags of their own, with the same names', async () => {
+  test('have separate databases, tables and tags, even with the same names', async () => {
     const { catalog, reopen } = await newCatalog();
     const other = catalog.forAccount(OTHER);
     for (const account of [catalog.own, other]) {
@@ -36,7 +36,7 @@ describe('accounts', () => {
     expect([...after.tags(arn)]).toEqual([['of', 'other']]);
   });
 
-  test('may have as many tables each', async () => {
+  test('each have their own table quota', async () => {
     const { catalog } = await newCatalog();
     let tables = PersistentMap.empty<string, TableId>();
     for (let i = 0; i < TABLES_MAX; i++) tables = tables.with(`t${i}`, i as TableId);
@@ -55,7 +55,7 @@ describe('accounts', () => {
     expect(decideCreateTable(ofOthers, request, 0)).toMatchObject({ kind: 'table-created' });
   });
 
-  test('can be given a database with its tables, unless they have its name', async () => {
+  test('can receive a database with its tables, unless its name is already taken', async () => {
     const { catalog } = await newCatalog();
     const other = catalog.forAccount(OTHER);
     await catalog.own.createDatabase({ name: 'iot', region });
@@ -73,7 +73,7 @@ describe('accounts', () => {
     await expect(other.giveDatabase('none', ACCOUNT)).rejects.toThrow('none does not exist');
   });
 
-  test('get what they have used alone while all accounts had the same databases', async () => {
+  test('inherit the formerly shared databases if they were the only account that used them', async () => {
     const { catalog, metadata } = await newCatalog();
     const own = { v: 1, kmsKeyArn: 'k', tags: [], atMs: 1 } as const;
     await metadata.change(({ next: { database: id } }) => ({
@@ -90,7 +90,7 @@ describe('accounts', () => {
     expect(catalog.state.accounts.has(OWN_ACCOUNT)).toBe(false);
   });
 
-  test('never get what another account has made since', async () => {
+  test('never inherit databases that another account has created since', async () => {
     const { catalog } = await newCatalog();
     await catalog.own.createDatabase({ name: 'iot', region });
     await catalog.migrateSharedDatabases([OTHER]);

@@ -326,7 +326,7 @@ describe('foldCatalog()', () => {
     );
   });
 
-  test('never changes a state it was given', () => {
+  test('never mutates its input state', () => {
     fc.assert(
       fc.property(fc.array(ask, { maxLength: 30 }), (asks) => {
         let state = EMPTY_CATALOG;

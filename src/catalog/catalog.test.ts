@@ -20,7 +20,7 @@ async function withDatabase() {
 }
 
 describe('createDatabase()', () => {
-  test('returns the new database, with times and a key', async () => {
+  test('returns the new database, with timestamps and a KMS key', async () => {
     const { catalog } = await newCatalog();
     const database = await catalog.own.createDatabase({
       ...db('iot'),
@@ -39,7 +39,7 @@ describe('createDatabase()', () => {
     expect(catalog.own.database('iot')).toBe(database);
   });
 
-  test('lets one of several at once win', async () => {
+  test('lets exactly one of several concurrent calls succeed', async () => {
     const { catalog } = await newCatalog();
     const results = await Promise.allSettled(
       [1, 2, 3].map(() => catalog.own.createDatabase(db('iot'))),
@@ -48,30 +48,30 @@ describe('createDatabase()', () => {
     expect(catalog.own.state.databases.size).toBe(1);
   });
 
-  test('refuses a name that is taken', async () => {
+  test('rejects a name that is taken', async () => {
     const { catalog } = await withDatabase();
     await expect(catalog.own.createDatabase(db('iot'))).rejects.toEqual(
       failure('ConflictException', 'A database with the name iot already exists.'),
     );
   });
 
-  test('tells names apart by case', async () => {
+  test('treats names as case-sensitive', async () => {
     const { catalog } = await withDatabase();
     await catalog.own.createDatabase(db('IOT'));
     expect(catalog.own.database('IOT').id).not.toBe(catalog.own.database('iot').id);
   });
 
-  test.each(['ab', 'a'.repeat(257)])('refuses a name of wrong length', async (name) => {
+  test.each(['ab', 'a'.repeat(257)])('rejects a name of invalid length', async (name) => {
     const { catalog } = await newCatalog();
     await expect(catalog.own.createDatabase(db(name))).rejects.toEqual(validation(/from 3 to 256/));
   });
 
-  test.each(['a b c', 'a/b', 'äöü', 'abc\n'])('refuses the name %j', async (name) => {
+  test.each(['a b c', 'a/b', 'äöü', 'abc\n'])('rejects the name %j', async (name) => {
     const { catalog } = await newCatalog();
     await expect(catalog.own.createDatabase(db(name))).rejects.toEqual(validation(/not allowed/));
   });
 
-  test('refuses the 501st', async () => {
+  test('rejects the 501st database', async () => {
     const { catalog } = await newCatalog();
     for (let i = 0; i < 500; i++) await catalog.own.createDatabase(db(`db-${i}`));
     await expect(catalog.own.createDatabase(db('one-more'))).rejects.toEqual(
@@ -81,7 +81,7 @@ describe('createDatabase()', () => {
 });
 
 describe('updateDatabase()', () => {
-  test('changes the key and the time', async () => {
+  test('changes the KMS key and the update time', async () => {
     const { catalog, clock } = await withDatabase();
     clock.advance(1000);
     const updated = await catalog.own.updateDatabase({ ...db('iot'), kmsKeyId: 'alias/mine' });
@@ -91,7 +91,7 @@ describe('updateDatabase()', () => {
     );
   });
 
-  test('leaves the time alone when the key is the same', async () => {
+  test('keeps the update time if the KMS key is unchanged', async () => {
     const { catalog, clock, metadata } = await withDatabase();
     const { kmsKeyArn } = catalog.own.database('iot');
     clock.advance(1000);
@@ -100,7 +100,7 @@ describe('updateDatabase()', () => {
     expect([updated.updatedMs, metadata.position]).toEqual([START_MS, position]);
   });
 
-  test('needs a database', async () => {
+  test('fails if the database does not exist', async () => {
     const { catalog } = await newCatalog();
     await expect(catalog.own.updateDatabase({ ...db('iot'), kmsKeyId: 'x' })).rejects.toEqual(
       missing('The database iot does not exist.'),
@@ -109,14 +109,14 @@ describe('updateDatabase()', () => {
 });
 
 describe('deleteDatabase()', () => {
-  test('deletes an empty one; one made again gets a new id', async () => {
+  test('deletes an empty database, and assigns a new id if it is re-created', async () => {
     const { catalog } = await withDatabase();
     await catalog.own.deleteDatabase('iot');
     expect(catalog.own.findDatabase('iot')).toBeUndefined();
     expect((await catalog.own.createDatabase(db('iot'))).id).toBe(2);
   });
 
-  test('refuses one that has tables', async () => {
+  test('rejects a database that has tables', async () => {
     const { catalog } = await withDatabase();
     await catalog.own.createTable(inDb('sensors'));
     await expect(catalog.own.deleteDatabase('iot')).rejects.toEqual(
@@ -124,7 +124,7 @@ describe('deleteDatabase()', () => {
     );
   });
 
-  test('needs a database', async () => {
+  test('fails if the database does not exist', async () => {
     const { catalog } = await newCatalog();
     await expect(catalog.own.deleteDatabase('iot')).rejects.toEqual(
       missing('The database iot does not exist.'),
@@ -133,7 +133,7 @@ describe('deleteDatabase()', () => {
 });
 
 describe('createTable()', () => {
-  test('fills in the defaults and makes one tile', async () => {
+  test('fills in the defaults and creates one tile', async () => {
     const { catalog } = await withDatabase();
     const table = await catalog.own.createTable(inDb('sensors'));
     expect(table).toMatchObject({
@@ -148,7 +148,7 @@ describe('createTable()', () => {
     expect(catalog.tableById(table.id)).toBe(table);
   });
 
-  test('requires the partition key dimension unless told otherwise', async () => {
+  test('requires the partition key dimension by default', async () => {
     const { catalog } = await withDatabase();
     const partitionKey = { kind: 'dimension', name: 'site' } as const;
     const { partitionKey: made } = await catalog.own.createTable({
@@ -158,7 +158,7 @@ describe('createTable()', () => {
     expect(made).toEqual({ kind: 'dimension', name: 'site', enforcement: 'REQUIRED' });
   });
 
-  test('lets one of several at once win', async () => {
+  test('lets exactly one of several concurrent calls succeed', async () => {
     const { catalog } = await withDatabase();
     const results = await Promise.allSettled(
       [1, 2].map(() => catalog.own.createTable(inDb('sensors'))),
@@ -167,7 +167,7 @@ describe('createTable()', () => {
     expect(catalog.state.tiles.tileCount).toBe(1);
   });
 
-  test('refuses a name that is taken, but not in another database', async () => {
+  test('rejects a name that is taken in the same database only', async () => {
     const { catalog } = await withDatabase();
     await catalog.own.createTable(inDb('sensors'));
     await expect(catalog.own.createTable(inDb('sensors'))).rejects.toEqual(
@@ -177,7 +177,7 @@ describe('createTable()', () => {
     await catalog.own.createTable(inDb('sensors', 'other'));
   });
 
-  test('needs a database, and a good name', async () => {
+  test('requires an existing database and a valid name', async () => {
     const { catalog } = await newCatalog();
     await expect(catalog.own.createTable(inDb('sensors'))).rejects.toEqual(
       missing('The database iot does not exist.'),
@@ -204,7 +204,7 @@ describe('updateTable()', () => {
     });
   });
 
-  test('without a change is no fault and changes nothing', async () => {
+  test('succeeds and changes nothing if the request has no changes', async () => {
     const { catalog, clock } = await withDatabase();
     const table = await catalog.own.createTable(inDb('sensors'));
     clock.advance(5);
@@ -220,7 +220,7 @@ describe('updateTable()', () => {
     }
   });
 
-  test('refuses any other change of a partition key', async () => {
+  test('rejects any other change of a partition key', async () => {
     const { catalog } = await withDatabase();
     await catalog.own.createTable({ ...inDb('keyed'), partitionKey: key('site', 'REQUIRED') });
     await catalog.own.createTable(inDb('plain'));
@@ -237,7 +237,7 @@ describe('updateTable()', () => {
     expect((await catalog.own.updateTable(same)).partitionKey).toEqual({ kind: 'measure' });
   });
 
-  test('names the missing database or table', async () => {
+  test('reports which database or table is missing', async () => {
     const { catalog } = await withDatabase();
     await expect(catalog.own.updateTable(inDb('sensors'))).rejects.toEqual(
       missing('The table sensors does not exist.'),
@@ -249,7 +249,7 @@ describe('updateTable()', () => {
 });
 
 describe('deleteTable()', () => {
-  test('tells followers which tiles are gone; a table made again is another', async () => {
+  test('notifies subscribers of the deleted tiles, and treats a re-created table as a new one', async () => {
     const { catalog } = await withDatabase();
     const changes: CatalogChange[] = [];
     const end = catalog.onChange((change) => changes.push(change));
@@ -266,7 +266,7 @@ describe('deleteTable()', () => {
     expect([again.id, catalog.state.tiles.within(again.id)[0]?.id]).toEqual([2, 2]);
   });
 
-  test('names the missing database or table', async () => {
+  test('reports which database or table is missing', async () => {
     const { catalog } = await withDatabase();
     await expect(catalog.own.deleteTable(inDb('x'))).rejects.toEqual(
       missing('The table x does not exist.'),
@@ -278,7 +278,7 @@ describe('deleteTable()', () => {
 });
 
 describe('the catalog', () => {
-  test('is the same after it was opened again', async () => {
+  test('has the same state after it is reopened', async () => {
     const world = await withDatabase();
     await world.catalog.own.createTable(inDb('sensors'));
     await world.metadata.takeSnapshot();

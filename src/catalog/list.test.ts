@@ -50,7 +50,7 @@ async function filled(): Promise<Catalog> {
 }
 
 describe('listDatabases()', () => {
-  test('pages one by one to the end, in order of names', async () => {
+  test('returns all names in order with a page size of one', async () => {
     const catalog = await filled();
     const names = pages(
       (page) => catalog.own.listDatabases(page),
@@ -60,7 +60,7 @@ describe('listDatabases()', () => {
     expect(names).toEqual([['aaa'], ['bbb'], ['ccc'], ['empty']]);
   });
 
-  test('has no token when the last page is just full', async () => {
+  test('returns no token if the last page is exactly full', async () => {
     const catalog = await filled();
     const names = pages(
       (page) => catalog.own.listDatabases(page),
@@ -74,7 +74,7 @@ describe('listDatabases()', () => {
     expect((await newCatalog()).catalog.own.listDatabases({})).toEqual({ items: [] });
   });
 
-  test('goes on at the right place when the last item was deleted', async () => {
+  test('resumes at the right position if the last item was deleted', async () => {
     const catalog = await filled();
     const { token } = catalog.own.listDatabases({ max: 2 });
     await catalog.own.deleteTable({ database: 'bbb', table: 't-00' });
@@ -83,27 +83,27 @@ describe('listDatabases()', () => {
     expect(rest.items.map(({ name }) => name)).toEqual(['ccc', 'empty']);
   });
 
-  test('takes an empty token for none', async () => {
+  test('treats an empty token as no token', async () => {
     const catalog = await filled();
     expect(catalog.own.listDatabases({ token: '' }).items).toHaveLength(4);
   });
 
   test.each(['x', 'WyJhIl0', '.', 'W10.1', '💥', 'a.b.c'])(
-    'refuses the token %s',
+    'rejects the token %s',
     async (token) => {
       const catalog = await filled();
       expect(caught(() => catalog.own.listDatabases({ token }))).toEqual(invalidToken);
     },
   );
 
-  test.each(['[', '5', '[5]', '["databases",{}]'])('refuses the forged token %s', async (json) => {
+  test.each(['[', '5', '[5]', '["databases",{}]'])('rejects the forged token %s', async (json) => {
     const catalog = await filled();
     const text = Buffer.from(json).toString('base64url');
     const token = `${text}.${hash32(text).toString(36)}`;
     expect(caught(() => catalog.own.listDatabases({ token }))).toEqual(invalidToken);
   });
 
-  test('refuses the token of another list', async () => {
+  test('rejects the token of another list', async () => {
     const catalog = await filled();
     const { token } = catalog.own.listTables(undefined, { max: 1 });
     expect(caught(() => catalog.own.listDatabases({ token: token! }))).toEqual(invalidToken);
@@ -111,7 +111,7 @@ describe('listDatabases()', () => {
 });
 
 describe('listTables()', () => {
-  test('lists all databases by name, whatever the size of the page', async () => {
+  test('lists the tables of all databases by name, for any page size', async () => {
     const catalog = await filled();
     const name = (table: { database: string; name: string }) => `${table.database}.${table.name}`;
     const whole = pages((page) => catalog.own.listTables(undefined, page), 100, name);
@@ -125,7 +125,7 @@ describe('listTables()', () => {
     }
   });
 
-  test('lists one database, by 20 unless told otherwise', async () => {
+  test('lists the tables of one database, 20 per page by default', async () => {
     const catalog = await filled();
     const { items, token } = catalog.own.listTables('aaa', {});
     expect(items.map(({ database }) => database)).toEqual(Array(20).fill('aaa'));
@@ -133,7 +133,7 @@ describe('listTables()', () => {
     expect(catalog.own.listTables('empty', {})).toEqual({ items: [] });
   });
 
-  test('refuses a token that outlived its database', async () => {
+  test('rejects a token that outlived its database', async () => {
     const catalog = await filled();
     const { token } = catalog.own.listTables('ccc', { max: 1 });
     for (const table of ['t-00', 't-01', 't-02']) {
@@ -144,7 +144,7 @@ describe('listTables()', () => {
     expect(caught(() => catalog.own.listTables('ccc', { token: token! }))).toEqual(invalidToken);
   });
 
-  test('needs the database it is asked for', async () => {
+  test('fails if the requested database does not exist', async () => {
     const catalog = await filled();
     expect(caught(() => catalog.own.listTables('none', {}))).toMatchObject({
       name: 'ResourceNotFoundException',

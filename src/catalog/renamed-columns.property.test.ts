@@ -58,7 +58,7 @@ const step = fc.oneof(
   fc.tuple(fc.constant('drop' as const), name, fc.constant(true)),
 );
 
-test('a name means the column that had it last, also after a snapshot', () => {
+test('a name resolves to the column that had it last, even after a snapshot', () => {
   fc.assert(
     fc.property(fc.array(step, { maxLength: 40 }), (steps) => {
       const model = new SchemaModel();

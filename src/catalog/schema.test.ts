@@ -29,7 +29,7 @@ const numbered = (prefix: string, count: number) =>
   Array.from({ length: count }, (_, i) => `${prefix}${i}`);
 
 describe('extendSchema()', () => {
-  test('gives ids in the order of creation', async () => {
+  test('assigns ids in creation order', async () => {
     const { catalog, table } = await withTable();
     await catalog.extendSchema(
       table.id,
@@ -48,7 +48,7 @@ describe('extendSchema()', () => {
     expect([...schema.scalarTypes]).toEqual(['double']);
   });
 
-  test('is durable when it resolves, and does nothing for known names', async () => {
+  test('is durable when it resolves, and does nothing for existing names', async () => {
     const world = await withTable();
     const { catalog, table, metadata } = world;
     await catalog.extendSchema(table.id, additions([measure('cpu')]));
@@ -60,7 +60,7 @@ describe('extendSchema()', () => {
     expect(reopened.tableById(table.id)?.schema.measures.has('cpu')).toBe(true);
   });
 
-  test('extends the dimensions of a measure that is known', async () => {
+  test('extends the dimensions of an existing measure', async () => {
     const { catalog, table } = await withTable();
     await catalog.extendSchema(table.id, additions([measure('cpu', 'double', ['host'])]));
     await catalog.extendSchema(table.id, additions([measure('cpu', 'double', ['az'])]));
@@ -68,7 +68,7 @@ describe('extendSchema()', () => {
     expect(schema.measures.get('cpu')?.dimensionIds).toEqual([0, 1]);
   });
 
-  test('puts what many ask at once into few records', async () => {
+  test('batches many concurrent requests into few records', async () => {
     const { catalog, table, metadata } = await withTable();
     const { position } = metadata;
     const names = numbered('m', 300);
@@ -108,7 +108,7 @@ describe('extendSchema()', () => {
     [additions([measure('env', 'multi', ['temp'])]), 'name-conflict'],
     [additions([measure('new', 'multi', ['both'])], { both: 'double' }), 'name-conflict'],
     [additions([measure('new', 'double'), measure('new', 'bigint')]), 'measure-type-conflict'],
-  ])('refuses %j', async (wrong, kind) => {
+  ])('rejects %j', async (wrong, kind) => {
     const { catalog, table } = await withTable();
     const first = additions([measure('cpu'), measure('env', 'multi')], { temp: 'double' });
     const before = await catalog.extendSchema(table.id, first);
@@ -119,7 +119,7 @@ describe('extendSchema()', () => {
     expect(before).toMatchObject({ schema: catalog.tableById(table.id)!.schema });
   });
 
-  test('keeps the limits of a table', async () => {
+  test('enforces the limits of a table', async () => {
     const { catalog, table } = await withTable();
     const ask = (asked: SchemaAdditions) => catalog.extendSchema(table.id, asked);
     const types = (names: string[]) =>
@@ -142,7 +142,7 @@ describe('extendSchema()', () => {
     expect((await ask(full)).kind).toBe('extended');
   });
 
-  test('keeps a limit of its own also for more than fits into one record', async () => {
+  test('applies a custom dimension limit to an extension that spans several records', async () => {
     const { catalog, table } = await withTable();
     const names = numbered('label', 300).map((name) => name.padEnd(60, '_'));
     const measures = numbered('m', 30).map((name, at) =>
@@ -153,7 +153,7 @@ describe('extendSchema()', () => {
     expect((await catalog.extendSchema(table.id, asked)).kind).toBe('extended');
   });
 
-  test('says so when the table is gone, also while waiting', async () => {
+  test('reports a deleted table, even if it is deleted during the wait', async () => {
     const { catalog, table } = await withTable();
     const deleted = catalog.own.deleteTable({ database: 'iot', table: 'sensors' });
     const asked = catalog.extendSchema(table.id, additions([measure('cpu')]));
@@ -173,7 +173,7 @@ describe('SchemaBuilder', () => {
     attributes: [],
   });
 
-  test('takes what fits and refuses the rest, record by record', async () => {
+  test('accepts compatible records and rejects conflicting ones individually', async () => {
     const { catalog, table } = await withTable();
     const staged = new SchemaBuilder(table.schema);
     expect(staged.take(record('cpu', 'double', ['host']))).toBeUndefined();
@@ -188,7 +188,7 @@ describe('SchemaBuilder', () => {
     expect(schema.dimensions).toEqual(['host', 'az']);
   });
 
-  test('has no additions while everything is known', () => {
+  test('has no additions if the schema already has every name', () => {
     const schema = TableSchema.empty.extended(additions([measure('cpu')]));
     const staged = new SchemaBuilder(schema);
     expect(staged.take(record('cpu', 'double', ['host']))).toBeUndefined();
@@ -229,7 +229,7 @@ describe('TableSchema', () => {
     expect(schema.measureNames).toEqual(['d', 'm', 'v']);
   });
 
-  test('of a table without records has the measure name and the time', () => {
+  test('has only the measure name and the time for a table without records', () => {
     expect(TableSchema.empty.columns.map(({ name }) => name)).toEqual(['measure_name', 'time']);
   });
 });

@@ -14,7 +14,7 @@ async function filled() {
 }
 
 describe('tagResource()', () => {
-  test('adds tags and overwrites values, of databases and tables apart', async () => {
+  test('adds tags and overwrites values, separately for databases and tables', async () => {
     const catalog = await filled();
     await catalog.own.tagResource(DATABASE, [tag('a', '1'), tag('b', '2')]);
     await catalog.own.tagResource(DATABASE, [tag('a', '3'), tag('c', '')]);
@@ -27,13 +27,13 @@ describe('tagResource()', () => {
     expect([...catalog.own.tags(TABLE)]).toEqual([['a', 't']]);
   });
 
-  test('takes an ARN of any region and partition', async () => {
+  test('accepts an ARN of any region and partition', async () => {
     const catalog = await filled();
     await catalog.own.tagResource(DATABASE.replace('us-east-1', 'eu-central-1'), [tag('a')]);
     expect(catalog.own.tags(DATABASE.replace('aws:', 'aws-cn:')).size).toBe(1);
   });
 
-  test('takes fifty tags and no more', async () => {
+  test('accepts at most fifty tags', async () => {
     const catalog = await filled();
     await catalog.own.tagResource(TABLE, many(50));
     await catalog.own.tagResource(TABLE, [tag('k7', 'again')]);
@@ -44,7 +44,7 @@ describe('tagResource()', () => {
   });
 
   test.each([tag('aws:mine'), tag('a*b'), tag('a', 'b?'), tag('a', 'line\nbreak')])(
-    'refuses %j',
+    'rejects %j',
     async (wrong) => {
       const catalog = await filled();
       await expect(catalog.own.tagResource(TABLE, [tag('ok'), wrong])).rejects.toMatchObject({
@@ -54,7 +54,7 @@ describe('tagResource()', () => {
     },
   );
 
-  test('takes letters of any script, white space and + - = . _ : / @', async () => {
+  test('accepts letters of any script, white space and + - = . _ : / @', async () => {
     const catalog = await filled();
     await catalog.own.tagResource(TABLE, [tag('Größe + - = . _ : / @', '数 1@b.c')]);
     expect(catalog.own.tags(TABLE).size).toBe(1);
@@ -67,7 +67,7 @@ describe('tagResource()', () => {
     'arn:aws:timestream:us-east-1:000000000000:database/iot/table/',
     'arn:aws:timestream:us-east-1:000000000000:database/iot/index/x',
     'arn:aws:timestream:us-east-1::database/iot',
-  ])('refuses %s, which is no ARN of ours', async (arn) => {
+  ])('rejects %s, which is not a valid resource ARN', async (arn) => {
     const catalog = await filled();
     await expect(catalog.own.tagResource(arn, [tag('a')])).rejects.toMatchObject({
       name: 'ValidationException',

@@ -39,7 +39,7 @@ const lowerVersion = (incoming: bigint, existing: bigint) =>
   'version is required to update the measure value.';
 
 describe('WriteRecords, stored rows', () => {
-  test('keeps a single-measure record of every type in its own column', async () => {
+  test('stores a single-measure record of every type in its own column', async () => {
     const world = await newIngest();
     const types = [
       ['d', 'DOUBLE', '1e-3', 0.001],
@@ -63,7 +63,7 @@ describe('WriteRecords, stored rows', () => {
     );
   });
 
-  test('keeps a multi-measure record with a timestamp counted in its TimeUnit', async () => {
+  test('stores a multi-measure record with a timestamp in its TimeUnit', async () => {
     const world = await newIngest();
     const values = [
       ['temp', '21.5', 'DOUBLE'],
@@ -89,7 +89,7 @@ describe('WriteRecords, stored rows', () => {
     ]);
   });
 
-  test('knows one instant in every unit, and the order of dimensions makes no difference', async () => {
+  test('treats an instant as the same in every unit, and ignores the order of dimensions', async () => {
     const world = await newIngest();
     const two = [...HOST, { Name: 'site', Value: 'b' }];
     const first = record({ Time: '1700000000', TimeUnit: 'SECONDS', Dimensions: two });
@@ -106,7 +106,7 @@ describe('WriteRecords, stored rows', () => {
     expect(world.rows()).toHaveLength(1);
   });
 
-  test('takes an empty dimension value, and gives a later dimension its own series', async () => {
+  test('accepts an empty dimension value, and starts a new series for an added dimension', async () => {
     const world = await newIngest();
     const empty = [...HOST, { Name: 'site', Value: '' }];
     expect(await world.write([record(), record({ Dimensions: empty })])).toEqual(ingested(2));
@@ -128,7 +128,7 @@ describe('WriteRecords, stored rows', () => {
 });
 
 describe('WriteRecords, tables', () => {
-  test('names the missing database, then the missing table', async () => {
+  test('reports a missing database before a missing table', async () => {
     const world = await newIngest();
     const missing = (DatabaseName: string, TableName: string) =>
       world.post(JSON.stringify({ DatabaseName, TableName, Records: [record({ Time: 'x' })] }));
@@ -297,7 +297,7 @@ describe('WriteRecords, validity of records', () => {
       attribute('measure_value'),
       `${name('multi-measure attribute', 'measure_value')}The name is reserved.`,
     ],
-  ])('refuses %s and stores nothing', async (_, bad, message) => {
+  ])('rejects %s and stores nothing', async (_, bad, message) => {
     const world = await newIngest();
     expect(await world.write([record({ MeasureName: 'good' }), bad])).toEqual(invalid(message));
     expect(world.rows()).toEqual([]);
@@ -351,7 +351,7 @@ describe('WriteRecords, CommonAttributes', () => {
       },
       record({ MeasureValueType: 'DOUBLE', TimeUnit: 'MILLISECONDS', Version: 1 }),
     ],
-  ])('gives records %s', async (_, common, own) => {
+  ])('applies to records: %s', async (_, common, own) => {
     const world = await newIngest();
     expect(await world.write([own], common)).toEqual(ingested(1));
     expect(world.rows()).toEqual([{ ...stored, 'measure_value::double': 1.5 }]);
@@ -375,7 +375,7 @@ describe('WriteRecords, CommonAttributes', () => {
     ]);
   });
 
-  test('refuses a dimension or an attribute that occurs in both', async () => {
+  test('rejects a dimension or an attribute that occurs in both', async () => {
     const world = await newIngest();
     expect(await world.write([record()], { Dimensions: HOST })).toEqual(
       invalid("The dimension name 'host' occurs more than once in a record."),
@@ -420,7 +420,7 @@ describe('WriteRecords, versions', () => {
       2n,
       1.5,
     ],
-  ])('decides on %s', async (_, incoming, value, outcome, kept, keptValue) => {
+  ])('applies the version rule to %s', async (_, incoming, value, outcome, kept, keptValue) => {
     const world = await newIngest();
     await world.write([version(2, '1.5')]);
     expect(await world.write([version(incoming, value)])).toEqual(outcome);
@@ -429,7 +429,7 @@ describe('WriteRecords, versions', () => {
     ]);
   });
 
-  test('keeps every digit of a version, in and out', async () => {
+  test('preserves every digit of a version in requests and responses', async () => {
     const world = await newIngest();
     const big = 9007199254740993n;
     const json = (v: bigint) =>
@@ -441,7 +441,7 @@ describe('WriteRecords, versions', () => {
     expect(await world.post(json(2n ** 63n - 1n))).toEqual(ingested(1));
   });
 
-  test('takes the first of two in one request, and stores the others', async () => {
+  test('keeps the first of two conflicting records in one request, and stores the other records', async () => {
     const world = await newIngest();
     const other = record({ MeasureName: 'other' });
     expect(await world.write([version(1, '1'), version(1, '2'), other])).toEqual(
@@ -475,7 +475,7 @@ describe('WriteRecords, time windows', () => {
       Reason: `The record timestamp is outside the time range [${at(start)}, ${at(end)}) of the ${what}.`,
     });
 
-  test('accepts times within the memory store and its slack, half-open', async () => {
+  test('accepts times in the half-open window of the memory store, including its slack', async () => {
     const world = await newIngest();
     const start = START_MS - 6 * HOUR - 25 * MINUTE;
     const end = START_MS + 15 * MINUTE;
@@ -487,7 +487,7 @@ describe('WriteRecords, time windows', () => {
     expect(end - start).toBe(6 * HOUR + 40 * MINUTE);
   });
 
-  test('moves with the clock', async () => {
+  test('moves the window with the clock', async () => {
     const world = await newIngest();
     expect(await world.write([timed(START_MS + HOUR)])).toHaveProperty('error');
     world.clock.advance(HOUR);
@@ -495,7 +495,7 @@ describe('WriteRecords, time windows', () => {
     expect(await world.write([timed(START_MS - 6 * HOUR)])).toHaveProperty('error');
   });
 
-  test('counts late records for the magnetic store when it takes writes', async () => {
+  test('counts late records for the magnetic store if magnetic writes are enabled', async () => {
     const world = await newIngest();
     await world.update({
       retention: { memoryHours: 12, magneticDays: 5 },
@@ -512,7 +512,7 @@ describe('WriteRecords, time windows', () => {
     expect(await world.write([timed(end)])).toEqual(refusal);
   });
 
-  test('is silent about a late record whose version loses', async () => {
+  test('does not report a late record that loses by the version rule', async () => {
     const world = await newIngest();
     await world.update({ magneticWrites: { enabled: true } });
     const late = (MeasureValue: string) => ({ ...timed(START_MS - DAY), MeasureValue });
@@ -569,7 +569,7 @@ describe('WriteRecords, types and names of a table', () => {
     expect(same.rows()).toEqual(later.rows());
   });
 
-  test('lets one of two racing requests have a new attribute, and tells the other', async () => {
+  test('lets one of two racing requests define a new attribute, and rejects the other', async () => {
     const world = await newIngest();
     const outcomes = await Promise.all([
       world.write([multi([['a', '1', 'BIGINT']])]),
@@ -590,7 +590,7 @@ describe('WriteRecords, types and names of a table', () => {
     expect(world.rows()).toHaveLength(3);
   });
 
-  test('gives a type conflict before an unfit time', async () => {
+  test('reports a type conflict in preference to an out-of-range time', async () => {
     const world = await newIngest();
     await world.write([record()]);
     const both = record({ Time: '1', MeasureValueType: 'BIGINT', MeasureValue: '1' });
@@ -633,7 +633,7 @@ describe('WriteRecords, limits', () => {
     ]);
   });
 
-  test('rejects measure values of more than 2 KB in total, those in common included', async () => {
+  test('rejects measure values of more than 2 KB in total, including common ones', async () => {
     const world = await newIngest();
     const common = { MeasureValues: [{ Name: 'c', Value: 'v'.repeat(1000), Type: 'VARCHAR' }] };
     const own = (length: number) =>
@@ -649,7 +649,7 @@ describe('WriteRecords, limits', () => {
     expect(await world.write([{ ...many, MeasureName: 'many' }])).toEqual(ingested(1));
   });
 
-  test('rejects the 129th dimension of a table, and the record alone', async () => {
+  test('rejects only the record that adds the 129th dimension of a table', async () => {
     const world = await newIngest();
     const records = [
       record({ Dimensions: dimensions(128) }),
@@ -676,13 +676,13 @@ describe('WriteRecords, limits', () => {
     ]);
   });
 
-  test('answers ThrottlingException when the memory store is full', async () => {
+  test('throws ThrottlingException when the memory store is full', async () => {
     const world = await newIngest();
     Object.assign(world.memory, { isFull: () => true });
     expect(await world.write([record()])).toMatchObject({ error: 'ThrottlingException' });
   });
 
-  test('answers ThrottlingException while the disks of the log are almost full', async () => {
+  test('throws ThrottlingException while the WAL disks are almost full', async () => {
     const disk = { isShort: true, isOfNats: true } as const;
     const world = await newIngest({ disk });
     expect(await world.write([record()])).toMatchObject({
@@ -693,7 +693,7 @@ describe('WriteRecords, limits', () => {
     expect(await world.write([record()])).toEqual(ingested(1));
   });
 
-  test('answers ThrottlingException to more requests in flight than it can hold', async () => {
+  test('throws ThrottlingException when too many requests are in flight', async () => {
     const world = await newIngest();
     const outcomes = await Promise.all(
       Array.from({ length: 1030 }, (_, i) => world.write([record({ MeasureName: `m${i % 7}` })])),
@@ -705,7 +705,7 @@ describe('WriteRecords, limits', () => {
 });
 
 describe('WriteRecords, tables that change', () => {
-  test('writes to a re-created table from nothing', async () => {
+  test('starts a re-created table empty', async () => {
     const world = await newIngest();
     await world.write([record()]);
     await world.catalog.own.deleteTable({ database: 'iot', table: 'sensors' });
@@ -727,7 +727,7 @@ describe('WriteRecords, tables that change', () => {
   });
 });
 
-test('a table knows how many records it has rejected, and why the last one was', async () => {
+test('a table tracks its number of rejected records and the last reason', async () => {
   const world = await newIngest();
   await world.write([record(), record({ Time: '1' }), record({ Time: '2' })]);
   expect(world.ingest.rejectionsOf(world.table().id)).toEqual({

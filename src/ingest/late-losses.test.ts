@@ -126,7 +126,7 @@ describe('late records that lose by the version rule', () => {
     ]);
   });
 
-  test('are none of those that the memory store rejects, nor those that repeat', async () => {
+  test('include neither duplicates nor records that the memory store rejects', async () => {
     const world = await newWorld();
     const recent = { Time: String(START_MS) };
     await world.write([single('1'), single('1', recent)]);

@@ -104,7 +104,7 @@ async function cut({ catalog, catalogB }: Awaited<ReturnType<typeof newPair>>): 
 }
 
 describe('rows of tiles that another process owns', () => {
-  test('are stored there, and only there, whichever process gets the request', async () => {
+  test('are stored only by the owner, whichever process receives the request', async () => {
     const pair = await newPair();
     const { a, b, ingestA, ingestB, write, rowsIn, forwarded } = pair;
     await cut(pair);
@@ -116,7 +116,7 @@ describe('rows of tiles that another process owns', () => {
     expect(forwarded).toEqual([[ODD], [EVEN]]);
   });
 
-  test('are taken by an owner that has not heard of their table yet', async () => {
+  test('are accepted by an owner whose catalog does not have their table yet', async () => {
     const { catalog, ingestA, b, catalogB, write } = await newPair();
     expect(await write(ingestA, [record('x', 1)])).toEqual(ingested(1));
     await catalog.own.deleteTable({ database: 'iot', table: 'sensors' });
@@ -130,7 +130,7 @@ describe('rows of tiles that another process owns', () => {
     expect(b.usageOf(generationsOf(tile!)[0]!)).toMatchObject({ rows: 2 });
   });
 
-  test('are rejected by their owner, and all rejections are in one answer', async () => {
+  test('are rejected by their owner, and all rejections are in one response', async () => {
     const pair = await newPair();
     await cut(pair);
     const { ingestA, write } = pair;
@@ -142,13 +142,13 @@ describe('rows of tiles that another process owns', () => {
     });
   });
 
-  test('are judged by the clock of the process that got the request', async () => {
+  test('are validated against the clock of the process that received the request', async () => {
     const pair = await newPair({ aheadMs: -24 * 3_600_000 });
     await cut(pair);
     expect(await pair.write(pair.ingestA, [record('x', -5), record('x', 5)])).toEqual(ingested(2));
   });
 
-  test('find a new owner while the old one has not noticed', async () => {
+  test('reach a new owner before the old one has noticed the change', async () => {
     const pair = await newPair();
     const { a, b, own, ingestB, write, rowsIn, forwarded } = pair;
     await own(a, ODD);
@@ -158,7 +158,7 @@ describe('rows of tiles that another process owns', () => {
     expect([rowsIn(a), rowsIn(b)]).toEqual([1, 0]);
   });
 
-  test('are throttled when no process takes them', async () => {
+  test('are throttled when no process accepts them', async () => {
     const pair = await newPair();
     await pair.b.disown(ODD);
     await expect(pair.write(pair.ingestB, [record('x', 1)])).rejects.toMatchObject({

@@ -18,7 +18,7 @@ const all = (...outcomes: readonly RecordOutcome[]) => ({
 const inShard = (shard: number): RecordOutcome => ({ kind: 'elsewhere', shard: shard as ShardId });
 
 describe('outcomes of two processes', () => {
-  test('are what the owner of each record did with it', () => {
+  test("combine to the outcome from each record's owner", () => {
     const here = [memory, inShard(1), inShard(1), inShard(2)];
     const there = [inShard(0), magnetic, rejected, inShard(2)];
     const both = [memory, magnetic, rejected, inShard(2)];
@@ -26,12 +26,12 @@ describe('outcomes of two processes', () => {
     expect(combineOutcomes(there, all(...here))).toEqual(both);
   });
 
-  test('count a record as stored that only the owner would take', () => {
+  test('count a record as stored if one process stored it and the other rejected it', () => {
     expect(combineOutcomes([rejected], all(memory))).toEqual([memory]);
     expect(combineOutcomes([magnetic], all(rejected))).toEqual([magnetic]);
   });
 
-  test('leave a record that no process took to the shard that was named last', () => {
+  test('assign an unhandled record to the most recently reported shard', () => {
     const left = combineOutcomes(
       [inShard(1), inShard(1), memory],
       all(inShard(3), inShard(3), rejected),
@@ -41,14 +41,14 @@ describe('outcomes of two processes', () => {
     expect(recordsLeft([memory, rejected])).toEqual(new Map());
   });
 
-  test('leave records alone that a process was not told of', () => {
+  test('are unchanged for records that were not forwarded', () => {
     const here = [inShard(1), memory, inShard(2), inShard(2)];
     const there = { records: [3, 2], outcomes: [rejected, magnetic] };
     expect(combineOutcomes(here, there)).toEqual([inShard(1), memory, magnetic, rejected]);
   });
 });
 
-describe('the answer', () => {
+describe('the response', () => {
   test('counts the records of each store when all are stored', () => {
     expect(ingestOutcome([memory, magnetic, memory])).toEqual({
       kind: 'ingested',

@@ -18,7 +18,7 @@ function rowsOf(batches: RowBatches): readonly (readonly [number, readonly numbe
   ]);
 }
 
-test('each generation has one batch, in the order in which they came up', () => {
+test('each generation has one batch, in order of first use', () => {
   const batches = new RowBatches();
   expect(batches.used).toEqual([]);
   [5, 7, 5, 6, 7].forEach((id, at) => {

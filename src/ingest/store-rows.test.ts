@@ -87,7 +87,7 @@ describe('rows of one request', () => {
 });
 
 describe('a tile without an active generation', () => {
-  test('gets one by the first write, one for all that come together', async () => {
+  test('gets one on the first write, shared by all concurrent writes', async () => {
     const world = await newWorld();
     await world.catalog.changeTiles(() => ({ v: 1, kind: 'generation-frozen', tile: TILE }));
     const before = world.metadata.state.next.tile;
@@ -101,7 +101,7 @@ describe('a tile without an active generation', () => {
 });
 
 describe('a tile that is held', () => {
-  test('takes no rows until it has changed, and then those that are its own', async () => {
+  test('accepts no rows until its change is done, and then only those in its range', async () => {
     const world = await newWorld();
     let settled = false;
     let writing: Promise<unknown> = Promise.resolve();
@@ -119,7 +119,7 @@ describe('a tile that is held', () => {
     expect(Object.keys(tilesWithRows(world))).toHaveLength(2);
   });
 
-  test('whose table goes meanwhile refuses them', async () => {
+  test('rejects the waiting rows if its table is deleted', async () => {
     const world = await newWorld();
     let writing: Promise<unknown> = Promise.resolve();
     await world.ingest.holding(TILE, async () => {
@@ -132,7 +132,7 @@ describe('a tile that is held', () => {
 });
 
 describe('a generation that has been frozen since the rows were routed', () => {
-  test('sends them to be routed again', async () => {
+  test('causes the rows to be rerouted', async () => {
     const world = await newWorld();
     const write = vi.spyOn(world.memory, 'write').mockImplementationOnce(async () => {
       await cut(world);
@@ -144,7 +144,7 @@ describe('a generation that has been frozen since the rows were routed', () => {
     expect(world.rows()).toHaveLength(2);
   });
 
-  test('does not touch the rows of the request that others have stored', async () => {
+  test('does not affect rows of the request that other generations have stored', async () => {
     const world = await newWorld();
     await cut(world);
     const real = world.memory.write.bind(world.memory);
@@ -167,7 +167,7 @@ describe('a generation that has been frozen since the rows were routed', () => {
     expect(world.rows()).toHaveLength(4);
   });
 
-  test('again and again throttles the request', async () => {
+  test('throttles the request if this happens repeatedly', async () => {
     const world = await newWorld();
     const write = vi.spyOn(world.memory, 'write').mockRejectedValue(new TileChanged());
     expect(await world.write([record('a', 1)])).toMatchObject({ error: 'ThrottlingException' });
@@ -175,7 +175,7 @@ describe('a generation that has been frozen since the rows were routed', () => {
     expect(world.rows()).toHaveLength(1);
   });
 
-  test('is not what other failures are: they are the answer', async () => {
+  test('is the only reason to reroute: other failures are returned to the caller', async () => {
     const world = await newWorld();
     vi.spyOn(world.memory, 'write').mockRejectedValue(new RangeError('broken'));
     await expect(world.write([record('a', 1)])).rejects.toThrow('broken');

@@ -38,7 +38,7 @@ test('a failed change also releases its tile, and does not make waiting writes f
   expect(holds.isHeld(TILE)).toBe(false);
 });
 
-test('one tile has one change at a time; two tiles have two', async () => {
+test('changes are exclusive within a tile and concurrent across tiles', async () => {
   const holds = new TileHolds();
   await holds.during(TILE, async () => {
     await expect(holds.during(TILE, async () => {})).rejects.toThrow(/held already/);

@@ -51,7 +51,7 @@ function found(routes: TileRoutes, space: bigint, time: bigint): number {
   return routes.find(coordinate, halves[0]!, halves[1]!).id;
 }
 
-test('every point goes to the tile of the index, in whatever order points come', () => {
+test('every point is routed to the same tile as by the index, in any order', () => {
   const point = fc.tuple(fc.bigInt({ min: 0n, max: SPACE_MAX }), fc.bigInt({ min: MIN, max: MAX }));
   fc.assert(
     fc.property(
@@ -70,7 +70,7 @@ test('every point goes to the tile of the index, in whatever order points come',
   );
 });
 
-test('more tiles than are remembered are found again and again', () => {
+test('routing stays correct with more tiles than the cache holds', () => {
   const spaceCuts = Array.from({ length: 39 }, (_, at) => BigInt(at + 1) << 58n);
   const above = spaceCuts.map((_, at) => (at + 2) as TileId);
   const index = TileIndex.empty
@@ -84,7 +84,7 @@ test('more tiles than are remembered are found again and again', () => {
   }
 });
 
-test('a tile is found with the generation that takes its writes', () => {
+test('a route includes the active generation of its tile', () => {
   const index = TileIndex.empty
     .withTable(TABLE, 1 as TileId)
     .withGeneration({ tile: 1 as TileId, generation: 2 as GenerationId });

@@ -75,19 +75,19 @@ async function expectSame(condition: string, wanted: NamedRows['wanted'], left: 
   await file.close();
 }
 
-test('rows of one group go, and the other groups are copied', async () => {
+test('rows are deleted from one row group, and the other groups are copied', async () => {
   await expectSame(`i >= ${GROUP + 500} AND i < ${GROUP + 1000}`, 'others', ROWS - 500);
 });
 
-test('a group can go whole, and others in part', async () => {
+test('one row group can be deleted entirely and others partially', async () => {
   await expectSame(`i < ${GROUP} OR i = ${ROWS - 1}`, 'others', ROWS - GROUP - 1);
 });
 
-test('rows get new values', async () => {
+test('rows are updated with new values', async () => {
   await expectSame(`i % 1000 = 3 AND i < ${GROUP}`, 'all', ROWS);
 });
 
-test('an object that changes all over is left to others', async () => {
+test('an object with changes in every row group is left for a full rewrite', async () => {
   const [positions, staged] = [newFile(), newFile()];
   const select = `SELECT i FROM range(${ROWS}) AS t(i) WHERE i % 100 = 0`;
   await readRows(bench.engine, positionsStatement(select, { path: positions }));

@@ -30,7 +30,7 @@ async function foreignRows(path: string): Promise<Record<string, unknown>[]> {
   });
 }
 
-it('is read by another implementation: every type, NULLs, nanoseconds, any text', async () => {
+it('is read by another implementation: every type, NULLs, nanoseconds, any string', async () => {
   const rows: PlainRow[] = [
     {
       d0: 'Zürich 🦆',
@@ -94,7 +94,7 @@ it('is read by another implementation: row groups, encodings of many values, a s
   }
 });
 
-it('says what it is: times are UTC nanoseconds, compressed with zstd', async () => {
+it('declares UTC nanosecond timestamps and zstd compression in its metadata', async () => {
   const { path } = await written(bench, [{ measure_name: 'm', time: T0, ts_version: 1n }]);
   const metadata = await parquetMetadataAsync(await asyncBufferFromFile(path));
   const time = metadata.schema.find(({ name }) => name === 'time');

@@ -122,7 +122,7 @@ it.each(Object.entries(implementations))('with objects in %s', async (_name, cre
   expect(found).toEqual({ orphans: 0, lost: [] });
 });
 
-it('an engine reaches no other folder of the server', async () => {
+it('an engine cannot access other directories of the server', async () => {
   const { store, engine } = await open(implementations['a folder']!);
   const [staging = ''] = store.engineDirs;
   const path = staging.replace(/drafts$/, 'elsewhere.parquet');

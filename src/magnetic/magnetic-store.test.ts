@@ -71,7 +71,7 @@ async function keysOf(objects: Objects): Promise<string[]> {
 }
 
 describe.each(Object.entries(implementations))('a magnetic store in %s', (_name, create) => {
-  it('makes objects of drafts, with their size and checksum', async () => {
+  it('turns staging files into objects, with their size and checksum', async () => {
     const parts = await open(create);
     const { store, objects, directory, registry } = parts;
     const body = 'x'.repeat(3_000_000);
@@ -98,7 +98,7 @@ describe.each(Object.entries(implementations))('a magnetic store in %s', (_name,
     expect(metrics).toContain('tessera_magnetic_bytes 4');
   });
 
-  it('discards drafts, written or not', async () => {
+  it('discards staging files, whether or not they were written', async () => {
     const { store, directory } = await open(create);
     const staged = store.newStagingPath();
     await store.discard(staged);
@@ -107,7 +107,7 @@ describe.each(Object.entries(implementations))('a magnetic store in %s', (_name,
     expect(await readdir(`${directory}/magnetic/drafts`)).toEqual([]);
   });
 
-  it('deletes a retired object at once, or when its last pin goes', async () => {
+  it('deletes a retired object at once, or when its last pin is released', async () => {
     const parts = await open(create);
     const { store, objects, registry } = parts;
     const stored = await Promise.all(['a', 'b', 'c', 'd'].map((text) => put(parts, text)));
@@ -130,7 +130,7 @@ describe.each(Object.entries(implementations))('a magnetic store in %s', (_name,
     expect(metrics).toContain('tessera_magnetic_objects_deleted_total 3');
   });
 
-  it('refuses what would read a deleted object, or release twice', async () => {
+  it('rejects reading a deleted object, and releasing twice', async () => {
     const parts = await open(create);
     const stored = await put(parts, 'a');
     const { release } = parts.store.pin([stored]);
@@ -140,7 +140,7 @@ describe.each(Object.entries(implementations))('a magnetic store in %s', (_name,
     expect(release).toThrow('released once');
   });
 
-  it('reads objects anew when they have changed, or when they are doubted', async () => {
+  it('verifies an object again if its file has changed or verification is forced', async () => {
     const { store, warnings } = await open(create);
     const stored = await put({ store }, 'abc');
     expect(store.pin([stored]).fetch).toBeUndefined();
@@ -156,7 +156,7 @@ describe.each(Object.entries(implementations))('a magnetic store in %s', (_name,
     expect(warnings).toHaveLength(2);
   });
 
-  it('reports a deletion that failed, and goes on', async () => {
+  it('reports a failed deletion and continues', async () => {
     const parts = await open(create);
     const { key } = await put(parts, 'a');
     parts.objects.delete = () => Promise.reject(new Error('no'));
@@ -167,8 +167,8 @@ describe.each(Object.entries(implementations))('a magnetic store in %s', (_name,
   });
 });
 
-describe('the start of a magnetic store', () => {
-  it('removes drafts and orphans, but nothing live, new or of others', async () => {
+describe('magnetic store startup', () => {
+  it('removes staging files and orphans, but no live, recent or foreign files', async () => {
     const before = await open(implementations['a folder']!);
     const { key: live } = await put(before, 'live');
     const { key: orphan } = await put(before, 'orphan');

@@ -49,7 +49,7 @@ async function joinedFile(object: { readonly path: string; readonly rows: number
   };
 }
 
-it('has each time in two columns, before 1970 and at the end of all times, too', async () => {
+it('splits each time into two columns, including times before 1970 and the maximum time', async () => {
   const first = -9_223_286_399_999_999_999n;
   const nanos = [first, -1001n, -1000n, -1n, 0n, 999n, 1_700_000_000_123_456_789n];
   const rows = nanos.map((time, at) => ({
@@ -81,14 +81,14 @@ it('has each time in two columns, before 1970 and at the end of all times, too',
   expect([...joined.columns.keys()]).toEqual([1000, 1001, 3, 1, 2, 1_000_001, 1_100_008]);
 });
 
-it('has no column for nanoseconds that are all 0', async () => {
+it('omits the nanosecond column if all its values are 0', async () => {
   const row = { d1: 'a', measure_name: 'm', time: 5000n, ts_version: 1n };
   const { found, joined } = await joinedRows([row], 'whole-micros');
   expect(found).toMatchObject([{ time: 5n }]);
   expect([...joined.columns.keys()].filter((id) => id >= 1_000_000)).toEqual([]);
 });
 
-it('finds each time with its row, however the rows are grouped', async () => {
+it('keeps each time with its row, for any row group layout', async () => {
   const path = `${bench.directory}/groups.parquet`;
   const ranges = [3000, 1, 2500, 4000, 7].map((rows, at) => {
     return `SELECT ${at * 10_000} + i AS n FROM range(${rows}) AS r(i)`;
@@ -106,7 +106,7 @@ it('finds each time with its row, however the rows are grouped', async () => {
   expect(found.filter((row) => nanosIn(row) !== (row['n'] as bigint) * 1001n)).toEqual([]);
 });
 
-it('names the rows before a time by their positions', async () => {
+it('lists the positions of the rows before a given time', async () => {
   const rows = [1n, 2n, 3n].map((time) => ({ d1: 'a', measure_name: 'm', time, ts_version: 1n }));
   const { path } = await written(bench, rows);
   const names = `${bench.directory}/earlier.parquet`;
@@ -119,7 +119,7 @@ it('names the rows before a time by their positions', async () => {
   ]);
 });
 
-it('names the rows of a deletion list as well, each once', async () => {
+it('also lists the rows of a deletion list, each once', async () => {
   const times = [1n, 2n, 3n, 4n];
   const rows = times.map((time) => ({ d1: 'a', measure_name: 'm', time, ts_version: 1n }));
   const base = { path: (await written(bench, rows)).path, rows: 4 };

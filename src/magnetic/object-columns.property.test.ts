@@ -98,7 +98,7 @@ it('has the same values in every column', async () => {
   );
 }, 120_000);
 
-it('is refused if a page cannot be decompressed', async () => {
+it('is rejected if a page cannot be decompressed', async () => {
   const path = `${bench.directory}/damaged.parquet`;
   const relation = `SELECT 'eu' AS d0, 'a' AS d1, 'cpu' AS measure_name, i AS "time",
     1::BIGINT AS ts_version, 1.5 AS c0, i % 9 / 2 AS c4, i AS c5, 'x' AS c6, true AS c7, i AS c8

@@ -69,8 +69,8 @@ async function read(files: ObjectFiles, ...objects: readonly StoredFile[]): Prom
   }
 }
 
-describe('files of objects', () => {
-  it('are fetched once for all who want them at the same time, and not again', async () => {
+describe('cached object files', () => {
+  it('are fetched only once, even for concurrent readers', async () => {
     const { objects, open, put } = await newParts();
     const [a, b] = [await put('a', 10), await put('b', 10)];
     const files = await open();
@@ -79,7 +79,7 @@ describe('files of objects', () => {
     expect(files.pin([a, b]).fetch).toBeUndefined();
   });
 
-  it('make room for others when they have been idle for longest, but not while pinned', async () => {
+  it('are evicted in LRU order, but not while pinned', async () => {
     const { directory, open, put } = await newParts();
     const [a, b, c, d] = await Promise.all(['a', 'b', 'c', 'd'].map((name) => put(name, 400)));
     const files = await open(1000);
@@ -98,7 +98,7 @@ describe('files of objects', () => {
     expect(await readdir(directory)).toEqual(['tiles-1-b', 'tiles-1-c']);
   });
 
-  it('are refused when they do not fit, at once or beside what is being read', async () => {
+  it('are rejected if they do not fit, alone or together with the pinned files', async () => {
     const { objects, open, put } = await newParts();
     const [a, b] = [await put('a', 600), await put('b', 600)];
     const files = await open(1000);
@@ -111,7 +111,7 @@ describe('files of objects', () => {
     expect(objects.fetched).toEqual([b.key]);
   });
 
-  it('are fetched anew after a failure, which all who waited hear of', async () => {
+  it('are fetched again after a failure, which is reported to all waiters', async () => {
     const { objects, directory, open, put } = await newParts();
     const a = await put('a', 10);
     const files = await open();
@@ -131,14 +131,14 @@ describe('files of objects', () => {
     expect(objects.fetched).toHaveLength(2);
   });
 
-  it('are missed when there is no such object', async () => {
+  it('are reported as missing if the object does not exist', async () => {
     const { objects, open, put } = await newParts();
     const a = await put('a', 10);
     await objects.delete(a.key);
     await expect(read(await open(), a)).rejects.toThrow('Stored rows are missing');
   });
 
-  it('are fetched again when they came damaged, and given up when that goes on', async () => {
+  it('are fetched again if they arrive corrupted, and fail if that persists', async () => {
     const { objects, directory, open, put } = await newParts();
     const a = await put('a', 10);
     const files = await open();
@@ -157,7 +157,7 @@ describe('files of objects', () => {
     expect(await readdir(directory)).toEqual(['tiles-1-a']);
   });
 
-  it('are taken over from a former process when they are whole', async () => {
+  it('are reused from a previous process if they are intact', async () => {
     const { objects, directory, open, put } = await newParts();
     const [whole, torn, short] = [await put('a', 10), await put('b', 10), await put('c', 10)];
     await read(await open(), whole, torn, short);
@@ -169,7 +169,7 @@ describe('files of objects', () => {
     expect(objects.fetched.toSorted()).toEqual([torn.key, short.key]);
   });
 
-  it('of a former process are removed when they are more than may be', async () => {
+  it('from a previous process are removed if they exceed the size limit', async () => {
     const { directory, open, put } = await newParts();
     await read(await open(), await put('a', 400), await put('b', 400));
     const files = await open(500);
@@ -177,7 +177,7 @@ describe('files of objects', () => {
     expect(await readdir(directory)).toHaveLength(1);
   });
 
-  it('are not fetched for those who gave up before it was their turn', async () => {
+  it('are not fetched for readers that cancelled while queued', async () => {
     const { objects, open, put } = await newParts();
     const all = await Promise.all(Array.from({ length: 20 }, (_, at) => put(`${at}`, 10)));
     const files = await open();

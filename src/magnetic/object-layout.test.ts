@@ -64,7 +64,7 @@ describe('objectLayout()', () => {
     expect([...after.slice(0, 2), after[4]]).toEqual(before);
   });
 
-  it('replaces names of fixed columns, our own and such as a file cannot have', () => {
+  it('replaces names that are reserved or not valid in a file', () => {
     expect(namesInFile(['Time', 'MEASURE_NAME', 'TS_Version', 'Ts_dimension_7'])).toEqual(
       [0, 1, 2, 3].map((id) => `ts_dimension_${id}`),
     );

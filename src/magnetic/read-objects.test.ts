@@ -29,7 +29,7 @@ const HOST: ColumnContent = { kind: 'dimension', dimensionId: 1 };
 const INT64_MAX = 2n ** 63n - 1n;
 
 describe('objectsRelation()', () => {
-  it('gives back what was written, of every type', async () => {
+  it('returns the written values of every type', async () => {
     const anyText = fc.oneof(fc.string({ unit: 'binary' }), fc.constantFrom('', "'", '\0', 'x\0'));
     const maybe = <T>(value: fc.Arbitrary<T>): fc.Arbitrary<T | undefined> =>
       fc.option(value, { nil: undefined });
@@ -62,7 +62,7 @@ describe('objectsRelation()', () => {
     );
   });
 
-  it('reads objects of different columns together; what one lacks is NULL', async () => {
+  it('reads objects with different columns together, with NULL for missing columns', async () => {
     const row = { measure_name: 'm', ts_version: 1n };
     const first = await written(bench, [{ ...row, d1: 'a', time: 1n, c0: 0.5 }], {
       layout: objectLayout(SCHEMA, { dimensions: [1], columns: [0] }),
@@ -105,7 +105,7 @@ describe('objectsRelation()', () => {
     expect(objectsRelation({ objects: [], columns: [TIME] })).toBeUndefined();
   });
 
-  it('takes folders of any name', async () => {
+  it('accepts any directory name', async () => {
     const row = { d1: 'a', measure_name: 'm', time: 1n, ts_version: 1n };
     for (const name of ["it's", 'd1=x', 'a*b', '[ab]', 'q?', 'ünï {a,b}']) {
       const { path, rows } = await written(bench, [row]);
@@ -152,7 +152,7 @@ describe('objectsRelation()', () => {
       expect(objectsRelation(read)).not.toContain('tile_scan(');
     });
 
-    it('is pushed down to the file, constants folded', async () => {
+    it('is pushed down to the file, with constants folded', async () => {
       const object = await written(bench, rows);
       const where = {
         fromTime: (base + 1n) as Nanos,

@@ -96,7 +96,7 @@ describe('the summary of an object', () => {
   it.each([
     ['of today', 1_700_000_000_123_456_789n],
     ['around 1970', -5n * HOUR - 7n],
-  ])('has what its rows add up to, %s', async (_, start) => {
+  ])('matches the aggregates of its rows, %s', async (_, start) => {
     const { path, plain } = await summarised(relationOf(start));
     const found = await readSummary(nodeDisk, path, { ...ALL, columns: [4, 5, 6, 8] });
     expect(found?.spanNanos).toBe(HOUR);
@@ -112,7 +112,7 @@ describe('the summary of an object', () => {
     }
   });
 
-  it('gives the cells whose spans are wanted as a whole', async () => {
+  it('returns only the cells whose spans lie entirely in the requested range', async () => {
     const start = 1000n * HOUR;
     const { path } = await summarised(relationOf(start));
     const request = {
@@ -128,13 +128,13 @@ describe('the summary of an object', () => {
     expect(cellsOf(all!, 4)).toEqual(expect.arrayContaining([...cellsOf(found!, 4)]));
   });
 
-  it('is the same whenever it is made', async () => {
+  it('is deterministic', async () => {
     const relation = relationOf(0n, 'hash(i) / 3e15');
     const [a, b] = [await summarised(relation), await summarised(relation)];
     expect(a.summary).toEqual(b.summary);
   });
 
-  it('leaves out what cannot be added exactly', async () => {
+  it('omits values that cannot be summed exactly', async () => {
     const idle = `CASE WHEN i = 79 THEN 'nan' ELSE '1' END`;
     const large = relationOf(0n, idle).replace('- 500000 AS c5', '+ 9000000000000000000 AS c5');
     const { path } = await summarised(large);
@@ -143,7 +143,7 @@ describe('the summary of an object', () => {
     expect(found?.rows.reduce((sum, rows) => sum + rows, 0)).toBe(ROWS);
   });
 
-  it('is not there when series have few rows, nor in objects that never had one', async () => {
+  it('is absent if series have few rows, and in objects written without one', async () => {
     const sparse = relationOf(0n).replace("'h' || (i % 5) AS d1", "'h' || i AS d1");
     const { summary, path } = await summarised(sparse);
     expect(summary).toBeUndefined();
@@ -152,7 +152,7 @@ describe('the summary of an object', () => {
     expect(await readSummary(nodeDisk, plain, { ...ALL, columns: [4] })).toBeUndefined();
   });
 
-  it('changes nothing for readers of Parquet', async () => {
+  it('does not affect Parquet readers', async () => {
     const { path, plain } = await summarised(relationOf(0n));
     const difference = `(FROM read_parquet('${plain}') EXCEPT ALL FROM read_parquet('${path}'))`;
     const counts = `SELECT count(*) FROM read_parquet('${path}')`;
@@ -161,8 +161,8 @@ describe('the summary of an object', () => {
   });
 });
 
-describe('the summaries that a thread keeps', () => {
-  it('have all columns that were wanted, and stay within their memory', async () => {
+describe('the summary cache', () => {
+  it('holds all requested columns, and stays within its memory limit', async () => {
     const one = await summarised(relationOf(0n));
     const kept = new SummaryCache(nodeDisk, 150_000);
     const read = (path: string, columns: readonly number[]) =>
@@ -182,7 +182,7 @@ describe('the summaries that a thread keeps', () => {
     expect(await again()).not.toBe(await again());
   });
 
-  it('need the object no more for what has been added up', async () => {
+  it('serves cached aggregates without reading the object again', async () => {
     const { path } = await summarised(relationOf(0n));
     // This has room for sums of all series, but not for those of each hour.
     const kept = new SummaryCache(nodeDisk, 1000);

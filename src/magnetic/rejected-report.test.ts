@@ -76,7 +76,7 @@ async function rejectedOf(sources: readonly (readonly PlainRow[])[]): Promise<Re
 }
 
 describe('a report of rejected records', () => {
-  it('has the records as they were sent, by reason', async () => {
+  it('contains the records as they were sent, grouped by reason', async () => {
     const multi = { d0: 'r', d1: 'a', measure_name: 'cpu', time: T0 };
     const single = { d1: 'ä', measure_name: 'load', time: T0 + 1n };
     const records = await rejectedOf([
@@ -157,7 +157,7 @@ describe('a report of rejected records', () => {
     measure: { kind: 'single', type: 'bigint', value: '1' },
   };
 
-  it('is cut when there are many records', async () => {
+  it('is truncated when there are many records', async () => {
     const { sink, puts } = collecting();
     const records = Array.from({ length: REPORT_RECORDS_MAX + 1 }, () => record);
     const location = { bucketName: 'my-bucket' };
@@ -174,7 +174,7 @@ describe('a report of rejected records', () => {
     expect(puts[0]?.key).toMatch(/^db\/t\/2026/);
   });
 
-  it('is not written without a bucket or records, nor fails with its bucket', async () => {
+  it('is not written without a bucket or records, and tolerates a failing bucket', async () => {
     const { sink, puts } = collecting();
     const { reports, registry, warnings } = reportsTo(sink);
     const table = { account: '', database: 'db', table: 't' };
@@ -202,7 +202,7 @@ describe('reports as objects', () => {
     expect(reportKey(bucket, key)).toBe(expected);
   });
 
-  it('have keys of bounded length, and different ones', () => {
+  it('have distinct keys of bounded length', () => {
     const keys = [
       ...['x'.repeat(928), 'y'.repeat(928), 'x/'.repeat(464)].map(
         (prefix) => `${prefix}/${ID}.json`,
@@ -217,7 +217,7 @@ describe('reports as objects', () => {
     expect(keys[0]).toMatch(new RegExp(`/${ID}\\.json$`));
   });
 
-  it('are stored when their bucket does not take them, but for other failures', async () => {
+  it('fall back to the object store on a bucket error, but not on other errors', async () => {
     const objects = new InMemoryObjects(nodeDisk);
     const body = new TextEncoder().encode('{}');
     const refuse = (error: Error) => ({ put: () => Promise.reject(error) });
@@ -230,7 +230,7 @@ describe('reports as objects', () => {
     await expect(broken.put({ ...place, key: 'c' }, body)).rejects.toThrow('EIO');
   });
 
-  it('are found again by the bucket and key that their users have named', async () => {
+  it('can be retrieved by the bucket and key that the user specified', async () => {
     const keys = ['late rows/../x.json', '/a//b/', 'ü=3D.json', 'plain.json'];
     const names = keys.map((key) => reportKey('my-bucket', key));
     const objects = {

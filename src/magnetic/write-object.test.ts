@@ -23,7 +23,7 @@ afterAll(() => bench.close());
 const T0 = 1_700_000_000_123_456_789n;
 
 describe('writeObject()', () => {
-  it('tells what it has written', async () => {
+  it('returns a description of what it wrote', async () => {
     const { contents } = await written(bench, [
       { d1: 'b', measure_name: 'load', time: T0 + 1n, ts_version: 1n, c0: 0.5 },
       { d1: 'a', measure_name: 'cpu', time: T0, ts_version: 2n, c4: 1, c6: 'x' },
@@ -70,7 +70,7 @@ describe('writeObject()', () => {
     expect(long.contents.dimensions).toEqual([0, 1]);
   });
 
-  it('lists values over all row groups, and NULL is none', async () => {
+  it('lists values across all row groups, excluding NULL', async () => {
     const path = `${bench.directory}/groups.parquet`;
     const relation = `SELECT CASE WHEN i >= 130000 THEN 'r' || (i % 3) END AS d0,
       CASE WHEN i < 122880 THEN 'h' ELSE 'h' || (i % 40) END AS d1,
@@ -88,7 +88,7 @@ describe('writeObject()', () => {
     });
   });
 
-  it('answers undefined when there are no rows', async () => {
+  it('returns undefined when there are no rows', async () => {
     const relation = `${plainRelation(LAYOUT, [{}])} WHERE false`;
     const path = `${bench.directory}/empty.parquet`;
     const plan = { layout: LAYOUT, relation, path, sortFirst: undefined };
@@ -165,7 +165,7 @@ describe('writeObject()', () => {
     ).toBeLessThan(7);
   });
 
-  it('leaves nothing that is not of the user behind in its statement: names are quoted', async () => {
+  it('quotes user-supplied names in its statement', async () => {
     const names = ['a"; DROP TABLE x; --', "it's", '日本 🦆', 'a.b', ' ', 'n'.repeat(256)];
     const schema = SCHEMA.extended({
       measures: [],

@@ -55,7 +55,7 @@ class Bench {
 }
 
 describe('a generation that is frozen', () => {
-  it('takes no more writes, and is at rest when nothing of it is in flight', async () => {
+  it('accepts no more writes, and settles once none is in flight', async () => {
     const bench = new Bench();
     const inFlight = bench.begin(TILE, row('a', 1, 1));
     let isAtRest = false;
@@ -72,7 +72,7 @@ describe('a generation that is frozen', () => {
     await bench.store.freeze(TILE);
   });
 
-  it('refuses what waits for its turn, of which nothing is stored', async () => {
+  it('rejects queued writes, and stores none of their rows', async () => {
     const bench = new Bench();
     const first = bench.begin(TILE, row('a', 5, 1));
     // The version rule cannot check this row while the first one is in flight.
@@ -86,7 +86,7 @@ describe('a generation that is frozen', () => {
     expect(bench.log.entries).toHaveLength(1);
   });
 
-  it('can be turned away from without being frozen', async () => {
+  it('is not the only way to reject queued writes: rejectQueuedWrites() leaves it open', async () => {
     const bench = new Bench();
     const first = bench.begin(TILE, row('a', 5, 1));
     const waiting = bench.begin(TILE, row('a', 5, 2, 2));
@@ -100,8 +100,8 @@ describe('a generation that is frozen', () => {
   });
 });
 
-describe('the log', () => {
-  it('is trimmed up to the oldest entry that an open generation needs', async () => {
+describe('the WAL', () => {
+  it('is truncated up to the oldest entry that an open generation needs', async () => {
     const bench = new Bench();
     await bench.write(TILE, row('a', 1, 1));
     await bench.write(OTHER, row('a', 2, 2));
@@ -122,7 +122,7 @@ describe('the log', () => {
     expect(bench.log.first).toBe(3);
   });
 
-  it('gives back only what belongs to generations that are open', async () => {
+  it('replays only the entries of open generations', async () => {
     const bench = new Bench();
     await bench.write(TILE, row('a', 1, 1), row('b', 1, 1));
     await bench.write(OTHER, row('a', 2, 2));
@@ -136,7 +136,7 @@ describe('the log', () => {
 });
 
 describe('the extent of a generation', () => {
-  it('reaches from the oldest row to the newest, those in flight included', async () => {
+  it('spans the oldest row to the newest, including rows in flight', async () => {
     const bench = new Bench();
     expect(bench.store.extentOf(TILE)).toBeUndefined();
     const first = bench.begin(TILE, row('a', 50, 1));
@@ -151,7 +151,7 @@ describe('the extent of a generation', () => {
     await later;
   });
 
-  it('is cut in space where rows part evenly, between series', async () => {
+  it('is cut in space between series, so that rows are divided evenly', async () => {
     const bench = new Bench();
     const hosts = Array.from({ length: 40 }, (_, at) => `host-${at}`);
     for (const host of hosts) await bench.write(TILE, row(host, 1, 1), row(host, 2, 1));

@@ -104,36 +104,33 @@ const sizes = [
 ];
 
 describe('the memory store', () => {
-  it.each(sizes)(
-    'holds what the model holds, and snapshots stay as they were (%o)',
-    async (size) => {
-      await fc.assert(
-        fc.asyncProperty(
-          arbitraryBatches(size),
-          fc.integer({ min: 1, max: 60 }),
-          async (batches, rowsMax) => {
-            const log = new HandLog();
-            const store = await openStore(log);
-            const model = new MemoryModel();
-            const kept: { snapshot: TileSnapshot; texts: string[] }[] = [];
-            for (const rows of batches) {
-              await writeBoth(store, log, model, rows);
-              kept.push({ snapshot: store.snapshot(TILE, ALL_TIME), texts: model.texts() });
-            }
-            expect(store.usage().rows).toBe(model.texts().length);
-            for (const { snapshot, texts } of kept) {
-              expect(textsOf(store, snapshot, rowsMax)).toEqual(texts);
-              expect(snapshot.statistics.rows).toBe(texts.length);
-              snapshot.release();
-            }
-          },
-        ),
-        { numRuns: size.numRuns },
-      );
-    },
-  );
+  it.each(sizes)('matches the model, and its snapshots never change (%o)', async (size) => {
+    await fc.assert(
+      fc.asyncProperty(
+        arbitraryBatches(size),
+        fc.integer({ min: 1, max: 60 }),
+        async (batches, rowsMax) => {
+          const log = new HandLog();
+          const store = await openStore(log);
+          const model = new MemoryModel();
+          const kept: { snapshot: TileSnapshot; texts: string[] }[] = [];
+          for (const rows of batches) {
+            await writeBoth(store, log, model, rows);
+            kept.push({ snapshot: store.snapshot(TILE, ALL_TIME), texts: model.texts() });
+          }
+          expect(store.usage().rows).toBe(model.texts().length);
+          for (const { snapshot, texts } of kept) {
+            expect(textsOf(store, snapshot, rowsMax)).toEqual(texts);
+            expect(snapshot.statistics.rows).toBe(texts.length);
+            snapshot.release();
+          }
+        },
+      ),
+      { numRuns: size.numRuns },
+    );
+  });
 
-  it('rebuilds the same rows from its log, and goes on from there', async () => {
+  it('rebuilds the same rows from its WAL, and continues from there', async () => {
     await fc.assert(
       fc.asyncProperty(
         arbitraryBatches(sizes[0]!),
@@ -158,7 +155,7 @@ describe('the memory store', () => {
     );
   });
 
-  it('shows the rows of another store as that one does, in the columns that were asked for', async () => {
+  it('reproduces the rows of another store, in the requested columns', async () => {
     await fc.assert(
       fc.asyncProperty(
         arbitraryBatches(sizes[0]!),

@@ -53,7 +53,7 @@ const range = (from: number, until: number, step = 1): number[] =>
   Array.from({ length: Math.ceil((until - from) / step) }, (_, i) => from + i * step);
 
 describe('chunks', () => {
-  it('take a row that is a little late in place, but for readers', async () => {
+  it('insert a slightly late row in place, unless a snapshot sees the chunk', async () => {
     const registry = new Registry();
     const log = new HandLog();
     const store = await openStore(log, 2 ** 30, registry);
@@ -76,7 +76,7 @@ describe('chunks', () => {
     snapshot.release();
   });
 
-  it('take new versions in place, but for readers', async () => {
+  it('store new versions in place, unless a snapshot sees the chunk', async () => {
     const registry = new Registry();
     const log = new HandLog();
     const store = await openStore(log, 2 ** 30, registry);
@@ -100,7 +100,7 @@ describe('chunks', () => {
     snapshot.release();
   });
 
-  it('take many late rows into one chunk, in as many pieces as it needs', async () => {
+  it('split as often as needed when many late rows go into one chunk', async () => {
     const log = new HandLog();
     const store = await openStore(log);
     await write(
@@ -121,7 +121,7 @@ describe('chunks', () => {
     expect(timesOf(store)).toEqual([0, ...late, 100_000, 150_000, 200_000, 300_000]);
   });
 
-  it('take rows that come in descending order', async () => {
+  it('accept rows in descending time order', async () => {
     const log = new HandLog();
     const store = await openStore(log);
     const times = range(0, 2 * CHUNK_ROWS_MAX).reverse();
@@ -135,7 +135,7 @@ describe('chunks', () => {
     expect(timesOf(store)).toEqual([...times].reverse());
   });
 
-  it('give the memory of replaced blocks back once no snapshot sees it', async () => {
+  it('free replaced blocks once no snapshot sees them', async () => {
     const log = new HandLog();
     const store = await openStore(log);
     await write(
@@ -178,7 +178,7 @@ describe('a snapshot', () => {
     snapshot.release();
   });
 
-  it('tells series and dimensions apart beyond the first pages', async () => {
+  it('distinguishes series and dimensions beyond the first pages', async () => {
     const log = new HandLog();
     const store = await openStore(log);
     const rows = range(0, 20_000).map((i) => row(1, 1, `h${i % 2 === 0 ? i : `${i}x`}`));
@@ -191,7 +191,7 @@ describe('a snapshot', () => {
 });
 
 describe('the store', () => {
-  it('refuses writes when its memory is used up, and takes them again after a drop', async () => {
+  it('rejects writes when its memory is full, and accepts them again after a drop', async () => {
     const log = new HandLog();
     const store = await openStore(log, 100_000);
     const rows = range(0, 5000).map((time) => row(time));
@@ -206,7 +206,7 @@ describe('the store', () => {
     await write(store, log, rows);
   });
 
-  it('forgets a dropped tile, and the rows on their way to it', async () => {
+  it('discards a dropped tile and its rows in flight', async () => {
     const log = new HandLog();
     const store = await openStore(log);
     const batch = batchOf(store, [row(1)]);
@@ -222,7 +222,7 @@ describe('the store', () => {
     expect(store.usage().usedBytes).toBe(0);
   });
 
-  it('keeps a dropped tile readable for the snapshots it has', async () => {
+  it('keeps a dropped tile readable for existing snapshots', async () => {
     const log = new HandLog();
     const store = await openStore(log);
     await write(
@@ -244,7 +244,7 @@ describe('the store', () => {
     snapshot.release();
   });
 
-  it('skips and counts what the log holds of tables that are gone', async () => {
+  it('skips and counts the WAL entries of deleted tables', async () => {
     const log = new HandLog();
     await write(
       await openStore(log),
@@ -257,7 +257,7 @@ describe('the store', () => {
     expect(store.hasGeneration(TILE)).toBe(false);
   });
 
-  it('reports what it holds as metrics', async () => {
+  it('reports its contents as metrics', async () => {
     const registry = new Registry();
     const log = new HandLog();
     const store = await openStore(log, 2 ** 30, registry);

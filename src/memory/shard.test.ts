@@ -69,7 +69,7 @@ function texts(store: MemoryStore, generation = TILE): string[] {
 }
 
 describe('a replica', () => {
-  it('has what the owner has acknowledged once it has applied as much', async () => {
+  it('has every acknowledged row once it has applied the WAL up to that entry', async () => {
     const logs = new InMemoryLogs();
     const owner = newStore();
     await owner.own(SHARD, await openLog(logs, 'a'));
@@ -87,7 +87,7 @@ describe('a replica', () => {
     await replicated;
   });
 
-  it('takes no writes', async () => {
+  it('accepts no writes', async () => {
     const replica = newStore();
     expect(replica.isOwned(SHARD)).toBe(false);
     await expect(write(replica, [row('a', 1)])).rejects.toMatchObject({
@@ -96,7 +96,7 @@ describe('a replica', () => {
     });
   });
 
-  it('is waited for until the signal comes', async () => {
+  it('can be awaited until the abort signal fires', async () => {
     const replica = newStore();
     const backoff = new AbortController();
     const waited = replica.waitApplied(SHARD, 1 as LogIndex, backoff.signal);
@@ -106,7 +106,7 @@ describe('a replica', () => {
     expect(await replica.waitApplied(SHARD, 0 as LogIndex, backoff.signal)).toBe(true);
   });
 
-  it('catches up with the catalog for a new generation, and once for one that is gone', async () => {
+  it('catches up with the catalog for a new generation, and once for a dropped one', async () => {
     const logs = new InMemoryLogs();
     const owner = newStore();
     await owner.own(SHARD, await openLog(logs, 'a'));
@@ -127,7 +127,7 @@ describe('a replica', () => {
     await follower.close();
   });
 
-  it('goes on where the log begins when the catalog has dropped the trimmed generations', async () => {
+  it('resumes at the start of the WAL if the catalog has dropped the truncated generations', async () => {
     const logs = new InMemoryLogs();
     const owner = newStore();
     owner.openGeneration(OTHER, TABLE, SHARD);
@@ -158,8 +158,8 @@ describe('a replica', () => {
   });
 });
 
-describe('a take-over', () => {
-  it('that took too long is told so when a newer owner has written meanwhile', async () => {
+describe('a takeover', () => {
+  it('fails with NotOwner if a newer owner has written in the meantime', async () => {
     const logs = new ContestedLogs(seededRandom(7));
     const [slow, fast] = [newStore(), newStore()];
     const opened = await openLog(logs, 'slow');
@@ -172,7 +172,7 @@ describe('a take-over', () => {
     await follower.close();
   });
 
-  it('during writes keeps the acknowledged rows, once, and refuses the others', async () => {
+  it('during writes keeps the acknowledged rows, once, and rejects the others', async () => {
     const logs = new ContestedLogs(seededRandom(7));
     const lost = vi.fn();
     const [old, heir, witness] = [newStore({ onLost: lost }), newStore(), newStore()];
@@ -217,7 +217,7 @@ describe('a take-over', () => {
     for (const one of [...followers, follower]) await one.close();
   });
 
-  it('can go back and forth, and leaves a log that makes sense to a newcomer', async () => {
+  it('can alternate between stores, and leaves a WAL that a new store can replay', async () => {
     const logs = new InMemoryLogs();
     const stores = [newStore(), newStore()];
     stores[1]!.resolveSeries(TILE, seriesNamed('shifts the ids'));
@@ -235,7 +235,7 @@ describe('a take-over', () => {
   });
 });
 
-describe('a store that forgets a shard', () => {
+describe('a store that releases a shard', () => {
   it('frees its memory, and can follow it again from the start, or own it', async () => {
     const logs = new InMemoryLogs();
     const [owner, store] = [newStore(), newStore()];
@@ -265,7 +265,7 @@ describe('a store that forgets a shard', () => {
 });
 
 describe('an owner that gives up its shard', () => {
-  it('forgets what the log refused, and a freeze waits for no more than that', async () => {
+  it('discards the rows that the WAL rejected, and lets a pending freeze complete', async () => {
     const log = new HandLog();
     const store = newStore();
     await store.own(SHARD, log);
@@ -279,7 +279,7 @@ describe('an owner that gives up its shard', () => {
     expect(store.isOwned(SHARD)).toBe(false);
   });
 
-  it('ends a freeze that waits for refused rows when the next owner has sealed them', async () => {
+  it('ends a freeze that waits for rejected rows when the next owner has sealed them', async () => {
     const log = new HandLog();
     const store = newStore();
     await store.own(SHARD, log);
@@ -291,7 +291,7 @@ describe('an owner that gives up its shard', () => {
     expect(await Promise.race([frozen, nextTurn()])).toBe('drained');
   });
 
-  it('keeps entries of the next owner that come before those that the log refused', async () => {
+  it('keeps entries of the next owner that precede those that the WAL rejected', async () => {
     const [log, logs] = [new HandLog(), new InMemoryLogs()];
     const [store, next] = [newStore(), newStore()];
     store.openGeneration(OTHER, TABLE, SHARD);
@@ -304,7 +304,7 @@ describe('an owner that gives up its shard', () => {
     expect(store.usageOf(TILE)?.firstEntry).toBe(0);
   });
 
-  it('still applies and acknowledges what the log takes', async () => {
+  it('still applies and acknowledges the entries that the WAL accepts', async () => {
     const log = new HandLog();
     const store = newStore();
     await store.own(SHARD, log);
@@ -319,7 +319,7 @@ describe('an owner that gives up its shard', () => {
 });
 
 describe('shards of one store', () => {
-  it('fail alone, and each has its own log trimmed', async () => {
+  it('fail independently, and each truncates its own WAL', async () => {
     const [log, otherLog] = [new HandLog(), new HandLog()];
     const store = newStore();
     store.openGeneration(OTHER, TABLE, OTHER_SHARD);

@@ -59,7 +59,7 @@ function matches({ time, measureName, dimensions }: Row, predicate: ObjectPredic
 }
 
 describe('canHold', () => {
-  test('never leaves out an object that has a matching row', () => {
+  test('never prunes an object that has a matching row', () => {
     const rows = fc.array(row, { minLength: 1, maxLength: 4 });
     fc.assert(
       fc.property(rows, fc.nat({ max: 3 }), predicate, (rows, few, predicate) => {
@@ -72,7 +72,7 @@ describe('canHold', () => {
     );
   });
 
-  test('tells for an object of one row exactly whether it matches', () => {
+  test('is exact for an object with one row', () => {
     fc.assert(
       fc.property(row, predicate, (row, predicate) => {
         fc.pre(predicate.fromTime < predicate.untilTime);
@@ -82,7 +82,7 @@ describe('canHold', () => {
     );
   });
 
-  test('leaves out an object by times, names, values and missing dimensions', () => {
+  test('prunes an object by times, names, values and missing dimensions', () => {
     const object = objectOf([{ time: 5n, measureName: 'cpu', dimensions: new Map([[3, 'x']]) }], 1);
     const holds = (more: Partial<ObjectPredicate>) =>
       canHold(object, { fromTime: 0n as Nanos, untilTime: 9n as Nanos, ...more });
@@ -99,7 +99,7 @@ describe('canHold', () => {
 });
 
 describe('spaceRangesOf', () => {
-  test('gives the series of each key one range, ascending, none twice', () => {
+  test('returns one range per key, in ascending order and without duplicates', () => {
     fc.assert(
       fc.property(fc.array(fc.string()), (keys) => {
         const ranges = spaceRangesOf(keys);

@@ -26,7 +26,7 @@ const halves = TileIndex.empty
   });
 
 describe('the tile index as JSON', () => {
-  test('is the same after it went through text', () => {
+  test('survives a round trip through a string', () => {
     fc.assert(
       fc.property(history, (steps) => {
         const { index } = play(steps);
@@ -82,12 +82,12 @@ describe('the tile index as JSON', () => {
     expect(restored.tile(change.tile)?.deleted).toEqual(deleted);
   });
 
-  test('of version 2 is read: no rows are deleted', () => {
+  test('is read in version 2, which has no deleted rows', () => {
     const json = { ...throughText(tileIndexToJson(halves)), v: 2 } as const;
     expect(tileIndexFromJson(json).within(7 as TableId)).toEqual(halves.within(7 as TableId));
   });
 
-  test('of version 1 is read: every tile has one generation, of its own number', () => {
+  test("is read in version 1, where each tile has one generation with the tile's number", () => {
     const json: TileIndexJsonV1 = [
       [
         7,
@@ -116,7 +116,7 @@ describe('the tile index as JSON', () => {
     expect(index.within(8 as TableId).map(({ id }) => id)).toEqual([2]);
   });
 
-  test('is refused when a cut is out of place, or a tree is not whole', () => {
+  test('is rejected if a cut is misplaced or a tree is incomplete', () => {
     const json = (...nodes: TileIndexJson['tables'][number][1]): TileIndexJson => {
       return { v: 2, numbers: [], texts: [], tables: [[7, nodes]] };
     };
@@ -129,7 +129,7 @@ describe('the tile index as JSON', () => {
 });
 
 describe('an object as JSON', () => {
-  test('is the same after it went through text, with every list in it', () => {
+  test('survives a round trip through a string, with all its lists', () => {
     const objects = [
       newObject('x1', -5n, 5n),
       newObject('x2', -(1n << 63n), (1n << 63n) - 1n),
@@ -163,7 +163,7 @@ describe('an object as JSON', () => {
     expect(tileObjectFromJson(json)).toEqual(object);
   });
 
-  test('is refused in another version', () => {
+  test('is rejected in another version', () => {
     const [, ...rest] = tileObjectToJson(newObject('x', 0n, 1n));
     const json = [3, ...rest] as unknown as TileObjectJson;
     expect(() => tileObjectFromJson(json)).toThrow('version 3');

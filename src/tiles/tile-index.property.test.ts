@@ -24,7 +24,7 @@ function checkedHeight(tree: TileTree): number {
 }
 
 describe('TileIndex', () => {
-  test('has the tiles of a plain list of tiles that took the same changes', () => {
+  test('matches a plain list of tiles after the same changes', () => {
     fc.assert(
       fc.property(history, (steps) => {
         const { index, model } = play(steps);
@@ -75,7 +75,7 @@ describe('TileIndex', () => {
     );
   });
 
-  test('gives the tiles of one place in space in ascending time', () => {
+  test('returns the tiles at one point in space in ascending time order', () => {
     fc.assert(
       fc.property(history, space, (steps, x) => {
         const tiles = play(steps).index.within(TABLE, { spaceLo: x, spaceHi: x + 1n });

@@ -45,7 +45,7 @@ describe('TileIndex', () => {
     expect(oneTile.at(TABLE, (1n << 64n) - 1n, (1n << 63n) - 1n)?.id).toBe(1);
   });
 
-  test('forgets the tiles of a table, and of that table only', () => {
+  test('removes the tiles of a table, and of that table only', () => {
     const index = oneTile.withTable(8 as TableId, id(2)).withoutTable(TABLE);
     expect(index.within(TABLE)).toEqual([]);
     expect(index.at(TABLE, 0n, 0n)).toBeUndefined();
@@ -61,7 +61,7 @@ describe('TileIndex', () => {
     expect(again).toThrow('has generation 5 already');
   });
 
-  test('cuts a tile above its rows, and what is above in space', () => {
+  test('cuts a tile in time above its rows, and cuts the upper tile in space', () => {
     const change = { tile: FIRST, at: nanos(100), spaceCuts: [10n, 20n], above: [3, 4, 5].map(id) };
     const index = oneTile.withCut(change);
     const found = [9n, 10n, 20n].map((space) => index.at(TABLE, space, 100n));
@@ -73,7 +73,7 @@ describe('TileIndex', () => {
     expect(index.at(TABLE, 15n, 99n)).toMatchObject({ id: 1, active: 1 });
   });
 
-  test('refuses cuts that miss the tile, go through its rows or lack ids', () => {
+  test('rejects cuts that miss the tile, go through its rows or lack ids', () => {
     const cut = { tile: FIRST, at: nanos(100), spaceCuts: [], above: [id(3)] };
     expect(() => oneTile.withCut({ ...cut, at: WHOLE_PLANE.timeLo })).toThrow('misses tile 1');
     expect(() => oneTile.withCut({ ...cut, above: [] })).toThrow('lacks ids');
@@ -105,7 +105,7 @@ describe('TileIndex', () => {
     expect(tile.objects.map(({ key }) => key)).toEqual(['c', 'b']);
   });
 
-  test('refuses to seal what is not there, or rows outside the tile', () => {
+  test('rejects sealing unknown inputs, or rows outside the tile', () => {
     const nothing = { tile: FIRST, generations: [], removed: [], added: [] };
     const missing = { ...nothing, generations: [generation(5)] };
     expect(() => oneTile.withSealed(missing)).toThrow('no generation 5');
@@ -125,13 +125,13 @@ describe('TileIndex', () => {
     ]);
   });
 
-  test('refuses to divide through an object, or a tile with hot rows', () => {
+  test('rejects dividing through an object, or dividing a tile with hot rows', () => {
     const divided = { tile: FIRST, cuts: [nanos(9)], above: [id(3)] };
     expect(() => coldTile.withDivided(divided)).toThrow('parts an object');
     expect(() => oneTile.withDivided(divided)).toThrow('has hot rows');
   });
 
-  test('merges what was divided, under the id that is to stay', () => {
+  test('merges divided tiles under the surviving id', () => {
     const index = coldTile.withDivided({ tile: FIRST, cuts: [nanos(10)], above: [id(3)] });
     expect(index.mergeable(FIRST)).toBe(3);
     expect(index.mergeable(id(3))).toBeUndefined();
@@ -156,7 +156,7 @@ describe('TileIndex', () => {
     expect(index.at(TABLE, 0n, 500_005n)?.id).toBe(50_001);
   }, 60_000);
 
-  test('finds for a range no tile that only touches it', () => {
+  test('excludes tiles that only border a range', () => {
     const found = chain(3).within(TABLE, { timeLo: nanos(10), timeHi: nanos(20) });
     expect(found.map((tile) => tile.id)).toEqual([2]);
     const at = nanos(0);

@@ -17,7 +17,7 @@ const OBJECT: TileObject = {
   dimensionValues: new Map([[2, ['a', 'b']]]),
 };
 
-test('the length of the spans of a summary is kept with an object, where it is known', () => {
+test('an object keeps the span length of its summary, if it has one', () => {
   const known = { ...OBJECT, summarySpanNanos: 3_600_000_000_000n };
   expect(tileObjectFromJson(tileObjectToJson(known))).toEqual(known);
   const json = tileObjectToJson(OBJECT);

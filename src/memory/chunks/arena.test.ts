@@ -47,7 +47,7 @@ describe('the arena', () => {
     expect(arena.limboBytes).toBe(0);
   });
 
-  it('cuts a slab anew for blocks of another size when nothing in it is used any more', () => {
+  it('reuses an empty slab for blocks of another size', () => {
     const arena = new SharedArena();
     const small = Array.from({ length: 40 }, () => arena.allocate(1_000_000));
     const reserved = arena.reservedBytes;
@@ -66,7 +66,7 @@ describe('the arena', () => {
     expect(arena.reservedBytes).toBe(MEMORY_SLAB_BYTES);
   });
 
-  it('never hands out a byte twice, nor one that a pin protects', () => {
+  it('never allocates a byte twice, or one that a pin protects', () => {
     const step = fc.oneof(
       { weight: 4, arbitrary: fc.integer({ min: 1, max: 3_000_000 }) },
       { weight: 4, arbitrary: fc.constantFrom('retire', 'pin', 'unpin') },
@@ -109,7 +109,7 @@ describe('the arena', () => {
     );
   });
 
-  it('lends the same memory again and again, whatever else is allocated', () => {
+  it('reuses lent memory despite interleaved allocations', () => {
     const arena = new SharedArena();
     const tiles: (readonly Chunk[])[] = [];
     for (let loan = 0; loan < 50; loan++) {
@@ -128,7 +128,7 @@ describe('the arena', () => {
     expect(arena.reservedBytes).toBeLessThanOrEqual(3 * MEMORY_SLAB_BYTES);
   });
 
-  it('takes blocks as large as a slab', () => {
+  it('allocates blocks as large as a slab', () => {
     const arena = new SharedArena();
     const address = arena.allocate(MEMORY_SLAB_BYTES);
     expect(slabOf(address)).toBe(1);
@@ -170,7 +170,7 @@ function overlaps(a: Chunk, b: Chunk): boolean {
 }
 
 describe('a slab feed', () => {
-  it('hands out each slab once, and the receiver sees the same memory', () => {
+  it('sends each slab once, and the receiver sees the same memory', () => {
     const arena = new SharedArena();
     const feed = new SlabFeed(arena.slabs);
     const received = new Slabs();

@@ -60,8 +60,8 @@ async function recovered(...entries: Uint8Array[]): Promise<string[]> {
   return readRows(store.slabs, snapshot.descriptor).map(rowText).sort(byCodeUnits);
 }
 
-describe('a log entry', () => {
-  it('holds rows, shapes, definitions and texts, and says whose they are', async () => {
+describe('a WAL entry', () => {
+  it('holds rows, shapes, definitions and strings, and identifies its owner', async () => {
     const [bytes] = await entriesOf(ROWS);
     expect(readEntryOwner(bytes!)).toEqual({ generation: TILE, table: TABLE });
     const entry = decodeEntry(bytes!);
@@ -71,7 +71,7 @@ describe('a log entry', () => {
     expect(entry.texts.slice(0, 2)).toEqual(['grün', 'grün']);
   });
 
-  it('is summed up for who looks at a log', async () => {
+  it('can be summarized for WAL inspection', async () => {
     const [bytes] = await entriesOf([ROWS[1]!, ROWS[0]!, ROWS[2]!]);
     const { columns, ...summary } = summarizeEntry(bytes!);
     const times = { from: 1n, to: 2n ** 62n };
@@ -88,7 +88,7 @@ describe('a log entry', () => {
     await expect(recovered(second!)).rejects.toThrow('series 0 has no definition');
   });
 
-  it('reads the same from any alignment', async () => {
+  it('decodes identically at any alignment', async () => {
     const [bytes] = await entriesOf(ROWS);
     const shifted = new Uint8Array(bytes!.length + 3);
     shifted.set(bytes!, 3);
@@ -96,7 +96,7 @@ describe('a log entry', () => {
     expect(await recovered(shifted.subarray(3))).toEqual(ROWS.map(rowText).sort(byCodeUnits));
   });
 
-  it('keeps its bytes from release to release', async () => {
+  it('has the same encoding in every release', async () => {
     const [bytes] = await entriesOf(ROWS.slice(0, 1));
     expect(
       Buffer.from(bytes!)
@@ -119,7 +119,7 @@ describe('a log entry', () => {
     `);
   });
 
-  it('is refused when it is cut short or goes on', async () => {
+  it('is rejected if it is truncated or has trailing bytes', async () => {
     const [bytes] = await entriesOf(ROWS);
     for (const length of [0, 3, 63, 64, bytes!.length - 1]) {
       expect(() => decodeEntry(bytes!.slice(0, length))).toThrow(MalformedEntry);
@@ -127,7 +127,7 @@ describe('a log entry', () => {
     expect(() => decodeEntry(Buffer.concat([bytes!, new Uint8Array(8)]))).toThrow(MalformedEntry);
   });
 
-  it('is refused when two of its rows have one column with different types', async () => {
+  it('is rejected when two of its rows have one column with different types', async () => {
     const [bytes] = await entriesOf(ROWS);
     const damaged = bytes!.slice();
     // The damage declares the measure_value::double of the first row to be the text column of the
@@ -136,7 +136,7 @@ describe('a log entry', () => {
     expect(() => decodeEntry(damaged)).toThrow(MalformedEntry);
   });
 
-  it('is refused, or else applied whole, when any of its bytes are changed', async () => {
+  it('is either rejected or applied in full when any of its bytes are changed', async () => {
     const [bytes] = await entriesOf(ROWS);
     const change = fc.tuple(fc.nat(bytes!.length - 1), fc.nat(255));
     let refused = 0;

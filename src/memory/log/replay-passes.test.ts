@@ -39,7 +39,7 @@ function timesOf(store: MemoryStore, generation: GenerationId): bigint[] {
   return times;
 }
 
-test('generations that do not fit are read once others have been sealed, each as a whole', async () => {
+test('generations that do not fit in memory are replayed in full after others have been sealed', async () => {
   const logs = new InMemoryLogs();
   const before = openStore(2 ** 30);
   await before.own(SHARD, await logs.open('shard-0', { writer: 'before' }));

@@ -9,7 +9,7 @@ function readerOf(arena: SharedArena, dictionary: Dictionary): DictionaryReader 
 }
 
 describe('the dictionary', () => {
-  it('gives each text one code, and the text back for it, whatever is added later', () => {
+  it('maps each string to one stable code and back', () => {
     fc.assert(
       fc.property(fc.array(fc.string({ unit: 'grapheme', maxLength: 40 })), (texts) => {
         const arena = new SharedArena();
@@ -28,7 +28,7 @@ describe('the dictionary', () => {
     );
   });
 
-  it('holds many texts over many pages and blocks', () => {
+  it('holds many strings across many pages and blocks', () => {
     const arena = new SharedArena();
     const dictionary = new Dictionary(arena);
     for (let i = 0; i < 40_000; i++) expect(dictionary.intern(`text ${i}`)).toBe(i);
@@ -39,7 +39,7 @@ describe('the dictionary', () => {
     expect(() => reader.text(40_000)).toThrow('no text has the code 40000');
   });
 
-  it('knows a text again under the code that it has elsewhere', () => {
+  it('compares strings across dictionaries that give them different codes', () => {
     const arena = new SharedArena();
     const [one, other] = [new Dictionary(arena), new Dictionary(arena)];
     const texts = ['', 'a', 'b', 'ab', 'ä', 'a text of several words', 'a text of several wordS'];
@@ -53,7 +53,7 @@ describe('the dictionary', () => {
     }
   });
 
-  it('gives all its memory back', () => {
+  it('frees all its memory', () => {
     const arena = new SharedArena();
     const dictionary = new Dictionary(arena);
     for (let i = 0; i < 40_000; i++) dictionary.intern(`text ${i}`);

@@ -19,7 +19,7 @@ function definition(values: readonly (string | undefined)[], measureName = 'm'):
 }
 
 describe('the series table', () => {
-  it('knows a series again whatever the order of its dimensions', () => {
+  it('recognizes a series whatever the order of its dimensions', () => {
     const table = newTable();
     const one = definition(['a', 'b', 'c']);
     const id = table.resolve(one);
@@ -32,7 +32,7 @@ describe('the series table', () => {
     ['a missing dimension', definition(['a', undefined])],
     ['a further dimension', definition(['a', 'b', 'c'])],
     ['values the other way round', definition(['b', 'a'])],
-  ])('tells series apart: %s', (_what, other) => {
+  ])('distinguishes series: %s', (_what, other) => {
     const table = newTable();
     expect(table.resolve(definition(['a', 'b']))).not.toBe(table.resolve(other));
   });
@@ -73,14 +73,14 @@ describe('the series table', () => {
     );
   });
 
-  it('selects all series when nothing is asked, and none when no value is allowed', () => {
+  it('selects all series without a filter, and none when no value is allowed', () => {
     const table = newTable();
     table.resolve(definition(['a']));
     expect(table.select({})).toBeUndefined();
     expect([...table.select({ measureNames: [] })!]).toEqual([]);
   });
 
-  it('places a series by its partition key and its canonical form', () => {
+  it('positions a series in space by its partition key and its canonical form', () => {
     const one = definition(['a', 'b']);
     const reversed = { ...one, dimensions: [...one.dimensions].reverse() };
     expect(spaceOf(one)).toEqual(spaceOf(reversed));

@@ -21,7 +21,7 @@ const stretches = fc.record({
   c: fc.uniqueArray(fc.nat({ max: 60 }), { maxLength: 6 }),
 });
 
-test('a tile meets stretches in which it has a row, and no others', async () => {
+test('a tile overlaps exactly the time ranges in which it has a row', async () => {
   await fc.assert(
     fc.asyncProperty(rows, stretches, async (written, elsewhere) => {
       const store = createMemoryStore({ memoryLimitBytes: 2 ** 30 });

@@ -49,7 +49,7 @@ class Bench {
 }
 
 describe('a write', () => {
-  it('is seen whole once the log has it, and not before', async () => {
+  it('becomes visible atomically once it is in the WAL, and not before', async () => {
     const bench = new Bench();
     const written = bench.write(row('a', 1, 10), row('b', 1, 20), row('a', 2, 11));
     await nextTurn();
@@ -59,7 +59,7 @@ describe('a write', () => {
     expect(bench.values()).toEqual(['a@1=10 v1', 'a@2=11 v1', 'b@1=20 v1']);
   });
 
-  it('needs no wait for newer rows of a series that has rows in flight', async () => {
+  it('does not wait if its rows are newer than those in flight for the series', async () => {
     const bench = new Bench();
     const writes = [bench.write(row('a', 1, 10)), bench.write(row('a', 2, 20), row('a', 2, 20))];
     await nextTurn();
@@ -68,7 +68,7 @@ describe('a write', () => {
     expect((await Promise.all(writes)).map(({ repeated }) => repeated)).toEqual([[], [1]]);
   });
 
-  it('needs no wait for rows in flight of other times, in whichever order they come', async () => {
+  it('does not wait for rows in flight with other times, in any order', async () => {
     const bench = new Bench();
     const writes = [5, 3, 4, 1].map((time) => bench.write(row('a', time, time), row('b', time, 0)));
     await nextTurn();
@@ -83,7 +83,7 @@ describe('a write', () => {
     expect(ofA).toEqual(['a@1=1 v1', 'a@3=3 v1', 'a@4=4 v1', 'a@5=5 v1']);
   });
 
-  it('waits, when it may meet a row in flight, and is then judged against it', async () => {
+  it('waits if it may conflict with a row in flight, and is then checked against it', async () => {
     const bench = new Bench();
     const first = bench.write(row('a', 1, 10));
     const repeat = bench.write(row('a', 1, 10));
@@ -142,7 +142,7 @@ describe('a write', () => {
     expect(bench.values()).toEqual(['a@5=2 v3', 'a@9=1 v1']);
   });
 
-  it('writes nothing to the log when no row is to be stored', async () => {
+  it('appends nothing to the WAL if it has no row to store', async () => {
     const bench = new Bench();
     const first = bench.write(row('a', 1, 1));
     await bench.log.settleAll();
@@ -152,8 +152,8 @@ describe('a write', () => {
   });
 });
 
-describe('a log that fails', () => {
-  it('refuses rows in flight, waiting ones and later ones, and shows none of them', async () => {
+describe('a failing WAL', () => {
+  it('rejects rows in flight, queued rows and later rows, and makes none of them visible', async () => {
     const bench = new Bench();
     const inFlight = bench.write(row('a', 1, 1));
     const waiting = bench.write(row('a', 1, 2));
@@ -166,7 +166,7 @@ describe('a log that fails', () => {
     expect(bench.values()).toEqual([]);
   });
 
-  it('loses only the write that it throttles, whose series the next one defines', async () => {
+  it('loses only a throttled write, and the next write defines its series again', async () => {
     const bench = new Bench();
     bench.log.refusal = new ServiceError('ThrottlingException', 'queue');
     await expect(bench.write(row('a', 1, 1))).rejects.toThrow('queue');
