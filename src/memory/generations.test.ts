@@ -86,7 +86,7 @@ describe('a generation that is frozen', () => {
     expect(bench.log.entries).toHaveLength(1);
   });
 
-  it('is not the only way to reject queued writes: rejectQueuedWrites() leaves it open', async () => {
+  it('differs from one that only rejects its queued writes, which stays open', async () => {
     const bench = new Bench();
     const first = bench.begin(TILE, row('a', 5, 1));
     const waiting = bench.begin(TILE, row('a', 5, 2, 2));

@@ -1,5 +1,6 @@
 /**
  * Decompresses the Snappy block format, which Prometheus's protocols use for request bodies.
+ * Responses are compressed by hyparquet-writer.
  *
  *   varint length   then elements, tagged by the two low bits of their first byte:
  *     00  literal   length in the upper bits, or in 1 to 4 bytes that follow
@@ -9,7 +10,7 @@
  *
  * hyparquet's decompressor is not safe for request bodies: it reads a 4-byte literal length as a
  * signed number, so a malformed block of 7 bytes makes it loop forever. Using it would save only 2%
- * of the CPU time of a remote write (snappy.bench.ts). Responses are compressed by hyparquet-writer.
+ * of the CPU time of a remote write (snappy.bench.ts).
  */
 import { ServiceError } from '../../base/errors.ts';
 
