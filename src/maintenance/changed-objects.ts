@@ -75,7 +75,7 @@ export class ChangedObjects {
     const [found] = await this.#change.execute(sql, ['varchar']);
     if (found === undefined) return UNCHANGED;
     if (!this.#isPending(input)) return undefined;
-    throw step.errorFor(found[0] ?? '');
+    throw step.errorFor(String(found[0] ?? ''));
   }
 
   async #apply(input: StepInput, step: SelectedRows): Promise<StepOutcome | undefined> {

@@ -10,7 +10,7 @@ import type { StoredType } from '../base/types.ts';
 import { ATTRIBUTE_COLUMN_FIRST, SCALAR_TYPES, type TableSchema } from '../catalog/api.ts';
 import { type RowGroup, storedRowsError, typeCode, valueBytes } from '../ingest/api.ts';
 import { objectLayout, objectsRelation, type ReadableObject } from '../magnetic/api.ts';
-import type { RowsChange, SelectedRows } from '../query/execute/api.ts';
+import type { ResultRow, RowsChange, SelectedRows } from '../query/execute/api.ts';
 
 export interface UpdatedObject {
   /** A schema that is at least as new as the object. */
@@ -99,13 +99,15 @@ function balancedSum(terms: readonly string[]): string {
   return `(${balancedSum(terms.slice(0, half))} + ${balancedSum(terms.slice(half))})`;
 }
 
-function groupOf(row: readonly (string | null)[], types: readonly StoredType[]): RowGroup {
+function groupOf(row: ResultRow, types: readonly StoredType[]): RowGroup {
   const [measureName, scalarBits, attributes, bytesMax, ...values] = row;
   return {
-    measureName: measureName ?? '',
+    measureName: String(measureName ?? ''),
     scalarTypes: SCALAR_TYPES.filter((_, id) => (Number(scalarBits) & (1 << id)) !== 0),
     attributes: Number(attributes),
     attributeBytesMax: Number(bytesMax),
-    extremes: values.flatMap((value, at) => (value === null ? [] : { type: types[at]!, value })),
+    extremes: values.flatMap((value, at) =>
+      value === null ? [] : { type: types[at]!, value: String(value) },
+    ),
   };
 }

@@ -22,6 +22,7 @@ import {
   tileSettings,
 } from '../../src/maintenance/api.ts';
 import {
+  columnInfoJson,
   createQueryService,
   type QueryService,
   queryMetrics,
@@ -172,7 +173,7 @@ export class Database {
         pages.push(Buffer.from(page.rows).toString());
         page.release?.();
         nextToken = page.nextToken;
-        if (nextToken === undefined) return resultOfPages(page.columnInfo, pages);
+        if (nextToken === undefined) return resultOfPages(columnInfoJson(page.columns), pages);
       }
     } catch (error) {
       if (!(error instanceof ServiceError))

@@ -1,3 +1,4 @@
+import { serialize } from 'node:v8';
 import { expect, test } from 'vitest';
 import { compressed, readRequestOf } from '../../../test/support/messages.ts';
 import { newCatalog, OWNER } from '../../../test/support/new-catalog.ts';
@@ -39,9 +40,9 @@ test('a request for too many samples leaves no query behind', async () => {
       open.add('q1');
       return {
         queryId: 'q1',
-        columnInfo: '[]',
+        columns: [],
         nextToken: 'more',
-        rows: Buffer.from(`0${',0'.repeat(REMOTE_READ_SAMPLES_MAX)}`),
+        rows: serialize(new Array(REMOTE_READ_SAMPLES_MAX + 1)),
         progressPercentage: 100,
         bytesScanned: 0,
       };

@@ -14,6 +14,7 @@ import {
   REMOTE_WRITE_BODY_BYTES_MAX,
 } from '../../base/limits/requests.ts';
 import type { HttpPage, RequestHead } from '../../http/buffered-route.ts';
+import { valuesOf } from '../../query/execute/api.ts';
 import { destinationOf } from '../common/destination.ts';
 import type { RequestDeps } from '../common/protocol-endpoint.ts';
 import { NAME_LABEL, OTHER_LABELS } from './metric-series.ts';
@@ -24,19 +25,17 @@ import { decompressSnappy } from './snappy.ts';
 /** The table of samples when a URL names only a database. */
 export const TABLE_DEFAULT = 'prometheus';
 
-/** A value of a row in the JSON of a Query response. */
-interface Datum {
-  readonly ScalarValue?: string;
-}
+/** A row of the statement: measure name, milliseconds, value, and labels. */
+type SampleRow = readonly [string, bigint, number, ...(string | null)[]];
 
 export async function readSamples(
   body: Uint8Array,
   { query }: RequestHead,
   context: RequestDeps,
 ): Promise<HttpPage> {
-  const place = query.get('db');
-  if (place === null) throw validation('The database is missing: db=database[/table].');
-  const { database, table = TABLE_DEFAULT } = destinationOf(place, query);
+  const db = query.get('db');
+  if (db === null) throw validation('The database is missing: db=database[/table].');
+  const { database, table = TABLE_DEFAULT } = destinationOf(db, query);
   context.caller.require('timestream:Select', tableResource({ database, table }));
   context.catalog.database(database);
   const results: (readonly ReadSeries[])[] = [];
@@ -65,51 +64,60 @@ async function seriesOf(
   const statement = schema && readStatement(query, { name, schema });
   if (statement === undefined) return [];
   const series = new Map<string, ReadSeries>();
-  const rows = rowsOf(statement.sql, samplesLeft, context);
-  for await (const [measure = '', time = '', value = '', ...labels] of rows) {
-    const key = JSON.stringify([measure, ...labels]);
-    let found = series.get(key);
-    if (found === undefined) {
-      found = { labels: labelsOf(measure ?? '', statement.labels, labels), samples: [] };
-      series.set(key, found);
+  for await (const rows of pagesOf(statement.sql, samplesLeft, context)) {
+    for (const [measure, time, value, ...labels] of rows) {
+      const key = JSON.stringify([measure, ...labels]);
+      let found = series.get(key);
+      if (found === undefined) {
+        found = { labels: labelsOf(measure, statement.labels, labels), samples: [] };
+        series.set(key, found);
+      }
+      found.samples.push([time, value]);
     }
-    found.samples.push([BigInt(time ?? 0), Number(value)]);
   }
   return [...series.values()];
 }
 
 /** Throws ValidationException if the rows exceed the limit. */
-async function* rowsOf(
+async function* pagesOf(
   sql: string,
   samplesLeft: number,
   { queries, caller, signal }: RequestDeps,
-): AsyncGenerator<readonly (string | undefined)[]> {
+): AsyncGenerator<readonly SampleRow[]> {
   let nextToken: string | undefined;
   let count = 0;
   do {
-    const deps = { caller, clientToken: undefined, maxRows: undefined, signal };
-    const answer = await queries.query({ sql, ...deps, nextToken, insights: false });
-    const rows = JSON.parse(`[${Buffer.from(answer.rows).toString()}]`) as { Data: Datum[] }[];
-    answer.release?.();
-    nextToken = answer.nextToken;
+    const page = await queries.query({
+      sql,
+      caller,
+      nextToken,
+      signal,
+      encoding: 'values',
+      insights: false,
+      maxRows: undefined,
+      clientToken: undefined,
+    });
+    const rows = valuesOf(page.rows) as readonly SampleRow[];
+    page.release?.();
+    nextToken = page.nextToken;
     count += rows.length;
     if (count > samplesLeft) {
-      if (nextToken !== undefined) queries.cancel(answer.queryId, caller);
+      if (nextToken !== undefined) queries.cancel(page.queryId, caller);
       throw tooMany();
     }
-    for (const { Data } of rows) yield Data.map(({ ScalarValue }) => ScalarValue);
+    yield rows;
   } while (nextToken !== undefined);
 }
 
 function labelsOf(
   measure: string,
   names: readonly string[],
-  values: readonly (string | undefined)[],
+  values: readonly (string | null)[],
 ): ReadSeries['labels'] {
   const labels = new Map([[NAME_LABEL, measure]]);
   for (const [at, name] of names.entries()) {
     const value = values[at];
-    if (value === undefined) continue;
+    if (value == null) continue;
     if (name !== OTHER_LABELS) labels.set(name, value);
     else
       for (const [other, text] of Object.entries(JSON.parse(value))) labels.set(other, `${text}`);

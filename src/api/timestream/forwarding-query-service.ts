@@ -5,15 +5,24 @@
 import type { Caller } from '../../base/caller.ts';
 import { ServiceError } from '../../base/errors.ts';
 import type { Peers } from '../../cluster/api.ts';
-import type { QueryRequest, QueryResult, QueryService } from '../../query/execute/api.ts';
+import {
+  type ColumnInfo,
+  columnsOfInfo,
+  type PageEncoding,
+  type QueryRequest,
+  type QueryResult,
+  type QueryService,
+  transcode,
+} from '../../query/execute/api.ts';
 import { queryIdOf } from './forward-to-query-owner.ts';
 
-/** Another member's response to the Query operation. */
+/** Another member's response to the Query operation, without its rows. */
 interface QueryOutput {
   readonly QueryId: string;
   readonly NextToken?: string;
-  readonly ColumnInfo: readonly object[];
-  readonly Rows: readonly object[];
+  readonly ColumnInfo: ColumnInfo;
+  /** Members of the first release omit it, and always return Timestream JSON. */
+  readonly RowEncoding?: PageEncoding;
   readonly QueryStatus: {
     readonly ProgressPercentage: number;
     readonly CumulativeBytesScanned: number;
@@ -36,11 +45,11 @@ export function forwardingQueryService(
   };
   return {
     async query(request) {
-      const { nextToken, sql } = request;
+      const { nextToken, sql, encoding } = request;
       if (nextToken === undefined) return await queries.query(request);
-      const input = { QueryString: sql, NextToken: nextToken };
+      const input = { QueryString: sql, NextToken: nextToken, RowEncoding: encoding };
       const response = await call('Query', queryIdOf(nextToken), input, request);
-      return response === undefined ? await queries.query(request) : resultOf(response);
+      return response === undefined ? await queries.query(request) : resultOf(response, encoding);
     },
     cancel(queryId, caller) {
       const signal = () => new AbortController().signal;
@@ -59,13 +68,21 @@ export function forwardingQueryService(
 
 type Requester = Pick<QueryRequest, 'signal'> & { readonly caller: Pick<Caller, 'accessKeyId'> };
 
-function resultOf(body: Uint8Array): QueryResult {
-  const output = JSON.parse(Buffer.from(body).toString()) as QueryOutput;
+/** The rows are the last member of a response. No JSON string can contain this sequence. */
+const ROWS_START = ',"Rows":[';
+const ROWS_END = ']}';
+
+function resultOf(response: Uint8Array, encoding: PageEncoding | undefined): QueryResult {
+  const body = Buffer.from(response.buffer, response.byteOffset, response.length);
+  const rowsAt = body.indexOf(ROWS_START);
+  const output = JSON.parse(`${body.toString('utf8', 0, rowsAt)}}`) as QueryOutput;
+  const rows = body.subarray(rowsAt + ROWS_START.length, -ROWS_END.length);
+  const columns = columnsOfInfo(output.ColumnInfo);
   const { ProgressPercentage, CumulativeBytesScanned } = output.QueryStatus;
   return {
     queryId: output.QueryId,
-    columnInfo: JSON.stringify(output.ColumnInfo),
-    rows: Buffer.from(JSON.stringify(output.Rows).slice(1, -1)),
+    columns,
+    rows: transcode(rows, columns, { from: output.RowEncoding, to: encoding }),
     nextToken: output.NextToken,
     progressPercentage: ProgressPercentage,
     bytesScanned: CumulativeBytesScanned,

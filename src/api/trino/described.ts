@@ -1,13 +1,13 @@
 /** Implements DESCRIBE INPUT and DESCRIBE OUTPUT for prepared statements. */
 import type { Caller } from '../../base/caller.ts';
 import { CATALOG } from '../../query/analyse/api.ts';
-import type { QueryService } from '../../query/execute/api.ts';
+import { type QueryService, sqlTypeOf, type WireType } from '../../query/execute/api.ts';
 import type { DescribedText } from './session-statement.ts';
-import { trinoType, type WireType } from './types.ts';
+import { trinoType } from './types.ts';
 
 interface Description {
-  /** Names of the columns with their types, as the query service has them. */
-  readonly columns: Readonly<Record<string, string>>;
+  /** The types of the columns, by name. */
+  readonly columns: Readonly<Record<string, 'varchar' | 'bigint' | 'boolean'>>;
   readonly rows: readonly (readonly (string | number | boolean)[])[];
 }
 
@@ -22,30 +22,30 @@ export function described(
 ): Description {
   const { columns, parameters } = deps.queries.prepare(sql, deps.caller, deps);
   if (what === 'INPUT') {
-    const types = new Map(parameters.map(({ name, type }) => [name, shown(type)]));
+    const types = new Map(parameters.map(({ name, type }) => [name, typeName(type)]));
     const rows = Array.from({ length: count }, (_, at) => [
       at,
       types.get(`p${at + 1}`) ?? 'bigint',
     ]);
-    return { columns: { Position: 'BIGINT', Type: 'VARCHAR' }, rows };
+    return { columns: { Position: 'bigint', Type: 'varchar' }, rows };
   }
   return {
     columns: {
-      'Column Name': 'VARCHAR',
-      Catalog: 'VARCHAR',
-      Schema: 'VARCHAR',
-      Table: 'VARCHAR',
-      Type: 'VARCHAR',
-      'Type Size': 'BIGINT',
-      Aliased: 'BOOLEAN',
+      'Column Name': 'varchar',
+      Catalog: 'varchar',
+      Schema: 'varchar',
+      Table: 'varchar',
+      Type: 'varchar',
+      'Type Size': 'bigint',
+      Aliased: 'boolean',
     },
     rows: columns.map(({ name, type, origin, aliased }) => {
       const { database = '', table = '' } = origin ?? {};
-      return [name, origin ? CATALOG : '', database, table, shown(type), 0, aliased];
+      return [name, origin ? CATALOG : '', database, table, typeName(type), 0, aliased];
     }),
   };
 }
 
-function shown(type: WireType): string {
-  return trinoType(type, true).name;
+function typeName(type: WireType): string {
+  return trinoType(sqlTypeOf(type), true).name;
 }

@@ -15,7 +15,7 @@ import { QUERY_STRING_BYTES_MAX } from '../../base/limits/query.ts';
 import { TRINO_CALL_WAIT_MS_MAX } from '../../base/limits/requests.ts';
 import { randomId } from '../../host/random-id.ts';
 import type { BufferedRoute, HttpPage, RequestHead } from '../../http/buffered-route.ts';
-import { CATALOG } from '../../query/analyse/api.ts';
+import { CATALOG, type SqlType } from '../../query/analyse/api.ts';
 import type { QueryResult, QueryService } from '../../query/execute/api.ts';
 import {
   admissionError,
@@ -29,7 +29,7 @@ import { described } from './described.ts';
 import { errorNamed, queryError, TrinoError } from './errors.ts';
 import { type Session, sessionOf, withCredentials } from './session.ts';
 import { orderOf } from './session-statement.ts';
-import { type Datum, list, trinoType, type WireType } from './types.ts';
+import { trinoType } from './types.ts';
 
 const PATH = '/v1/statement';
 const UNAVAILABLE = 503;
@@ -48,11 +48,11 @@ interface Call {
 }
 
 /** The inputs to a response other than the query service's pages. */
-interface Answer {
+interface QueryResponse {
   readonly id: string;
   readonly columns?: readonly object[];
-  /** The JSON text of the rows. */
-  readonly data?: string | undefined;
+  /** The rows as JSON, without the enclosing brackets. */
+  readonly data?: Uint8Array | undefined;
   readonly nextUri?: string | undefined;
   readonly state: 'RUNNING' | 'FINISHED' | 'FAILED';
   readonly progress?: number;
@@ -120,7 +120,7 @@ async function begin(body: Uint8Array, call: Call): Promise<HttpPage> {
     const address = new URLSearchParams({ error: errorName, message }).toString();
     if (address.length > ERROR_ADDRESS_CHARS_MAX) throw thrown;
     const nextUri = `${originOf(call.head)}${PATH}?${address}`;
-    return answered({ id: randomId(QUERY_ID_LENGTH), nextUri, state: 'RUNNING', progress: 0 });
+    return respond({ id: randomId(QUERY_ID_LENGTH), nextUri, state: 'RUNNING', progress: 0 });
   }
 }
 
@@ -135,21 +135,22 @@ async function planned(body: Uint8Array, call: Call): Promise<HttpPage> {
       return await page(call, { session, sql: order.sql, nextToken: undefined });
     case 'describe': {
       const found = described(order, { ...call, schema: session.schema });
-      const columns = Object.entries(found.columns).map(([name, type]) =>
-        columnOf(name, { ScalarType: type }, true),
+      const columns = Object.entries(found.columns).map(([name, kind]) =>
+        columnOf(name, { kind }, true),
       );
-      const data = JSON.stringify(found.rows);
-      return answered({ id: randomId(QUERY_ID_LENGTH), columns, data, state: 'FINISHED' });
+      const data = Buffer.from(JSON.stringify(found.rows).slice(1, -1));
+      return respond({ id: randomId(QUERY_ID_LENGTH), columns, data, state: 'FINISHED' });
     }
     case 'changed': {
       const { updateType } = order;
-      const columns = [columnOf('result', { ScalarType: 'BOOLEAN' }, true)];
+      const columns = [columnOf('result', { kind: 'boolean' }, true)];
       const id = randomId(QUERY_ID_LENGTH);
       const headers = Object.entries(order.headers).map(([name, value]) => [
         `${session.prefix}${name}`,
         value,
       ]);
-      const page = answered({ id, columns, data: '[[true]]', state: 'FINISHED', updateType });
+      const data = Buffer.from('[true]');
+      const page = respond({ id, columns, data, state: 'FINISHED', updateType });
       return { ...page, headers: Object.fromEntries(headers) };
     }
   }
@@ -178,14 +179,14 @@ async function end(_body: Uint8Array, { head, caller, queries }: Call): Promise<
   return { status: 204, contentType: 'text/plain', body: '' };
 }
 
-interface Wanted {
+interface PageRequest {
   readonly session: Session;
   /** Empty for a further page. */
   readonly sql: string;
   readonly nextToken: string | undefined;
 }
 
-async function page(call: Call, { session, sql, nextToken }: Wanted): Promise<HttpPage> {
+async function page(call: Call, { session, sql, nextToken }: PageRequest): Promise<HttpPage> {
   const { head, caller, queries, signal } = call;
   const found = await queries.query({
     sql,
@@ -198,25 +199,22 @@ async function page(call: Call, { session, sql, nextToken }: Wanted): Promise<Ht
     // A client that lost its connection requests the same page again.
     clientToken: nextToken,
     schema: session.schema,
+    encoding: session.hasPreciseTimes ? 'trino' : 'trino-millis',
     waitMs: nextToken === undefined ? 0 : TRINO_CALL_WAIT_MS_MAX,
   });
   try {
-    return answered(answerOf(found, head, session.hasPreciseTimes));
+    return respond(responseOf(found, head, session.hasPreciseTimes));
   } finally {
     found.release?.();
   }
 }
 
-function answerOf(found: QueryResult, head: RequestHead, isPrecise: boolean): Answer {
-  const columns = JSON.parse(found.columnInfo) as readonly { Name: string; Type: WireType }[];
-  const types = columns.map(({ Type }) => trinoType(Type, isPrecise));
-  const rows = JSON.parse(`[${Buffer.from(found.rows).toString()}]`) as { Data: Datum[] }[];
-  const data = rows.map(({ Data }) => list(Data, (at) => types[at]!)).join(',');
-  const { nextToken, queryId } = found;
+function responseOf(found: QueryResult, head: RequestHead, isPrecise: boolean): QueryResponse {
+  const { columns, rows, nextToken, queryId } = found;
   return {
     id: queryId,
-    columns: columns.map(({ Name, Type }) => columnOf(Name, Type, isPrecise)),
-    data: rows.length === 0 ? undefined : `[${data}]`,
+    columns: columns.map(({ name, type }) => columnOf(name, type, isPrecise)),
+    data: rows.length === 0 ? undefined : rows,
     nextUri: nextToken && `${originOf(head)}${PATH}?page=${nextToken}${isPrecise ? '' : '&short'}`,
     state: nextToken === undefined ? 'FINISHED' : 'RUNNING',
     progress: found.progressPercentage,
@@ -224,7 +222,7 @@ function answerOf(found: QueryResult, head: RequestHead, isPrecise: boolean): An
   };
 }
 
-function columnOf(name: string, type: WireType, isPrecise: boolean): object {
+function columnOf(name: string, type: SqlType, isPrecise: boolean): object {
   const { name: written, signature } = trinoType(type, isPrecise);
   return { name, type: written, typeSignature: signature };
 }
@@ -234,7 +232,7 @@ function originOf({ headers, scheme = 'http' }: RequestHead): string {
   return `${scheme}://${headers['x-forwarded-host'] ?? headers['host'] ?? ''}`;
 }
 
-function answered({ id, columns, data, ...members }: Answer): HttpPage {
+function respond({ id, columns, data, ...members }: QueryResponse): HttpPage {
   const { state, progress = 100, bytesScanned = 0, ...rest } = members;
   const isRunning = state === 'RUNNING';
   const stats = {
@@ -258,14 +256,13 @@ function answered({ id, columns, data, ...members }: Answer): HttpPage {
     spilledBytes: 0,
   };
   const head = JSON.stringify({ id, infoUri: 'about:blank', columns }).slice(0, -1);
-  // The rows are already serialized; parsing and reserializing them would be slow.
-  const rows = data === undefined ? '' : `,"data":${data}`;
   const tail = JSON.stringify({ ...rest, stats, warnings: [] }).slice(1);
-  return json(`${head}${rows},${tail}`);
+  if (data === undefined) return json(`${head},${tail}`);
+  return json(Buffer.concat([Buffer.from(`${head},"data":[`), data, Buffer.from(`],${tail}`)]));
 }
 
 function failed(thrown: unknown): HttpPage {
-  return answered({ id: randomId(QUERY_ID_LENGTH), state: 'FAILED', error: queryError(thrown) });
+  return respond({ id: randomId(QUERY_ID_LENGTH), state: 'FAILED', error: queryError(thrown) });
 }
 
 function refused(refusal: Refusal): HttpPage {
@@ -275,6 +272,6 @@ function refused(refusal: Refusal): HttpPage {
   return { ...page, body: SIGN_IN, headers: { 'WWW-Authenticate': 'Basic realm="Tessera"' } };
 }
 
-function json(body: string): HttpPage {
+function json(body: HttpPage['body']): HttpPage {
   return { status: 200, contentType: 'application/json', body };
 }

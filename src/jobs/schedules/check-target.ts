@@ -6,7 +6,12 @@ import {
   mappingsOf,
   partitionKeyError,
 } from '../measure-mappings.ts';
-import type { SourceColumn } from './target-records.ts';
+
+export interface SourceColumn {
+  readonly name: string;
+  /** The type in the API's words, such as `DOUBLE`; undefined when it is not scalar. */
+  readonly type: string | undefined;
+}
 
 /** The column types that each measure type accepts. */
 const FITTING: Readonly<Record<string, readonly string[]>> = {

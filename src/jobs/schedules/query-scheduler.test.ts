@@ -35,7 +35,7 @@ function scheduler(isOurs = () => true, by: Clock = clock): QueryScheduler {
   const query = async (request: QueryRequest) => {
     runs.push((Number(/\d{13}/.exec(request.sql)?.[0]) - START_MS) / MINUTE);
     await delay?.(request);
-    return { columnInfo: '[]', rows: new Uint8Array(), bytesScanned: 0, nextToken: undefined };
+    return { columns: [], rows: new Uint8Array(), bytesScanned: 0, nextToken: undefined };
   };
   const notifications = new QueryNotifications({
     queues: [{ add: ({ body }) => told.push(JSON.parse(body)) }],

@@ -17,15 +17,16 @@ import type { RunStatus, ScheduledQueryEntry, ScheduledRun } from '../../catalog
 import type { Clock } from '../../host/clock.ts';
 import { type Random, randomHex } from '../../host/random.ts';
 import type { ReportSink } from '../../magnetic/api.ts';
-import type { QueryService } from '../../query/execute/api.ts';
+import type { ResultColumn } from '../../query/analyse/api.ts';
+import {
+  type QueryService,
+  type ResultRow,
+  scalarText,
+  valuesOf,
+} from '../../query/execute/api.ts';
 import { bindParameter } from '../../query/parse/api.ts';
 import { putReport, type RunError } from './run-report.ts';
-import {
-  InvalidRowError,
-  type SourceRow,
-  type TargetRecord,
-  TargetRecords,
-} from './target-records.ts';
+import { InvalidRowError, type TargetRecord, TargetRecords } from './target-records.ts';
 
 export interface ScheduledRunDeps {
   readonly queries: QueryService;
@@ -73,38 +74,34 @@ const INCOMPLETE =
 /** Executes a run and returns its outcome, or undefined if it was aborted. */
 export async function runScheduledQuery(
   query: ScheduledQueryEntry,
-  occasion: RunContext,
+  context: RunContext,
   deps: ScheduledRunDeps,
 ): Promise<RunOutcome | undefined> {
-  const work = new RunWork(query, occasion, deps);
+  const work = new RunWork(query, context, deps);
   try {
     await work.run();
   } catch (error) {
-    if (occasion.signal.aborted) return undefined;
+    if (context.signal.aborted) return undefined;
     if (!(error instanceof ServiceError)) throw error;
     const run = work.summary({ failureReason: error.message });
-    const disables = occasion.trigger === 'AUTO' && !TRANSIENT.has(error.name);
+    const disables = context.trigger === 'AUTO' && !TRANSIENT.has(error.name);
     return { run, disables, mayPass: RETRYABLE.has(error.name) };
   }
   return { run: await work.reported(), disables: false, mayPass: false };
 }
 
-interface ResultPage {
-  readonly Data: readonly { readonly ScalarValue?: string }[];
-}
-
 class RunWork {
   readonly #query: ScheduledQueryEntry;
-  readonly #occasion: RunContext;
+  readonly #context: RunContext;
   readonly #deps: ScheduledRunDeps;
   readonly #triggerMs: number;
   readonly #startMs: number;
   readonly #errors: RunError[] = [];
   readonly #stats = { cumulativeBytesScanned: 0, recordsIngested: 0, queryResultRows: 0 };
 
-  constructor(query: ScheduledQueryEntry, occasion: RunContext, deps: ScheduledRunDeps) {
+  constructor(query: ScheduledQueryEntry, context: RunContext, deps: ScheduledRunDeps) {
     this.#query = query;
-    this.#occasion = occasion;
+    this.#context = context;
     this.#deps = deps;
     // Catch-up runs may start in the same millisecond, but each needs a distinct version.
     const before = query.lastRun?.triggerMs ?? 0;
@@ -114,7 +111,7 @@ class RunWork {
 
   async run(): Promise<void> {
     const { definition } = this.#query;
-    const { invocationMs, signal } = this.#occasion;
+    const { invocationMs, signal } = this.#context;
     const caller = this.#caller();
     const runtime = `from_milliseconds(${invocationMs})`;
     const sql = bindParameter(definition.queryString, 'scheduled_runtime', runtime);
@@ -126,17 +123,18 @@ class RunWork {
         sql,
         caller,
         nextToken,
+        encoding: 'values',
         insights: false,
         maxRows: undefined,
         clientToken: undefined,
         signal: () => signal,
       });
-      const rows = JSON.parse(`[${Buffer.from(result.rows)}]`) as readonly ResultPage[];
+      const rows = valuesOf(result.rows);
       result.release?.();
       nextToken = result.nextToken;
       this.#stats.cumulativeBytesScanned = result.bytesScanned;
       this.#stats.queryResultRows += rows.length;
-      records.push(...this.#recordsOf(result.columnInfo, rows));
+      for (const record of this.#recordsOf(result.columns, rows)) records.push(record);
       while (records.length >= RECORDS_PER_WRITE_MAX) {
         await this.#write(records.splice(0, RECORDS_PER_WRITE_MAX));
       }
@@ -148,7 +146,7 @@ class RunWork {
   async reported(): Promise<ScheduledRun> {
     if (this.#errors.length === 0) return this.summary({});
     const { reports, random } = this.#deps;
-    const { trigger, invocationMs, accountId } = this.#occasion;
+    const { trigger, invocationMs, accountId } = this.#context;
     const errorReport = await putReport(reports, this.#query, {
       errors: this.#errors,
       trigger,
@@ -160,7 +158,7 @@ class RunWork {
   }
 
   summary(failure: Pick<ScheduledRun, 'errorReport' | 'failureReason'>): ScheduledRun {
-    const { trigger, invocationMs } = this.#occasion;
+    const { trigger, invocationMs } = this.#context;
     const outcome = failure.failureReason === undefined ? 'SUCCESS' : 'FAILURE';
     const runStatus: RunStatus = `${trigger}_TRIGGER_${outcome}`;
     const tookMs = Math.round(this.#deps.clock.elapsedMs() - this.#startMs);
@@ -168,19 +166,20 @@ class RunWork {
     return { invocationMs, triggerMs: this.#triggerMs, runStatus, executionStats, ...failure };
   }
 
-  #recordsOf(columnInfo: string, rows: readonly ResultPage[]): readonly TargetRecord[] {
+  #recordsOf(
+    columns: readonly ResultColumn[],
+    rows: readonly ResultRow[],
+  ): readonly TargetRecord[] {
     const target = this.#query.definition.targetConfiguration?.timestreamConfiguration;
     if (target === undefined) return [];
-    const columns = JSON.parse(columnInfo) as readonly { readonly Name: string }[];
-    const named = columns.map(({ Name: name }) => ({ name, type: undefined }));
-    const records = new TargetRecords(target, named);
-    return rows.flatMap(({ Data }) => {
-      const row: SourceRow = Data.map(({ ScalarValue }) => ScalarValue);
+    const records = new TargetRecords(target, columns);
+    return rows.flatMap((row) => {
       try {
         return records.of(row);
       } catch (error) {
         if (!(error instanceof InvalidRowError)) throw error;
-        this.#fail({ reason: error.message, rawLine: JSON.stringify(row) });
+        const texts = columns.map(({ type }, at) => scalarText(row[at] ?? null, type));
+        this.#fail({ reason: error.message, rawLine: JSON.stringify(texts) });
         return [];
       }
     });
@@ -189,7 +188,7 @@ class RunWork {
   /** A run has the current permissions of the query's creator. */
   #caller(): Caller {
     const { id, creator } = this.#query;
-    return this.#deps.creatorOf(this.#occasion.accountId, creator, `scheduled query ${id}`);
+    return this.#deps.creatorOf(this.#context.accountId, creator, `scheduled query ${id}`);
   }
 
   async #write(records: readonly TargetRecord[]): Promise<void> {

@@ -4,8 +4,10 @@
  */
 import { describe, expect, test } from 'vitest';
 import type { ScheduledTarget } from '../../catalog/api.ts';
-import { targetError } from './check-target.ts';
-import { type SourceColumn, type TargetRecord, TargetRecords } from './target-records.ts';
+import type { ResultColumn } from '../../query/analyse/api.ts';
+import type { ResultRow } from '../../query/execute/api.ts';
+import { type SourceColumn, targetError } from './check-target.ts';
+import { type TargetRecord, TargetRecords } from './target-records.ts';
 
 const COLUMNS: readonly SourceColumn[] = [
   { name: 'host', type: 'VARCHAR' },
@@ -15,8 +17,11 @@ const COLUMNS: readonly SourceColumn[] = [
   { name: 'n', type: 'BIGINT' },
   { name: 'seen', type: 'TIMESTAMP' },
 ];
-const TIME = '2026-01-31 12:00:00.000000001';
-const ROW = ['a', TIME, 'cpu', '1.5', '7', TIME];
+const RESULT = COLUMNS.map(
+  ({ name, type }) => ({ name, type: { kind: type?.toLowerCase() } }) as ResultColumn,
+);
+const TIME = 1769860800000000001n;
+const ROW = ['a', TIME, 'cpu', 1.5, 7n, TIME];
 const NANOS = '1769860800000000001';
 const BASE = {
   databaseName: 'd',
@@ -29,8 +34,8 @@ const N = { sourceColumn: 'n', measureValueType: 'BIGINT' } as const;
 const TABLE = { partitionKey: { kind: 'measure' } } as const;
 
 /** Returns the measure name and values of each record. */
-function told(target: Partial<ScheduledTarget>, row: readonly (string | undefined)[] = ROW) {
-  const records = new TargetRecords({ ...BASE, ...target }, COLUMNS).of(row);
+function measuresOf(target: Partial<ScheduledTarget>, row: ResultRow = ROW) {
+  const records = new TargetRecords({ ...BASE, ...target }, RESULT).of(row);
   const values = ({ MeasureValue, MeasureValues = [] }: TargetRecord) =>
     MeasureValue ?? MeasureValues.map(({ Name, Value }) => `${Name}=${Value}`).join(' ');
   return records.map((record) => `${record.MeasureName}: ${values(record)}`);
@@ -39,7 +44,7 @@ function told(target: Partial<ScheduledTarget>, row: readonly (string | undefine
 describe('TargetRecords', () => {
   test('has the time in nanoseconds, and dimensions that are not NULL', () => {
     const target = { ...BASE, mixedMeasureMappings: [CPU] };
-    const [record] = new TargetRecords(target, COLUMNS).of(ROW);
+    const [record] = new TargetRecords(target, RESULT).of(ROW);
     const Dimensions = [{ Name: 'host', Value: 'a' }];
     expect(record).toEqual({
       Dimensions,
@@ -48,7 +53,7 @@ describe('TargetRecords', () => {
       MeasureValueType: 'DOUBLE',
       MeasureValue: '1.5',
     });
-    const [without] = new TargetRecords(target, COLUMNS).of([undefined, ...ROW.slice(1)]);
+    const [without] = new TargetRecords(target, RESULT).of([null, ...ROW.slice(1)]);
     expect(without?.Dimensions).toEqual([]);
   });
 
@@ -59,8 +64,8 @@ describe('TargetRecords', () => {
       targetMultiMeasureName: 'all',
       multiMeasureAttributeMappings: [...attributes, seen],
     };
-    expect(told({ multiMeasureMappings })).toEqual([`all: cpu=1.5 count=7 seen=${NANOS}`]);
-    expect(told({ multiMeasureMappings, measureNameColumn: 'what' })).toEqual([
+    expect(measuresOf({ multiMeasureMappings })).toEqual([`all: cpu=1.5 count=7 seen=${NANOS}`]);
+    expect(measuresOf({ multiMeasureMappings, measureNameColumn: 'what' })).toEqual([
       `cpu: cpu=1.5 count=7 seen=${NANOS}`,
     ]);
   });
@@ -68,27 +73,29 @@ describe('TargetRecords', () => {
   test('makes several records of a row, or the one that it names', () => {
     const both = { measureValueType: 'MULTI', multiMeasureAttributeMappings: [CPU, N] } as const;
     const mixedMeasureMappings = [{ ...both, targetMeasureName: 'both' }, CPU, N];
-    expect(told({ mixedMeasureMappings })).toEqual(['both: cpu=1.5 n=7', 'cpu: 1.5', 'n: 7']);
+    expect(measuresOf({ mixedMeasureMappings })).toEqual(['both: cpu=1.5 n=7', 'cpu: 1.5', 'n: 7']);
     const own = [
       { ...both, measureName: 'pair' },
       { ...CPU, measureName: 'load' },
     ];
-    expect(told({ mixedMeasureMappings: own })).toEqual(['pair: cpu=1.5 n=7', 'load: 1.5']);
+    expect(measuresOf({ mixedMeasureMappings: own })).toEqual(['pair: cpu=1.5 n=7', 'load: 1.5']);
     const named = [
       { ...CPU, measureName: 'cpu' },
       { ...N, measureName: 'disk', targetMeasureName: 'files' },
     ];
     const of = { mixedMeasureMappings: named, measureNameColumn: 'what' };
-    expect(told(of)).toEqual(['cpu: 1.5']);
-    expect(told(of, ['a', TIME, 'disk', '1.5', '7', TIME])).toEqual(['files: 7']);
+    expect(measuresOf(of)).toEqual(['cpu: 1.5']);
+    expect(measuresOf(of, ['a', TIME, 'disk', 1.5, 7n, TIME])).toEqual(['files: 7']);
   });
 
   test('leaves out what is NULL, and says so when nothing is left', () => {
     const mixedMeasureMappings = [CPU, N];
-    expect(told({ mixedMeasureMappings }, ['a', TIME, 'x', undefined, '7'])).toEqual(['n: 7']);
-    const nothing = () => told({ mixedMeasureMappings }, ['a', TIME, 'x', undefined, undefined]);
+    expect(measuresOf({ mixedMeasureMappings }, ['a', TIME, 'x', null, 7n])).toEqual(['n: 7']);
+    const nothing = () => measuresOf({ mixedMeasureMappings }, ['a', TIME, 'x', null, null]);
     expect(nothing).toThrow('All measures of the row are NULL.');
-    expect(() => told({ mixedMeasureMappings }, ['a'])).toThrow('The time column at is NULL.');
+    expect(() => measuresOf({ mixedMeasureMappings }, ['a'])).toThrow(
+      'The time column at is NULL.',
+    );
   });
 });
 

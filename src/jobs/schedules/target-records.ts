@@ -10,17 +10,10 @@
  * else.
  */
 import type { MixedMapping, ScalarValueType, ScheduledTarget } from '../../catalog/api.ts';
+import type { ResultColumn } from '../../query/analyse/api.ts';
+import { type ResultRow, scalarText } from '../../query/execute/api.ts';
 import { parseTimestamp } from '../../query/functions/api.ts';
 import { attributeName, mappingsOf } from '../measure-mappings.ts';
-
-export interface SourceColumn {
-  readonly name: string;
-  /** The type in the API's words, such as `DOUBLE`; undefined when it is not scalar. */
-  readonly type: string | undefined;
-}
-
-/** A row's values as API strings. NULL and non-scalar values are undefined. */
-export type SourceRow = readonly (string | undefined)[];
 
 /** A record as WriteRecords takes it. */
 export interface TargetRecord {
@@ -43,44 +36,49 @@ export class InvalidRowError extends Error {
 
 export class TargetRecords {
   readonly #target: ScheduledTarget;
+  readonly #columns: readonly ResultColumn[];
   readonly #columnIndexes: ReadonlyMap<string, number>;
 
-  constructor(target: ScheduledTarget, columns: readonly SourceColumn[]) {
+  constructor(target: ScheduledTarget, columns: readonly ResultColumn[]) {
     this.#target = target;
+    this.#columns = columns;
     this.#columnIndexes = new Map(columns.map(({ name }, at) => [name, at]));
   }
 
   /** Returns the records of a row, of which there is at least one. Throws InvalidRowError. */
-  of(row: SourceRow): readonly TargetRecord[] {
+  of(row: ResultRow): readonly TargetRecord[] {
     const { timeColumn, dimensionMappings, measureNameColumn } = this.#target;
-    const time = this.#value(row, timeColumn);
+    const time = this.#nanos(row, timeColumn);
     if (time === undefined) throw new InvalidRowError(`The time column ${timeColumn} is NULL.`);
-    const named = measureNameColumn && this.#value(row, measureNameColumn);
-    if (measureNameColumn !== undefined && named === undefined) {
+    const rowMeasure = measureNameColumn && this.#text(row, measureNameColumn);
+    if (measureNameColumn !== undefined && rowMeasure === undefined) {
       throw new InvalidRowError(`The measure name column ${measureNameColumn} is NULL.`);
     }
     const common = {
       Dimensions: dimensionMappings.flatMap(({ name }) => {
-        const value = this.#value(row, name);
+        const value = this.#text(row, name);
         return value === undefined ? [] : [{ Name: name, Value: value }];
       }),
-      Time: String(parseTimestamp(time)),
+      Time: time,
     };
     const records = mappingsOf(this.#target)
-      .filter(({ measureName }) => named === undefined || (measureName ?? named) === named)
-      .flatMap((mapping) => this.#measure(row, mapping, named))
+      .filter(
+        ({ measureName }) => rowMeasure === undefined || (measureName ?? rowMeasure) === rowMeasure,
+      )
+      .flatMap((mapping) => this.#measure(row, mapping, rowMeasure))
       .map((measure) => ({ ...common, ...measure }));
     if (records.length === 0) throw new InvalidRowError('All measures of the row are NULL.');
     return records;
   }
 
   #measure(
-    row: SourceRow,
+    row: ResultRow,
     mapping: MixedMapping,
-    named: string | undefined,
+    rowMeasure: string | undefined,
   ): readonly Omit<TargetRecord, 'Dimensions' | 'Time'>[] {
     const { measureValueType: type, sourceColumn = '' } = mapping;
-    const MeasureName = mapping.targetMeasureName ?? mapping.measureName ?? named ?? sourceColumn;
+    const MeasureName =
+      mapping.targetMeasureName ?? mapping.measureName ?? rowMeasure ?? sourceColumn;
     if (type !== 'MULTI') {
       const value = this.#measured(row, sourceColumn, type);
       return value === undefined
@@ -97,17 +95,29 @@ export class TargetRecords {
       : [{ MeasureName, MeasureValueType: type, MeasureValues: values }];
   }
 
-  #measured(row: SourceRow, column: string, type: ScalarValueType): string | undefined {
-    const value = this.#value(row, column);
+  #measured(row: ResultRow, column: string, type: ScalarValueType): string | undefined {
+    if (type === 'TIMESTAMP') return this.#nanos(row, column);
+    const value = this.#text(row, column);
     if (value === undefined) return undefined;
-    if (type === 'TIMESTAMP') return String(parseTimestamp(value));
     if (type === 'DOUBLE' && !Number.isFinite(Number(value))) {
       throw new InvalidRowError(`The value ${value} of ${column} cannot be stored.`);
     }
     return value;
   }
 
-  #value(row: SourceRow, column: string): string | undefined {
-    return row[this.#columnIndexes.get(column) ?? -1];
+  /** Returns a timestamp as nanoseconds since the epoch. */
+  #nanos(row: ResultRow, column: string): string | undefined {
+    const at = this.#columnIndexes.get(column) ?? -1;
+    if (this.#columns[at]?.type.kind === 'timestamp') return row[at]?.toString();
+    // The column may have had another type when the scheduled query was created.
+    const text = this.#text(row, column);
+    return text === undefined ? undefined : String(parseTimestamp(text));
+  }
+
+  /** Returns undefined for NULL and for values that are not scalars. */
+  #text(row: ResultRow, column: string): string | undefined {
+    const at = this.#columnIndexes.get(column) ?? -1;
+    const type = this.#columns[at]?.type;
+    return type && scalarText(row[at] ?? null, type);
   }
 }

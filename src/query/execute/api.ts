@@ -5,6 +5,15 @@ export { type MutationStep, measureInUse, type Precondition } from './prepare/pl
 export { type ValidatedStatement, validateStatement } from './prepare/plan-statement.ts';
 export type { BackupReport, MemberReport } from './prepare/present-rows.ts';
 export type { FileOfRows, SelectedRows } from './prepare/selected-rows.ts';
+export {
+  type ColumnInfo,
+  columnInfoJson,
+  columnsOfInfo,
+  sqlTypeOf,
+  type WireType,
+} from './run/encoding/column-info.ts';
+export { type PageEncoding, transcode, WIRE_ENCODINGS } from './run/encoding/encodings.ts';
+export { type ResultRow, scalarText, valuesOf } from './run/encoding/typed-values.ts';
 export { WorkerPool, type WorkerPoolOptions } from './run/worker-pool.ts';
 export type { ChangeRows, ChangeTable, MutationResult, RowsChange } from './service/change-rows.ts';
 export { type QueryMetrics, queryMetrics, workerPoolMetrics } from './service/metrics.ts';

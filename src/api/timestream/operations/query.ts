@@ -12,9 +12,10 @@ import {
 } from '../../../base/limits/query.ts';
 import type { ArnScope } from '../../../catalog/api.ts';
 import { stringifyExact } from '../../../http/json.ts';
+import { columnInfoJson, WIRE_ENCODINGS } from '../../../query/execute/api.ts';
 import type { Handler, Needs } from '../operation.ts';
 import { QUERY_INSIGHTS, renderQueryInsights } from '../shapes/query-insights.ts';
-import { integer, readRequest, required, text } from '../shapes/shape.ts';
+import { choice, integer, readRequest, required, text } from '../shapes/shape.ts';
 
 const REQUEST = {
   QueryString: required(text({ min: 1, max: QUERY_STRING_BYTES_MAX })),
@@ -24,13 +25,21 @@ const REQUEST = {
   QueryInsights: QUERY_INSIGHTS,
 };
 
-/** Clients of other protocols do not repeat the statement with a token (forwarding-query-service.ts). */
-const FORWARDED = { ...REQUEST, QueryString: required(text({ max: QUERY_STRING_BYTES_MAX })) };
+/**
+ * Clients of other protocols do not repeat the statement with a token, and need the rows in their
+ * own encoding, which the response confirms (forwarding-query-service.ts).
+ */
+const FORWARDED = {
+  ...REQUEST,
+  QueryString: required(text({ max: QUERY_STRING_BYTES_MAX })),
+  RowEncoding: choice(WIRE_ENCODINGS),
+};
 
 export function query({ queries }: Needs<'queries'>): Handler {
   const admitInsights = insightsRate();
   return async (body, context) => {
-    const request = readRequest(body, context.isForwarded ? FORWARDED : REQUEST);
+    const forwarded = context.isForwarded && readRequest(body, FORWARDED);
+    const request = forwarded ?? readRequest(body, REQUEST);
     const insights = request.QueryInsights?.Mode === 'ENABLED_WITH_RATE_CONTROL';
     // SDKs resend the mode when they request further pages.
     if (insights && request.NextToken === undefined) admitInsights(context);
@@ -42,11 +51,13 @@ export function query({ queries }: Needs<'queries'>): Handler {
       nextToken: request.NextToken,
       clientToken: request.ClientToken,
       insights,
+      encoding: forwarded?.RowEncoding,
       signal: context.signal,
     });
     const members = {
       QueryId: page.queryId,
       ...(page.nextToken === undefined ? {} : { NextToken: page.nextToken }),
+      RowEncoding: forwarded?.RowEncoding,
       QueryStatus: {
         ProgressPercentage: page.progressPercentage,
         CumulativeBytesScanned: page.bytesScanned,
@@ -54,7 +65,7 @@ export function query({ queries }: Needs<'queries'>): Handler {
       },
       QueryInsightsResponse: page.insights && renderQueryInsights(page.insights, context),
     };
-    const head = `${stringifyExact(members).slice(0, -1)},"ColumnInfo":${page.columnInfo}`;
+    const head = `${stringifyExact(members).slice(0, -1)},"ColumnInfo":${columnInfoJson(page.columns)}`;
     return {
       parts: [`${head},"Rows":[`, page.rows, ']}'],
       ...(page.release && { release: page.release }),

@@ -20,8 +20,8 @@ import type {
 } from '../../analyse/api.ts';
 import { disabledFastPaths, parseStatement } from '../../parse/api.ts';
 import { type PlanContext, planQuery, type QueryPlan } from '../../plan/api.ts';
+import { type WireType, wireType } from '../run/encoding/column-info.ts';
 import type { FixedResult } from '../run/fixed-pages.ts';
-import { type WireType, wireType } from '../run/page-encoder.ts';
 import { UNLOAD_COLUMNS } from '../unload/files-task.ts';
 import { analysed } from './analyse-allowed.ts';
 import { CatalogLookup, type Reader, type Use } from './catalog-lookup.ts';

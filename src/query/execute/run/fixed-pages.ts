@@ -1,5 +1,6 @@
 /** Pages of a result that is already in memory, such as that of SHOW or DESCRIBE. */
-import type { ResultColumn } from '../../analyse/types.ts';
+import type { ResultColumn, SqlType } from '../../analyse/types.ts';
+import { encoderOf } from './encoding/encodings.ts';
 import type { EncodedPage, PageRequest, PageSource } from './worker-protocol.ts';
 
 /** A string, NULL, or an array of rows of strings (the dimensions in SHOW MEASURES). */
@@ -19,35 +20,26 @@ export function columnsOf(
 
 export class FixedPages implements PageSource {
   readonly isImmediate = true;
-  readonly #rows: readonly string[];
+  readonly #rows: FixedResult['rows'];
+  readonly #types: readonly SqlType[];
   #next = 0;
 
-  constructor(result: FixedResult) {
-    this.#rows = result.rows.map((row) => JSON.stringify({ Data: row.map(datum) }));
+  constructor({ columns, rows }: FixedResult) {
+    this.#rows = rows;
+    this.#types = columns.map(({ type }) => type);
   }
 
-  page({ rowsMax, bytesMax }: PageRequest): Promise<EncodedPage> {
-    const from = this.#next;
-    let bytes = 0;
-    while (this.#next < this.#rows.length && this.#next - from < rowsMax) {
-      bytes += Buffer.byteLength(this.#rows[this.#next] ?? '') + 1;
-      if (bytes > bytesMax && this.#next > from) break;
-      this.#next++;
-    }
-    const rows = this.#rows.slice(from, this.#next);
+  page({ rowsMax, bytesMax, encoding }: PageRequest): Promise<EncodedPage> {
+    const candidates = this.#rows.slice(this.#next, this.#next + rowsMax);
+    const { rows, rowCount } = encoderOf(encoding).fromText(candidates, this.#types, bytesMax);
+    this.#next += rowCount;
     return Promise.resolve({
-      rows: Buffer.from(rows.join(',')),
-      rowCount: rows.length,
+      rows,
+      rowCount,
       last: this.#next === this.#rows.length,
       progress: this.#rows.length === 0 ? 1 : this.#next / this.#rows.length,
     });
   }
 
   cancel(): void {}
-}
-
-function datum(value: FixedValue): object {
-  if (value === null) return { NullValue: true };
-  if (typeof value === 'string') return { ScalarValue: value };
-  return { ArrayValue: value.map((row) => ({ RowValue: { Data: row.map(datum) } })) };
 }

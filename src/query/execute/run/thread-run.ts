@@ -112,7 +112,7 @@ export class ThreadRun {
     this.#stream = stream;
     const { types, files } = statement;
     if (files === undefined) return new PageWriter(stream, types, this.#thread.pages);
-    const place = assertDefined(this.#thread.files, 'a folder for files');
+    const place = assertDefined(this.#thread.files, 'a directory for files');
     return new ResultFiles(stream, files, { types, place, turn: () => this.#reading.turn() });
   }
 
@@ -240,20 +240,20 @@ export class InPlaceRun implements PageSource {
   async page(request: PageRequest): Promise<EncodedPage> {
     if (this.#other !== undefined) return await this.#other.page(request);
     if (this.#isOver) throw new RunFailure('cancelled', 'cancelled');
-    const answer = await this.#run.page(request);
-    if (answer.kind === 'failed' && answer.failure === 'for-worker') {
+    const result = await this.#run.page(request);
+    if (result.kind === 'failed' && result.failure === 'for-worker') {
       await this.#run.close();
       if (this.#isOver) throw new RunFailure('cancelled', 'cancelled');
       // From here on the other run releases the rows.
       this.#other = assertDefined(this.#inWorker, 'query workers')();
       return await this.#other.page(request);
     }
-    if (answer.kind === 'failed') {
+    if (result.kind === 'failed') {
       this.#end();
-      throw new RunFailure(answer.failure, answer.text);
+      throw new RunFailure(result.failure, result.text);
     }
-    if (answer.page.last) this.#end();
-    return answer.page;
+    if (result.page.last) this.#end();
+    return result.page;
   }
 
   cancel(): void {

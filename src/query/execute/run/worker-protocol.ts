@@ -14,11 +14,14 @@
 import type { SlabHandle } from '../../../memory/api.ts';
 import type { FragmentResult, RunFailureKind } from '../../../scan/api.ts';
 import type { ResultFile, UnloadedSize } from '../unload/files-task.ts';
+import type { PageEncoding } from './encoding/encodings.ts';
 import type { Work } from './statement.ts';
 
 export interface PageRequest {
   readonly rowsMax: number;
   readonly bytesMax: number;
+  /** The default is Timestream JSON. */
+  readonly encoding?: PageEncoding | undefined;
 }
 
 export type ToWorker =
@@ -35,7 +38,7 @@ export type ToWorker =
   | { readonly kind: 'stop' };
 
 export interface EncodedPage {
-  /** The elements of `Rows` as JSON, separated by commas, without the brackets. */
+  /** The rows in the requested encoding. */
   readonly rows: Uint8Array;
   readonly rowCount: number;
   /** Whether this is the last page. */

@@ -6,19 +6,20 @@
 import type { Caller } from '../../../base/caller.ts';
 import type { AlterTable } from '../../../catalog/api.ts';
 import type { Mutation } from '../prepare/plan-mutation.ts';
+import type { ResultRow } from '../run/encoding/typed-values.ts';
 
 export interface RowsChange extends Mutation {
   readonly caller: Pick<Caller, 'accountId' | 'accessKeyId'>;
   /** Where the statement came from, for the log. */
   readonly sentBy?: { readonly address: string; readonly requestId?: string };
   /**
-   * Runs SQL over local files and resolves with its rows as strings. `types` are those of its
+   * Runs SQL over local files and resolves with its rows. `types` are those of its
    * columns. Rejects with RunFailure.
    */
   readonly execute: (
     sql: string,
     types: readonly ('bigint' | 'double' | 'varchar')[],
-  ) => Promise<readonly (readonly (string | null)[])[]>;
+  ) => Promise<readonly ResultRow[]>;
   /** Identifies this run of the statement. Without `id`, the mutation id is derived from it. */
   readonly queryId: string;
   /** Idempotency key: a statement whose id was already applied is not applied again. */

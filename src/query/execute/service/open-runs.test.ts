@@ -48,7 +48,7 @@ const LIMITS = { rowsMax: 10, bytesMax: 1000 };
 function newRun(queryId: string, isRepeatable = true, accountId = '1'): QueryRun {
   const page = { rows: new Uint8Array(100), rowCount: 1, last: true, progress: 1 };
   const source = { page: () => Promise.resolve(page), cancel: () => {} };
-  const about = { sql: 'SELECT 1', principal: 'me', accountId, columnInfo: '[]', bytesScanned: 0 };
+  const about = { sql: 'SELECT 1', principal: 'me', accountId, columns: [], bytesScanned: 0 };
   return new QueryRun({ queryId, source, isRepeatable, ...about });
 }
 

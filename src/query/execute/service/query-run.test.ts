@@ -2,6 +2,7 @@
 import { expect, test } from 'vitest';
 import { ServiceError, validation } from '../../../base/errors.ts';
 import { RunFailure } from '../../../scan/api.ts';
+import { columnsOf, FixedPages } from '../run/fixed-pages.ts';
 import { QueryRun } from './query-run.ts';
 
 const FOREVER = new Promise<void>(() => {});
@@ -28,7 +29,7 @@ function newRun(
     sql: 'SELECT 1',
     principal: 'me',
     accountId: '1',
-    columnInfo: '[]',
+    columns: [],
     bytesScanned: 0,
   };
   return { run: new QueryRun({ queryId: 'Q', source, isRepeatable, ...about }), freed };
@@ -82,4 +83,15 @@ test.each([
   const { run } = newRun(true, failure);
   await expect(run.page(0, LIMITS, FOREVER)).rejects.toBe(failure);
   expect(run.restartsOnRetry).toBe(isAgain);
+});
+
+test('a page that is requested again in another encoding has the same rows', async () => {
+  const columns = columnsOf({ n: 'bigint' });
+  const source = new FixedPages({ columns, rows: [['9223372036854775807']] });
+  const facts = { queryId: 'Q', sql: '', principal: 'me', accountId: '1', bytesScanned: 0 };
+  const run = new QueryRun({ ...facts, columns, source, isRepeatable: true });
+  const first = await run.page(0, { ...LIMITS, encoding: 'trino' }, FOREVER);
+  expect(`${Buffer.from(first.rows)}`).toBe('[9223372036854775807]');
+  const again = await run.page(0, LIMITS, FOREVER);
+  expect(`${Buffer.from(again.rows)}`).toBe('{"Data":[{"ScalarValue":"9223372036854775807"}]}');
 });

@@ -17,7 +17,9 @@ import { QUERY_CALL_WAIT_MS_MAX, QUERY_DURATION_MS_MAX } from '../../../base/lim
 import type { Clock } from '../../../host/clock.ts';
 import type { Timers } from '../../../host/timers.ts';
 import { RunFailure } from '../../../scan/api.ts';
+import type { ResultColumn } from '../../analyse/api.ts';
 import type { Reader, Use } from '../prepare/catalog-lookup.ts';
+import { transcode } from '../run/encoding/encodings.ts';
 import type { EncodedPage, PageRequest, PageSource } from '../run/worker-protocol.ts';
 import type { UnloadedSize } from '../unload/files-task.ts';
 import { timeoutError } from './client-errors.ts';
@@ -38,6 +40,8 @@ export interface QueryPage {
 interface LatestPage {
   readonly number: number;
   readonly page: EncodedPage;
+  /** The encoding that the first call for this page requested. */
+  readonly encoding: PageRequest['encoding'];
   /** Number of responses with this page that have not been released. */
   readers: number;
   isOvertaken: boolean;
@@ -50,7 +54,7 @@ const NO_ROWS = new Uint8Array(0);
 
 export interface RunFacts {
   readonly queryId: string;
-  readonly columnInfo: string;
+  readonly columns: readonly ResultColumn[];
   /** The statement. A call with a token must have the same statement and principal. */
   readonly sql: string;
   readonly principal: string;
@@ -72,7 +76,7 @@ export interface RunMeasures {
 export class QueryRun {
   readonly facts: RunFacts;
   /**
-   * Time that a call waits for a page before it is answered without rows. It is shorter than the
+   * Time that a call waits for a page before it returns without rows. It is shorter than the
    * time after which this client has closed a connection.
    */
   waitMs = QUERY_CALL_WAIT_MS_MAX;
@@ -181,13 +185,13 @@ export class QueryRun {
     timeUp: Promise<void> | undefined,
   ): Promise<QueryPage> {
     if (this.#state === 'cancelled') throw cancelledError();
-    if (this.#latest?.number === number) return this.#handedOut(this.#latest);
+    if (this.#latest?.number === number) return this.#handedOut(this.#latest, request);
     if (this.#state === 'failed') throw this.#failure;
     if (number !== this.pagesMade) throw invalidToken();
     this.#inProgress ??= this.#begin(number, request);
     const { page: made } = this.#inProgress;
     const page = await (timeUp === undefined ? made : Promise.race([made, timeUp]));
-    return page === undefined ? this.notYet(number) : this.#handedOut(page);
+    return page === undefined ? this.notYet(number) : this.#handedOut(page, request);
   }
 
   /** Returns an empty page with a token for the same page number. */
@@ -209,13 +213,14 @@ export class QueryRun {
     return true;
   }
 
-  #handedOut(made: LatestPage): QueryPage {
+  #handedOut(made: LatestPage, { encoding }: PageRequest): QueryPage {
     const { number, page } = made;
     if (!page.last) this.#clientHasToken = true;
     let isReleased = false;
     made.readers += 1;
     return {
-      rows: page.rows,
+      // A retry may request another encoding, if it comes through a member of another release.
+      rows: transcode(page.rows, this.facts.columns, { from: made.encoding, to: encoding }),
       nextPage: page.last ? undefined : number + 1,
       progress: page.progress,
       release: () => {
@@ -241,7 +246,7 @@ export class QueryRun {
     try {
       const page = await assertDefined(this.#source, 'a source of pages').page(request);
       const overtaken = this.#latest;
-      this.#latest = { number, page, readers: 0, isOvertaken: false };
+      this.#latest = { number, page, encoding: request.encoding, readers: 0, isOvertaken: false };
       this.output.rows += page.rowCount;
       this.output.bytes += page.rows.length;
       this.unloaded = page.unloaded;

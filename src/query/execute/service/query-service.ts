@@ -16,6 +16,7 @@ import { nowNanos } from '../../../host/clock.ts';
 import { randomId } from '../../../host/random-id.ts';
 import { RunFailure } from '../../../scan/api.ts';
 import { BucketError, type BucketsOf } from '../../../substrate/buckets/api.ts';
+import type { ResultColumn } from '../../analyse/api.ts';
 import {
   type FixedStatement,
   type PrepareOptions,
@@ -29,7 +30,7 @@ import {
   type MemberReport,
   withPresentRows,
 } from '../prepare/present-rows.ts';
-import { columnInfoJson } from '../run/page-encoder.ts';
+import type { PageEncoding } from '../run/encoding/encodings.ts';
 import type { ChangeRows, ChangeTable } from './change-rows.ts';
 import { errorOfBucket, errorOfFailure } from './client-errors.ts';
 import { ClientTokens, PageTokens } from './client-tokens.ts';
@@ -63,13 +64,14 @@ export interface QueryRequest extends StatementRequest {
   readonly signal: () => AbortSignal;
   /** The longest time to wait for a page. With 0 the statement is planned, and gets a token. */
   readonly waitMs?: number;
+  /** The encoding of this call's rows. The default is Timestream JSON. */
+  readonly encoding?: PageEncoding | undefined;
 }
 
 export interface QueryResult {
   readonly queryId: string;
-  /** The JSON text of the `ColumnInfo` array. */
-  readonly columnInfo: string;
-  /** The elements of `Rows`, as JSON without the brackets. */
+  readonly columns: readonly ResultColumn[];
+  /** The rows in the requested encoding. Empty if the page is not ready yet. */
   readonly rows: Uint8Array;
   /** To be called once the rows have been sent. */
   readonly release?: () => void;
@@ -133,6 +135,7 @@ class Queries implements QueryService {
       const limits = {
         rowsMax: request.maxRows ?? QUERY_ROWS_PER_PAGE_DEFAULT,
         bytesMax: QUERY_PAGE_BYTES_MAX,
+        encoding: request.encoding,
       };
       return this.#result(run, await run.page(page, limits, wait?.over));
     } catch (error) {
@@ -254,7 +257,7 @@ class Queries implements QueryService {
         principal,
         accountId,
         uses: prepared.uses,
-        columnInfo: columnInfoJson(isFixed ? prepared.result.columns : prepared.columns),
+        columns: isFixed ? prepared.result.columns : prepared.columns,
         bytesScanned: read?.bytesScanned ?? 0,
         ...(request.insights && { insights: scanInsights(read?.reports() ?? [], nowNanos(clock)) }),
         source,
@@ -283,10 +286,10 @@ class Queries implements QueryService {
   #result(run: QueryRun, page: QueryPage): QueryResult {
     const { nextPage } = page;
     const { facts, output, unloaded } = run;
-    const { queryId, columnInfo, bytesScanned, insights } = facts;
+    const { queryId, columns, bytesScanned, insights } = facts;
     return {
       queryId,
-      columnInfo,
+      columns,
       bytesScanned,
       rows: page.rows,
       ...(page.release && { release: page.release }),

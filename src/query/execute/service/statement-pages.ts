@@ -39,12 +39,13 @@ import type { BucketsOf } from '../../../substrate/buckets/api.ts';
 import { ALTER_COLUMNS } from '../prepare/plan-mutation.ts';
 import type { AlterStatement, ChangeStatement } from '../prepare/plan-statement.ts';
 import type { PreparedQuery, PreparedStatement } from '../prepare/prepare-statement.ts';
+import { type ResultRow, valuesOf } from '../run/encoding/typed-values.ts';
 import { FixedPages } from '../run/fixed-pages.ts';
 import { fitsInPlace } from '../run/scan-placement.ts';
 import { type Statement, withRead } from '../run/statement.ts';
 import { InPlaceRun } from '../run/thread-run.ts';
 import type { QueryPool } from '../run/worker-pool.ts';
-import type { PageSource } from '../run/worker-protocol.ts';
+import type { PageRequest, PageSource } from '../run/worker-protocol.ts';
 import { UnloadPages } from '../unload/unload-pages.ts';
 import type { ChangeRows, ChangeTable, RowsChange } from './change-rows.ts';
 import { AnalyzePages, FetchedPages } from './fetched-pages.ts';
@@ -86,6 +87,12 @@ interface QueryContext {
     readonly sentBy?: RowsChange['sentBy'];
   };
 }
+
+const VALUES_PAGE: PageRequest = {
+  rowsMax: Number.MAX_SAFE_INTEGER,
+  bytesMax: QUERY_PAGE_BYTES_MAX,
+  encoding: 'values',
+};
 
 export class StatementPages {
   readonly #options: StatementPagesOptions;
@@ -183,15 +190,13 @@ export class StatementPages {
     signal.addEventListener('abort', cancel, { once: true });
     try {
       if (signal.aborted) throw new RunFailure('cancelled', 'cancelled');
-      const rows: { readonly Data: readonly { readonly ScalarValue?: string }[] }[] = [];
-      const request = { rowsMax: Number.MAX_SAFE_INTEGER, bytesMax: QUERY_PAGE_BYTES_MAX };
+      const pages: (readonly ResultRow[])[] = [];
       for (let isLast = false; !isLast; ) {
-        const page = await run.page(request);
-        rows.push(...JSON.parse(`[${Buffer.from(page.rows)}]`));
+        const page = await run.page(VALUES_PAGE);
+        pages.push(valuesOf(page.rows));
         isLast = page.last;
-        page.free?.();
       }
-      return rows.map(({ Data }) => Data.map(({ ScalarValue }) => ScalarValue ?? null));
+      return pages.flat();
     } finally {
       signal.removeEventListener('abort', cancel);
     }

@@ -9,8 +9,8 @@
  */
 import type { ResultChunk, VectorView } from '../../../engine/api.ts';
 import type { ResultColumn, SqlType, Unload } from '../../analyse/api.ts';
+import { scalarWriter } from '../run/encoding/scalar-writer.ts';
 import { PageBuffer, SCALAR_BYTES_MAX } from '../run/page-buffer.ts';
-import { scalarWriter } from '../run/page-encoder.ts';
 import type { FileEncoder, FileFormat } from './files-task.ts';
 import { GzipMember } from './gzip-member.ts';
 import { valueText } from './value-text.ts';

@@ -17,8 +17,8 @@ import { randomUuid } from '../../../host/random-id.ts';
 import { RunFailure } from '../../../scan/api.ts';
 import type { Buckets } from '../../../substrate/buckets/api.ts';
 import type { ResultColumn, Unload } from '../../analyse/api.ts';
+import { columnInfoJson } from '../run/encoding/column-info.ts';
 import { FixedPages } from '../run/fixed-pages.ts';
-import { columnInfoJson } from '../run/page-encoder.ts';
 import type { EncodedPage, PageRequest, PageSource } from '../run/worker-protocol.ts';
 import { type ResultFile, UNLOAD_COLUMNS, type UnloadedSize } from './files-task.ts';
 

@@ -7,8 +7,8 @@
 import { assertDefined } from '../../../base/assert.ts';
 import { type VectorView, viewOf } from '../../../engine/api.ts';
 import type { SqlType } from '../../analyse/api.ts';
+import { scalarWriter } from '../run/encoding/scalar-writer.ts';
 import { PageBuffer, SCALAR_BYTES_MAX } from '../run/page-buffer.ts';
-import { scalarWriter } from '../run/page-encoder.ts';
 
 /** Returns the text of a row that is not NULL. */
 export type TextOf = (row: number) => string;

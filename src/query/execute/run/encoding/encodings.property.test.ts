@@ -1,22 +1,23 @@
 /**
- * Tests that pages have the same bytes as JSON.stringify() makes of the same rows, for columns of
- * all types, also nested ones, with NULLs, and in pages of any size.
+ * Compares each encoding with a simple implementation of it, for columns of all types, including
+ * nested ones and NULLs.
  */
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { assertDefined } from '../../../base/assert.ts';
-import type { ResultChunk, VectorView } from '../../../engine/api.ts';
-import type { SqlType } from '../../analyse/types.ts';
-import { formatDouble } from '../../functions/format-double.ts';
+import { assertDefined } from '../../../../base/assert.ts';
+import type { VectorView } from '../../../../engine/api.ts';
+import type { SqlType } from '../../../analyse/types.ts';
+import { formatDouble } from '../../../functions/format-double.ts';
 import {
   formatDate,
   formatIntervalDaySecond,
   formatIntervalYearMonth,
   formatTime,
   formatTimestamp,
-} from '../../functions/format-time.ts';
-import { PageBuffer } from './page-buffer.ts';
-import { rowWriter } from './page-encoder.ts';
+} from '../../../functions/format-time.ts';
+import { sqlTypeOf, wireType } from './column-info.ts';
+import { encoderOf, type PageEncoding, transcode } from './encodings.ts';
+import { valuesOf as decodedValues, scalarText as typedText } from './typed-values.ts';
 
 type Value = null | boolean | number | bigint | string | readonly Value[];
 
@@ -134,6 +135,36 @@ function scalarText(kind: SqlType['kind'], value: Value): string {
   }
 }
 
+function trinoJson(type: SqlType, value: Value, isPrecise: boolean): string {
+  if (value === null) return 'null';
+  const list = (typeAt: (at: number) => SqlType) =>
+    `[${(value as readonly Value[]).map((x, at) => trinoJson(typeAt(at), x, isPrecise))}]`;
+  switch (type.kind) {
+    case 'array':
+      return list(() => type.element);
+    case 'timeseries':
+      return list(() => rowType([{ kind: 'timestamp' }, type.value]));
+    case 'row':
+      return list((at) => type.fields[at]!.type);
+    case 'boolean':
+    case 'integer':
+    case 'bigint':
+      return String(value);
+    case 'double':
+      return Number.isFinite(value) ? formatDouble(value as number) : `"${value}"`;
+    default: {
+      const text = scalarText(type.kind, value);
+      const isShort =
+        type.kind === 'interval-day-second' || (!isPrecise && /^time/.test(type.kind));
+      return JSON.stringify(isShort ? text.replace(/(\.\d{3})\d{6}$/, '$1') : text);
+    }
+  }
+}
+
+function rowType(fields: readonly SqlType[]): SqlType {
+  return { kind: 'row', fields: fields.map((type) => ({ type })) };
+}
+
 // --- values in the form that the engine returns ---
 
 function viewOf(type: SqlType, values: readonly Value[]): VectorView {
@@ -204,36 +235,109 @@ function structOf(types_: readonly SqlType[], values: readonly Value[]): VectorV
   };
 }
 
-function chunkOf(columns: readonly SqlType[], rows: readonly (readonly Value[])[]): ResultChunk {
-  const views = columns.map((type, at) =>
+interface Table {
+  readonly columns: readonly SqlType[];
+  readonly rows: readonly (readonly Value[])[];
+}
+
+function pageOf({ columns, rows }: Table, encoding: PageEncoding): Uint8Array {
+  const vectors = columns.map((type, at) =>
     viewOf(
       type,
       rows.map((row) => row[at] ?? null),
     ),
   );
-  return { rows: rows.length, column: (at) => assertDefined(views[at], 'a column') };
+  const page = encoderOf(encoding).newPage(columns, {
+    bytesMax: 1e7,
+    bytesExpected: 0,
+    spare: undefined,
+  });
+  expect(page.append(vectors, 0, rows.length)).toBe(rows.length);
+  return page.finish();
 }
 
-test('a page has the bytes that JSON.stringify makes of its rows', () => {
+const textOf = (page: Uint8Array) => Buffer.from(page).toString();
+
+test('a Timestream page has the bytes that JSON.stringify makes of its rows', () => {
   fc.assert(
     fc.property(tables, ({ columns, rows }) => {
-      const write = rowWriter(chunkOf(columns, rows), columns);
-      const out = new PageBuffer({ bytesMax: 1_000_000, bytesExpected: 0 });
-      for (const row of rows.keys()) write(out, row);
-      const plain = rows.map((row) =>
+      const expected = rows.map((row) =>
         JSON.stringify({ Data: columns.map((type, at) => datum(type, row[at] ?? null)) }),
       );
-      expect(Buffer.from(out.end()).toString()).toBe(plain.join(','));
+      expect(textOf(pageOf({ columns, rows }, 'timestream'))).toBe(expected.join(','));
     }),
     { numRuns: 1000 },
   );
 });
 
-test('a list that no page can hold is not written to its end', () => {
-  const type: SqlType = { kind: 'array', element: { kind: 'double' } };
-  const rows = [[Array.from({ length: 100_000 }, (_, i) => i)]];
-  const out = new PageBuffer({ bytesMax: 1000, bytesExpected: 0 });
-  rowWriter(chunkOf([type], rows), [type])(out, 0);
-  expect(out.isOverfull).toBe(true);
-  expect(out.at).toBeLessThan(1100);
+test.each(['trino', 'trino-millis'] as const)(
+  'a page in %s has a JSON array per row',
+  (encoding) => {
+    fc.assert(
+      fc.property(tables, (table) => {
+        const expected = table.rows.map((row) =>
+          trinoJson(rowType(table.columns), row, encoding === 'trino'),
+        );
+        expect(textOf(pageOf(table, encoding))).toBe(expected.join(','));
+      }),
+      { numRuns: 300 },
+    );
+  },
+);
+
+test('a page of values has the values of its rows', () => {
+  fc.assert(
+    fc.property(tables, (table) => {
+      expect(decodedValues(pageOf(table, 'values'))).toEqual(table.rows);
+    }),
+    { numRuns: 300 },
+  );
 });
+
+test('a typed scalar is formatted as in a Timestream page', () => {
+  for (const [kind, values] of Object.entries(SCALARS)) {
+    const type = { kind } as SqlType;
+    fc.assert(fc.property(values, (x) => typedText(x, type) === scalarText(type.kind, x)));
+  }
+});
+
+test.each(['trino', 'trino-millis'] as const)(
+  'a page in %s can pass between members as Timestream JSON',
+  (encoding) => {
+    fc.assert(
+      fc.property(tables, (table) => {
+        const columns = table.columns.map((type) => ({ name: 'c', type }));
+        const received = columns.map(({ name, type }) => ({
+          name,
+          type: sqlTypeOf(wireType(type)),
+        }));
+        const page = pageOf(table, encoding);
+        const converted = transcode(page, columns, { from: encoding, to: 'timestream' });
+        for (const sent of [pageOf(table, 'timestream'), converted]) {
+          expect(textOf(transcode(sent, received, { from: 'timestream', to: encoding }))).toBe(
+            textOf(page),
+          );
+        }
+      }),
+      { numRuns: 300 },
+    );
+  },
+);
+
+test.each(['timestream', 'trino', 'values'] as const)(
+  'a list that no page in %s can hold is not read to its end',
+  (encoding) => {
+    const type: SqlType = { kind: 'array', element: { kind: 'varchar' } };
+    let read = 0;
+    const base = { rows: 1, allValid: true, isNull: () => false };
+    const child: VectorView = { ...base, kind: 'varchar', text: () => String(read++) };
+    const list: VectorView = { ...base, kind: 'list', offset: () => 0, length: () => 1e6, child };
+    const page = encoderOf(encoding).newPage([type], {
+      bytesMax: 1000,
+      bytesExpected: 0,
+      spare: undefined,
+    });
+    expect(page.append([list], 0, 1)).toBe(0);
+    expect(read).toBeLessThan(200);
+  },
+);
