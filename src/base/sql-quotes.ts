@@ -9,16 +9,12 @@ export function quotedText(text: string): string {
 }
 
 const NUL = '\u0000';
-const UNSAFE_TOKEN = new RegExp(`(${NUL}|tile_scan(?=\\())`);
 
 /**
  * Returns a user-supplied string as a DuckDB expression. DuckDB's parser ends a statement at any
- * NUL, so NUL is written as chr(0). `tile_scan(` is split, because the executor substitutes that
- * token in the statement's text.
+ * NUL, so NUL is written as chr(0).
  */
 export function textLiteral(text: string): string {
-  const pieces = text.split(UNSAFE_TOKEN).filter((piece) => piece !== '');
-  if (pieces.length <= 1 && text !== NUL) return quotedText(text);
-  const texts = pieces.map((piece) => (piece === NUL ? 'chr(0)' : quotedText(piece)));
-  return `concat(${texts.join(', ')})`;
+  if (!text.includes(NUL)) return quotedText(text);
+  return `concat(${text.split(NUL).map(quotedText).join(', chr(0), ')})`;
 }

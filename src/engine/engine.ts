@@ -35,7 +35,7 @@ export interface Engine {
   run(sql: string, options?: RunOptions): Promise<ResultStream>;
   /** Makes a function callable from SQL. No statement may be running. */
   registerFunction(fn: ScalarFunction): void;
-  /** Makes a source readable as `tile_scan(<id>)` until dropScan(id). */
+  /** Makes a source readable through tableOf(id) until dropScan(id). */
   addScan(source: ScanSource): number;
   /** Returns the FROM item that reads the source fastest. The row order does not depend on it. */
   tableOf(id: number): string;

@@ -42,9 +42,14 @@ export interface ScanLayout {
   open(source: ScanSource, projected: readonly number[], cells: ScanCells): ScanOutput;
 }
 
+/** Returns the FROM item that reads a source row by row, whatever its size. */
+export function rowsTableOf(id: number): string {
+  return `${ROWS.function}(${id})`;
+}
+
 /** Returns the SQL that reads a source in the layout that suits its size. */
 export function tableText(id: number, { columns, rowsEstimated = 0 }: ScanSource): string {
-  if (rowsEstimated < SCAN_RUN_ROWS_MIN) return `${ROWS.function}(${id})`;
+  if (rowsEstimated < SCAN_RUN_ROWS_MIN) return rowsTableOf(id);
   const names = columns.map(({ name }) => quotedName(name));
   const taken = columns.map((column, at) =>
     column.isOfRun ? names[at] : `unnest(${names[at]}) AS ${names[at]}`,

@@ -149,7 +149,6 @@ describe('objectsRelation()', () => {
       };
       const found = await readObjects(bench.engine, read);
       expect(found.map(([value]) => value).toSorted()).toEqual(expected);
-      expect(objectsRelation(read)).not.toContain('tile_scan(');
     });
 
     it('is pushed down to the file, constants folded', async () => {

@@ -10,7 +10,7 @@ import { LOAD_COLUMN_ID, REPLACED_COLUMN_ID } from '../base/load-column.ts';
 import type { TableEntry } from '../catalog/api.ts';
 import { type MagneticStore, type ObjectLayout, objectLayout } from '../magnetic/api.ts';
 import type { TileSnapshot } from '../memory/api.ts';
-import { hotRelation } from '../scan/api.ts';
+import { hotScan } from '../scan/api.ts';
 import type { Tile, TileObject } from '../tiles/api.ts';
 import { objectsFor, type SealJob } from './seal-protocol.ts';
 
@@ -60,10 +60,7 @@ export function planSeal({ table, tile, snapshots, keepsReplaced }: SealSources)
       return {
         layout,
         objects: objects.map((object) => ({ key: object.key, ...magnetic.readable(object) })),
-        generations: snapshots.map((snapshot, at) => {
-          const { text: relation, scan } = hotRelation(held, [snapshot], at + 1);
-          return { relation, scan };
-        }),
+        generations: snapshots.map((snapshot, at) => hotScan(held, [snapshot], at + 1)),
         sortFirst: sortKeyOf(table),
         objectRowsMax,
         staging: newStagingPaths(),

@@ -31,11 +31,8 @@ export interface SealJob {
   readonly objects: readonly SealedObject[];
   /** Selects the rows to write from the single input object. */
   readonly named?: NamedRows;
-  /**
-   * The generations, the oldest first. A relation has the columns of the layout, and its
-   * `tile_scan()` is the scan.
-   */
-  readonly generations: readonly { readonly relation: string; readonly scan: RowsFragment }[];
+  /** A scan of each generation, the oldest first, with the columns of the layout. */
+  readonly generations: readonly RowsFragment[];
   readonly sortFirst: SortKey;
   readonly objectRowsMax: number;
   /** Staging paths for the output files, enough for the worst case. */

@@ -15,7 +15,7 @@ import { assertDefined } from '../base/assert.ts';
 import type { Nanos } from '../base/brand.ts';
 import { SEAL_REJECTED_ROWS_MAX } from '../base/limits/write.ts';
 import { ALL_TIMES } from '../base/types.ts';
-import { type Engine, readRows, type VectorValue } from '../engine/api.ts';
+import { type Engine, readRows, rowsTableOf, type VectorValue } from '../engine/api.ts';
 import { nodeDisk } from '../host/node-disk.ts';
 import {
   type ColumnContent,
@@ -37,6 +37,7 @@ import {
   type FragmentSource,
   openTile,
   rowsOf,
+  scanRelation,
   TileDictionaries,
   TileScanSource,
 } from '../scan/api.ts';
@@ -52,7 +53,7 @@ import { inSeriesOrder } from './series-order.ts';
 
 /** The inputs of a merge: relations of hot rows, whose scans are registered, and objects. */
 interface Sources {
-  readonly order: SealJob;
+  readonly job: SealJob;
   readonly hot: readonly string[];
   readonly objects: readonly SealedObject[];
 }
@@ -79,17 +80,17 @@ export async function writeSealJob(
 ): Promise<SealResult> {
   const dictionaries = new TileDictionaries();
   const scanIds: number[] = [];
-  const hot = job.generations.map(({ relation, scan }) => {
+  const hot = job.generations.map((scan) => {
     const tiles = sorted(slabs, job, scan.sources).map((tile, index) => {
       return openTile({ slabs, dictionaries }, tile, index);
     });
     const id = engine.addScan(new TileScanSource(scan, tiles));
     scanIds.push(id);
-    return relation.replace(`tile_scan(${scan.scanId})`, `tile_scan(${id})`);
+    return scanRelation(scan, rowsTableOf(id));
   });
   try {
-    const objects = await objectsWithDuplicates(engine, { order: job, hot, objects: job.objects });
-    return await writeParts(engine, { order: job, hot, objects });
+    const objects = await objectsWithDuplicates(engine, { job, hot, objects: job.objects });
+    return await writeObjects(engine, { job, hot, objects });
   } finally {
     await readRows(engine, `DROP TABLE IF EXISTS ${MERGED}`);
     for (const id of scanIds) engine.dropScan(id);
@@ -97,11 +98,11 @@ export async function writeSealJob(
 }
 
 function sorted(slabs: Slabs, { layout, sortFirst }: SealJob, sources: readonly FragmentSource[]) {
-  const parts = objectOrder(layout, sortFirst)
+  const keys = objectOrder(layout, sortFirst)
     .map(({ holds }) => holds)
     .filter((holds) => holds.kind === 'dimension' || holds.kind === 'measure-name');
   return sources.flatMap((source) =>
-    source.kind === 'tile' ? { ...source, tile: inSeriesOrder(slabs, source.tile, parts) } : [],
+    source.kind === 'tile' ? { ...source, tile: inSeriesOrder(slabs, source.tile, keys) } : [],
   );
 }
 
@@ -112,7 +113,7 @@ function sorted(slabs: Slabs, { layout, sortFirst }: SealJob, sources: readonly 
  */
 async function objectsWithDuplicates(
   engine: Engine,
-  { order: job, hot, objects }: Sources,
+  { job, hot, objects }: Sources,
 ): Promise<readonly SealedObject[]> {
   if (hot.length === 0 || objects.length === 0) return objects;
   const key = job.layout
@@ -136,8 +137,8 @@ async function objectsWithDuplicates(
   return objects.filter((_, at) => positions.has(at));
 }
 
-async function writeParts(engine: Engine, sources: Sources): Promise<SealResult> {
-  const { order: job, hot, objects } = sources;
+async function writeObjects(engine: Engine, sources: Sources): Promise<SealResult> {
+  const { job, hot, objects } = sources;
   const isMerge = hot.length + Math.min(objects.length, 1) > 1;
   const pieces = isMerge ? piecesOf(sources) : 1;
   const spans = await spansOf(engine, sources, pieces);
@@ -172,7 +173,7 @@ async function writeParts(engine: Engine, sources: Sources): Promise<SealResult>
       });
     }
     if (!isMerge) continue;
-    displaced.push(...(await writeDisplaced(engine, job, { merges, part: at / pieces })));
+    displaced.push(...(await writeDisplaced(engine, job, { merges, ordinal: at / pieces })));
     for (const merge of merges) {
       const remaining = SEAL_REJECTED_ROWS_MAX - rejected.length;
       const losers = `SELECT * FROM (${rejectedRelation(merge)}) LIMIT ${remaining}`;
@@ -189,14 +190,14 @@ async function writeParts(engine: Engine, sources: Sources): Promise<SealResult>
 async function writeDisplaced(
   engine: Engine,
   { displaced, generations, sortFirst }: SealJob,
-  { merges, part }: { readonly merges: readonly MergedSources[]; readonly part: number },
+  { merges, ordinal }: { readonly merges: readonly MergedSources[]; readonly ordinal: number },
 ): Promise<readonly WrittenFile[]> {
   if (displaced === undefined) return [];
   const written: WrittenFile[] = [];
   // Objects come before all generations, as one source.
   const first = merges[0]!.sources.length - generations.length;
   for (const [at, staging] of displaced.staging.entries()) {
-    const stagingPath = staging[part];
+    const stagingPath = staging[ordinal];
     if (stagingPath === undefined || first + at === 0) continue;
     const pieces = merges.map((merge) => replacedRelation(merge, first + at));
     const relation = await materialize(engine, pieces);
@@ -236,12 +237,12 @@ function piecesOf(sources: Sources): number {
   return Math.ceil(share / JOINED_SHARE_MAX);
 }
 
-function sizesOf({ order: job, objects }: Sources): {
+function sizesOf({ job, objects }: Sources): {
   readonly hotRows: number;
   readonly storedRows: number;
 } {
   return {
-    hotRows: rowsOf(job.generations.flatMap(({ scan }) => extentsOf(scan.sources))),
+    hotRows: rowsOf(job.generations.flatMap((scan) => extentsOf(scan.sources))),
     storedRows: rowsOf(objects),
   };
 }
@@ -263,9 +264,9 @@ async function materialize(engine: Engine, pieces: readonly string[]): Promise<s
 async function spansOf(engine: Engine, sources: Sources, pieces: number): Promise<readonly Span[]> {
   const { hotRows, storedRows } = sizesOf(sources);
   const rows = hotRows + storedRows;
-  const parts = objectsFor(rows, sources.order.objectRowsMax) * pieces;
-  if (parts === 1) return [ALL_TIMES];
-  const shares = Array.from({ length: parts - 1 }, (_, at) => (at + 1) / parts);
+  const count = objectsFor(rows, sources.job.objectRowsMax) * pieces;
+  if (count === 1) return [ALL_TIMES];
+  const shares = Array.from({ length: count - 1 }, (_, at) => (at + 1) / count);
   const times = relationsIn(sources, ALL_TIMES, [{ kind: 'time' }])
     .map((relation) => `SELECT time FROM (${relation})`)
     .join(' UNION ALL ');
@@ -284,7 +285,7 @@ async function spansOf(engine: Engine, sources: Sources, pieces: number): Promis
 }
 
 function mergeOf(sources: Sources, span: Span): MergedSources {
-  const held = sources.order.layout.map(({ holds }) => holds);
+  const held = sources.job.layout.map(({ holds }) => holds);
   const namesOf = (kind: ColumnContent['kind']): readonly string[] =>
     held.filter((one) => one.kind === kind).map((one) => objectColumn(one).name);
   return {
@@ -296,7 +297,7 @@ function mergeOf(sources: Sources, span: Span): MergedSources {
 
 /** Returns each source's rows within the span as a relation, oldest source first. */
 function relationsIn(
-  { order: { named }, hot, objects }: Sources,
+  { job: { named }, hot, objects }: Sources,
   span: Span,
   columns: readonly ColumnContent[],
 ): readonly string[] {

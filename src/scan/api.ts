@@ -114,7 +114,7 @@ export { type RemoteReaders, type SendingOptions, sendFragments } from './remote
 export { RunFailure, type RunFailureKind } from './run-failure.ts';
 export { sampledValues } from './sampled-values.ts';
 export { SIZE_THRESHOLDS, type SizeThresholds } from './size-thresholds.ts';
-export { hotRelation, TileScanSource } from './tile-scan-source.ts';
+export { hotScan, scanRelation, TileScanSource } from './tile-scan-source.ts';
 export {
   type MemorySource,
   type Overlap,

@@ -72,14 +72,14 @@ export class TileScanSource implements ScanSource {
 }
 
 /**
- * Returns a relation of hot rows whose columns have the same names as in objects, for statements
+ * Returns a scan of hot rows whose columns have the same names as in objects, for statements
  * that read both.
  */
-export function hotRelation(
+export function hotScan(
   held: readonly ColumnContent[],
   snapshots: readonly TileSnapshot[],
   scanId: number,
-): { readonly text: string; readonly scan: RowsFragment } {
+): RowsFragment {
   const columns = held.map((holds) => ({
     name: objectColumn(holds).name,
     source: sourceOf(holds),
@@ -87,10 +87,12 @@ export function hotRelation(
   const sources = snapshots.map(({ descriptor: tile }, place) => {
     return { kind: 'tile', tile, place } as const;
   });
-  return {
-    text: `SELECT ${columns.map(({ name }) => name).join(', ')} FROM tile_scan(${scanId})`,
-    scan: { kind: 'part', scanId, sources, columns },
-  };
+  return { kind: 'part', scanId, sources, columns };
+}
+
+/** Returns a SELECT of the scan's columns. `table` is the FROM item that reads the scan. */
+export function scanRelation({ columns }: RowsFragment, table: string): string {
+  return `SELECT ${columns.map(({ name }) => name).join(', ')} FROM ${table}`;
 }
 
 function sourceOf(holds: ColumnContent): RowsColumn['source'] {

@@ -41,7 +41,7 @@ import {
   type FragmentSource,
   fragmentRunnerMetrics,
   type GroupsFragment,
-  hotRelation,
+  hotScan,
   measuresOf,
   ObjectCache,
   Overlaps,
@@ -51,6 +51,7 @@ import {
   type RowsFragment,
   readFragment,
   remoteFragmentMetrics,
+  scanRelation,
   splitFragment,
   TileDictionaries,
   TileScanSource,
@@ -129,10 +130,10 @@ export class BothWays {
     const columns = snapshot.columns();
     const layout = objectLayout(schema, { dimensions: schema.dimensions.keys(), columns });
     const held = layout.map(({ holds }) => holds);
-    const { text, scan } = hotRelation(held, [snapshot], 1);
+    const scan = hotScan(held, [snapshot], 1);
     const tiles = await openRows(scan.sources, this.#thread(world), { turn: async () => {} });
     const source = new TileScanSource(scan, tiles);
-    const relation = text.replace('tile_scan(1)', `tile_scan(${this.#engine.addScan(source)})`);
+    const relation = scanRelation(scan, this.#engine.tableOf(this.#engine.addScan(source)));
     const path = this.#magnetic.newStagingPath();
     const plan = { layout, relation, path, sortFirst: { kind: 'measure' } as const };
     const contents = assertDefined(await writeObject(this.#engine, plan), 'rows');
@@ -184,7 +185,7 @@ export class BothWays {
     if (!isCold) expect([sql, hasKernel]).toEqual([sql, kernels]);
     // Overlapping rows are not left to SQL where it reads the other rows.
     if (kernels && !isCold && statement.kind === 'sql' && !sql.includes('FULL')) {
-      expect(statement.sql).not.toContain('FULL JOIN');
+      expect(String(statement.sql)).not.toContain('FULL JOIN');
     }
     const { plan, lookup, nowNanos } = prepared.planned;
     const { request } = new ScannedTable(plan.scans[0]!, lookup, nowNanos);

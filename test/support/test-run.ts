@@ -1,6 +1,7 @@
 /** Runs a query from SQL text to result rows through DuckDB, with given rows for each table. */
 
 import { FastPaths } from '../../src/base/fast-paths.ts';
+import { renderSql, type SqlTemplate } from '../../src/base/sql-template.ts';
 import { type Engine, openEngine, readRows, type VectorValue } from '../../src/engine/api.ts';
 import { analyse } from '../../src/query/analyse/api.ts';
 import type { LiteralValue } from '../../src/query/analyse/typed.ts';
@@ -26,6 +27,8 @@ export async function openTestEngine(): Promise<Engine> {
 }
 
 interface LoweredQuery {
+  readonly template: SqlTemplate;
+  /** The template as text, for tests that inspect it. */
   readonly sql: string;
   readonly scans: readonly ScanPlan[];
 }
@@ -37,7 +40,8 @@ export function lowered(sql: string, exactScans = false): LoweredQuery {
   if (analysed.kind !== 'query') throw new Error(`${sql} is no query`);
   const constants = { nowNanos: TEST_NOW, fastPaths: new FastPaths(['kernels']) };
   const plan = sqlPlan(planQuery(analysed, constants), constants, { exactScans });
-  return { sql: lowerQuery(plan, constants), scans: plan.scans };
+  const template = lowerQuery(plan, constants);
+  return { template, sql: renderSql(template, (id) => `scan_${id}`), scans: plan.scans };
 }
 
 /** The rows of a scan as a sub-query of literals. */
@@ -56,11 +60,11 @@ export function scanText({ columns }: ScanPlan, rows: readonly TestRow[]): strin
 
 export async function runLowered(
   engine: Engine,
-  { sql, scans }: LoweredQuery,
+  { template, scans }: LoweredQuery,
   rowsOf: (scan: ScanPlan) => readonly TestRow[],
 ): Promise<readonly (readonly VectorValue[])[]> {
-  const text = sql.replace(/tile_scan\((\d+)\)/g, (_, id: string) => {
-    const scan = scans.find((each) => each.scan === Number(id));
+  const text = renderSql(template, (id) => {
+    const scan = scans.find((each) => each.scan === id);
     if (scan === undefined) throw new Error(`no plan for scan ${id}`);
     return scanText(scan, rowsOf(scan));
   });

@@ -207,11 +207,12 @@ export function physicalType(type: SqlType): string {
 /**
  * DuckDB's names for the fields of a row. DuckDB ignores the case of names, so a name that occurs
  * again (`row(a integer, A integer)`) is replaced by one made of its position, like a missing name.
+ * So is a name with a NUL, which DuckDB cannot parse.
  */
 export function physicalFieldNames(fields: readonly RowField[]): readonly string[] {
   const taken = new Set<string>();
   return fields.map((field, at) => {
-    const preferred = field.name;
+    const preferred = field.name?.includes('\u0000') ? undefined : field.name;
     const free = preferred !== undefined && preferred !== '' && !taken.has(preferred.toLowerCase());
     let name = free ? preferred : `f${at}`;
     while (taken.has(name.toLowerCase())) name = `_${name}`;

@@ -28,6 +28,9 @@ import { coalesceInTry, holdsFailingConstant, quietText } from './guards.ts';
 import { type Item, inSteps } from './select.ts';
 import { checkLength, fieldText, literalText } from './text.ts';
 
+/** Matches calls of random(), and the quoted strings and names that must be skipped. */
+const RANDOM_CALLS = /'[^']*'|"[^"]*"|random\(\)/g;
+
 export interface ExpressionContext {
   readonly constants: Constants;
   readonly fastPaths: FastPaths;
@@ -215,7 +218,7 @@ function tryText(value: Expression, context: ExpressionContext): string {
       };
       // An expression that draws a random value per list element cannot fail, so it is bound whole.
       if (/\blambda (?!bound_)/.test(text)) return bind(text);
-      return text.replaceAll('random()', bind);
+      return text.replace(RANDOM_CALLS, (match) => (match === 'random()' ? bind(match) : match));
     },
   };
   const triedIn = (within: ExpressionContext) =>

@@ -1,7 +1,7 @@
 /**
  * Lowers relations to SQL.
  *
- *     scan          tile_scan(7) AS t1            its columns already have the right names
+ *     scan          <slot of the scan> AS t1      its columns already have the right names
  *     unnest        joined plainly: SELECT *, unnest(…) FROM left; otherwise a lateral sub-query
  *     with          WITH w1 AS (…), which DuckDB inlines or materialises as it decides. What uses
  *                   columns of an outer query is written where it is read, because DuckDB mixes up
@@ -12,6 +12,7 @@
  * comes from the user. Sub-queries refer to outer columns by the same names.
  */
 import { assertNever } from '../../base/assert.ts';
+import { scanSlot } from '../../base/sql-template.ts';
 import type { Constants } from '../analyse/functions/overload.ts';
 import { anyWithin, operandsOf, subqueryOf } from '../analyse/tree.ts';
 import type {
@@ -94,7 +95,7 @@ export class RelationLowering {
   #select(relation: Relation): Select {
     switch (relation.kind) {
       case 'scan':
-        return selectFrom(`tile_scan(${relation.scan}) AS ${this.#name('t')}`);
+        return selectFrom(`${scanSlot(relation.scan)} AS ${this.#name('t')}`);
       case 'single-row':
         return this.#singleRow();
       case 'values':

@@ -38,7 +38,7 @@ export type Fragment = RowsFragment | GroupsFragment;
 
 interface FragmentBase {
   readonly kind: 'part';
-  /** The id of the scan, which the generated SQL reads as `tile_scan(<scanId>)`. */
+  /** The id of the scan, by which the slots of a SQL template refer to it. */
   readonly scanId: number;
   readonly sources: readonly FragmentSource[];
 }

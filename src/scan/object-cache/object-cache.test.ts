@@ -12,7 +12,7 @@ import { type MagneticStore, objectLayout, writeObject } from '../../magnetic/ap
 import { TileReader, type TileSnapshot, WriteBatch } from '../../memory/api.ts';
 import { decodeObject, extractRows } from '../decode-object.ts';
 import { openRows, TileDictionaries } from '../fragment/read-fragment.ts';
-import { hotRelation, TileScanSource } from '../tile-scan-source.ts';
+import { hotScan, scanRelation, TileScanSource } from '../tile-scan-source.ts';
 import {
   type CachedObject,
   cachedBytes,
@@ -111,12 +111,12 @@ async function sealed(): Promise<(...names: string[]) => DecodableObject> {
   const columns = snapshot.columns();
   const layout = objectLayout(schema, { dimensions: schema.dimensions.keys(), columns });
   const held = layout.map(({ holds }) => holds);
-  const { text, scan } = hotRelation(held, [snapshot], 1);
+  const scan = hotScan(held, [snapshot], 1);
   const reading = { slabs: memory.slabs, dictionaries: new TileDictionaries() };
   const tiles = await openRows(scan.sources, reading, { turn: async () => {} });
   const id = engine.addScan(new TileScanSource(scan, tiles));
   const staged = magnetic.newStagingPath();
-  const relation = text.replace('tile_scan(1)', `tile_scan(${id})`);
+  const relation = scanRelation(scan, engine.tableOf(id));
   const plan = { layout, relation, path: staged, sortFirst: { kind: 'measure' } as const };
   const contents = assertDefined(await writeObject(engine, plan), 'contents');
   engine.dropScan(id);

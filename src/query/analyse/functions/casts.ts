@@ -7,7 +7,7 @@
  */
 
 import { assert } from '../../../base/assert.ts';
-import { quotedText } from '../../../base/sql-quotes.ts';
+import { quotedText, textLiteral } from '../../../base/sql-quotes.ts';
 import {
   displayType,
   JSON_TYPE,
@@ -299,7 +299,7 @@ function fromJson(text: string, to: SqlType): string {
     }
     case 'row': {
       const targets = physicalFieldNames(to.fields);
-      const names = to.fields.map(({ name = '' }) => quotedText(name)).join(', ');
+      const names = to.fields.map(({ name = '' }) => textLiteral(name)).join(', ');
       return bound(`fn_json_fields(${text}, [${names}])`, (items) => {
         const fields = to.fields.map(
           ({ type }, at) =>
@@ -325,6 +325,6 @@ export const conversionFunctions: readonly FunctionOverload[] = scalars({
     doc: 'The name of the type of the argument.',
     example: "typeof(parse_duration('42.8ms')) → interval day to second",
     nulls: 'called',
-    lower: sql((_, types) => quotedText(displayType(types.arguments[0] ?? UNKNOWN))),
+    lower: sql((_, types) => textLiteral(displayType(types.arguments[0] ?? UNKNOWN))),
   },
 });

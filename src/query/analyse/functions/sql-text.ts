@@ -42,7 +42,8 @@ export function isCheap(text: string): boolean {
  */
 export function bound(value: string, body: (name: string) => string): string {
   if (isCheap(value)) return body(value);
-  const marker = `\u0001${openBindings}\u0001`;
+  // No literal or name contains a NUL, so the marker cannot occur in one.
+  const marker = `\u0000?${openBindings}\u0000`;
   openBindings++;
   let text: string;
   try {

@@ -13,6 +13,7 @@ import { assertDefined } from '../../../base/assert.ts';
 import type { GenerationId } from '../../../base/brand.ts';
 import type { FastPaths } from '../../../base/fast-paths.ts';
 import { ORDERED_SERIES_MAX } from '../../../base/limits/query.ts';
+import type { SqlTemplate } from '../../../base/sql-template.ts';
 import type { MagneticStore, ObjectPin } from '../../../magnetic/api.ts';
 import type { MemoryStore } from '../../../memory/api.ts';
 import {
@@ -119,6 +120,8 @@ export class OpenScans {
   readonly tasks: RowsFragment[] = [];
   /** Object fragments that are read, locally or remotely, before the statement runs. */
   readonly parts: Fragment[] = [];
+  /** The SQL relations of the scans that also read objects, by scan id. */
+  readonly relations = new Map<number, SqlTemplate>();
   readonly #deps: ScanDeps;
   readonly #tiles: TileIndex;
   readonly #fastPaths: FastPaths;
@@ -127,8 +130,6 @@ export class OpenScans {
   /** Objects that SQL reads, to be pinned by pinObjects(). */
   readonly #objects: TileObject[] = [];
   readonly #scans = new Map<number, OpenScan>();
-  /** SQL relations that replace scans, by the numbers of the scans. */
-  readonly #relations = new Map<number, string>();
   /** Objects that need not be read, by the numbers of their scans. */
   readonly #unread = new Map<number, ReadonlySet<TileObject>>();
   /** Number of cached objects that SQL reads from their files, by scan id. */
@@ -264,13 +265,6 @@ export class OpenScans {
       columns: columns.map((column, at) => ({ name: `r${at}`, source: scanned.sourceOf(column) })),
       filters: scanned.filtersOf(filters),
       nearest: scanned.plan.nearest,
-    });
-  }
-
-  /** Rewrites the SQL, replacing each scan that also reads objects with its relation. */
-  bound(sql: string): string {
-    return sql.replace(/tile_scan\((\d+)\)/g, (scan, id: string) => {
-      return this.#relations.get(Number(id)) ?? scan;
     });
   }
 
@@ -421,7 +415,7 @@ export class OpenScans {
     const decided = this.#deduplicated(scanned, sources);
     const read = decided === undefined ? sources : { ...sources, overlaps: [] };
     this.#objects.push(...objectsOf(read));
-    const { text, scans } = tableRelation({
+    const { sql, scans } = tableRelation({
       table: scanned.table,
       columns: scanned.columns,
       sources: read,
@@ -435,7 +429,7 @@ export class OpenScans {
       },
     });
     this.tasks.push(...scans);
-    this.#relations.set(scanned.plan.scan, text);
+    this.relations.set(scanned.plan.scan, sql);
   }
 
   /**

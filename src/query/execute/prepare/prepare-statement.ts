@@ -14,6 +14,7 @@ import { ServiceError } from '../../../base/errors.ts';
 import type { FastPaths } from '../../../base/fast-paths.ts';
 import { GATHER_TRIES_MAX } from '../../../base/limits/cluster.ts';
 import { LARGE_SQL_ROWS_MIN } from '../../../base/limits/query.ts';
+import { withRelations } from '../../../base/sql-template.ts';
 import { nowNanos } from '../../../host/clock.ts';
 import { type Fragment, RemoteRows } from '../../../scan/api.ts';
 import type { ResultColumn, Unload } from '../../analyse/api.ts';
@@ -212,7 +213,7 @@ function statementOf(
   for (const table of tablesOf(planned, left)) {
     if (table.plan.kernel === undefined && !scans.add(table)) return undefined;
   }
-  const sql = scans.bound(lowerQuery(left, planned));
+  const sql = withRelations(lowerQuery(left, planned), scans.relations);
   const isLarge = scans.sqlRows >= LARGE_SQL_ROWS_MIN;
   const tasks = [...groups, ...scans.tasks];
   return { plan: left, statement: { kind: 'sql', types, sql, scans: tasks, isLarge } };

@@ -11,6 +11,7 @@
 import { assert, assertDefined } from '../../../base/assert.ts';
 import { FastPaths } from '../../../base/fast-paths.ts';
 import { LOAD_COLUMN_ID, REPLACED_COLUMN_ID } from '../../../base/load-column.ts';
+import { renderSql } from '../../../base/sql-template.ts';
 import { ALL_TIMES } from '../../../base/types.ts';
 import {
   type ColumnContent,
@@ -107,7 +108,7 @@ export function selectedRows(
       } as const;
       const stored = assertDefined(objectsRelation(read), 'a relation');
       const relation = `(SELECT ${items.join(', ')} FROM (${stored}))`;
-      const select = sql.replace(/tile_scan\(\d+\)/, () => relation);
+      const select = renderSql(sql, () => relation);
       if (kind === 'update') return updateStatement(select, file, changed);
       const left = others.length === 0 ? select : withoutRowsOf(others, object, select);
       const list = kind === 'delete' && object.base ? object.path : undefined;

@@ -5,11 +5,12 @@ import { type IngestWorld, newIngest } from '../../../../test/support/new-ingest
 import { newMagnetic } from '../../../../test/support/new-magnetic.ts';
 import { assertDefined } from '../../../base/assert.ts';
 import type { GenerationId, Nanos, TileId } from '../../../base/brand.ts';
+import { renderSql } from '../../../base/sql-template.ts';
 import { type Engine, openEngine, readRows, type VectorValue } from '../../../engine/api.ts';
 import { type MagneticStore, objectLayout, writeObject } from '../../../magnetic/api.ts';
 import type { SnapshotRequest } from '../../../memory/api.ts';
 import type { RowsColumn } from '../../../scan/api.ts';
-import { hotRelation, openRows } from '../../../scan/api.ts';
+import { hotScan, openRows, scanRelation } from '../../../scan/api.ts';
 import { TileDictionaries } from '../../../scan/fragment/read-fragment.ts';
 import { TileScanSource } from '../../../scan/tile-scan-source.ts';
 import { tileSources } from '../../../scan/tile-sources.ts';
@@ -152,7 +153,7 @@ async function read(
   };
   const sources = tileSources(deps, rows, (one) => releases.push(() => one.release()));
   let scanId = 100;
-  const { text, scans } = tableRelation({
+  const { sql, scans } = tableRelation({
     table,
     columns,
     sources,
@@ -167,9 +168,9 @@ async function read(
     const tiles = await openRows(part.sources, thread, { turn: async () => {} });
     ids.set(part.scanId, engine.addScan(new TileScanSource(part, tiles)));
   }
-  const sql = text.replace(/tile_scan\((\d+)\)/g, (_, id) => `tile_scan(${ids.get(Number(id))})`);
+  const text = renderSql(sql, (id) => engine.tableOf(assertDefined(ids.get(id), 'a scan')));
   try {
-    return { text, rows: await readRows(engine, `SELECT * FROM ${sql} ORDER BY ALL`) };
+    return { text, rows: await readRows(engine, `SELECT * FROM ${text} ORDER BY ALL`) };
   } finally {
     for (const id of ids.values()) engine.dropScan(id);
     for (const release of releases) release();
@@ -283,8 +284,8 @@ test('hot rows as a relation have the magnetic store’s names, and all their ti
     (one) => world.memory.snapshot(one, everything),
   );
   const held = [{ kind: 'time' }, { kind: 'measure-name' }] as const;
-  const { text, scan } = hotRelation(held, snapshots, 7);
-  expect(text).toBe('SELECT time, measure_name FROM tile_scan(7)');
+  const scan = hotScan(held, snapshots, 7);
+  expect(scanRelation(scan, 'hot')).toBe('SELECT time, measure_name FROM hot');
   expect(scan).toMatchObject({
     scanId: 7,
     columns: [

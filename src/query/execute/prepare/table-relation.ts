@@ -1,7 +1,7 @@
 /**
  * Generates the SQL relation for a scan that reads more than in-memory tiles:
  *
- *     SELECT time AS c1, d0 AS c2 FROM (SELECT time, d0 FROM tile_scan(4))        hot rows
+ *     SELECT time AS c1, d0 AS c2 FROM (SELECT time, d0 FROM <scan 4>)            hot rows
  *     UNION ALL
  *     SELECT time AS c1, d0 AS c2 FROM (SELECT … FROM read_parquet([…]) …)        objects
  *     UNION ALL
@@ -14,6 +14,7 @@
  * the names assigned by lowering.
  */
 
+import { type SqlTemplate, scanSlot, sqlTemplate } from '../../../base/sql-template.ts';
 import { ALL_TIMES } from '../../../base/types.ts';
 import type { TableEntry } from '../../../catalog/api.ts';
 import {
@@ -25,13 +26,13 @@ import {
 } from '../../../magnetic/api.ts';
 import type { SnapshotRequest, TileSnapshot } from '../../../memory/api.ts';
 import type { Overlap, RowsColumn, RowsFragment, TileSources } from '../../../scan/api.ts';
-import { hotRelation } from '../../../scan/api.ts';
+import { hotScan, scanRelation } from '../../../scan/api.ts';
 import type { TileObject } from '../../../tiles/api.ts';
 
 export interface TableRelation {
-  /** The SQL text, with parentheses around it. */
-  readonly text: string;
-  /** The scans that its `tile_scan(…)` refer to. */
+  /** The relation, in parentheses. */
+  readonly sql: SqlTemplate;
+  /** The scans that its slots refer to. */
   readonly scans: readonly RowsFragment[];
 }
 
@@ -51,7 +52,7 @@ export interface RelationRequest {
 
 export function tableRelation(request: RelationRequest): TableRelation {
   const builder = new RelationBuilder(request);
-  return { text: `(${builder.branches().join(' UNION ALL ')})`, scans: builder.scans };
+  return { sql: sqlTemplate(`(${builder.branches().join(' UNION ALL ')})`), scans: builder.scans };
 }
 
 class RelationBuilder {
@@ -71,8 +72,7 @@ class RelationBuilder {
     if (decided !== undefined) {
       const scan = { ...decided, scanId: newScanId() };
       this.scans.push(scan);
-      const names = scan.columns.map(({ name }) => name);
-      branches.push(`SELECT ${names.join(', ')} FROM tile_scan(${scan.scanId})`);
+      branches.push(scanRelation(scan, scanSlot(scan.scanId)));
     }
     const stored = this.#objects(objects, this.#held);
     if (stored !== undefined) branches.push(this.#named(stored));
@@ -120,9 +120,9 @@ class RelationBuilder {
     held: readonly ColumnContent[],
     narrowing?: RelationRequest['narrowing'],
   ): string {
-    const { text, scan } = hotRelation(held, snapshots, this.#request.newScanId());
+    const scan = hotScan(held, snapshots, this.#request.newScanId());
     this.scans.push({ ...scan, ...narrowing });
-    return text;
+    return scanRelation(scan, scanSlot(scan.scanId));
   }
 
   /** Omits conditions that all rows of an object satisfy, because they are costly to evaluate. */

@@ -3,6 +3,7 @@
  * (scan/fragment/fragment.ts), or an object to decode.
  */
 
+import type { SqlTemplate } from '../../../base/sql-template.ts';
 import type {
   DecodeRequest,
   Fragment,
@@ -27,8 +28,8 @@ interface Typed {
 
 export interface SqlStatement extends Typed {
   readonly kind: 'sql';
-  /** SQL that refers to the scans as `tile_scan(<scanId>)`. */
-  readonly sql: string;
+  /** A template with a slot for each scan, or plain text if there are no scans. */
+  readonly sql: SqlTemplate | string;
   readonly scans: readonly Fragment[];
   /** Whether SQL reads enough rows to use all cores. */
   readonly isLarge?: boolean;

@@ -9,6 +9,7 @@
  */
 
 import { assertDefined } from '../../../base/assert.ts';
+import { renderSql } from '../../../base/sql-template.ts';
 import { EngineError, type ResultStream, type ScanSource } from '../../../engine/api.ts';
 import { nextTurn } from '../../../host/timers.ts';
 import {
@@ -135,8 +136,8 @@ export class ThreadRun {
       ids.set(part.scanId, id);
       this.#scanIds.push(id);
     }
-    const bound = sql.replace(/tile_scan\((\d+)\)/g, (_, scanId: string) =>
-      engine.tableOf(assertDefined(ids.get(Number(scanId)), 'a scan of the text')),
+    const bound = renderSql(sql, (scanId) =>
+      engine.tableOf(assertDefined(ids.get(scanId), 'a scan of the text')),
     );
     return await engine.run(bound, { signal: this.#reading.signal, isLarge });
   }
