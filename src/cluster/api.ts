@@ -3,18 +3,18 @@
  */
 export { CatalogBarrier } from './catalog-barrier.ts';
 export { isSkewed } from './clock-differences.ts';
+export {
+  announceWorker,
+  ClusterReaders,
+  MEMBER_FRAGMENTS_PATH,
+  type ReadFragments,
+  serveFragments,
+} from './cluster-readers.ts';
 export { COMMON_ROWS_VERSION, MEMBER_ROWS_PATH, serveCommonRequest } from './common-rows.ts';
 export { MemberChoice } from './member-choice.ts';
 export { memberTag } from './member-tag.ts';
 export { isMemberToken, MEMBER_TOKEN_HEADER, memberToken } from './member-token.ts';
 export { type KnownMember, MEMBER_ROLE, type Member, Members } from './members.ts';
-export {
-  announceWorker,
-  MEMBER_FRAGMENTS_PATH,
-  OtherReaders,
-  type ReadFragments,
-  serveFragments,
-} from './other-readers.ts';
 export {
   MEMBER_CALL_PATH,
   MEMBER_WRITE_PATH,

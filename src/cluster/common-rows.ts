@@ -4,7 +4,7 @@
  *
  *   POST <member>/member/rows?version=0.1.0     generations, columns ──► an image of each one's rows
  *
- * Members with the same FRAGMENT_FORMAT send fragments instead (other-readers.ts), which can return
+ * Members with the same FRAGMENT_FORMAT send fragments instead (cluster-readers.ts), which can return
  * aggregated groups. The request, the response and each image in it use V8 serialization.
  */
 import { deserialize, serialize } from 'node:v8';
@@ -62,9 +62,9 @@ export function fromCommonResponse(
   body: Uint8Array,
   { parts }: FragmentsRequest,
 ): FragmentsResponse {
-  const answer = deserialize(body) as RowsResponse;
-  if (answer.kind !== 'rows') return answer;
-  const tiles = answer.parts.map(({ blocks, statistics }) => {
+  const response = deserialize(body) as RowsResponse;
+  if (response.kind !== 'rows') return response;
+  const tiles = response.parts.map(({ blocks, statistics }) => {
     const image = deserialize(assertDefined(blocks[0], 'an image')) as TileImage;
     return { generation: image.generation, statistics, image };
   });
@@ -90,8 +90,8 @@ export async function serveCommonRequest(
     const sources = [{ kind: 'generation', rivals: [], ...rows } as const];
     return { kind: 'part', scanId: 0, sources, columns: [] };
   });
-  const answer = await readHere({ due: new Map(due), parts }, signal);
-  return serialize(answer.kind === 'read' ? toCommonResponse(answer) : answer);
+  const response = await readHere({ due: new Map(due), parts }, signal);
+  return serialize(response.kind === 'read' ? toCommonResponse(response) : response);
 }
 
 function toCommonResponse({

@@ -39,7 +39,7 @@ import {
   measureInUse,
   type RowsChange,
 } from '../query/execute/api.ts';
-import { prunedTiles, RunFailure } from '../scan/api.ts';
+import { RunFailure, TableSnapshot } from '../scan/api.ts';
 import { generationsOf, type Tile, tileObjectToJson } from '../tiles/api.ts';
 import { ChangedObjects, type ChangedObjectsOptions } from './changed-objects.ts';
 import type { ReachCrashPoint } from './crash-points.ts';
@@ -62,7 +62,7 @@ export interface RowChangesOptions extends ChangedObjectsOptions {
   readonly told: () => Promise<void>;
 }
 
-const SEALED_ELSEWHERE_POLL_MS = 100;
+const REMOTE_SEAL_POLL_MS = 100;
 /** Size of a tile's entry in the record, excluding its objects. */
 const TILE_BYTES = 100;
 /** An upper bound for the time, the mutation id and the position of one object of deleted rows. */
@@ -178,35 +178,24 @@ class Mutation {
     const { catalog, scheduler, isOwned, timers } = this.#options;
     const onlyRestores = this.#change.steps.every(({ kind }) => kind === 'undelete');
     const hot = new Set<GenerationId>();
-    for (const tile of this.#tiles()) {
+    const snapshot = new TableSnapshot(this.#options);
+    for (const tile of snapshot.tilesOf(this.#change)) {
       // UNDELETE only affects tiles that have deleted rows.
       if (onlyRestores && tile.deleted === undefined) continue;
-      if (isOwned(tile.id) && !this.#hasHotRows(tile)) continue;
+      if (isOwned(tile.id) && !snapshot.hasHotRows(tile, this.#change.request)) continue;
       for (const generation of generationsOf(tile)) hot.add(generation);
     }
     for (;;) {
       this.#checkSignal();
-      const next = this.#tiles().filter((tile) => generationsOf(tile).some((one) => hot.has(one)));
+      const tiles = new TableSnapshot(this.#options).tilesOf(this.#change);
+      const next = tiles.filter((tile) => generationsOf(tile).some((one) => hot.has(one)));
       if (next.length === 0) return;
       for (const { id } of next) {
         if (isOwned(id)) await scheduler.between((work) => work.flushHotRows(id));
-        else await catalog.changeTiles(({ tiles }) => frozenRecord(tiles.tile(id), hot));
+        else await catalog.changeTiles((state) => frozenRecord(state.tiles.tile(id), hot));
       }
-      if (next.some(({ id }) => !isOwned(id))) await timers.sleep(SEALED_ELSEWHERE_POLL_MS);
+      if (next.some(({ id }) => !isOwned(id))) await timers.sleep(REMOTE_SEAL_POLL_MS);
     }
-  }
-
-  #tiles(): readonly Tile[] {
-    const { table, request } = this.#change;
-    return prunedTiles(this.#options.catalog.state.tiles, table, request).tiles;
-  }
-
-  #hasHotRows(tile: Tile): boolean {
-    return generationsOf(tile).some((generation) => {
-      const snapshot = this.#options.memory.snapshot(generation, this.#change.request);
-      snapshot.release();
-      return snapshot.statistics.rows > 0;
-    });
   }
 
   /** Computes outcomes until no input is pending. */
@@ -268,10 +257,12 @@ class Mutation {
     const earlier = this.#earlierResult(state);
     if (earlier !== undefined) return { result: earlier, record: undefined };
     if (this.#pending(state).length > 0) return undefined;
-    const { droppedMeasure } = this.#change;
+    const { droppedMeasure, request } = this.#change;
     if (droppedMeasure !== undefined) {
-      const owned = this.#tiles().filter(({ id }) => this.#options.isOwned(id));
-      if (owned.some((tile) => this.#hasHotRows(tile))) throw measureInUse(droppedMeasure);
+      const snapshot = new TableSnapshot(this.#options);
+      const owned = snapshot.tilesOf(this.#change).filter(({ id }) => this.#options.isOwned(id));
+      if (owned.some((tile) => snapshot.hasHotRows(tile, request)))
+        throw measureInUse(droppedMeasure);
     }
     return decide(state, this.#change, this.#outcomes, this.#options.clock.nowMs());
   }

@@ -27,17 +27,11 @@ export {
   type TileSource,
 } from './fragment/fragment.ts';
 export { FragmentRunner, type FragmentRunnerOptions } from './fragment/fragment-runner.ts';
-export type { GroupsSource } from './fragment/read-fragment.ts';
-export {
-  openRows,
-  openTile,
-  type ReadContext,
-  type ReadingThread,
-  readFragment,
-  readGroups,
-  TileDictionaries,
-} from './fragment/read-fragment.ts';
+export type { GroupsSource } from './fragment/groups-source.ts';
+export { openRows, openTile, type ReadContext, type ReadingThread } from './fragment/open-tiles.ts';
+export { readFragment, readGroups } from './fragment/read-fragment.ts';
 export { isDivisible, splitFragment } from './fragment/split-fragment.ts';
+export { TileDictionaries } from './fragment/tile-dictionaries.ts';
 export { dividesBins, isSummable } from './kernel/groups/summed-groups.ts';
 export { BIN_NANOS_MAX, BIN_NANOS_MIN } from './kernel/groups/time-bins.ts';
 export { columnsRead, mapColumns } from './kernel/map-columns.ts';
@@ -109,16 +103,25 @@ export {
   shareObjects,
 } from './object-reading.ts';
 export { Overlaps, type OverlapsOptions } from './overlap/overlaps.ts';
-export { RemoteRows, type RequestedRows } from './remote/remote-rows.ts';
-export { type RemoteReaders, type SendingOptions, sendFragments } from './remote/send-fragments.ts';
+export { type RemoteReaders, sendFragments } from './remote/send-fragments.ts';
 export { RunFailure, type RunFailureKind } from './run-failure.ts';
 export { sampledValues } from './sampled-values.ts';
 export { SIZE_THRESHOLDS, type SizeThresholds } from './size-thresholds.ts';
+export {
+  type ClusterSnapshotDeps,
+  isOutdated,
+  type SnapshotReader,
+  type TableRead,
+  TableSnapshot,
+  type TileContents,
+  takeClusterSnapshot,
+  takeLocalSnapshot,
+  withinRetention,
+} from './table-snapshot.ts';
 export { hotScan, scanRelation, TileScanSource } from './tile-scan-source.ts';
 export {
   type MemorySource,
   type Overlap,
   prunedTiles,
   type TileSources,
-  tileSources,
 } from './tile-sources.ts';

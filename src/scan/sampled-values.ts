@@ -9,7 +9,8 @@
  */
 import { type Slabs, sampledSnapshot } from '../memory/api.ts';
 import type { FragmentSource } from './fragment/fragment.ts';
-import { openTile, TileDictionaries } from './fragment/read-fragment.ts';
+import { openTile } from './fragment/open-tiles.ts';
+import { TileDictionaries } from './fragment/tile-dictionaries.ts';
 import { KernelRun } from './kernel/kernel-run.ts';
 import { type ScanKernel, valueKeyOf } from './kernel/scan-kernel.ts';
 import { extentsOf, isInMemory, rowsOf, type SampledValues } from './kernel-extents.ts';

@@ -61,9 +61,9 @@ export interface SourcesDeps {
   /**
    * Returns an object's rows if it is cached. Without this function, no object counts as cached.
    */
-  readonly cachedObjectOf?: (object: TileObject) => RemoteTile | undefined;
+  readonly cachedObjectOf?: ((object: TileObject) => RemoteTile | undefined) | undefined;
   /** Returns false only if the generation and the object certainly have no row in common. */
-  readonly mayOverlap?: (generation: GenerationId, object: TileObject) => boolean;
+  readonly mayOverlap?: ((generation: GenerationId, object: TileObject) => boolean) | undefined;
 }
 
 /**

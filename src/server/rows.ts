@@ -9,10 +9,10 @@ import type { Catalog } from '../catalog/api.ts';
 import { MUTATIONS_FORMAT } from '../catalog/api.ts';
 import {
   CatalogBarrier,
+  ClusterReaders,
   type KnownMember,
   Members,
   memberTag,
-  OtherReaders,
   Peers,
   type PeersOptions,
   ReadBarrier,
@@ -167,7 +167,7 @@ export async function shareRows(
   );
   const pass = () => barrier.pass();
   const deps = { bus, clock, timers, members, post };
-  const others = new OtherReaders({ ...deps, shards, pass, isHeld, readHere });
+  const others = new ClusterReaders({ ...deps, shards, pass, isHeld, readHere });
   return {
     name: self.name,
     memory,

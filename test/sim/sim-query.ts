@@ -3,7 +3,7 @@
 import type { Random } from '../../src/host/random.ts';
 import { prepareStatement } from '../../src/query/execute/prepare/prepare-statement.ts';
 import { ThreadRun } from '../../src/query/execute/run/thread-run.ts';
-import { TileDictionaries } from '../../src/scan/fragment/read-fragment.ts';
+import { TileDictionaries } from '../../src/scan/fragment/tile-dictionaries.ts';
 import { OWNER } from '../support/new-catalog.ts';
 import { type ReadonlyRow, rowOf, rowText, type SimRecord, timeText } from './sim-record.ts';
 import type { Ground, World } from './world.ts';

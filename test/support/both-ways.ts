@@ -27,13 +27,13 @@ import {
   prepareShared,
   prepareStatement,
 } from '../../src/query/execute/prepare/prepare-statement.ts';
-import { RemoteRowFetcher } from '../../src/query/execute/prepare/remote-row-fetcher.ts';
 import { ScannedTable } from '../../src/query/execute/prepare/scanned-table.ts';
 import { searchFragments } from '../../src/query/execute/run/scan-placement.ts';
 import { type Statement, withRead } from '../../src/query/execute/run/statement.ts';
 import { ThreadRun } from '../../src/query/execute/run/thread-run.ts';
 import { registerFunctions } from '../../src/query/functions/register-functions.ts';
 import {
+  type ClusterSnapshotDeps,
   decodableObject,
   type Fragment,
   type FragmentResult,
@@ -247,7 +247,16 @@ export class BothWays {
    * The result on a member that holds no hot rows. `meanwhile` runs while the first response from
    * the member that holds them is in flight.
    */
-  async broughtAnswer(world: IngestWorld, sql: string, meanwhile: () => Promise<unknown>) {
+  async remoteAnswer(world: IngestWorld, sql: string, meanwhile: () => Promise<unknown>) {
+    const prepared = await prepareShared(sql, this.#parts(world), this.cluster(world, meanwhile));
+    if (prepared.kind !== 'query') throw new Error(`${sql} is no query`);
+    const answer = await answerOf(this.#thread(world), prepared.statement);
+    prepared.release();
+    return answer;
+  }
+
+  /** A cluster in which another member holds all hot rows. `meanwhile` is as in remoteAnswer(). */
+  cluster(world: IngestWorld, meanwhile: () => Promise<unknown>): ClusterSnapshotDeps {
     const parts = this.#parts(world);
     const runner = this.#runner(world, parts.objectCache);
     const happenings = [meanwhile];
@@ -266,20 +275,16 @@ export class BothWays {
       holdersOf: () => ['holder'],
       send: (_, request, signal) => send(request, signal),
     };
-    const elsewhere = new RemoteRowFetcher({
-      ...world,
+    return {
+      catalog: world.catalog,
+      memory: world.memory,
+      clock: world.clock,
+      magnetic: this.#magnetic,
       others,
-      due,
       timers: systemTimers,
-      signal: new AbortController().signal,
       logger: { warn: (what: unknown) => expect.fail(JSON.stringify(what)) },
       metrics: remoteFragmentMetrics(createRegistry()),
-    });
-    const prepared = await prepareShared(sql, parts, elsewhere);
-    if (prepared.kind !== 'query') throw new Error(`${sql} is no query`);
-    const answer = await answerOf(this.#thread(world), prepared.statement);
-    prepared.release();
-    return answer;
+    };
   }
 
   #runner(world: IngestWorld, objectCache: ObjectCache): FragmentRunner {

@@ -14,7 +14,7 @@ import type { Nanos, TableId, TileId } from '../../base/brand.ts';
 import { ServiceError } from '../../base/errors.ts';
 import { SNAPSHOT_FILES_MAX } from '../../base/limits/requests.ts';
 import { ALL_TIMES } from '../../base/types.ts';
-import { type Catalog, retentionHorizon, type TableEntry } from '../../catalog/api.ts';
+import { type Catalog, missingTable, type TableEntry } from '../../catalog/api.ts';
 import { type Clock, nowNanos } from '../../host/clock.ts';
 import { type Disk, writeWhole } from '../../host/disk.ts';
 import { randomId } from '../../host/random-id.ts';
@@ -27,10 +27,20 @@ import {
   writeMicroTimes,
 } from '../../magnetic/api.ts';
 import { planSeal, type ThreadSealer } from '../../maintenance/api.ts';
-import type { MemoryStore, TileSnapshot } from '../../memory/api.ts';
-import { generationsOf, type Tile, type TileObject } from '../../tiles/api.ts';
+import type { MemoryStore } from '../../memory/api.ts';
+import {
+  type ClusterSnapshotDeps,
+  measuresOf,
+  type SnapshotReader,
+  type TableRead,
+  type TableSnapshot,
+  type TileContents,
+  takeClusterSnapshot,
+  takeLocalSnapshot,
+  withinRetention,
+} from '../../scan/api.ts';
+import { generationsOf, type TileObject } from '../../tiles/api.ts';
 import { timesIn } from './iceberg-schema.ts';
-import { RowsElsewhere, type RowsElsewhereOptions } from './remote-rows.ts';
 
 export interface TableFilesDeps {
   readonly catalog: Catalog;
@@ -41,7 +51,7 @@ export interface TableFilesDeps {
   readonly clock: Clock;
   readonly objectRowsMax: number;
   /** Absent for a single server, which has all hot rows locally. */
-  readonly shared?: RowsElsewhereOptions;
+  readonly shared?: Omit<ClusterSnapshotDeps, 'magnetic'>;
   /** Objects pinned for the files of any table. */
   readonly keptObjects: () => readonly TileObject[];
   /** Returns false if the disk is too full for files that are not needed for durability. */
@@ -60,18 +70,28 @@ export interface TableFile extends JoinedFile {
 
 /** The files at one point in time. `deleted` lists rows that are in a file but not in the table. */
 export interface TakenFiles {
+  /** The table's entry at that time, which has all columns of the files. */
+  readonly table: TableEntry;
   readonly atMs: number;
   readonly data: readonly TableFile[];
   readonly deleted: readonly TableFile[];
 }
 
-interface TakenTile {
-  readonly tile: Tile;
+/** The sources of a table at one point in time. `snapshot` holds them until it is released. */
+interface TakenTable {
+  readonly snapshot: TableSnapshot;
+  readonly table: TableEntry;
+  readonly atMs: number;
+  /** The retention horizon. */
+  readonly oldest: Nanos;
+  readonly tiles: readonly TakenTile[];
+}
+
+interface TakenTile extends TileContents {
   /** A fingerprint that changes whenever the tile's hot rows or objects do. */
   readonly state: string;
-  readonly hot: readonly TileSnapshot[];
   /** Pins the objects that have no exported file yet, by key. */
-  readonly pins: Map<string, ObjectPin>;
+  readonly pins: ReadonlyMap<string, ObjectPin>;
 }
 
 interface Written extends ReadableObject {
@@ -91,6 +111,8 @@ interface MergedTile {
 /** The bucket in which engines find the files. */
 export const TABLES_BUCKET = 'tessera-iceberg-tables';
 const NAME_LENGTH = 24;
+/** A table is read by a single scan, whose id is arbitrary. */
+const SCAN_ID = 0;
 
 export function locationOf(table: TableId): string {
   return `s3://${TABLES_BUCKET}/${table}`;
@@ -115,38 +137,31 @@ export class TableFiles {
     this.#table = table;
   }
 
-  async take(table: TableEntry): Promise<TakenFiles> {
-    const { clock, hasCapacity, shared } = this.#deps;
+  async take({ name }: TableEntry): Promise<TakenFiles> {
+    const { hasCapacity, magnetic, shared } = this.#deps;
     if (!hasCapacity()) {
       throw new ServiceError('ServiceUnavailableException', 'The disk is too full for a snapshot.');
     }
-    const elsewhere = shared && (await RowsElsewhere.begin(shared));
-    for (;;) {
-      const bringing = elsewhere?.bring(table, ALL_TIMES);
-      if (bringing === undefined) break;
-      await bringing;
-    }
-    const oldest = retentionHorizon(table.retention, nowNanos(clock));
-    const atMs = clock.nowMs();
-    // Do not await until all sources are pinned, so that they form a consistent snapshot.
-    const taken = this.#takenTiles(table, oldest as Nanos, elsewhere);
+    const taken = shared
+      ? await takeClusterSnapshot({ ...shared, magnetic }, () => this.#reader(name))
+      : takeLocalSnapshot(this.#deps, this.#reader(name).open);
+    const { snapshot, table, atMs, oldest, tiles } = taken;
     const made: MadeFile[] = [];
     try {
-      for (const tile of taken) {
-        made.push(...(await this.#filesOf(table, tile)));
-        release(tile);
+      for (const tile of tiles) {
+        made.push(...(await this.#filesOf(taken, tile)));
+        snapshot.releaseEarly([...tile.hot, ...tile.pins.values()]);
       }
-      const tiles = new Set(taken.map(({ tile }) => tile.id));
-      for (const id of this.#ofTiles.keys()) if (!tiles.has(id)) this.#ofTiles.delete(id);
+      const ids = new Set(tiles.map(({ tile }) => tile.id));
+      for (const id of this.#ofTiles.keys()) if (!ids.has(id)) this.#ofTiles.delete(id);
       const deleted: TableFile[] = [];
       for (const [file, written] of made) {
         if (written.minTime >= oldest && written.base === undefined) continue;
-        deleted.push(await this.#omittedRows(file, written, oldest as Nanos));
+        deleted.push(await this.#omittedRows(file, written, oldest));
       }
-      return { atMs, data: made.map(([file]) => file), deleted };
+      return { table, atMs, data: made.map(([file]) => file), deleted };
     } finally {
-      taken.forEach(release);
-      elsewhere?.drop();
+      snapshot.release();
     }
   }
 
@@ -200,54 +215,75 @@ export class TableFiles {
     for (const path of paths) void this.#deps.magnetic.discard(path);
   }
 
-  #takenTiles(
-    table: TableEntry,
-    oldest: Nanos,
-    elsewhere: RowsElsewhere | undefined,
-  ): readonly TakenTile[] {
-    const { catalog, memory, magnetic } = this.#deps;
-    const tiles = catalog.state.tiles.within(table.id);
-    const fresh = tiles.flatMap(({ objects }) => objects.filter((one) => this.#isFresh(one)));
-    if (!magnetic.mayKeep([...this.#deps.keptObjects(), ...fresh])) {
+  /** Plans to read all rows and columns of the table as the catalog has it now. */
+  #reader(name: string): SnapshotReader<TakenTable> {
+    const table = this.#deps.catalog.tableById(this.#table);
+    if (table === undefined) throw missingTable(name);
+    const read: TableRead = {
+      scanId: SCAN_ID,
+      table,
+      request: ALL_TIMES,
+      columns: measuresOf(table).map(({ id }) => id),
+      kernel: undefined,
+      needsAllColumns: true,
+    };
+    return { reads: [read], open: (snapshot) => this.#open(snapshot, read), tooManyRows };
+  }
+
+  #open(snapshot: TableSnapshot, read: TableRead): TakenTable {
+    const { clock, memory } = this.#deps;
+    const table = snapshot.table(this.#table);
+    const oldest = withinRetention(ALL_TIMES, table, nowNanos(clock)).fromTime;
+    // Expired hot rows are exported too, so that a tile's files stay reusable as time passes.
+    const contents = snapshot.contents(read).map(({ tile, hot }) => {
+      const objects = tile.objects.filter(({ maxTime }) => maxTime >= oldest);
+      return { tile: { ...tile, objects }, hot };
+    });
+    this.#checkLimits(contents);
+    const tiles = contents.map(({ tile, hot }) => {
+      const fresh = tile.objects.filter((object) => this.#isFresh(object));
+      const pins = new Map(fresh.map((object) => [object.key, snapshot.pin([object])]));
+      // Changes to remote rows cannot be detected, so they count as new every time.
+      const states = generationsOf(tile).map((generation) =>
+        snapshot.isRemote(SCAN_ID, generation)
+          ? `remote ${++this.#remoteFetches}`
+          : memory.usageOf(generation)?.state,
+      );
+      const state = [...states, ...tile.objects.map(({ key }) => key)].join(' ');
+      return { tile, state, hot, pins };
+    });
+    return { snapshot, table, atMs: clock.nowMs(), oldest, tiles };
+  }
+
+  /** Throws ServiceQuotaExceededException if the table is too large for a snapshot. */
+  #checkLimits(contents: readonly TileContents[]): void {
+    const objects = contents.flatMap(({ tile }) => tile.objects);
+    const fresh = objects.filter((object) => this.#isFresh(object));
+    if (!this.#deps.magnetic.mayKeep([...this.#deps.keptObjects(), ...fresh])) {
       const text = 'The objects of this table take more than half of --object-files-limit.';
       throw new ServiceError('ServiceQuotaExceededException', text);
     }
-    const count = tiles.reduce((sum, { objects }) => sum + objects.length + 1, 0);
-    if (count > SNAPSHOT_FILES_MAX) {
+    if (objects.length + contents.length > SNAPSHOT_FILES_MAX) {
       const text = `The table has more than ${SNAPSHOT_FILES_MAX} files, which is too many.`;
       throw new ServiceError('ServiceQuotaExceededException', text);
     }
-    return tiles.map((tile) => {
-      const objects = tile.objects.filter(({ maxTime }) => maxTime >= oldest);
-      const pinned = objects.filter((object) => this.#isFresh(object));
-      const pins = new Map(pinned.map((object) => [object.key, magnetic.pin([object])]));
-      const generations = generationsOf(tile);
-      const remoteRows = generations.map((each) => elsewhere?.snapshot(each, ALL_TIMES));
-      const hot = generations.map((each, at) => remoteRows[at] ?? memory.snapshot(each, ALL_TIMES));
-      // Changes to remote rows cannot be detected, so they count as new every time.
-      const states = generations.map((each, at) =>
-        remoteRows[at] ? `remote ${++this.#remoteFetches}` : memory.usageOf(each)?.state,
-      );
-      const state = [...states, ...objects.map(({ key }) => key)].join(' ');
-      return { tile: { ...tile, objects }, state, hot, pins };
-    });
   }
 
   #isFresh({ key }: TileObject): boolean {
     return !this.#ofObjects.has(key);
   }
 
-  async #filesOf(table: TableEntry, taken: TakenTile): Promise<readonly MadeFile[]> {
+  async #filesOf(source: TakenTable, taken: TakenTile): Promise<readonly MadeFile[]> {
     const { tile, state, pins } = taken;
     for (const pin of pins.values()) await pin.fetch?.();
     const earlier = this.#ofTiles.get(tile.id);
-    const merged = earlier?.state === state ? earlier : await this.#merged(table, taken);
+    const merged = earlier?.state === state ? earlier : await this.#merged(source.table, taken);
     this.#ofTiles.set(tile.id, merged);
     const files = [...merged.files];
     for (const object of tile.objects) {
       if (merged.replaced.includes(object.key)) continue;
       const written = { ...this.#deps.magnetic.readable(object), minTime: object.minTime };
-      files.push([await this.#ofObject(table, { object, written, pins }), written]);
+      files.push([await this.#ofObject(source, { object, written, pins }), written]);
     }
     return files;
   }
@@ -277,14 +313,14 @@ export class TableFiles {
 
   /** The file keeps the object's pin. */
   async #ofObject(
-    table: TableEntry,
+    { table, snapshot }: TakenTable,
     about: Pick<TakenTile, 'pins'> & { readonly object: TileObject; readonly written: Written },
   ): Promise<TableFile> {
     const { key } = about.object;
     const present = this.#ofObjects.get(key);
     if (present !== undefined) return present.file;
     const pin = assertDefined(about.pins.get(key), 'the pin of an object');
-    about.pins.delete(key);
+    snapshot.detach(pin);
     const file = await this.#withTimes(table, about.written, () => pin.release());
     this.#ofObjects.set(key, { object: about.object, file });
     return file;
@@ -321,8 +357,7 @@ export class TableFiles {
   }
 }
 
-function release({ hot, pins }: TakenTile): void {
-  for (const snapshot of hot) snapshot.release();
-  for (const pin of pins.values()) pin.release();
-  pins.clear();
+function tooManyRows(): ServiceError {
+  const text = 'Other members have more recent rows of this table than they may send.';
+  return new ServiceError('ServiceQuotaExceededException', text);
 }

@@ -3,9 +3,9 @@ import { createHash } from 'node:crypto';
 import type { TableEntry } from '../../catalog/api.ts';
 import { icebergSchema } from './iceberg-schema.ts';
 import { locationOf } from './table-files.ts';
-import type { TableSnapshot } from './table-snapshots.ts';
+import type { IcebergSnapshot } from './table-snapshots.ts';
 
-export function tableMetadata(table: TableEntry, snapshots: readonly TableSnapshot[]) {
+export function tableMetadata(table: TableEntry, snapshots: readonly IcebergSnapshot[]) {
   const newest = snapshots.at(-1);
   const fieldIds = new Set(snapshots.flatMap((snapshot) => [...snapshot.fieldIds]));
   const schema = icebergSchema(table, fieldIds);
@@ -38,7 +38,7 @@ export function tableMetadata(table: TableEntry, snapshots: readonly TableSnapsh
   };
 }
 
-function snapshotJson({ id, datedMs, manifestList, summary }: TableSnapshot) {
+function snapshotJson({ id, datedMs, manifestList, summary }: IcebergSnapshot) {
   return {
     'snapshot-id': id,
     'sequence-number': id,

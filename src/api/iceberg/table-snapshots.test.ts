@@ -1,6 +1,7 @@
 /** How long snapshots live, and what they leave on the disk. */
-import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from 'vitest';
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test, vi } from 'vitest';
 import { InPlaceSealer } from '../../../test/sim/in-place-sealer.ts';
+import { BothWays } from '../../../test/support/both-ways.ts';
 import { type IngestWorld, newIngest } from '../../../test/support/new-ingest.ts';
 import { newMagnetic } from '../../../test/support/new-magnetic.ts';
 import { assertDefined } from '../../base/assert.ts';
@@ -8,13 +9,14 @@ import { SNAPSHOT_TTL_MS } from '../../base/limits/requests.ts';
 import { type Engine, openEngine, readRows } from '../../engine/api.ts';
 import { nodeDisk } from '../../host/node-disk.ts';
 import type { MagneticStore } from '../../magnetic/api.ts';
-import { TableSnapshots } from './table-snapshots.ts';
+import { TableSnapshots, type TableSnapshotsOptions } from './table-snapshots.ts';
 
 const AGE_MS = 1000;
 
 let magnetic: MagneticStore;
 let engine: Engine;
 let world: IngestWorld;
+let options: TableSnapshotsOptions;
 let snapshots: TableSnapshots;
 let nowMs = 1e12;
 /** Looks for snapshots whose time is over, as a timer would. */
@@ -38,7 +40,7 @@ beforeEach(async () => {
   const { memory, catalog, clock } = world;
   const sealer = new InPlaceSealer(engine, memory.slabs);
   isLate = false;
-  snapshots = new TableSnapshots({
+  options = {
     catalog,
     memory,
     magnetic,
@@ -67,7 +69,8 @@ beforeEach(async () => {
     ageMsMax: AGE_MS,
     machineClock: { nowMs: () => nowMs },
     hasCapacity: () => true,
-  });
+  };
+  snapshots = new TableSnapshots(options);
 });
 
 afterEach(async () => {
@@ -110,7 +113,7 @@ test('a snapshot is given to all for a while, and leaves nothing when its time i
   await expect.poll(filesLeft).toBe(0);
 });
 
-test('who would wait too long is told to ask again', async () => {
+test('a request that would wait too long gets a retryable error', async () => {
   await write(1);
   isLate = true;
   await expect(rowsOf()).rejects.toMatchObject({ name: 'ServiceUnavailableException' });
@@ -124,4 +127,45 @@ test('a snapshot that fails is not one without rows', async () => {
   await expect(rowsOf()).rejects.toThrow('broken');
   isBroken = false;
   expect(await rowsOf()).toEqual([1]);
+});
+
+describe('with hot rows on another member', () => {
+  let ways: BothWays;
+  beforeAll(async () => {
+    ways = await BothWays.open();
+  });
+  afterAll(() => ways.close());
+
+  /** `meanwhile` runs while the first response of the other member is in flight. */
+  function joinCluster(meanwhile: () => Promise<unknown> = async () => {}): void {
+    snapshots = new TableSnapshots({ ...options, shared: ways.cluster(world, meanwhile) });
+  }
+
+  test('a snapshot has the dimensions that were added after its request arrived', async () => {
+    await write(1);
+    const requested = world.table();
+    const Dimensions = [
+      { Name: 'host', Value: 'host 1' },
+      { Name: 'rack', Value: 'r1' },
+    ];
+    const record = { MeasureName: 'load', MeasureValue: '2', MeasureValueType: 'BIGINT' };
+    joinCluster(() => world.write([{ ...record, Dimensions, Time: `${world.clock.nowMs()}` }]));
+    const [snapshot] = await snapshots.of(requested);
+    expect(snapshot?.summary['total-records']).toBe('2');
+    expect(snapshot?.fieldIds.size).toBe(world.table().schema.columns.length);
+  });
+
+  test('a table that is deleted meanwhile has no snapshot, not an empty one', async () => {
+    await write(1);
+    joinCluster(() => world.catalog.own.deleteTable({ database: 'iot', table: 'sensors' }));
+    await expect(rowsOf()).rejects.toMatchObject({ name: 'ResourceNotFoundException' });
+  });
+
+  test('a rejected snapshot releases the rows that it has fetched', async () => {
+    await write(1);
+    joinCluster();
+    vi.spyOn(magnetic, 'mayKeep').mockReturnValueOnce(false);
+    await expect(rowsOf()).rejects.toMatchObject({ name: 'ServiceQuotaExceededException' });
+    expect(world.memory.usage().remoteBytes).toBe(0);
+  });
 });

@@ -22,7 +22,7 @@ import { icebergSchema } from './iceberg-schema.ts';
 import { type Manifest, manifestFile, manifestList, type StoredManifest } from './manifests.ts';
 import { type TableFile, TableFiles, type TableFilesDeps, type TakenFiles } from './table-files.ts';
 
-export interface TableSnapshot {
+export interface IcebergSnapshot {
   /** The creation time, or slightly later, so that ids increase even across restarts. */
   readonly id: number;
   /** The time reported to engines. Some only see snapshots older than their transaction. */
@@ -38,9 +38,9 @@ export interface TableSnapshot {
 
 interface Kept {
   readonly files: TableFiles;
-  readonly snapshots: Map<TableSnapshot, readonly TableFile[]>;
+  readonly snapshots: Map<IcebergSnapshot, readonly TableFile[]>;
   /** Ends each snapshot's lease. Erasures on the table wait for these leases. */
-  readonly leases: Map<TableSnapshot, () => void>;
+  readonly leases: Map<IcebergSnapshot, () => void>;
   making: Promise<void> | undefined;
   /** Until this time, all requests get the latest snapshot. */
   isNewUntilMs: number;
@@ -55,18 +55,18 @@ export interface TableSnapshotsOptions extends Omit<TableFilesDeps, 'keptObjects
 }
 
 export class TableSnapshots {
-  readonly #parts: TableSnapshotsOptions;
+  readonly #options: TableSnapshotsOptions;
   readonly #tables = new Map<TableId, Kept>();
   #endChecks: (() => void) | undefined;
 
-  constructor(parts: TableSnapshotsOptions) {
-    this.#parts = parts;
+  constructor(options: TableSnapshotsOptions) {
+    this.#options = options;
   }
 
   /** Returns the snapshots that can be used, the newest last. */
-  async of(table: TableEntry): Promise<readonly TableSnapshot[]> {
+  async of(table: TableEntry): Promise<readonly IcebergSnapshot[]> {
     const kept = this.#tables.get(table.id) ?? this.#begin(table.id);
-    const { machineClock, timers } = this.#parts;
+    const { machineClock, timers } = this.#options;
     const isOld = machineClock.nowMs() >= kept.isNewUntilMs || this.#hasDeletedRows(table.id, kept);
     if (kept.making !== undefined || isOld) {
       kept.making ??= this.#makeLeased(table, kept).finally(() => {
@@ -97,7 +97,7 @@ export class TableSnapshots {
   /** Whether a statement has deleted rows that the newest snapshot may have. */
   #hasDeletedRows(table: TableId, { snapshots }: Kept): boolean {
     const takenMs = [...snapshots.keys()].at(-1)?.atMs ?? Infinity;
-    const { tiles, changes } = this.#parts.catalog.state;
+    const { tiles, changes } = this.#options.catalog.state;
     // Of rows that were deleted permanently, only the statement is known.
     const isPurged = changes.some(({ purged, atMs }) => purged === table && atMs >= takenMs);
     const isLate = ({ atMs }: { readonly atMs: number }) => atMs >= takenMs;
@@ -106,16 +106,16 @@ export class TableSnapshots {
 
   #begin(table: TableId): Kept {
     const keptObjects = () => [...this.#tables.values()].flatMap((kept) => kept.files.objects);
-    const files = new TableFiles({ ...this.#parts, keptObjects }, table);
+    const files = new TableFiles({ ...this.#options, keptObjects }, table);
     const snapshots: Kept['snapshots'] = new Map();
     const kept = { files, snapshots, leases: new Map(), making: undefined, isNewUntilMs: 0 };
     this.#tables.set(table, kept);
-    this.#endChecks ??= this.#parts.timers.every(SNAPSHOT_CHECK_MS, () => this.#check());
+    this.#endChecks ??= this.#options.timers.every(SNAPSHOT_CHECK_MS, () => this.#check());
     return kept;
   }
 
   async #makeLeased(table: TableEntry, kept: Kept): Promise<void> {
-    const endLease = this.#parts.magnetic.lease(table.id);
+    const endLease = this.#options.magnetic.lease(table.id);
     try {
       kept.leases.set(await this.#make(table, kept), endLease);
     } catch (error) {
@@ -125,8 +125,8 @@ export class TableSnapshots {
     }
   }
 
-  async #make(table: TableEntry, kept: Kept): Promise<TableSnapshot> {
-    const { machineClock, ageMsMax } = this.#parts;
+  async #make(table: TableEntry, kept: Kept): Promise<IcebergSnapshot> {
+    const { machineClock, ageMsMax } = this.#options;
     const last = [...kept.snapshots.keys()].at(-1)?.id ?? 0;
     const id = Math.max(Math.floor(machineClock.nowMs()), last + 1);
     const taken = await kept.files.take(table);
@@ -141,7 +141,7 @@ export class TableSnapshots {
       { content: 'deletes', files: taken.deleted },
     ];
     const sizes = sizesOf(taken);
-    const about = { snapshot: id, schema: icebergSchema(table, sizes.fieldIds) };
+    const about = { snapshot: id, schema: icebergSchema(taken.table, sizes.fieldIds) };
     const listed: StoredManifest[] = [];
     for (const manifest of manifests.filter(({ files }) => files.length > 0)) {
       const { location, bytes } = await put(await manifestFile(manifest, about));
@@ -158,7 +158,7 @@ export class TableSnapshots {
 
   /** Releases expired snapshots, and those of deleted tables. */
   #check(): void {
-    const { catalog, machineClock } = this.#parts;
+    const { catalog, machineClock } = this.#options;
     for (const [id, kept] of this.#tables) {
       const isGone = catalog.tableById(id) === undefined;
       for (const snapshot of kept.snapshots.keys()) {
@@ -183,7 +183,7 @@ function dropUnused({ snapshots, files, leases }: Kept): void {
   }
 }
 
-function sizesOf({ data, deleted }: TakenFiles): Pick<TableSnapshot, 'summary' | 'fieldIds'> {
+function sizesOf({ data, deleted }: TakenFiles): Pick<IcebergSnapshot, 'summary' | 'fieldIds'> {
   const sum = (files: readonly TableFile[], key: 'rows' | 'bytes') =>
     `${files.reduce((total, file) => total + file[key], 0)}`;
   const summary = {

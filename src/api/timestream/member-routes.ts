@@ -1,5 +1,5 @@
 /**
- * Routes for other cluster members (cluster/peers.ts, cluster/other-readers.ts). They receive rows
+ * Routes for other cluster members (cluster/peers.ts, cluster/cluster-readers.ts). They receive rows
  * for locally owned shards, calls about local queries, and fragments of remote queries. Every
  * request must carry the member token.
  */
@@ -71,7 +71,7 @@ export function memberRoutes(handlers: MemberHandlers, token: string): readonly 
   ];
 }
 
-/** The only route that a worker has (cluster/other-readers.ts). */
+/** The only route that a worker has (cluster/cluster-readers.ts). */
 export function fragmentsRoute(
   handlers: Pick<MemberHandlers, 'readFragments'>,
   token: string,

@@ -85,9 +85,10 @@ export const REMOTE_ROWS_BYTES_MAX = 512 * 1024 * 1024;
  */
 export const ROWS_GROUPED_CELLS_MIN = 25_000;
 /**
- * Attempts of a statement whose tiles change while it fetches remote rows. Even one retry is rare.
+ * Attempts to take a table snapshot whose tiles change while remote rows are fetched. Even one
+ * retry is rare.
  */
-export const GATHER_TRIES_MAX = 10;
+export const SNAPSHOT_TRIES_MAX = 10;
 
 /**
  * Interval at which a worker removes local copies of deleted objects, such as after a permanent

@@ -294,7 +294,7 @@ export const KERNEL_STATES_MAX = 4 * 1024 * 1024;
  * Nodes in the expressions that a kernel evaluates, at up to 20 KB each. Larger expressions are
  * left to DuckDB.
  */
-export const KERNEL_FRAGMENTS_MAX = 200;
+export const KERNEL_EXPRESSION_NODES_MAX = 200;
 
 /**
  * Series, counted per tile, whose time ranges the main thread checks to prove that no two of a

@@ -17,7 +17,7 @@
  *     CASE WHEN cpu > 90 THEN 'high' ELSE 'low' END   the number of the branch
  */
 
-import { KERNEL_FRAGMENTS_MAX } from '../../base/limits/query.ts';
+import { KERNEL_EXPRESSION_NODES_MAX } from '../../base/limits/query.ts';
 import { BIN_NANOS_MAX } from '../../scan/api.ts';
 import { literal } from '../analyse/build.ts';
 import { mapOperands, operandsOf, subqueryOf } from '../analyse/tree.ts';
@@ -61,7 +61,7 @@ const CALENDAR_UNITS: ReadonlySet<string> = new Set(['week', 'month', 'quarter',
 /** The inputs that one expression depends on. */
 interface Dependencies {
   span: bigint;
-  parts: number;
+  nodes: number;
   readonly columns: Map<ColumnId, Column>;
   /** The keys that are computed for each row; undefined if measures may not be read. */
   readonly computed: ComputedColumn[] | undefined;
@@ -93,7 +93,7 @@ export class GroupReader {
   /** Returns undefined if rows of one group can have different values. With `rows`, measures are keys. */
   read(expression: Expression, of: 'series' | 'rows' = 'series'): Expression | undefined {
     const computed = of === 'rows' ? [] : undefined;
-    const dependencies: Dependencies = { span: 0n, parts: 0, columns: new Map(), computed };
+    const dependencies: Dependencies = { span: 0n, nodes: 0, columns: new Map(), computed };
     const rewritten = this.#rewrite(expression, dependencies);
     if (rewritten === undefined) return undefined;
     this.span = commonDivisor(this.span, dependencies.span);
@@ -104,12 +104,12 @@ export class GroupReader {
 
   #rewrite(expression: Expression, dependencies: Dependencies): Expression | undefined {
     const value = this.#input.resolve(expression);
-    dependencies.parts += 1;
-    if (dependencies.parts > KERNEL_FRAGMENTS_MAX || !isRepeatable(value)) return undefined;
+    dependencies.nodes += 1;
+    if (dependencies.nodes > KERNEL_EXPRESSION_NODES_MAX || !isRepeatable(value)) return undefined;
     // 0 and -0 fall into the same group, but a function could distinguish them.
     const mayBeKey =
       dependencies.computed !== undefined &&
-      (value.type.kind !== 'double' || dependencies.parts === 1);
+      (value.type.kind !== 'double' || dependencies.nodes === 1);
     if (value.kind === 'column') {
       const source = this.#input.sourceOf(value);
       if (!source || !(belongsToSeries(source) || (mayBeKey && isMeasure(source))))

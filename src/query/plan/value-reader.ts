@@ -2,7 +2,7 @@
  * Converts expressions into numeric computations over columns. The result is undefined for
  * functions that kernels do not implement.
  */
-import { KERNEL_FRAGMENTS_MAX } from '../../base/limits/query.ts';
+import { KERNEL_EXPRESSION_NODES_MAX } from '../../base/limits/query.ts';
 import type {
   Arithmetic,
   Computed,
@@ -44,7 +44,7 @@ export type Choice = ExpressionOf<'case' | 'coalesce' | 'null-if'>;
 export abstract class ValueReader<C> {
   readonly #resolve: (expression: Expression) => Expression;
   readonly #mayFail: boolean;
-  #parts = 0;
+  #nodes = 0;
 
   /**
    * `resolve` replaces a computed column by its definition. Without `mayFail`, integer arithmetic
@@ -69,8 +69,8 @@ export abstract class ValueReader<C> {
   protected abstract choice(value: Choice, type: ComputedType): RowValue<C> | undefined;
 
   protected hasCapacity(): boolean {
-    this.#parts += 1;
-    return this.#parts <= KERNEL_FRAGMENTS_MAX;
+    this.#nodes += 1;
+    return this.#nodes <= KERNEL_EXPRESSION_NODES_MAX;
   }
 
   protected value(expression: Expression, type: ComputedType): RowValue<C> | undefined {

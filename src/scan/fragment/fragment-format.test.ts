@@ -13,7 +13,8 @@ import { assertDefined } from '../../base/assert.ts';
 import { createMemoryStore, type TileImage } from '../../memory/api.ts';
 import type { KernelAggregate, KernelColumn, ScanKernel } from '../kernel/scan-kernel.ts';
 import { decodeGroups, FRAGMENT_FORMAT } from './fragment.ts';
-import { readFragment, TileDictionaries } from './read-fragment.ts';
+import { readFragment } from './read-fragment.ts';
+import { TileDictionaries } from './tile-dictionaries.ts';
 
 const EXAMPLE = new URL('../../../test/support/fragment-format.txt', import.meta.url);
 const CHANGED =

@@ -47,8 +47,9 @@ import {
   hasOverlaps,
   type ObjectSource,
 } from './fragment.ts';
-import { readFragment, TileDictionaries } from './read-fragment.ts';
+import { readFragment } from './read-fragment.ts';
 import { splitFragment } from './split-fragment.ts';
+import { TileDictionaries } from './tile-dictionaries.ts';
 
 /**
  * Reads a fragment with open sources in a worker thread. The promise settles only once the sources

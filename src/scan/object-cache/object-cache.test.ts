@@ -11,7 +11,8 @@ import { systemTimers } from '../../host/timers.ts';
 import { type MagneticStore, objectLayout, writeObject } from '../../magnetic/api.ts';
 import { TileReader, type TileSnapshot, WriteBatch } from '../../memory/api.ts';
 import { decodeObject, extractRows } from '../decode-object.ts';
-import { openRows, TileDictionaries } from '../fragment/read-fragment.ts';
+import { openRows } from '../fragment/open-tiles.ts';
+import { TileDictionaries } from '../fragment/tile-dictionaries.ts';
 import { hotScan, scanRelation, TileScanSource } from '../tile-scan-source.ts';
 import {
   type CachedObject,

@@ -1,9 +1,9 @@
 /**
- * Holds the hot rows that were fetched from other members for one statement:
+ * Holds the hot rows that were fetched from other members for one table snapshot:
  *
  *     scan ──► generations that are not local ──► fragments, one per shard ──► their rows
  *
- * The rows become tiles in local memory until the statement ends. If a kernel aggregates many rows,
+ * The rows become tiles in local memory until the snapshot is released. If a kernel aggregates many rows,
  * partial groups are fetched instead. These are valid only while no other source has the same rows.
  */
 import { assertDefined } from '../../base/assert.ts';
@@ -29,6 +29,7 @@ export interface RequestedRows {
   readonly request: SnapshotRequest;
   /** Ids of the measure columns that the scan reads. */
   readonly columns: readonly number[];
+  /** Without a kernel, raw rows are always fetched, never groups. */
   readonly kernel: ScanKernel | undefined;
 }
 
@@ -42,14 +43,11 @@ const ALWAYS: TimeSpan = { from: -(1n << 63n), to: 1n << 63n };
 
 export class RemoteRows {
   readonly #memory: MemoryStore;
-  readonly #asRows: boolean;
   readonly #rows = new Map<string, FetchedGeneration>();
   readonly #groups = new Map<number, readonly Uint8Array[]>();
 
-  /** With `asRows`, raw rows are always fetched, never groups. */
-  constructor(memory: MemoryStore, asRows: boolean) {
+  constructor(memory: MemoryStore) {
     this.#memory = memory;
-    this.#asRows = asRows;
   }
 
   /** Returns fragments for the hot rows that the scan still lacks, according to the tile index. */
@@ -58,14 +56,14 @@ export class RemoteRows {
     deps: {
       readonly tiles: TileIndex;
       readonly shards: number;
-      readonly isHere: (shard: ShardId) => boolean;
+      readonly isLocal: (shard: ShardId) => boolean;
     },
   ): readonly Fragment[] {
     const { scanId, table, request: rows, columns, kernel } = requested;
     const byShard = new Map<ShardId, GenerationSource[]>();
     for (const tile of prunedTiles(deps.tiles, table, rows).tiles) {
       const shard = shardOf(tile.id, deps.shards);
-      if (deps.isHere(shard)) continue;
+      if (deps.isLocal(shard)) continue;
       const rivals = overlapsIn(tile, rows);
       for (const generation of generationsOf(tile)) {
         if (this.#rows.has(keyOf(scanId, generation))) continue;
@@ -76,9 +74,7 @@ export class RemoteRows {
     }
     return [...byShard.values()].map((sources) => {
       const fragment = { kind: 'part', scanId, sources } as const;
-      return kernel && !this.#asRows
-        ? { ...fragment, kernel, names: [] }
-        : { ...fragment, columns: [] };
+      return kernel ? { ...fragment, kernel, names: [] } : { ...fragment, columns: [] };
     });
   }
 

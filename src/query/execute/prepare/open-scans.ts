@@ -1,7 +1,7 @@
 /**
  * Opens the scans of one statement: determines the sources of each scan and describes them as
- * fragments for the thread that runs the statement. All tile snapshots are taken at the same point
- * in time. Snapshots and object pins are released together.
+ * fragments for the thread that runs the statement. All sources come from one table snapshot
+ * (scan/table-snapshot.ts), which holds them until the statement ends.
  *
  *     ScannedTable ─► sources ─┬ for a kernel ─► a fragment, plus object fragments read first
  *                              ├ in memory ────► a fragment, for SQL or for direct rows
@@ -34,7 +34,6 @@ import {
   type ObjectSource,
   type Overlaps,
   openTile,
-  type RemoteRows,
   type RowsFragment,
   readersOf,
   readingOfObjects,
@@ -45,11 +44,11 @@ import {
   type SizeThresholds,
   sampledValues,
   shareObjects,
+  type TableSnapshot,
   TileDictionaries,
   type TileSources,
-  tileSources,
 } from '../../../scan/api.ts';
-import type { TileIndex, TileObject } from '../../../tiles/api.ts';
+import type { TileObject } from '../../../tiles/api.ts';
 import type { DirectRows } from '../../plan/api.ts';
 import { columnName } from '../../plan/api.ts';
 import { reportOf, type ScanReport } from './explain.ts';
@@ -74,8 +73,6 @@ export interface ScanDeps {
   readonly objectCache?: ObjectCache;
   /** How several processes share the reading of objects; absent if there is only one. */
   readonly sharing?: Sharing;
-  /** Hot rows of other members; absent if all rows are in `memory`. */
-  readonly remoteRows?: RemoteRows;
   /** Whether fragments and object summaries can be read before the statement runs. */
   readonly readsFragments?: boolean;
   /**
@@ -123,10 +120,9 @@ export class OpenScans {
   /** The SQL relations of the scans that also read objects, by scan id. */
   readonly relations = new Map<number, SqlTemplate>();
   readonly #deps: ScanDeps;
-  readonly #tiles: TileIndex;
+  readonly #snapshot: TableSnapshot;
   readonly #fastPaths: FastPaths;
   readonly #thresholds: SizeThresholds;
-  readonly #held: (() => void)[] = [];
   /** Objects that SQL reads, to be pinned by pinObjects(). */
   readonly #objects: TileObject[] = [];
   readonly #scans = new Map<number, OpenScan>();
@@ -138,11 +134,11 @@ export class OpenScans {
   readonly #requestingScans = new Set<number>();
   #lastScanId = PLANNED_SCANS_MAX;
 
-  constructor(deps: ScanDeps, tiles: TileIndex, fastPaths: FastPaths) {
+  constructor(deps: ScanDeps, snapshot: TableSnapshot, fastPaths: FastPaths) {
     this.#deps = fastPaths.disabled.length === 0 ? deps : withoutDisabled(deps, fastPaths);
     this.#fastPaths = fastPaths;
     this.#thresholds = deps.thresholds ?? SIZE_THRESHOLDS;
-    this.#tiles = tiles;
+    this.#snapshot = snapshot;
   }
 
   /**
@@ -150,9 +146,9 @@ export class OpenScans {
    * instead of some of the rows.
    */
   add(scanned: ScannedTable): boolean {
-    const { magnetic, remoteRows } = this.#deps;
+    const { magnetic } = this.#deps;
     const { scan: scanId, nearest } = scanned.plan;
-    if (remoteRows?.groupsOf(scanId) !== undefined) return false;
+    if (this.#snapshot.remoteGroups(scanId) !== undefined) return false;
     const { sources: found } = this.#open(scanned);
     const isFile = (object: TileObject): boolean =>
       nearest === undefined &&
@@ -180,7 +176,7 @@ export class OpenScans {
 
   /** Returns the fragment for the scan's kernel, or undefined if the kernel cannot run. */
   kernel(scanned: ScannedTable): GroupsFragment | undefined {
-    const { readsFragments = false, remoteRows, memory, sharing } = this.#deps;
+    const { readsFragments = false, memory, sharing } = this.#deps;
     const { scan: scanId, kernel: planned } = scanned.plan;
     const kernel = assertDefined(scanned.kernel, 'a kernel');
     const scan = this.#open(scanned);
@@ -217,7 +213,7 @@ export class OpenScans {
     const fragment = { kind: 'part', scanId, kernel, names } as const;
     const limited = { ...fragment, ...(sharing && { groupsBytesMax: sharing.groupsBytesMax }) };
     this.parts.push(...before.map((objects) => ({ ...limited, sources: objects })));
-    const remote = remoteRows?.groupsOf(scanId) ?? [];
+    const remote = this.#snapshot.remoteGroups(scanId) ?? [];
     if (remote.length > 0) this.#fastPaths.recordUse('remote_aggregation');
     const groups = [...remote, ...(answered?.groups ?? [])];
     return {
@@ -273,48 +269,28 @@ export class OpenScans {
    * that copies them to this machine or checks them, if that is necessary.
    */
   pinObjects(): ObjectPin['fetch'] {
-    if (this.#objects.length === 0) return undefined;
-    const { fetch, release } = this.#deps.magnetic.pin(this.#objects);
-    this.#held.push(release);
-    return fetch;
-  }
-
-  release(): void {
-    for (const release of this.#held.splice(0)) release();
+    return this.#objects.length === 0 ? undefined : this.#snapshot.pin(this.#objects).fetch;
   }
 
   /** Opens a scan only once, so a fallback from a kernel to SQL reads the same sources. */
   #open(scanned: ScannedTable): OpenScan {
     const earlier = this.#scans.get(scanned.plan.scan);
     if (earlier !== undefined) return { ...earlier, scanned };
-    const { memory, remoteRows, objectCache, magnetic, overlapFinder } = this.#deps;
+    const { objectCache, magnetic, overlapFinder } = this.#deps;
     const { plan, table, request } = scanned;
     const cachedObjectOf = (object: TileObject) => {
       const columns = columnsIn(object, scanned.measures);
       return objectCache?.find({ path: magnetic.path(object.key), columns });
     };
-    const context = {
-      tiles: this.#tiles,
-      table,
-      hotRows: (generation: GenerationId, requested: typeof request) =>
-        remoteRows?.snapshot(plan.scan, generation, requested) ??
-        memory.snapshot(generation, requested),
-      cachedObjectOf,
-      ...(overlapFinder && {
-        mayOverlap: (generation: GenerationId, object: TileObject) => {
-          if (
-            remoteRows?.has(plan.scan, generation) ||
-            overlapFinder.mayOverlap(generation, object)
-          )
-            return true;
-          this.#fastPaths.recordUse('overlap_check');
-          return false;
-        },
-      }),
-    };
-    const sources = tileSources(context, request, (snapshot) => {
-      this.#held.push(() => snapshot.release());
-    });
+    const mayOverlap =
+      overlapFinder &&
+      ((generation: GenerationId, object: TileObject) => {
+        if (overlapFinder.mayOverlap(generation, object)) return true;
+        this.#fastPaths.recordUse('overlap_check');
+        return false;
+      });
+    const read = { scanId: plan.scan, table, request };
+    const sources = this.#snapshot.sources(read, { cachedObjectOf, mayOverlap });
     const scan = { scanned, sources };
     this.#scans.set(plan.scan, scan);
     if (hotOf(sources).some(({ object }) => object)) this.#fastPaths.recordUse('object_cache');
@@ -361,7 +337,11 @@ export class OpenScans {
   }
 
   #described(scanned: ScannedTable): DescribedSources {
-    return new DescribedSources(scanned, this.#deps.magnetic);
+    return new DescribedSources(
+      scanned,
+      this.#snapshot.table(scanned.table.id),
+      this.#deps.magnetic,
+    );
   }
 
   /** Whether the statement should wait for its missing objects to be loaded into the cache. */
@@ -404,7 +384,7 @@ export class OpenScans {
     objectCache?.want(requested, cellsMax, (object) => {
       const stored = assertDefined(
         objects[requested.indexOf(object as ObjectSource)],
-        'a wanted object',
+        'a requested object',
       );
       return { ...object.resident, columns: columnsIn(stored, measuresOf(scanned.table)) };
     });
@@ -416,7 +396,7 @@ export class OpenScans {
     const read = decided === undefined ? sources : { ...sources, overlaps: [] };
     this.#objects.push(...objectsOf(read));
     const { sql, scans } = tableRelation({
-      table: scanned.table,
+      table: this.#snapshot.table(scanned.table.id),
       columns: scanned.columns,
       sources: read,
       ...(decided && { decided }),
@@ -477,7 +457,7 @@ export class OpenScans {
     return [...this.#scans.values()].map((scan) => {
       const { scan: id } = scan.scanned.plan;
       const parts = this.parts.filter(({ scanId }) => scanId === id);
-      return reportOf(scan, this.#tiles, {
+      return reportOf(scan, this.#snapshot.tiles, {
         asFiles: this.#asFiles.get(id) ?? 0,
         unread: this.#unread.get(id)?.size ?? 0,
         parts: parts.length,

@@ -1,22 +1,28 @@
 /**
  * Prepares a statement for execution: plans it once, and then opens its scans.
  *
- *     planned ─► remote hot rows are fetched ─► scans opened, all at the same point in time
- *        ▲                     │                                     ├─ kernels, where they can run
- *        └── a generation is gone: it was sealed,                    └─ SQL for all the rest
- *            or its table deleted
+ *     planned ─► table snapshot (scan/table-snapshot.ts) ─► scans opened
+ *        ▲               │                                      ├─ kernels, where they can run
+ *        └── a generation is gone, or a table has changed       └─ SQL for all the rest
  *
- * Snapshots hold memory, so they are taken last and released when the statement ends.
+ * A snapshot holds memory, so it is taken last and released when the statement ends.
  */
 
-import { assertDefined } from '../../../base/assert.ts';
 import { ServiceError } from '../../../base/errors.ts';
 import type { FastPaths } from '../../../base/fast-paths.ts';
-import { GATHER_TRIES_MAX } from '../../../base/limits/cluster.ts';
 import { LARGE_SQL_ROWS_MIN } from '../../../base/limits/query.ts';
 import { withRelations } from '../../../base/sql-template.ts';
 import { nowNanos } from '../../../host/clock.ts';
-import { type Fragment, RemoteRows } from '../../../scan/api.ts';
+import {
+  type ClusterSnapshotDeps,
+  type Fragment,
+  isOutdated,
+  type SnapshotReader,
+  type TableRead,
+  type TableSnapshot,
+  takeClusterSnapshot,
+  takeLocalSnapshot,
+} from '../../../scan/api.ts';
 import type { ResultColumn, Unload } from '../../analyse/api.ts';
 import { lowerQuery } from '../../lower/api.ts';
 import { type QueryPlan, sqlPlan } from '../../plan/api.ts';
@@ -32,12 +38,10 @@ import {
   type ChangeStatement,
   type FixedStatement,
   type PlannedQuery,
-  type PlannedStatement,
   type PlanningDeps,
   type PlanningTimes,
   planStatement,
 } from './plan-statement.ts';
-import { type RemoteRowFetcher, requestedRowsOf } from './remote-row-fetcher.ts';
 import { ScannedTable } from './scanned-table.ts';
 
 export interface StatementDeps extends Omit<PlanningDeps, 'memory'>, ScanDeps {
@@ -75,118 +79,97 @@ export interface PreparedQuery {
 }
 
 /**
- * Prepares a statement in a process that has all hot rows. Without `planned` it is planned first.
- * Throws ValidationException if the statement is wrong.
+ * Prepares a statement in a process that has all hot rows. Plans it unless `planned` is given and
+ * still valid. Throws ValidationException if the statement is invalid.
  */
 export function prepareStatement(
   sql: string,
   deps: StatementDeps,
-  planned?: PlannedStatement,
+  planned?: PlannedQuery,
 ): PreparedStatement {
-  const next = planned ?? planStatement(sql, deps, nowNanos(deps.clock));
-  return next.kind === 'query'
-    ? assertDefined(opened(next, deps), 'a statement with its rows')
-    : next;
+  const isValid = planned && !readsOf(planned).some((read) => isOutdated(read, deps.catalog.state));
+  const next = isValid ? planned : planStatement(sql, deps, nowNanos(deps.clock));
+  if (next.kind !== 'query') return next;
+  return takeLocalSnapshot(deps, (snapshot) => opened(next, deps, snapshot));
 }
 
 /**
  * Prepares a statement in a cluster, where other members may hold some of the hot rows. Plans it
- * unless `planned` is given, and replans whenever a generation that it needs is gone. Throws
- * ValidationException, or ServiceUnavailableException if some rows are currently unavailable.
+ * unless `planned` is given, and again for each retry of the snapshot. Throws ValidationException,
+ * or ServiceUnavailableException if some rows are currently unavailable.
  */
-export async function prepareShared(
+export function prepareShared(
   sql: string,
   deps: StatementDeps,
-  elsewhere: RemoteRowFetcher,
-  planned?: PlannedStatement,
+  cluster: ClusterSnapshotDeps,
+  planned?: PlannedQuery,
 ): Promise<PreparedStatement> {
-  const now = nowNanos(deps.clock);
-  let next = planned;
-  for (let tries = 0; tries < GATHER_TRIES_MAX; tries++) {
-    next ??= planStatement(sql, deps, now);
-    if (next.kind !== 'query') return next;
-    const asRows = !next.fastPaths.allows('remote_aggregation');
-    const prepared = await openShared(next, deps, { elsewhere, asRows });
-    if (prepared !== undefined) return prepared;
-    next = undefined;
-  }
-  const text = 'The rows are on the move. Retry the query.';
-  throw new ServiceError('ServiceUnavailableException', text);
+  let unused = planned;
+  let now: bigint | undefined;
+  return takeClusterSnapshot(cluster, (): SnapshotReader<PreparedStatement> => {
+    now ??= nowNanos(deps.clock);
+    const next = unused ?? planStatement(sql, deps, now);
+    unused = undefined;
+    // Other statements read no rows now, so their snapshot holds nothing.
+    if (next.kind !== 'query') return { reads: [], open: () => next, tooManyRows };
+    return { reads: readsOf(next), open: (snapshot) => opened(next, deps, snapshot), tooManyRows };
+  });
 }
 
-/**
- * Fetches the remote hot rows, or groups aggregated from them, and opens the scans. If the groups
- * turn out to be unusable, fetches the rows instead. Resolves with undefined if a generation is
- * gone.
- */
-async function openShared(
-  planned: PlannedQuery,
-  deps: StatementDeps,
-  { elsewhere, asRows }: { readonly elsewhere: RemoteRowFetcher; readonly asRows: boolean },
-): Promise<PreparedStatement | undefined> {
-  const remoteRows = new RemoteRows(deps.memory, asRows);
-  let prepared: PreparedStatement | undefined;
-  try {
-    const tables = tablesOf(planned, planned.plan);
-    let missing = elsewhere.missing(tables, remoteRows);
-    while (missing.length > 0) {
-      if (!(await elsewhere.bring(missing, remoteRows))) return undefined;
-      missing = elsewhere.missing(tables, remoteRows);
-    }
-    // Nothing is awaited since the last missing(), so the snapshots have all rows that it found.
-    const { tiles } = deps.catalog.state;
-    const isOutdated = tables.some((table) =>
-      remoteRows.hasOutdatedGroups(requestedRowsOf(table), tiles),
-    );
-    if (!isOutdated) prepared = opened(planned, { ...deps, remoteRows });
-  } finally {
-    if (prepared?.kind !== 'query') remoteRows.drop();
-  }
-  if (prepared === undefined) return await openShared(planned, deps, { elsewhere, asRows: true });
-  return prepared.kind === 'query' ? endingWith(prepared, () => remoteRows.drop()) : prepared;
+function readsOf(planned: PlannedQuery): readonly TableRead[] {
+  const allowsGroups = planned.fastPaths.allows('remote_aggregation');
+  return tablesOf(planned, planned.plan).map((table) => table.read(allowsGroups));
+}
+
+function tooManyRows(): ServiceError {
+  return new ServiceError(
+    'QueryExecutionException',
+    'The query needs more recent rows of other processes than it may. Narrow its time range.',
+  );
 }
 
 /** Returns undefined if SQL needs rows for which only aggregated groups were fetched. */
-function opened(planned: PlannedQuery, deps: StatementDeps): PreparedStatement | undefined {
+function opened(
+  planned: PlannedQuery,
+  deps: StatementDeps,
+  snapshot: TableSnapshot,
+): PreparedStatement | undefined {
   const startMs = deps.clock.elapsedMs();
   const { unload, query, explained, times, fastPaths } = planned;
   const { uses } = planned.lookup;
-  const scans = new OpenScans(deps, deps.catalog.state.tiles, fastPaths);
-  let prepared: PreparedStatement | undefined;
-  try {
-    const whole = statementOf(planned, scans);
-    if (whole === undefined) return undefined;
-    const { statement, own } =
-      deps.readers && fastPaths.allows('parallel_scan')
-        ? takeLocalFragments(whole.statement, deps.readers)
-        : { ...whole, own: [] };
-    if (own.length > 0) fastPaths.recordUse('parallel_scan');
-    recordFastPaths(statement, whole.plan, fastPaths);
-    const lines = explained && [
-      ...unloadLines(unload),
-      ...explainLines(whole.plan, scans.reports(own), fastPaths),
-    ];
-    if (lines && explained === 'plan') return { kind: 'fixed', result: explainResult(lines), uses };
-    const snapshot = deps.clock.elapsedMs() - startMs;
-    prepared = {
-      kind: 'query',
-      planned,
-      uses,
-      columns: lines ? explainResult([]).columns : unload ? UNLOAD_COLUMNS : query.columns,
-      statement: unload ? { ...statement, files: filesTask(unload, query) } : statement,
-      ...(unload && { unloaded: { unload, columns: query.columns } }),
-      bytesScanned: scans.bytes,
-      reports: () => scans.reports(own),
-      fetch: scans.pinObjects(),
-      parts: scans.parts,
-      localFragments: own,
-      release: () => scans.release(),
-      ...(lines && { analyzed: { lines, times: { ...times, snapshot } } }),
-    };
-    return prepared;
-  } finally {
-    if (prepared === undefined) scans.release();
+  const scans = new OpenScans(deps, snapshot, fastPaths);
+  const whole = statementOf(planned, scans);
+  if (whole === undefined) return undefined;
+  const { statement, own } =
+    deps.readers && fastPaths.allows('parallel_scan')
+      ? takeLocalFragments(whole.statement, deps.readers)
+      : { ...whole, own: [] };
+  if (own.length > 0) fastPaths.recordUse('parallel_scan');
+  recordFastPaths(statement, whole.plan, fastPaths);
+  const lines = explained && [
+    ...unloadLines(unload),
+    ...explainLines(whole.plan, scans.reports(own), fastPaths),
+  ];
+  if (lines && explained === 'plan') {
+    snapshot.release();
+    return { kind: 'fixed', result: explainResult(lines), uses };
   }
+  const snapshotMs = deps.clock.elapsedMs() - startMs;
+  return {
+    kind: 'query',
+    planned,
+    uses,
+    columns: lines ? explainResult([]).columns : unload ? UNLOAD_COLUMNS : query.columns,
+    statement: unload ? { ...statement, files: filesTask(unload, query) } : statement,
+    ...(unload && { unloaded: { unload, columns: query.columns } }),
+    bytesScanned: scans.bytes,
+    reports: () => scans.reports(own),
+    fetch: scans.pinObjects(),
+    parts: scans.parts,
+    localFragments: own,
+    release: () => snapshot.release(),
+    ...(lines && { analyzed: { lines, times: { ...times, snapshot: snapshotMs } } }),
+  };
 }
 
 /**
@@ -246,12 +229,4 @@ function tablesOf(
   { scans }: QueryPlan,
 ): readonly ScannedTable[] {
   return scans.map((scan) => new ScannedTable(scan, lookup, now));
-}
-
-function endingWith(prepared: PreparedQuery, end: () => void): PreparedQuery {
-  const release = (): void => {
-    prepared.release();
-    end();
-  };
-  return { ...prepared, release };
 }

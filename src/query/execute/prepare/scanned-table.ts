@@ -3,12 +3,11 @@
  * descriptors of tiles, objects and overlaps.
  */
 
-import { larger } from '../../../base/arithmetic.ts';
 import { assertDefined, assertNever } from '../../../base/assert.ts';
 import type { Nanos } from '../../../base/brand.ts';
 import { noOtherFields } from '../../../base/fast-paths.ts';
 import { ALL_TIMES } from '../../../base/types.ts';
-import { retentionHorizon, type SchemaColumn, type TableEntry } from '../../../catalog/api.ts';
+import type { SchemaColumn, TableEntry } from '../../../catalog/api.ts';
 import type { MagneticStore } from '../../../magnetic/api.ts';
 import type { SnapshotRequest } from '../../../memory/api.ts';
 import {
@@ -16,6 +15,7 @@ import {
   coversObject,
   decodableObject,
   dividesBins,
+  isDivisible,
   isSummable,
   type KernelColumn,
   type MemorySource,
@@ -27,8 +27,10 @@ import {
   type ScanFilters,
   type ScanKernel,
   type SizeThresholds,
+  type TableRead,
   type TileSource,
   type TileSources,
+  withinRetention,
 } from '../../../scan/api.ts';
 import type { TileObject } from '../../../tiles/api.ts';
 import type { ColumnRef } from '../../analyse/api.ts';
@@ -70,6 +72,20 @@ export class ScannedTable {
     return kernel && mapColumns(kernel.kernel, (column) => this.sourceOf(column));
   }
 
+  /** Describes the scan to a snapshot. With `allowsGroups`, other members may run its kernel. */
+  read(allowsGroups: boolean): TableRead {
+    const { plan, table, request } = this;
+    const planned = allowsGroups ? this.kernel : undefined;
+    const kernel = planned && isDivisible(planned) ? planned : undefined;
+    return {
+      scanId: plan.scan,
+      table,
+      request,
+      columns: this.measures.map(({ id }) => id),
+      kernel,
+    };
+  }
+
   /** Filters that leave out rows before SQL reads them. */
   get earlyFilters(): ScanFilters | undefined {
     return this.plan.filters && this.filtersOf(this.plan.filters);
@@ -99,12 +115,10 @@ function requestOf(plan: ScanPlan, table: TableEntry, nowNanos: bigint): Snapsho
   } = others;
   const { scan: _id, table: _table, input: _input, ...rest } = names;
   noOtherFields(rest);
-  const oldest = retentionHorizon(table.retention, nowNanos);
   const { from = ALL_TIMES.fromTime, until = ALL_TIMES.untilTime } = time;
-  const fromTime = larger(from, oldest) as Nanos;
-  return {
-    fromTime,
-    untilTime: larger(until, fromTime) as Nanos,
+  const request = {
+    fromTime: from as Nanos,
+    untilTime: until as Nanos,
     ...(measureNames && { measureNames }),
     dimensions: new Map(
       dimensionEquals.map(({ dimension, values }) => [
@@ -113,6 +127,7 @@ function requestOf(plan: ScanPlan, table: TableEntry, nowNanos: bigint): Snapsho
       ]),
     ),
   };
+  return withinRetention(request, table, nowNanos);
 }
 
 function sourceOf(column: SchemaColumn): KernelColumn {
@@ -143,13 +158,13 @@ export function kindsOf(sources: TileSources) {
 }
 
 export function hotOf({ hot, overlaps }: TileSources): readonly MemorySource[] {
-  return overlaps.length === 0 ? hot : [...hot, ...overlaps.flatMap((contest) => contest.hot)];
+  return overlaps.length === 0 ? hot : [...hot, ...overlaps.flatMap((overlap) => overlap.hot)];
 }
 
 /** Returns the objects that are not cached. */
 export function objectsOf({ objects, overlaps }: TileSources): readonly TileObject[] {
   if (overlaps.length === 0) return objects;
-  return [...objects, ...overlaps.flatMap((contest) => contest.objects)];
+  return [...objects, ...overlaps.flatMap((overlap) => overlap.objects)];
 }
 
 /** Removes the given objects, cached or not, from the sources that need no deduplication. */
@@ -190,10 +205,13 @@ export function largeObjects(
 /** Builds the source descriptors of one scan, and numbers them in call order. */
 export class DescribedSources {
   readonly #scanned: ScannedTable;
+  readonly #table: TableEntry;
   readonly #magnetic: MagneticStore;
   #ordinal = 0;
 
-  constructor(scanned: ScannedTable, magnetic: MagneticStore) {
+  /** `table` is the entry at the time of the snapshot. */
+  constructor(scanned: ScannedTable, table: TableEntry, magnetic: MagneticStore) {
+    this.#table = table;
     this.#scanned = scanned;
     this.#magnetic = magnetic;
   }
@@ -212,7 +230,8 @@ export class DescribedSources {
     objects: readonly TileObject[],
     reading: ObjectSource['reading'] = 'decoded',
   ): readonly ObjectSource[] {
-    const { table, measures: columns, request: rows } = this.#scanned;
+    const { measures: columns, request: rows } = this.#scanned;
+    const table = this.#table;
     return objects.map((object) => {
       const decodable = decodableObject(object, { table, columns, magnetic: this.#magnetic });
       return { kind: 'object', ...decodable, rows, reading, place: this.#ordinal++ };

@@ -11,7 +11,7 @@ import { type MagneticStore, objectLayout, writeObject } from '../../../magnetic
 import type { SnapshotRequest } from '../../../memory/api.ts';
 import type { RowsColumn } from '../../../scan/api.ts';
 import { hotScan, openRows, scanRelation } from '../../../scan/api.ts';
-import { TileDictionaries } from '../../../scan/fragment/read-fragment.ts';
+import { TileDictionaries } from '../../../scan/fragment/tile-dictionaries.ts';
 import { TileScanSource } from '../../../scan/tile-scan-source.ts';
 import { tileSources } from '../../../scan/tile-sources.ts';
 import { tileObjectToJson } from '../../../tiles/api.ts';

@@ -4,7 +4,8 @@ import { type IngestWorld, newIngest } from '../../../../test/support/new-ingest
 import { newMagnetic } from '../../../../test/support/new-magnetic.ts';
 import type { GenerationId, TileId } from '../../../base/brand.ts';
 import type { MagneticStore } from '../../../magnetic/api.ts';
-import { openRows, TileDictionaries } from '../../../scan/fragment/read-fragment.ts';
+import { openRows } from '../../../scan/fragment/open-tiles.ts';
+import { TileDictionaries } from '../../../scan/fragment/tile-dictionaries.ts';
 import { openFragmentTiles } from '../../../scan/nearest-rows.ts';
 import { type PreparedQuery, prepareStatement } from '../prepare/prepare-statement.ts';
 import { fitsInPlace, nearBins } from './scan-placement.ts';

@@ -5,7 +5,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { SPILL_FOLDER } from '../../../../test/support/spill-folder.ts';
 import { type Engine, openEngine } from '../../../engine/api.ts';
 import { Slabs } from '../../../memory/api.ts';
-import { TileDictionaries } from '../../../scan/fragment/read-fragment.ts';
+import { TileDictionaries } from '../../../scan/fragment/tile-dictionaries.ts';
 import { ThreadRun } from './thread-run.ts';
 import type { PageRequest } from './worker-protocol.ts';
 

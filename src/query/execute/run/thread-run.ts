@@ -159,7 +159,7 @@ export class ThreadRun {
 
   async #groupsOf(part: GroupsFragment): Promise<GroupsSource> {
     const tiles = await this.#tiles(part.sources);
-    return this.#counted(await readGroups({ part, tiles }, this.#thread, this.#reading));
+    return this.#counted(await readGroups({ fragment: part, tiles }, this.#thread, this.#reading));
   }
 
   async #tiles(sources: Fragment['sources']): Promise<readonly OpenTile[]> {

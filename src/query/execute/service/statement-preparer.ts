@@ -33,7 +33,6 @@ import {
   prepareStatement,
   type StatementDeps,
 } from '../prepare/prepare-statement.ts';
-import { RemoteRowFetcher } from '../prepare/remote-row-fetcher.ts';
 import type { QueryPool } from '../run/worker-pool.ts';
 import { errorOfFailure } from './client-errors.ts';
 import type { QueryMetrics } from './metrics.ts';
@@ -143,11 +142,10 @@ export class StatementPreparer {
     planned?: PlannedQuery,
   ): Promise<PreparedStatement> {
     const { others, metrics } = assertDefined(this.#options.shared, 'a cluster');
-    const due = await others.pass();
-    const sending = { ...this.#options, others, due, metrics, signal, account: caller.accountId };
+    const cluster = { ...this.#options, others, metrics, signal, account: caller.accountId };
     let prepared: PreparedStatement | undefined;
     try {
-      prepared = await prepareShared(sql, deps, new RemoteRowFetcher(sending), planned);
+      prepared = await prepareShared(sql, deps, cluster, planned);
     } catch (error) {
       if (!signal.aborted) throw error;
     }

@@ -43,7 +43,7 @@ export type ReadFragments = (
   signal: AbortSignal,
 ) => Promise<FragmentsResponse>;
 
-export interface RemoteReadersOptions extends Pick<RemoteReaders, 'shards' | 'pass' | 'isHeld'> {
+export interface ClusterReadersOptions extends Pick<RemoteReaders, 'shards' | 'pass' | 'isHeld'> {
   readonly bus: Bus;
   readonly clock: Clock;
   readonly timers: Timers;
@@ -53,15 +53,15 @@ export interface RemoteReadersOptions extends Pick<RemoteReaders, 'shards' | 'pa
   readonly readHere: ReadFragments;
 }
 
-export class OtherReaders implements RemoteReaders {
+export class ClusterReaders implements RemoteReaders {
   readonly shards: number;
   readonly pass: RemoteReaders['pass'];
   readonly isHeld: RemoteReaders['isHeld'];
   readonly readHere: ReadFragments;
-  readonly #options: RemoteReadersOptions;
+  readonly #options: ClusterReadersOptions;
   readonly #workers: Presence;
 
-  constructor(options: RemoteReadersOptions) {
+  constructor(options: ClusterReadersOptions) {
     this.#options = options;
     this.shards = options.shards;
     this.pass = options.pass;
@@ -100,12 +100,12 @@ export class OtherReaders implements RemoteReaders {
     const member = members.find(name);
     if (member !== undefined && member.partsFormat !== FRAGMENT_FORMAT) {
       const path = `${MEMBER_ROWS_PATH}?version=${COMMON_ROWS_VERSION}`;
-      const answer = await this.#post(name, { path, body: commonRequest(request) }, signal);
-      return fromCommonResponse(answer, request);
+      const response = await this.#post(name, { path, body: commonRequest(request) }, signal);
+      return fromCommonResponse(response, request);
     }
     const path = `${MEMBER_FRAGMENTS_PATH}?format=${FRAGMENT_FORMAT}`;
-    const answer = await this.#post(name, { path, body: serialize(request) }, signal);
-    return deserialize(answer) as FragmentsResponse;
+    const response = await this.#post(name, { path, body: serialize(request) }, signal);
+    return deserialize(response) as FragmentsResponse;
   }
 
   async #post(
@@ -120,7 +120,7 @@ export class OtherReaders implements RemoteReaders {
       { url: `${url}${path}`, body: sent, signal },
       () => this.#urlOf(name) === url,
     );
-    if (status !== 200) throw new Error(`${name} refuses: ${body}`);
+    if (status !== 200) throw new Error(`${name} rejected the request: ${body}`);
     return body;
   }
 
@@ -137,7 +137,7 @@ export class OtherReaders implements RemoteReaders {
 
 /** Sends heartbeats of a worker until the returned function is called. */
 export function announceWorker(
-  deps: Pick<RemoteReadersOptions, 'bus' | 'clock' | 'timers'>,
+  deps: Pick<ClusterReadersOptions, 'bus' | 'clock' | 'timers'>,
   self: { readonly name: string; readonly zone: string; readonly url: string },
 ): () => void {
   const { name: member, zone, url } = self;

@@ -6,8 +6,8 @@ import type { GenerationId, LogIndex, Nanos, ShardId } from '../base/brand.ts';
 import { systemClock } from '../host/clock.ts';
 import { systemTimers } from '../host/timers.ts';
 import { FRAGMENT_FORMAT, type FragmentsRequest } from '../scan/api.ts';
+import { ClusterReaders } from './cluster-readers.ts';
 import { MEMBER_ROLE, Members } from './members.ts';
-import { OtherReaders } from './other-readers.ts';
 
 const cleanups: (() => void)[] = [];
 afterEach(() => {
@@ -45,7 +45,7 @@ function newReaders(others: Readonly<Record<string, number | undefined>>) {
   const self = { name: 'self', zone: 'a', url: 'http://self' };
   const members = new Members({ ...deps, self, owned: () => new Map(), held: () => [] });
   const asked: string[] = [];
-  const readers = new OtherReaders({
+  const readers = new ClusterReaders({
     ...deps,
     members,
     shards: 3,

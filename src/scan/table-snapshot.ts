@@ -1,0 +1,294 @@
+/**
+ * Takes a consistent snapshot of tables. Queries, Iceberg snapshots and mutations all use it.
+ *
+ *     read barrier ─► plan the reads ─► fetch remote hot rows ─► open: tile index, hot rows, pins
+ *                           ▲                    │
+ *                           └────────────────────┴── a generation is gone, or a table has changed
+ *
+ * A single server has all hot rows, so it only opens the snapshot. Opening is synchronous: a seal
+ * moves rows from a generation to an object, so a reader that yielded between taking its sources
+ * could see a row twice or not at all. A snapshot owns the hot rows and the object pins that were
+ * taken through it until it is released.
+ *
+ * This file does not deduplicate rows (tile-sources.ts) or choose the members that send them
+ * (remote/send-fragments.ts).
+ */
+import { larger } from '../base/arithmetic.ts';
+import { assertDefined } from '../base/assert.ts';
+import type { GenerationId, Nanos, ShardId, TableId } from '../base/brand.ts';
+import { ServiceError } from '../base/errors.ts';
+import { SNAPSHOT_TRIES_MAX } from '../base/limits/cluster.ts';
+import {
+  type Catalog,
+  type CatalogState,
+  retentionHorizon,
+  type TableEntry,
+} from '../catalog/api.ts';
+import type { MagneticStore, ObjectPin } from '../magnetic/api.ts';
+import type { MemoryStore, SnapshotRequest, TileSnapshot } from '../memory/api.ts';
+import {
+  canHold,
+  generationsOf,
+  type Tile,
+  type TileIndex,
+  type TileObject,
+} from '../tiles/api.ts';
+import { RemoteRows, type RequestedRows } from './remote/remote-rows.ts';
+import { type SendingOptions, sendFragments } from './remote/send-fragments.ts';
+import { prunedTiles, type SourcesDeps, type TileSources, tileSources } from './tile-sources.ts';
+
+export interface SnapshotDeps {
+  readonly catalog: { readonly state: Pick<CatalogState, 'tables' | 'tiles'> };
+  readonly memory: Pick<MemoryStore, 'snapshot'>;
+  readonly magnetic: Pick<MagneticStore, 'pin'>;
+}
+
+/** What a cluster member needs to fetch the hot rows that other members hold. */
+export interface ClusterSnapshotDeps extends SnapshotDeps, Omit<SendingOptions, 'due'> {
+  readonly catalog: Pick<Catalog, 'state' | 'catchUp'>;
+  readonly memory: MemoryStore;
+  /** Cancels the fetching of remote rows. */
+  readonly signal?: AbortSignal;
+}
+
+/** One scan of a table. `table` is the entry with which the scan was planned. */
+export interface TableRead extends RequestedRows {
+  /** Whether the scan must have every column, including those that are added after planning. */
+  readonly needsAllColumns?: boolean;
+}
+
+/** One attempt to read from a snapshot. */
+export interface SnapshotReader<T> {
+  readonly reads: readonly TableRead[];
+  /**
+   * Takes all sources without awaiting. The result is responsible for releasing the snapshot.
+   * Returns undefined if it needs rows for which only aggregated groups were fetched.
+   */
+  open(snapshot: TableSnapshot): T | undefined;
+  /** Returns the error for remote rows that exceed REMOTE_ROWS_BYTES_MAX. */
+  tooManyRows(): ServiceError;
+}
+
+/** The sources of one tile, not deduplicated. */
+export interface TileContents {
+  /** The tile, with only the objects that can have requested rows. */
+  readonly tile: Tile;
+  /** The rows of each of its generations, the oldest first. */
+  readonly hot: readonly TileSnapshot[];
+}
+
+interface Resource {
+  release(): void;
+}
+
+type ScanOfTable = Pick<TableRead, 'scanId' | 'table' | 'request'>;
+
+/** Narrows a request to the rows that have not expired. Expired rows may still be stored. */
+export function withinRetention(
+  request: SnapshotRequest,
+  { retention }: TableEntry,
+  nowNanos: bigint,
+): SnapshotRequest {
+  const fromTime = larger(request.fromTime, retentionHorizon(retention, nowNanos)) as Nanos;
+  return { ...request, fromTime, untilTime: larger(request.untilTime, fromTime) as Nanos };
+}
+
+export class TableSnapshot {
+  readonly tiles: TileIndex;
+  readonly #tables: CatalogState['tables'];
+  readonly #deps: SnapshotDeps;
+  readonly #remoteRows: RemoteRows | undefined;
+  readonly #held = new Set<Resource>();
+
+  /** Without `remoteRows`, the snapshot has only the hot rows of the local memory store. */
+  constructor(deps: SnapshotDeps, remoteRows?: RemoteRows) {
+    const { tiles, tables } = deps.catalog.state;
+    this.tiles = tiles;
+    this.#tables = tables;
+    this.#deps = deps;
+    this.#remoteRows = remoteRows;
+  }
+
+  /**
+   * Returns the table's entry at the time of the snapshot. Stored rows must be interpreted with it,
+   * because they may have dimensions that were added after a scan was planned.
+   */
+  table(id: TableId): TableEntry {
+    return assertDefined(this.#tables.get(id), 'the table of a snapshot');
+  }
+
+  /** Returns the tiles that can have requested rows. */
+  tilesOf({ table, request }: Omit<ScanOfTable, 'scanId'>): readonly Tile[] {
+    return prunedTiles(this.tiles, table, request).tiles;
+  }
+
+  /** Takes the sources of a scan, grouped by whether they need deduplication. */
+  sources(
+    { scanId, table, request }: ScanOfTable,
+    { cachedObjectOf, mayOverlap }: Pick<SourcesDeps, 'cachedObjectOf' | 'mayOverlap'>,
+  ): TileSources {
+    const deps: SourcesDeps = {
+      tiles: this.tiles,
+      table,
+      hotRows: (generation, rows) => this.#hotRows(scanId, generation, rows),
+      cachedObjectOf,
+      // The overlap check knows only the local rows of a generation.
+      mayOverlap:
+        mayOverlap &&
+        ((generation, object) =>
+          this.isRemote(scanId, generation) || mayOverlap(generation, object)),
+    };
+    return tileSources(deps, request, (rows) => this.#held.add(rows));
+  }
+
+  /** Takes the sources of a scan tile by tile, for readers that merge the rows themselves. */
+  contents(scan: ScanOfTable): readonly TileContents[] {
+    const { scanId, request } = scan;
+    return this.tilesOf(scan).map((tile) => ({
+      tile: { ...tile, objects: tile.objects.filter((object) => canHold(object, request)) },
+      hot: generationsOf(tile).map((one) => this.#hold(this.#hotRows(scanId, one, request))),
+    }));
+  }
+
+  /** Whether the local memory store, which must hold the tile, has requested rows of it. */
+  hasHotRows(tile: Tile, request: SnapshotRequest): boolean {
+    return generationsOf(tile).some((generation) => {
+      const rows = this.#deps.memory.snapshot(generation, request);
+      rows.release();
+      return rows.statistics.rows > 0;
+    });
+  }
+
+  /** Whether the generation's rows, or groups of them, came from another member. */
+  isRemote(scanId: number, generation: GenerationId): boolean {
+    return this.#remoteRows?.has(scanId, generation) ?? false;
+  }
+
+  /** Returns the encoded groups that other members sent instead of rows, if there are any. */
+  remoteGroups(scanId: number): readonly Uint8Array[] | undefined {
+    return this.#remoteRows?.groupsOf(scanId);
+  }
+
+  /** Protects objects and their deletion lists from garbage collection. Throws as pin() does. */
+  pin(objects: readonly TileObject[]): ObjectPin {
+    return this.#hold(this.#deps.magnetic.pin(objects));
+  }
+
+  /** Makes the caller responsible for releasing a pin, which may then outlive the snapshot. */
+  detach(pin: ObjectPin): void {
+    this.#held.delete(pin);
+  }
+
+  /** Releases hot rows or pins before the rest of the snapshot. Detached pins are skipped. */
+  releaseEarly(resources: Iterable<Resource>): void {
+    for (const resource of resources) if (this.#held.delete(resource)) resource.release();
+  }
+
+  /** Releases everything that the snapshot still holds. Further calls have no effect. */
+  release(): void {
+    this.releaseEarly(this.#held);
+    this.#remoteRows?.drop();
+  }
+
+  #hotRows(scanId: number, generation: GenerationId, request: SnapshotRequest): TileSnapshot {
+    return (
+      this.#remoteRows?.snapshot(scanId, generation, request) ??
+      this.#deps.memory.snapshot(generation, request)
+    );
+  }
+
+  #hold<R extends Resource>(resource: R): R {
+    this.#held.add(resource);
+    return resource;
+  }
+}
+
+/** Opens a snapshot in a process that has all hot rows. It is released if `open` throws. */
+export function takeLocalSnapshot<T>(deps: SnapshotDeps, open: SnapshotReader<T>['open']): T {
+  const snapshot = new TableSnapshot(deps);
+  try {
+    return assertDefined(open(snapshot), 'a reader of local rows');
+  } catch (error) {
+    snapshot.release();
+    throw error;
+  }
+}
+
+/**
+ * Opens a snapshot that has every write that the cluster acknowledged before the call. `plan` is
+ * called after the read barrier, and again for each retry. Throws ServiceUnavailableException if
+ * some rows are currently unavailable, and RunFailure if it is cancelled.
+ */
+export async function takeClusterSnapshot<T>(
+  deps: ClusterSnapshotDeps,
+  plan: () => SnapshotReader<T>,
+): Promise<T> {
+  const fetching = { ...deps, due: await deps.others.pass() };
+  for (let tries = 0; tries < SNAPSHOT_TRIES_MAX; tries++) {
+    const reader = plan();
+    let attempt = await fetchAndOpen(fetching, reader, reader.reads);
+    if (attempt.kind === 'needs-rows') {
+      const asRows = reader.reads.map((read) => ({ ...read, kernel: undefined }));
+      attempt = await fetchAndOpen(fetching, reader, asRows);
+    }
+    if (attempt.kind === 'opened') return attempt.result;
+  }
+  const text = 'The table kept changing while its recent rows were fetched. Retry the request.';
+  throw new ServiceError('ServiceUnavailableException', text);
+}
+
+/** Whether a scan must be planned again, because its table has changed in a way that affects it. */
+export function isOutdated(
+  { table, columns, needsAllColumns = false }: TableRead,
+  { tables }: SnapshotDeps['catalog']['state'],
+): boolean {
+  const schema = tables.get(table.id)?.schema;
+  if (schema === table.schema) return false;
+  // Compactions remove the values of a dropped column, so reading one would give partial results.
+  return schema === undefined || needsAllColumns || columns.some((id) => schema.isDropped(id));
+}
+
+type Attempt<T> =
+  | { readonly kind: 'opened'; readonly result: T }
+  | { readonly kind: 'outdated' | 'needs-rows' };
+
+async function fetchAndOpen<T>(
+  deps: ClusterSnapshotDeps & SendingOptions,
+  reader: SnapshotReader<T>,
+  reads: readonly TableRead[],
+): Promise<Attempt<T>> {
+  const { catalog, memory, others, due } = deps;
+  const isLocal = (shard: ShardId) =>
+    others.isHeld(shard) && memory.applied(shard) >= (due.get(shard) ?? 0);
+  const remoteRows = new RemoteRows(memory);
+  let snapshot: TableSnapshot | undefined;
+  let result: T | undefined;
+  try {
+    // Generations can start and shards can move during a fetch, so it repeats until none is missing.
+    for (;;) {
+      if (reads.some((read) => isOutdated(read, catalog.state))) return { kind: 'outdated' };
+      const placement = { tiles: catalog.state.tiles, shards: others.shards, isLocal };
+      const missing = reads.flatMap((read) => remoteRows.missing(read, placement));
+      if (missing.length === 0) break;
+      const sent = await sendFragments(missing, deps, deps.signal ?? new AbortController().signal);
+      if (sent.kind === 'too-many') throw reader.tooManyRows();
+      if (sent.kind !== 'read') {
+        // The generation was sealed or its table was deleted. The metadata log says which.
+        await catalog.catchUp();
+        return { kind: 'outdated' };
+      }
+      for (const [at, rows] of sent.rows.entries()) await remoteRows.add(missing[at]!, rows);
+    }
+    // Nothing has been awaited since the last check, so the snapshot has all rows that it found.
+    const { tiles } = catalog.state;
+    if (reads.some((read) => remoteRows.hasOutdatedGroups(read, tiles))) {
+      return { kind: 'needs-rows' };
+    }
+    snapshot = new TableSnapshot(deps, remoteRows);
+    result = reader.open(snapshot);
+    return result === undefined ? { kind: 'needs-rows' } : { kind: 'opened', result };
+  } finally {
+    if (snapshot === undefined) remoteRows.drop();
+    else if (result === undefined) snapshot.release();
+  }
+}
