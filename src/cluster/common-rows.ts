@@ -4,8 +4,8 @@
  *
  *   POST <member>/member/rows?version=0.1.0     generations, columns ──► an image of each one's rows
  *
- * Members with the same FRAGMENT_FORMAT send fragments instead (cluster-readers.ts), which can return
- * aggregated groups. The request, the response and each image in it use V8 serialization.
+ * Members with the same FRAGMENT_FORMAT send fragments instead (cluster-readers.ts), which can
+ * return aggregated groups. The request, the response and each image in it use V8 serialization.
  */
 import { deserialize, serialize } from 'node:v8';
 import { assertDefined } from '../base/assert.ts';

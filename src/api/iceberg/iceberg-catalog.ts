@@ -48,6 +48,7 @@ const REFUSALS: Partial<Record<ServiceErrorName, Refusal>> = {
   UnrecognizedClientException: { status: 401, type: 'NotAuthorizedException' },
   InvalidSignatureException: { status: 401, type: 'NotAuthorizedException' },
   IncompleteSignatureException: { status: 401, type: 'NotAuthorizedException' },
+  ResourceNotFoundException: { status: 404, type: 'NoSuchTableException' },
   RequestEntityTooLargeException: { status: 413, type: 'BadRequestException' },
   ThrottlingException: { status: 503, type: 'SlowDownException' },
   ServiceUnavailableException: { status: 503, type: 'ServiceUnavailableException' },

@@ -3,8 +3,9 @@
  *
  *     scan ──► generations that are not local ──► fragments, one per shard ──► their rows
  *
- * The rows become tiles in local memory until the snapshot is released. If a kernel aggregates many rows,
- * partial groups are fetched instead. These are valid only while no other source has the same rows.
+ * The rows become tiles in local memory until the snapshot is released. If a kernel aggregates many
+ * rows, partial groups are fetched instead. These are valid only while no other source has the same
+ * rows.
  */
 import { assertDefined } from '../../base/assert.ts';
 import type { GenerationId, ShardId } from '../../base/brand.ts';
