@@ -213,3 +213,12 @@ test.each([
   await expect(life.rows(sql)).rejects.toThrow(message);
   await expectLeft();
 });
+
+test('a mutation selects rows by a value that looks like generated SQL', async () => {
+  const host = 'tile_scan(0)';
+  await life.createTable('quoted');
+  const now = await life.now();
+  await life.write('quoted', [point(host, now, 1), point('other', now, 2)]);
+  expect(await life.rows(`DELETE FROM life.quoted WHERE host = '${host}'`)).toEqual([['1']]);
+  expect(await life.rows('SELECT host FROM life.quoted')).toEqual([['other']]);
+});
