@@ -27,13 +27,13 @@ import {
   prepareShared,
   prepareStatement,
 } from '../../src/query/execute/prepare/prepare-statement.ts';
-import { RemoteRowFetcher } from '../../src/query/execute/prepare/remote-row-fetcher.ts';
 import { ScannedTable } from '../../src/query/execute/prepare/scanned-table.ts';
 import { searchFragments } from '../../src/query/execute/run/scan-placement.ts';
 import { type Statement, withRead } from '../../src/query/execute/run/statement.ts';
 import { ThreadRun } from '../../src/query/execute/run/thread-run.ts';
 import { registerFunctions } from '../../src/query/functions/register-functions.ts';
 import {
+  type ClusterSnapshotDeps,
   decodableObject,
   type Fragment,
   type FragmentResult,
@@ -41,7 +41,7 @@ import {
   type FragmentSource,
   fragmentRunnerMetrics,
   type GroupsFragment,
-  hotRelation,
+  hotScan,
   measuresOf,
   ObjectCache,
   Overlaps,
@@ -51,6 +51,7 @@ import {
   type RowsFragment,
   readFragment,
   remoteFragmentMetrics,
+  scanRelation,
   splitFragment,
   TileDictionaries,
   TileScanSource,
@@ -129,10 +130,10 @@ export class BothWays {
     const columns = snapshot.columns();
     const layout = objectLayout(schema, { dimensions: schema.dimensions.keys(), columns });
     const held = layout.map(({ holds }) => holds);
-    const { text, scan } = hotRelation(held, [snapshot], 1);
+    const scan = hotScan(held, [snapshot], 1);
     const tiles = await openRows(scan.sources, this.#thread(world), { turn: async () => {} });
     const source = new TileScanSource(scan, tiles);
-    const relation = text.replace('tile_scan(1)', `tile_scan(${this.#engine.addScan(source)})`);
+    const relation = scanRelation(scan, this.#engine.tableOf(this.#engine.addScan(source)));
     const path = this.#magnetic.newStagingPath();
     const plan = { layout, relation, path, sortFirst: { kind: 'measure' } as const };
     const contents = assertDefined(await writeObject(this.#engine, plan), 'rows');
@@ -184,7 +185,7 @@ export class BothWays {
     if (!isCold) expect([sql, hasKernel]).toEqual([sql, kernels]);
     // Overlapping rows are not left to SQL where it reads the other rows.
     if (kernels && !isCold && statement.kind === 'sql' && !sql.includes('FULL')) {
-      expect(statement.sql).not.toContain('FULL JOIN');
+      expect(String(statement.sql)).not.toContain('FULL JOIN');
     }
     const { plan, lookup, nowNanos } = prepared.planned;
     const { request } = new ScannedTable(plan.scans[0]!, lookup, nowNanos);
@@ -246,7 +247,16 @@ export class BothWays {
    * The result on a member that holds no hot rows. `meanwhile` runs while the first response from
    * the member that holds them is in flight.
    */
-  async broughtAnswer(world: IngestWorld, sql: string, meanwhile: () => Promise<unknown>) {
+  async remoteAnswer(world: IngestWorld, sql: string, meanwhile: () => Promise<unknown>) {
+    const prepared = await prepareShared(sql, this.#parts(world), this.cluster(world, meanwhile));
+    if (prepared.kind !== 'query') throw new Error(`${sql} is no query`);
+    const answer = await answerOf(this.#thread(world), prepared.statement);
+    prepared.release();
+    return answer;
+  }
+
+  /** A cluster in which another member holds all hot rows. `meanwhile` is as in remoteAnswer(). */
+  cluster(world: IngestWorld, meanwhile: () => Promise<unknown>): ClusterSnapshotDeps {
     const parts = this.#parts(world);
     const runner = this.#runner(world, parts.objectCache);
     const happenings = [meanwhile];
@@ -265,20 +275,16 @@ export class BothWays {
       holdersOf: () => ['holder'],
       send: (_, request, signal) => send(request, signal),
     };
-    const elsewhere = new RemoteRowFetcher({
-      ...world,
+    return {
+      catalog: world.catalog,
+      memory: world.memory,
+      clock: world.clock,
+      magnetic: this.#magnetic,
       others,
-      due,
       timers: systemTimers,
-      signal: new AbortController().signal,
       logger: { warn: (what: unknown) => expect.fail(JSON.stringify(what)) },
       metrics: remoteFragmentMetrics(createRegistry()),
-    });
-    const prepared = await prepareShared(sql, parts, elsewhere);
-    if (prepared.kind !== 'query') throw new Error(`${sql} is no query`);
-    const answer = await answerOf(this.#thread(world), prepared.statement);
-    prepared.release();
-    return answer;
+    };
   }
 
   #runner(world: IngestWorld, objectCache: ObjectCache): FragmentRunner {

@@ -9,6 +9,7 @@
  */
 
 import { assertDefined } from '../../../base/assert.ts';
+import { renderSql } from '../../../base/sql-template.ts';
 import { EngineError, type ResultStream, type ScanSource } from '../../../engine/api.ts';
 import { nextTurn } from '../../../host/timers.ts';
 import {
@@ -135,8 +136,8 @@ export class ThreadRun {
       ids.set(part.scanId, id);
       this.#scanIds.push(id);
     }
-    const bound = sql.replace(/tile_scan\((\d+)\)/g, (_, scanId: string) =>
-      engine.tableOf(assertDefined(ids.get(Number(scanId)), 'a scan of the text')),
+    const bound = renderSql(sql, (scanId) =>
+      engine.tableOf(assertDefined(ids.get(scanId), 'a scan of the text')),
     );
     return await engine.run(bound, { signal: this.#reading.signal, isLarge });
   }
@@ -158,7 +159,7 @@ export class ThreadRun {
 
   async #groupsOf(part: GroupsFragment): Promise<GroupsSource> {
     const tiles = await this.#tiles(part.sources);
-    return this.#counted(await readGroups({ part, tiles }, this.#thread, this.#reading));
+    return this.#counted(await readGroups({ fragment: part, tiles }, this.#thread, this.#reading));
   }
 
   async #tiles(sources: Fragment['sources']): Promise<readonly OpenTile[]> {
