@@ -50,7 +50,7 @@ x-member-settings: &member-settings
   TESSERA_QUERY_MEMORY_LIMIT: 8%
   TESSERA_OBJECT_CACHE_LIMIT: 3%
   # And its disk, with NATS, which refuses all writes when that is full.
-  TESSERA_OBJECT_FILES_LIMIT: 4G
+  TESSERA_DISK_CACHE_LIMIT: 4G
   TESSERA_SPILL_LIMIT: 4G
 
 x-gateway: &gateway

@@ -113,7 +113,7 @@ spec:
             - { name: TESSERA_MEMORY_STORE_LIMIT, value: 4G }
             - { name: TESSERA_QUERY_MEMORY_LIMIT, value: 2G }
             - { name: TESSERA_OBJECT_CACHE_LIMIT, value: 512M }
-            - { name: TESSERA_OBJECT_FILES_LIMIT, value: 32G }
+            - { name: TESSERA_DISK_CACHE_LIMIT, value: 32G }
           ports: [{ name: api, containerPort: 8453 }]
           readinessProbe: { httpGet: { path: /ready, port: api }, periodSeconds: 2 }
           livenessProbe:
@@ -229,7 +229,7 @@ spec:
               valueFrom: { secretKeyRef: { name: tessera, key: s3-secret-key } }
             - { name: TESSERA_QUERY_MEMORY_LIMIT, value: 2G }
             - { name: TESSERA_OBJECT_CACHE_LIMIT, value: 4G }
-            - { name: TESSERA_OBJECT_FILES_LIMIT, value: 16G }
+            - { name: TESSERA_DISK_CACHE_LIMIT, value: 16G }
           ports: [{ name: api, containerPort: 8453 }]
           readinessProbe: { httpGet: { path: /ready, port: api }, periodSeconds: 2 }
           livenessProbe:

@@ -12,7 +12,7 @@ groups:
           summary: "{{ $labels.instance }} is down or cannot be scraped"
           runbook: docs/guides/runbooks.md#server-down
       - alert: TesseraDiskFull
-        expr: tessera_disk_full > 0 or increase(tessera_disk_short_total[10m]) > 0
+        expr: tessera_disk_full > 0 or increase(tessera_disk_low_space_total[10m]) > 0
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.instance }} is throttling writes because its disk is almost full"
@@ -45,7 +45,7 @@ groups:
           summary: "Tile maintenance is failing on {{ $labels.instance }}, so rows may not be flushed from memory"
           runbook: docs/guides/runbooks.md#memory-short
       - alert: TesseraDiskSlow
-        expr: histogram_quantile(0.99, sum by (instance, le) (rate(tessera_log_fsync_duration_seconds_bucket[5m]))) > 0.05
+        expr: histogram_quantile(0.99, sum by (instance, le) (rate(tessera_wal_fsync_duration_seconds_bucket[5m]))) > 0.05
         for: 10m
         labels: { severity: warning }
         annotations:

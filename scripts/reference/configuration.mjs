@@ -1,9 +1,13 @@
 /** The settings of `tessera serve`. */
 import { code, page, sentence, table } from './markdown.mjs';
 
-export function configurationPage(groupedOptions, environmentName) {
+export function configurationPage(groupedOptions, environmentName, aliases) {
+  const names = (name) => `${code(`--${name}`)} ${code(environmentName(name))}`;
+  const renamed = groupedOptions
+    .filter(({ option }) => aliases.has(option.name))
+    .map(({ option }) => [names(aliases.get(option.name)), names(option.name)]);
   const row = ({ option }) => [
-    `${code(`--${option.name}`)} ${code(environmentName(option.name))}`,
+    names(option.name),
     accepted(option),
     option.default === '' ? '' : code(String(option.default)),
     sentence(option.description),
@@ -20,15 +24,18 @@ export function configurationPage(groupedOptions, environmentName) {
     title: 'Configuration',
     source: 'src/host/config/options.ts',
     blocks: [
-      'Settings of `tessera serve`, and of `npm start --`. A flag goes before its variable, the ' +
-        'variable before the default. A value that is not accepted stops the start with a ' +
-        'message that says what is.',
+      'Settings of `tessera serve`, and of `npm start --`. A flag overrides its variable, and ' +
+        'the variable overrides the default. With an invalid value the server does not start, and ' +
+        'prints the accepted values.',
       'A **size** is a number of bytes, with a unit of 1024 (`512M`, `4G`), or a share of the ' +
         "machine's memory (`50%`). A **switch** is on when its flag is given; its variable " +
         'is `true` or `false`.',
-      `A **secret** can also stand in a file, whose path is in a variable of its own: ${secretFiles(groupedOptions, environmentName)}. ` +
-        "The file's last line break does not count.",
+      `A **secret** can also be read from a file, whose path is in a separate variable: ${secretFiles(groupedOptions, environmentName)}. ` +
+        'A trailing line break in the file is ignored.',
       ...tables,
+      '## Former names',
+      'These aliases keep working. If both variables of a setting are set, the current one applies.',
+      table(['alias', 'current name'], renamed),
     ],
   });
 }
@@ -42,7 +49,7 @@ function accepted(option) {
   switch (option.type) {
     case 'text':
     case 'file':
-    case 'folder':
+    case 'directory':
     case 'switch':
       return option.type;
     case 'bytes':

@@ -81,7 +81,11 @@ export const METRIC_MODULES = [
       m.clusterMetrics(registry, () => ({}));
     },
   },
-  { module: 'substrate/wal/metrics', title: 'Log', make: (m, reg) => m.logMetrics(reg) },
+  {
+    module: 'substrate/wal/metrics',
+    title: 'Write-ahead log',
+    make: (m, reg) => m.logMetrics(reg),
+  },
 ];
 
 export async function metricsPage(load) {
@@ -91,16 +95,23 @@ export async function metricsPage(load) {
     make(await load(module), registry);
     sections.push(`## ${title}`, metricsTable(registry.getMetricsAsArray()));
   }
+  const { METRIC_ALIASES } = await load('host/metrics');
+  const aliases = [...METRIC_ALIASES].map(([name, alias]) => [code(alias), code(name)]);
   return page({
     title: 'Metrics',
     source: 'the `metrics.ts` files under src/',
     blocks: [
-      '`GET /metrics` answers in the Prometheus text format. Times are in seconds, sizes in bytes.',
+      '`GET /metrics` responds in the Prometheus text format. Times are in seconds, sizes in bytes.',
       ...sections,
       '## Runtime',
-      'Besides, what Node.js reports of itself, as far as the platform has it: `tessera_process_…` ' +
+      'Node.js adds its own metrics, where the platform supports them: `tessera_process_…` ' +
         '(CPU, memory, file descriptors) and `tessera_nodejs_…` (event-loop delay, heap, garbage ' +
         'collection).',
+      '## Deprecated names',
+      'These aliases are exported with the same labels and values as the metrics that replace ' +
+        'them. Earlier releases export only the alias, so switch alerts and dashboards to the ' +
+        'current name after all processes have been upgraded.',
+      table(['alias', 'current name'], aliases),
     ],
   });
 }

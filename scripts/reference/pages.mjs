@@ -18,6 +18,7 @@ import { metricsPage } from './metrics.mjs';
  */
 export async function referencePages({ load, readSource }) {
   const { groupedOptions, environmentName } = await load('host/config/options');
+  const { FLAG_ALIASES } = await load('host/config/aliases');
   const { SERVICE_ERRORS } = await load('base/errors');
   const { documentedFunctions } = await load('query/analyse/functions/registry');
   const { FAST_PATH_DESCRIPTIONS } = await load('base/fast-paths');
@@ -27,7 +28,7 @@ export async function referencePages({ load, readSource }) {
   return new Map([
     ['README.md', indexPage()],
     ['cli.md', commandsPage(createProgram(), valueText)],
-    ['configuration.md', configurationPage(groupedOptions(), environmentName)],
+    ['configuration.md', configurationPage(groupedOptions(), environmentName, FLAG_ALIASES)],
     ['errors.md', errorsPage(SERVICE_ERRORS)],
     ['fast-paths.md', fastPathsPage(FAST_PATH_DESCRIPTIONS)],
     ['limits.md', limitsPage(LIMIT_MODULES.map(readSource), Object.assign({}, ...limits))],

@@ -36,7 +36,7 @@ export function addBackup(program: Command): void {
       ),
     )
     .addOption(
-      new Option('--data <folder>', 'data directory').default(undefined, defaultDirectory()),
+      new Option('--data <directory>', 'data directory').default(undefined, defaultDirectory()),
     )
     .action(async (target: string, flags: CreateBackupFlags) => {
       const { createBackup } = await import('./backup/create.ts');

@@ -11,7 +11,7 @@ export function withEndpoint(command: Command): Command {
 export function dataFlag(): Option {
   const text = 'data directory of a local server, used to find its address and access key';
   // The default is only displayed, so that an explicit `--data` can be distinguished from it.
-  return new Option('--data <folder>', text).default(undefined, defaultDirectory());
+  return new Option('--data <directory>', text).default(undefined, defaultDirectory());
 }
 
 /** The data directory to use when `--data` is absent. */

@@ -97,8 +97,8 @@ export interface ImportFlags extends EndpointFlags {
   readonly decimal?: '.' | ',';
   readonly time?: string;
   readonly timeFormat?: TimeFormat;
-  readonly clockFormat?: ClockFormat;
-  readonly zone?: string;
+  readonly timeOfDayFormat?: ClockFormat;
+  readonly timezone?: string;
   readonly repeatedHour?: 'first' | 'second';
   readonly missing?: string;
   readonly dimensions?: string;

@@ -1,5 +1,6 @@
 /** Helpers for the `--help` output of all commands. */
 import { type Argument, Option } from 'commander';
+import { FLAG_ALIASES } from '../host/config/aliases.ts';
 import { OWN_COMMAND } from '../host/own-command.ts';
 
 /**
@@ -10,9 +11,20 @@ export function examples(...lines: readonly string[]): string {
   return `Examples:\n${typed.map((line) => `  ${line}\n`).join('')}`;
 }
 
-/** A flag that takes one of some values. */
+/** A flag that takes one of a fixed set of values. */
 export function choice(flags: string, text: string, choices: readonly string[]): Option {
   return new Option(flags, text).choices(choices);
+}
+
+/** Declares a flag such as `--timezone <name>`, which also accepts its alias if it has one. */
+export function aliasedFlag(flags: string, text: string): Option {
+  const flag = new Option(flags, text);
+  const alias = FLAG_ALIASES.get(flag.name());
+  if (alias === undefined) return flag;
+  // commander accepts a second long name in the role of the short one.
+  flag.short = `--${alias}`;
+  flag.description = `${text} [formerly ${flag.short}, which still works]`;
+  return flag;
 }
 
 /** The help text of a flag or argument: `file format [csv | json] [default: csv]`. */

@@ -201,7 +201,7 @@ function addCluster(program: Command): void {
       'before',
       examples('tessera cluster dev', 'tessera cluster dev --data ./trial --port 0'),
     )
-    .option('--data <folder>', 'directory for all cluster data', './tessera-cluster')
+    .option('--data <directory>', 'directory for all cluster data', './tessera-cluster')
     .option(
       '--port <port>',
       'port of the first gateway; other processes use the following ports; 0 picks free ports',
@@ -232,7 +232,7 @@ function addInspect(program: Command): void {
       .command(name)
       .description(description)
       .addHelpText('before', examples(`tessera inspect ${name}`, ...lines))
-      .argument('[folder]', 'data directory', directory)
+      .argument('[directory]', 'data directory', directory)
       .option('--json', 'print one JSON object per line');
 
   const logs = 'show segments and entries of the WAL and metadata log; fails on corruption';

@@ -1,15 +1,16 @@
 /** Builds the `tessera serve` flags from the option table, for all commands that accept them. */
-import { Option as Flag } from 'commander';
-import { environmentName, type Option, type OptionName } from '../host/config/options.ts';
+import type { Option as Flag } from 'commander';
+import { environmentName, type Option } from '../host/config/options.ts';
+import { aliasedFlag } from './help.ts';
 
 /**
  * The default is only displayed here. Precedence is flag, then environment variable, then default.
  */
 export function flagOf(option: Option): Flag {
   const takes = option.type === 'switch' ? '' : ` <${option.type}>`;
-  const environment = environmentName(option.name as OptionName);
+  const environment = environmentName(option.name);
   const text = `${option.description} [env: ${environment}]`;
-  const flag = new Flag(`--${option.name}${takes}`, text);
+  const flag = aliasedFlag(`--${option.name}${takes}`, text);
   if (option.type !== 'switch' && option.default !== '')
     flag.default(undefined, `${option.default}`);
   return option.type === 'choice' ? flag.choices(option.choices) : flag;

@@ -3,7 +3,7 @@ import type { Command } from 'commander';
 import { CLOCK_FORMATS, FILE_KINDS, TIME_FORMATS } from '../formats/api.ts';
 import { withEndpoint } from './endpoint-flags.ts';
 import type { CompareFlags, ExportFlags, ImportFlags, TimestreamFlags } from './flags.ts';
-import { choice, examples } from './help.ts';
+import { aliasedFlag, choice, examples } from './help.ts';
 
 /** The displayed default of flags whose value is detected from the file's content. */
 const DETECTED = 'auto-detected';
@@ -18,7 +18,7 @@ export function addImport(program: Command): void {
         'tessera import readings.csv --database plant --table sensors --create',
         'tessera import *.csv.gz --database plant --table sensors --dry-run',
         'tessera import readings.csv --database plant --table sensors \\',
-        '  --time Datum --zone Europe/Berlin --dimensions site,line=7 --measures count:bigint',
+        '  --time Datum --timezone Europe/Berlin --dimensions site,line=7 --measures count:bigint',
         'tessera import ./loggers --database plant --table sensors --file-dimension logger',
         'curl … | tessera import - --database plant --table sensors',
         'tessera import ./sensors-export',
@@ -61,9 +61,17 @@ function addReading(files: Command): void {
     .option('--time <column>', 'timestamp column')
     .addOption(choice('--time-format <format>', 'date order or epoch unit', TIME_FORMATS))
     .addOption(
-      choice('--clock-format <format>', 'format of a separate time-of-day column', CLOCK_FORMATS),
+      aliasedFlag(
+        '--time-of-day-format <format>',
+        'format of a separate time-of-day column',
+      ).choices(CLOCK_FORMATS),
     )
-    .option('--zone <timezone>', 'time zone of local times, e.g. Europe/Berlin [default: UTC]')
+    .addOption(
+      aliasedFlag('--timezone <name>', 'time zone of local times, e.g. Europe/Berlin').default(
+        undefined,
+        'UTC',
+      ),
+    )
     .addOption(
       choice('--repeated-hour <which>', 'how to resolve ambiguous times when DST ends', [
         'first',
@@ -120,7 +128,7 @@ function addTimestream(files: Command): void {
     .option('--only <names>', 'databases or database.table names to copy [default: all]')
     .option('--from <time>', 'only rows at or after this time, e.g. 2026-12-18')
     .option(
-      '--work <folder>',
+      '--work <directory>',
       'directory for staging files and progress, used to resume',
       './timestream-import',
     )
@@ -143,7 +151,7 @@ export function addExport(program: Command): void {
         'tessera export "SELECT site, avg(celsius) FROM plant.sensors GROUP BY site" --to ./means',
       ),
     )
-    .requiredOption('--to <folder>', 'output directory; an interrupted export in it is resumed')
+    .requiredOption('--to <directory>', 'output directory; an interrupted export in it is resumed')
     .option('--database <name>', 'database of the table')
     .option('--table <name>', 'table to export, instead of a query; also as database.table')
     .addOption(choice('--format <format>', 'file format', FILE_KINDS).default('csv'))

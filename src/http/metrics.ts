@@ -18,7 +18,7 @@ export interface GatewayMetrics {
 export function gatewayMetrics(registry: Registry): GatewayMetrics {
   return {
     asked: new Counter({
-      name: 'tessera_gateway_members_asked_total',
+      name: 'tessera_gateway_upstream_requests_total',
       help:
         'Requests that a gateway has forwarded to members, by outcome: answered, ' +
         'unavailable (503), unreached, broken (the connection), silent; after all but the first ' +

@@ -165,7 +165,7 @@ export class ObjectFiles {
       throw new ServiceError(
         'QueryExecutionException',
         `The query reads ${all} bytes of older data, and this server keeps at most ${bytesMax} at ` +
-          'hand (object-files-limit). Narrow its time range.',
+          'hand (disk-cache-limit). Narrow its time range.',
       );
     }
     const more = objects.filter(({ key }) => !this.#files.get(nameOf(key))?.pins);

@@ -80,7 +80,7 @@ function usageGauges(registers: Registry[], usage: () => TileTaskUsage): void {
     },
   });
   new Gauge({
-    name: 'tessera_tiles_kept_by_doubt',
+    name: 'tessera_tiles_expiry_deferred',
     help: 'Tiles past their retention that the clock-skew guard keeps from expiring.',
     registers,
     collect() {

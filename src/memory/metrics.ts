@@ -19,8 +19,8 @@ export function createMemoryMetrics(
     ['series', 'Time series known to the memory store.', 'series'],
     ['generations', 'Generations of hot rows in the memory store.', 'generations'],
     ['used_bytes', 'Shared memory in blocks that hold rows or may still be read.', 'usedBytes'],
-    ['limbo_bytes', 'Used bytes of replaced or sealed rows that queries still pin.', 'limboBytes'],
-    ['brought_bytes', 'Cached objects and remote rows; not part of used bytes.', 'remoteBytes'],
+    ['pinned_bytes', 'Used bytes of replaced or sealed rows that queries still pin.', 'limboBytes'],
+    ['cache_bytes', 'Cached objects and remote rows; not part of used bytes.', 'remoteBytes'],
     ['reserved_bytes', 'Shared memory allocated from the operating system.', 'reservedBytes'],
     ['limit_bytes', 'Used memory at which writes are throttled.', 'limitBytes'],
   ];

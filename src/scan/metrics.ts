@@ -44,13 +44,13 @@ export function fragmentRunnerMetrics(registry: Registry): FragmentRunnerMetrics
       registers,
     }),
     hotFragments: new Counter({
-      name: 'tessera_query_hot_parts_sent_total',
+      name: 'tessera_query_hot_fragments_sent_total',
       help: 'Generations read here for other members, sent as image (the rows) or as groups.',
       labelNames: ['kind'],
       registers,
     }),
     hotBytes: new Counter({
-      name: 'tessera_query_hot_parts_sent_bytes_total',
+      name: 'tessera_query_hot_fragments_sent_bytes_total',
       help: 'Bytes of hot rows and groups sent to other members.',
       registers,
     }),

@@ -51,7 +51,7 @@ export function diskMetrics(
       registers,
     }),
     short: new Counter({
-      name: 'tessera_disk_short_total',
+      name: 'tessera_disk_low_space_total',
       help: 'How often the disk was almost full, so that writes were throttled.',
       registers,
     }),
@@ -123,12 +123,12 @@ export function clusterMetrics(registry: Registry, usage: () => ClusterUsage): v
       () => usage().shardsWithoutOwner,
     ],
     [
-      'copies_missing',
+      'replicas_missing',
       'Shards that this member should replicate for its zone, but has not loaded yet.',
       () => usage().copiesMissing,
     ],
     [
-      'copies_behind_entries',
+      'replication_lag_entries',
       'Largest replication lag among the replicas on this member, in WAL entries.',
       () => usage().copiesBehind,
     ],

@@ -17,7 +17,7 @@ describe('local copies of objects', () => {
   test('are fetched when a query needs them, and evicted for others', async () => {
     // Objects in the object cache would need no copies.
     const decoded = ['--object-cache-limit', '1K'];
-    const args = ['--in-memory', '--object-files-limit', '5K', ...decoded];
+    const args = ['--in-memory', '--disk-cache-limit', '5K', ...decoded];
     const life = await startLife({ args });
     lives.push(life);
     const now = await life.now();
@@ -45,7 +45,7 @@ describe('local copies of objects', () => {
     const joined = `SELECT count(*) FROM life.one ${joins.join(' ')}`;
     await expect(life.rows(joined)).rejects.toMatchObject({
       name: 'QueryExecutionException',
-      message: expect.stringContaining('object-files-limit'),
+      message: expect.stringContaining('disk-cache-limit'),
     });
   });
 });

@@ -69,8 +69,8 @@ const SERVER_RULES: readonly Rule[] = [
     name: 'disk-slow',
     runbook: 'memory-short',
     find(values) {
-      const syncs = values.growth('tessera_log_fsync_duration_seconds_count');
-      const seconds = values.growth('tessera_log_fsync_duration_seconds_sum') / syncs;
+      const syncs = values.growth('tessera_wal_fsync_duration_seconds_count');
+      const seconds = values.growth('tessera_wal_fsync_duration_seconds_sum') / syncs;
       if (!(syncs > FSYNCS_MIN && seconds > FSYNC_SECONDS_MAX)) return NOTHING;
       const text = `Every write waits ${Math.round(seconds * 1000)} ms for the disk.`;
       return [[text, 'Move the data directory to a faster disk, or check for competing I/O.']];
@@ -234,7 +234,7 @@ const CLUSTER_RULES: readonly Rule[] = [
     name: 'copies-missing',
     runbook: 'one-server-out',
     find(values) {
-      const copies = values.of('tessera_cluster_copies_missing');
+      const copies = values.of('tessera_cluster_replicas_missing');
       if (copies === 0) return NOTHING;
       const text = `${copies} shard replicas on this member have not caught up.`;
       return [[text, 'Wait a few minutes; if the number does not drop, check the log.']];

@@ -209,7 +209,7 @@ export class TableFiles {
     const tiles = catalog.state.tiles.within(table.id);
     const fresh = tiles.flatMap(({ objects }) => objects.filter((one) => this.#isFresh(one)));
     if (!magnetic.mayKeep([...this.#deps.keptObjects(), ...fresh])) {
-      const text = 'The objects of this table take more than half of --object-files-limit.';
+      const text = 'The objects of this table take more than half of --disk-cache-limit.';
       throw new ServiceError('ServiceQuotaExceededException', text);
     }
     const count = tiles.reduce((sum, { objects }) => sum + objects.length + 1, 0);

@@ -27,6 +27,7 @@ test('values complete behind a blank and an equals sign, and nothing else does t
   expect(valuesAfter('serve', '--auth=')).toEqual(['sigv4', 'none']);
   expect(valuesAfter('serve', '--host', '')).toEqual([]);
   expect(valuesAfter('completion', '')).toEqual(['bash', 'zsh', 'fish']);
+  expect(valuesAfter('import', '--timezone', '')).toContain('Europe/Berlin');
   expect(valuesAfter('import', '--zone', '')).toContain('Europe/Berlin');
 });
 
@@ -45,5 +46,5 @@ test('names are known to the server of the other flags', () => {
   expect(after('give', '')).toMatchObject({ names: 'databases' });
   const tile = after('inspect', 'tile', 'a', '--table', '');
   expect(tile).toMatchObject({ names: 'qualified tables' });
-  expect([tile.given('folder'), tile.given('data')]).toEqual(['a', undefined]);
+  expect([tile.given('directory'), tile.given('data')]).toEqual(['a', undefined]);
 });

@@ -3,7 +3,7 @@
  *
  *   commands, flags      those that `--help` shows
  *   values with choices  the choices
- *   other values         by their names in the table: <file>, <folder>, <database>, …
+ *   other values         by their names in the table: <file>, <directory>, <database>, …
  */
 import type { Command, Option } from 'commander';
 
@@ -29,7 +29,7 @@ export interface Candidates extends Values {
 const KINDS: Readonly<Record<string, Values>> = {
   file: { paths: 'files' },
   files: { paths: 'files' },
-  folder: { paths: 'folders' },
+  directory: { paths: 'folders' },
   policy: { paths: 'files', names: 'policies' },
   get timezone() {
     return { fixed: Intl.supportedValuesOf('timeZone').map((value) => ({ value })) };

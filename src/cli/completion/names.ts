@@ -29,7 +29,7 @@ export async function namesFrom(
 
 /** A command that takes a data directory completes names only from that directory's server. */
 function serverFor(given: Candidates['given']): ServerAddress | undefined {
-  const directory = given('folder');
+  const directory = given('directory');
   const named = directory ?? given('data');
   const data = named === undefined ? undefined : expandPath(named);
   const isOwn = directory !== undefined && data !== undefined;

@@ -2,7 +2,7 @@
  * Describes to the user how files will be parsed, and formats the questions about ambiguities.
  *
  *   plant.csv: CSV with semicolons, windows-1252 (guessed; --encoding says another)
- *     time         Datum    the day first, in UTC (--zone says another)
+ *     time         Datum    the day first, in UTC (--timezone says another)
  *     dimension    site     Standort
  *     measure      celsius  Temp, double
  */
@@ -57,7 +57,7 @@ export function describeMapping(mapping: Mapping, columns: readonly SourceColumn
     return texts && !texts.repeats ? 'hardly repeats (--dimensions makes it a dimension)' : '';
   };
   const isOpen = time.zone === undefined && profile !== undefined && lacksZone(time, profile);
-  const zone = isOpen ? ', in UTC (--zone says another)' : time.zone ? `, in ${time.zone}` : '';
+  const zone = isOpen ? ', in UTC (--timezone says another)' : time.zone ? `, in ${time.zone}` : '';
   const { column, clock, parts = {} } = time;
   const from = [column, ...Object.values(parts), ...(clock === undefined ? [] : [clock])].join(
     ' and ',
@@ -106,9 +106,9 @@ const FLAGS: Readonly<Record<Question['about'], string>> = {
   decimal: '--decimal',
   dates: '--time-format',
   time: '--time',
-  clock: '--clock-format',
+  clock: '--time-of-day-format',
   repeated: '--repeated-hour',
-  zone: '--zone',
+  zone: '--timezone',
   place: '',
   columns: '',
 };
@@ -127,7 +127,8 @@ export function describeQuestion({ about, column, place, why, choices }: Questio
   const flags = choices.slice(0, CHOICES_MAX).map((choice) => {
     return about === 'place' ? PLACE_FLAGS[choice]?.(column) : `${FLAGS[about]} ${quoted(choice)}`;
   });
-  if (about === 'zone') return printable(`${where}${why} Say it, as with --zone Europe/Berlin.`);
+  if (about === 'zone')
+    return printable(`${where}${why} Say it, as with --timezone Europe/Berlin.`);
   const fix =
     flags.length === 0
       ? 'Write them like 2026-12-18T08:00:00Z, or name another column with --time.'

@@ -36,9 +36,10 @@ export function sourceHints(flags: ImportFlags): SourceHints {
 }
 
 export function mappingHints(flags: ImportFlags): MappingHints {
-  const { time, timeFormat, clockFormat, zone, repeatedHour: repeated, decimal } = flags;
+  const { time, timeFormat, repeatedHour: repeated, decimal } = flags;
+  const { timeOfDayFormat: clockFormat, timezone: zone } = flags;
   if (zone !== undefined && zoneNamed(zone) === undefined) {
-    throw usage(`--zone is '${zone}'; expected a name like Europe/Berlin, or +01:00`);
+    throw usage(`--timezone is '${zone}'; expected a name like Europe/Berlin, or +01:00`);
   }
   return {
     time: { column: time, format: timeFormat, clockFormat, zone, repeated },

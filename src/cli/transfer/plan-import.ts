@@ -67,7 +67,7 @@ export async function planOf(
     opened.reduce((sum, { bytes }) => sum + bytes, 0),
   );
   const onRead = (read: Parameters<Progress['add']>[0]) => progress.add(read);
-  const { zone } = flags;
+  const { timezone: zone } = flags;
   const survey = await surveyFiles(localFiles, opened, { zone, onRead });
   const { files, profile, rows } = survey;
   progress.end();

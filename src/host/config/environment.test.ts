@@ -41,3 +41,10 @@ test('a setting of an earlier release that has no effect any more is told, howev
   expect(retiredSettings({}, { TESSERA_QUERY_PARTS: '4' })).toEqual(told);
   expect(retiredSettings({ 'query-workers': '2' }, { TESSERA_PORT: '1' })).toEqual([]);
 });
+
+test('the variable of an alias sets the renamed setting, unless the current one is set', () => {
+  const alias = { TESSERA_OBJECT_FILES_LIMIT: '4G' };
+  expect(unknownSettings(alias)).toEqual([]);
+  expect(settingIn(alias, 'disk-cache-limit')).toBe('4G');
+  expect(settingIn({ ...alias, TESSERA_DISK_CACHE_LIMIT: '8G' }, 'disk-cache-limit')).toBe('8G');
+});

@@ -1,7 +1,8 @@
 /**
- * Reads the variables `TESSERA_…` of the environment, and finds misspelt settings and variables
+ * Reads the `TESSERA_…` environment variables, and finds misspelt settings and variables
  * that belong to other programs.
  */
+import { FLAG_ALIASES } from './aliases.ts';
 import {
   environmentName,
   fileEnvironmentName,
@@ -23,10 +24,17 @@ export const NEW_BACKUP_KEY = 'TESSERA_BACKUP_NEW_KEY';
 const SERVICE_NAME = /_SERVICE_(HOST|PORT)|_PORT_\d+_(TCP|UDP)/;
 const SERVICE_VALUE = /^(tcp|udp):\/\//;
 
-/** Undefined when the setting is not given. */
+/** Undefined when the setting is not given. Its current name takes precedence over its alias. */
 export function settingIn(environment: Environment, option: OptionName): string | undefined {
-  const value = environment[environmentName(option)];
-  return value !== undefined && SERVICE_VALUE.test(value) ? undefined : value;
+  return variablesOf(option)
+    .map((name) => environment[name])
+    .find((value) => value !== undefined && !SERVICE_VALUE.test(value));
+}
+
+/** The environment variable of a setting, followed by that of its alias if it has one. */
+function variablesOf(option: OptionName): readonly string[] {
+  const alias = FLAG_ALIASES.get(option);
+  return (alias === undefined ? [option] : [option, alias]).map(environmentName);
 }
 
 /** Returns a warning for each variable that looks like a setting but is not one. */
@@ -34,7 +42,7 @@ export function unknownSettings(environment: Environment): readonly string[] {
   const settings = [
     NEW_BACKUP_KEY,
     `${NEW_BACKUP_KEY}_FILE`,
-    ...OPTIONS.map(({ name }) => environmentName(name)),
+    ...OPTIONS.flatMap(({ name }) => variablesOf(name)),
     ...OPTIONS.filter((option: Option) => option.secret).map(({ name }) =>
       fileEnvironmentName(name),
     ),

@@ -28,7 +28,7 @@ interface OptionBase {
 }
 
 export type Option =
-  | (OptionBase & { readonly type: 'text' | 'file' | 'folder'; readonly default: string })
+  | (OptionBase & { readonly type: 'text' | 'file' | 'directory'; readonly default: string })
   | (OptionBase & { readonly type: 'switch'; readonly default: false })
   | (OptionBase & {
       readonly type: 'choice';
@@ -67,7 +67,7 @@ export const OPTIONS = [
   },
   {
     name: 'data',
-    type: 'folder',
+    type: 'directory',
     default: './tessera-data',
     description: 'data directory, which holds all durable state',
   },
@@ -216,7 +216,7 @@ export const OPTIONS = [
       'free space in the memory store',
   },
   {
-    name: 'object-files-limit',
+    name: 'disk-cache-limit',
     type: 'bytes',
     default: '32G',
     description:
@@ -323,7 +323,7 @@ export const OPTIONS = [
   },
   {
     opens: 'Other engines',
-    name: 'snapshot-age',
+    name: 'iceberg-snapshot-ttl',
     type: 'integer',
     min: 0,
     max: 3600,
@@ -444,7 +444,7 @@ export const OPTIONS = [
     description: 'rows in a tile of the memory store before a new tile is started',
   },
   {
-    name: 'fragment-cells',
+    name: 'fragment-values',
     type: 'integer',
     min: 1,
     max: 1_000_000_000,
@@ -487,7 +487,7 @@ export function groupedOptions(): readonly { readonly group: string; readonly op
 
 export type OptionName = (typeof OPTIONS)[number]['name'];
 
-export function environmentName(option: OptionName): string {
+export function environmentName(option: string): string {
   return `TESSERA_${option.toUpperCase().replaceAll('-', '_')}`;
 }
 

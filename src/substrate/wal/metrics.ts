@@ -9,20 +9,20 @@ export function logMetrics(registry: Registry): Required<Pick<LogObserver, 'flus
   const registers = [registry];
   const labelNames = ['log'] as const;
   const syncs = new Histogram({
-    name: 'tessera_log_fsync_duration_seconds',
+    name: 'tessera_wal_fsync_duration_seconds',
     help: 'Time to write and sync one group commit.',
     labelNames,
     buckets: SYNC_BUCKETS,
     registers,
   });
   const bytes = new Counter({
-    name: 'tessera_log_written_bytes_total',
+    name: 'tessera_wal_written_bytes_total',
     help: 'Bytes appended to the log.',
     labelNames,
     registers,
   });
   const entries = new Counter({
-    name: 'tessera_log_entries_total',
+    name: 'tessera_wal_entries_total',
     help: 'Entries appended to the log. Divide by the sync count for the group commit size.',
     labelNames,
     registers,

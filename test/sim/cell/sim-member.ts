@@ -89,7 +89,7 @@ function configOf({ ground, name, zone }: MemberContext): Config {
     'query-workers': '1',
     'tile-rows': `${TILE_ROWS}`,
     // Half of the processes distribute even small queries over the members.
-    'fragment-cells': ground.random.integer(2) === 0 ? '1000' : '1000000',
+    'fragment-values': ground.random.integer(2) === 0 ? '1000' : '1000000',
     'fragment-groups-limit': '1M',
   };
   return readConfig({ flags, environment: {}, machineBytes: 2 ** 32, terminal: false });
