@@ -4,18 +4,18 @@ import { useEffect, useRef } from 'preact/hooks';
 const KEYS: readonly (readonly [string, string])[] = [
   ['Ctrl Enter', 'run the selection, or the statement at the cursor'],
   ['Ctrl Shift Enter', 'run all statements'],
-  ['Esc', 'stop the query; close what is open'],
+  ['Esc', 'stop the query, or close the dialog'],
   ['Ctrl Space', 'complete'],
   ['Ctrl F', 'find and replace'],
-  ['Ctrl /', 'comment lines out'],
-  ['F8', 'go to the next mistake'],
-  ['Tab', 'leave the editor; in a list of proposals, take one'],
-  ['↑ ↓ ← →', 'move in the rows, where Ctrl C copies a value, and in the list of tables'],
+  ['Ctrl /', 'toggle line comments'],
+  ['F8', 'go to the next error'],
+  ['Tab', 'accept a suggestion, or leave the editor'],
+  ['↑ ↓ ← →', 'navigate the results (Ctrl C copies a value) or the table list'],
   [
     'Enter',
-    'in the rows: show all of one; in the list of tables: draw a table, or write the name of a column',
+    'in the results: show the whole row; in the table list: chart a table, or insert a column name',
   ],
-  ['Space', 'in the rows: mark one, for Delete; also by Ctrl and a click'],
+  ['Space', 'in the results: select a row for deletion (or Ctrl+click)'],
   ['?', 'this list'],
 ];
 
@@ -23,8 +23,8 @@ export function Keys({ close }: { close: () => void }) {
   const dialog = useRef<HTMLDialogElement>(null);
   useEffect(() => dialog.current?.showModal(), []);
   return (
-    <dialog ref={dialog} class="keys" aria-label="Keys" onClose={close}>
-      <h2>Keys</h2>
+    <dialog ref={dialog} class="keys" aria-label="Keyboard shortcuts" onClose={close}>
+      <h2>Keyboard shortcuts</h2>
       <dl>
         {KEYS.map(([keys, does]) => (
           <div key={keys}>

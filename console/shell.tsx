@@ -97,14 +97,14 @@ function Trouble() {
     <>
       {isSilent && (
         <p class="unreachable" role="alert">
-          The server does not answer.
+          The server is not responding.
         </p>
       )}
       {isOutdated.value && (
         <p class="unreachable" role="alert">
           The server was updated since this page was opened.{' '}
           <button type="button" onClick={() => location.reload()}>
-            Load it again
+            Reload
           </button>
         </p>
       )}
@@ -124,14 +124,14 @@ function Bar() {
         ))}
       </nav>
       <span class="gap" />
-      <button type="button" class="quiet" onClick={nextTheme} title="Colours of the page">
+      <button type="button" class="quiet" onClick={nextTheme} title="Colour theme">
         {{ system: '◐', light: '☀', dark: '☾' }[theme.value]}
-        <span class="hidden">Colours: {theme.value}</span>
+        <span class="hidden">Theme: {theme.value}</span>
       </button>
       <button
         type="button"
         class="quiet"
-        title="Keys"
+        title="Keyboard shortcuts"
         onClick={() => {
           areKeysShown.value = true;
         }}

@@ -16,7 +16,8 @@ export function SignIn() {
     try {
       const key = { id: text('id'), secret: text('secret'), region: text('region') };
       const isTaken = await signIn(key, { isKept: fields.get('keep') !== null });
-      if (!isTaken) fault.value = 'The server does not take this key. Check both parts of it.';
+      if (!isTaken)
+        fault.value = 'The server rejected this key. Check the access key id and the secret.';
     } catch (error) {
       fault.value = (error as Error).message;
     }
@@ -27,7 +28,7 @@ export function SignIn() {
       <form onSubmit={submit}>
         <h1>Tessera</h1>
         {isKeyRefused.value && (
-          <p class="fault">The server no longer takes the key that you were signed in with.</p>
+          <p class="fault">The server no longer accepts the key that you signed in with.</p>
         )}
         <WhereKeysAre />
         <label>
@@ -66,8 +67,8 @@ function WhereKeysAre() {
       {OWN_COMMAND !== '' && (
         <>
           {' '}
-          In the folder where it was started, <code>{OWN_COMMAND} env</code> prints a link that
-          signs in.
+          In the directory where it was started, <code>{OWN_COMMAND} env</code> prints a sign-in
+          link.
         </>
       )}
     </p>

@@ -55,7 +55,7 @@ export function Dashboards() {
       <Fault text={fault.value} />
       {savedViews.value && name === undefined && (
         <p class="hint">
-          There is no dashboard yet. Draw a table or run a query, and press Pin beside its result.
+          No dashboards yet. Chart a table or run a query, then click Pin above the result.
         </p>
       )}
       {savedViews.value && name !== undefined && <Board key={name} name={name} attempt={attempt} />}
@@ -103,7 +103,7 @@ function Board({ name, attempt }: BoardProps) {
   }, []);
   const { choose, zoom, back } = useRange();
   const remove = () => {
-    if (!confirm(`Delete the dashboard ${name} for everybody?`)) return;
+    if (!confirm(`Delete the dashboard ${name} for all users?`)) return;
     attempt(
       deleteView('DASHBOARD', name).then(() => {
         location.hash = 'dashboards';
@@ -118,7 +118,7 @@ function Board({ name, attempt }: BoardProps) {
         <span class="gap" />
         <CopyButton
           label="Copy link"
-          title="The address of this dashboard"
+          title="Link to this dashboard"
           text={() => location.origin + location.pathname + addressOf(name)}
         />
         <button type="button" class="quiet" onClick={remove}>

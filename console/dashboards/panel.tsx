@@ -66,7 +66,9 @@ export function PanelView({ panel, version, onZoom, onBack, onChange }: PanelVie
       </header>
       {run === undefined && (
         <p class="hint">
-          {isSafe ? 'Reading …' : 'This statement writes. It runs in the editor only.'}
+          {isSafe
+            ? 'Reading …'
+            : 'This statement modifies data, so it can only be run in the editor.'}
         </p>
       )}
       {run?.error && (

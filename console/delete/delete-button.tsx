@@ -31,7 +31,7 @@ export function DeleteButton({ run, marked, stretch }: DeleteButtonProps) {
       <button
         type="button"
         class="quiet"
-        title="See which rows a DELETE would take, and delete them"
+        title="Preview the matching rows and delete them"
         onClick={() => void propose()}
       >
         Delete {marked.size > 0 && rowsText(marked.size)}

@@ -113,7 +113,7 @@ function useCount(sql: string): number | Error | undefined {
     const { signal } = stopping;
     const explain = async () => {
       // Only for a DELETE does EXPLAIN return the number of affected rows.
-      if (!/^\s*delete\b/i.test(sql)) return new Error('This is no DELETE.');
+      if (!/^\s*delete\b/i.test(sql)) return new Error('This is not a DELETE statement.');
       const [[rows] = []] = await queryTexts(`EXPLAIN ${sql}`, signal);
       return Number(rows);
     };

@@ -12,8 +12,8 @@ export interface Proposal {
 }
 
 const HOW_TO_MARK =
-  'To take fewer rows, mark them in the table by the space bar or by Ctrl and a click, or drag over ' +
-  'the chart with the Shift key.';
+  'To delete fewer rows, select them in the table with Space or Ctrl+click, or Shift+drag over ' +
+  'the chart.';
 
 export async function proposalFor(
   { expanded: { sql }, rows }: Run,
@@ -22,19 +22,25 @@ export async function proposalFor(
 ): Promise<Proposal> {
   const table = readTable(stretch === undefined ? sql : (withTimeBetween(sql, ...stretch) ?? sql));
   if (table === undefined) {
-    const hint = 'The query reads more than the rows of one table. Write which ones are to go.';
+    const hint = 'The query does not read a single table. Specify the rows to delete.';
     return { statement: 'DELETE FROM database.table\nWHERE ', hint };
   }
   const statement = deletionOfAll(table);
   if (stretch !== undefined) {
-    return { statement, hint: 'These are the rows of the marked time that the query is about.' };
+    return {
+      statement,
+      hint: 'This deletes the rows that the query matches in the selected time range.',
+    };
   }
   if (marked.size === 0) {
-    return { statement, hint: `These are all rows that the query is about. ${HOW_TO_MARK}` };
+    return { statement, hint: `This deletes all rows that the query matches. ${HOW_TO_MARK}` };
   }
   if (marked.size > MARKED_MAX) {
     const most = countText(MARKED_MAX);
-    return { statement, hint: `At most ${most} rows can be marked. These are all of the query.` };
+    return {
+      statement,
+      hint: `At most ${most} rows can be selected. This deletes all rows that the query matches.`,
+    };
   }
   const [name = '', database = ''] = table.parts.toReversed();
   const columns = (await whenKnown(() => columnsOf(database, name))) ?? [];
@@ -43,6 +49,9 @@ export async function proposalFor(
     .map((column) => column.name);
   const ofMarked = deletionOfMarked(table, rows, { marked, keys });
   return ofMarked === undefined
-    ? { statement, hint: 'The result has no column time, which tells rows apart. These are all.' }
-    : { statement: ofMarked, hint: `This is for the ${rowsText(marked.size)} that are marked.` };
+    ? {
+        statement,
+        hint: 'The result has no time column to identify rows by. This deletes all rows that the query matches.',
+      }
+    : { statement: ofMarked, hint: `This deletes the ${rowsText(marked.size)} that you selected.` };
 }

@@ -50,7 +50,7 @@ function Values({ column, rows }: ColumnProps) {
   if (found instanceof Error) return <p class="fault">{found.message}</p>;
   const [min, max, distinct, count] = found?.[0] ?? [];
   if (found === undefined) return <p class="hint">Reading …</p>;
-  if (!min || !max) return <p class="hint">It has no values in this time.</p>;
+  if (!min || !max) return <p class="hint">No values in this time range.</p>;
   const isNumber = ['double', 'bigint', 'integer'].includes(column.type);
   const bounds = [Number(min), Number(max)] as const;
   const textOf = (text: string) =>
@@ -58,9 +58,9 @@ function Values({ column, rows }: ColumnProps) {
   return (
     <div class="values">
       <dl>
-        <Fact name="Smallest" text={textOf(min)} />
-        <Fact name="Largest" text={textOf(max)} />
-        <Fact name="Different values" text={`about ${countText(Number(distinct))}`} />
+        <Fact name="Minimum" text={textOf(min)} />
+        <Fact name="Maximum" text={textOf(max)} />
+        <Fact name="Distinct values" text={`about ${countText(Number(distinct))}`} />
         <Fact name="Rows with a value" text={countText(Number(count))} />
       </dl>
       {isNumber && bounds[0] < bounds[1] ? (
@@ -139,7 +139,7 @@ function Frequent({ column, rows }: ColumnProps) {
             <button
               type="button"
               class="quiet"
-              title="Draw the rows with this value"
+              title="Chart the rows with this value"
               onClick={() => draw(value ?? '')}
             >
               {value}

@@ -62,7 +62,7 @@ export function Details({ name }: { name: TableName }) {
       <Comment name={name} />
       <div class="toolbar">
         <RangePicker choose={choose} />
-        <span class="hint">Series and columns are those of this time.</span>
+        <span class="hint">Series and column statistics cover this time range.</span>
       </div>
       {isChosen.value && <Contents name={name} growth={growth} />}
     </main>
@@ -153,7 +153,7 @@ function Rejections(name: TableName) {
   return (
     <p class="advice">
       {countText(records)} {records === 1 ? 'record was' : 'records were'} rejected since the server
-      has started, the last one {ageText(Date.now() - (latest?.Time ?? 0) * 1000)} ago:{' '}
+      started, most recently {ageText(Date.now() - (latest?.Time ?? 0) * 1000)} ago:{' '}
       {latest?.Reason}
     </p>
   );
@@ -184,7 +184,7 @@ function Series({ dimensions, counts: [all = 0, ...counts] }: SeriesProps) {
     { head: 'Values', kind: 'number', cell: ({ values }) => countText(values) },
     { head: 'Series without it', kind: 'number', cell: ({ without }) => countText(without) },
     {
-      head: 'Part in the series',
+      head: 'Share of cardinality',
       cell: ({ name, without }) => (
         <meter min={0} max={all} value={all - without} aria-label={`Series that ${name} adds`} />
       ),
@@ -192,7 +192,7 @@ function Series({ dimensions, counts: [all = 0, ...counts] }: SeriesProps) {
   ];
   return (
     <>
-      <h2>What makes the {countText(all)} series</h2>
+      <h2>Cardinality: {countText(all)} series</h2>
       <FactTable rows={found} keyOf={({ name }) => name} columns={columns} />
     </>
   );

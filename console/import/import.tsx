@@ -178,8 +178,8 @@ function Apart({ apart }: { apart: Signal<SeriesApart> }) {
   return (
     <div class="advice">
       <p>
-        {clash.join(' and ')} have other values for the same times, and no column that tells their
-        series apart.
+        {clash.join(' and ')} have different values for the same timestamps, and no column
+        distinguishes their series.
       </p>
       <button
         type="button"
@@ -187,7 +187,7 @@ function Apart({ apart }: { apart: Signal<SeriesApart> }) {
           apart.value = { isSettled: true, clash, dimension: FILE_DIMENSION };
         }}
       >
-        Add the names of the files
+        Add the file name as a dimension
       </button>
       <button
         type="button"
@@ -280,26 +280,26 @@ function Open({ question, answer }: { question: Question; answer: (choice: strin
   const names: Readonly<Record<string, string>> = {
     dmy: 'The day comes first',
     mdy: 'The month comes first',
-    '.': 'A point separates decimals',
-    ',': 'A comma separates decimals',
+    '.': 'Decimal point',
+    ',': 'Decimal comma',
     text: 'Like 14:30',
     hhmm: 'Hours and minutes: 1430',
-    hhmmss: 'Down to seconds: 143000',
+    hhmmss: 'With seconds: 143000',
     dotted: 'Hours and minutes: 14.30',
     hours: 'Hours',
-    ending: 'Hours that end then',
+    ending: 'Hour ending',
     counted: 'Hours counted from midnight',
-    'half-hours': 'Half hours, counted',
-    'quarter-hours': 'Quarter hours, counted',
+    'half-hours': 'Numbered half hours',
+    'quarter-hours': 'Numbered quarter hours',
     minutes: 'Minutes of the day',
     seconds: 'Seconds of the day',
-    days: 'Parts of a day',
-    first: 'The first one',
-    second: 'The second one',
+    days: 'Fractions of a day',
+    first: 'First occurrence',
+    second: 'Second occurrence',
     ymd: 'The year comes first',
-    dimension: 'Take what is left',
-    measure: 'Take the text',
-    'left out': 'Leave it out',
+    dimension: 'Use as a dimension',
+    measure: 'Store as a string measure',
+    'left out': 'Skip the column',
   };
   return (
     <div class="advice">
@@ -309,7 +309,7 @@ function Open({ question, answer }: { question: Question; answer: (choice: strin
         {about === 'time' &&
           (choices.length === 0
             ? ' Write them like 2026-12-18T08:00:00Z.'
-            : ' Which column has the times of the rows?')}
+            : ' Which column holds the timestamps?')}
       </p>
       {(about === 'zone' ? ['UTC', zoneName('local')] : choices).map((choice) => (
         <button key={choice} type="button" onClick={() => answer(choice)}>
@@ -345,7 +345,7 @@ function Zone({ survey, mapping: { time }, hints }: ZoneProps) {
   if (profile === undefined || !lacksZone(time, profile) || own === 'UTC') return null;
   return (
     <label>
-      The times of the file are in{' '}
+      Time zone of the file{' '}
       <select
         value={time.zone ?? 'UTC'}
         onChange={({ currentTarget: { value: zone } }) => {

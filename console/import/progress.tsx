@@ -34,7 +34,7 @@ export function Progress({ outcome, rows }: { outcome: Outcome; rows: number }) 
     <p role="status">
       <meter min={0} max={rows} value={stored + repeated + refused + empty} aria-label="Progress" />
       {rowsText(stored)} stored
-      {repeated > 0 && `, ${countText(repeated)} equal to stored ones`}
+      {repeated > 0 && `, ${countText(repeated)} already stored`}
       {empty > 0 && `, ${countText(empty)} without values`}
       {refused > 0 && `, ${countText(refused)} refused`}
     </p>

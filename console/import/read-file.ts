@@ -61,7 +61,7 @@ function storeOf(files: ReadonlyMap<string, File>): FileStore {
   return {
     async open(path) {
       const file = files.get(path);
-      if (file === undefined) throw new FileFault(`${path} is not there any more.`);
+      if (file === undefined) throw new FileFault(`${path} no longer exists.`);
       const { size, lastModified: modifiedMs } = file;
       return { name: path, size, modifiedMs, slice: (from, until) => file.slice(from, until) };
     },

@@ -79,7 +79,7 @@ export function ActionForm({ action, close }: ActionFormProps) {
         {action.fields}
         {notice.value && <NoticeText {...notice.value} />}
         <details open>
-          <summary>The same with the AWS CLI</summary>
+          <summary>Equivalent AWS CLI command</summary>
           <pre>{command.value}</pre>
         </details>
         <Fault text={fault.value} />

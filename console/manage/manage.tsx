@@ -75,7 +75,7 @@ export function Manage() {
       </header>
       {all === undefined && <p class="hint">Reading …</p>}
       {all && names.length === 0 && (
-        <p class="hint">There is no database yet. An import makes one, too.</p>
+        <p class="hint">No databases yet. Create one, or import a file.</p>
       )}
       {all &&
         names
@@ -147,7 +147,7 @@ function Tables({ all }: { all: readonly TableFacts[] }) {
       />
       {found.length > SHOWN_MAX && (
         <p class="hint">
-          and {countText(found.length - SHOWN_MAX)} more, which a part of their names finds
+          and {countText(found.length - SHOWN_MAX)} more; filter by name to find them
         </p>
       )}
     </>

@@ -90,20 +90,20 @@ function ScheduleFields({ start }: { start: ScheduleStart }) {
         name="table"
         label="Target table"
         value={start.table}
-        hint="It is created if there is none."
+        hint="Created if it does not exist."
       />
-      <Field name="time" label="Column with the time" value={start.time} />
+      <Field name="time" label="Time column" value={start.time} />
       <Field
         name="dimensions"
-        label="Columns that are dimensions"
+        label="Dimension columns"
         value={start.dimensions.join(', ')}
         isOptional
       />
       <Field
         name="measures"
-        label="Columns that are measures"
+        label="Measure columns"
         value={start.measures.join(', ')}
-        hint="with commas between them"
+        hint="comma-separated"
       />
       <Field name="bucket" label="Bucket for error reports" value="reports" />
     </>
@@ -166,7 +166,7 @@ export function deleteSchedule({ Arn, Name }: ScheduleFacts): Action {
     title: `Delete ${Name}?`,
     verb: 'Delete',
     isDangerous: true,
-    fields: <p>What it has written stays.</p>,
+    fields: <p>The rows that it has written are kept.</p>,
     input: () => ({ ScheduledQueryArn: Arn }),
   };
 }

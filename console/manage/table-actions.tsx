@@ -36,7 +36,7 @@ export function deleteDatabase(DatabaseName: string): Action {
     title: `Delete the database ${DatabaseName}?`,
     verb: 'Delete',
     isDangerous: true,
-    fields: <p>It has to be without tables.</p>,
+    fields: <p>The database must be empty.</p>,
     input: () => ({ DatabaseName }),
   };
 }
@@ -63,7 +63,7 @@ export function createTable(databases: readonly string[]): Action {
           name="key"
           label="Partition key"
           isOptional
-          hint="A dimension that most queries name, such as the host. Empty: the measure name."
+          hint="A dimension that most queries filter by, such as the host. Defaults to the measure name."
         />
       </>
     ),
@@ -122,7 +122,7 @@ function Retention({ table }: { table?: TableFacts }) {
       <Field name="days" label="Days in the magnetic store after that" min={1} value={days} />
       <label class="check">
         <input name="late" type="checkbox" checked={isLate} />
-        Take records that are older than the memory store keeps
+        Accept records older than the memory store retention
       </label>
     </>
   );

@@ -33,16 +33,16 @@ interface Piece {
 
 /** Longer names come first, because some names are prefixes of others. */
 export const MACROS: Readonly<Record<string, string>> = {
-  $__timeFilter: 'condition: time lies in the chosen range',
-  $__timeFrom: 'begin of the range in milliseconds',
+  $__timeFilter: 'condition: time is in the selected range',
+  $__timeFrom: 'start of the range in milliseconds',
   $__timeTo: 'end of the range in milliseconds',
   $__interval_raw_ms: 'width of a bin in milliseconds, as a number',
   $__interval_ms: 'width of a bin that suits the range',
   $__interval: 'width of a bin that suits the range',
   $__now_ms: 'now in milliseconds',
-  $__database: 'the chosen database',
-  $__table: 'the chosen table',
-  $__measure: 'the chosen measure',
+  $__database: 'the selected database',
+  $__table: 'the selected table',
+  $__measure: 'the selected measure',
 };
 
 const MACRO = new RegExp(

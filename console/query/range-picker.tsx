@@ -29,7 +29,7 @@ export function RangePicker({ choose }: { choose: (range: TimeRange) => void }) 
       <button
         type="button"
         aria-expanded={isOpen}
-        title="The time that $__timeFilter in a query stands for"
+        title="The time range that $__timeFilter expands to"
         onClick={() => togglePopup('range')}
       >
         {rangeLabel(timeRange.value)} <span aria-hidden="true">▾</span>
@@ -46,8 +46,8 @@ function Choices({ choose }: { choose: (range: TimeRange) => void }) {
     event.preventDefault();
     const fields = new FormData(event.currentTarget as HTMLFormElement);
     const [from, to] = ['from', 'to'].map((name) => readMoment(String(fields.get(name))));
-    if (from === undefined || to === undefined) fault.value = 'Write times as 2026-01-31 09:30.';
-    else if (from >= to) fault.value = 'The start has to be before the end.';
+    if (from === undefined || to === undefined) fault.value = 'Enter times as 2026-01-31 09:30.';
+    else if (from >= to) fault.value = 'The start must be before the end.';
     else choose({ kind: 'between', fromMs: from, toMs: to });
   };
   return (

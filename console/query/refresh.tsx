@@ -38,7 +38,7 @@ export function Refresh({ run }: { run: () => Promise<void> }) {
   return (
     <select
       aria-label="Refresh"
-      title="Run the statements again by themselves"
+      title="Rerun the statements automatically"
       onChange={({ currentTarget }) => {
         refreshMs.value = CHOICES[currentTarget.selectedIndex]?.ms ?? 0;
         keep('refresh', refreshMs.value, false);

@@ -131,7 +131,7 @@ function Toolbar() {
           {label}
         </button>
       ))}
-      <CopyButton label="Copy link" title="An address that shows the same" text={linkToTab} />
+      <CopyButton label="Copy link" title="Link to this query" text={linkToTab} />
       {popup.value === 'saved' && <SavedQueries />}
       {popup.value === 'history' && <History />}
     </div>
@@ -151,7 +151,7 @@ function Build() {
   return (
     <button
       type="button"
-      title="Write a query by choosing what to see"
+      title="Build a query without writing SQL"
       onClick={() => void drawTable({ database, table })}
     >
       Build a query

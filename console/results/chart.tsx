@@ -75,7 +75,7 @@ export function Chart({ lines, look, onLook, onZoom, onMark, onBack }: ChartProp
           )}
           <Looks measures={measures} look={look} onLook={onLook} isAlone={lines.length < 2} />
           {onBack && (
-            <button type="button" title="Or a double click on the chart" onClick={onBack}>
+            <button type="button" title="Or double-click the chart" onClick={onBack}>
               Zoom out
             </button>
           )}
@@ -145,15 +145,15 @@ function Names({ shown, right, picked, more }: NamesProps) {
           type="button"
           class={`line-name colour-${at % COLOURS}`}
           aria-pressed={picked.value.has(label)}
-          title="Show this line alone, or with others that are chosen"
+          title="Show only the selected lines"
           onClick={() => pick(label)}
         >
           {label}
-          {right.has(measure) && <span title="This line has the axis on the right"> →</span>}
+          {right.has(measure) && <span title="This line uses the right axis"> →</span>}
         </button>
       ))}
       {more > 0 && <span class="hint">and {countText(more)} more</span>}
-      {shown.length === 0 && <span class="hint">No line has this name.</span>}
+      {shown.length === 0 && <span class="hint">No matching lines.</span>}
     </div>
   );
 }
@@ -191,7 +191,7 @@ function Looks({ measures, look, onLook, isAlone }: LooksProps) {
       <button
         type="button"
         aria-pressed={look.isStacked ?? false}
-        title="Draw the values on top of each other, as areas"
+        title="Show as a stacked area chart"
         onClick={() => onLook({ ...look, isStacked: !look.isStacked })}
       >
         Stacked

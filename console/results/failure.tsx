@@ -8,7 +8,7 @@ export function Failure({ run }: { run: Run }) {
   const { name = '', message = '' } = run.error ?? {};
   return (
     <div class="failure" role="alert">
-      <strong>{name === 'Error' ? 'No answer' : name}</strong>
+      <strong>{name === 'Error' ? 'No response' : name}</strong>
       <p>{message}</p>
       <FailedPlace run={run} />
     </div>

@@ -165,8 +165,8 @@ function Views({ hasChart }: { hasChart: boolean }) {
 function NoRows({ text }: { text: string }) {
   return (
     <p class="no-rows hint">
-      The statement has found no rows
-      {text.includes('$__time') && ` in the range beside Run, ${rangeLabel(timeRange.value)}`}.
+      The statement returned no rows
+      {text.includes('$__time') && ` in the selected time range, ${rangeLabel(timeRange.value)}`}.
     </p>
   );
 }
@@ -241,7 +241,7 @@ function Uses({ run, marks }: UsesProps) {
       <button
         type="button"
         class="quiet"
-        title="Put this onto a dashboard"
+        title="Add to a dashboard"
         aria-expanded={isOpen}
         onClick={() => togglePopup('pin')}
       >
@@ -250,7 +250,7 @@ function Uses({ run, marks }: UsesProps) {
       <button
         type="button"
         class="quiet"
-        title="Run this query by a schedule, and keep its results in a table"
+        title="Run this query on a schedule and store its results in a table"
         onClick={schedule}
       >
         Schedule
@@ -276,7 +276,7 @@ function Downloads({ run }: { run: Run }) {
   const save = (format: FileFormat) => () => downloadRows(rows, format, titleOf(run.text));
   const first = rows.length > COPIED_MAX ? `, the first ${countText(COPIED_MAX)} rows` : '';
   return (
-    <fieldset aria-label="Save the rows">
+    <fieldset aria-label="Download the rows">
       <button type="button" class="quiet" onClick={save('csv')}>
         CSV
       </button>

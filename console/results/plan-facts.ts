@@ -78,7 +78,7 @@ function adviceOf(scans: readonly ScanFacts[], tree: readonly string[]): readonl
     );
   }
   const unpruned = scans.find(({ isPruned, hasTime, rows }) => hasTime && !isPruned && rows > 0);
-  if (unpruned) advice.push(`${unpruned.name}: conditions on dimensions would leave rows out.`);
+  if (unpruned) advice.push(`${unpruned.name}: filter on dimensions to scan fewer rows.`);
   if (tree.some((line) => /Cross join/i.test(line))) {
     advice.push('A join without a condition combines every row with every other one.');
   }

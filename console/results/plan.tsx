@@ -11,7 +11,7 @@ export function Plan({ run }: { run: Run }) {
   const rows = useRows(isQuery(sql) ? `EXPLAIN ANALYZE ${sql}` : undefined);
   if (!isQuery(sql)) return <p class="no-rows fault">Only queries have a plan.</p>;
   if (rows === undefined) {
-    return <p class="no-rows hint">The statement runs again, to be measured …</p>;
+    return <p class="no-rows hint">Rerunning the statement to profile it …</p>;
   }
   if (rows instanceof Error) return <p class="no-rows fault">{rows.message}</p>;
   const found = planFacts(rows.map(([line]) => line ?? ''));
@@ -25,7 +25,7 @@ export function Plan({ run }: { run: Run }) {
       <Steps steps={found.steps} />
       {found.scans.length > 0 && (
         <>
-          <h3>What was read</h3>
+          <h3>Scans</h3>
           <FactTable rows={found.scans} keyOf={({ name }) => name} columns={SCAN_COLUMNS} />
         </>
       )}
@@ -65,5 +65,5 @@ const SCAN_COLUMNS: readonly FactColumn<ScanFacts>[] = [
   { head: 'Objects', kind: 'number', cell: ({ objects }) => share(objects) },
   { head: 'Rows', kind: 'number', cell: ({ rows }) => countText(rows) },
   { head: 'Size', kind: 'number', cell: ({ bytes }) => bytesText(bytes) },
-  { head: 'Left out by', cell: ({ notes }) => notes.replace(/^pruned by /, '') || '–' },
+  { head: 'Pruned by', cell: ({ notes }) => notes.replace(/^pruned by /, '') || '–' },
 ];

@@ -49,7 +49,7 @@ export function SavedQueries() {
             </button>
             <CopyButton
               label="Copy link"
-              title={`The address of ${Name}`}
+              title={`Link to ${Name}`}
               text={() => linkToSaved(Name)}
             />
             <button
@@ -63,7 +63,7 @@ export function SavedQueries() {
           </li>
         ))}
         {savedViews.value && all.length === 0 && (
-          <li class="hint">Saved queries are there for everybody who uses this account.</li>
+          <li class="hint">Saved queries are shared with all users of this account.</li>
         )}
       </ul>
     </div>

@@ -88,11 +88,11 @@ export function SchemaTree() {
             tree.current?.focus();
           }}
         />
-        <button type="button" class="quiet" title="Read the schema again" onClick={reloadSchema}>
+        <button type="button" class="quiet" title="Reload the schema" onClick={reloadSchema}>
           ↻
         </button>
       </div>
-      {isEmpty && <p class="hint">There is no database yet.</p>}
+      {isEmpty && <p class="hint">No databases yet.</p>}
       {text.trim().length >= SEARCHED_LENGTH_MIN && <Searched />}
       <Tree element={tree} />
     </nav>
@@ -105,11 +105,11 @@ function Searched() {
   if (described < all) {
     return (
       <p class="hint">
-        Columns of {countText(described)} of {countText(all)} tables searched
+        Searched the columns of {countText(described)} of {countText(all)} tables
       </p>
     );
   }
-  return rows.value.length === 0 ? <p class="hint">Nothing has this name.</p> : null;
+  return rows.value.length === 0 ? <p class="hint">No matches.</p> : null;
 }
 
 function Tree({ element }: { element: { current: HTMLDivElement | null } }) {
@@ -242,7 +242,7 @@ function Row({ row }: { row: TreeRow }) {
     case 'no-tables':
       return <span class="hint">no tables</span>;
     case 'more':
-      return <span class="hint">There are more. Write another letter.</span>;
+      return <span class="hint">More matches exist. Keep typing to narrow them down.</span>;
   }
 }
 
@@ -254,12 +254,7 @@ function Table({ row }: { row: TreeRow & { kind: 'table' } }) {
   };
   return (
     <>
-      <button
-        type="button"
-        tabIndex={-1}
-        title={`Draw what ${table} has measured`}
-        onClick={choose}
-      >
+      <button type="button" tabIndex={-1} title={`Chart the measures of ${table}`} onClick={choose}>
         {table}
       </button>
       <button

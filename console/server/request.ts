@@ -74,7 +74,7 @@ export async function callWith<T>(
   const answer = await response.json().catch(() => undefined);
   stop?.throwIfAborted();
   if (response.ok && answer === undefined) {
-    throw new NoAnswer('The connection broke before the whole answer had come.');
+    throw new NoAnswer('The connection was lost before the response was complete.');
   }
   if (response.ok) return answer as T;
   const { __type: type = `Status ${response.status}`, message, Message } = answer ?? {};
@@ -124,7 +124,7 @@ async function post(operation: string, body: string, { key, stop }: Sending): Pr
   } catch (error) {
     if (stop?.aborted) throw error;
     isReachable.value = false;
-    throw new NoAnswer('The server does not answer. Is it still running?');
+    throw new NoAnswer('The server is not responding. Is it still running?');
   }
 }
 

@@ -56,7 +56,7 @@ export function Tiles() {
       <main class="page">
         <h1>Tiles</h1>
         <p class="hint">
-          There is no table yet. Here one sees how the server divides the rows of a table.
+          No tables yet. This page shows how the rows of a table are partitioned into tiles.
         </p>
       </main>
     );
@@ -81,9 +81,9 @@ export function Tiles() {
         <Facts tile={shown} />
       ) : (
         <p class="hint">
-          Each series of the table has its place from top to bottom, and time runs to the right.
-          Tiles with more colour hold more rows for their size. Those that the last query reads have
-          a frame. Choose one to see what is in it.
+          Series run from top to bottom, and time from left to right. A stronger colour means a
+          higher row density. Tiles that the last query read are outlined. Select a tile to see its
+          contents.
         </p>
       )}
     </main>
@@ -214,7 +214,7 @@ function Facts({ tile }: { tile: TileFacts }) {
     ],
   ];
   return (
-    <section aria-label="The chosen tile">
+    <section aria-label="Selected tile">
       <h2>Tile {tile.id}</h2>
       <table class="facts">
         <tbody>

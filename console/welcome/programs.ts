@@ -10,7 +10,7 @@ export interface Program {
 export const PROGRAMS: readonly Program[] = [
   {
     name: 'Any AWS SDK',
-    hint: 'Programs written for Amazon Timestream stay as they are. Set these variables where they start.',
+    hint: 'Programs written for Amazon Timestream work unchanged. Set these variables in their environment.',
     text: (url, { id, secret, region }) =>
       `export AWS_ENDPOINT_URL_TIMESTREAM_WRITE=${url}
 export AWS_ENDPOINT_URL_TIMESTREAM_QUERY=${url}
@@ -19,7 +19,7 @@ export AWS_ACCESS_KEY_ID=${id} AWS_SECRET_ACCESS_KEY=${secret}`,
   },
   {
     name: 'Python',
-    hint: 'The clients of boto3, if you would rather not set variables.',
+    hint: 'Configure the boto3 clients in code instead of with environment variables.',
     text: (url, { id, secret, region }) =>
       `import boto3
 

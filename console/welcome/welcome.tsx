@@ -16,16 +16,16 @@ export function Welcome() {
       <h1>{isEmpty ? 'See your data in a minute' : 'Choose a table to see its last hour'}</h1>
       <p class="hint">
         {isEmpty
-          ? 'This server has no data yet. Begin with any of these.'
-          : 'Tables are on the left. Or bring more data:'}
+          ? 'This server has no data yet. Start with one of these options.'
+          : 'Tables are on the left. Or add more data:'}
       </p>
       <div class="ways">
         {!databases.value?.includes(SAMPLE_TABLE.database) && <SampleData />}
         <article>
           <h2>Import files</h2>
           <p>
-            CSV, Excel, Parquet, JSON or line protocol. Drop them anywhere on this page: you see
-            what becomes of each column before anything is stored.
+            CSV, Excel, Parquet, JSON or line protocol. Drop them anywhere on this page: you can
+            preview the column mapping before anything is stored.
           </p>
           <FileButton />
         </article>
@@ -34,7 +34,7 @@ export function Welcome() {
       {!isEmpty && (
         <p class="hint">
           <kbd>Ctrl</kbd> <kbd>Enter</kbd> runs the statement at the cursor. <kbd>?</kbd> shows all
-          keys.
+          keyboard shortcuts.
         </p>
       )}
     </section>
@@ -89,7 +89,7 @@ function Connect() {
       </select>
       <p>{program.hint}</p>
       <pre>{textWith({ ...key, secret: '…' })}</pre>
-      <CopyButton label="Copy" title="Copy with the secret of the key" text={() => textWith(key)} />
+      <CopyButton label="Copy" title="Copy, including the secret key" text={() => textWith(key)} />
     </article>
   );
 }

@@ -19,20 +19,20 @@ runs:
         PACKAGE: ${{ inputs.package }}
         FLAGS: ${{ inputs.flags }}
       run: |
-        folder="$RUNNER_TEMP/tessera"
-        mkdir -p "$folder"
+        directory="$RUNNER_TEMP/tessera"
+        mkdir -p "$directory"
         # GitHub has fetched this repository with the action.
         if [ -z "$PACKAGE" ]; then
-          PACKAGE="$folder/$(npm pack --silent --pack-destination "$folder" "$GITHUB_ACTION_PATH/../..")"
+          PACKAGE="$directory/$(npm pack --silent --pack-destination "$directory" "$GITHUB_ACTION_PATH/../..")"
         fi
-        npm install --prefix "$folder" --no-audit --no-fund "$PACKAGE"
-        programs="$folder/node_modules/.bin"
+        npm install --prefix "$directory" --no-audit --no-fund "$PACKAGE"
+        programs="$directory/node_modules/.bin"
         # The words of FLAGS are flags of their own.
-        "$programs/tessera" serve --data "$folder/data" --ready-file "$folder/ready.env" $FLAGS \
-          > "$folder/log" 2>&1 &
-        until [ -s "$folder/ready.env" ]; do
-          kill -0 $! 2> /dev/null || { cat "$folder/log"; exit 1; }
+        "$programs/tessera" serve --data "$directory/data" --ready-file "$directory/ready.env" $FLAGS \
+          > "$directory/log" 2>&1 &
+        until [ -s "$directory/ready.env" ]; do
+          kill -0 $! 2> /dev/null || { cat "$directory/log"; exit 1; }
           sleep 0.1
         done
-        cat "$folder/ready.env" >> "$GITHUB_ENV"
+        cat "$directory/ready.env" >> "$GITHUB_ENV"
         echo "$programs" >> "$GITHUB_PATH"

@@ -1,5 +1,5 @@
 # Tells Grafana where the dashboards are. Put the file into /etc/grafana/provisioning/dashboards/, and
-# the dashboards into the folder that it names.
+# the dashboards into the directory that it specifies.
 apiVersion: 1
 providers:
   - name: Tessera

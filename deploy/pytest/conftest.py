@@ -1,6 +1,6 @@
 """
-Gives the tests of a folder a Tessera server. Copy this file there, or what is in it into the
-`conftest.py` that is there already; and install Tessera, in the project or globally.
+Provides a Tessera server to the tests in a directory. Copy this file there, or merge it into the
+existing `conftest.py`. Install Tessera in the project or globally.
 
     def test_a_rule(tessera):                     # an empty server
         write = boto3.client("timestream-write")  # talks to it
@@ -41,12 +41,12 @@ class Tessera:
 
 @pytest.fixture(scope="session")
 def tessera_server(tmp_path_factory):
-    folder = tmp_path_factory.mktemp("tessera")
-    ready = folder / "ready.env"
+    directory = tmp_path_factory.mktemp("tessera")
+    ready = directory / "ready.env"
     # `--no` keeps npx from fetching what is not installed.
     program = ["tessera"] if shutil.which("tessera") else ["npx", "--no", "tessera-db"]
     flags = ["--in-memory", "--clock", "manual", "--port", "0", "--log-level", "warn"]
-    files = ["--data", str(folder), "--ready-file", str(ready)]
+    files = ["--data", str(directory), "--ready-file", str(ready)]
     process = subprocess.Popen([*program, "serve", *flags, *files], stdout=subprocess.DEVNULL)
     try:
         late = time.monotonic() + START_SECONDS_MAX

@@ -52,7 +52,7 @@ export async function doctor(flags: EndpointFlags): Promise<void> {
     );
     found.set(server.url, own);
   } catch (error) {
-    const text = `It does not tell its members: ${explainFailure(error, server).message}.`;
+    const text = `It did not list its members: ${explainFailure(error, server).message}.`;
     found.set(server.url, [...own, { text, advice: '' }]);
   }
   const all = [...found.values()].flat();
@@ -87,11 +87,11 @@ function statusProblems({ status, step, reason, findings = [] }: ReadyPage): rea
     return [{ text: `It is starting: ${step}.`, advice: 'Wait until that is done.' }];
   }
   if (status === 'draining') {
-    return [{ text: 'It is about to end.', advice: 'Start it again if nobody does.' }];
+    return [{ text: 'It is shutting down.', advice: 'Restart it unless a supervisor does.' }];
   }
   // A wrong clock is a finding as well.
   if (reason === undefined || findings.some(({ name }) => name === 'clock-wrong')) return [];
-  return [{ text: `It gets no requests: ${reason}.`, advice: 'Its log has more about that.' }];
+  return [{ text: `It gets no requests: ${reason}.`, advice: 'See its log for details.' }];
 }
 
 function clockProblems({ headers }: IncomingMessage): readonly Problem[] {
@@ -101,7 +101,7 @@ function clockProblems({ headers }: IncomingMessage): readonly Problem[] {
   return [
     {
       text: `Its clock is ${Math.abs(seconds)} s ${where} the one here.`,
-      advice: 'Set the wrong one right: requests are refused from 15 minutes on.',
+      advice: 'Correct the wrong clock: requests are rejected at a skew of 15 minutes.',
       runbook: 'clock-wrong',
     },
   ];
@@ -124,10 +124,14 @@ async function examineMember({ url, state }: Member): Promise<readonly Problem[]
     const { message } = error as Error;
     if (state !== 'silent') {
       const text = `It cannot be reached from here: ${message}.`;
-      return [{ text, advice: 'The other members hear it; run this command nearer to it.' }];
+      return [
+        { text, advice: 'The other members can reach it; run this command from their network.' },
+      ];
     }
     const advice = 'Start it again before another one fails.';
-    return [{ text: 'No other member hears it.', advice, runbook: 'one-server-out' }];
+    return [
+      { text: 'No other member receives its heartbeats.', advice, runbook: 'one-server-out' },
+    ];
   }
 }
 

@@ -16,7 +16,7 @@ export async function printEnvironment({ data }: Pick<EndpointFlags, 'data'>): P
   const dataDir = resolve(data ?? defaultDirectory());
   const running = findRunningServer(dataDir);
   if (running === undefined) {
-    const advice = `Start one with \`${OWN_COMMAND} serve\`, or name its folder with --data.`;
+    const advice = `Start one with \`${OWN_COMMAND} serve\`, or specify its data directory with --data.`;
     exitWith(new CommandError(EXIT.cannotConnect, `no server is ready on ${dataDir}. ${advice}`));
   }
   const { url, accessKey } = running;

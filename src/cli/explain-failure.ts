@@ -51,15 +51,15 @@ export function explainFailure(error: unknown, server: ServerAddress): CommandEr
   if (/CERT|ISSUER|SIGNATURE/.test(code ?? '')) {
     return new CommandError(
       EXIT.cannotConnect,
-      `the certificate at ${where} is refused: ${message}. An authority that this system does not ` +
-        'know can be named by NODE_EXTRA_CA_CERTS.',
+      `the certificate at ${where} was rejected: ${message}. To trust a private CA, set ` +
+        'NODE_EXTRA_CA_CERTS to its certificate file.',
     );
   }
   if (name === 'CredentialsProviderError' || name === 'UnrecognizedClientException') {
     return new CommandError(
       EXIT.failed,
       `the server at ${where} does not know this access key. Set AWS_ACCESS_KEY_ID and ` +
-        'AWS_SECRET_ACCESS_KEY to what it has printed, or give its data folder with --data.',
+        'AWS_SECRET_ACCESS_KEY to the key that it printed, or specify its data directory with --data.',
     );
   }
   if (name === 'UnknownOperationException') {
@@ -73,7 +73,10 @@ export function explainFailure(error: unknown, server: ServerAddress): CommandEr
   const isOther = name === 'SyntaxError' || /^(UnknownError|Unknown)$/.test(name);
   if (isOther) {
     const [complaint] = message.split('\n');
-    return new CommandError(EXIT.failed, `what answers at ${where} is no Timestream: ${complaint}`);
+    return new CommandError(
+      EXIT.failed,
+      `the server at ${where} is not Timestream-compatible: ${complaint}`,
+    );
   }
   // An exception of Timestream is about the request, and any other error needs the address it came
   // from.
@@ -83,7 +86,7 @@ export function explainFailure(error: unknown, server: ServerAddress): CommandEr
 
 function whatToDo({ namedBy, dataDir }: ServerAddress): string {
   if (namedBy === undefined) {
-    return `No server is ready on ${dataDir} either: start one with \`${OWN_COMMAND} serve\`, or name its folder with --data.`;
+    return `No server is ready on ${dataDir} either: start one with \`${OWN_COMMAND} serve\`, or specify its data directory with --data.`;
   }
   return namedBy.startsWith('AWS_') ? `Start it, or unset ${namedBy}.` : 'Is it running?';
 }

@@ -45,7 +45,7 @@ class PinnedCertificateAgent extends Agent {
         return;
       }
       socket.destroy();
-      callback(new Error('the certificate is not that of the server that runs on the folder'));
+      callback(new Error('the certificate is not that of the server that uses the data directory'));
     });
   }
 }

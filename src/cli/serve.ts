@@ -144,7 +144,7 @@ function gatewayBanner({ cluster, region }: Config, url: string): readonly strin
   const zone = cluster?.zone;
   return [
     `tessera ${VERSION}   ready, as a gateway${zone ? ` in zone ${zone}` : ''}`,
-    `  API        ${url}   brings each request to a member that is well`,
+    `  API        ${url}   forwards each request to a healthy member`,
     `  Console    ${url}/console`,
     '  Point AWS SDKs here, with an access key that the members know:',
     ...endpointLines(url),

@@ -103,8 +103,8 @@ export async function lockDirectory(options: DirectoryLockOptions): Promise<Dire
     }
     if (attempt++ === TRIES_MAX) {
       throw new DirectoryLocked(
-        `the data folder ${directory} is in use by process ${pid} (${space}); ` +
-          'stop that process, or use another folder',
+        `the data directory ${directory} is in use by process ${pid} (${space}); ` +
+          'stop that process, or use another directory',
       );
     }
     await timers.sleep(1 + random.integer(RETRY_DELAY_MS_MAX));

@@ -164,8 +164,8 @@ export class ObjectFiles {
     if (all > bytesMax) {
       throw new ServiceError(
         'QueryExecutionException',
-        `The query reads ${all} bytes of older data, and this server keeps at most ${bytesMax} at ` +
-          'hand (disk-cache-limit). Narrow its time range.',
+        `The query reads ${all} bytes of older data, and this server caches at most ${bytesMax} on ` +
+          'disk (disk-cache-limit). Narrow its time range.',
       );
     }
     const more = objects.filter(({ key }) => !this.#files.get(nameOf(key))?.pins);

@@ -92,9 +92,9 @@ export class ExpiryClock {
         tiles,
         waitMinutes: Math.ceil(waitMs / 60_000),
       },
-      'the clock is ahead of the time that has passed since it was last believed: rows that would ' +
-        `expire by it are kept for another ${formatWait(waitMs)}. If it is wrong, set it right ` +
-        'before then; if the server or the machine was only off, nothing needs to be done',
+      'the system clock is ahead of the last trusted time: rows that would now ' +
+        `expire are kept for another ${formatWait(waitMs)}. If the clock is wrong, correct it ` +
+        'before then; if the server or the machine was only down, no action is needed',
     );
   }
 

@@ -31,6 +31,6 @@ function skewMessage(aheadMs: number): string {
   const where = aheadMs > 0 ? 'ahead of' : 'behind';
   return (
     `the clock of this machine is ${seconds} s ${where} those of most members; ` +
-    'gateways send no requests here until it is set right'
+    'gateways send no requests here until it is corrected'
   );
 }

@@ -22,11 +22,11 @@ describe('explainStart', () => {
     ['EACCES', 'listen', /^port 8453 .* may not be used .* --port$/],
     ['EADDRNOTAVAIL', 'listen', /^cannot listen on 127\.0\.0\.1 .* --host$/],
     ['ENOTFOUND', 'getaddrinfo', /^cannot listen on 127\.0\.0\.1 .* --host$/],
-    ['EEXIST', 'mkdir', /^the data folder \/data cannot be used: EEXIST.* --data$/],
-    ['EROFS', 'open', /^the data folder \/data cannot be used: EROFS.* --data$/],
-    ['EACCES', 'open', /EACCES.*; let the user of this process .*, or choose another folder/],
+    ['EEXIST', 'mkdir', /^the data directory \/data cannot be used: EEXIST.* --data$/],
+    ['EROFS', 'open', /^the data directory \/data cannot be used: EROFS.* --data$/],
+    ['EACCES', 'open', /EACCES.*; let the user of this process .*, or choose another directory/],
     ['EISDIR', 'read', /EISDIR.*; restore what was there from a backup, or choose another/],
-    ['ENOSPC', 'write', /ENOSPC.*; free some space, or choose another folder with --data$/],
+    ['ENOSPC', 'write', /ENOSPC.*; free some space, or choose another directory with --data$/],
   ])('says what to do about %s of %s', (code, syscall, text) => {
     expect(textOf(systemError(code, syscall))).toMatch(text);
   });

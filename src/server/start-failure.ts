@@ -57,8 +57,8 @@ export function explainStart(error: unknown, settings: StartSettings): unknown {
   }
   if (settings.inMemory) return error;
   return new StartFailure(
-    `the data folder ${settings.dataDir} cannot be used: ${error.message}; ` +
-      `${remedyFor(code)}choose another folder with --data`,
+    `the data directory ${settings.dataDir} cannot be used: ${error.message}; ` +
+      `${remedyFor(code)}choose another directory with --data`,
   );
 }
 

@@ -145,12 +145,20 @@ describe('a NATS server with TLS and users', () => {
   });
 
   it.each([
-    ['without its authority', { authorities: () => '' }, /by TLS: .* no authority known here/],
-    ['without a certificate', { certificate: () => undefined }, /asks for a certificate; give tls/],
-    ['with a strange one', { certificate: () => strange }, /refuses the certificate in tls-cert: /],
-    ['with a wrong password', { login: { ...LOGIN, pass: 'x' } }, /refuses nats-user with this/],
-    ['with a token', { login: { token: 'x' } }, /refuses nats-password, which is a token/],
-    ['without a login', { login: {} }, /asks for a login; give nats-user and nats-password/],
+    ['without its authority', { authorities: () => '' }, /over TLS: .* not signed by a trusted CA/],
+    [
+      'without a certificate',
+      { certificate: () => undefined },
+      /requires a client certificate; set tls/,
+    ],
+    [
+      'with a strange one',
+      { certificate: () => strange },
+      /rejected the certificate in tls-cert: /,
+    ],
+    ['with a wrong password', { login: { ...LOGIN, pass: 'x' } }, /rejected nats-user and/],
+    ['with a token', { login: { token: 'x' } }, /rejected nats-password, which is sent as a token/],
+    ['without a login', { login: {} }, /requires authentication; set nats-user and nats-password/],
   ])('is unusable %s, which is reported immediately', async (_, security, sentence) => {
     const begunMs = performance.now();
     const refusal = await connectTo(server, security).catch((error: Error) => error.message);
@@ -172,7 +180,9 @@ it('a NATS server may have a certificate for the name that all members share', a
 
 it('a NATS server is used without TLS and after enabling it, unless nats has tls://', async () => {
   const server = await startServer('');
-  await expect(connectTo(server)).rejects.toThrow('has no TLS, and nats asks for it with tls://');
+  await expect(connectTo(server)).rejects.toThrow(
+    'does not support TLS, which the tls:// prefix in nats requires',
+  );
   const connection = await connectTo(server, { needsTls: false });
   await server.restart(tls(await certificateBy(authority, '127.0.0.1'), authority));
   await expect.poll(() => connection.info?.tls_required).toBe(true);
@@ -189,9 +199,9 @@ it('renewed certificates apply to the next connection, and failures are logged u
     onRefusal: (refusal) => refusals.push(refusal),
   });
   await server.restart(tls(await certificateBy(stranger, '127.0.0.1'), stranger));
-  await expect.poll(() => refusals[0]).toMatch(/no authority known here/);
+  await expect.poll(() => refusals[0]).toMatch(/not signed by a trusted CA/);
   trusted = stranger;
-  await expect.poll(() => refusals.at(-1)).toMatch(/refuses the certificate in tls-cert/);
+  await expect.poll(() => refusals.at(-1)).toMatch(/rejected the certificate in tls-cert/);
   shown = strange;
   await expect.poll(() => connection.rtt().catch(() => undefined)).toBeGreaterThan(0);
   await connection.close();
@@ -263,7 +273,7 @@ describe('a cluster whose NATS servers have TLS and users', () => {
   it('does not start a member with a wrong password, and does not print the password', async () => {
     const start = parts.startProcess('b', 'b', [...settings, '--nats-password', 'wrong horse']);
     const message = await start.then(String, String);
-    expect(message).toMatch(/\ntessera: the NATS server at \S+ refuses nats-user with this .*\n/);
+    expect(message).toMatch(/\ntessera: the NATS server at \S+ rejected nats-user and .*\n/);
     expect(message).not.toContain('horse');
   });
 

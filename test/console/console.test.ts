@@ -63,7 +63,7 @@ describe('the console', () => {
     await page.getByLabel('Access key id').fill(server().accessKeyId);
     await page.getByLabel('Secret access key').fill('wrong');
     await page.getByRole('button', { name: 'Sign in' }).click();
-    await page.getByRole('alert').getByText('does not take this key').waitFor();
+    await page.getByRole('alert').getByText('rejected this key').waitFor();
     await page.getByLabel('Secret access key').fill(server().secretAccessKey);
     await page.getByRole('button', { name: 'Sign in' }).click();
     await page.locator('.cm-content').waitFor();
@@ -261,7 +261,7 @@ describe('the console', () => {
       .getByLabel('Import a file')
       .setInputFiles(file('meters.csv', ['time,meter_id,kwh', `${today} 00:00,1.2E+12,1.5`]));
     await page.getByText("Line 2, column meter_id: '1.2E+12'. A spreadsheet").waitFor();
-    await page.getByRole('button', { name: 'Leave it out' }).click();
+    await page.getByRole('button', { name: 'Skip the column' }).click();
     expect(await page.getByLabel('What meter_id becomes').inputValue()).toBe('left out');
     await page.getByRole('dialog').getByRole('button', { name: 'Close' }).click();
     await page
@@ -270,7 +270,7 @@ describe('the console', () => {
         file('b.csv', [',time,host,load', `0,${today} 00:00,a,1.5`, `1,${today} 00:00,b,2.5`]),
       );
     expect(await page.getByLabel('What column_1 becomes').inputValue()).toBe('left out');
-    await page.getByLabel('The times of the file are in').selectOption('Europe/Berlin');
+    await page.getByLabel('Time zone of the file').selectOption('Europe/Berlin');
     await page.getByRole('button', { name: 'Import 2 rows' }).click();
     await page.getByText('2 rows stored').waitFor();
     await page.getByRole('dialog').getByRole('button', { name: 'Close' }).click();
@@ -287,9 +287,9 @@ describe('the console', () => {
       buffer: Buffer.from(`time,celsius\n${new Date().toISOString().slice(0, 10)}T00:00Z,2${at}\n`),
     }));
     await page.getByLabel('Import a file').setInputFiles(files);
-    await page.getByText('north.csv and south.csv have other values').waitFor();
+    await page.getByText('north.csv and south.csv have different values').waitFor();
     await page.getByLabel('Table').fill('loggers');
-    await page.getByRole('button', { name: 'Add the names of the files' }).click();
+    await page.getByRole('button', { name: 'Add the file name as a dimension' }).click();
     await page.getByRole('button', { name: 'Import 2 rows' }).click();
     await page.getByText('2 rows stored').waitFor();
     await page.getByRole('dialog').getByRole('button', { name: 'Close' }).click();
@@ -313,7 +313,7 @@ describe('the console', () => {
     const page = await open();
     await page.route(/:\d+\/$/, (route) => route.abort());
     await page.reload();
-    await page.getByRole('alert').getByText('does not answer').waitFor();
+    await page.getByRole('alert').getByText('is not responding').waitFor();
     await page.unrouteAll();
     await page.locator('.cm-content').waitFor();
   });
@@ -322,7 +322,7 @@ describe('the console', () => {
     const page = await open();
     await page.route(/./, (route) => route.abort());
     await page.getByRole('link', { name: 'Tables' }).click();
-    await page.getByRole('alert').getByText('does not answer').waitFor();
+    await page.getByRole('alert').getByText('is not responding').waitFor();
     await page.unrouteAll();
     await page.getByRole('rowheader', { name: 'pumps' }).waitFor();
   });
@@ -336,7 +336,7 @@ describe('the console', () => {
       return route.continue({ headers: { ...headers, authorization: authorization ?? '' } });
     });
     await page.keyboard.press('Control+Enter');
-    await page.getByText('no longer takes the key').waitFor();
+    await page.getByText('no longer accepts the key').waitFor();
     await page.unrouteAll();
     await page.getByLabel('Access key id').fill(server().accessKeyId);
     await page.getByLabel('Secret access key').fill(server().secretAccessKey);
@@ -377,7 +377,7 @@ describe('the console', () => {
     await page.getByRole('link', { name: 'Tiles' }).click();
     await page.getByRole('alert').getByText('The server was updated').waitFor();
     await page.unroute(/tiles-.*[.]js$/);
-    await page.getByRole('button', { name: 'Load it again' }).click();
+    await page.getByRole('button', { name: 'Reload', exact: true }).click();
     await page.getByRole('heading', { name: 'Tiles' }).waitFor();
   });
 

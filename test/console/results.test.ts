@@ -193,7 +193,7 @@ test('a link never runs a statement that writes', async () => {
 test('an empty result shows the time range that it was limited to', async () => {
   const page = await open();
   await run(page, 'SELECT * FROM plant.pumps WHERE $__timeFilter AND time > now() + 1h');
-  await page.getByText('no rows in the range beside Run, last hour').waitFor();
+  await page.getByText('no rows in the selected time range, last hour').waitFor();
 });
 
 /** Copies something, and pastes it into the field above the tables. */

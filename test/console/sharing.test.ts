@@ -90,7 +90,7 @@ test('a dashboard never runs a statement that writes, regardless of its author',
   const statements: string[] = [];
   page.on('request', (request) => statements.push(request.postData() ?? ''));
   await page.goto(`${server().url}/console#dashboards=Bad`);
-  await page.getByText('It runs in the editor only').waitFor();
+  await page.getByText('can only be run in the editor').waitFor();
   expect(statements.filter((each) => each.includes('UNLOAD'))).toEqual([]);
 });
 
@@ -141,7 +141,7 @@ test('a table shows which dimension drives its cardinality, and what its columns
   await page.getByRole('link', { name: 'Tables' }).click();
   await page.getByRole('link', { name: 'pumps', exact: true }).click();
   await page.getByText(/^1 record was rejected .* outside the time range/).waitFor();
-  await page.getByText('What makes the 3 series').waitFor();
+  await page.getByText('Cardinality: 3 series').waitFor();
   const rows = page.getByRole('row');
   await rows.filter({ hasText: /^pump31/ }).waitFor();
   await rows.filter({ hasText: /^site13/ }).waitFor();

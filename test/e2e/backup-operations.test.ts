@@ -118,7 +118,7 @@ test('a failing backup shows in /ready, doctor, SHOW BACKUPS and the exit code',
   await life.write('rows', [point('b', Date.now(), 2)]);
   await expect.poll(() => life.metric('tessera_backup_failing')).toBe(1);
   expect(await life.metric('tessera_backup_lag_seconds')).toBeGreaterThan(0);
-  expect((await life.rows('SHOW BACKUPS'))[0]?.at(-1)).toContain('ENOTDIR');
+  expect((await life.rows('SHOW BACKUPS'))[0]?.[8]).toContain('ENOTDIR');
   const ready = async () => await (await fetch(`${life.server.url}/ready`)).text();
   await expect.poll(ready).toContain('backup-failing');
   const doctor = await runCommand(['doctor', '--data', life.server.dataDir]);

@@ -79,7 +79,7 @@ describe('tessera query', () => {
     other.close();
     expect(code).toBe(1);
     expect(stderr).toMatch(
-      /^tessera: what answers at \S+ \(from --endpoint\) is no Timestream: .*\n$/,
+      /^tessera: the server at \S+ \(from --endpoint\) is not Timestream-compatible: .*\n$/,
     );
   });
 

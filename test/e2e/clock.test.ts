@@ -72,7 +72,7 @@ describe('a clock that is ahead', () => {
     await expect.poll(() => keptTiles(ahead)).toBeGreaterThan(0);
     // The server is started once more, because it must not have recorded the wrong time.
     expect(await ahead.server.stop(), ahead.server.log()).toBe(0);
-    expect(ahead.server.log()).toContain('the clock is ahead of the time');
+    expect(ahead.server.log()).toContain('the system clock is ahead of the last trusted time');
     const again = await startAhead({ dataDir, aheadMs: 60 * DAY });
     await expect.poll(() => keptTiles(again)).toBeGreaterThan(0);
     expect(await again.server.stop()).toBe(0);

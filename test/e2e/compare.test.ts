@@ -78,7 +78,7 @@ test("clients get the first server's responses, and differences are reported", a
   const ended = new Promise((resolve) => proxy.on('close', resolve));
   proxy.kill('SIGTERM');
   expect(await ended).toBe(1);
-  expect(told).toContain(`different: ${different}\n  1 rows are there besides, such as`);
-  expect(await summary).toContain('1 answers were equal, 1 were not.');
+  expect(told).toContain(`different: ${different}\n  1 rows are extra, such as`);
+  expect(await summary).toContain('1 responses were equal, 1 were not.');
   await Promise.all([first.dispose(), second.dispose()]);
 });

@@ -199,7 +199,7 @@ describe('tessera inspect log', () => {
     const inspectRows = () => inspect('log', dataDir, '--log', 'shard-0');
     for (let round = 0; round < 2; round++) {
       const { code, stderr, of } = await inspectRows();
-      expect(stderr).toContain(`process ${pid} uses this folder`);
+      expect(stderr).toContain(`process ${pid} uses this directory`);
       expect(code).toBe(0);
       expect(of('log')[0]?.['state']).not.toBe('damaged');
     }
@@ -219,7 +219,7 @@ describe('tessera inspect log', () => {
     const torn = await inspectRows();
     expect(torn.code).toBe(0);
     expect(torn.of('fault')).toMatchObject([{ fault: 'torn', index: entries - 1 }]);
-    expect(torn.of('fault')[0]?.['onStart']).toMatch(/^a start cuts off these \d+ bytes/);
+    expect(torn.of('fault')[0]?.['onStart']).toMatch(/^startup truncates these \d+ bytes/);
     expect(torn.of('log')[0]?.['entries']).toBe(entries - 1);
     await (await start(dataDir)).stop();
     expect((await inspectRows()).of('fault')).toEqual([]);
@@ -292,7 +292,9 @@ describe('tessera inspect catalog', () => {
     const { code, stderr, of } = await inspect('catalog', dataDir);
     expect(code).toBe(1);
     expect(of('database')).toMatchObject([{ name: 'plant', tables: [] }]);
-    expect(stderr).toMatch(/damaged at offset \d+ \(entry 1\).*; shown is the catalog before that/);
+    expect(stderr).toMatch(
+      /damaged at offset \d+ \(entry 1\).*; showing the catalog up to that point/,
+    );
   });
 });
 
@@ -510,7 +512,7 @@ describe('tessera inspect objects', () => {
     await rm(file);
     expect(await states()).toMatchObject({
       code: 1,
-      found: [['missing', 'a tile has it, and there is no such file']],
+      found: [['missing', 'a tile references it, but the file does not exist']],
       stderr: expect.stringContaining('1 object of tiles missing, 0 damaged'),
     });
   });
@@ -523,9 +525,9 @@ describe('tessera inspect', () => {
     const file = join(empty, 'file');
     await writeFile(file, 'text');
     const cases: readonly (readonly [readonly string[], number, RegExp])[] = [
-      [['log', join(empty, 'missing')], 1, /there is no folder .*missing/],
-      [['catalog', file], 1, /file is not a folder/],
-      [['objects', empty], 1, /is not a data folder/],
+      [['log', join(empty, 'missing')], 1, /there is no directory .*missing/],
+      [['catalog', file], 1, /file is not a directory/],
+      [['objects', empty], 1, /is not a data directory/],
       [['log', empty, '--entries', 'many'], 2, /--entries is 'many'; expected a number/],
     ];
     for (const [args, code, message] of cases) {

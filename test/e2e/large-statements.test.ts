@@ -47,8 +47,8 @@ test('all query workers read a fragment, both standalone and inside SQL', async 
   const inSql = `SELECT *, row_number() OVER (ORDER BY host) FROM (${grouped})`;
   for (const sql of [grouped, inSql]) {
     const plan = await linesOf(sql);
-    expect(plan).toContain('divided into 2 parts for the query workers');
-    expect(plan).toMatch(/Parts of scan 1: 2 read, 1 by query worker 1, 1 by query worker 2/);
+    expect(plan).toContain('divided into 2 fragments for the query workers');
+    expect(plan).toMatch(/Fragments of scan 1: 2 read, 1 by query worker 1, 1 by query worker 2/);
   }
   const rows = await rowsOf(server.query, grouped);
   expect(rows).toHaveLength(HOSTS);

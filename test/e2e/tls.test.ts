@@ -118,7 +118,9 @@ test('commands on this machine trust the certificate of the server, and no other
   expect(await runCommand(query)).toMatchObject({ code: 0, stdout: '_col0\n42\n' });
   const stranger = await runCommand(['query', 'SELECT 1', '--endpoint', server.url]);
   expect(stranger.code).toBe(3);
-  expect(stranger.stderr).toMatch(/the certificate at https:.* is refused: .*NODE_EXTRA_CA_CERTS/);
+  expect(stranger.stderr).toMatch(
+    /the certificate at https:.* was rejected: .*NODE_EXTRA_CA_CERTS/,
+  );
 });
 
 test('a plain HTTP client is told to use https, and this is logged once', async () => {

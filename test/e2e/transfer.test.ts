@@ -100,13 +100,13 @@ describe('tessera import', () => {
       `time,site,n\n2026-10-01 08:00,a,1\n2026-10-01 08:00,a,1\n2026-10-01 08:01,a,${value}\n`;
     const first = await importInto('old', file('old.csv', `${day(2)}2026-10-01 08:01,a,3\n`));
     expect(first.code).toBe(1);
-    expect(first.stderr).toContain('Of 4, 2 new rows in plant.old, 1 equal to stored ones');
+    expect(first.stderr).toContain('Of 4, 2 new rows in plant.old, 1 already stored');
     expect(first.stderr).toMatch(/old\.csv line 5: A record already exists with the same time/);
     const again = await importInto('old', file('old.csv', day(2)));
     expect(again.code).toBe(0);
-    expect(again.stderr).toContain('0 new rows in plant.old, 3 equal to stored ones');
+    expect(again.stderr).toContain('0 new rows in plant.old, 3 already stored');
     const mended = file('old.csv', day(4));
-    expect((await importInto('old', mended)).stderr).toContain('--replace stores them over');
+    expect((await importInto('old', mended)).stderr).toContain('use --replace to overwrite');
     expect((await importInto('old', mended, '--replace')).code).toBe(0);
     expect(await rowsOf(server.query, 'SELECT n FROM plant.old ORDER BY time')).toEqual([
       ['1'],
@@ -423,7 +423,7 @@ describe('tessera export followed by tessera import yields an identical table', 
       '--connections',
       '1',
     );
-    expect(rest.stderr).toMatch(/Going on behind [\d,]+ rows/);
+    expect(rest.stderr).toMatch(/Resuming after [\d,]+ rows/);
     expect(rest.stderr).toContain('200,000 rows in plant.many');
     const to = join(directory, 'many-export');
     const output = ['--database', 'plant', '--table', 'many', '--to', to];

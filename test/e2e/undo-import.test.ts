@@ -61,10 +61,10 @@ test('an import is undone, except for rows that others have written', async () =
     [4, 'c', 5],
   ] as const;
   const told = await imported(...lines);
-  expect(told).toContain('3 new rows in life.loads, 1 equal to stored ones');
-  const id = /tessera import --undo (\w+) --table life.loads takes it back/.exec(told)?.[1] ?? '';
+  expect(told).toContain('3 new rows in life.loads, 1 already stored');
+  const id = /To undo: tessera import --undo (\w+) --table life.loads\n/.exec(told)?.[1] ?? '';
   // Rows are compared without regard to who has stored them.
-  expect(await imported(...lines)).toContain('0 new rows in life.loads, 4 equal to stored ones');
+  expect(await imported(...lines)).toContain('0 new rows in life.loads, 4 already stored');
   const columns = await life.rows('DESCRIBE life.loads');
   expect(columns.map(([name]) => name)).toEqual(['host', 'measure_name', 'time', 'load']);
   await life.write('loads', [
@@ -173,7 +173,7 @@ test('replaced rows are not restored by any other UNDELETE, or after a permanent
 });
 
 test('an unknown import is reported', async () => {
-  expect((await run('--undo', 'NOTHING')).stderr).toContain('--table says where the rows');
+  expect((await run('--undo', 'NOTHING')).stderr).toContain('specify the table of the import');
   expect((await run()).stderr).toContain("missing required argument 'files'");
 });
 
@@ -200,6 +200,6 @@ test('an interrupted import says how to undo it, and then starts from scratch', 
   const undone = await run('--undo', id, '--table', 'life.loads', '--progress', progress);
   expect(undone).toMatchObject({ code: 0 });
   expect(await count()).toEqual([['0']]);
-  expect((await run(...args)).stderr).not.toContain('Going on');
+  expect((await run(...args)).stderr).not.toContain('Resuming');
   expect(await count()).toEqual([['100000']]);
 });

@@ -135,8 +135,12 @@ describe('a stream that an operator has changed', () => {
   });
 
   it.each<[string, Partial<StreamConfig>, string]>([
-    ['max_age', { max_age: 3600e9 }, 'max_age is set, by which it loses rows; remove that limit'],
-    ['fewer replicas', { num_replicas: 1 }, "it has to have 3 replicas, or a zone's loss stops it"],
+    ['max_age', { max_age: 3600e9 }, 'max_age is set, which can discard rows; remove that limit'],
+    [
+      'fewer replicas',
+      { num_replicas: 1 },
+      'it must have 3 replicas to survive the loss of a zone',
+    ],
   ])('is reported when it has %s', async (what, change, sentence) => {
     const connection = await servers.connect();
     const space = `harmed${what.length}`;
@@ -161,7 +165,7 @@ it('servers that may lose acknowledged rows, or do not respond, are reported', a
   const doubts = await durabilityWarnings([...servers.monitors, silent], info!);
   const what = info?.version.startsWith('2.9.')
     ? /^the NATS server [abc] has version 2\.9\.\d+, which can lose .* by 2\.12\.15 or newer$/
-    : /^the NATS server [abc] acknowledges rows before they are on its disk.*sync_interval: always/;
+    : /^the NATS server [abc] acknowledges writes before syncing them to disk.*sync_interval: always/;
   expect(doubts).toEqual([
     ...ZONES.map(() => expect.stringMatching(what)),
     expect.stringContaining(`nothing answers at ${silent}; make sure`),
@@ -191,7 +195,7 @@ it('a hung server whose name was never seen is reported by its address', async (
   const { servers: told } = await firstState(connection).finally(() => servers.resume('b'));
   const hanging = new URL(servers.monitors[1]!).host;
   expect([...told.keys()].sort()).toEqual([hanging, 'a', 'c'].sort());
-  expect(told.get(hanging)).toMatchObject({ fault: 'does not answer' });
+  expect(told.get(hanging)).toMatchObject({ fault: 'is not responding' });
 });
 
 /** The state that a member sees on its first poll, which is also the last one here. */

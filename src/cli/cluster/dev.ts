@@ -215,7 +215,7 @@ function clusterBanner(
   const pids = (zone: Zone, part = '*') => `$(cat ${join(directory, zone, `${part}.pid`)})`;
   return [
     `tessera ${VERSION}   3 zones ready in ${(readyMs / 1000).toFixed(1)} s`,
-    `  API        ${listed(plan.gateways)}; gateways: they find a member that is well`,
+    `  API        ${listed(plan.gateways)}; gateways, which route to healthy members`,
     `  Members    ${listed(plan.members)}`,
     `  Console    ${url}/console`,
     `  Buckets    ${endpoint}   an S3 store, for files that are exchanged with the cluster`,
@@ -225,7 +225,7 @@ function clusterBanner(
     ...endpointLines(url),
     `    export ${regionText(REGION)} ${keyText(key)}`,
     NEXT_STEPS,
-    `  And break it; what is killed comes back after ${RESTART_PAUSE_MS / 1000} s:`,
+    `  Inject a failure; killed processes restart after ${RESTART_PAUSE_MS / 1000} s:`,
     `    kill a zone          kill -9 ${pids('c')}`,
     `    kill its member      kill -9 ${pids('c', 'member')}`,
     `    kill its worker      kill -9 ${pids('c', 'worker')}`,

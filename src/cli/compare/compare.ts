@@ -31,14 +31,14 @@ export async function compare(flags: CompareFlags): Promise<void> {
   const port = typeof address === 'object' ? address?.port : flags.port;
   const url = `http://127.0.0.1:${port}`;
   process.stdout.write(
-    `Answers of ${first.url}, compared with those of ${second.url}. Point an AWS SDK here:\n` +
+    `Responses of ${first.url}, compared with those of ${second.url}. Point an AWS SDK here:\n` +
       `${endpointLines(url).join('\n')}\n`,
   );
   await Promise.race([once(process, 'SIGINT'), once(process, 'SIGTERM')]);
   server.close();
   server.closeIdleConnections();
   await sides.end();
-  process.stderr.write(`${counts.equal} answers were equal, ${counts.different} were not.\n`);
+  process.stderr.write(`${counts.equal} responses were equal, ${counts.different} were not.\n`);
   process.exit(counts.different === 0 ? EXIT.ok : EXIT.failed);
 }
 

@@ -15,14 +15,14 @@ test('the last digits of a double and the order of rows do not count', () => {
 test('rows that only one side has are told', () => {
   expect(differencesOf('SELECT x', result('1.0', '1.0'), result('1.0', '3.0'))).toEqual([
     '1 rows are missing, such as ["1"]',
-    '1 rows are there besides, such as ["3"]',
+    '1 rows are extra, such as ["3"]',
   ]);
 });
 
 test('the order counts where the statement has one', () => {
   const [a, b] = [result('1.0', '2.0'), result('2.0', '1.0')];
   expect(differencesOf('SELECT x FROM t ORDER BY x', a, b)).toEqual([
-    'the rows have another order',
+    'the rows are in a different order',
   ]);
   expect(differencesOf('SELECT x FROM (SELECT 1 ORDER BY 1)', a, b)).toEqual([]);
 });

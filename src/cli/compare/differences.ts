@@ -31,14 +31,14 @@ export function differencesOf(
   if (missing.length > 0 || added.length > 0) {
     const some = (name: string, list: readonly string[]) =>
       list.length === 0 ? [] : [`${list.length} ${name}, such as ${list[0]}`];
-    return [...some('rows are missing', missing), ...some('rows are there besides', added)];
+    return [...some('rows are missing', missing), ...some('rows are extra', added)];
   }
   const order = orderOf(sql, expected.columns);
   const [sorted, otherSorted] = [expected, found].map((result) =>
     result.rows.map(({ Data = [] }) => textOf({ Data: order.flatMap((at) => Data[at] ?? []) })),
   );
   const isMoved = sorted?.some((row, at) => row !== otherSorted?.[at]) === true;
-  return isMoved ? ['the rows have another order'] : [];
+  return isMoved ? ['the rows are in a different order'] : [];
 }
 
 /**

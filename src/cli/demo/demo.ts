@@ -73,6 +73,6 @@ Try:
     GROUP BY BIN(time, 5m) ORDER BY t"
   ${OWN_COMMAND} query "SELECT time, core, user_percent FROM ${SAMPLE_DATABASE}.${HOST_TABLE}
     WHERE measure_name = 'cpu' ORDER BY time DESC, core LIMIT 20"
-  ${OWN_COMMAND} demo --live     goes on sampling this host every second
+  ${OWN_COMMAND} demo --live     keeps sampling this host every second
 
 `;

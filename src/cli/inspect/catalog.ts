@@ -45,7 +45,7 @@ async function* catalogItems(path: string, flags: InspectCatalogFlags): AsyncGen
   );
   if (damage !== undefined) {
     const { message } = new LogCorruption(damage, damage.why);
-    throw new CommandError(EXIT.failed, `${message}; shown is the catalog before that`);
+    throw new CommandError(EXIT.failed, `${message}; showing the catalog up to that point`);
   }
   if (flags.database !== undefined && databases.length === 0) {
     throw new CommandError(EXIT.failed, `there is no database '${flags.database}'`);

@@ -31,7 +31,7 @@ export const describeRecord: Describe = (payload, index) => {
 export function describeBatch(names: NameBook): Describe {
   return (payload) => {
     if (lossOf(payload) !== undefined) {
-      return { kind: 'lost', text: 'lost, which a start was told to accept', json: true };
+      return { kind: 'lost', text: 'lost; accepted with --accept-loss', json: true };
     }
     try {
       return batchContent(summarizeEntry(payload), names);

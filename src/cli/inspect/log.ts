@@ -94,9 +94,9 @@ function faultItem(log: string, fault: StoredError, inUse: boolean): Item {
 }
 
 function whatStartDoes({ kind, bytes }: StoredError, inUse: boolean): string {
-  if (kind === 'damaged') return 'a start refuses, naming this place';
-  if (inUse) return 'the server is writing here, or will cut it off when it starts again';
-  return `a start cuts off these ${countText(bytes, 'byte')}, which were never acknowledged`;
+  if (kind === 'damaged') return 'startup fails and reports this offset';
+  if (inUse) return 'the server is writing here, or will truncate it when it restarts';
+  return `startup truncates these ${countText(bytes, 'byte')}, which were never acknowledged`;
 }
 
 interface EntriesOptions {
@@ -116,7 +116,7 @@ async function* entryItems(options: EntriesOptions): AsyncGenerator<Item> {
   for await (const { index, payload } of directory.entries(log, from)) {
     const content = describe(payload, index);
     if (content.kind === 'unreadable') {
-      failures.push(`entry ${index} of the log ${name} makes no sense: ${content.text}`);
+      failures.push(`entry ${index} of the log ${name} is malformed: ${content.text}`);
     }
     yield entryItem({ log: name, index, bytes: payload.length }, content);
     left -= 1;

@@ -43,7 +43,7 @@ export async function loggedGenerations(
         logged.to = most(logged.to, times?.to);
       } catch (error) {
         if (!(error instanceof MalformedEntry)) throw error;
-        failures.push(`entry ${index} of the log ${name} makes no sense: ${error.message}`);
+        failures.push(`entry ${index} of the log ${name} is malformed: ${error.message}`);
       }
     }
     if (log.damage !== undefined) {

@@ -142,7 +142,7 @@ async function* foundObjects(look: {
   const now = stored.inUse ? await knownObjects(stored) : known;
   for (const object of unseen.filter(({ key }) => now?.has(key))) {
     const { key } = object;
-    const why = 'a tile has it, and there is no such file';
+    const why = 'a tile references it, but the file does not exist';
     yield { key, file: undefined, known: object, checked: undefined, state: 'missing', why };
   }
 }

@@ -51,7 +51,7 @@ export class StoredDirectory {
     await requireDirectory(dataDir);
     const logNames = await directoriesIn(logDirOf(dataDir));
     if (logNames === undefined) {
-      throw new CommandError(EXIT.failed, `${dataDir} is not a data folder: it holds no logs`);
+      throw new CommandError(EXIT.failed, `${dataDir} is not a data directory: it holds no logs`);
     }
     const holder = await directoryHolder({
       disk: nodeDisk,
@@ -60,7 +60,7 @@ export class StoredDirectory {
     });
     if (holder !== undefined) {
       const uses = holder.certain ? 'uses' : 'of another machine or container may be using';
-      remark(`process ${holder.pid} ${uses} this folder; shown is what it holds at this moment`);
+      remark(`process ${holder.pid} ${uses} this directory; showing its current contents`);
     }
     return new StoredDirectory(dataDir, logNames, holder !== undefined);
   }
@@ -127,9 +127,9 @@ async function requireDirectory(path: string): Promise<void> {
     if ((await stat(path)).isDirectory()) return;
   } catch (error) {
     if (!isMissing(error)) throw error;
-    throw new CommandError(EXIT.failed, `there is no folder ${path}`);
+    throw new CommandError(EXIT.failed, `there is no directory ${path}`);
   }
-  throw new CommandError(EXIT.failed, `${path} is not a folder`);
+  throw new CommandError(EXIT.failed, `${path} is not a directory`);
 }
 
 async function filesIn(path: string): Promise<readonly string[]> {

@@ -1,8 +1,8 @@
 /**
  * Describes to the user how files will be parsed, and formats the questions about ambiguities.
  *
- *   plant.csv: CSV with semicolons, windows-1252 (guessed; --encoding says another)
- *     time         Datum    the day first, in UTC (--timezone says another)
+ *   plant.csv: CSV with semicolons, windows-1252 (guessed; override with --encoding)
+ *     time         Datum    the day first, in UTC (override with --timezone)
  *     dimension    site     Standort
  *     measure      celsius  Temp, double
  */
@@ -27,8 +27,8 @@ const FORMAT_NAMES: Readonly<Record<TimeFormat, string>> = {
   iso: 'dates with the year first or names of months',
   dmy: 'dates with the day first',
   mdy: 'dates with the month first',
-  ymd: 'dates with the year first, of two digits',
-  excel: 'days as spreadsheets count them',
+  ymd: 'dates with a two-digit year first',
+  excel: 'spreadsheet serial dates',
   s: 'seconds since 1970',
   ms: 'milliseconds since 1970',
   us: 'microseconds since 1970',
@@ -44,7 +44,7 @@ export function describeFile(file: SourceFile): string {
     lines: 'line protocol',
     parquet: 'Parquet',
   }[kind];
-  const guess = isEncodingGuessed ? ' (guessed; --encoding says another)' : '';
+  const guess = isEncodingGuessed ? ' (guessed; override with --encoding)' : '';
   const text = kind === 'parquet' ? '' : `, ${encoding}${guess}`;
   return `${path}: ${form}${text}${file.isCompressed ? ', gzip' : ''}`;
 }
@@ -54,10 +54,14 @@ export function describeMapping(mapping: Mapping, columns: readonly SourceColumn
   const profile = columns.find(({ name }) => name === time.column)?.profile;
   const once = (column: string, type: string) => {
     const texts = type === 'varchar' && columns.find(({ name }) => name === column)?.profile;
-    return texts && !texts.repeats ? 'hardly repeats (--dimensions makes it a dimension)' : '';
+    return texts && !texts.repeats ? 'rarely repeats (--dimensions makes it a dimension)' : '';
   };
   const isOpen = time.zone === undefined && profile !== undefined && lacksZone(time, profile);
-  const zone = isOpen ? ', in UTC (--timezone says another)' : time.zone ? `, in ${time.zone}` : '';
+  const zone = isOpen
+    ? ', in UTC (override with --timezone)'
+    : time.zone
+      ? `, in ${time.zone}`
+      : '';
   const { column, clock, parts = {} } = time;
   const from = [column, ...Object.values(parts), ...(clock === undefined ? [] : [clock])].join(
     ' and ',
@@ -128,11 +132,11 @@ export function describeQuestion({ about, column, place, why, choices }: Questio
     return about === 'place' ? PLACE_FLAGS[choice]?.(column) : `${FLAGS[about]} ${quoted(choice)}`;
   });
   if (about === 'zone')
-    return printable(`${where}${why} Say it, as with --timezone Europe/Berlin.`);
+    return printable(`${where}${why} Specify it, as in --timezone Europe/Berlin.`);
   const fix =
     flags.length === 0
       ? 'Write them like 2026-12-18T08:00:00Z, or name another column with --time.'
-      : `${about === 'place' ? 'Or say' : 'Say'} ${flags.join(' or ')}.`;
+      : `${about === 'place' ? 'Or use' : 'Use'} ${flags.join(' or ')}.`;
   return printable(`${where}${why} ${fix}`);
 }
 

@@ -103,19 +103,19 @@ async function startOrResume(
     return manifest;
   }
   if (isSame && begun.files.some(({ rows }) => rows === undefined)) {
-    process.stderr.write('Going on with the files that are not complete.\n');
+    process.stderr.write('Resuming with the incomplete files.\n');
     return begun;
   }
   const has = isSame ? 'this export, complete' : 'another export';
   throw usage(
-    `${job.directory} has ${has}; name a new folder, or remove ${manifestPath(job.directory)}`,
+    `${job.directory} has ${has}; choose a new directory, or remove ${manifestPath(job.directory)}`,
   );
 }
 
 /** The table with the conditions of the flags, as it follows FROM. */
 function tableSource({ database, table, from, until }: ExportFlags): string {
   if (database === undefined || table === undefined) {
-    throw usage('a query, or --database and --table, say what to export');
+    throw usage('specify what to export: a query, or --database and --table');
   }
   const conditions = [
     ...(from === undefined ? [] : [`time >= ${timeLiteral(timeOf('--from', from))}`]),
@@ -178,7 +178,7 @@ async function settingsOf(flags: ExportFlags): Promise<TableSettings> {
 
 /** The result of a query is one file, as nothing says how to divide it. */
 function queryManifest({ kind, isCompressed, ...job }: ExportJob, query: string): ExportManifest {
-  if (kind === 'lines') throw usage('line protocol needs a table; take another --format');
+  if (kind === 'lines') throw usage('line protocol needs a table; choose another --format');
   const name = fileName({ ...job, kind, isCompressed }, 0);
   return { version: 1, query, kind, isCompressed, files: [{ name }] };
 }

@@ -72,7 +72,7 @@ export async function storeFiles(
   if (existing === undefined && !flags.create && manifest?.table === undefined) {
     throw new CommandError(
       EXIT.failed,
-      `there is no table ${target.table} in ${target.database}; --create makes both.`,
+      `there is no table ${target.table} in ${target.database}; --create creates both.`,
     );
   }
   if (existing === undefined) checkNames(target);
@@ -154,15 +154,15 @@ function targetOf(flags: ImportFlags, manifest: ExportManifest | undefined): Tab
   const { database = manifest?.table?.database, table = manifest?.table?.table } = flags;
   if (database !== undefined && table !== undefined) return { database, table };
   throw usage(
-    '--database and --table say where the rows go, as in --database plant --table sensors; ' +
-      '--create makes what does not exist',
+    'specify the target table, as in --database plant --table sensors; ' +
+      '--create creates them if they do not exist',
   );
 }
 
 /** `--replace` uses the current time as the version, which beats all rows written without one. */
 function versionOf({ recordVersion, replace }: ImportFlags): number | undefined {
   if (recordVersion === undefined) return replace ? Date.now() : undefined;
-  if (replace) throw usage('--replace chooses the version itself; leave out --record-version');
+  if (replace) throw usage('--replace chooses the version itself; omit --record-version');
   return wholeNumber('--record-version', recordVersion, Number.MAX_SAFE_INTEGER);
 }
 

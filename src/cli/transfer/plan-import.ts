@@ -104,8 +104,8 @@ function clashQuestion(
   const names = fileNames(files.map(locationOf));
   const shown = names.slice(0, NAMES_SHOWN).join(', ') + (names.length > NAMES_SHOWN ? ', …' : '');
   return (
-    `${locationOf(one)} and ${locationOf(other)} have rows of the same times with other values, and no column ` +
-    `that tells their series apart. Say --file-dimension file to tell them apart by the names of ` +
-    `the files (${shown}), or name the columns that do it with --dimensions.`
+    `${locationOf(one)} and ${locationOf(other)} have different values for the same timestamps, and no column ` +
+    `distinguishes their series. Use --file-dimension file to distinguish them by the names of ` +
+    `the files (${shown}), or specify the identifying columns with --dimensions.`
   );
 }

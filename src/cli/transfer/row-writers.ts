@@ -82,6 +82,6 @@ function escaped(name: string): string {
 }
 
 function refused(name: string): never {
-  const message = `line protocol cannot hold the name ${JSON.stringify(name)}; take another --format`;
+  const message = `line protocol cannot hold the name ${JSON.stringify(name)}; choose another --format`;
   throw new CommandError(EXIT.failed, message);
 }

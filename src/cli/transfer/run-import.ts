@@ -53,7 +53,7 @@ export async function runImport(begun: ImportState, options: RunOptions): Promis
     files.reduce((sum, { bytes }) => sum + bytes, 0),
   );
   if (from.file > 0 || from.rows > 0) {
-    process.stderr.write(`Going on behind ${rowsText(doneIn(begun))}.\n`);
+    process.stderr.write(`Resuming after ${rowsText(doneIn(begun))}.\n`);
     progress.begin({ bytes: sizeBefore(begun) });
   }
   const done = new ProgressTracker(begun, options, progress);
@@ -170,7 +170,7 @@ function printUndoHint(
   const isUsual = progressFile === undefined || progressFile === progressFileOf(target);
   const progress = isUsual ? '' : ` --progress '${progressFile}'`;
   const undo = `tessera import --undo ${load} --table ${target.database}.${target.table}`;
-  process.stderr.write(`${undo}${progress} takes it back.\n`);
+  process.stderr.write(`To undo: ${undo}${progress}\n`);
 }
 
 /**
@@ -192,7 +192,7 @@ function summarise(
   const isNewKnown = repeated > 0 && doneIn(begun) === 0;
   const rows = isNewKnown
     ? `${numberText(stored)} new ${stored === 1 ? 'row' : 'rows'} in ${table}, ` +
-      `${numberText(repeated)} equal to stored ones`
+      `${numberText(repeated)} already stored`
     : `${rowsText(stored + repeated)} in ${table}`;
   const rate = numberText((all - doneIn(begun)) / seconds);
   const of = rejected === 0 ? '' : `Of ${numberText(all)}, `;
@@ -219,21 +219,21 @@ function explainTypeConflict(
 }
 
 const LOST_ROWS =
-  'Each series has one row for a time, and others are there already. If the rows belong to\n' +
-  'different series, --dimensions or --file-dimension says what tells these apart. If they are\n' +
-  'corrections, --replace stores them over the old ones.\n';
+  'A series has one row per timestamp, and conflicting rows already exist. If the rows belong to\n' +
+  'different series, distinguish them with --dimensions or --file-dimension. If they are\n' +
+  'corrections, use --replace to overwrite the stored rows.\n';
 
 /** Replacing a point that has other fields would drop those fields. */
 const LOST_POINTS =
-  'Each point is one row, and others are there already. If fields of a point stand on lines that\n' +
-  "are far apart, or in several files, write these to the server's door for line protocol, which\n" +
-  'puts them together. Only if whole points are corrected, --replace stores them over the old ones.\n';
+  'Each point is one row, and conflicting rows already exist. If the fields of a point are on lines that\n' +
+  "are far apart, or in several files, send them to the server's line protocol endpoint, which\n" +
+  'merges them. Use --replace only to overwrite whole points.\n';
 
 function printLateRowsHint({ database, table }: TableName): void {
   process.stderr.write(
-    `The table takes no older rows until its magnetic store writes are enabled:\n` +
+    `The table rejects older rows until its magnetic store writes are enabled:\n` +
       `  aws timestream-write update-table --database-name ${database} --table-name ${table} \\\n` +
       `    --magnetic-store-write-properties EnableMagneticStoreWrites=true\n` +
-      'Then import the files again; rows that are there stay as they are.\n',
+      'Then import the files again; existing rows are not changed.\n',
   );
 }

@@ -27,7 +27,7 @@ export async function showRecords({ files, mapping }: ImportPlan): Promise<numbe
     empty += batch.empty;
     faults.push(...batch.faults.slice(0, SHOWN_MAX - faults.length));
   }
-  process.stderr.write(`${rowsText(records)} could be sent; nothing was.\n`);
+  process.stderr.write(`${rowsText(records)} would be sent; nothing was written.\n`);
   if (empty > 0) process.stderr.write(`${rowsText(empty)} without values left out.\n`);
   printErrors(faults, rejected);
   return rejected === 0 ? EXIT.ok : EXIT.failed;

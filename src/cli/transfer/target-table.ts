@@ -42,7 +42,7 @@ export function checkNames(target: TableName): void {
     throw new CommandError(
       EXIT.usage,
       `a ${what} cannot be called '${name}'; expected ${NAME_LENGTH_MIN} to ${NAME_LENGTH_MAX} ` +
-        'letters, digits, points, dashes and underscores',
+        'letters, digits, dots, dashes and underscores',
     );
   }
 }

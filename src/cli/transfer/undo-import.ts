@@ -19,7 +19,7 @@ export async function undoImport(id: string, flags: ImportFlags): Promise<void> 
   const server = findServer(flags, 'QUERY');
   try {
     if (!/^\w+$/.test(id))
-      throw usage(`--undo is '${id}'; an import tells its id when it ends or is stopped`);
+      throw usage(`--undo is '${id}'; an import prints its id when it finishes or is stopped`);
     printTarget(server);
     const { database, table } = await targetOf(id, flags);
     const name = `${database}.${table}`;
@@ -32,8 +32,8 @@ export async function undoImport(id: string, flags: ImportFlags): Promise<void> 
     const redo = `UNDELETE FROM ${target} WHERE ${LOAD_COLUMN_NAME} = '${id}'`;
     const next =
       restored > 0
-        ? `, and ${rowsText(restored)} brought back that the import had replaced.`
-        : `. To have them back:\n  tessera query "${redo.replaceAll('"', '\\"')}"`;
+        ? `, and ${rowsText(restored)} restored that the import had replaced.`
+        : `. To restore them:\n  tessera query "${redo.replaceAll('"', '\\"')}"`;
     process.stderr.write(`${rowsText(removed)} removed from ${name}${next}\n`);
   } catch (error) {
     exitWith(explainFailure(error, server));
@@ -71,7 +71,7 @@ async function targetOf(id: string, flags: ImportFlags): Promise<TableName> {
   const command = new DescribeBatchLoadTaskCommand({ TaskId: id });
   const { BatchLoadTaskDescription: task } = await client.send(command).catch((error: Error) => {
     if (!/^(ResourceNotFound|Validation)Exception$/.test(error.name)) throw error;
-    throw usage('--table says where the rows of the import are, as in --table plant.sensors');
+    throw usage('specify the table of the import, as in --table plant.sensors');
   });
   return { database: task?.TargetDatabaseName ?? '', table: task?.TargetTableName ?? '' };
 }

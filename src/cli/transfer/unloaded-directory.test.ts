@@ -17,7 +17,7 @@ test('results of several queries are read together only if they have the same co
   expect(await openUnloaded(directory)).toHaveLength(2);
   add('C', 'time', 'room');
   await expect(openUnloaded(directory)).rejects.toThrow(
-    /other columns, too, as C_metadata.json says/,
+    /different columns, according to C_metadata.json/,
   );
   rmSync(directory, { recursive: true });
 });

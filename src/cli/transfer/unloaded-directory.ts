@@ -29,7 +29,7 @@ export async function openUnloaded(directory: string): Promise<readonly SourceFi
   if (columns === undefined || !names.includes('results')) return undefined;
   const other = metadata.find((name) => !isSame(columnsOf(join(directory, name)), columns));
   if (other !== undefined) {
-    const message = `${directory} has results with other columns, too, as ${other} says; part them first.`;
+    const message = `${directory} also has results with different columns, according to ${other}; separate them first.`;
     throw new CommandError(EXIT.failed, message);
   }
   const files: SourceFile[] = [];

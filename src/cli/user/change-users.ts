@@ -36,7 +36,7 @@ export async function createUser(name: string, flags: UserFlags): Promise<void> 
     }
     await printKey(await newKey(client, name), flags);
     if (policy !== undefined || flags.json) return;
-    process.stderr.write(`${name} may do nothing yet: see ${OWN_COMMAND} user attach --help\n`);
+    process.stderr.write(`${name} has no permissions yet: see ${OWN_COMMAND} user attach --help\n`);
   });
 }
 
@@ -82,7 +82,7 @@ export async function rotateKey(name: string, flags: UserFlags): Promise<void> {
     if (keys.length > 1) {
       if (idle === undefined) {
         const ids = keys.map(({ AccessKeyId }) => AccessKeyId).join(' and ');
-        const text = `${name} has two keys, ${ids}. Disable the one that nobody uses any more.`;
+        const text = `${name} has two keys, ${ids}. Disable the one that is no longer in use.`;
         throw new CommandError(EXIT.failed, text);
       }
       const { AccessKeyId } = idle;

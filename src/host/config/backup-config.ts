@@ -79,7 +79,7 @@ export function backupLocation(
   const [, bucket, prefix = ''] = /^s3:\/\/([^/]+)\/(.*?)\/*$/.exec(target) ?? [];
   if (bucket === undefined || !PREFIX.test(prefix)) {
     throw new ConfigError(
-      `the backup '${target}' is no target; expected a folder, or s3://bucket/prefix with a prefix ` +
+      `the backup '${target}' is not a valid target; expected a directory, or s3://bucket/prefix with a prefix ` +
         'of letters, digits and . _ = - /',
     );
   }
@@ -102,7 +102,7 @@ export function checkLocation(place: BackupLocation, dataDir: string): void {
   const [backup, data] = [`${place.directory}/`, `${resolve(dataDir)}/`];
   if (!backup.startsWith(data) && !data.startsWith(backup)) return;
   throw new ConfigError(
-    `the backup ${place.directory} and the data folder ${resolve(dataDir)} lie in each other; ` +
-      'name a folder elsewhere, best on another disk',
+    `the backup ${place.directory} and the data directory ${resolve(dataDir)} overlap; ` +
+      'choose a separate directory, preferably on another disk',
   );
 }

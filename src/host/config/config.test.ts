@@ -101,7 +101,7 @@ describe('readConfig()', () => {
   });
 
   test.each([
-    [{ 'notify-webhook': 'file:///etc/passwd' }, /no address that begins with http/],
+    [{ 'notify-webhook': 'file:///etc/passwd' }, /not a URL that begins with http/],
     [{ 'notify-webhook': 'example.com/secret' }, /^(?!.*example.com.secret)/],
     [{ 'notify-webhook': 'http://a', 'notify-webhook-key': 'short' }, /^(?!.*short).*24 to 64/],
     [{ 'notify-webhook-key': 'whsec_' }, /without notify-webhook$/],
@@ -123,8 +123,8 @@ describe('readConfig()', () => {
     [{ backup: 'b', 'in-memory': 'true' }, /^backup is given with in-memory/],
     [{ backup: 'b', cells: '2' }, /^backup is given and cells is '2'/],
     [{ backup: 'b', nats: 'n:1', zone: 'a', bucket: 'c' }, /share one target in a store: s3:/],
-    [{ backup: 's3://bucket' }, /expected a folder, or s3:\/\/bucket\/prefix/],
-    [{ backup: 'data/b', data: 'data' }, /lie in each other; name a folder elsewhere/],
+    [{ backup: 's3://bucket' }, /expected a directory, or s3:\/\/bucket\/prefix/],
+    [{ backup: 'data/b', data: 'data' }, /overlap; choose a separate directory/],
     [{ backup: 'b', 'backup-keep': '3w' }, /^backup-keep is '3w'; expected hours or days/],
     [{ backup: 'b', 'backup-key': 'short' }, /^backup-key has fewer than 16 characters$/],
     [{ 'tls-cert': 'c' }, 'tls-cert is given without tls-key; give both'],
@@ -209,7 +209,7 @@ describe('the memory of the process', () => {
   test('is warned about when limits in bytes promise more than there is', () => {
     const flags = { 'memory-store-limit': '1G' };
     expect(memoryWarning(read({ machineBytes: 1024 * MB, flags }))).toMatch(
-      /^the limits of memory add up to 1\d{3} MB .* memory-limit is 1024 MB/,
+      /^the memory limits add up to 1\d{3} MB .* memory-limit is 1024 MB/,
     );
   });
 });
@@ -239,8 +239,14 @@ describe('the access key', () => {
   test.each([
     [{ TESSERA_ACCESS_KEY: 'a' }, 'access-key is given without secret-key; give both'],
     [{ TESSERA_SECRET_KEY: 'b' }, 'secret-key is given without access-key; give both'],
-    [{ TESSERA_ACCESS_KEY: 'a/b', TESSERA_SECRET_KEY: 'b' }, /^access-key has other characters/],
-    [{ TESSERA_ACCESS_KEY: 'a', TESSERA_SECRET_KEY: 'b\nc' }, /^secret-key has other characters/],
+    [
+      { TESSERA_ACCESS_KEY: 'a/b', TESSERA_SECRET_KEY: 'b' },
+      /^access-key has characters other than/,
+    ],
+    [
+      { TESSERA_ACCESS_KEY: 'a', TESSERA_SECRET_KEY: 'b\nc' },
+      /^secret-key has characters other than/,
+    ],
     [{ TESSERA_SECRET_KEY: 'b', TESSERA_SECRET_KEY_FILE: 'f' }, /are both set; set one of them$/],
     [
       { TESSERA_SECRET_KEY_FILE: '/no/file' },

@@ -189,9 +189,9 @@ function checkAccess(config: Config, isPublishedOnLoopback: boolean): void {
   const { auth, host, credentialsFile } = config;
   if (auth === 'none' && !isLoopback(host) && !isPublishedOnLoopback) {
     throw new ConfigError(
-      `auth none serves anybody who can reach ${host}; use auth sigv4, or listen on a loopback ` +
+      `auth none serves anyone who can reach ${host}; use auth sigv4, or listen on a loopback ` +
         'address such as 127.0.0.1. In a container whose ports are published on 127.0.0.1 only, ' +
-        'say so with --published-on-loopback or TESSERA_PUBLISHED_ON_LOOPBACK=true',
+        'confirm this with --published-on-loopback or TESSERA_PUBLISHED_ON_LOOPBACK=true',
     );
   }
   if (config.accessKey !== undefined && credentialsFile !== undefined) {
@@ -204,9 +204,7 @@ function checkAccess(config: Config, isPublishedOnLoopback: boolean): void {
 /** Rejects a public URL that would make clients send plain HTTP to a TLS port. */
 function checkPublicUrl({ tls, publicUrl }: Config): void {
   if (tls === undefined || !publicUrl?.startsWith('http:')) return;
-  throw new ConfigError(
-    `public-url is '${publicUrl}'; with tls-cert it has to begin with https://`,
-  );
+  throw new ConfigError(`public-url is '${publicUrl}'; with tls-cert it must begin with https://`);
 }
 
 /** Rejects configurations in which the backup would be incomplete. */
@@ -223,7 +221,7 @@ function checkBackup({ backup, cluster, inMemory, cells, dataDir }: Config): voi
   }
   if (inMemory) throw new ConfigError('backup is given with in-memory, which stores nothing');
   if (cells > 1) {
-    throw new ConfigError(`backup is given and cells is '${cells}'; start each cell by itself`);
+    throw new ConfigError(`backup is given and cells is '${cells}'; start each cell separately`);
   }
   checkLocation(backup.place, dataDir);
 }
@@ -255,7 +253,7 @@ function checkCells(config: Config): void {
   if (config.host !== '127.0.0.1') {
     throw new ConfigError(
       `${which}; these cells are for this machine only, and host is '${config.host}'. ` +
-        'Start each by itself, with a cells-file, to have them on others.',
+        'To run them on other machines, start each separately with a cells-file.',
     );
   }
 }
@@ -400,11 +398,11 @@ function accessKey(accessKeyId: string, secretAccessKey: string): AccessKey | un
     throw new ConfigError('access-key is given without secret-key; give both');
   }
   if (!/^[\w-]+$/.test(accessKeyId)) {
-    throw new ConfigError('access-key has other characters than letters, digits, _ and -');
+    throw new ConfigError('access-key has characters other than letters, digits, _ and -');
   }
   // Shells and environment files accept these characters without quotes.
   if (!/^[\w+/=.-]+$/.test(secretAccessKey)) {
-    throw new ConfigError('secret-key has other characters than letters, digits and _ + / = . -');
+    throw new ConfigError('secret-key has characters other than letters, digits and _ + / = . -');
   }
   return { accessKeyId, secretAccessKey };
 }

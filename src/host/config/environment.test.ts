@@ -8,14 +8,14 @@ test.each([
   ['TESSERA_LOGLEVEL', 'TESSERA_LOG_LEVEL'],
 ])('%s is told to be no setting, with the nearest one, %s', (name, nearest) => {
   expect(unknownSettings({ [name]: 'x' })).toEqual([
-    `${name} is no setting and has no effect; did you mean ${nearest}?`,
+    `${name} is not a setting and has no effect; did you mean ${nearest}?`,
   ]);
 });
 
 test('a variable that is like no setting is told without one, and others are left alone', () => {
   const environment = { TESSERA_FAVOURITE_COLOUR: 'red', TESSERA_PORT: '1', HOME: '/root' };
   expect(unknownSettings(environment)).toEqual([
-    'TESSERA_FAVOURITE_COLOUR is no setting and has no effect',
+    'TESSERA_FAVOURITE_COLOUR is not a setting and has no effect',
   ]);
 });
 

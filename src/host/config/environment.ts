@@ -50,7 +50,7 @@ export function unknownSettings(environment: Environment): readonly string[] {
   return Object.entries(environment)
     .filter(([name, value = '']) => name.startsWith(PREFIX) && !SERVICE_VALUE.test(value))
     .filter(([name]) => !SERVICE_NAME.test(name) && !settings.includes(name))
-    .map(([name]) => `${name} is no setting and has no effect${suggestion(name, settings)}`);
+    .map(([name]) => `${name} is not a setting and has no effect${suggestion(name, settings)}`);
 }
 
 /** Returns a warning for each deprecated setting that is set. */

@@ -57,9 +57,9 @@ export function memoryWarning(plan: MemoryPlan): string | undefined {
   const neededBytes = usedBytes(plan);
   if (neededBytes <= plan.processBytesMax) return undefined;
   return (
-    `the limits of memory add up to ${megabytes(neededBytes)} with what the server itself takes, ` +
+    `the memory limits add up to ${megabytes(neededBytes)} including the server's overhead, ` +
     `and memory-limit is ${megabytes(plan.processBytesMax)}: the process may be killed; ` +
-    'lower them, or give it as much'
+    'lower them, or raise memory-limit'
   );
 }
 

@@ -61,7 +61,7 @@ function webhookConfig(value: (name: OptionName) => string): NotificationConfig[
   }
   if (!isHttpUrl(url)) {
     throw new ConfigError(
-      'notify-webhook is no address that begins with http:// or https://, such as ' +
+      'notify-webhook is not a URL that begins with http:// or https://, such as ' +
         'https://example.com/hook',
     );
   }
@@ -74,7 +74,7 @@ function webhookKey(text: string): Uint8Array {
   if (key.length < KEY_BYTES_MIN || key.length > KEY_BYTES_MAX) {
     throw new ConfigError(
       `notify-webhook-key is not whsec_ and ${KEY_BYTES_MIN} to ${KEY_BYTES_MAX} bytes in base64; ` +
-        'openssl rand -base64 32 makes some',
+        'openssl rand -base64 32 generates suitable bytes',
     );
   }
   return key;

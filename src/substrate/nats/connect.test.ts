@@ -25,7 +25,7 @@ describe('connection to NATS', () => {
     [{ ...fit, jetstream: false }, 'runs without JetStream; Tessera needs it'],
     [
       { ...fit, max_payload: 1048576 },
-      'takes messages of up to 1048576 bytes; Tessera needs max_payload to be 8388608 or more',
+      'accepts messages of up to 1048576 bytes; Tessera needs max_payload to be 8388608 or more',
     ],
   ])('refuses %j', async (info, fault) => {
     await expect(connectTo(info)).rejects.toThrow(fault);

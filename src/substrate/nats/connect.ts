@@ -158,7 +158,7 @@ async function connectAny(options: NatsOptions, trust: ServerTrust): Promise<Nat
       if (isFinal || systemClock.elapsedMs() > until) {
         const { refusals } = failed;
         const silent = refusals.length === 0 ? options.servers : failed.silent;
-        const silence = `no NATS server answers at ${silent.join(', ')}`;
+        const silence = `no NATS server is responding at ${silent.join(', ')}`;
         const messages = [...refusals, ...(silent.length > 0 ? [silence] : [])];
         throw new UnusableDependency(messages.join('; '), { cause });
       }
@@ -206,7 +206,7 @@ function incompatibilityOf({ info }: NatsConnection): string | undefined {
   if (!jetstream) return 'runs without JetStream; Tessera needs it';
   if (payloadMax < NATS_PAYLOAD_BYTES_MIN) {
     return (
-      `takes messages of up to ${payloadMax} bytes; ` +
+      `accepts messages of up to ${payloadMax} bytes; ` +
       `Tessera needs max_payload to be ${NATS_PAYLOAD_BYTES_MIN} or more`
     );
   }

@@ -30,21 +30,21 @@ export async function durabilityWarnings(
     if (!isOlder(version, NATS_VERSION_SAFE)) continue;
     warnings.push(
       `the NATS server ${name} has version ${version}, which can lose acknowledged rows when ` +
-        `servers crash, lose power or had full disks; replace it by ${safe} or newer`,
+        `servers crash, lose power or run out of disk space; upgrade it to ${safe} or newer`,
     );
   }
   for (const { server_name: name, version, jetstream } of reports) {
     if (isOlder(version, SYNC_VERSION) || jetstream?.config?.sync_always === true) continue;
     warnings.push(
-      `the NATS server ${name} acknowledges rows before they are on its disk, and loses them on ` +
+      `the NATS server ${name} acknowledges writes before syncing them to disk, and can lose them on ` +
         'power loss; set sync_interval: always in the jetstream block of its configuration',
     );
   }
   const failed = monitors.filter((_, at) => responses[at] === undefined);
   if (failed.length > 0) {
     warnings.push(
-      `whether NATS has rows on its disks before it acknowledges them is not known, as nothing ` +
-        `answers at ${failed.join(', ')}; make sure that its servers have sync_interval: always`,
+      `cannot verify that NATS syncs writes to disk before acknowledging them: no response ` +
+        `from ${failed.join(', ')}; make sure that its servers have sync_interval: always`,
     );
   }
   return warnings;

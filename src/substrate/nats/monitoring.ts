@@ -29,7 +29,7 @@ export async function fetchVarz(monitor: string, trust?: ServerTrust): Promise<V
 }
 
 /** The health status of a server that does not respond. */
-export const SERVER_UNRESPONSIVE = 'does not answer';
+export const SERVER_UNRESPONSIVE = 'is not responding';
 
 /** Returns the problem that /healthz reports, SERVER_UNRESPONSIVE, or undefined if healthy. */
 export async function checkServerHealth(

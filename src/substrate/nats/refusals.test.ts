@@ -143,20 +143,20 @@ test('a server that takes the certificate and the login is used', async () => {
   expect(await refusalOf([server])).toBe('connected');
 });
 
-describe('a server that refuses the certificate', () => {
+describe('a server that rejected the certificate', () => {
   test('is named when it says why', async () => {
     const server = await startServer({});
     const nothingToShow = {} as Certificate;
     const refusal = await refusalOf([server], { certificate: () => nothingToShow });
-    expect(refusal).toMatch(/refuses the certificate in tls-cert: .*certificate required/);
+    expect(refusal).toMatch(/rejected the certificate in tls-cert: .*certificate required/);
     expect(refusal).toContain(`the NATS server at ${server} `);
   });
 
   test.concurrent.each(ends)('is named when it %s', async (_, end) => {
     const server = await startDoor(await startServer({}), end);
     expect(await refusalOf([server])).toBe(
-      `the NATS server at ${server} refuses the certificate in tls-cert: ` +
-        'it ends the connection and does not say why',
+      `the NATS server at ${server} rejected the certificate in tls-cert: ` +
+        'it closed the connection without giving a reason',
     );
   });
 });
@@ -168,26 +168,28 @@ describe('a server that refuses the login', () => {
     const onLogin = (socket: Socket, raw: Socket) =>
       void socket.write("-ERR 'Authorization Violation'\r\n", () => end(raw));
     const server = await startServer({ greeting, onLogin });
-    expect(await refusalOf([server])).toMatch(/ refuses nats-user with this nats-password/);
+    expect(await refusalOf([server])).toMatch(/ rejected nats-user and nats-password/);
   });
 
   test.concurrent.each(ends)('is named when it %s', async (_, end) => {
     const server = await startServer({ greeting, onLogin: (__, raw) => end(raw) });
-    expect(await refusalOf([server])).toMatch(
-      / refuses nats-user with this nats-password: it ends/,
-    );
+    expect(await refusalOf([server])).toMatch(/ rejected nats-user and nats-password: it ends/);
   });
 });
 
 test('a server that has no room for another client is told from one that refuses it', async () => {
   const onLogin = (socket: Socket) => void socket.end("-ERR 'maximum connections exceeded'\r\n");
   const server = await startServer({ greeting: { auth_required: true }, onLogin });
-  expect(await refusalOf([server])).toMatch(/refuses this process: maximum connections exceeded/);
+  expect(await refusalOf([server])).toMatch(
+    /rejected the connection: maximum connections exceeded/,
+  );
 });
 
 test('a server whose certificate is not trusted is named', async () => {
   const server = await startServer({ shown: await stranger.issue(['127.0.0.1']) });
-  expect(await refusalOf([server])).toMatch(/by TLS: its certificate is signed by no authority/);
+  expect(await refusalOf([server])).toMatch(
+    /over TLS: its certificate is not signed by a trusted CA/,
+  );
 });
 
 test('a server without TLS is named, also if it promises TLS', async () => {
@@ -197,11 +199,13 @@ test('a server without TLS is named, also if it promises TLS', async () => {
     socket.once('data', () => socket.write('HTTP/1.1 400 Bad Request\r\n\r\n'));
   });
   const refusal = await refusalOf([plain, promising]);
-  expect(refusal).toContain(`${plain} has no TLS, and nats asks for it with tls://`);
-  expect(refusal).toMatch(new RegExp(`${promising} cannot be reached by TLS: .*wrong version`));
+  expect(refusal).toContain(
+    `${plain} does not support TLS, which the tls:// prefix in nats requires`,
+  );
+  expect(refusal).toMatch(new RegExp(`${promising} cannot be reached over TLS: .*wrong version`));
 });
 
-test('a server on which nobody listens is told from one that refuses the certificate', async () => {
+test('a server on which nobody listens is told from one that rejected the certificate', async () => {
   const refusing = await startDoor(await startServer({}), (socket) => socket.end());
   const closed = await listen(() => {});
   servers.at(-1)?.close();
@@ -209,6 +213,6 @@ test('a server on which nobody listens is told from one that refuses the certifi
   const clock = vi.spyOn(systemClock, 'elapsedMs').mockImplementation(() => performance.now() * 20);
   const refusal = await refusalOf([closed, refusing]);
   clock.mockRestore();
-  expect(refusal).toContain(`${refusing} refuses the certificate in tls-cert`);
-  expect(refusal).toContain(`no NATS server answers at ${closed}`);
+  expect(refusal).toContain(`${refusing} rejected the certificate in tls-cert`);
+  expect(refusal).toContain(`no NATS server is responding at ${closed}`);
 });

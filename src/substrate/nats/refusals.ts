@@ -34,8 +34,8 @@ export class Refusal extends Error {
   }
 }
 
-const CERTIFICATE = 'refuses the certificate in tls-cert';
-const ENDED = 'it ends the connection and does not say why';
+const CERTIFICATE = 'rejected the certificate in tls-cert';
+const ENDED = 'it closed the connection without giving a reason';
 /** Error codes for a connection closed by the peer. */
 const ENDED_CODES = ['ECONNRESET', 'EPIPE', 'ECONNABORTED'];
 /** TLS handshake alerts that concern the client certificate. */
@@ -55,27 +55,28 @@ export function refusalOf(attempt: ConnectAttempt): Refusal | undefined {
   if (error === undefined || ENDED_CODES.includes(code)) return diagnoseClose(attempt);
   if (/^E[A-Z]+$/.test(code)) return undefined;
   const why = /ISSUER|SELF_SIGNED|LEAF_SIGNATURE/.test(code)
-    ? 'its certificate is signed by no authority known here; give the file of one as tls-ca'
+    ? 'its certificate is not signed by a trusted CA; set tls-ca to the CA certificate file'
     : (reason ?? message);
   const isClientCertificate = step !== 'handshake' || CERTIFICATE_ALERT.test(code);
-  return new Refusal(`${isClientCertificate ? CERTIFICATE : 'cannot be reached by TLS'}: ${why}`);
+  return new Refusal(`${isClientCertificate ? CERTIFICATE : 'cannot be reached over TLS'}: ${why}`);
 }
 
 function refusedLogin(login: NatsLogin): string {
-  if ('user' in login) return 'refuses nats-user with this nats-password';
-  if ('token' in login) return 'refuses nats-password, which is a token without nats-user';
-  return 'asks for a login; give nats-user and nats-password';
+  if ('user' in login) return 'rejected nats-user and nats-password';
+  if ('token' in login)
+    return 'rejected nats-password, which is sent as a token because nats-user is not set';
+  return 'requires authentication; set nats-user and nats-password';
 }
 
 /** Diagnoses a connection that the server closed without a TLS alert. */
 function diagnoseClose({ step, greeting, answer, login }: ConnectAttempt): Refusal {
   const [, said] = /^-ERR '(.*)'/m.exec(answer) ?? [];
   if (said !== undefined)
-    return new Refusal(`refuses this process: ${said}`, { isExplicit: false });
+    return new Refusal(`rejected the connection: ${said}`, { isExplicit: false });
   const what = (): string => {
     if (step === 'login' && greeting?.auth_required) return refusedLogin(login);
     if (greeting?.tls_verify) return CERTIFICATE;
-    return step === 'login' ? 'cannot be used' : 'cannot be reached by TLS';
+    return step === 'login' ? 'cannot be used' : 'cannot be reached over TLS';
   };
   return new Refusal(`${what()}: ${ENDED}`, { isExplicit: false });
 }

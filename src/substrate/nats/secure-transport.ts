@@ -91,9 +91,10 @@ class SecureTransport extends NodeTransport {
     const { trust, needsTls } = this.#settings;
     // If TLS is optional, a process configured without `tls://` may not trust the certificate.
     const usesTls = greeting.tls_required || (greeting.tls_available && needsTls) || false;
-    if (needsTls && !usesTls) throw new Refusal('has no TLS, and nats asks for it with tls://');
+    if (needsTls && !usesTls)
+      throw new Refusal('does not support TLS, which the tls:// prefix in nats requires');
     if (usesTls && greeting.tls_verify && !trust.hasCertificate) {
-      throw new Refusal('asks for a certificate; give tls-cert and tls-key');
+      throw new Refusal('requires a client certificate; set tls-cert and tls-key');
     }
     return { ...greeting, tls_required: usesTls, tls_available: false };
   }
@@ -111,9 +112,7 @@ class SecureTransport extends NodeTransport {
       await new Promise<void>((resolve, reject) => {
         socket.once('secureConnect', () => void this.#awaitVerification(socket).then(resolve));
         socket.once('error', reject);
-        socket.once('close', () =>
-          reject(new ClosedByServer('the server has ended the connection')),
-        );
+        socket.once('close', () => reject(new ClosedByServer('the server closed the connection')));
       });
     } finally {
       socket.removeAllListeners();

@@ -41,7 +41,7 @@ export function streamInfo(
 ): Promise<StreamInfo | undefined> {
   let missingMs: number | undefined;
   let waitMs = RESPONSE_MS_MIN;
-  return retryJetStream(`tell about ${name}`, async () => {
+  return retryJetStream(`describe the stream ${name}`, async () => {
     const response = await requestInfo(connection, name, waitMs);
     waitMs = Math.min(2 * waitMs, RESPONSE_MS_MAX);
     if (response !== 'missing') {
@@ -126,7 +126,7 @@ export async function streamExists(
 /** Creates a missing stream. Idempotent. */
 export async function makeStream(manager: JetStreamManager, stream: StreamSpec): Promise<void> {
   const { name, subject, announced, isReadDirectly, first = 1 } = stream;
-  await retryJetStream(`make the stream ${name}`, async () => {
+  await retryJetStream(`create the stream ${name}`, async () => {
     try {
       await manager.streams.add({
         name,
@@ -153,23 +153,23 @@ function validateConfig(config: StreamConfig, stream: StreamSpec): void {
   const isKept = (setting: string) => setting === 'max_bytes' && config.discard === 'new';
   const limit = limits.find((setting) => (config[setting] ?? 0) > 0 && !isKept(setting));
   const checks: readonly (readonly [unknown, string])[] = [
-    [limit !== undefined, `${limit} is set, by which it loses rows; remove that limit`],
-    [config.retention !== 'limits', 'its retention has to be limits, or it loses rows'],
+    [limit !== undefined, `${limit} is set, which can discard rows; remove that limit`],
+    [config.retention !== 'limits', 'its retention must be limits, or rows can be lost'],
     [
       config.num_replicas < REPLICAS,
-      `it has to have ${REPLICAS} replicas, or a zone's loss stops it`,
+      `it must have ${REPLICAS} replicas to survive the loss of a zone`,
     ],
-    [config.storage !== 'file', 'its storage has to be file, or a restart empties it'],
-    [config.sealed, 'it is sealed, and takes nothing any more'],
-    [config.deny_purge, 'deny_purge has to be off, or it grows for ever'],
-    [config.no_ack, 'no_ack has to be off, so that stored messages are acknowledged'],
-    [`${config.subjects}` !== subject, `its only subject has to be ${subject}`],
-    [config.mirror ?? config.sources?.length, 'it must not take messages from other streams'],
+    [config.storage !== 'file', 'its storage must be file, or a restart empties it'],
+    [config.sealed, 'it is sealed and accepts no more messages'],
+    [config.deny_purge, 'deny_purge must be off, or the stream grows without bound'],
+    [config.no_ack, 'no_ack must be off, so that stored messages are acknowledged'],
+    [`${config.subjects}` !== subject, `its only subject must be ${subject}`],
+    [config.mirror ?? config.sources?.length, 'it must not mirror or source other streams'],
     [config.subject_transform, 'it must not have a subject_transform'],
-    [largest > 0 && largest < NATS_PAYLOAD_BYTES_MIN, 'max_msg_size keeps large writes out'],
-    [republish?.dest !== announced, `it has to republish ${subject} to ${announced}`],
-    [republish?.headers_only, 'it has to republish whole messages, not their headers only'],
-    [isReadDirectly && !config.allow_direct, 'allow_direct has to be on, or it cannot be read'],
+    [largest > 0 && largest < NATS_PAYLOAD_BYTES_MIN, 'max_msg_size is too small for large writes'],
+    [republish?.dest !== announced, `it must republish ${subject} to ${announced}`],
+    [republish?.headers_only, 'it must republish whole messages, not only their headers'],
+    [isReadDirectly && !config.allow_direct, 'allow_direct must be on, or it cannot be read'],
   ];
   const failed = checks.find(([isViolated]) => isViolated);
   if (failed !== undefined)

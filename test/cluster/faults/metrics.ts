@@ -39,7 +39,7 @@ it('member metrics and the doctor report which zone and which NATS server is dow
   expect(await doctor()).toMatchObject({
     code: 1,
     stdout: expect.stringMatching(
-      /^The cluster:\n[\s\S]*NATS server b is down[\s\S]*\nmember-b[\s\S]* No other member hears it/,
+      /^The cluster:\n[\s\S]*NATS server b is down[\s\S]*\nmember-b[\s\S]* No other member receives its heartbeats/,
     ),
   });
 

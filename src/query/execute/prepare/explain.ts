@@ -63,8 +63,10 @@ function scanLine(report: ScanReport): string {
     ...(asFiles === 0 ? [] : [`${asFiles} objects read from files, as most rows are read`]),
     ...(unread === 0 ? [] : [`${unread} objects answered without reading their rows`]),
     ...(merged === 0 ? [] : [`${merged} tiles merged by version`]),
-    ...(parts === 0 ? [] : [`divided into ${parts} parts for ${processes} processes`]),
-    ...(localFragments === 0 ? [] : [`divided into ${localFragments} parts for the query workers`]),
+    ...(parts === 0 ? [] : [`divided into ${parts} fragments for ${processes} processes`]),
+    ...(localFragments === 0
+      ? []
+      : [`divided into ${localFragments} fragments for the query workers`]),
     `${hotSeries} hot series, ${rows} rows, ${bytes} bytes`,
   ];
   return `${way} ${plan.scan}: ${facts.join('; ')}${prunedBy(plan)}`;

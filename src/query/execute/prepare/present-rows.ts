@@ -81,6 +81,10 @@ export const BACKUPS: FixedResult = {
     member: 'varchar',
     timeline: 'varchar',
     error: 'varchar',
+    // These replace oldest_moment, behind_ms and proved, which keep their positions as aliases.
+    restorable_from: 'timestamp',
+    lag_ms: 'bigint',
+    last_verified: 'timestamp',
   }),
   rows: [],
 };
@@ -130,16 +134,22 @@ function memberRow(now: bigint) {
 function backupRow({ target, member, lagMs, contents, timeline, error }: BackupReport) {
   const timeOf = (ms: number | undefined) =>
     ms === undefined ? null : formatTimestamp(BigInt(Math.floor(ms)) * 1_000_000n);
+  const from = timeOf(contents?.fromMs);
+  const lag = String(Math.ceil(lagMs));
+  const verified = timeOf(contents?.verifiedMs);
   return [
     target ?? null,
-    timeOf(contents?.fromMs),
+    from,
     timeOf(contents?.untilMs),
-    String(Math.ceil(lagMs)),
+    lag,
     contents ? String(contents.bytes) : null,
-    timeOf(contents?.verifiedMs),
+    verified,
     member ?? null,
     timeline ?? null,
     error ?? null,
+    from,
+    lag,
+    verified,
   ];
 }
 

@@ -154,7 +154,7 @@ const OF_ROWS = ['count(DISTINCT d)', 'min(d)', 'max_by(d, time)'];
 test('little of an object is extracted for one statement, with the same answer', async () => {
   const one = `SELECT bin(time, 1m), max(d) FROM iot.sensors WHERE host = 'c' GROUP BY 1`;
   const plan = await ways.explainCold(world, one, true);
-  expect(plan.join()).toContain('divided into 2 parts');
+  expect(plan.join()).toContain('divided into 2 fragments');
   await fc.assert(
     fc.asyncProperty(statementOf(['bin(time, 1m)', 'bin(time, 7s)'], OF_ROWS), async (sql) => {
       const read = bagOf(await ways.answer(world, sql, { kernels: false }));

@@ -332,5 +332,5 @@ function readersLine([scan, parts]: readonly [number, readonly FragmentResult[]]
     counts.set(reader, (counts.get(reader) ?? 0) + 1);
   }
   const names = [...counts].sort().map(([reader, count]) => `${count} by ${reader}`);
-  return `Parts of scan ${scan}: ${parts.length} read, ${names.join(', ')}`;
+  return `Fragments of scan ${scan}: ${parts.length} read, ${names.join(', ')}`;
 }
