@@ -1,7 +1,7 @@
 /** Copies text to the clipboard and shows a brief confirmation. */
 import { useSignal } from '@preact/signals';
 
-const SAID_MS = 2000;
+const CONFIRMATION_MS = 2000;
 
 /**
  * Copies a string by selecting it in a hidden field, because navigator.clipboard is unavailable on
@@ -32,7 +32,7 @@ export function CopyButton({ label, title, text }: CopyButtonProps) {
     isCopied.value = true;
     setTimeout(() => {
       isCopied.value = false;
-    }, SAID_MS);
+    }, CONFIRMATION_MS);
   };
   return (
     <button type="button" class="quiet" title={title} onClick={copy}>

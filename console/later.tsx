@@ -17,9 +17,9 @@ export async function loadPart<T>(load: () => Promise<T>): Promise<T | undefined
   try {
     return await load();
   } catch {
-    const answer = await fetch(location.pathname).catch(() => undefined);
-    isReachable.value = answer !== undefined;
-    isOutdated.value = answer !== undefined;
+    const response = await fetch(location.pathname).catch(() => undefined);
+    isReachable.value = response !== undefined;
+    isOutdated.value = response !== undefined;
     return undefined;
   }
 }

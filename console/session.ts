@@ -10,7 +10,7 @@ import {
   call,
   isDenied,
   isKeyError,
-  isKeyRefused,
+  isKeyRejected,
   isReachable,
 } from './server/request.ts';
 import { reloadSchema } from './server/schema.ts';
@@ -21,7 +21,7 @@ export type SessionState = 'opening' | 'signed-out' | 'signed-in';
 
 export const session = signal<SessionState>('opening');
 effect(() => {
-  if (!isKeyRefused.value) return;
+  if (!isKeyRejected.value) return;
   session.value = 'opening';
   void openSession();
 });
@@ -57,7 +57,7 @@ function keyInLink(hash: string): AccessKey | undefined {
   };
 }
 
-/** Returns whether the server accepts the key. Throws NoAnswer if the server is unreachable. */
+/** Returns whether the server accepts the key. Throws NoResponse if the server is unreachable. */
 export async function signIn(
   key: AccessKey,
   { isKept }: { readonly isKept: boolean },
@@ -70,7 +70,7 @@ export async function signIn(
     if (!isDenied(error)) throw error;
   }
   accessKey.value = key;
-  isKeyRefused.value = false;
+  isKeyRejected.value = false;
   if (key !== ANY_KEY) keep('key', key, isKept);
   // The first page depends on whether there is a database.
   await reloadSchema();

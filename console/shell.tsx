@@ -2,7 +2,7 @@
 import { signal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { tableInAddress } from './details/address.ts';
-import { droppedFiles, filePlace } from './import/dropped-file.ts';
+import { droppedFiles, fileIndex } from './import/dropped-file.ts';
 import { Keys } from './keys.tsx';
 import { isOutdated, later } from './later.tsx';
 import { Workspace } from './query/workspace.tsx';
@@ -27,16 +27,16 @@ const PAGES = [
 ] as const;
 
 /** How often an unreachable server is probed. */
-const ASKED_EVERY_MS = 2000;
+const POLL_MS = 2000;
 
 const page = signal(pageInAddress());
 /** The table whose details page the URL refers to. */
-const shownTable = signal(tableInAddress(location.hash));
-const areKeysShown = signal(false);
+const currentTable = signal(tableInAddress(location.hash));
+const areShortcutsOpen = signal(false);
 
 addEventListener('hashchange', () => {
   page.value = pageInAddress();
-  shownTable.value = tableInAddress(location.hash);
+  currentTable.value = tableInAddress(location.hash);
 });
 
 function pageInAddress(): string {
@@ -48,7 +48,7 @@ export function Shell() {
   useEffect(() => {
     const onKey = (event: KeyboardEvent) => {
       const isTyping = (event.target as Element).closest('input, textarea, [contenteditable]');
-      if (event.key === '?' && !isTyping) areKeysShown.value = true;
+      if (event.key === '?' && !isTyping) areShortcutsOpen.value = true;
     };
     addEventListener('keydown', onKey);
     return () => removeEventListener('keydown', onKey);
@@ -70,12 +70,16 @@ export function Shell() {
     <>
       <Bar />
       <Trouble />
-      {page.value === 'tables' && shownTable.value ? <Details name={shownTable.value} /> : <Page />}
-      {droppedFiles.value && <ImportDialog key={filePlace.value} files={droppedFiles.value} />}
-      {areKeysShown.value && (
+      {page.value === 'tables' && currentTable.value ? (
+        <Details name={currentTable.value} />
+      ) : (
+        <Page />
+      )}
+      {droppedFiles.value && <ImportDialog key={fileIndex.value} files={droppedFiles.value} />}
+      {areShortcutsOpen.value && (
         <Keys
           close={() => {
-            areKeysShown.value = false;
+            areShortcutsOpen.value = false;
           }}
         />
       )}
@@ -89,8 +93,8 @@ function Trouble() {
   useEffect(() => {
     // openSession() has its own retry loop.
     if (!isSilent || session.value === 'opening') return;
-    const ask = () => void call('ListDatabases', { MaxResults: 1 }).catch(() => {});
-    const timer = setInterval(ask, ASKED_EVERY_MS);
+    const poll = () => void call('ListDatabases', { MaxResults: 1 }).catch(() => {});
+    const timer = setInterval(poll, POLL_MS);
     return () => clearInterval(timer);
   }, [isSilent]);
   return (
@@ -133,7 +137,7 @@ function Bar() {
         class="quiet"
         title="Keyboard shortcuts"
         onClick={() => {
-          areKeysShown.value = true;
+          areShortcutsOpen.value = true;
         }}
       >
         ?

@@ -1,25 +1,25 @@
 /** The sign-in form, for users who did not follow the link that the server prints. */
 import { useSignal } from '@preact/signals';
 import { OWN_COMMAND } from './own-command.ts';
-import { isKeyRefused } from './server/request.ts';
+import { isKeyRejected } from './server/request.ts';
 import { signIn } from './session.ts';
 
 export function SignIn() {
-  const fault = useSignal<string | undefined>(undefined);
+  const errorText = useSignal<string | undefined>(undefined);
   const isBusy = useSignal(false);
   const submit = async (event: SubmitEvent) => {
     event.preventDefault();
     const fields = new FormData(event.currentTarget as HTMLFormElement);
     const text = (name: string) => String(fields.get(name) ?? '').trim();
     isBusy.value = true;
-    fault.value = undefined;
+    errorText.value = undefined;
     try {
       const key = { id: text('id'), secret: text('secret'), region: text('region') };
       const isTaken = await signIn(key, { isKept: fields.get('keep') !== null });
       if (!isTaken)
-        fault.value = 'The server rejected this key. Check the access key id and the secret.';
+        errorText.value = 'The server rejected this key. Check the access key id and the secret.';
     } catch (error) {
-      fault.value = (error as Error).message;
+      errorText.value = (error as Error).message;
     }
     isBusy.value = false;
   };
@@ -27,8 +27,8 @@ export function SignIn() {
     <main class="sign-in">
       <form onSubmit={submit}>
         <h1>Tessera</h1>
-        {isKeyRefused.value && (
-          <p class="fault">The server no longer accepts the key that you signed in with.</p>
+        {isKeyRejected.value && (
+          <p class="error">The server no longer accepts the key that you signed in with.</p>
         )}
         <WhereKeysAre />
         <label>
@@ -47,9 +47,9 @@ export function SignIn() {
           <input name="keep" type="checkbox" />
           Remember me in this browser
         </label>
-        {fault.value !== undefined && (
-          <p class="fault" role="alert">
-            {fault.value}
+        {errorText.value !== undefined && (
+          <p class="error" role="alert">
+            {errorText.value}
           </p>
         )}
         <button type="submit" class="primary" disabled={isBusy.value}>

@@ -15,18 +15,18 @@ export function zoneName(of = zone.value): string {
 }
 
 /** Formats a timestamp as `2026-01-31 09:30:15.123`. */
-export function momentText(ms: number): string {
+export function dateTimeText(ms: number): string {
   const behindMs = zone.value === 'utc' ? 0 : new Date(ms).getTimezoneOffset() * 60_000;
   return new Date(ms - behindMs).toISOString().slice(0, 23).replace('T', ' ');
 }
 
 /** Formats a timestamp as `2026-01-31 09:30`. */
 export function minuteText(ms: number): string {
-  return momentText(ms).slice(0, 16);
+  return dateTimeText(ms).slice(0, 16);
 }
 
 /** Parses `2026-01-31 09:30[:15]` or a plain date. Returns undefined for anything else. */
-export function readMoment(text: string): number | undefined {
+export function parseDateTime(text: string): number | undefined {
   const match = /^\s*(\d{4}-\d\d-\d\d)(?:[ T](\d\d:\d\d)(:\d\d)?)?\s*$/.exec(text);
   if (match === null) return undefined;
   const [, day, minute = '00:00', second = ':00'] = match;
@@ -43,7 +43,7 @@ export function serverMs(text: string): number {
 export function serverTimeText(text: string): string {
   const ms = serverMs(text);
   if (zone.value === 'utc' || Number.isNaN(ms)) return text;
-  return momentText(ms).slice(0, 19) + text.slice(19);
+  return dateTimeText(ms).slice(0, 19) + text.slice(19);
 }
 
 /**

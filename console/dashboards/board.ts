@@ -4,14 +4,14 @@
  *
  *     { "panels": [{ "title": "CPU", "text": "SELECT …", "look": {} }] }
  */
-import type { ChartLook } from '../results/chart.tsx';
+import type { ChartOptions } from '../results/chart.tsx';
 import { contentOf, readSavedViews, saveView } from '../saved/saved-views.ts';
 
 export interface Panel {
   readonly title: string;
   /** The statement, which may contain macros for the page's time range. */
   readonly text: string;
-  readonly look: ChartLook;
+  readonly look: ChartOptions;
   /** The values of $__database and $__table. */
   readonly table?: { readonly database: string; readonly table?: string };
 }
@@ -20,7 +20,7 @@ export interface Board {
   readonly panels: readonly Panel[];
 }
 
-export function boardNamed(name: string): Board {
+export function boardByName(name: string): Board {
   return { panels: contentOf<Board>('DASHBOARD', name)?.panels ?? [] };
 }
 
@@ -30,7 +30,7 @@ export async function changeBoard(
   change: (panels: readonly Panel[]) => readonly Panel[],
 ): Promise<void> {
   await readSavedViews();
-  const panels = change(boardNamed(name).panels);
+  const panels = change(boardByName(name).panels);
   await saveView('DASHBOARD', name, { panels } satisfies Board);
 }
 

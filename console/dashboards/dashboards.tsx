@@ -6,18 +6,18 @@
 import { signal, useSignal } from '@preact/signals';
 import { useCallback, useEffect } from 'preact/hooks';
 import { CopyButton } from '../copy.tsx';
-import { Fault } from '../fault.tsx';
+import { ErrorMessage } from '../error-message.tsx';
 import { RangePicker } from '../query/range-picker.tsx';
 import { Refresh } from '../query/refresh.tsx';
 import { timeRange } from '../query/tabs.ts';
 import type { TimeRange } from '../query/time-range.ts';
 import { deleteView, readSavedViews, savedViews, viewsOf } from '../saved/saved-views.ts';
-import { boardNamed, changeBoard, type Panel } from './board.ts';
+import { boardByName, changeBoard, type Panel } from './board.ts';
 import { PanelView } from './panel.tsx';
 
-const named = signal(nameInAddress());
+const selectedName = signal(nameInAddress());
 addEventListener('hashchange', () => {
-  named.value = nameInAddress();
+  selectedName.value = nameInAddress();
 });
 
 function nameInAddress(): string | undefined {
@@ -30,16 +30,16 @@ function addressOf(name: string): string {
 }
 
 export function Dashboards() {
-  const fault = useSignal('');
+  const errorText = useSignal('');
   const attempt = (action: Promise<void>) => {
-    fault.value = '';
+    errorText.value = '';
     action.catch((error: Error) => {
-      fault.value = error.message;
+      errorText.value = error.message;
     });
   };
   useEffect(() => attempt(readSavedViews()), []);
   const all = viewsOf('DASHBOARD').map(({ Name }) => Name);
-  const name = named.value ?? all[0];
+  const name = selectedName.value ?? all[0];
   return (
     <main class="page dashboards">
       <header class="heading">
@@ -52,7 +52,7 @@ export function Dashboards() {
           ))}
         </nav>
       </header>
-      <Fault text={fault.value} />
+      <ErrorMessage text={errorText.value} />
       {savedViews.value && name === undefined && (
         <p class="hint">
           No dashboards yet. Chart a table or run a query, then click Pin above the result.
@@ -95,7 +95,7 @@ function useRange() {
 
 function Board({ name, attempt }: BoardProps) {
   const version = useSignal(0);
-  const { panels } = boardNamed(name);
+  const { panels } = boardByName(name);
   const change = (next: (panels: readonly Panel[]) => readonly Panel[]) =>
     attempt(changeBoard(name, next));
   const again = useCallback(async () => {

@@ -10,11 +10,11 @@ import { boundsOf, intervalMsOf } from '../query/time-range.ts';
 import { type Unit, unitOf, valueText } from '../results/axes.ts';
 import { barsOf } from '../results/bar-data.ts';
 import { Bars } from '../results/bars.tsx';
-import { Chart, type ChartLook, type ChartProps } from '../results/chart.tsx';
+import { Chart, type ChartOptions, type ChartProps } from '../results/chart.tsx';
 import { linesOf } from '../results/chart-data.ts';
 import { Grid } from '../results/grid.tsx';
 import type { ResultRows } from '../results/rows.ts';
-import { NoAnswer } from '../server/request.ts';
+import { NoResponse } from '../server/request.ts';
 import { moved, type Panel } from './board.ts';
 
 export interface PanelViewProps {
@@ -31,14 +31,14 @@ export function PanelView({ panel, version, onZoom, onBack, onChange }: PanelVie
   const { title, text, look } = panel;
   const onMove = (by: number) => onChange((panels, at) => moved(panels, at, by));
   const onRemove = () => onChange((panels, at) => panels.toSpliced(at, 1));
-  const onLook = (next: ChartLook) =>
+  const onOptionsChange = (next: ChartOptions) =>
     onChange((panels, at) => panels.with(at, { ...panel, look: next }));
   // Another user may have written the statement, and viewing a dashboard must never run an UNLOAD.
   const isSafe = onlyReads(text);
   const run = useLatestRun(panel, isSafe ? version : undefined);
   const open = () => {
     openTab(text);
-    tab.value.look.value = look;
+    tab.value.chartOptions.value = look;
     location.hash = 'query';
     if (isSafe) runAll();
   };
@@ -72,12 +72,18 @@ export function PanelView({ panel, version, onZoom, onBack, onChange }: PanelVie
         </p>
       )}
       {run?.error && (
-        <p class="fault" role="alert">
+        <p class="error" role="alert">
           {run.error.message}
         </p>
       )}
       {run && !run.error && (
-        <Shown rows={run.rows} look={look} onLook={onLook} onZoom={onZoom} onBack={onBack} />
+        <PanelResult
+          rows={run.rows}
+          options={look}
+          onOptionsChange={onOptionsChange}
+          onZoom={onZoom}
+          onBack={onBack}
+        />
       )}
     </section>
   );
@@ -98,7 +104,7 @@ function useLatestRun({ text, table }: Panel, version: number | undefined): Run 
     running.current = run;
     await run.run();
     // Keep the previous result if a refresh cannot reach the server.
-    const isMissed = run.error instanceof NoAnswer && latest.value !== undefined;
+    const isMissed = run.error instanceof NoResponse && latest.value !== undefined;
     if (run.state.value !== 'stopped' && !isMissed) latest.value = run;
   };
   useEffect(() => {
@@ -113,11 +119,11 @@ function useLatestRun({ text, table }: Panel, version: number | undefined): Run 
   return latest.value;
 }
 
-interface ShownProps extends Omit<ChartProps, 'lines'> {
+interface PanelResultProps extends Omit<ChartProps, 'lines'> {
   readonly rows: ResultRows;
 }
 
-function Shown({ rows, ...chart }: ShownProps) {
+function PanelResult({ rows, ...chart }: PanelResultProps) {
   const lines = useMemo(() => linesOf(rows), [rows]);
   const bars = useMemo(() => (lines ? undefined : barsOf(rows)), [rows]);
   if (lines) return <Chart lines={lines} {...chart} />;

@@ -2,7 +2,7 @@
 
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
-import { Fault } from '../fault.tsx';
+import { ErrorMessage } from '../error-message.tsx';
 import { closePopup } from '../popup.ts';
 import type { Run } from '../query/run.ts';
 import { chosenTable, tab, titleOf } from '../query/tabs.ts';
@@ -10,9 +10,9 @@ import { readSavedViews, viewsOf } from '../saved/saved-views.ts';
 import { changeBoard, type Panel } from './board.ts';
 
 export function Pin({ run }: { run: Run }) {
-  const fault = useSignal('');
+  const errorText = useSignal('');
   const fail = (error: Error) => {
-    fault.value = error.message;
+    errorText.value = error.message;
   };
   useEffect(() => void readSavedViews().catch(fail), []);
   const submit = (event: SubmitEvent) => {
@@ -24,7 +24,7 @@ export function Pin({ run }: { run: Run }) {
     const panel: Panel = {
       title,
       text: run.text,
-      look: tab.value.look.value,
+      look: tab.value.chartOptions.value,
       ...(/\$__(database|table)/.test(run.text) &&
         chosenTable.value && { table: chosenTable.value }),
     };
@@ -50,7 +50,7 @@ export function Pin({ run }: { run: Run }) {
           ))}
         </datalist>
       </label>
-      <Fault text={fault.value} />
+      <ErrorMessage text={errorText.value} />
       <button type="submit" class="primary">
         Pin
       </button>

@@ -4,7 +4,7 @@
  */
 import { useSignal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
-import { Fault } from '../fault.tsx';
+import { ErrorMessage } from '../error-message.tsx';
 import { queryTexts } from '../server/query.ts';
 import { rowsText } from '../texts.ts';
 import { undoStatement, withMutationId } from './deletion.ts';
@@ -23,15 +23,15 @@ export interface DeleteRowsProps {
 function useDeletion(sql: string) {
   const done = useSignal<string | undefined>(undefined);
   const undoSql = useSignal<string | undefined>(undefined);
-  const fault = useSignal('');
+  const errorText = useSignal('');
   const isBusy = useSignal(false);
   const run = async (action: () => Promise<string>): Promise<void> => {
     isBusy.value = true;
-    fault.value = '';
+    errorText.value = '';
     try {
       done.value = await action();
     } catch (error) {
-      fault.value = (error as Error).message;
+      errorText.value = (error as Error).message;
     }
     isBusy.value = false;
   };
@@ -50,14 +50,14 @@ function useDeletion(sql: string) {
       return `${rowsText(Number(rows))} restored.`;
     });
   const state = { done: done.value, canUndo: undoSql.value !== undefined, isBusy: isBusy.value };
-  return { ...state, fault: fault.value, remove, restore };
+  return { ...state, errorText: errorText.value, remove, restore };
 }
 
 export function DeleteRows({ statement, hint, close }: DeleteRowsProps) {
   const dialog = useRef<HTMLDialogElement>(null);
   const sql = useSignal(statement);
   const count = useCount(sql.value);
-  const { done, canUndo, isBusy, fault, remove, restore } = useDeletion(sql.value);
+  const { done, canUndo, isBusy, errorText, remove, restore } = useDeletion(sql.value);
   useEffect(() => dialog.current?.showModal(), []);
   const isDone = done !== undefined;
   return (
@@ -75,7 +75,9 @@ export function DeleteRows({ statement, hint, close }: DeleteRowsProps) {
             sql.value = currentTarget.value;
           }}
         />
-        <Fault text={fault || (count instanceof Error && !isDone ? count.message : '')} />
+        <ErrorMessage
+          text={errorText || (count instanceof Error && !isDone ? count.message : '')}
+        />
         <p role="status">{done ?? (count === undefined ? 'Counting …' : '')}</p>
         <div class="buttons">
           <button type="button" onClick={() => dialog.current?.close()}>

@@ -39,7 +39,7 @@ describe('deletionOfAll()', () => {
       `SELECT bin(time, 1m), avg(x) FROM "a-b".c WHERE x > 1 AND time > ago(1h) GROUP BY 1 LIMIT 5`,
       'DELETE FROM "a-b".c\nWHERE x > 1 AND time > ago(1h)',
     ],
-  ])('takes the condition of %s', (sql, expected) => {
+  ])('reuses the WHERE clause of %s', (sql, expected) => {
     const table = readTable(sql);
     expect(table && deletionOfAll(table)).toBe(expected);
   });
@@ -52,13 +52,13 @@ describe('deletionOfAll()', () => {
     'SELECT * FROM (SELECT * FROM a.b)',
     'SELECT * FROM a.b UNION SELECT * FROM a.c',
     'SELECT FROM',
-  ])('knows no table of %s', (sql) => {
+  ])('finds no single table in %s', (sql) => {
     expect(readTable(sql)).toBeUndefined();
   });
 });
 
 describe('deletionOfMarked()', () => {
-  test('names rows by time, dimensions and measure name', () => {
+  test('identifies rows by time, dimensions and measure name', () => {
     expect(marked('SELECT * FROM a.b WHERE flow > 0', 0)).toBe(
       "DELETE FROM a.b\nWHERE pump = 'o''hara' AND measure_name = 'm' AND " +
         "time = TIMESTAMP '2026-01-31 09:30:00'",
@@ -71,13 +71,13 @@ describe('deletionOfMarked()', () => {
     );
   });
 
-  test('keeps the condition of the query if the result does not show all of them', () => {
+  test('keeps the WHERE clause if the result lacks a key column', () => {
     expect(marked("SELECT time, flow FROM a.b WHERE pump = 'x'", 0)).toBe(
       "DELETE FROM a.b\nWHERE (pump = 'x') AND (time = TIMESTAMP '2026-01-31 09:30:00')",
     );
   });
 
-  test('knows no rows without the time of the table', () => {
+  test('cannot identify rows without the time column', () => {
     expect(marked('SELECT bin(time, 1h) AS time, flow FROM a.b', 0)).toBeUndefined();
     expect(marked('SELECT flow FROM a.b', 0)).toBeUndefined();
   });

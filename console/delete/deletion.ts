@@ -62,27 +62,29 @@ export function deletionOfMarked(
   rows: ResultRows,
   { marked, keys }: { readonly marked: Iterable<number>; readonly keys: readonly string[] },
 ): string | undefined {
-  const placeOf = (name: string): number =>
-    isShown(select.items, name) ? rows.columns.findIndex((column) => column.name === name) : -1;
-  const time = placeOf('time');
+  const indexOf = (name: string): number =>
+    isSelected(select.items, name) ? rows.columns.findIndex((column) => column.name === name) : -1;
+  const time = indexOf('time');
   if (time < 0) return undefined;
-  const named = keys.map((name) => ({ name, at: placeOf(name) })).filter(({ at }) => at >= 0);
+  const keyColumns = keys.map((name) => ({ name, at: indexOf(name) })).filter(({ at }) => at >= 0);
   const times = new Map<string, string[]>();
   for (const row of marked) {
-    const series = named.map(({ name, at }) => equals(name, rows.text(row, at))).join(' AND ');
+    const series = keyColumns.map(({ name, at }) => equals(name, rows.text(row, at))).join(' AND ');
     // Strip trailing zeros from the fractional seconds.
-    const moment = `TIMESTAMP '${rows.text(row, time)?.replace(/\.?0+$/, '') ?? ''}'`;
-    times.set(series, [...(times.get(series) ?? []), moment]);
+    const timestamp = `TIMESTAMP '${rows.text(row, time)?.replace(/\.?0+$/, '') ?? ''}'`;
+    times.set(series, [...(times.get(series) ?? []), timestamp]);
   }
-  const conditions = [...times].map(([series, moments]) => {
-    const when = moments.length === 1 ? `time = ${moments[0]}` : `time IN (${moments.join(', ')})`;
+  const conditions = [...times].map(([series, timestamps]) => {
+    const when =
+      timestamps.length === 1 ? `time = ${timestamps[0]}` : `time IN (${timestamps.join(', ')})`;
     return series === '' ? when : `${series} AND ${when}`;
   });
   const [only = 'false'] = conditions;
-  const wanted = conditions.length > 1 ? `(${conditions.join(') OR (')})` : only;
+  const predicate = conditions.length > 1 ? `(${conditions.join(') OR (')})` : only;
   // The query may filter on key columns that the result omits, so its WHERE clause is kept.
-  if (named.length === keys.length || select.where === undefined) return deletion(parts, wanted);
-  return deletion(parts, `(${textOf(select.where)}) AND (${wanted})`);
+  if (keyColumns.length === keys.length || select.where === undefined)
+    return deletion(parts, predicate);
+  return deletion(parts, `(${textOf(select.where)}) AND (${predicate})`);
 }
 
 /** Adds `RETURNING mutation_id` to a DELETE. Throws if the statement is invalid. */
@@ -112,7 +114,7 @@ function equals(name: string, value: string | null): string {
 }
 
 /** Whether the result contains the table's column under its original name. */
-function isShown(items: readonly SelectItem[], name: string): boolean {
+function isSelected(items: readonly SelectItem[], name: string): boolean {
   let isOwn = false;
   for (const item of items) {
     if (item.kind === 'select-fields') return false;

@@ -47,7 +47,7 @@ export function Column({ column, rows }: ColumnProps) {
 
 function Values({ column, rows }: ColumnProps) {
   const found = useRows(valuesStatement(rows, column));
-  if (found instanceof Error) return <p class="fault">{found.message}</p>;
+  if (found instanceof Error) return <p class="error">{found.message}</p>;
   const [min, max, distinct, count] = found?.[0] ?? [];
   if (found === undefined) return <p class="hint">Reading …</p>;
   if (!min || !max) return <p class="hint">No values in this time range.</p>;

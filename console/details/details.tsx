@@ -102,7 +102,7 @@ function Contents({ name: { database, table }, growth }: ContentsProps) {
     <>
       <Cards growth={growth} series={series?.[0]} />
       <Rejections database={database} table={table} />
-      {counts instanceof Error && <p class="fault">{counts.message}</p>}
+      {counts instanceof Error && <p class="error">{counts.message}</p>}
       {series && <Series dimensions={dimensions} counts={series} />}
       <h2>Columns</h2>
       <ul class="columns">

@@ -15,7 +15,7 @@ const ROWS = { database: 'plant', table: 'odd name', range: 'time > ago(1h)' };
 const column = (name: string, kind: TableColumn['kind'], type: string) =>
   ({ name, kind, type: { kind: type } }) as TableColumn;
 
-test('a table has its dimensions and attributes, and measures that share a column', () => {
+test('lists the dimensions and attributes of a table, and measures that share a column', () => {
   const columns = [
     column('pump', 'dimension', 'varchar'),
     column('time', 'time', 'timestamp'),
@@ -40,7 +40,7 @@ function checkAll(quantity: Quantity): void {
   for (const statement of statements) parseStatement(statement);
 }
 
-test('series are counted with and without each column that makes them', () => {
+test('series are counted in total and without each dimension', () => {
   const statement = seriesStatement(ROWS, ['pump', 'my site', 'measure_name']);
   parseStatement(statement);
   expect(statement).toContain('(SELECT DISTINCT pump, measure_name FROM series)');

@@ -6,9 +6,9 @@ import { computed, signal } from '@preact/signals';
 
 const all = signal<readonly (readonly File[])[]>([]);
 /** The index in `all` of the group whose dialog is open or opens next. */
-export const filePlace = signal(0);
-export const droppedFiles = computed(() => all.value[filePlace.value]);
-export const hasNextFiles = computed(() => filePlace.value + 1 < all.value.length);
+export const fileIndex = signal(0);
+export const droppedFiles = computed(() => all.value[fileIndex.value]);
+export const hasNextFiles = computed(() => fileIndex.value + 1 < all.value.length);
 
 addEventListener('dragover', (event) => event.preventDefault());
 addEventListener('drop', (event) => {
@@ -28,5 +28,5 @@ export async function takeFiles(more: Iterable<File> = []): Promise<void> {
 
 /** Closes the dialog and opens the one for the next group of files. */
 export function showNextFiles(): void {
-  filePlace.value += 1;
+  fileIndex.value += 1;
 }

@@ -36,7 +36,7 @@ import {
 import { rowsText } from '../texts.ts';
 import { zoneName } from '../times.ts';
 import { hasNextFiles, showNextFiles } from './dropped-file.ts';
-import { type Place, Preview, placedAs } from './preview.tsx';
+import { Preview, type Role, withRole } from './preview.tsx';
 import { NOTHING, Progress, withRows } from './progress.tsx';
 import { type DroppedFiles, readFiles } from './read-file.ts';
 import { rowSender } from './row-sender.ts';
@@ -71,7 +71,7 @@ export function ImportDialog({ files }: { files: readonly File[] }) {
     <dialog ref={dialog} class="import" aria-label="Import" onClose={showNextFiles}>
       <h2>Import {files.length === 1 ? files[0]?.name : `${files.length} files`}</h2>
       {found === undefined && <p class="hint">Reading …</p>}
-      {found instanceof Error && <p class="fault">{found.message}</p>}
+      {found instanceof Error && <p class="error">{found.message}</p>}
       {found !== undefined && !(found instanceof Error) && <Import survey={found} />}
       <form method="dialog" class="buttons">
         <button type="submit">{hasNextFiles.value ? 'Next' : 'Close'}</button>
@@ -107,8 +107,8 @@ function Import({ survey }: { survey: DroppedFiles }) {
         <Preview
           survey={survey}
           mapping={mapping}
-          place={(column, place) => {
-            hints.value = placedAs(hints.value, column, place);
+          role={(column, role) => {
+            hints.value = withRole(hints.value, column, role);
           }}
         />
       )}
@@ -129,7 +129,7 @@ function Import({ survey }: { survey: DroppedFiles }) {
             void drawTable(target);
           }}
           rows={survey.rows}
-          place={kind === 'parquet' ? 'Row' : 'Line'}
+          positionUnit={kind === 'parquet' ? 'Row' : 'Line'}
           isOneFile={survey.files.length === 1}
         />
       )}
@@ -252,11 +252,11 @@ function Questions({ all, hints }: { all: readonly Question[]; hints: Signal<Map
   return (
     <>
       {all.map((question) => (
-        <Open
+        <QuestionPrompt
           key={`${question.about} ${question.column}`}
           question={question}
-          answer={(choice) => {
-            hints.value = answered(hints.value, question, choice);
+          onChoose={(choice) => {
+            hints.value = withChoice(hints.value, question, choice);
           }}
         />
       ))}
@@ -275,7 +275,13 @@ function Questions({ all, hints }: { all: readonly Question[]; hints: Signal<Map
 }
 
 /** Asks the user to resolve an ambiguity in the file, such as whether 01/02 is in January. */
-function Open({ question, answer }: { question: Question; answer: (choice: string) => void }) {
+function QuestionPrompt({
+  question,
+  onChoose,
+}: {
+  question: Question;
+  onChoose: (choice: string) => void;
+}) {
   const { about, column, place, why, choices } = question;
   const names: Readonly<Record<string, string>> = {
     dmy: 'The day comes first',
@@ -312,7 +318,7 @@ function Open({ question, answer }: { question: Question; answer: (choice: strin
             : ' Which column holds the timestamps?')}
       </p>
       {(about === 'zone' ? ['UTC', zoneName('local')] : choices).map((choice) => (
-        <button key={choice} type="button" onClick={() => answer(choice)}>
+        <button key={choice} type="button" onClick={() => onChoose(choice)}>
           {names[choice] ?? choice}
         </button>
       ))}
@@ -320,8 +326,12 @@ function Open({ question, answer }: { question: Question; answer: (choice: strin
   );
 }
 
-function answered(hints: MappingHints, { about, column }: Question, choice: string): MappingHints {
-  if (about === 'place') return placedAs(hints, column, choice as Place);
+function withChoice(
+  hints: MappingHints,
+  { about, column }: Question,
+  choice: string,
+): MappingHints {
+  if (about === 'place') return withRole(hints, column, choice as Role);
   if (about === 'decimal') return { ...hints, decimal: choice as '.' | ',' };
   const time: Partial<Record<typeof about, MappingHints['time']>> = {
     dates: { format: choice as 'dmy' },
@@ -371,7 +381,7 @@ interface SendingProps {
   readonly show: () => void;
   readonly rows: number;
   /** Whether the positions of rejected rows are row numbers or line numbers. */
-  readonly place: 'Row' | 'Line';
+  readonly positionUnit: 'Row' | 'Line';
   readonly isOneFile: boolean;
 }
 
@@ -399,12 +409,12 @@ function Sending({ start, show, rows, ...from }: SendingProps) {
       state.value = error as Error;
     }
   };
-  const { stored, repeated, faults } = outcome.value;
+  const { stored, repeated, errors } = outcome.value;
   return (
     <>
       {state.value !== 'ready' && <Progress outcome={outcome.value} rows={rows} />}
       {state.value instanceof Error && (
-        <p class="fault" role="alert">
+        <p class="error" role="alert">
           {state.value.message}
         </p>
       )}
@@ -419,19 +429,19 @@ function Sending({ start, show, rows, ...from }: SendingProps) {
         </button>
       )}
       {finished.current && stored > 0 && <UndoImport {...finished.current} />}
-      <Refused rows={faults} {...from} />
+      <RejectedRows rows={errors} {...from} />
     </>
   );
 }
 
-interface RefusedProps extends Pick<SendingProps, 'place' | 'isOneFile'> {
+interface RejectedRowsProps extends Pick<SendingProps, 'positionUnit' | 'isOneFile'> {
   readonly rows: readonly RejectedRow[];
 }
 
-function Refused({ rows, place, isOneFile }: RefusedProps) {
+function RejectedRows({ rows, positionUnit, isOneFile }: RejectedRowsProps) {
   return rows.map(({ source: { path, line }, reason }) => (
-    <p key={`${path} ${line}`} class="fault">
-      {place} {line}
+    <p key={`${path} ${line}`} class="error">
+      {positionUnit} {line}
       {!isOneFile && ` of ${path}`}: {reason}
     </p>
   ));

@@ -2,70 +2,70 @@
 import type { Mapping, MappingHints } from '../../src/formats/api.ts';
 import type { Survey } from '../../src/formats/import/api.ts';
 
-const PLACES = ['time', 'dimension', 'measure', 'left out'] as const;
-export type Place = (typeof PLACES)[number];
+const ROLES = ['time', 'dimension', 'measure', 'left out'] as const;
+export type Role = (typeof ROLES)[number];
 
 /** Assigns a role to a column, replacing any earlier hint for it. */
-export function placedAs(hints: MappingHints, column: string, place: Place): MappingHints {
+export function withRole(hints: MappingHints, column: string, role: Role): MappingHints {
   const { [column]: _, ...dimensions } = hints.dimensions;
   const { [column]: __, ...measures } = hints.measures;
   const skipped = hints.skipped.filter((name) => name !== column);
   const { column: time, ...ownTime } = hints.time;
   return {
     ...hints,
-    dimensions: place === 'dimension' ? { ...dimensions, [column]: column } : dimensions,
-    measures: place === 'measure' ? { ...measures, [column]: undefined } : measures,
-    skipped: place === 'left out' ? [...skipped, column] : skipped,
+    dimensions: role === 'dimension' ? { ...dimensions, [column]: column } : dimensions,
+    measures: role === 'measure' ? { ...measures, [column]: undefined } : measures,
+    skipped: role === 'left out' ? [...skipped, column] : skipped,
     // A different time column may have a different format, so the old time hints are dropped.
-    time: place === 'time' ? { column } : time === column ? ownTime : hints.time,
+    time: role === 'time' ? { column } : time === column ? ownTime : hints.time,
   };
 }
 
 interface PreviewProps {
   readonly survey: Survey;
   readonly mapping: Mapping;
-  readonly place: (column: string, place: Place) => void;
+  readonly role: (column: string, role: Role) => void;
 }
 
-interface Placed {
-  readonly place: Place | 'measure name';
+interface ColumnRole {
+  readonly role: Role | 'measure name';
   /** The column's type, and its name in the table if it is renamed. */
   readonly as: string;
 }
 
-function placesIn({ time, dimensions, measures, measureName }: Mapping): Map<string, Placed> {
-  const places = new Map<string, Placed>();
+function rolesIn({ time, dimensions, measures, measureName }: Mapping): Map<string, ColumnRole> {
+  const roles = new Map<string, ColumnRole>();
   for (const column of [time.column, time.clock]) {
-    if (column !== undefined) places.set(column, { place: 'time', as: '' });
+    if (column !== undefined) roles.set(column, { role: 'time', as: '' });
   }
   const renamed = (name: string, column: string) => (name === column ? '' : `as ${name}`);
   for (const [name, from] of Object.entries(dimensions)) {
     const column = typeof from === 'string' ? from : 'column' in from ? from.column : undefined;
     if (column !== undefined) {
-      places.set(column, { place: 'dimension', as: renamed(name, column) });
+      roles.set(column, { role: 'dimension', as: renamed(name, column) });
     }
   }
   for (const [name, { column, type }] of Object.entries(measures)) {
-    places.set(column, { place: 'measure', as: `${type} ${renamed(name, column)}` });
+    roles.set(column, { role: 'measure', as: `${type} ${renamed(name, column)}` });
   }
-  if (typeof measureName === 'string') places.set(measureName, { place: 'measure name', as: '' });
-  return places;
+  if (typeof measureName === 'string') roles.set(measureName, { role: 'measure name', as: '' });
+  return roles;
 }
 
-export function Preview({ survey: { profile, first }, mapping, place: choose }: PreviewProps) {
+export function Preview({ survey: { profile, first }, mapping, role: choose }: PreviewProps) {
   const { columns } = profile;
-  const places = placesIn(mapping);
+  const roles = rolesIn(mapping);
   const head = (name: string) => {
-    const { place, as } = places.get(name) ?? { place: 'left out', as: '' };
-    if (place === 'measure name') return <small>{place}</small>;
+    const { role, as } = roles.get(name) ?? { role: 'left out', as: '' };
+    if (role === 'measure name') return <small>{role}</small>;
     return (
       <small>
         <select
           aria-label={`What ${name} becomes`}
-          value={place}
-          onChange={({ currentTarget }) => choose(name, currentTarget.value as Place)}
+          value={role}
+          onChange={({ currentTarget }) => choose(name, currentTarget.value as Role)}
         >
-          {PLACES.map((one) => (
+          {ROLES.map((one) => (
             <option key={one}>{one}</option>
           ))}
         </select>{' '}

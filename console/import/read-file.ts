@@ -4,7 +4,7 @@
  */
 import { isPacked, unpackFile } from '../../src/formats/api.ts';
 import {
-  FileFault,
+  FileError,
   type FileStore,
   openSources,
   type Survey,
@@ -35,33 +35,33 @@ export async function tablesIn(file: File): Promise<readonly File[]> {
 
 /** Throws an Error with a user-facing message if a file cannot be parsed. */
 export async function readFiles(files: readonly File[]): Promise<DroppedFiles> {
-  const named = withOwnNames(files);
-  const store = storeOf(named);
+  const filesByPath = withOwnNames(files);
+  const store = storeOf(filesByPath);
   const opened = await Promise.all(
-    [...named.keys()].map((path) => openSources(store, { path }, {})),
+    [...filesByPath.keys()].map((path) => openSources(store, { path }, {})),
   );
   // The dialog offers the browser's time zone for timestamps that have none.
   const survey = await surveyFiles(store, opened.flat(), { zone: zoneName('local') });
   if (survey.rows > 0) return { store, ...survey };
-  throw new Error(`${[...named.keys()].join(', ')}: there are no rows.`);
+  throw new Error(`${[...filesByPath.keys()].join(', ')}: there are no rows.`);
 }
 
 /** Makes the names unique, because files from different directories can share a name. */
 function withOwnNames(files: readonly File[]): ReadonlyMap<string, File> {
-  const named = new Map<string, File>();
+  const filesByPath = new Map<string, File>();
   for (const file of files) {
     let name = file.name;
-    for (let copy = 2; named.has(name); copy++) name = `${file.name} (${copy})`;
-    named.set(name, file);
+    for (let copy = 2; filesByPath.has(name); copy++) name = `${file.name} (${copy})`;
+    filesByPath.set(name, file);
   }
-  return named;
+  return filesByPath;
 }
 
 function storeOf(files: ReadonlyMap<string, File>): FileStore {
   return {
     async open(path) {
       const file = files.get(path);
-      if (file === undefined) throw new FileFault(`${path} no longer exists.`);
+      if (file === undefined) throw new FileError(`${path} no longer exists.`);
       const { size, lastModified: modifiedMs } = file;
       return { name: path, size, modifiedMs, slice: (from, until) => file.slice(from, until) };
     },

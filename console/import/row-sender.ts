@@ -16,12 +16,12 @@ export function rowSender(
   return new RowSender({
     ...target,
     async post(body) {
-      const answer = await callWith<{ readonly Outcomes: readonly PartOutcome[] }>(
+      const response = await callWith<{ readonly Outcomes: readonly PartOutcome[] }>(
         'LoadRows',
         body,
         { signal },
       );
-      return answer.Outcomes;
+      return response.Outcomes;
     },
     async pause(error) {
       // Retry after a delay: an overloaded server regains capacity once it has flushed its rows.

@@ -1,7 +1,7 @@
 /** Undoes the import that the dialog has just finished, with one UNDO IMPORT statement. */
 import { useSignal } from '@preact/signals';
 import { quotedName, quotedText } from '../../src/base/sql-quotes.ts';
-import { Fault } from '../fault.tsx';
+import { ErrorMessage } from '../error-message.tsx';
 import { queryTexts } from '../server/query.ts';
 import { rowsText } from '../texts.ts';
 
@@ -33,7 +33,7 @@ export function UndoImport({ database, table, load }: FinishedImport) {
       <button type="button" disabled={state.value === 'running'} onClick={undo}>
         Undo
       </button>
-      <Fault text={state.value instanceof Error ? state.value.message : ''} />
+      <ErrorMessage text={state.value instanceof Error ? state.value.message : ''} />
     </>
   );
 }

@@ -5,7 +5,7 @@
 import { useComputed, useSignal } from '@preact/signals';
 import type { ComponentChildren } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';
-import { Fault } from '../fault.tsx';
+import { ErrorMessage } from '../error-message.tsx';
 import { call, callUnlessThere } from '../server/request.ts';
 import { cliText } from './cli-text.ts';
 
@@ -41,7 +41,7 @@ export function ActionForm({ action, close }: ActionFormProps) {
   const input = useSignal<object>({});
   const needed = useSignal<object>({});
   const notice = useSignal<Notice | undefined>(undefined);
-  const fault = useSignal('');
+  const errorText = useSignal('');
   const isBusy = useSignal(false);
   const { service, operation, title, verb, isDangerous, before } = action;
   const command = useComputed(() => {
@@ -68,7 +68,7 @@ export function ActionForm({ action, close }: ActionFormProps) {
       await call(operation, input.value);
       close(true);
     } catch (error) {
-      fault.value = (error as Error).message;
+      errorText.value = (error as Error).message;
       isBusy.value = false;
     }
   };
@@ -82,7 +82,7 @@ export function ActionForm({ action, close }: ActionFormProps) {
           <summary>Equivalent AWS CLI command</summary>
           <pre>{command.value}</pre>
         </details>
-        <Fault text={fault.value} />
+        <ErrorMessage text={errorText.value} />
         <div class="buttons">
           <button type="button" onClick={() => dialog.current?.close()}>
             Cancel
@@ -98,7 +98,7 @@ export function ActionForm({ action, close }: ActionFormProps) {
 
 function NoticeText({ notice, isWarning }: Notice) {
   return (
-    <p class={isWarning ? 'fault' : 'hint'} role="status">
+    <p class={isWarning ? 'error' : 'hint'} role="status">
       {notice}
     </p>
   );

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { cliText } from './cli-text.ts';
 
-test('names become flags, and structures JSON that a shell leaves alone', () => {
+test('fields become flags, and nested values become shell-quoted JSON', () => {
   const input = {
     DatabaseName: "it's",
     RetentionProperties: { MemoryStoreRetentionPeriodInHours: 6 },

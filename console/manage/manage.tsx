@@ -31,7 +31,7 @@ const schedules = signal<readonly ScheduleFacts[]>([]);
 const action = signal<Action | undefined>(undefined);
 
 /** Maximum number of tables shown. A search field appears when there are more than FEW. */
-const SHOWN_MAX = 200;
+const LISTED_MAX = 200;
 const FEW = 20;
 
 /** Fetches all items of a paginated list operation. */
@@ -123,9 +123,9 @@ function Do({ action: next, children }: { action: Action; children: string }) {
 
 function Tables({ all }: { all: readonly TableFacts[] }) {
   const text = useSignal('');
-  const wanted = text.value.trim().toLowerCase();
+  const search = text.value.trim().toLowerCase();
   const found = all.filter(({ DatabaseName, TableName }) =>
-    `${DatabaseName}.${TableName}`.toLowerCase().includes(wanted),
+    `${DatabaseName}.${TableName}`.toLowerCase().includes(search),
   );
   return (
     <>
@@ -141,13 +141,13 @@ function Tables({ all }: { all: readonly TableFacts[] }) {
         />
       )}
       <FactTable
-        rows={found.slice(0, SHOWN_MAX)}
+        rows={found.slice(0, LISTED_MAX)}
         keyOf={({ DatabaseName, TableName }) => `${DatabaseName}/${TableName}`}
         columns={TABLE_COLUMNS}
       />
-      {found.length > SHOWN_MAX && (
+      {found.length > LISTED_MAX && (
         <p class="hint">
-          and {countText(found.length - SHOWN_MAX)} more; filter by name to find them
+          and {countText(found.length - LISTED_MAX)} more; filter by name to find them
         </p>
       )}
     </>
@@ -196,7 +196,7 @@ const TABLE_COLUMNS: readonly FactColumn<TableFacts>[] = [
   },
 ];
 
-function moment(seconds: number | undefined): string {
+function timeCell(seconds: number | undefined): string {
   return seconds ? minuteText(seconds * 1000) : '–';
 }
 
@@ -206,9 +206,9 @@ const SCHEDULE_COLUMNS: readonly FactColumn<ScheduleFacts>[] = [
   {
     head: 'Last run',
     cell: ({ PreviousInvocationTime, LastRunStatus }) =>
-      `${moment(PreviousInvocationTime)} ${(LastRunStatus ?? '').toLowerCase().replaceAll('_', ' ')}`,
+      `${timeCell(PreviousInvocationTime)} ${(LastRunStatus ?? '').toLowerCase().replaceAll('_', ' ')}`,
   },
-  { head: 'Next run', cell: ({ NextInvocationTime }) => moment(NextInvocationTime) },
+  { head: 'Next run', cell: ({ NextInvocationTime }) => timeCell(NextInvocationTime) },
   {
     head: 'Target',
     cell: ({ TargetDestination }) => {

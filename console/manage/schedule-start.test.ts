@@ -4,7 +4,7 @@ import { scheduleStart } from './schedule-start.ts';
 const VALUES = { fromMs: 0, toMs: 3_600_000, intervalMs: 10_000 };
 const column = (name: string, type: string) => ({ name, type, isNumber: type === 'double' });
 
-test('a query of a chart becomes one of the hour before each run', () => {
+test('a chart query is rewritten to read the hour before each run', () => {
   const text = `SELECT bin(time, $__interval_ms) AS time, pump, avg(flow) AS flow
 FROM plant.pumps WHERE $__timeFilter GROUP BY 1, 2`;
   const columns = [
@@ -36,7 +36,7 @@ FROM plant.pumps WHERE $__timeFilter GROUP BY 1`;
   );
 });
 
-test('a result without dimensions gets one, and one without times has no schedule', () => {
+test('a dimension is added to a result without one, and a result without times cannot be scheduled', () => {
   const text = 'SELECT time, flow FROM plant.pumps WHERE time > ago(1d)';
   const columns = [column('time', 'timestamp'), column('flow', 'double')];
   const start = scheduleStart(text, VALUES, columns);

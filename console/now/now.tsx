@@ -136,9 +136,9 @@ function Card({ figure, now }: { figure: Figure; now: Reading }) {
 
 function Sparkline({ values }: { values: readonly number[] }) {
   const max = Math.max(...values, 1e-9);
-  const room = Math.max(values.length, READINGS_MIN);
+  const slots = Math.max(values.length, READINGS_MIN);
   const points = values.map((value, at) => {
-    const x = ((room - values.length + at) / (room - 1)) * 200;
+    const x = ((slots - values.length + at) / (slots - 1)) * 200;
     return `${x.toFixed(1)},${(31 - (value / max) * 30).toFixed(1)}`;
   });
   return (
@@ -166,22 +166,22 @@ function Findings() {
     <ul class="findings">
       {found.value.map(({ text, advice }) => (
         <li key={text}>
-          <strong class="fault">{text}</strong> {advice}
+          <strong class="error">{text}</strong> {advice}
         </li>
       ))}
     </ul>
   );
 }
 
-type ShownRow = Texts[number];
+type ResultRow = Texts[number];
 
-const MEMBER_COLUMNS: readonly FactColumn<ShownRow>[] = [
+const MEMBER_COLUMNS: readonly FactColumn<ResultRow>[] = [
   { head: 'Zone', cell: ([, zone]) => zone },
   { head: 'Member', kind: 'name', cell: ([name]) => name },
   { head: 'Address', cell: ([, , address]) => address },
   {
     head: 'State',
-    cell: ([, , , state]) => <span class={state === 'silent' ? 'fault' : ''}>{state}</span>,
+    cell: ([, , , state]) => <span class={state === 'silent' ? 'error' : ''}>{state}</span>,
   },
   { head: 'Shards', kind: 'number', cell: ([, , , , shards]) => shards },
   {
@@ -194,7 +194,7 @@ const MEMBER_COLUMNS: readonly FactColumn<ShownRow>[] = [
 /** A backup lag above this threshold is highlighted as an error. */
 const BEHIND_MS_MAX = 60_000;
 
-const BACKUP_COLUMNS: readonly FactColumn<ShownRow>[] = [
+const BACKUP_COLUMNS: readonly FactColumn<ResultRow>[] = [
   { head: 'Target', kind: 'name', cell: ([target]) => target },
   { head: 'Restorable from', cell: ([, from]) => from && serverTimeText(from).slice(0, 19) },
   { head: 'Last change', cell: ([, , last]) => last && serverTimeText(last).slice(0, 19) },
@@ -202,7 +202,7 @@ const BACKUP_COLUMNS: readonly FactColumn<ShownRow>[] = [
     head: 'Lag',
     kind: 'number',
     cell: ([, , , ms]) => (
-      <span class={Number(ms) > BEHIND_MS_MAX ? 'fault' : ''}>
+      <span class={Number(ms) > BEHIND_MS_MAX ? 'error' : ''}>
         {Math.round(Number(ms) / 1000)} s
       </span>
     ),
@@ -211,7 +211,7 @@ const BACKUP_COLUMNS: readonly FactColumn<ShownRow>[] = [
   { head: 'Last verified', cell: ([, , , , , at]) => at && serverTimeText(at).slice(0, 19) },
 ];
 
-const QUERY_COLUMNS: readonly FactColumn<ShownRow>[] = [
+const QUERY_COLUMNS: readonly FactColumn<ResultRow>[] = [
   { head: 'Statement', kind: 'name', cell: ([, , , , , , statement]) => <code>{statement}</code> },
   { head: 'Client', cell: ([, , , , , , , client]) => client },
   { head: 'State', cell: ([, state]) => state },
@@ -242,7 +242,7 @@ function Backup() {
     <>
       <h2>Backup</h2>
       <FactTable rows={rows} keyOf={([target]) => `${target}`} columns={BACKUP_COLUMNS} />
-      {error && <p class="fault">{error}</p>}
+      {error && <p class="error">{error}</p>}
     </>
   );
 }

@@ -46,7 +46,7 @@ export function Builder() {
       <Choice
         label="Measure"
         value={measure ?? ''}
-        options={{ '': 'all', ...named(shape.measures) }}
+        options={{ '': 'all', ...labelsOf(shape.measures) }}
         choose={(next) => {
           const others = by === undefined ? rest : { ...rest, by };
           showBuilt(next === '' ? others : { ...others, measure: next }, shape);
@@ -61,7 +61,7 @@ export function Builder() {
       <Choice
         label="For each"
         value={by ?? ''}
-        options={{ '': '–', ...named(shape.dimensions) }}
+        options={{ '': '–', ...labelsOf(shape.dimensions) }}
         choose={(next) => {
           const others = measure === undefined ? rest : { ...rest, measure };
           showBuilt(next === '' ? others : { ...others, by: next }, shape);
@@ -78,7 +78,7 @@ export function Builder() {
   );
 }
 
-function named(names: readonly string[]): Readonly<Record<string, string>> {
+function labelsOf(names: readonly string[]): Readonly<Record<string, string>> {
   return Object.fromEntries(names.map((name) => [name, name]));
 }
 
@@ -91,7 +91,7 @@ function Table({ built: { database, table } }: { built: Built }) {
     <Choice
       label="Table"
       value={keyOf({ database, table })}
-      options={named(names.map(keyOf))}
+      options={labelsOf(names.map(keyOf))}
       choose={(next) => {
         const name = names.find((each) => keyOf(each) === next);
         if (name) void drawTable(name);
@@ -139,7 +139,7 @@ function Filters({ built, shape, choose }: FiltersProps) {
         <Choice
           label="Where"
           value={column.value}
-          options={{ '': '–', ...named(free) }}
+          options={{ '': '–', ...labelsOf(free) }}
           choose={(next) => {
             column.value = next;
           }}

@@ -25,7 +25,7 @@ const MULTI = shapeOf(
 );
 const ALL: Built = { database: 'plant', table: 'pumps', how: 'avg', every: 'auto', filters: [] };
 
-test('single measures are told apart by their names', () => {
+test('single-measure records are grouped by measure name', () => {
   expect(statementOf(ALL, SINGLE)).toBe(`SELECT bin(time, $__interval_ms) AS time,
   measure_name,
   avg(measure_value::double) AS value
@@ -35,7 +35,7 @@ GROUP BY 1, 2
 ORDER BY 1`);
 });
 
-test('one measure is chosen by its name, and filters are texts', () => {
+test('one measure is selected by name, and filter values are string literals', () => {
   const filters = [{ column: 'pump', value: "O'Hara" }];
   const built = { ...ALL, measure: 'flow', how: 'last', by: 'pump', every: '5m', filters } as const;
   expect(statementOf(built, SINGLE)).toBe(`SELECT bin(time, 5m) AS time,
@@ -49,7 +49,7 @@ GROUP BY 1, 2
 ORDER BY 1`);
 });
 
-test('measures with numbers get a column each, and totals have no times', () => {
+test('each numeric measure gets a column, and totals have no time column', () => {
   expect(statementOf({ ...ALL, how: 'max', every: 'all' }, MULTI)).toBe(`SELECT max(flow) AS flow,
   max("odd name") AS "odd name"
 FROM plant.pumps

@@ -45,10 +45,10 @@ export function shapeOf(
   columns: readonly TableColumn[],
   measureNames: readonly string[],
 ): TableShape {
-  const named = (kind: TableColumn['kind']) =>
+  const namesOfKind = (kind: TableColumn['kind']) =>
     columns.filter((column) => column.kind === kind && NUMBERS.has(column.type.kind));
-  const multi = named('multi').map(({ name }) => name);
-  const valueColumns = multi.length > 0 ? [] : named('measure_value').map(({ name }) => name);
+  const multi = namesOfKind('multi').map(({ name }) => name);
+  const valueColumns = multi.length > 0 ? [] : namesOfKind('measure_value').map(({ name }) => name);
   return {
     dimensions: columns.filter(({ kind }) => kind === 'dimension').map(({ name }) => name),
     measures: valueColumns.length > 0 ? measureNames : multi,

@@ -24,23 +24,23 @@ function marked(text: string): string | undefined {
   return mistake && `${text.slice(mistake.from, mistake.until)}: ${mistake.text}`;
 }
 
-test('a statement without a mistake has no mark', () => {
+test('a valid statement has no diagnostic', () => {
   expect(marked('SELECT host FROM lab.runs WHERE $__timeFilter')).toBeUndefined();
 });
 
-test('a wrong word and an unknown column are marked where they stand', () => {
+test('a syntax error and an unknown column are marked at their positions', () => {
   expect(marked('SELECT host FORM lab.runs')).toMatch(/^lab: Expected/);
   expect(marked('SELECT hots FROM lab.runs')).toMatch(/^hots: Column 'hots' does not exist/);
 });
 
-test('a macro before the mistake does not move its mark', () => {
+test('a macro before the error does not shift the diagnostic', () => {
   expect(marked('SELECT $__timeFrom, hots FROM $__database.runs')).toMatch(/^hots: /);
 });
 
-test('a mistake at the end is marked at the last character', () => {
+test('an error at the end is marked at the last character', () => {
   expect(marked('SELECT (1')).toMatch(/^1: /);
 });
 
-test('nothing is marked while the schema is still on its way', () => {
+test('nothing is marked while the schema is loading', () => {
   expect(marked('SELECT x FROM lab.slow')).toBeUndefined();
 });

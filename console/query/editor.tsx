@@ -38,7 +38,7 @@ import { expand, runAll, runAt, type Tab, tab, timeRange } from './tabs.ts';
 const CHECK_AFTER_MS = 150;
 
 /** Annotates a transaction that requires revalidation even though the text is unchanged. */
-const lookAgain = Annotation.define<boolean>();
+const recheck = Annotation.define<boolean>();
 
 interface LeftEditor {
   readonly state: EditorState;
@@ -49,30 +49,33 @@ interface LeftEditor {
 const left = new WeakMap<Tab, LeftEditor>();
 
 export function Editor() {
-  const place = useRef<HTMLDivElement>(null);
-  const shown = tab.value;
+  const container = useRef<HTMLDivElement>(null);
+  const currentTab = tab.value;
   useEffect(() => {
-    const parent = place.current as HTMLDivElement;
-    const view = new EditorView({ parent, ...(left.get(shown) ?? { state: stateOf(shown) }) });
+    const parent = container.current as HTMLDivElement;
+    const view = new EditorView({
+      parent,
+      ...(left.get(currentTab) ?? { state: stateOf(currentTab) }),
+    });
     setOpenEditor(view);
     view.focus();
     const stopChecks = effect(() => {
       void [schemaVersion.value, timeRange.value];
-      queueMicrotask(() => view.dispatch({ annotations: lookAgain.of(true) }));
+      queueMicrotask(() => view.dispatch({ annotations: recheck.of(true) }));
     });
     const stopTexts = effect(() => {
-      const text = shown.text.value;
+      const text = currentTab.text.value;
       const old = view.state.doc.toString();
       if (text !== old) view.dispatch({ changes: { from: 0, to: old.length, insert: text } });
     });
     return () => {
       stopChecks();
       stopTexts();
-      left.set(shown, { state: view.state, scrollTo: view.scrollSnapshot() });
+      left.set(currentTab, { state: view.state, scrollTo: view.scrollSnapshot() });
       view.destroy();
     };
-  }, [shown]);
-  return <div class="editor" ref={place} />;
+  }, [currentTab]);
+  return <div class="editor" ref={container} />;
 }
 
 function stateOf({ text }: Tab): EditorState {
@@ -118,7 +121,7 @@ function extensions(): Extension {
     }),
     linter((view) => mistakes(view.state.doc.toString()), {
       delay: CHECK_AFTER_MS,
-      needsRefresh: ({ transactions }) => transactions.some((one) => one.annotation(lookAgain)),
+      needsRefresh: ({ transactions }) => transactions.some((one) => one.annotation(recheck)),
     }),
     currentStatement,
     placeholder('SELECT …'),

@@ -9,7 +9,7 @@
  */
 import { effect } from '@preact/signals';
 import { statementsIn } from '../../src/query/edit/api.ts';
-import type { ChartLook } from '../results/chart.tsx';
+import type { ChartOptions } from '../results/chart.tsx';
 import { contentOf, readSavedViews } from '../saved/saved-views.ts';
 import { session } from '../session.ts';
 import {
@@ -26,7 +26,7 @@ import { boundsOf, rangeLabel, type TimeRange } from './time-range.ts';
 
 export interface SavedQuery {
   readonly text: string;
-  readonly look: ChartLook;
+  readonly look: ChartOptions;
   readonly view: View;
 }
 
@@ -38,8 +38,9 @@ interface Linked {
 }
 
 export function linkToTab(): string {
-  const { text, runs, shown } = tab.value;
-  const seen = runs.value[shown.value]?.expanded.values ?? boundsOf(timeRange.value, Date.now());
+  const { text, runs, activeRun } = tab.value;
+  const seen =
+    runs.value[activeRun.value]?.expanded.values ?? boundsOf(timeRange.value, Date.now());
   const linked: Linked = {
     text: text.value,
     range: { kind: 'between', fromMs: seen.fromMs, toMs: seen.toMs },
@@ -59,7 +60,7 @@ export function openSaved(name: string): void {
   const found = contentOf<SavedQuery>('QUERY', name);
   if (found?.text === undefined) return;
   openText(found.text);
-  tab.value.look.value = found.look ?? {};
+  tab.value.chartOptions.value = found.look ?? {};
   view.value = found.view ?? 'both';
   runReading(found.text);
 }

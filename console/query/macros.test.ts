@@ -15,11 +15,11 @@ test('macros get the values that Grafana gives them', () => {
   );
 });
 
-test('a macro without a value stays, so that the error names it', () => {
+test('a macro without a value is not expanded, so that the error names it', () => {
   expect(expandMacros('SELECT $__measure', VALUES).sql).toBe('SELECT $__measure');
 });
 
-test('places in the expanded text lead back to those in the original', () => {
+test('offsets in the expanded text map back to the original', () => {
   const text = 'SELECT $__timeFrom, x, $__timeTo, y';
   const { sql, origin } = expandMacros(text, VALUES);
   for (const word of ['SELECT', 'x', 'y']) {

@@ -18,7 +18,7 @@ export function insertText(text: string): void {
 }
 
 /** Moves the cursor to an offset and focuses the editor. */
-export function showPlace(at: number): void {
+export function revealOffset(at: number): void {
   view?.dispatch({ selection: { anchor: at }, scrollIntoView: true });
   view?.focus();
 }

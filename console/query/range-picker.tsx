@@ -1,20 +1,20 @@
 /** The picker for the time range of $__timeFilter. */
 
 import { useSignal } from '@preact/signals';
-import { Fault } from '../fault.tsx';
+import { ErrorMessage } from '../error-message.tsx';
 import { closePopup, popup, togglePopup } from '../popup.ts';
-import { minuteText, readMoment, type Zone, zone, zoneName } from '../times.ts';
+import { minuteText, parseDateTime, type Zone, zone, zoneName } from '../times.ts';
 import { runAll, runTexts, tab, timeRange } from './tabs.ts';
 import { boundsOf, PRESETS, rangeLabel, type TimeRange } from './time-range.ts';
 
 /** Sets the time range, and reruns the displayed statements if they use macros. */
 export function chooseRange(range: TimeRange): void {
   timeRange.value = range;
-  const { text, runs, shown } = tab.value;
+  const { text, runs, activeRun } = tab.value;
   const texts = runs.value.map((run) => run.text);
   if (!texts.some((one) => one.includes('$__'))) return;
   // If the statements have been edited, they cannot be located in the text, so run all of it.
-  if (texts.every((one) => text.value.includes(one))) runTexts(texts, shown.value);
+  if (texts.every((one) => text.value.includes(one))) runTexts(texts, activeRun.value);
   else runAll();
 }
 
@@ -40,14 +40,15 @@ export function RangePicker({ choose }: { choose: (range: TimeRange) => void }) 
 }
 
 function Choices({ choose }: { choose: (range: TimeRange) => void }) {
-  const fault = useSignal('');
+  const errorText = useSignal('');
   const { fromMs, toMs } = boundsOf(timeRange.value, Date.now());
   const submit = (event: SubmitEvent) => {
     event.preventDefault();
     const fields = new FormData(event.currentTarget as HTMLFormElement);
-    const [from, to] = ['from', 'to'].map((name) => readMoment(String(fields.get(name))));
-    if (from === undefined || to === undefined) fault.value = 'Enter times as 2026-01-31 09:30.';
-    else if (from >= to) fault.value = 'The start must be before the end.';
+    const [from, to] = ['from', 'to'].map((name) => parseDateTime(String(fields.get(name))));
+    if (from === undefined || to === undefined)
+      errorText.value = 'Enter times as 2026-01-31 09:30.';
+    else if (from >= to) errorText.value = 'The start must be before the end.';
     else choose({ kind: 'between', fromMs: from, toMs: to });
   };
   return (
@@ -70,7 +71,7 @@ function Choices({ choose }: { choose: (range: TimeRange) => void }) {
           To
           <input name="to" defaultValue={minuteText(toMs)} />
         </label>
-        <Fault text={fault.value} />
+        <ErrorMessage text={errorText.value} />
         <button type="submit">Apply</button>
         <label>
           Time zone

@@ -21,17 +21,17 @@ export function Refresh({ run }: { run: () => Promise<void> }) {
   useEffect(() => {
     if (everyMs === 0) return;
     let timer: ReturnType<typeof setTimeout>;
-    let isWanted = true;
+    let isActive = true;
     const wait = () => {
       timer = setTimeout(next, everyMs);
     };
     const next = async () => {
       if (!document.hidden) await run();
-      if (isWanted) wait();
+      if (isActive) wait();
     };
     wait();
     return () => {
-      isWanted = false;
+      isActive = false;
       clearTimeout(timer);
     };
   }, [everyMs, run]);

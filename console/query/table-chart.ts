@@ -79,10 +79,10 @@ export function rangeWithRows({ atMs, rows, oldestMs, newestMs }: TableGrowth): 
   const preset = PRESETS.find(({ ms }) => ms >= LAST_HOUR.ms && ms >= spanMs);
   if (preset && atMs - newestMs < preset.ms / 2) return { kind: 'last', ms: preset.ms };
   const toMs = Math.ceil((newestMs + 1) / MINUTE_MS) * MINUTE_MS;
-  const shownMs = rows <= ROWS_MAX ? wholeMs : Math.max(spanMs, LAST_HOUR.ms);
+  const rangeMs = rows <= ROWS_MAX ? wholeMs : Math.max(spanMs, LAST_HOUR.ms);
   return {
     kind: 'between',
-    fromMs: Math.floor((toMs - shownMs) / MINUTE_MS - 1) * MINUTE_MS,
+    fromMs: Math.floor((toMs - rangeMs) / MINUTE_MS - 1) * MINUTE_MS,
     toMs,
   };
 }

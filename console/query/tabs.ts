@@ -4,8 +4,8 @@
  */
 import { batch, computed, effect, type Signal, signal } from '@preact/signals';
 import { quotedName, statementAt, statementsIn } from '../../src/query/edit/api.ts';
-import type { ChartLook } from '../results/chart.tsx';
-import { NoAnswer } from '../server/request.ts';
+import type { ChartOptions } from '../results/chart.tsx';
+import { NoResponse } from '../server/request.ts';
 import { keep, kept } from '../storage.ts';
 import type { Built, TableShape } from './built.ts';
 import { type Expanded, expandMacros } from './macros.ts';
@@ -18,9 +18,9 @@ export interface Tab {
   readonly text: Signal<string>;
   readonly runs: Signal<readonly Run[]>;
   /** The index in `runs` of the displayed run. */
-  readonly shown: Signal<number>;
+  readonly activeRun: Signal<number>;
   /** The tab's chart options. */
-  readonly look: Signal<ChartLook>;
+  readonly chartOptions: Signal<ChartOptions>;
   /** The state before each chart zoom, as an undo stack. */
   readonly zooms: Signal<readonly Seen[]>;
   readonly built: Signal<BuiltText | undefined>;
@@ -38,7 +38,7 @@ interface Seen {
   readonly range: TimeRange;
   /** The statements that had run, and the index of the one whose result was shown. */
   readonly statements: readonly string[];
-  readonly shown: number;
+  readonly activeRun: number;
   /** The text after the zoom. Once the user edits it, the zoom cannot be undone. */
   readonly next: string;
 }
@@ -81,8 +81,8 @@ function newTab(text: string, built?: BuiltText | null): Tab {
     id: nextId++,
     text: signal(text),
     runs: signal([]),
-    shown: signal(0),
-    look: signal({}),
+    activeRun: signal(0),
+    chartOptions: signal({}),
     zooms: signal([]),
     built: signal(built ?? undefined),
   };
@@ -156,14 +156,14 @@ export function runAll(text = tab.value.text.value): void {
 
 /** Runs the statements sequentially, and shows the result of the one at index `first`. */
 export function runTexts(texts: readonly string[], first = 0): void {
-  const { runs, shown } = tab.value;
+  const { runs, activeRun } = tab.value;
   if (texts.length === 0) return;
   for (const run of runs.value) run.stop();
   remember(texts);
   const started = texts.map((text) => new Run(text, expand(text)));
   batch(() => {
     runs.value = started;
-    shown.value = first;
+    activeRun.value = first;
   });
   void runInOrder(started);
 }
@@ -197,8 +197,8 @@ export async function runAgain(): Promise<void> {
   if (!hasEnded || !before.every(({ text }) => onlyReads(text))) return;
   const next = before.map(({ text, id }) => new Run(text, expand(text), id));
   for (const run of next) await run.run();
-  const isAnswered = !next.some(({ error }) => error instanceof NoAnswer);
-  if (isAnswered && runs.value === before) runs.value = next;
+  const isReachable = !next.some(({ error }) => error instanceof NoResponse);
+  if (isReachable && runs.value === before) runs.value = next;
 }
 
 export function stopRuns(): void {

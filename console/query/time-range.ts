@@ -1,5 +1,5 @@
 /** The time range used by macros: either relative to now, or between two timestamps. */
-import { momentText } from '../times.ts';
+import { dateTimeText } from '../times.ts';
 
 export type TimeRange =
   | { readonly kind: 'last'; readonly ms: number }
@@ -54,7 +54,7 @@ export function rangeLabel(range: TimeRange): string {
 function betweenLabel({ fromMs, toMs }: { fromMs: number; toMs: number }): string {
   const length =
     toMs - fromMs < 10 * MINUTE ? '2026-01-31 09:30:15'.length : '2026-01-31 09:30'.length;
-  const [from, to] = [fromMs, toMs].map((ms) => momentText(ms).slice(0, length)) as [
+  const [from, to] = [fromMs, toMs].map((ms) => dateTimeText(ms).slice(0, length)) as [
     string,
     string,
   ];

@@ -4,12 +4,12 @@ import { runTexts, type Tab, tab, timeRange } from './tabs.ts';
 
 /** Applies a zoom and pushes the previous state onto the undo stack. */
 export function zoomTo(change: () => void): void {
-  const { text, runs, shown, zooms } = tab.value;
+  const { text, runs, activeRun, zooms } = tab.value;
   const before = {
     text: text.value,
     range: timeRange.value,
     statements: runs.value.map((run) => run.text),
-    shown: shown.value,
+    activeRun: activeRun.value,
   };
   change();
   zooms.value = [...zooms.value, { ...before, next: text.value }];
@@ -25,6 +25,6 @@ export function wayBack({ text, zooms }: Tab): (() => void) | undefined {
       text.value = last.text;
       timeRange.value = last.range;
     });
-    runTexts(last.statements, last.shown);
+    runTexts(last.statements, last.activeRun);
   };
 }

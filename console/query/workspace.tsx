@@ -160,9 +160,9 @@ function Build() {
 }
 
 function History() {
-  const wanted = useSignal('');
+  const search = useSignal('');
   const found = history.value.filter(({ text }) =>
-    text.toLowerCase().includes(wanted.value.toLowerCase()),
+    text.toLowerCase().includes(search.value.toLowerCase()),
   );
   return (
     <div class="popup history">
@@ -172,7 +172,7 @@ function History() {
         aria-label="Find a statement"
         autofocus
         onInput={({ currentTarget }) => {
-          wanted.value = currentTarget.value;
+          search.value = currentTarget.value;
         }}
       />
       <ul>
@@ -187,7 +187,7 @@ function History() {
               }}
             >
               <time>{minuteText(atMs)}</time>
-              <span class={`outcome ${outcome?.state === 'failed' ? 'fault' : ''}`}>
+              <span class={`outcome ${outcome?.state === 'failed' ? 'error' : ''}`}>
                 {outcome && outcomeText(outcome)}
               </span>
               <code>{text}</code>

@@ -45,7 +45,7 @@ test('a statement without a table stays as it is', () => {
   expect(withTimeBetween('SELECT 1', 1, 2)).toBeUndefined();
 });
 
-test('a longer range is of whole seconds', () => {
+test('a longer range is rounded to whole seconds', () => {
   const [from, to] = [Date.UTC(2026, 0, 31, 9, 30, 0, 400), Date.UTC(2026, 0, 31, 9, 45, 0, 400)];
   expect(withTimeBetween('SELECT * FROM d.t', from, to)).toBe(
     "SELECT * FROM d.t WHERE time BETWEEN TIMESTAMP '2026-01-31 09:30:00' AND " +

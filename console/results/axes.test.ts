@@ -12,7 +12,7 @@ test.each([
   expect([...rightMeasures(measures)]).toEqual(right);
 });
 
-test('values have their unit, and large ones few digits', () => {
+test('values are shown with their unit, and large values are abbreviated', () => {
   expect(valueText(38.5, '%')).toBe('38.5 %');
   expect(valueText(2_500_000, 'bytes')).toBe('2.50 MB');
   expect(valueText(40_000_000, undefined)).toBe('40M');

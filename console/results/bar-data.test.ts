@@ -12,7 +12,7 @@ function result(types: readonly string[], rows: readonly (readonly string[])[]):
   return result;
 }
 
-test('groups become bars, by their texts or by whole numbers', () => {
+test('groups become bars, labelled by their string or integer keys', () => {
   const groups = result(
     ['VARCHAR', 'DOUBLE'],
     [
@@ -38,7 +38,7 @@ test('groups become bars, by their texts or by whole numbers', () => {
   expect(barsOf(hours)?.bars.map(({ label }) => label)).toEqual(['8', '9']);
 });
 
-test('the largest groups are shown, and rows that are no groups are not', () => {
+test('only the largest groups are charted, and ungrouped rows are not', () => {
   const many = Array.from({ length: 100 }, (_, at) => [`g${at}`, String(at)]);
   expect(barsOf(result(['VARCHAR', 'BIGINT'], many))).toMatchObject({ more: 70 });
   const rows = result(

@@ -35,15 +35,15 @@ export function barsOf(rows: ResultRows): BarData | undefined {
   const labelOf = (row: number) => texts.map((at) => rows.text(row, at) ?? 'NULL').join(' · ');
   const labels = Array.from({ length }, (_, row) => labelOf(row));
   if (new Set(labels).size < length) return undefined;
-  const shown = numbers.slice(0, COLUMNS_MAX);
+  const plotted = numbers.slice(0, COLUMNS_MAX);
   const bars = labels.map((label, row) => ({
     label,
-    values: shown.map((at) => rows.number(row, at)),
+    values: plotted.map((at) => rows.number(row, at)),
   }));
   const sizeOf = ({ values: [first = 0] }: Bar) => Math.abs(Number.isNaN(first) ? 0 : first);
   const largest = new Set(bars.toSorted((a, b) => sizeOf(b) - sizeOf(a)).slice(0, BARS_MAX));
   return {
-    names: shown.map((at) => columns[at]?.name ?? ''),
+    names: plotted.map((at) => columns[at]?.name ?? ''),
     bars: bars.filter((bar) => largest.has(bar)),
     more: Math.max(0, length - BARS_MAX),
   };

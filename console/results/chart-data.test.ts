@@ -46,7 +46,7 @@ test('each host gets a line, with gaps where it has no value', () => {
   });
 });
 
-test('several measures of several hosts are named by both', () => {
+test('lines are labelled with both host and measure if there are several of each', () => {
   const rows = result({ t: 'TIMESTAMP', host: 'VARCHAR', cpu: 'DOUBLE', load: 'BIGINT' }, [
     [T0, 'a', '1.0', '2'],
     [T1, 'b', '1.0', null],
@@ -55,7 +55,7 @@ test('several measures of several hosts are named by both', () => {
   expect(labels(rows)).toEqual(['a · cpu', 'a · load', 'b · cpu']);
 });
 
-test('lines are named by what tells them apart, and one without values is none', () => {
+test('labels contain only what distinguishes the lines, and a line without values is omitted', () => {
   const types = { region: 'VARCHAR', host: 'VARCHAR', t: 'TIMESTAMP', cpu: 'DOUBLE' };
   const hosts = result(types, [
     ['east', 'a', T0, '1.0'],
@@ -71,12 +71,12 @@ test('lines are named by what tells them apart, and one without values is none',
   expect(labels(one)).toEqual(['cpu']);
 });
 
-test('a result without times, or with a single moment, has no chart', () => {
+test('a result without times, or with a single timestamp, has no chart', () => {
   expect(linesOf(result({ n: 'BIGINT' }, [['1'], ['2']]))).toBeUndefined();
   expect(linesOf(result({ t: 'TIMESTAMP', n: 'BIGINT' }, [[T0, '2']]))).toBeUndefined();
 });
 
-test('lines that share no times are fewer than would fill the memory', () => {
+test('the number of lines with disjoint timestamps is limited to bound memory', () => {
   const rows = Array.from({ length: 120_000 }, (_, at) => {
     const time = new Date(at * 1000).toISOString().slice(0, 19).replace('T', ' ');
     return [time, `host ${at % 60}`, '1.5'];
@@ -93,25 +93,25 @@ function line(label: string, values: readonly (number | null)[]): Line {
   return { label, measure: 'm', size: sum / points.length, points: new Map(points) };
 }
 
-test('of many lines the largest are drawn, or those that somebody looks for', () => {
+test('only the largest lines are drawn, or those that match the search', () => {
   const all = Array.from({ length: 500 }, (_, at) => line(`host ${at}`, [at, -at]));
-  const { shown, more } = largestLines(all, '', 10);
+  const { visible, more } = largestLines(all, '', 10);
   expect(more).toBe(490);
-  expect(shown.map(({ label }) => label)).toEqual(
+  expect(visible.map(({ label }) => label)).toEqual(
     Array.from({ length: 10 }, (_, at) => `host ${490 + at}`),
   );
-  expect(largestLines(all, 'HOST 12', 20)).toMatchObject({ shown: { length: 11 }, more: 0 });
+  expect(largestLines(all, 'HOST 12', 20)).toMatchObject({ visible: { length: 11 }, more: 0 });
 });
 
-test('of many measures the first are drawn, whatever their sizes', () => {
+test('only the first measures are drawn, regardless of their magnitude', () => {
   const all = Array.from({ length: 20 }, (_, at) => ({
     ...line(`m${at}`, [at]),
     measure: `m${at}`,
   }));
-  expect(largestLines(all, '', 2).shown.map(({ label }) => label)).toEqual(['m0', 'm1']);
+  expect(largestLines(all, '', 2).visible.map(({ label }) => label)).toEqual(['m0', 'm1']);
 });
 
-test('stacked lines stand on those before them, also where these have gaps', () => {
+test('stacked lines add to the preceding lines, even across gaps', () => {
   const plot = plotOf([line('a', [1, null, 3, null]), line('b', [null, 10, 10, 10])]);
   expect(stacked(plot)).toEqual([
     [1, 1, 3, null],

@@ -28,7 +28,7 @@ export interface Plot {
 }
 
 /** Limit on lines × timestamps. Lines with disjoint timestamps would otherwise use much memory. */
-const PLACES_MAX = 4_000_000;
+const POINTS_MAX = 4_000_000;
 
 interface Found {
   /** The values of the string columns, followed by the name of the value column. */
@@ -66,28 +66,28 @@ export function largestLines(
   lines: readonly Line[],
   text: string,
   max: number,
-): { readonly shown: readonly Line[]; readonly more: number } {
-  const wanted = text.trim().toLowerCase();
-  const found = lines.filter(({ label }) => label.toLowerCase().includes(wanted));
-  if (found.length <= max) return { shown: found, more: 0 };
+): { readonly visible: readonly Line[]; readonly more: number } {
+  const search = text.trim().toLowerCase();
+  const found = lines.filter(({ label }) => label.toLowerCase().includes(search));
+  if (found.length <= max) return { visible: found, more: 0 };
   const areMeasures = new Set(found.map(({ measure }) => measure)).size === found.length;
   const ranked = areMeasures ? found : found.toSorted((a, b) => b.size - a.size);
   const largest = new Set(ranked.slice(0, max));
-  return { shown: found.filter((line) => largest.has(line)), more: found.length - max };
+  return { visible: found.filter((line) => largest.has(line)), more: found.length - max };
 }
 
 /** Aligns the lines on common timestamps. Drops trailing lines that would exceed PLACES_MAX. */
 export function plotOf(lines: readonly Line[]): Plot {
   const all = new Set<number>();
-  const shown: Line[] = [];
+  const visible: Line[] = [];
   for (const line of lines) {
     for (const time of line.points.keys()) all.add(time);
-    if (shown.length > 0 && all.size * (shown.length + 1) > PLACES_MAX) break;
-    shown.push(line);
+    if (visible.length > 0 && all.size * (visible.length + 1) > POINTS_MAX) break;
+    visible.push(line);
   }
   const times = [...all].sort((a, b) => a - b);
   const valuesOf = ({ points }: Line) => times.map((time) => points.get(time) ?? null);
-  return { times, lines: shown.map((line) => ({ ...line, values: valuesOf(line) })) };
+  return { times, lines: visible.map((line) => ({ ...line, values: valuesOf(line) })) };
 }
 
 /**
@@ -110,14 +110,14 @@ export function stacked({ lines }: Plot): readonly (readonly (number | null)[])[
 
 /** Builds the labels, omitting every name that is not needed to distinguish the lines. */
 function labelsOf(lines: readonly Found[]): readonly string[] {
-  const labelled = (places: readonly number[]) =>
-    lines.map(({ names }) => places.flatMap((place) => names[place] ?? []).join(' · '));
-  let places = (lines[0]?.names ?? []).map((_, place) => place);
-  for (const place of places) {
-    const rest = places.filter((each) => each !== place);
-    if (rest.length > 0 && new Set(labelled(rest)).size === lines.length) places = rest;
+  const labelled = (positions: readonly number[]) =>
+    lines.map(({ names }) => positions.flatMap((position) => names[position] ?? []).join(' · '));
+  let positions = (lines[0]?.names ?? []).map((_, position) => position);
+  for (const position of positions) {
+    const rest = positions.filter((each) => each !== position);
+    if (rest.length > 0 && new Set(labelled(rest)).size === lines.length) positions = rest;
   }
-  return labelled(places);
+  return labelled(positions);
 }
 
 function columnsWhere(

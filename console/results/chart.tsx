@@ -17,7 +17,7 @@ import { type Line, largestLines, plotOf } from './chart-data.ts';
 import { COLOURS, draw, sizeOf } from './draw.ts';
 
 /** The chart options that the user has set. */
-export interface ChartLook {
+export interface ChartOptions {
   readonly isStacked?: boolean;
   /** The measures on the right axis. If absent, they are chosen by unit and magnitude. */
   readonly right?: readonly string[];
@@ -25,8 +25,8 @@ export interface ChartLook {
 
 export interface ChartProps {
   readonly lines: readonly Line[];
-  readonly look: ChartLook;
-  readonly onLook: (look: ChartLook) => void;
+  readonly options: ChartOptions;
+  readonly onOptionsChange: (options: ChartOptions) => void;
   readonly onZoom: (fromMs: number, toMs: number) => void;
   /** Called with a time range that the user selects. Absent if selection is not supported. */
   readonly onMark?: (fromMs: number, toMs: number) => void;
@@ -34,34 +34,34 @@ export interface ChartProps {
   readonly onBack?: (() => void) | undefined;
 }
 
-export function Chart({ lines, look, onLook, onZoom, onMark, onBack }: ChartProps) {
-  const place = useRef<HTMLDivElement>(null);
+export function Chart({ lines, options, onOptionsChange, onZoom, onMark, onBack }: ChartProps) {
+  const container = useRef<HTMLDivElement>(null);
   const tip = useRef<HTMLDivElement>(null);
-  const wanted = useSignal('');
+  const search = useSignal('');
   const picked = useSignal<ReadonlySet<string>>(new Set());
-  const { shown, more } = useMemo(
-    () => largestLines(lines, wanted.value, COLOURS),
-    [lines, wanted.value],
+  const { visible, more } = useMemo(
+    () => largestLines(lines, search.value, COLOURS),
+    [lines, search.value],
   );
-  const measures = useMemo(() => measuresOf(shown), [shown]);
-  const right = useMemo(() => rightOf(measures, look), [measures, look]);
+  const measures = useMemo(() => measuresOf(visible), [visible]);
+  const right = useMemo(() => rightOf(measures, options), [measures, options]);
   useDrawing(
-    { place, tip, shown, right, isStacked: look.isStacked ?? false, onZoom, onMark },
+    { container, tip, visible, right, isStacked: options.isStacked ?? false, onZoom, onMark },
     picked.value,
   );
   useEffect(() => {
     if (onBack === undefined) return;
-    const parent = place.current as HTMLDivElement;
+    const parent = container.current as HTMLDivElement;
     parent.addEventListener('dblclick', onBack);
     return () => parent.removeEventListener('dblclick', onBack);
   }, [onBack]);
   return (
     <figure class="chart">
-      <div ref={place} class="chart-canvas">
+      <div ref={container} class="chart-canvas">
         <div ref={tip} class="tooltip" hidden />
       </div>
       <figcaption>
-        <Names shown={shown} right={right} picked={picked} more={more} />
+        <Names visible={visible} right={right} picked={picked} more={more} />
         <div class="chart-options">
           {lines.length > COLOURS && (
             <input
@@ -69,11 +69,16 @@ export function Chart({ lines, look, onLook, onZoom, onMark, onBack }: ChartProp
               placeholder={`Find one of ${countText(lines.length)} lines`}
               aria-label="Find a line"
               onInput={({ currentTarget }) => {
-                wanted.value = currentTarget.value;
+                search.value = currentTarget.value;
               }}
             />
           )}
-          <Looks measures={measures} look={look} onLook={onLook} isAlone={lines.length < 2} />
+          <OptionControls
+            measures={measures}
+            options={options}
+            onOptionsChange={onOptionsChange}
+            isAlone={lines.length < 2}
+          />
           {onBack && (
             <button type="button" title="Or double-click the chart" onClick={onBack}>
               Zoom out
@@ -87,24 +92,24 @@ export function Chart({ lines, look, onLook, onZoom, onMark, onBack }: ChartProp
 
 interface Drawn extends Pick<ChartProps, 'onZoom'> {
   readonly onMark: ChartProps['onMark'];
-  readonly place: RefObject<HTMLDivElement | null>;
+  readonly container: RefObject<HTMLDivElement | null>;
   readonly tip: RefObject<HTMLDivElement | null>;
-  readonly shown: readonly Line[];
+  readonly visible: readonly Line[];
   readonly right: ReadonlySet<string>;
   readonly isStacked: boolean;
 }
 
 /** Draws the lines. If any are selected in the legend, hides the others. */
 function useDrawing(
-  { place, tip, shown, right, isStacked, onZoom, onMark }: Drawn,
+  { container, tip, visible, right, isStacked, onZoom, onMark }: Drawn,
   picked: ReadonlySet<string>,
 ): void {
   const drawn = useRef<uPlot>(null);
-  const redrawn = [shown, right, isStacked, onZoom, onMark, zone.value, isDark.value];
+  const redrawn = [visible, right, isStacked, onZoom, onMark, zone.value, isDark.value];
   useEffect(() => {
-    const parent = place.current as HTMLDivElement;
+    const parent = container.current as HTMLDivElement;
     const shared = { parent, tip: tip.current as HTMLDivElement };
-    const chart = draw({ ...shared, plot: plotOf(shown), isStacked, right, onZoom, onMark });
+    const chart = draw({ ...shared, plot: plotOf(visible), isStacked, right, onZoom, onMark });
     drawn.current = chart;
     const resizing = new ResizeObserver(() => chart.setSize(sizeOf(parent)));
     resizing.observe(parent);
@@ -114,10 +119,10 @@ function useDrawing(
     };
   }, redrawn);
   useEffect(() => {
-    const isAny = shown.some(({ label }) => picked.has(label));
+    const isAny = visible.some(({ label }) => picked.has(label));
     const chart = drawn.current;
     chart?.batch(() => {
-      for (const [at, { label }] of shown.entries()) {
+      for (const [at, { label }] of visible.entries()) {
         chart.setSeries(at + 1, { show: !isAny || picked.has(label) });
       }
     });
@@ -125,13 +130,13 @@ function useDrawing(
 }
 
 interface NamesProps {
-  readonly shown: readonly Line[];
+  readonly visible: readonly Line[];
   readonly right: ReadonlySet<string>;
   readonly picked: { value: ReadonlySet<string> };
   readonly more: number;
 }
 
-function Names({ shown, right, picked, more }: NamesProps) {
+function Names({ visible, right, picked, more }: NamesProps) {
   const pick = (label: string) => {
     const next = new Set(picked.value);
     if (!next.delete(label)) next.add(label);
@@ -139,7 +144,7 @@ function Names({ shown, right, picked, more }: NamesProps) {
   };
   return (
     <div class="legend-names">
-      {shown.map(({ label, measure }, at) => (
+      {visible.map(({ label, measure }, at) => (
         <button
           key={label}
           type="button"
@@ -153,19 +158,19 @@ function Names({ shown, right, picked, more }: NamesProps) {
         </button>
       ))}
       {more > 0 && <span class="hint">and {countText(more)} more</span>}
-      {shown.length === 0 && <span class="hint">No matching lines.</span>}
+      {visible.length === 0 && <span class="hint">No matching lines.</span>}
     </div>
   );
 }
 
-interface LooksProps extends Pick<ChartProps, 'look' | 'onLook'> {
+interface OptionControlsProps extends Pick<ChartProps, 'options' | 'onOptionsChange'> {
   readonly measures: readonly Measure[];
   readonly isAlone: boolean;
 }
 
-function Looks({ measures, look, onLook, isAlone }: LooksProps) {
+function OptionControls({ measures, options, onOptionsChange, isAlone }: OptionControlsProps) {
   if (isAlone) return null;
-  const { right, ...rest } = look;
+  const { right, ...rest } = options;
   const choices = [
     { label: 'Right axis: automatic', right: undefined },
     { label: 'Right axis: none', right: [] },
@@ -173,12 +178,12 @@ function Looks({ measures, look, onLook, isAlone }: LooksProps) {
   ];
   return (
     <>
-      {measures.length > 1 && !look.isStacked && (
+      {measures.length > 1 && !options.isStacked && (
         <select
           aria-label="Right axis"
           onChange={({ currentTarget }) => {
             const chosen = choices[currentTarget.selectedIndex]?.right;
-            onLook(chosen ? { ...rest, right: chosen } : rest);
+            onOptionsChange(chosen ? { ...rest, right: chosen } : rest);
           }}
         >
           {choices.map((each) => (
@@ -190,9 +195,9 @@ function Looks({ measures, look, onLook, isAlone }: LooksProps) {
       )}
       <button
         type="button"
-        aria-pressed={look.isStacked ?? false}
+        aria-pressed={options.isStacked ?? false}
         title="Show as a stacked area chart"
-        onClick={() => onLook({ ...look, isStacked: !look.isStacked })}
+        onClick={() => onOptionsChange({ ...options, isStacked: !options.isStacked })}
       >
         Stacked
       </button>
@@ -201,10 +206,10 @@ function Looks({ measures, look, onLook, isAlone }: LooksProps) {
 }
 
 /** Returns the measures on the right axis. A setting made for a different result is ignored. */
-function rightOf(measures: readonly Measure[], look: ChartLook): ReadonlySet<string> {
-  if (look.isStacked) return new Set();
-  const isKnown = look.right?.every((each) => measures.some(({ name }) => name === each));
-  return isKnown ? new Set(look.right) : rightMeasures(measures);
+function rightOf(measures: readonly Measure[], options: ChartOptions): ReadonlySet<string> {
+  if (options.isStacked) return new Set();
+  const isKnown = options.right?.every((each) => measures.some(({ name }) => name === each));
+  return isKnown ? new Set(options.right) : rightMeasures(measures);
 }
 
 function measuresOf(lines: readonly Line[]): readonly Measure[] {

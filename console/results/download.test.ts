@@ -18,7 +18,7 @@ function sample(): ResultRows {
   return rows;
 }
 
-test('CSV has quotes where it needs them, and nothing for NULL', () => {
+test('CSV quotes fields only when necessary, and writes NULL as an empty field', () => {
   const text = textOfRows(sample(), 'csv', ALL);
   expect(text).toBe('c0,c1,c2\n"a|b ""c""\nd",1.0E10,true\n,NaN,\n');
 });
@@ -29,13 +29,13 @@ test('each line of JSON Lines is valid JSON', () => {
   expect(JSON.parse(second)).toEqual({ c0: null, c1: 'NaN', c2: null });
 });
 
-test('Markdown stays one table', () => {
+test('Markdown escapes characters that would break the table', () => {
   const lines = textOfRows(sample(), 'markdown', ALL).trimEnd().split('\n');
   expect(lines).toHaveLength(4);
   expect(lines[2]).toBe('| a\\|b "c"<br>d | 1.0E10 | true |');
 });
 
-test('JSON Lines keep both columns of one name', () => {
+test('JSON Lines keeps both columns with the same name', () => {
   const rows = new ResultRows();
   rows.append({
     QueryId: 'Q',

@@ -1,6 +1,6 @@
 /** Draws lines with uPlot, optionally stacked, with a tooltip for the values at the pointer. */
 import uPlot from 'uplot';
-import { momentText, zone } from '../times.ts';
+import { dateTimeText, zone } from '../times.ts';
 import { type Unit, unitOf, valueText } from './axes.ts';
 import { type Plot, stacked } from './chart-data.ts';
 import { timeLabels } from './time-labels.ts';
@@ -19,7 +19,7 @@ export interface Drawing {
 
 export const COLOURS = 10;
 /** Maximum number of lines listed in the tooltip. */
-const NAMED_MAX = 12;
+const TOOLTIP_LINES_MAX = 12;
 /** The distance in pixels within which the pointer highlights a line. */
 const NEAR = 12;
 
@@ -46,8 +46,8 @@ function optionsOf(drawing: Drawing): uPlot.Options {
   return {
     ...sizeOf(parent),
     tzDate: (seconds) => {
-      const moment = new Date(seconds * 1000);
-      return zone.value === 'utc' ? uPlot.tzDate(moment, 'Etc/UTC') : moment;
+      const date = new Date(seconds * 1000);
+      return zone.value === 'utc' ? uPlot.tzDate(date, 'Etc/UTC') : date;
     },
     legend: { show: false },
     focus: { alpha: 0.25 },
@@ -177,8 +177,8 @@ function showTip(
       return isFirst || Number(b.value) - Number(a.value);
     });
   const head = document.createElement('strong');
-  head.textContent = momentText((chart.data[0][at] as number) * 1000).replace(/\.000$/, '');
-  const rows = values.slice(0, NAMED_MAX).map(({ label, measure, line, value }) => {
+  head.textContent = dateTimeText((chart.data[0][at] as number) * 1000).replace(/\.000$/, '');
+  const rows = values.slice(0, TOOLTIP_LINES_MAX).map(({ label, measure, line, value }) => {
     const row = document.createElement('div');
     row.className = `line-name colour-${line % COLOURS}`;
     const number = document.createElement('b');

@@ -2,7 +2,7 @@
 import { later } from '../later.tsx';
 import type { Run } from '../query/run.ts';
 
-const FailedPlace = later(async () => (await import('./failed-place.tsx')).FailedPlace);
+const ErrorLocation = later(async () => (await import('./error-location.tsx')).ErrorLocation);
 
 export function Failure({ run }: { run: Run }) {
   const { name = '', message = '' } = run.error ?? {};
@@ -10,7 +10,7 @@ export function Failure({ run }: { run: Run }) {
     <div class="failure" role="alert">
       <strong>{name === 'Error' ? 'No response' : name}</strong>
       <p>{message}</p>
-      <FailedPlace run={run} />
+      <ErrorLocation run={run} />
     </div>
   );
 }

@@ -67,7 +67,7 @@ export function scrollTo(
 ): number | undefined {
   const top = row * ROW_HEIGHT;
   // The header covers the first row.
-  const room = visibleHeight - 2 * ROW_HEIGHT;
+  const usableHeight = visibleHeight - 2 * ROW_HEIGHT;
   if (top < scrolled * scale) return top / scale;
-  return top > scrolled * scale + room ? (top - room) / scale : undefined;
+  return top > scrolled * scale + usableHeight ? (top - usableHeight) / scale : undefined;
 }

@@ -15,7 +15,7 @@ import { useScrolledRows } from './scrolled-rows.ts';
 /** The number of rows sampled to size the columns. */
 const SAMPLE = 200;
 const CHARACTERS_MAX = 48;
-const TEXT_SHOWN_MAX = 300;
+const CELL_CHARACTERS_MAX = 300;
 /** With up to this many columns, all of them are rendered. */
 const FEW_COLUMNS = 20;
 
@@ -24,7 +24,7 @@ interface Sorting {
   readonly isDescending: boolean;
 }
 
-interface Place {
+interface CellPosition {
   readonly row: number;
   readonly column: number;
 }
@@ -43,10 +43,10 @@ export function Grid({ rows, version, doublings, marked }: GridProps) {
   const element = useRef<HTMLDivElement>(null);
   const { view, left, width, page, onScroll, show } = useScrolledRows(element, rows.length);
   const sorting = useSignal<Sorting | undefined>(undefined);
-  const active = useSignal<Place>({ row: 0, column: 0 });
+  const active = useSignal<CellPosition>({ row: 0, column: 0 });
   const opened = useSignal<number | undefined>(undefined);
-  const looks = useMemo(() => looksOf(rows), [rows, Math.min(version, 3)]);
-  const widths = looks.map((look) => look.width);
+  const layouts = useMemo(() => layoutsOf(rows), [rows, Math.min(version, 3)]);
+  const widths = layouts.map((layout) => layout.width);
   const drawn = drawnColumns(rows, widths, { left, width, whole: element.current?.scrollWidth });
   const by = sorting.value;
   const order = useMemo(() => by && rows.order(by.column, by.isDescending), [rows, by, doublings]);
@@ -60,13 +60,13 @@ export function Grid({ rows, version, doublings, marked }: GridProps) {
     const isOnRows = event.target === element.current;
     if (event.key === ' ' && isOnRows) toggleByKey(event, marked, rowAt(active.value.row));
     if (event.key === 'Enter' && isOnRows) opened.value = active.value.row;
-    const place = placeAfter(event.key, active.value, rows, page);
-    if (place === undefined) return;
+    const position = positionAfter(event.key, active.value, rows, page);
+    if (position === undefined) return;
     event.preventDefault();
-    active.value = place;
-    show(place.row);
+    active.value = position;
+    show(position.row);
     // Scroll to the header cell: it always exists, whereas the row may not be rendered yet.
-    const head = element.current?.firstElementChild?.children[place.column];
+    const head = element.current?.firstElementChild?.children[position.column];
     head?.scrollIntoView({ block: 'nearest', inline: 'nearest' });
   };
   return (
@@ -87,7 +87,7 @@ export function Grid({ rows, version, doublings, marked }: GridProps) {
         <Body
           rows={rows}
           rowAt={rowAt}
-          looks={looks}
+          layouts={layouts}
           drawn={drawn}
           view={view}
           active={active}
@@ -109,7 +109,7 @@ export function Grid({ rows, version, doublings, marked }: GridProps) {
   );
 }
 
-interface Look {
+interface ColumnLayout {
   /** In characters. */
   readonly width: number;
   /** The number of fractional-second digits shown for every timestamp in the column. */
@@ -119,15 +119,15 @@ interface Look {
 interface BodyProps {
   readonly rows: ResultRows;
   readonly rowAt: (index: number) => number;
-  readonly looks: readonly Look[];
+  readonly layouts: readonly ColumnLayout[];
   readonly drawn: readonly number[];
   readonly view: GridView;
-  readonly active: Signal<Place>;
+  readonly active: Signal<CellPosition>;
   readonly opened: Signal<number | undefined>;
   readonly marked: GridProps['marked'];
 }
 
-function Body({ rows, rowAt, looks, drawn, view, active, opened, marked }: BodyProps) {
+function Body({ rows, rowAt, layouts, drawn, view, active, opened, marked }: BodyProps) {
   const onMark = (event: MouseEvent, index: number) => {
     if (!marked || !(event.ctrlKey || event.metaKey || event.shiftKey)) return;
     event.preventDefault();
@@ -155,7 +155,7 @@ function Body({ rows, rowAt, looks, drawn, view, active, opened, marked }: BodyP
             rows={rows}
             row={rowAt(view.first + at)}
             isMarked={marked?.value.has(rowAt(view.first + at)) ?? false}
-            looks={looks}
+            layouts={layouts}
             drawn={drawn}
             active={active}
             onMark={onMark}
@@ -186,12 +186,12 @@ function isCopy({ ctrlKey, metaKey, key }: KeyboardEvent): boolean {
 }
 
 /** Returns the cell that a navigation key moves to. */
-function placeAfter(
+function positionAfter(
   key: string,
-  { row, column }: Place,
+  { row, column }: CellPosition,
   { length, columns }: ResultRows,
   page: number,
-): Place | undefined {
+): CellPosition | undefined {
   const steps: Readonly<Record<string, readonly [number, number]>> = {
     ArrowDown: [1, 0],
     ArrowUp: [-1, 0],
@@ -261,15 +261,15 @@ interface RowProps {
   readonly index: number;
   readonly row: number;
   readonly rows: ResultRows;
-  readonly looks: readonly Look[];
+  readonly layouts: readonly ColumnLayout[];
   readonly drawn: readonly number[];
-  readonly active: Signal<Place>;
+  readonly active: Signal<CellPosition>;
   readonly isMarked: boolean;
   /** Called on each mousedown on the row, before the cell becomes active. */
   readonly onMark: (event: MouseEvent, index: number) => void;
 }
 
-function Row({ index, row, rows, looks, drawn, active, isMarked, onMark }: RowProps) {
+function Row({ index, row, rows, layouts, drawn, active, isMarked, onMark }: RowProps) {
   const time = timeColumn(rows.columns);
   return (
     <div
@@ -281,9 +281,9 @@ function Row({ index, row, rows, looks, drawn, active, isMarked, onMark }: RowPr
     >
       {drawn.map((column) => {
         const { type = '', isNumber = false } = rows.columns[column] ?? {};
-        const text = rows.text(row, column, TEXT_SHOWN_MAX);
+        const text = rows.text(row, column, CELL_CHARACTERS_MAX);
         const whole = text !== null && type === 'timestamp' ? serverTimeText(text) : text;
-        const shown = shownText(whole, type, looks[column]?.digits ?? 0);
+        const displayed = displayText(whole, type, layouts[column]?.digits ?? 0);
         const isActive = index === active.value.row && column === active.value.column;
         return (
           <div
@@ -300,9 +300,9 @@ function Row({ index, row, rows, looks, drawn, active, isMarked, onMark }: RowPr
             onMouseDown={() => {
               active.value = { row: index, column };
             }}
-            title={(whole ?? 'NULL').slice(0, TEXT_SHOWN_MAX)}
+            title={(whole ?? 'NULL').slice(0, CELL_CHARACTERS_MAX)}
           >
-            {shown}
+            {displayed}
           </div>
         );
       })}
@@ -311,10 +311,10 @@ function Row({ index, row, rows, looks, drawn, active, isMarked, onMark }: RowPr
 }
 
 /** Formats a value for a cell, omitting digits that would only make it harder to read. */
-function shownText(whole: string | null, type: string, digits: number): string {
+function displayText(whole: string | null, type: string, digits: number): string {
   if (whole === null) return 'NULL';
   if (type === 'timestamp') return withoutZeros(whole, digits);
-  return type === 'double' ? doubleText(whole) : whole.slice(0, TEXT_SHOWN_MAX);
+  return type === 'double' ? doubleText(whole) : whole.slice(0, CELL_CHARACTERS_MAX);
 }
 
 interface Sight {
@@ -340,7 +340,7 @@ function drawnColumns(
   return all.filter((column) => column === time || (column >= first && column < end));
 }
 
-function looksOf(rows: ResultRows): readonly Look[] {
+function layoutsOf(rows: ResultRows): readonly ColumnLayout[] {
   const count = Math.min(rows.length, SAMPLE);
   return rows.columns.map(({ name, type }, column) => {
     const texts = Array.from(
@@ -349,7 +349,7 @@ function looksOf(rows: ResultRows): readonly Look[] {
     );
     const digits = type === 'timestamp' ? Math.max(0, ...texts.map(fractionDigits)) : 0;
     const longest = texts.reduce(
-      (max, text) => Math.max(max, shownText(text, type, digits).length),
+      (max, text) => Math.max(max, displayText(text, type, digits).length),
       name.length + type.length + 3,
     );
     return { width: Math.min(longest, CHARACTERS_MAX) + 3, digits };

@@ -36,8 +36,8 @@ const VIEWS: readonly { readonly view: View; readonly label: string }[] = [
 const COPIED_MAX = 10_000;
 
 export function ResultPanel() {
-  const { runs, shown } = tab.value;
-  const run = runs.value[shown.value];
+  const { runs, activeRun } = tab.value;
+  const run = runs.value[activeRun.value];
   if (run === undefined) return null;
   return (
     <section class="result" aria-label="Result">
@@ -48,9 +48,9 @@ export function ResultPanel() {
               key={at}
               type="button"
               role="tab"
-              aria-selected={at === shown.value}
+              aria-selected={at === activeRun.value}
               onClick={() => {
-                shown.value = at;
+                activeRun.value = at;
               }}
             >
               {at + 1}. {titleOf(one.text)} <Glyph run={one} />
@@ -82,7 +82,7 @@ function Result({ run }: { run: Run }) {
   const marks = useMarks(run);
   const zoom = useCallback((from: number, to: number) => zoomInto(run, from, to), [run]);
   const now = view.value;
-  const { look } = tab.value;
+  const { chartOptions } = tab.value;
   const hasRows = run.rows.columns.length > 0;
   return (
     <>
@@ -107,9 +107,9 @@ function Result({ run }: { run: Run }) {
       {lines !== undefined && (now === 'both' || now === 'chart') && (
         <Chart
           lines={lines}
-          look={look.value}
-          onLook={(next) => {
-            look.value = next;
+          options={chartOptions.value}
+          onOptionsChange={(next) => {
+            chartOptions.value = next;
           }}
           onZoom={zoom}
           {...(isQuery(run.text) && { onMark: marks.markStretch })}

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { parquetOf } from './parquet.ts';
 import { ResultRows } from './rows.ts';
 
-test('Parquet has the types and all digits of a result', async () => {
+test('Parquet preserves the types and the precision of a result', async () => {
   const rows = new ResultRows();
   const types = ['TIMESTAMP', 'BIGINT', 'DOUBLE', 'VARCHAR', 'VARCHAR'];
   const values = ['2026-01-31 09:30:00.123456789', '9007199254740993', '1.5E-7', 'ü'];

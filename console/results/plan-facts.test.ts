@@ -12,7 +12,7 @@ const LINES = [
   'Result: 1160 rows in 2 pages, 131963 bytes',
 ];
 
-test('times, tiles and objects are read from the lines', () => {
+test('timings, tiles and objects are parsed from the plan', () => {
   const { tree, steps, scans } = planFacts(LINES);
   expect(tree).toEqual(LINES.slice(0, 2));
   expect(steps).toEqual([
@@ -26,7 +26,7 @@ test('times, tiles and objects are read from the lines', () => {
   ]);
 });
 
-test('a scan of a whole history is told to limit the time', () => {
+test('a scan without a time predicate gets advice to add one', () => {
   expect(planFacts(LINES).advice).toEqual([expect.stringContaining('ago(1d)')]);
   const limited = LINES.map((line) =>
     line.replace('nothing to prune by', "pruned by time >= '2026'"),

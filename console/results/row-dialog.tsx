@@ -27,13 +27,13 @@ export function RowDialog({ rows, row, number, close }: RowDialogProps) {
         <tbody>
           {rows.columns.map(({ name, type }, column) => {
             const text = rows.text(row, column);
-            const shown = text !== null && type === 'timestamp' ? serverTimeText(text) : text;
+            const displayed = text !== null && type === 'timestamp' ? serverTimeText(text) : text;
             return (
               <tr key={column}>
                 <th scope="row">
                   {name} <span class="type">{type}</span>
                 </th>
-                <td class={shown === null ? 'null' : ''}>{shown ?? 'NULL'}</td>
+                <td class={displayed === null ? 'null' : ''}>{displayed ?? 'NULL'}</td>
               </tr>
             );
           })}

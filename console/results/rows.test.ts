@@ -18,7 +18,7 @@ function sorted(rows: ResultRows, isDescending: boolean): readonly (string | nul
   return Array.from(rows.order(0, isDescending), (row) => rows.text(row, 0));
 }
 
-test('numbers are sorted by value and texts by their characters, with NULL last', () => {
+test('numbers sort numerically and strings lexically, with NULL last', () => {
   const numbers = rowsOf('DOUBLE', ['10.0', null, '9.0', '1.0E1']);
   expect(sorted(numbers, false)).toEqual(['9.0', '10.0', '1.0E1', null]);
   expect(sorted(numbers, true)).toEqual(['10.0', '1.0E1', '9.0', null]);
@@ -35,7 +35,7 @@ test('a time keeps all of its digits', () => {
   expect(rowsOf('TIMESTAMP', [time]).text(0, 0)).toBe(time);
 });
 
-test('nested values are written as the language writes them', () => {
+test('nested values are formatted in SQL notation', () => {
   const rows = new ResultRows();
   const info = { Type: { ScalarType: 'BIGINT' } };
   const point = { Time: '2026-01-31 09:30:00.000000000', Value: NULL };

@@ -1,5 +1,5 @@
 /** Formats the tick labels of a chart's time axis. */
-import { momentText } from '../times.ts';
+import { dateTimeText } from '../times.ts';
 
 /** The end offsets of the minute, the second and the fraction in `2026-01-31 09:30:15.123`. */
 const [MINUTE, SECOND, WHOLE] = [16, 19, 23];
@@ -10,7 +10,7 @@ const DAY = 10;
  * below it when the date changes. If the ticks differ only in their dates, only the date is shown.
  */
 export function timeLabels(times: readonly number[]): string[] {
-  const texts = times.map((seconds) => momentText(seconds * 1000));
+  const texts = times.map((seconds) => dateTimeText(seconds * 1000));
   const [first = 0, second = first + 60] = times;
   const step = second - first;
   const until = step >= 60 ? MINUTE : step >= 1 ? SECOND : WHOLE;

@@ -3,18 +3,18 @@
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { CopyButton } from '../copy.tsx';
-import { Fault } from '../fault.tsx';
+import { ErrorMessage } from '../error-message.tsx';
 import { closePopup } from '../popup.ts';
 import { linkToSaved, openSaved, type SavedQuery } from '../query/link.ts';
 import { tab, view } from '../query/tabs.ts';
 import { deleteView, readSavedViews, savedViews, saveView, viewsOf } from './saved-views.ts';
 
 export function SavedQueries() {
-  const fault = useSignal('');
+  const errorText = useSignal('');
   const attempt = (action: Promise<void>) => {
-    fault.value = '';
+    errorText.value = '';
     action.catch((error: Error) => {
-      fault.value = error.message;
+      errorText.value = error.message;
     });
   };
   useEffect(() => attempt(readSavedViews()), []);
@@ -22,8 +22,12 @@ export function SavedQueries() {
     event.preventDefault();
     const form = event.currentTarget as HTMLFormElement;
     const name = String(new FormData(form).get('name')).trim();
-    const { text, look } = tab.value;
-    const content = { text: text.value, look: look.value, view: view.value } satisfies SavedQuery;
+    const { text, chartOptions } = tab.value;
+    const content = {
+      text: text.value,
+      look: chartOptions.value,
+      view: view.value,
+    } satisfies SavedQuery;
     attempt(saveView('QUERY', name, content).then(() => form.reset()));
   };
   const all = viewsOf('QUERY');
@@ -33,7 +37,7 @@ export function SavedQueries() {
         <input name="name" required placeholder="Save this query as" aria-label="Name" autofocus />
         <button type="submit">Save</button>
       </form>
-      <Fault text={fault.value} />
+      <ErrorMessage text={errorText.value} />
       <ul>
         {all.map(({ Name }) => (
           <li key={Name} class="saved">

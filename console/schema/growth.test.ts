@@ -7,7 +7,7 @@ function tile(newest: string | null, hotRows: number): readonly (string | null)[
   return ['1', '0.0', '1.0', null, null, newest, newest, String(hotRows), '0', '0', '0', '0'];
 }
 
-test('tells the age of the newest row, and how many rows come in a second', () => {
+test('reports the age of the newest row and the ingest rate', () => {
   const first = grown([tile('2026-01-31 09:57:00', 100)], AT_MS - 10_000, undefined);
   expect(growthText(first)).toBe('100 rows, newest 2 min ago');
   const next = grown([tile('2026-01-31 09:59:59', 1100)], AT_MS, first);

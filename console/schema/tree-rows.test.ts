@@ -21,7 +21,7 @@ function known(databases = Object.keys(TABLES)): KnownNames {
   };
 }
 
-function shown(rows: readonly TreeRow[]): readonly string[] {
+function labelsOf(rows: readonly TreeRow[]): readonly string[] {
   return rows.map((row) => {
     if (row.kind === 'column') return `    ${row.column.name}`;
     if (row.kind === 'table') return `  ${row.table}`;
@@ -29,10 +29,10 @@ function shown(rows: readonly TreeRow[]): readonly string[] {
   });
 }
 
-test('opens what was opened, and a database that is alone', () => {
-  expect(shown(treeRows(known(), new Set(), ''))).toEqual(['plant', 'shop', 'spare']);
+test('expands the opened nodes, and the database if there is only one', () => {
+  expect(labelsOf(treeRows(known(), new Set(), ''))).toEqual(['plant', 'shop', 'spare']);
   const open = new Set(['plant', 'plant\npumps', 'spare']);
-  expect(shown(treeRows(known(), open, ''))).toEqual([
+  expect(labelsOf(treeRows(known(), open, ''))).toEqual([
     'plant',
     '  pumps',
     '  growth',
@@ -43,12 +43,12 @@ test('opens what was opened, and a database that is alone', () => {
     'spare',
     '  no-tables',
   ]);
-  expect(shown(treeRows(known(['shop']), new Set(), ''))).toEqual(['shop', '  orders']);
-  expect(shown(treeRows(known(['shop']), new Set(['shop']), ''))).toEqual(['shop']);
+  expect(labelsOf(treeRows(known(['shop']), new Set(), ''))).toEqual(['shop', '  orders']);
+  expect(labelsOf(treeRows(known(['shop']), new Set(['shop']), ''))).toEqual(['shop']);
 });
 
 test('finds names of databases, tables and columns in any letter case', () => {
-  const find = (text: string) => shown(treeRows(known(), new Set(), text));
+  const find = (text: string) => labelsOf(treeRows(known(), new Set(), text));
   expect(find('SITE')).toEqual(['plant', '  pumps', '    Site', '  valves', '    site']);
   expect(find(' order ')).toEqual(['shop', '  orders']);
   expect(find('plant.v')).toEqual(['plant', '  valves']);
@@ -56,11 +56,11 @@ test('finds names of databases, tables and columns in any letter case', () => {
   expect(find('nowhere')).toEqual([]);
 });
 
-test('ends the list of what is found before it takes long', () => {
+test('limits the number of search results', () => {
   const tables = Array.from({ length: 2 * FOUND_MAX }, (_, at) => `pump_${at}`);
   const many = { ...known(['plant']), tables: () => tables };
-  const found = shown(treeRows(many, new Set(), 'p'));
+  const found = labelsOf(treeRows(many, new Set(), 'p'));
   expect([found.length, found.at(-1)]).toEqual([FOUND_MAX + 1, '  more']);
-  expect(shown(treeRows(many, new Set(), 'pump_1999'))).toEqual(['plant', '  pump_1999']);
-  expect(shown(treeRows(many, new Set(), ''))).toHaveLength(tables.length + 1);
+  expect(labelsOf(treeRows(many, new Set(), 'pump_1999'))).toEqual(['plant', '  pump_1999']);
+  expect(labelsOf(treeRows(many, new Set(), ''))).toHaveLength(tables.length + 1);
 });

@@ -39,24 +39,24 @@ export function treeRows(
   open: ReadonlySet<string>,
   text: string,
 ): readonly TreeRow[] {
-  const wanted = text.trim().toLowerCase();
+  const search = text.trim().toLowerCase();
   const isAlone = known.databases.length === 1;
   const rows: TreeRow[] = [];
   for (const database of known.databases) {
     // If there is only one database, it is expanded by default.
-    const isOpen = wanted !== '' || open.has(database) !== isAlone;
+    const isOpen = search !== '' || open.has(database) !== isAlone;
     const tables = isOpen ? known.tables(database) : undefined;
     const at = rows.length;
     rows.push({ kind: 'database', key: database, database, isOpen });
     for (const table of tables ?? []) {
-      if (wanted !== '' && rows.length >= FOUND_MAX) {
+      if (search !== '' && rows.length >= FOUND_MAX) {
         return [...rows, { kind: 'more', key: '', database }];
       }
-      addTable(rows, known, { database, table, open, wanted });
+      addTable(rows, known, { database, table, open, search });
     }
     if (rows.length > at + 1 || tables === undefined) continue;
-    if (wanted === '') rows.push({ kind: 'no-tables', key: `${database}\n`, database });
-    else if (!database.toLowerCase().includes(wanted)) rows.pop();
+    if (search === '') rows.push({ kind: 'no-tables', key: `${database}\n`, database });
+    else if (!database.toLowerCase().includes(search)) rows.pop();
   }
   return rows;
 }
@@ -65,17 +65,17 @@ interface TableToAdd {
   readonly database: string;
   readonly table: string;
   readonly open: ReadonlySet<string>;
-  readonly wanted: string;
+  readonly search: string;
 }
 
 function addTable(
   rows: TreeRow[],
   known: KnownNames,
-  { database, table, open, wanted }: TableToAdd,
+  { database, table, open, search }: TableToAdd,
 ): void {
-  const found = wanted === '' ? [] : columnsWith(wanted, known.fetchedColumns(database, table));
-  const isNamed = `${database}.${table}`.toLowerCase().includes(wanted);
-  if (!isNamed && found.length === 0) return;
+  const found = search === '' ? [] : columnsWith(search, known.fetchedColumns(database, table));
+  const isNameMatch = `${database}.${table}`.toLowerCase().includes(search);
+  if (!isNameMatch && found.length === 0) return;
   const key = `${database}\n${table}`;
   const isOpen = open.has(key);
   rows.push({ kind: 'table', key, database, table, isOpen: isOpen || found.length > 0 });
@@ -90,7 +90,7 @@ function addTable(
 const lowerNames = new WeakMap<readonly TableColumn[], string>();
 
 function columnsWith(
-  wanted: string,
+  search: string,
   columns: readonly TableColumn[] | undefined,
 ): readonly TableColumn[] {
   if (columns === undefined) return [];
@@ -99,6 +99,6 @@ function columnsWith(
     names = columns.map(({ name }) => name.toLowerCase()).join('\n');
     lowerNames.set(columns, names);
   }
-  if (!names.includes(wanted)) return [];
-  return columns.filter(({ name }) => name.toLowerCase().includes(wanted));
+  if (!names.includes(search)) return [];
+  return columns.filter(({ name }) => name.toLowerCase().includes(search));
 }

@@ -62,12 +62,12 @@ export function SchemaTree() {
   }, [text, databases.value]);
   const isEmpty = databases.value?.length === 0;
   useEffect(() => {
-    const look = () => void noticeChanges().catch(() => {});
+    const poll = () => void noticeChanges().catch(() => {});
     // Tables may have been created in another window in the meantime.
-    addEventListener('focus', look);
-    const timer = isEmpty ? setInterval(look, FIRST_EVERY_MS) : undefined;
+    addEventListener('focus', poll);
+    const timer = isEmpty ? setInterval(poll, FIRST_EVERY_MS) : undefined;
     return () => {
-      removeEventListener('focus', look);
+      removeEventListener('focus', poll);
       clearInterval(timer);
     };
   }, [isEmpty]);

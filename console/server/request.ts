@@ -17,7 +17,7 @@ export class ServiceFailure extends Error {
 }
 
 /** The server was unreachable, or its response did not arrive. */
-export class NoAnswer extends Error {}
+export class NoResponse extends Error {}
 
 /** The key that signs requests; undefined until the user has signed in. */
 export const accessKey = signal<AccessKey | undefined>(undefined);
@@ -25,7 +25,7 @@ export const accessKey = signal<AccessKey | undefined>(undefined);
  * Whether the server has rejected the current key. For example, an in-memory server has a new key
  * after each restart.
  */
-export const isKeyRefused = signal(false);
+export const isKeyRejected = signal(false);
 /** Whether the last request received a response. */
 export const isReachable = signal(true);
 
@@ -59,7 +59,7 @@ interface CallOptions {
   readonly key?: AccessKey;
 }
 
-/** Throws ServiceFailure, NoAnswer, or the reason of `signal`. */
+/** Throws ServiceFailure, NoResponse, or the reason of `signal`. */
 export function call<T>(operation: string, input: object, options: CallOptions = {}): Promise<T> {
   return callWith(operation, JSON.stringify(input), options);
 }
@@ -71,16 +71,16 @@ export async function callWith<T>(
   { signal: stop, key = accessKey.value }: CallOptions,
 ): Promise<T> {
   const response = await send(operation, body, { key, stop });
-  const answer = await response.json().catch(() => undefined);
+  const payload = await response.json().catch(() => undefined);
   stop?.throwIfAborted();
-  if (response.ok && answer === undefined) {
-    throw new NoAnswer('The connection was lost before the response was complete.');
+  if (response.ok && payload === undefined) {
+    throw new NoResponse('The connection was lost before the response was complete.');
   }
-  if (response.ok) return answer as T;
-  const { __type: type = `Status ${response.status}`, message, Message } = answer ?? {};
+  if (response.ok) return payload as T;
+  const { __type: type = `Status ${response.status}`, message, Message } = payload ?? {};
   const name = String(type).split('#').at(-1) ?? '';
   const failure = new ServiceFailure(name, message ?? Message ?? '');
-  if (isKeyError(failure) && key && key === accessKey.value) isKeyRefused.value = true;
+  if (isKeyError(failure) && key && key === accessKey.value) isKeyRejected.value = true;
   throw failure;
 }
 
@@ -124,7 +124,7 @@ async function post(operation: string, body: string, { key, stop }: Sending): Pr
   } catch (error) {
     if (stop?.aborted) throw error;
     isReachable.value = false;
-    throw new NoAnswer('The server is not responding. Is it still running?');
+    throw new NoResponse('The server is not responding. Is it still running?');
   }
 }
 
@@ -132,6 +132,6 @@ async function post(operation: string, body: string, { key, stop }: Sending): Pr
 export async function readPage(name: string, otherStatus?: number): Promise<string> {
   const response = await fetch(new URL(name, api()));
   if (!response.ok && response.status !== otherStatus)
-    throw new NoAnswer(`${name}: status ${response.status}`);
+    throw new NoResponse(`${name}: status ${response.status}`);
   return await response.text();
 }

@@ -22,7 +22,7 @@ export const databases = signal<readonly string[] | undefined>(undefined);
 const tables = new Map<string, readonly string[]>();
 const columns = new Map<string, readonly TableColumn[]>();
 /** The fetches started so far. Each resolves to whether repeating the lookup could find more. */
-const asked = new Map<string, Promise<boolean>>();
+const requests = new Map<string, Promise<boolean>>();
 /** Collects the fetches that the callback of whenKnown() depends on. */
 let needed: Promise<boolean>[] | undefined;
 
@@ -38,7 +38,7 @@ export function tablesOf(database: string): readonly string[] | undefined {
   void schemaVersion.value;
   const known = tables.get(database);
   if (known === undefined && databases.value?.includes(database)) {
-    void ask(database, `SHOW TABLES FROM ${quotedName(database)}`, (rows) => {
+    void fetchOnce(database, `SHOW TABLES FROM ${quotedName(database)}`, (rows) => {
       tables.set(
         database,
         rows.map(([name]) => name ?? ''),
@@ -57,7 +57,8 @@ export function firstTable(): { readonly database: string; readonly table: strin
 
 export function columnsOf(database: string, table: string): readonly TableColumn[] | undefined {
   const known = fetchedColumns(database, table);
-  if (known === undefined && tablesOf(database)?.includes(table)) void askColumns(database, table);
+  if (known === undefined && tablesOf(database)?.includes(table))
+    void fetchColumns(database, table);
   return known;
 }
 
@@ -76,9 +77,9 @@ function keyOf(database: string, table: string): string {
   return `${database}\n${table}`;
 }
 
-function askColumns(database: string, table: string): Promise<boolean> {
+function fetchColumns(database: string, table: string): Promise<boolean> {
   const key = keyOf(database, table);
-  return ask(key, `DESCRIBE ${quotedName(database)}.${quotedName(table)}`, (rows) => {
+  return fetchOnce(key, `DESCRIBE ${quotedName(database)}.${quotedName(table)}`, (rows) => {
     columns.set(key, rows.map(describedColumn));
   });
 }
@@ -90,7 +91,7 @@ function askColumns(database: string, table: string): Promise<boolean> {
 export async function fetchAllColumns(stop: AbortSignal): Promise<void> {
   const names = databases.peek() ?? [];
   await whenKnown(() => names.map(tablesOf));
-  for (const name of names) if (!stop.aborted) await askAllColumns(name);
+  for (const name of names) if (!stop.aborted) await fetchDatabaseColumns(name);
   const missing = names
     .flatMap((database) => (tables.get(database) ?? []).map((table) => ({ database, table })))
     .filter(({ database, table }) => fetchedColumns(database, table) === undefined)
@@ -99,16 +100,16 @@ export async function fetchAllColumns(stop: AbortSignal): Promise<void> {
     while (!stop.aborted && isReachable.peek()) {
       const next = missing.pop();
       if (next === undefined) return;
-      await askColumns(next.database, next.table);
+      await fetchColumns(next.database, next.table);
     }
   };
   await Promise.all(Array.from({ length: TABLES_AT_ONCE }, fetchNext));
 }
 
-async function askAllColumns(database: string): Promise<void> {
+async function fetchDatabaseColumns(database: string): Promise<void> {
   const isMissing = (table: string) => fetchedColumns(database, table) === undefined;
   if (!tables.get(database)?.some(isMissing)) return;
-  await ask(`${database}\n`, `SHOW COLUMNS FROM ${quotedName(database)}`, (rows) => {
+  await fetchOnce(`${database}\n`, `SHOW COLUMNS FROM ${quotedName(database)}`, (rows) => {
     const found = new Map<string, TableColumn[]>();
     for (const [table, ...row] of rows) {
       const key = keyOf(database, table ?? '');
@@ -127,26 +128,26 @@ export function knownTables(): { readonly all: number; readonly described: numbe
   return { all, described: columns.size };
 }
 
-function ask(key: string, sql: string, keep: (rows: Texts) => void): Promise<boolean> {
-  const answer =
-    asked.get(key) ??
+function fetchOnce(key: string, sql: string, keep: (rows: Texts) => void): Promise<boolean> {
+  const request =
+    requests.get(key) ??
     queryTexts(sql).then(
       (rows) => {
         // Discard a stale response to a request sent before reloadSchema().
-        if (asked.get(key) !== answer) return true;
+        if (requests.get(key) !== request) return true;
         keep(rows);
         announce();
         return true;
       },
       () => {
-        if (asked.get(key) !== answer) return true;
-        asked.delete(key);
+        if (requests.get(key) !== request) return true;
+        requests.delete(key);
         return false;
       },
     );
-  asked.set(key, answer);
-  needed?.push(answer);
-  return answer;
+  requests.set(key, request);
+  needed?.push(request);
+  return request;
 }
 
 let announcedMs = 0;
@@ -155,22 +156,22 @@ let isAnnouncing = false;
 function announce(): void {
   if (isAnnouncing) return;
   isAnnouncing = true;
-  const tell = () => {
+  const notify = () => {
     isAnnouncing = false;
     announcedMs = performance.now();
     schemaVersion.value += 1;
   };
-  setTimeout(tell, announcedMs + ANNOUNCED_EVERY_MS - performance.now());
+  setTimeout(notify, announcedMs + ANNOUNCED_EVERY_MS - performance.now());
 }
 
 /** Resolves with the result of `look` once everything it reads is cached or has failed to load. */
-export async function whenKnown<T>(look: () => T): Promise<T> {
+export async function whenKnown<T>(read: () => T): Promise<T> {
   for (;;) {
     needed = [];
-    const found = look();
-    const answers = needed;
+    const found = read();
+    const pending = needed;
     needed = undefined;
-    if (!(await Promise.all(answers)).includes(true)) return found;
+    if (!(await Promise.all(pending)).includes(true)) return found;
   }
 }
 
@@ -184,7 +185,7 @@ export async function reloadSchema(): Promise<void> {
     throw error;
   });
   const names = rows?.map(([name]) => name ?? '');
-  for (const map of [tables, columns, asked]) map.clear();
+  for (const map of [tables, columns, requests]) map.clear();
   databases.value = names;
   schemaVersion.value += 1;
 }

@@ -15,11 +15,11 @@ function read(table: string): readonly number[] | undefined {
   return is && [1, 3, 4, 5, 6, 8, 9].filter((id) => is(String(id)));
 }
 
-test('only the tiles that are named are read', () => {
+test('only the tiles that the plan lists count as read', () => {
   expect(read('"lab"."runs"')).toEqual([4, 5, 8]);
 });
 
-test('without names all are read', () => {
+test('all tiles count as read if the plan lists none', () => {
   expect(read('"lab"."hosts"')).toHaveLength(7);
 });
 

@@ -8,11 +8,11 @@ export function readTiles(lines: readonly string[], table: string): ReadTiles | 
     return name === table ? [scan] : [];
   });
   if (scans.length === 0) return undefined;
-  const told = lines.flatMap((line) => {
+  const listed = lines.flatMap((line) => {
     const match = /^(?:Scan|Tile kernel) (\d+): (\d+) of (\d+) tiles(?: \(([^)]*)\))?/.exec(line);
     return match !== null && scans.includes(match[1]) ? [match] : [];
   });
-  const ranges = told.flatMap(([, , read, all, ids]) => {
+  const ranges = listed.flatMap(([, , read, all, ids]) => {
     if (read === all) return [[0, Number.POSITIVE_INFINITY]];
     return (ids ?? '').split(', ').map((range) => range.split('-').map(Number));
   });

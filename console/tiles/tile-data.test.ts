@@ -31,11 +31,11 @@ const NEW = tileOf([
 ]);
 const EMPTY = tileOf(['3', '0.5', '1.0', '2026-01-01 02:00:00', null, null, null, '0', '0', '0']);
 
-test('a tile is where its rows are', () => {
+test('a tile is classified by the store that holds its rows', () => {
   expect([OLD, NEW, EMPTY].map(storeOf)).toEqual(['magnetic', 'memory', 'empty']);
 });
 
-test('boxes cover the plane as the tiles do, and only those with rows', () => {
+test('boxes follow the bounds of the tiles, and empty tiles are omitted', () => {
   const tiles = [OLD, NEW, EMPTY];
   const span = spanOf(tiles)!;
   expect(span.until - span.from).toBe(4 * 3600);

@@ -40,17 +40,17 @@ export function Tiles() {
   );
   const { database, table } = chosenTable.value ?? {};
   // The selected table may have been deleted.
-  const named =
+  const tableName =
     names.find((each) => each.database === database && each.table === table) ?? names[0];
-  const from = named && `${quotedName(named.database)}.${quotedName(named.table)}`;
+  const from = tableName && `${quotedName(tableName.database)}.${quotedName(tableName.table)}`;
   const rows = useRows(from && `SHOW TILES FROM ${from}`, EVERY_MS);
   const tiles = useMemo(() => (Array.isArray(rows) ? rows.map(tileOf) : undefined), [rows]);
-  const read = useReadTiles(named);
+  const read = useReadTiles(tableName);
   const all = tiles ?? [];
   const whole = spanOf(all);
   const seconds = LAST[last.value]?.seconds ?? Number.POSITIVE_INFINITY;
   const span = whole && { ...whole, from: Math.max(whole.from, whole.until - seconds) };
-  const shown = all.find(({ id }) => id === chosen.value);
+  const selected = all.find(({ id }) => id === chosen.value);
   if (databases.value?.every((each) => tablesOf(each)?.length === 0)) {
     return (
       <main class="page">
@@ -64,7 +64,7 @@ export function Tiles() {
   return (
     <main class="page tiles">
       <h1>Tiles</h1>
-      <Choices names={names} named={named} last={last} />
+      <Choices names={names} tableName={tableName} last={last} />
       {tiles !== undefined && span === undefined && <p class="hint">This table has no rows yet.</p>}
       {span && (
         <TileMap
@@ -77,8 +77,8 @@ export function Tiles() {
         />
       )}
       {span && <TimeAxis span={span} />}
-      {shown ? (
-        <Facts tile={shown} />
+      {selected ? (
+        <Facts tile={selected} />
       ) : (
         <p class="hint">
           Series run from top to bottom, and time from left to right. A stronger colour means a
@@ -93,13 +93,13 @@ export function Tiles() {
 /**
  * Returns the tiles that the editor's last query reads; undefined if it does not read the table.
  */
-function useReadTiles(named: TableName | undefined): ReadTiles | undefined {
-  const { runs, shown } = tab.value;
-  const sql = runs.value[shown.value]?.expanded.sql ?? '';
+function useReadTiles(tableName: TableName | undefined): ReadTiles | undefined {
+  const { runs, activeRun } = tab.value;
+  const sql = runs.value[activeRun.value]?.expanded.sql ?? '';
   const plan = useRows(isQuery(sql) ? `EXPLAIN ${sql}` : undefined);
-  if (!Array.isArray(plan) || named === undefined) return undefined;
+  if (!Array.isArray(plan) || tableName === undefined) return undefined;
   const lines = plan.map(([line]) => line ?? '');
-  return readTiles(lines, `"${named.database}"."${named.table}"`);
+  return readTiles(lines, `"${tableName.database}"."${tableName.table}"`);
 }
 
 interface TableName {
@@ -109,11 +109,11 @@ interface TableName {
 
 interface ChoicesProps {
   readonly names: readonly TableName[];
-  readonly named: TableName | undefined;
+  readonly tableName: TableName | undefined;
   readonly last: Signal<number>;
 }
 
-function Choices({ names, named, last }: ChoicesProps) {
+function Choices({ names, tableName, last }: ChoicesProps) {
   return (
     <div class="toolbar">
       <label>
@@ -126,7 +126,7 @@ function Choices({ names, named, last }: ChoicesProps) {
           {names.map(({ database, table }) => (
             <option
               key={`${database}.${table}`}
-              selected={database === named?.database && table === named.table}
+              selected={database === tableName?.database && table === tableName.table}
             >
               {database}.{table}
             </option>
@@ -198,14 +198,14 @@ function TileMap({ boxes, read, chosen, choose }: TileMapProps) {
 }
 
 function Facts({ tile }: { tile: TileFacts }) {
-  const moment = (seconds: number | undefined, none: string) =>
+  const boundText = (seconds: number | undefined, none: string) =>
     seconds === undefined ? none : minuteText(seconds * 1000);
   const facts: readonly (readonly [string, string])[] = [
     [
       'Time range',
-      `${moment(tile.timeFrom, 'the beginning')} to ${moment(tile.timeUntil, 'the end')}`,
+      `${boundText(tile.timeFrom, 'the beginning')} to ${boundText(tile.timeUntil, 'the end')}`,
     ],
-    ['Rows from', `${moment(tile.oldest, '–')} to ${moment(tile.newest, '–')}`],
+    ['Rows from', `${boundText(tile.oldest, '–')} to ${boundText(tile.newest, '–')}`],
     ['Space', `${percent(tile.spaceFrom)} to ${percent(tile.spaceUntil)}`],
     ['Memory store', `${countText(tile.hotRows)} rows, ${bytesText(tile.hotBytes)}`],
     [

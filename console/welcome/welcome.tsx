@@ -59,7 +59,7 @@ function SampleData() {
         </button>
       )}
       {state.kind === 'failed' && (
-        <p class="fault" role="alert">
+        <p class="error" role="alert">
           {state.text}
         </p>
       )}
@@ -73,7 +73,7 @@ function Connect() {
   const program = PROGRAMS[chosen.value];
   const key = accessKey.value;
   if (program === undefined || key === undefined) return null;
-  const textWith = (shown: AccessKey) => program.text(address(), shown);
+  const textWith = (displayedKey: AccessKey) => program.text(address(), displayedKey);
   return (
     <article>
       <h2>Connect a program</h2>

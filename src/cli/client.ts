@@ -40,7 +40,7 @@ export interface ServerAddress {
   /**
    * The flag or setting that supplied the address, for messages. Undefined for the default address.
    */
-  readonly namedBy: string | undefined;
+  readonly urlSource: string | undefined;
   /** Whether the SDK reads the address itself and runs endpoint discovery against it. */
   readonly isDiscovered: boolean;
   /** The contents of running.json, if this is the server running on the data directory. */
@@ -62,23 +62,31 @@ export function findServer(
     );
   }
   const own = `AWS_ENDPOINT_URL_TIMESTREAM_${api}`;
-  const ofFolder = { url: found?.url, namedBy: `the server of ${dataDir}`, isDiscovered: false };
-  const named = [
-    { url: endpoint && withScheme(endpoint, found), namedBy: '--endpoint', isDiscovered: false },
-    ...(data === undefined ? [] : [ofFolder]),
-    { url: endpointVariable(own), namedBy: own, isDiscovered: true },
-    ofFolder,
-    { url: endpointVariable('AWS_ENDPOINT_URL'), namedBy: 'AWS_ENDPOINT_URL', isDiscovered: true },
+  const fromDirectory = {
+    url: found?.url,
+    urlSource: `the server of ${dataDir}`,
+    isDiscovered: false,
+  };
+  const candidates = [
+    { url: endpoint && withScheme(endpoint, found), urlSource: '--endpoint', isDiscovered: false },
+    ...(data === undefined ? [] : [fromDirectory]),
+    { url: endpointVariable(own), urlSource: own, isDiscovered: true },
+    fromDirectory,
+    {
+      url: endpointVariable('AWS_ENDPOINT_URL'),
+      urlSource: 'AWS_ENDPOINT_URL',
+      isDiscovered: true,
+    },
   ].find(({ url }) => url !== undefined);
-  const { url = DEFAULT_URL, namedBy, isDiscovered = false } = named ?? {};
+  const { url = DEFAULT_URL, urlSource, isDiscovered = false } = candidates ?? {};
   const isFound = found !== undefined && addressOf(found.url) === addressOf(url);
-  return { url, namedBy, isDiscovered, running: isFound ? found : undefined, dataDir };
+  return { url, urlSource, isDiscovered, running: isFound ? found : undefined, dataDir };
 }
 
 /** Prints on stderr which server the command is about to write to. */
-export function printTarget({ url, namedBy }: ServerAddress): void {
+export function printTarget({ url, urlSource }: ServerAddress): void {
   const address = url === REAL_SERVICE ? 'Amazon Timestream' : url;
-  const why = namedBy === undefined || namedBy === '--endpoint' ? '' : ` (${namedBy})`;
+  const why = urlSource === undefined || urlSource === '--endpoint' ? '' : ` (${urlSource})`;
   process.stderr.write(`Writing to ${address}${why}\n`);
 }
 

@@ -38,9 +38,9 @@ export function explainFailure(error: unknown, server: ServerAddress): CommandEr
   const { name, message, code, reason } = error as Failure;
   if (reason instanceof Error) return explainFailure(reason, server);
   // The message about a file of the user names it.
-  if (name === 'FileFault') return new CommandError(EXIT.failed, message);
-  const { url, namedBy } = server;
-  const where = namedBy === undefined ? url : `${url} (from ${namedBy})`;
+  if (name === 'FileError') return new CommandError(EXIT.failed, message);
+  const { url, urlSource } = server;
+  const where = urlSource === undefined ? url : `${url} (from ${urlSource})`;
   const connectionError = connectionErrorOf(error as Failure);
   if (connectionError !== undefined) {
     return new CommandError(
@@ -84,9 +84,9 @@ export function explainFailure(error: unknown, server: ServerAddress): CommandEr
   return new CommandError(EXIT.failed, `${name}: ${message}${who}`);
 }
 
-function whatToDo({ namedBy, dataDir }: ServerAddress): string {
-  if (namedBy === undefined) {
+function whatToDo({ urlSource, dataDir }: ServerAddress): string {
+  if (urlSource === undefined) {
     return `No server is ready on ${dataDir} either: start one with \`${OWN_COMMAND} serve\`, or specify its data directory with --data.`;
   }
-  return namedBy.startsWith('AWS_') ? `Start it, or unset ${namedBy}.` : 'Is it running?';
+  return urlSource.startsWith('AWS_') ? `Start it, or unset ${urlSource}.` : 'Is it running?';
 }

@@ -7,7 +7,7 @@ import { unknownSettings } from '../host/config/environment.ts';
 import { environmentName, groupedOptions } from '../host/config/options.ts';
 import { VERSION } from '../host/version.ts';
 import { addBackup } from './backup-commands.ts';
-import { ASK, SCRIPTS, type Shell } from './completion/scripts.ts';
+import { COMPLETE_COMMAND, SCRIPTS, type Shell } from './completion/scripts.ts';
 import { dataFlag, withEndpoint } from './endpoint-flags.ts';
 import { CommandError, EXIT, exitWith } from './exit.ts';
 import {
@@ -29,9 +29,9 @@ import { addGive, addUser } from './user-commands.ts';
 
 export async function runProgram(argv: readonly string[]): Promise<void> {
   const [, , command, ...args] = argv;
-  if (command === ASK) {
-    const { answer } = await import('./completion/answer.ts');
-    return await answer(createProgram(), args);
+  if (command === COMPLETE_COMMAND) {
+    const { printCompletions } = await import('./completion/print-completions.ts');
+    return await printCompletions(createProgram(), args);
   }
   // A statement may begin with a comment, which must not be taken for a flag.
   const words = argv.map((word) => (/^--\s/.test(word) ? ` ${word}` : word));

@@ -11,13 +11,13 @@ const LONG = 'a host with a name that is longer than most others';
 
 const longest = (text: string) => Math.max(...text.split('\n').map(({ length }) => length));
 
-test('a table is as wide as it needs to be where there is room', () => {
+test('a table has its natural width in a wide terminal', () => {
   const wide = renderTable(HEADS, [[LONG, TIME, '1.5']], 120);
   expect(wide).toContain(`│ ${LONG} │ ${TIME} │`);
   expect(renderTable(HEADS, [[LONG, TIME, '1.5']])).toBe(wide);
 });
 
-test('long texts take several lines in a narrow terminal, and times and numbers one', () => {
+test('long strings wrap in a narrow terminal, but times and numbers do not', () => {
   const text = renderTable(HEADS, [[LONG, TIME, '1.5']], 70);
   expect(longest(text)).toBeLessThanOrEqual(70);
   expect(text).toContain(` │ ${TIME} │ `);
@@ -25,7 +25,7 @@ test('long texts take several lines in a narrow terminal, and times and numbers 
   expect(lines.join('').replaceAll(' ', '')).toBe(LONG.replaceAll(' ', ''));
 });
 
-test('rows stand from top to bottom where their columns do not fit', () => {
+test('rows are printed vertically if their columns do not fit', () => {
   const rows = [
     ['a', TIME, '1.5'],
     ['b', null, '2.5'],
@@ -43,7 +43,7 @@ test('rows stand from top to bottom where their columns do not fit', () => {
   expect(renderTable(HEADS, [], 40)).toContain('host');
 });
 
-test('rows that come later have the heads again only when a column gets wider', () => {
+test('the header is repeated for later rows only if a column gets wider', () => {
   const table = new TableText([
     { name: 'at', type: '' },
     { name: 'n', type: 'bigint' },

@@ -134,8 +134,8 @@ export class TableText {
       for (let at = 0; at < cells.length; at++) {
         const part = cells[at]?.[line] ?? '';
         const blanks = ' '.repeat(Math.max(0, (widths[at] ?? 0) - widthOf(part)));
-        const shown = isDim(at) ? this.#dim(part) : part;
-        text += this.#isRight[at] ? `│ ${blanks}${shown} ` : `│ ${shown}${blanks} `;
+        const styled = isDim(at) ? this.#dim(part) : part;
+        text += this.#isRight[at] ? `│ ${blanks}${styled} ` : `│ ${styled}${blanks} `;
       }
       text += '│\n';
     }
@@ -146,8 +146,8 @@ export class TableText {
     const longest = Math.max(...this.#heads.map(({ name }) => name.length));
     const lines = this.#heads.map(({ name }, at) => {
       const text = row[at] ?? null;
-      const shown = text === null ? this.#dim('NULL') : visible(text);
-      return `  ${this.#dim(visible(name).padEnd(longest))}  ${shown}\n`;
+      const styled = text === null ? this.#dim('NULL') : visible(text);
+      return `  ${this.#dim(visible(name).padEnd(longest))}  ${styled}\n`;
     });
     return `row ${this.#count}\n${lines.join('')}`;
   }

@@ -21,7 +21,7 @@ test('CSV and TSV keep every character', () => {
   expect(written('tsv')).toBe('host\tload\na|b\\t"c"\t1.0E10\n\\N\tNaN\n');
 });
 
-test('JSON is valid, as a list and by lines', () => {
+test('JSON and JSON Lines output is valid', () => {
   const objects = [
     { host: 'a|b\t"c"', load: 1e10 },
     { host: null, load: 'NaN' },
@@ -36,7 +36,7 @@ test('JSON is valid, as a list and by lines', () => {
   expect(JSON.parse(written('json', []))).toEqual([]);
 });
 
-test('Markdown stays one table, with numbers to the right', () => {
+test('Markdown escapes characters that would break the table, and right-aligns numbers', () => {
   const lines = written('markdown').split('\n');
   expect(lines.slice(0, 3)).toEqual([
     '| host | load |',
@@ -55,7 +55,7 @@ test('a table shows the control characters of the data instead of sending them',
   expect(text).not.toContain('\u001b[2J');
 });
 
-test('JSON keeps both columns of one name', () => {
+test('JSON keeps both columns with the same name', () => {
   const heads = ['time', 'host', 'Time', 'time_2'].map((name) => ({ name, type: 'varchar' }));
   const text = (format: RowFormat) => {
     const result = resultText(format, heads);

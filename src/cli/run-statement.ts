@@ -123,10 +123,10 @@ export function explainQueryFailure(
   mistake?: Mistake,
 ): CommandError {
   const { exitCode, message } = explainFailure(error, server);
-  const place = mistake?.advice
+  const location = mistake?.advice
     ? caretAt(sql, mistake.at, mistake.advice)
     : caretUnder(sql, message);
-  return new CommandError(exitCode, place === undefined ? message : `${message}\n${place}`);
+  return new CommandError(exitCode, location === undefined ? message : `${message}\n${location}`);
 }
 
 function rowsOf({ Rows = [] }: QueryCommandOutput): readonly TextRow[] {

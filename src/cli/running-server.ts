@@ -37,7 +37,7 @@ export interface ServerToAnnounce extends Pick<RunningServer, 'url' | 'accessKey
 type Announcement = RunningServer & ProcessIdentity;
 
 const OWNER_ONLY = 0o600;
-const OWNER_ONLY_FOLDER = 0o700;
+const OWNER_ONLY_DIRECTORY = 0o700;
 
 /** Writes the file. Returns a function that removes it, to be called before the server stops. */
 export function announceServer(
@@ -52,7 +52,7 @@ export function announceServer(
     const certificate = own?.current().own.fingerprint256;
     const text = `${JSON.stringify({ url, accessKey, certificate, ...self })}\n`;
     try {
-      if (inMemory) mkdirSync(dirname(file), { recursive: true, mode: OWNER_ONLY_FOLDER });
+      if (inMemory) mkdirSync(dirname(file), { recursive: true, mode: OWNER_ONLY_DIRECTORY });
       if (!isWithdrawn) replaceFile(file, text, OWNER_ONLY);
     } catch (err) {
       // The server works without the file; the disk may be full or, in a container, read-only.

@@ -160,20 +160,20 @@ function serverKeyText(config: Config, { accessKey }: RunningServer): string {
   if (config.auth === 'none') return keyText(ANY_KEY);
   if (accessKey === undefined) return '  # and an access key of an account';
   const { readyFile } = config;
-  if (isSecretShown(config)) return keyText(accessKey);
-  const place =
+  if (printsSecret(config)) return keyText(accessKey);
+  const secretLocation =
     readyFile === undefined ? 'and its secret key' : `its secret key is in ${readyFile}`;
-  return `AWS_ACCESS_KEY_ID=${accessKey.accessKeyId}   # ${place}`;
+  return `AWS_ACCESS_KEY_ID=${accessKey.accessKeyId}   # ${secretLocation}`;
 }
 
-function isSecretShown({ readyFile, accessKey }: Config): boolean {
+function printsSecret({ readyFile, accessKey }: Config): boolean {
   return readyFile === undefined && accessKey === undefined;
 }
 
 /** A local console URL includes the credentials, if the banner shows the secret anyway. */
 function consoleAddress(config: Config, { url, accessKey }: RunningServer): string {
   const isLocal = /^https?:\/\/(127\.|localhost|\[::1\])/.test(url);
-  const isSigned = isLocal && isSecretShown(config);
+  const isSigned = isLocal && printsSecret(config);
   return consoleLink(url, isSigned ? accessKey : undefined, config.region);
 }
 

@@ -14,7 +14,7 @@ function writtenDuring(ms: number, isTTY: boolean): readonly string[] {
   return written;
 }
 
-test('a terminal is told that a long statement runs, and the line is gone with its first rows', () => {
+test('a terminal shows progress for a long statement, and clears it at the first rows', () => {
   expect(writtenDuring(1900, true)).toEqual([]);
   expect(writtenDuring(3100, true)).toEqual([
     '\r\u001b[Krunning for 2 s; Ctrl+C stops it',

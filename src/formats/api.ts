@@ -1,6 +1,6 @@
 /** The public API of the file format readers and writers. Readers accept bytes from any source. */
 
-export { encodingNamed } from './code-page.ts';
+export { encodingByName } from './code-page.ts';
 export type { SourceColumn } from './column-profile.ts';
 export { type CsvFormat, CsvReader } from './csv-reader.ts';
 export { FILE_KINDS, type FileKind, isParquet, otherFile } from './file-kind.ts';

@@ -8,7 +8,13 @@ import { wholeTime } from './clock-column.ts';
 import { isMissing, isMissingNumber, SHEET_DAYS } from './column-profile.ts';
 import type { TimeFormat } from './mapping.ts';
 import { type DecimalMark, mayLackDigits, readNumber, toInteger } from './number-text.ts';
-import { inZone, type ReadTime, type RowTime, readWallClockTime, type Shown } from './time-text.ts';
+import {
+  inZone,
+  type ParsedWallClock,
+  type ReadTime,
+  type RowTime,
+  readWallClockTime,
+} from './time-text.ts';
 import type { TimeZone } from './time-zone.ts';
 
 /**
@@ -157,7 +163,7 @@ function readUnits(text: string, decimal: DecimalMark, digits: number): ReadTime
 
 const MS_PER_DAY = 86_400_000;
 
-function readSheetTime(number: string | undefined): Shown {
+function readSheetTime(number: string | undefined): ParsedWallClock {
   if (number === undefined) return { fault: 'is not a number of days' };
   const decimals = number.split('.')[1]?.length ?? 0;
   const ms = wholeTime((Number(number) - SHEET_DAYS.from) * MS_PER_DAY, decimals);

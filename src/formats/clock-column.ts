@@ -14,7 +14,7 @@
 import type { ColumnProfile } from './column-profile.ts';
 import type { ClockFormat } from './mapping.ts';
 import { type DecimalMark, readNumber } from './number-text.ts';
-import { readClock, type Shown } from './time-text.ts';
+import { type ParsedWallClock, readClock } from './time-text.ts';
 
 const DAY_SECONDS = 86_400;
 /** Plurals such as `hours` do not match, because they usually denote durations. */
@@ -99,7 +99,11 @@ function hours(name: string, { smallest, largest, distinct }: ColumnProfile) {
 }
 
 /** Parses a cell as seconds since midnight. */
-export function readClockCell(text: string, format: ClockFormat, decimal: DecimalMark): Shown {
+export function readClockCell(
+  text: string,
+  format: ClockFormat,
+  decimal: DecimalMark,
+): ParsedWallClock {
   if (format === 'text') return readClock(text);
   const number = readNumber(text, decimal) ?? readNumber(text, decimal === '.' ? ',' : '.');
   const value = Number(number);
@@ -143,7 +147,7 @@ export function wholeTime(exactMs: number, decimals: number): number {
   return ms;
 }
 
-function ofDay(seconds: number, most = DAY_SECONDS): Shown {
+function ofDay(seconds: number, most = DAY_SECONDS): ParsedWallClock {
   if (seconds > most) return { fault: 'is no time of a day' };
   const ms = Math.round(seconds * 1000);
   const rest = ms % 1000;

@@ -54,7 +54,7 @@ const OTHER_NAMES: Readonly<Record<string, string>> = {
 const CHARACTERS_MAX = 4000;
 
 /** Returns the canonical name of an encoding, or undefined if it is unknown. */
-export function encodingNamed(name: string): string | undefined {
+export function encodingByName(name: string): string | undefined {
   const lower = name.toLowerCase().trim();
   const known = OTHER_NAMES[lower] ?? lower.replace(/^(?:cp|win)-?(125[0-8])$/, 'windows-$1');
   if (known in TABLES) return known;

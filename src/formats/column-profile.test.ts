@@ -7,7 +7,10 @@ function profile(texts: number, times: number): ColumnProfile {
   return found;
 }
 
-test.each([100, 60_000])('%i hosts that come again later repeat, and requests do not', (count) => {
-  expect(profile(count, 3)).toMatchObject({ repeats: true, differs: false });
-  expect(profile(count, 1)).toMatchObject({ repeats: false, differs: true });
-});
+test.each([100, 60_000])(
+  '%i recurring hosts count as repeating values, and request ids do not',
+  (count) => {
+    expect(profile(count, 3)).toMatchObject({ repeats: true, differs: false });
+    expect(profile(count, 1)).toMatchObject({ repeats: false, differs: true });
+  },
+);

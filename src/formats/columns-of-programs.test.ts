@@ -30,7 +30,7 @@ function guessOf(
 const mapped = (guess: Guess) => ('mapping' in guess ? guess.mapping : guess.questions);
 const numbers = (count: number) => Array.from({ length: count }, (_, at) => String(at));
 
-test('ids that a spreadsheet has cut are a question, as several would become one', () => {
+test('ids rounded by a spreadsheet prompt a question, because distinct ids would collide', () => {
   const cut = ['1.2E+12', '1001', '1.2E+12'];
   const question = {
     about: 'place',
@@ -41,8 +41,8 @@ test('ids that a spreadsheet has cut are a question, as several would become one
   expect(mapped(guessOf('device_id', cut))).toMatchObject([question]);
   const known = [{ name: 'device_id', isDimension: true, type: 'varchar' }] as const;
   expect(mapped(guessOf('device_id', cut, {}, known))).toMatchObject([question]);
-  const told = { dimensions: { device_id: 'device_id' } };
-  expect(mapped(guessOf('device_id', cut, told))).toMatchObject({
+  const hints = { dimensions: { device_id: 'device_id' } };
+  expect(mapped(guessOf('device_id', cut, hints))).toMatchObject({
     dimensions: { device_id: 'device_id', host: 'host' },
   });
   expect(mapped(guessOf('device_id', cut, { skipped: ['device_id'] }))).toMatchObject({
@@ -56,7 +56,7 @@ test('numbers with an exponent that measure something stay numbers', () => {
   });
 });
 
-test('ids are the same numbers however a program writes them', () => {
+test('numeric ids are normalised regardless of their notation', () => {
   for (const ids of [
     ['99999', '1e+05', '99999'],
     ['1.200000000001E+12', '1200000000002', '1200000000002'],
@@ -68,7 +68,7 @@ test('ids are the same numbers however a program writes them', () => {
   }
 });
 
-test('numbers of rows are left out, which pandas and R write into a column without a name', () => {
+test('the unnamed index column of pandas and R is skipped', () => {
   const several = [...numbers(20), ...numbers(20)];
   const some = ['3', '7', '4', '19'];
   for (const cells of [numbers(3), numbers(100), several, some]) {
@@ -81,11 +81,11 @@ test('numbers of rows are left out, which pandas and R write into a column witho
   }
 });
 
-test('other values without a name are kept, and so is what somebody asks for', () => {
+test('other unnamed columns are kept, as is an index column that the user requests', () => {
   const measured = { measures: { column_1: { column: 'column_1' } } };
   expect(mapped(guessOf('column_1', ['20', '20', '21', '21']))).toMatchObject(measured);
   expect(mapped(guessOf('column_1', ['0.5', '1.5', '2.5']))).toMatchObject(measured);
-  const told = { measures: { column_1: undefined } };
-  expect(mapped(guessOf('column_1', numbers(3), told))).toMatchObject(measured);
+  const hints = { measures: { column_1: undefined } };
+  expect(mapped(guessOf('column_1', numbers(3), hints))).toMatchObject(measured);
   expect(mapped(guessOf('count', numbers(3)))).toMatchObject({ measures: { count: {} } });
 });

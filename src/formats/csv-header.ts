@@ -42,10 +42,10 @@ const NUMBER_NAME = /time|date|datum|zeit|stamp|^ts$|^#?\s*y/i;
 
 export function findHeader(rows: readonly SampleRow[], width: number): FoundHeader {
   const kinds = typicalKinds(rows.filter(({ cells }) => cells.length === width));
-  const place = rows.findIndex(
+  const position = rows.findIndex(
     (row) => row.cells.length >= Math.min(2, width) && fits(row, kinds, width),
   );
-  const above = place < 0 ? rows : rows.slice(0, place);
+  const above = position < 0 ? rows : rows.slice(0, position);
   const header = namesIn(above, kinds, width);
   const below = rows.slice(header === undefined ? 0 : rows.indexOf(header) + 1);
   const first = below.find((row) =>
@@ -122,9 +122,9 @@ function namesOf(cells: readonly string[]): number {
 
 /** Whether most numeric columns hold a number, as in a data row with only a bad timestamp. */
 function hasNumbers({ cells }: SampleRow, kinds: readonly Kind[]): boolean {
-  const places = [...kinds.keys()].filter((at) => kinds[at] === 'number');
-  const found = places.filter((at) => kindOf(cells[at] ?? '') === 'number');
-  return places.length > 0 && found.length >= places.length / 2;
+  const positions = [...kinds.keys()].filter((at) => kinds[at] === 'number');
+  const found = positions.filter((at) => kindOf(cells[at] ?? '') === 'number');
+  return positions.length > 0 && found.length >= positions.length / 2;
 }
 
 function isUnits({ cells }: SampleRow): boolean {

@@ -117,7 +117,7 @@ describe('fields', () => {
     expect(fieldsOf('a,"b,c"', { separator: ',' })).toEqual([['a', '"b', 'c"']]);
   });
 
-  test('are trimmed where that is wanted, around quotes, too', () => {
+  test('are trimmed on request, also around quotes', () => {
     const text = ' a\t, " b "  ,,\t \n  \nc';
     expect(fieldsOf(text, { ...COMMAS, trims: true })).toEqual([['a', 'b', '', ''], ['c']]);
     expect(fieldsOf(text)).toEqual([[' a\t', ' " b "  ', '', '\t '], ['  '], ['c']]);
@@ -126,7 +126,7 @@ describe('fields', () => {
     ]);
   });
 
-  test('have no value where they are the null marker', () => {
+  test('are NULL if they equal the null marker', () => {
     const format = { ...COMMAS, nullMarker: 'NULL', trims: true };
     expect(fieldsOf('NULL,"NULL", NULL ,NULLS,null,', format)).toEqual([
       [undefined, undefined, undefined, 'NULLS', 'null', ''],
@@ -135,7 +135,7 @@ describe('fields', () => {
 });
 
 describe('a row that cannot be read', () => {
-  test('says why, and the next one is read', () => {
+  test('is reported with a reason, and reading continues with the next row', () => {
     expect(read('"a"b,c\n"d" ,e\nf')).toEqual([
       { lines: [1, 1], fields: expect.stringContaining('a closing quote') },
       { lines: [2, 2], fields: expect.stringContaining('a closing quote') },
@@ -148,7 +148,7 @@ describe('a row that cannot be read', () => {
     ]);
   });
 
-  test('may have lost its closing quote, and takes no other rows with it', () => {
+  test('may lack its closing quote without affecting other rows', () => {
     expect(read('a\n"b\r\nc\n')).toEqual([
       { lines: [1, 1], fields: ['a'] },
       { lines: [2, 2], fields: expect.stringContaining('not closed') },
@@ -198,7 +198,7 @@ describe('a row that cannot be read', () => {
   });
 });
 
-test('what is written with quotes is read again, however it is cut', () => {
+test('quoted fields round-trip, however the input is chunked', () => {
   const text = fc.string({ unit: fc.constantFrom('a', 'é', '😀', ',', '"', '\n', '\r', ' ', '1') });
   const row = fc.array(text, { minLength: 2, maxLength: 5 });
   const written = (field: string) =>
@@ -210,8 +210,8 @@ test('what is written with quotes is read again, however it is cut', () => {
       fc.array(fc.nat(100)),
       (rows, end, cuts) => {
         const file = Buffer.from(rows.map((each) => each.map(written).join(',') + end).join(''));
-        const places = [0, ...cuts.toSorted((a, b) => a - b), file.length];
-        const chunks = places.slice(1).map((to, i) => file.subarray(places[i], to));
+        const offsets = [0, ...cuts.toSorted((a, b) => a - b), file.length];
+        const chunks = offsets.slice(1).map((to, i) => file.subarray(offsets[i], to));
         const read = readChunks(COMMAS, chunks);
         expect(read.map(({ fields }) => fields)).toEqual(rows);
         const lines = file.toString().split(/\r\n|\r|\n/).length - 1;

@@ -76,8 +76,8 @@ export class DigitDates {
     if (this.forms.length === 0) return undefined;
     this.forms = text.length < 6 ? [] : this.forms.filter((form) => this.#allows(form, text));
     if (this.forms[0] !== 'iso') return undefined;
-    const shown = readWallClockTime(text, undefined);
-    return 'fault' in shown ? undefined : shown.seconds;
+    const wallClock = readWallClockTime(text, undefined);
+    return 'fault' in wallClock ? undefined : wallClock.seconds;
   }
 
   #allows(form: DigitsForm, text: string): boolean {

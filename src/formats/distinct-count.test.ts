@@ -10,11 +10,11 @@ function counted(texts: number, times: number): number {
   return distinct.count;
 }
 
-test('is exact for some thousand texts', () => {
+test('is exact for a few thousand strings', () => {
   expect(counted(4096, 2)).toBe(4096);
 });
 
-test('is nearly right for many, however often they come', () => {
+test('is approximate for many strings, regardless of duplicates', () => {
   for (const times of [1, 3])
     expect(Math.abs(counted(60_000, times) / 60_000 - 1)).toBeLessThan(0.05);
 });

@@ -123,7 +123,7 @@ function jsonOf([time, site, celsius, count, ok]: (typeof ROWS)[number]): string
   return `{"time":"${time}","site":"${site}","celsius":${celsius},"count":${count},"ok":${ok}}`;
 }
 
-describe('the same records come of a table', () => {
+describe('a table yields the same records', () => {
   test.each(Object.entries(EQUAL))('%s', (_, text) => {
     expect(readText(text).records).toEqual(EXPECTED);
     expect(readTable(Buffer.from(text), {}, 7).records).toEqual(EXPECTED);
@@ -146,7 +146,7 @@ function encoded(text: string, name: string): Uint8Array {
   return Uint8Array.from(text, (character) => bytes.indexOf(character));
 }
 
-test('answers of InfluxDB 2 are read without what they say about themselves', () => {
+test('InfluxDB 2 responses are read without their annotations', () => {
   const about = '#datatype,string,long,dateTime:RFC3339,double,string,string,string\r\n';
   const names = ',result,table,_time,_value,_field,_measurement,host\r\n';
   const row = (table: number, host: string) =>
@@ -178,7 +178,7 @@ test('answers of InfluxDB 2 are read without what they say about themselves', ()
   ]);
 });
 
-describe('a question comes of a table', () => {
+describe('a question is raised for a table', () => {
   const questions = (text: string, hints?: Partial<MappingHints>) => {
     const { guess } = readText(text, hints);
     return 'questions' in guess ? guess.questions : [];
@@ -227,7 +227,7 @@ describe('a question comes of a table', () => {
   });
 });
 
-describe('a reason comes of a row', () => {
+describe('a rejection reason is reported for a row', () => {
   const reasons = (text: string) => readText(text).records.filter((row) => typeof row === 'string');
 
   test.each([
@@ -261,7 +261,7 @@ describe('a reason comes of a row', () => {
   });
 });
 
-test('what is missing is left out, however it is marked', () => {
+test('missing values are omitted, however they are marked', () => {
   const text =
     'time,site,a,b\n' +
     ['', 'NaN', 'n/a', '-', '#N/A', 'NULL', '#DIV/0!']
@@ -273,7 +273,7 @@ test('what is missing is left out, however it is marked', () => {
   expect(values).toEqual([...new Array(7).fill('b'), 'a,b']);
 });
 
-describe('texts that come again are dimensions, and others are not', () => {
+describe('repeating strings become dimensions, and others do not', () => {
   /** A row for each host at each time, or one for each request. */
   const shape = (hosts: number, times: number) => {
     const rows = Array.from({ length: hosts * times }, (_, at) => {
@@ -285,11 +285,11 @@ describe('texts that come again are dimensions, and others are not', () => {
     return Object.keys(guess.mapping.dimensions);
   };
 
-  test('if they come at several times', () => {
+  test('if they occur at several timestamps', () => {
     expect(shape(100, 4)).toEqual(['host']);
   });
 
-  test('unless nothing else tells rows of the same time apart', () => {
+  test('unless nothing else distinguishes rows with the same timestamp', () => {
     expect(shape(200, 1)).toEqual(['host', 'request']);
   });
 });
@@ -299,7 +299,7 @@ test('dates whose day is their month are read without a question', () => {
   expect(records[0]).toMatchObject({ Time: `${Date.parse('2026-02-02T08:00:00Z')}000000` });
 });
 
-test('a total below the rows does not change what the columns become', () => {
+test('a totals row does not change the inferred mapping', () => {
   const rows = [1, 2, 3, 4].map((n) => `2026-12-18 08:0${n},press-${n % 2},${n}\n`).join('');
   const { records } = readText(`time,machine,parts\n${rows}Total,,10\n`);
   expect(records[0]).toMatchObject({ Dimensions: [{ Name: 'machine', Value: 'press-1' }] });
@@ -319,7 +319,7 @@ test('each column of numbers has the decimal mark that its own values show', () 
   });
 });
 
-test('a column without a number is left out, however its cells say so', () => {
+test('a column without any number is skipped, however its cells are marked', () => {
   const { records } = readText('time,site,t,co2\n2026-12-18,a,1.5,NA\n2026-12-19,b,2,NaN\n');
   expect(records[0]).toMatchObject({
     Dimensions: [{ Name: 'site' }],
@@ -327,7 +327,7 @@ test('a column without a number is left out, however its cells say so', () => {
   });
 });
 
-test('empty texts are no measured values, which WriteRecords would refuse', () => {
+test('empty strings are omitted from measures, because WriteRecords would reject them', () => {
   const mapping = {
     time: { column: 'time', format: 'iso' },
     dimensions: { site: 'site' },
@@ -346,7 +346,7 @@ test('empty texts are no measured values, which WriteRecords would refuse', () =
   expect(builder.build(['2026-12-18', 'a', '', null])).toBeNull();
 });
 
-test('an infinite number is refused, and not taken for a text', () => {
+test('an infinite number is rejected instead of being read as a string', () => {
   const { records } = readText(
     'time,site,t\n2026-12-18,a,inf\n2026-12-19,b,-inf\n2026-12-20,a,1\n',
   );
@@ -363,26 +363,26 @@ test('a list of states has their last text as the value', () => {
     Dimensions: [{ Name: 'door', Value: 'a' }],
     MeasureValues: [{ Name: 'state', Value: 'open', Type: 'VARCHAR' }],
   });
-  const told = { dimensions: { what: 'what' } };
+  const hints = { dimensions: { what: 'what' } };
   expect(
-    readText('time,what,who\n2026-12-18,on,a\n2026-12-19,off,a\n', told).records[0],
+    readText('time,what,who\n2026-12-18,on,a\n2026-12-19,off,a\n', hints).records[0],
   ).toMatchObject({
     Dimensions: [{ Name: 'what', Value: 'on' }],
     MeasureValues: [{ Name: 'who', Value: 'a' }],
   });
 });
 
-test('a letter among digits is no exponent', () => {
+test('a letter among digits is not read as an exponent', () => {
   const { records } = readText('time,part,n\n2026-12-18,1E5,1\n2026-12-19,2E7,2\n');
   expect(records[0]).toMatchObject({ Dimensions: [{ Name: 'part', Value: '1E5' }] });
 });
 
-test('numbers that are names stay as they are written', () => {
+test('numeric identifiers are kept as written', () => {
   const { records } = readText('time,article,n\n2026-12-18,0071,1\n2026-12-19,1200,2\n');
   expect(records[0]).toMatchObject({ Dimensions: [{ Name: 'article', Value: '0071' }] });
 });
 
-test('times of a zone and dates apart from clocks are put together', () => {
+test('zoned times are converted, and separate date and time columns are combined', () => {
   const text = 'Datum;Uhrzeit;Ort;Wert\n01.07.2026;12:00;Köln;1,5\n25.12.2026;12:00;Köln;2,5\n';
   const { records } = readText(text, { time: { zone: 'Europe/Berlin' } });
   expect(records).toMatchObject([
@@ -391,7 +391,7 @@ test('times of a zone and dates apart from clocks are put together', () => {
   ]);
 });
 
-test('numbers that name a series are the same with zeros behind a decimal mark', () => {
+test('trailing decimal zeros do not change a numeric dimension', () => {
   const names = (ids: readonly string[], separator = ',') => {
     const rows = ids.map((id, at) => [`2026-12-18 08:0${at}`, id, '1'].join(separator));
     const head = ['time', 'device_id', 'n'].join(separator);
@@ -426,7 +426,7 @@ test('numbers that name a series are the same with zeros behind a decimal mark',
   expect(names(['1.5', '2.0', '3.5', '1.0'])[0]).toBe('readings');
 });
 
-test('commas that may separate thousands beside a decimal comma are a question', () => {
+test('commas that may be thousands separators next to a decimal comma prompt a question', () => {
   const text = (counts: readonly string[]) =>
     'time;site;bar;parts\n' +
     counts.map((count, at) => `2026-12-18 08:0${at};a;1,${at + 1}5;${count}\n`).join('');

@@ -47,7 +47,7 @@ test.each([3, 1000])('points are read from chunks of %i bytes', (size) => {
   ]);
 });
 
-test('empty texts are no values, which WriteRecords would refuse', () => {
+test('empty strings are omitted, because WriteRecords would reject them', () => {
   const lines =
     'cpu,host=a\\ b note="",load=1 1797580800000000000\ncpu,host=a\\ b note="" 1797580800000000000\n';
   const MeasureValues = [{ Name: 'load', Value: '1', Type: 'DOUBLE' }];
@@ -94,12 +94,12 @@ cpu,host=a\\ b user=2i 1797580800000000000
   }
 });
 
-test('points of other files are given as they come, also when a field is missing in some', () => {
+test('points of other files are emitted immediately, even if some lack a field', () => {
   const line = (fields: string, at: number) => `cpu,host=a ${fields} 179758080${at}000000000\n`;
   expect(isScattered(line('a=1,b=2', 0) + line('b=3', 1) + line('c=1,a=2', 2))).toBe(false);
 });
 
-test('points are given when other series have followed, so that a file can have any size', () => {
+test('a point is emitted once other series have followed, so that a file can have any size', () => {
   const points = new JoinedPoints();
   const add = (Dimensions: [], Name: string, count: number) => {
     for (let at = 0; at < count; at++) {

@@ -167,12 +167,12 @@ export class RecordBuilder {
     }
   }
 
-  #timeError(cells: Cells, fault: string): string {
+  #timeError(cells: Cells, problem: string): string {
     const { column, times } = this.#time;
     const text = times.textOf(cells);
     return isMissing(text) || text === ''
       ? `The row has no time in column ${column}.`
-      : cellError(column, text, fault);
+      : cellError(column, text, problem);
   }
 
   #single(cells: Cells): Pick<BuiltRecord, 'MeasureValue' | 'MeasureValueType'> | undefined {
@@ -224,7 +224,7 @@ function nameField(from: NamedOrFixed, field: (column: string) => Field): Field 
   return typeof from === 'string' ? field(from) : from.value;
 }
 
-function cellError(column: string, text: string, fault: string): string {
+function cellError(column: string, text: string, problem: string): string {
   const shown = text.length > 60 ? `${text.slice(0, 60)}…` : text;
-  return `Column ${column}: '${shown}' ${fault}.`;
+  return `Column ${column}: '${shown}' ${problem}.`;
 }

@@ -11,9 +11,9 @@ import { isCounted, readClockCell } from './clock-column.ts';
 import type { DatePart, RepeatedHour, TimeColumn } from './mapping.ts';
 import {
   inZone,
+  type ParsedWallClock,
   type ReadTime,
   type RowTime,
-  type Shown,
   type WallClockTime,
 } from './time-text.ts';
 import { UTC } from './time-zone.ts';
@@ -42,8 +42,8 @@ export class RowTimes {
 
   /** Returns the row's timestamp as written, for error messages. */
   textOf(cells: Cells): string {
-    const places = [this.#at, ...this.#parts.map(([, at]) => at), this.#clock];
-    return places.flatMap((at) => cells[at] ?? []).join(' ');
+    const positions = [this.#at, ...this.#parts.map(([, at]) => at), this.#clock];
+    return positions.flatMap((at) => cells[at] ?? []).join(' ');
   }
 
   shown(cells: Cells): RowTime {
@@ -59,7 +59,7 @@ export class RowTimes {
     return { ...clock, seconds: day.seconds + clock.seconds };
   }
 
-  #dayOf(cells: Cells, yearText: string): Shown {
+  #dayOf(cells: Cells, yearText: string): ParsedWallClock {
     const year = Number(yearText);
     const parts = new Map(this.#parts.map(([part, at]) => [part, cells[at] ?? '']));
     const values = [...parts.values()].map(Number);
@@ -130,7 +130,7 @@ export class RepeatedHours {
 export function toUtc(
   time: RowTime,
   { zone }: CellStyle,
-  isSecond: (shown: WallClockTime) => boolean | undefined,
+  isSecond: (wallClock: WallClockTime) => boolean | undefined,
 ): ReadTime {
   if ('nanos' in time || 'fault' in time) return time;
   const isRepeated = time.offset === undefined && zone.isRepeated?.(time.seconds) === true;

@@ -1,6 +1,6 @@
 /** Texts in the encodings of many countries, without a word about which it is. */
 import { expect, test } from 'vitest';
-import { decoderOf, encodingNamed } from './code-page.ts';
+import { decoderOf, encodingByName } from './code-page.ts';
 import { TextDecoding } from './text-encoding.ts';
 
 /** Encodes by trying what single bytes, and pairs of them, are decoded to. */
@@ -50,9 +50,9 @@ test('the encoding is decided by the first chunk that is not ASCII', () => {
   );
 });
 
-test('names of encodings are known as people write them', () => {
+test('common spellings of encoding names are recognised', () => {
   const names = ['CP1252', 'latin1', 'win-1250', 'UTF8', '850', 'cp932', 'klingon'];
-  expect(names.map(encodingNamed)).toEqual([
+  expect(names.map(encodingByName)).toEqual([
     'windows-1252',
     'windows-1252',
     'windows-1250',
@@ -63,7 +63,7 @@ test('names of encodings are known as people write them', () => {
   ]);
 });
 
-test('zeros and end marks are left out behind the text, and nowhere else', () => {
+test('NUL and end-of-file characters are stripped only at the end', () => {
   const decoding = new TextDecoding();
   const chunks = ['more\0', '\0', 'text\u001A', '', '\0'].map((chunk) => Buffer.from(chunk));
   const text = Buffer.concat([...chunks.map((chunk) => decoding.add(chunk)), decoding.end()]);

@@ -45,13 +45,13 @@ test('all nine digits of a second are kept', () => {
 });
 
 describe('the order of day and month', () => {
-  test('is that of the parameter, and without it a fault', () => {
+  test('follows the parameter, and is an error without it', () => {
     expect(isoOf('01/02/2026', 'dmy')).toBe('2026-02-01T00:00:00.000Z');
     expect(isoOf('01/02/2026', 'mdy')).toBe('2026-01-02T00:00:00.000Z');
     expect(isoOf('01/02/2026')).toBe('can have its day or its month first');
   });
 
-  test('is shown by all dates of a column together', () => {
+  test('is inferred from all dates of a column', () => {
     const ordersOf = (...texts: readonly string[]) => {
       const orders = new DateOrders();
       for (const [at, text] of texts.entries()) orders.add(text, at + 1);
@@ -78,11 +78,11 @@ test.each([
   ['press-1', 'is not a time'],
   ['Fri Dec 18 08:00:00 MEZ 2026', /^has the zone 'MEZ'/],
   ['2026-12-18 08:00.5', /^has the zone '\.5'/],
-])('%s is refused', (text, fault) => {
-  expect(isoOf(text)).toMatch(fault);
+])('%s is rejected', (text, message) => {
+  expect(isoOf(text)).toMatch(message);
 });
 
-test('clocks of a place are put forward and back', () => {
+test('daylight saving transitions are handled in both directions', () => {
   const berlin = timeZone('Europe/Berlin');
   const times = ['2026-07-01 12:00', '2026-12-01 12:00', '2026-10-25 02:30', '2026-03-29 02:30'];
   expect(times.map((text) => isoOf(text, undefined, berlin))).toEqual([

@@ -77,9 +77,9 @@ export interface WallClockTime {
   /** Whether it is a date without a time of day. */
   readonly isDay?: boolean;
 }
-export type Shown = WallClockTime | { readonly fault: string };
+export type ParsedWallClock = WallClockTime | { readonly fault: string };
 /** A wall-clock time, or epoch nanoseconds if the text does not depend on a time zone. */
-export type RowTime = Shown | { readonly nanos: string };
+export type RowTime = ParsedWallClock | { readonly nanos: string };
 
 export function readTime(text: string, { order, zone }: TimeStyle): ReadTime {
   return inZone(readWallClockTime(text, order), zone);
@@ -137,7 +137,7 @@ function pairAt(text: string, at: number): number {
 }
 
 /** Parses a date and an optional time of day, without applying a time zone. */
-export function readWallClockTime(written: string, order: DateOrder | undefined): Shown {
+export function readWallClockTime(written: string, order: DateOrder | undefined): ParsedWallClock {
   const plain = readPlainTime(written);
   if (plain !== undefined) return plain;
   const text = written.length > 20 ? written.replace(UNTIL, '$1') : written;
@@ -165,7 +165,7 @@ function plainClock(text: string): string {
 }
 
 /** Parses a time of day as seconds since midnight. */
-export function readClock(text: string): Shown {
+export function readClock(text: string): ParsedWallClock {
   const clock = CLOCK.exec(plainClock(text));
   if (clock === null) return { fault: 'is not a time' };
   const [, hours = '', , minutes = '', seconds = '0', fraction = '', half, suffix = ''] = clock;
@@ -278,9 +278,9 @@ function offsetOf(text: string): number | undefined {
  * Converts a wall-clock time in a zone to UTC. `isSecond` picks the later instant if it is
  * ambiguous.
  */
-export function inZone(shown: Shown, zone: TimeZone, isSecond = false): ReadTime {
-  if ('fault' in shown) return shown;
-  const { seconds: local, fraction, offset } = shown;
+export function inZone(wallClock: ParsedWallClock, zone: TimeZone, isSecond = false): ReadTime {
+  if ('fault' in wallClock) return wallClock;
+  const { seconds: local, fraction, offset } = wallClock;
   const seconds = offset === undefined ? zone.toUtc(local, isSecond) : local - offset;
   if (seconds === undefined) {
     return { fault: `does not exist in ${zone.name}, where clocks were put forward` };

@@ -57,7 +57,7 @@ test.each([
   expect(timesOf(rows)).toEqual(HALF_PAST_TWO);
 });
 
-test('hours are those of the day, and a day of 1 to 24 is a question', () => {
+test('hours are hours of the day, and hours from 1 to 24 prompt a question', () => {
   expect(timesOf(['Date,Hour,n', '2026-10-13,0,1', '2026-10-13,13,2'])).toEqual([
     '2026-10-13T00:00',
     '2026-10-13T13:00',
@@ -113,7 +113,7 @@ test.each([
   );
 });
 
-test('days without a clock are a question where a series has several rows a day', () => {
+test('dates without a time prompt a question if a series has several rows a day', () => {
   const rows = ['date,site,n', '2026-10-13,a,1', '2026-10-13,b,2', '2026-10-14,a,3'];
   expect(timesOf(rows)).toHaveLength(3);
   expect(timesOf([...rows, '2026-10-14,a,4'])).toEqual(['? columns']);
@@ -126,13 +126,13 @@ test('days without a clock are a question where a series has several rows a day'
   ]);
 });
 
-test('zones that a name leaves open are a question', () => {
+test('an ambiguous zone name prompts a question', () => {
   for (const name of ['local time', 'Timestamp (CST)']) {
     expect(timesOf([`${name},n`, '2026-10-13 10:00,1'])).toEqual(['? zone']);
   }
 });
 
-test('one column of dates tells the order of all', () => {
+test('one date column determines the day and month order of all', () => {
   const rows = ['time,due,n', '13/10/2026 10:00,01/02/2026,1', '14/10/2026 11:00,02/03/2026,2'];
   const { records } = readTable(Buffer.from(rows.join('\n')));
   const due = `${Date.UTC(2026, 1, 1)}000000`;
@@ -143,7 +143,7 @@ const night = (clocks: readonly string[], site = 'a') =>
   clocks.map((clock) => `2026-10-25 ${clock},${site},1`);
 const berlin = { time: { zone: 'Europe/Berlin' } };
 
-test('the hour that comes twice is told by the order of the rows', () => {
+test('the repeated hour at the end of DST is resolved by row order', () => {
   const clocks = ['01:30', '02:00', '02:30', '02:00', '02:30', '03:00'];
   const utc = ['24T23:30', '25T00:00', '25T00:30', '25T01:00', '25T01:30', '25T02:00'].map(
     (time) => `2026-10-${time}`,
@@ -162,7 +162,7 @@ test('the hour that comes twice is told by the order of the rows', () => {
   ]);
 });
 
-test('where their order does not tell it, it is a question', () => {
+test('the repeated hour prompts a question if row order does not resolve it', () => {
   const once = ['time,site,n', ...night(['01:00', '02:00', '03:00'])];
   expect(timesOf(once, berlin)).toEqual(['? repeated']);
   const second = { time: { ...berlin.time, repeated: 'second' } } as const;
@@ -172,7 +172,7 @@ test('where their order does not tell it, it is a question', () => {
   expect(timesOf(['time,site,n', ...mixed], berlin)).toEqual(['? repeated']);
 });
 
-test('marks of missing values are those that are named, and those that cannot be measured', () => {
+test('missing-value markers are the specified ones and implausible sentinel values', () => {
   const values = (hints: Partial<MappingHints>, ...cells: readonly string[]) => {
     const rows = cells.map((cell, at) => `2026-10-13 10:0${at},${cell},1`);
     const { records } = readTable(Buffer.from(['time,t,n', ...rows].join('\n')), hints);

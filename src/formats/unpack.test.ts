@@ -29,7 +29,7 @@ async function tablesOf(name: string, bytes: Uint8Array): Promise<Record<string,
   return tables;
 }
 
-test('an archive has its tables, without what systems and people add to them', async () => {
+test('an archive yields its tables, without system files and other extras', async () => {
   const bytes = await archive({
     'may.csv': TABLE,
     'more/june.csv': TABLE,
@@ -40,7 +40,7 @@ test('an archive has its tables, without what systems and people add to them', a
   expect(await tablesOf('a.zip', bytes)).toEqual({ 'may.csv': TABLE, 'more/june.csv': TABLE });
 });
 
-test('a damaged archive is refused by its name', async () => {
+test('a corrupt archive is rejected with its name', async () => {
   const bytes = await archive({ 'may.csv': TABLE });
   await expect(tablesOf('a.zip', bytes.subarray(0, 60))).rejects.toThrow(
     /^a\.zip cannot be read: /,
@@ -50,7 +50,7 @@ test('a damaged archive is refused by its name', async () => {
   await expect(tablesOf('a.zip', changed)).rejects.toThrow(/^a\.zip cannot be read: /);
 });
 
-test('a file of Zstandard has one table', async () => {
+test('a Zstandard file yields one table', async () => {
   const bytes = Buffer.from(ZSTANDARD, 'base64');
   expect(await tablesOf('may.csv.zst', bytes)).toEqual({ 'may.csv': TABLE });
 });
@@ -58,11 +58,11 @@ test('a file of Zstandard has one table', async () => {
 const sheet = (rows: string) =>
   `<worksheet xmlns="http://schemas.openxmlformats.org/spreadsheetml/2006/main"><sheetData>${rows}</sheetData></worksheet>`;
 
-test('sheets of a workbook are CSV, with times as they are shown', async () => {
+test('workbook sheets are converted to CSV, with times as displayed', async () => {
   const main = 'http://schemas.openxmlformats.org/spreadsheetml/2006/main';
   const links = 'http://schemas.openxmlformats.org/officeDocument/2006/relationships';
-  const text = (place: string, value: string) =>
-    `<c r="${place}" t="inlineStr"><is><t>${value}</t></is></c>`;
+  const text = (reference: string, value: string) =>
+    `<c r="${reference}" t="inlineStr"><is><t>${value}</t></is></c>`;
   const bytes = await archive({
     'xl/workbook.xml': `<workbook xmlns="${main}" xmlns:r="${links}"><sheets><sheet name="May" sheetId="1" r:id="rId1"/></sheets></workbook>`,
     'xl/_rels/workbook.xml.rels': `<Relationships xmlns="http://schemas.openxmlformats.org/package/2006/relationships"><Relationship Id="rId1" Type="${links}/worksheet" Target="worksheets/sheet1.xml"/><Relationship Id="rId2" Type="${links}/styles" Target="styles.xml"/></Relationships>`,

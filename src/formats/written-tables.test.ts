@@ -220,14 +220,14 @@ function expected({ time, site, celsius, count, isOn }: Row): string {
 }
 
 test(`${TABLES} tables are read as they were written, or are a question`, () => {
-  let asked = 0;
+  let questionCount = 0;
   for (let table = 0; table < TABLES; table++) {
     const choice = new Choice(testSeed * 1_000_000 + table);
     const rows = randomRows(choice);
     const way = randomWay(choice);
     const { guess, records } = readTable(fileOf(rows, way));
     if ('questions' in guess) {
-      asked++;
+      questionCount++;
       continue;
     }
     const found = records.map((record) => {
@@ -235,19 +235,20 @@ test(`${TABLES} tables are read as they were written, or are a question`, () => 
       const values = record.MeasureValues?.map(({ Name, Value }) => {
         return Name === 'site' ? '' : `${Name}=${Name === 'celsius' ? Number(Value) : Value}`;
       });
-      const named = record.Dimensions.find(({ Name }) => Name === 'site')?.Value;
-      const site = named ?? record.MeasureValues?.find(({ Name }) => Name === 'site')?.Value ?? '';
+      const dimension = record.Dimensions.find(({ Name }) => Name === 'site')?.Value;
+      const site =
+        dimension ?? record.MeasureValues?.find(({ Name }) => Name === 'site')?.Value ?? '';
       return [record.Time, site, ...(values ?? []).filter((value) => value !== '').sort()].join(
         ' ',
       );
     });
-    const wanted = rows.map(expected);
-    const first = wanted.findIndex((row, at) => row !== found[at]);
-    const place = `table ${table}, row ${first} of ${wanted.length}: ${JSON.stringify(way)}`;
+    const expectedRows = rows.map(expected);
+    const first = expectedRows.findIndex((row, at) => row !== found[at]);
+    const context = `table ${table}, row ${first} of ${expectedRows.length}: ${JSON.stringify(way)}`;
     // One row says enough of a table that is read in another way.
-    expect(found[first], place).toBe(wanted[first]);
-    expect(found, place).toHaveLength(wanted.length);
+    expect(found[first], context).toBe(expectedRows[first]);
+    expect(found, context).toHaveLength(expectedRows.length);
   }
   // Most files leave nothing open.
-  expect(asked).toBeLessThan(TABLES / 3);
+  expect(questionCount).toBeLessThan(TABLES / 3);
 });

@@ -49,7 +49,7 @@ const OFFSETS: Readonly<Record<string, number>> = {
   BRT: -180,
 };
 /** Pairs of standard-time and DST abbreviations. */
-const PLACES: readonly (readonly [RegExp, string])[] = [
+const REGIONS: readonly (readonly [RegExp, string])[] = [
   [/\bME\(S\)Z\b|\bMEZ\W+MESZ\b|\bCE\(S\)T\b|\bCET\W+CEST\b/i, 'Europe/Berlin'],
   [/\bEST\W+EDT\b/i, 'America/New_York'],
   [/\bCST\W+CDT\b/i, 'America/Chicago'],
@@ -57,7 +57,7 @@ const PLACES: readonly (readonly [RegExp, string])[] = [
   [/\bPST\W+PDT\b/i, 'America/Los_Angeles'],
 ];
 
-const PLACE = /\b(?:Africa|America|Asia|Atlantic|Australia|Europe|Indian|Pacific)\/[\w/+-]*\w/;
+const IANA_NAME = /\b(?:Africa|America|Asia|Atlantic|Australia|Europe|Indian|Pacific)\/[\w/+-]*\w/;
 const OFFSET = /(?:\b|_)(?:UTC|GMT|Z)? ?([+\u2212-]) ?(\d{1,2})(?::?([0-5]\d))?(?!\d)/i;
 const UTC_WORD = /(?:^|[^a-z])(?:utc|gmt|zulu)(?![a-z])|[a-z]UTC$|^(?:utc|gmt)/i;
 /** Words and abbreviations that refer to a time zone without identifying it. */
@@ -74,8 +74,8 @@ export function zoneNamed(name: string): TimeZone | undefined {
 
 /** Returns the zone named in a column name or line, for zoneNamed(), or undefined. */
 export function zoneIn(text: string): string | undefined {
-  const place = PLACE.exec(text)?.[0] ?? PLACES.find(([pattern]) => pattern.test(text))?.[1];
-  if (place !== undefined && timeZone(place) !== undefined) return place;
+  const region = IANA_NAME.exec(text)?.[0] ?? REGIONS.find(([pattern]) => pattern.test(text))?.[1];
+  if (region !== undefined && timeZone(region) !== undefined) return region;
   const offset = OFFSET.exec(text);
   // A dash in a name is usually a hyphen, so require a UTC or GMT prefix, or a full hh:mm offset.
   if (offset !== null && /(?:UTC|GMT) ?[+\u2212-]|:/i.test(offset[0])) {

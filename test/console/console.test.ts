@@ -242,7 +242,7 @@ describe('the console', () => {
     await page.getByRole('alert').getByText('length greater than or equal to 3').waitFor();
     await page.getByLabel('Database').fill('plant');
     await page.getByRole('button', { name: 'Import 2 rows' }).click();
-    await page.getByText('1 row stored, 1 refused').waitFor();
+    await page.getByText('1 row stored, 1 rejected').waitFor();
     await page.getByText('Line 3: The record timestamp').waitFor();
     await page.getByRole('dialog').getByRole('button', { name: 'Close' }).click();
     await page.getByRole('rowheader', { name: 'wetter' }).waitFor();

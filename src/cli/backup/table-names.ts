@@ -16,12 +16,12 @@ export function selectTables(
   when: string,
 ): readonly TableEntry[] {
   const quoted = table?.includes('"') ? parseName('--table', table) : undefined;
-  const isNamed = ({ database: of, name }: TableEntry): boolean => {
+  const isMatch = ({ database: of, name }: TableEntry): boolean => {
     if (quoted !== undefined) return quoted.database === of && quoted.table === name;
     return table === undefined ? of === database : `${of}.${name}` === table;
   };
-  const named = [...state.tables.values()].filter((one) => !one.droppedMs && isNamed(one));
-  const accounts = [...new Set(named.map((one) => one.account))];
+  const matches = [...state.tables.values()].filter((one) => !one.droppedMs && isMatch(one));
+  const accounts = [...new Set(matches.map((one) => one.account))];
   // The server's own account is stored without its digits.
   const isListed = account !== undefined && state.accounts.has(account);
   const chosen = isListed
@@ -29,7 +29,7 @@ export function selectTables(
     : account === undefined && accounts.length === 1
       ? accounts[0]
       : '';
-  const tables = named.filter((one) => one.account === chosen);
+  const tables = matches.filter((one) => one.account === chosen);
   const what = table === undefined ? `table in the database ${database}` : `table ${table}`;
   if (tables.length === 0 && account === undefined && accounts.length > 1) {
     throw usageError(`the accounts ${accounts.join(', ')} each have a ${what}; give --account`);

@@ -31,14 +31,14 @@ export function cellAddresses(count: number, port: number, hasAddresses: boolean
 export async function findCellAddresses(
   count: number,
   port: number,
-): Promise<{ readonly port: number; readonly places: readonly CellAddress[] }> {
+): Promise<{ readonly port: number; readonly addresses: readonly CellAddress[] }> {
   const hasAddresses = (await portAt('127.0.0.2', 0)) !== undefined;
-  if (port !== 0) return { port, places: cellAddresses(count, port, hasAddresses) };
+  if (port !== 0) return { port, addresses: cellAddresses(count, port, hasAddresses) };
   for (let tries = 0; tries < PORT_TRIES_MAX; tries++) {
     const free = (await portAt(DISCOVERY_HOST, 0)) ?? 0;
-    const places = cellAddresses(count, free, hasAddresses);
-    const ports = await Promise.all(places.map((place) => portAt(place.host, place.port)));
-    if (free !== 0 && !ports.includes(undefined)) return { port: free, places };
+    const addresses = cellAddresses(count, free, hasAddresses);
+    const ports = await Promise.all(addresses.map((address) => portAt(address.host, address.port)));
+    if (free !== 0 && !ports.includes(undefined)) return { port: free, addresses };
   }
   throw new Error(`no port is free at ${count + 1} addresses`);
 }

@@ -45,12 +45,12 @@ export function firstAccountOf(at: number): string {
 /** Throws InvalidCells or InvalidCredentials. */
 export function openCellsDirectory(
   directory: string,
-  places: readonly CellAddress[],
+  cellAddresses: readonly CellAddress[],
   scheme: 'http' | 'https',
 ): CellsDirectory {
   const cellsFile = join(directory, 'cells.json');
   try {
-    const map = writeCells(cellsFile, places, scheme);
+    const map = writeCells(cellsFile, cellAddresses, scheme);
     const credentialsFile = credentialsFileOf(directory);
     const ids = [...map.accounts.keys()];
     const keys = keysForAccounts(credentialsFile, ids);
@@ -71,19 +71,19 @@ export function openCellsDirectory(
 
 function writeCells(
   path: string,
-  places: readonly CellAddress[],
+  cellAddresses: readonly CellAddress[],
   scheme: 'http' | 'https',
 ): ReturnType<typeof parseCells> {
   const earlier = existsSync(path) ? parseCells(readFileSync(path, 'utf8')) : undefined;
-  const addresses = places.map(({ name, host, port }) => {
+  const addresses = cellAddresses.map(({ name, host, port }) => {
     const url = urlOf(scheme, host, port);
     return [name, { ingest: url, query: url }] as const;
   });
-  const accounts = places.map(({ name }, at) => [firstAccountOf(at), name] as const);
+  const accounts = cellAddresses.map(({ name }, at) => [firstAccountOf(at), name] as const);
   const file: CellsJson = {
     cells: Object.fromEntries(addresses),
     accounts: Object.fromEntries([...accounts, ...(earlier?.accounts ?? [])]),
-    defaultCell: earlier?.defaultCell ?? places[0]?.name ?? '',
+    defaultCell: earlier?.defaultCell ?? cellAddresses[0]?.name ?? '',
     cachePeriodMinutes: earlier?.cachePeriodMinutes ?? CACHE_PERIOD_MINUTES,
   };
   const text = `${JSON.stringify(file, null, 2)}\n`;

@@ -37,16 +37,16 @@ export async function serveCells(deps: StartDeps): Promise<Started> {
     await directory.release();
   };
   try {
-    const { port, places } = await findCellAddresses(config.cells, config.port);
-    const files = openCellsDirectory(directory.path, places, schemeOf(config));
+    const { port, addresses } = await findCellAddresses(config.cells, config.port);
+    const files = openCellsDirectory(directory.path, addresses, schemeOf(config));
     const { cellsFile, credentialsFile } = files;
     const own = { ...config, port, host: DISCOVERY_HOST, cellsFile, credentialsFile };
     const discovery = await startDiscovery(own, logger);
     running.push(discovery);
-    const starts = places.map(async (address, at) => {
+    const starts = addresses.map(async (address, at) => {
       const flags = {
         ...deps.flags,
-        ...cellFlags(config, { directory: directory.path, files, place: address, at }),
+        ...cellFlags(config, { directory: directory.path, files, cellAddress: address, at }),
       };
       running.push(
         await SupervisedProcess.start({
@@ -60,7 +60,7 @@ export async function serveCells(deps: StartDeps): Promise<Started> {
     const failed = (await Promise.allSettled(starts)).find(({ status }) => status === 'rejected');
     if (failed?.status === 'rejected') throw failed.reason;
     const readyMs = Math.round(performance.now() - startedMs);
-    const banner = cellsBanner({ config, url: discovery.url, places, files, readyMs });
+    const banner = cellsBanner({ config, url: discovery.url, addresses, files, readyMs });
     return { banner, stop };
   } catch (error) {
     await stop();
@@ -91,11 +91,11 @@ function cellFlags(
   cell: {
     readonly directory: string;
     readonly files: CellsDirectory;
-    readonly place: CellAddress;
+    readonly cellAddress: CellAddress;
     readonly at: number;
   },
 ): ServeFlags {
-  const { files, place: address } = cell;
+  const { files, cellAddress: address } = cell;
   const share = (bytes: number): string => String(Math.floor(bytes / config.cells));
   return {
     cells: '1',
@@ -116,19 +116,19 @@ function cellFlags(
 function cellsBanner(started: {
   readonly config: Config;
   readonly url: string;
-  readonly places: readonly CellAddress[];
+  readonly addresses: readonly CellAddress[];
   readonly files: CellsDirectory;
   readonly readyMs: number;
 }): readonly string[] {
-  const { config, url, places, files, readyMs } = started;
+  const { config, url, addresses, files, readyMs } = started;
   const scheme = schemeOf(config);
-  const cells = new Map(places.map(({ name, host, port }) => [name, urlOf(scheme, host, port)]));
+  const cells = new Map(addresses.map(({ name, host, port }) => [name, urlOf(scheme, host, port)]));
   // The SDK for JavaScript, which the commands below use, keeps the port that it was given.
-  const isOneForAll = places.every(({ port }) => String(port) === new URL(url).port);
+  const isOneForAll = addresses.every(({ port }) => String(port) === new URL(url).port);
   const linesFor = (cell: string): readonly string[] =>
     isOneForAll ? [] : endpointLines(cells.get(cell) ?? url);
   return [
-    `tessera ${VERSION}   ${places.length} cells ready in ${(readyMs / 1000).toFixed(1)} s`,
+    `tessera ${VERSION}   ${addresses.length} cells ready in ${(readyMs / 1000).toFixed(1)} s`,
     `  API        ${url}   tells each account its cell`,
     `  Cells      ${[...cells].map(([name, at]) => `${name} at ${at}`).join(', ')}`,
     `  Accounts   ${files.cellsFile}   edit it to move one`,

@@ -19,7 +19,7 @@ afterEach(async () => {
   for (const cleanup of cleanups.splice(0).reverse()) await cleanup();
 });
 
-async function newFolder(): Promise<string> {
+async function newDirectory(): Promise<string> {
   const directory = await mkdtemp(join(tmpdir(), 'tessera-store-'));
   cleanups.push(() => rm(directory, { recursive: true }));
   return directory;
@@ -47,13 +47,13 @@ async function openObjects(directory: string): Promise<S3Objects> {
 }
 
 describeObjects('in the store of a cluster on one machine', async () => {
-  const directory = await newFolder();
+  const directory = await newDirectory();
   return { objects: await openObjects(directory), disk: nodeDisk, directory };
 });
 
 describe('the store of a cluster on one machine', () => {
-  it('keeps objects when it is started again', async () => {
-    const directory = await newFolder();
+  it('keeps objects across a restart', async () => {
+    const directory = await newDirectory();
     await (await openObjects(directory)).putIfAbsent('a', text('1'));
     for (const cleanup of cleanups.splice(1).reverse()) await cleanup();
     const objects = await openObjects(directory);
@@ -61,8 +61,8 @@ describe('the store of a cluster on one machine', () => {
     expect(await objects.putIfAbsent('a', text('2'))).toBe('present');
   });
 
-  it('takes large objects in parts', async () => {
-    const directory = await newFolder();
+  it('accepts multipart uploads', async () => {
+    const directory = await newDirectory();
     const objects = await openObjects(directory);
     const body = Buffer.concat([seededRandom(3).bytes(1_000_003), Buffer.alloc(8_000_000, 'x')]);
     await writeFile(join(directory, 'large'), body);
@@ -71,8 +71,8 @@ describe('the store of a cluster on one machine', () => {
     expect(body.equals(await readWhole(nodeDisk, join(directory, 'got')))).toBe(true);
   });
 
-  it('lists in pages', async () => {
-    const directory = await newFolder();
+  it('paginates listings', async () => {
+    const directory = await newDirectory();
     const objects = await openObjects(directory);
     const keys = Array.from({ length: 1001 }, (_, at) => `many/${String(at).padStart(4, '0')}`);
     const stored = join(directory, 'store', 'buckets', 'tessera', 'cell');
@@ -81,8 +81,8 @@ describe('the store of a cluster on one machine', () => {
     expect(await listed(objects, 'many/')).toEqual(keys);
   });
 
-  it('has the objects that version 0.2 has stored', async () => {
-    const directory = await newFolder();
+  it('reads objects stored by version 0.2', async () => {
+    const directory = await newDirectory();
     const old = join(directory, 'store', 'objects');
     mkdirSync(join(old, '.drafts'), { recursive: true });
     mkdirSync(join(old, 'tessera', 'cell', 'tiles'), { recursive: true });

@@ -13,7 +13,7 @@ import type { CompareFlags } from '../flags.ts';
 import { type Comparison, RequestMirror } from './request-mirror.ts';
 
 const TYPE = { 'Content-Type': 'application/x-amz-json-1.0' };
-const SHOWN = 200;
+const STATEMENT_CHARACTERS_MAX = 200;
 
 export async function compare(flags: CompareFlags): Promise<void> {
   const first = findServer({ endpoint: flags.source, data: flags.data }, 'QUERY');
@@ -51,7 +51,7 @@ function report(
     return;
   }
   counts.different++;
-  const text = statement.replaceAll(/\s+/g, ' ').slice(0, SHOWN);
+  const text = statement.replaceAll(/\s+/g, ' ').slice(0, STATEMENT_CHARACTERS_MAX);
   process.stdout.write(`different: ${text}\n${differences.map((one) => `  ${one}\n`).join('')}`);
 }
 

@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { readLine, repliesFor } from './bash-line.ts';
 
-test('words are read without their quotes, and the last one may be open', () => {
+test('words are unquoted, and the last one may have an open quote', () => {
   expect(readLine(`tessera give 'my pl'"ant: \\"a\\"" a\\ b `)).toEqual({
     words: ['tessera', 'give', 'my plant: "a"', 'a b', ''],
     quote: '',
@@ -12,12 +12,12 @@ test('words are read without their quotes, and the last one may be open', () => 
   expect(readLine(`tessera "my \\`)).toEqual({ words: ['tessera', 'my \\'], quote: '"' });
 });
 
-test('a reply takes the place of what stands behind a colon or an equals sign', () => {
+test('a completion replaces the text after a colon or an equals sign', () => {
   const line = 'tessera give a:b';
   expect(repliesFor({ line, replaced: 'b' }, ['a:bc', 'a:d', 'b'])).toEqual(['bc']);
 });
 
-test('Bash reads every reply as the word that it stands for, and runs nothing', () => {
+test('Bash reads every completion as a literal word, and executes nothing', () => {
   // Unfinished lines as Bash hands them over, with the part that a reply replaces.
   const quotes = { '': '', "'": "'", '"': '"' };
   // Bash cannot hold a zero byte, and names with other control characters are not proposed.

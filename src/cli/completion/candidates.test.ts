@@ -7,7 +7,7 @@ const after = (...words: readonly string[]) => candidatesFor(createProgram(), wo
 const valuesAfter = (...words: readonly string[]) =>
   (after(...words).fixed ?? []).map(({ value }) => value);
 
-test('commands and their own commands complete, also behind help', () => {
+test('commands and subcommands complete, also after help', () => {
   expect(valuesAfter('')).toEqual(expect.arrayContaining(['serve', 'import', 'completion']));
   expect(valuesAfter('user', '')).toEqual(expect.arrayContaining(['create', 'rotate', 'help']));
   expect(valuesAfter('help', 'user', '')).toContain('create');
@@ -15,13 +15,13 @@ test('commands and their own commands complete, also behind help', () => {
 });
 
 test('every setting that --help shows is a flag of serve, once', () => {
-  const shown = OPTIONS.map(({ name }) => name);
-  expect(valuesAfter('serve', '')).toEqual([...shown, 'help'].map((name) => `--${name}`));
+  const settings = OPTIONS.map(({ name }) => name);
+  expect(valuesAfter('serve', '')).toEqual([...settings, 'help'].map((name) => `--${name}`));
   expect(valuesAfter('serve', '--port', '0', '--auth=none', '--')).not.toContain('--port');
   expect(valuesAfter('serve', '--port', '0', '--auth=none', '--')).not.toContain('--auth');
 });
 
-test('values complete behind a blank and an equals sign, and nothing else does there', () => {
+test('only values complete after a flag and a space or an equals sign', () => {
   expect(valuesAfter('serve', '--auth', '')).toEqual(['sigv4', 'none']);
   expect(after('serve', '--auth=')).toMatchObject({ prefix: '--auth=' });
   expect(valuesAfter('serve', '--auth=')).toEqual(['sigv4', 'none']);
@@ -31,7 +31,7 @@ test('values complete behind a blank and an equals sign, and nothing else does t
   expect(valuesAfter('import', '--zone', '')).toContain('Europe/Berlin');
 });
 
-test('paths complete where the table has files and folders', () => {
+test('paths complete for file and directory arguments', () => {
   expect(after('import', 'a.csv', '')).toMatchObject({ paths: 'files' });
   expect(after('serve', '--tls-cert', '')).toMatchObject({ paths: 'files' });
   expect(after('serve', '--data=')).toMatchObject({ paths: 'folders' });
@@ -39,7 +39,7 @@ test('paths complete where the table has files and folders', () => {
   expect(after('query', '')).not.toHaveProperty('paths');
 });
 
-test('names are known to the server of the other flags', () => {
+test('names are looked up on the server that the other flags select', () => {
   const table = after('export', '--data', 'a', '--database', 'plant', '--table', '');
   expect(table).toMatchObject({ names: 'tables' });
   expect([table.given('data'), table.given('database')]).toEqual(['a', 'plant']);

@@ -79,8 +79,8 @@ class ParserState {
   }
 
   #passFlag(word: string): void {
-    const { name, value } = partsOf(word);
-    const flag = this.#flagNamed(name);
+    const { name, value } = splitFlag(word);
+    const flag = this.#findFlag(name);
     if (flag?.required && value === undefined) this.#open = flag;
     else if (flag !== undefined) this.#flags.set(flag.attributeName(), value ?? '');
   }
@@ -88,9 +88,9 @@ class ParserState {
   #valuesFor(word: string): { readonly prefix: string; readonly values: Values } {
     if (this.#open !== undefined) return { prefix: '', values: valuesOfFlag(this.#open) };
     if (!this.#isFlag(word)) return { prefix: '', values: this.#valuesOfArgument() };
-    const { name, value } = partsOf(word);
+    const { name, value } = splitFlag(word);
     if (value === undefined) return { prefix: '', values: this.#newFlags() };
-    const flag = this.#flagNamed(name);
+    const flag = this.#findFlag(name);
     return { prefix: `${name}=`, values: flag?.required ? valuesOfFlag(flag) : {} };
   }
 
@@ -128,7 +128,7 @@ class ParserState {
     return this.#command.createHelp().visibleCommands(this.#command);
   }
 
-  #flagNamed(name: string): Option | undefined {
+  #findFlag(name: string): Option | undefined {
     return this.#command.options.find(({ long, short }) => long === name || short === name);
   }
 
@@ -147,7 +147,7 @@ class ParserState {
 }
 
 /** Divides `--format=csv` into its name and value, and returns only the name of `--format`. */
-function partsOf(word: string): { readonly name: string; readonly value: string | undefined } {
+function splitFlag(word: string): { readonly name: string; readonly value: string | undefined } {
   const [, name = word, value] = /^(-.*?)=(.*)$/s.exec(word) ?? [];
   return { name, value };
 }

@@ -30,8 +30,8 @@ export async function namesFrom(
 /** A command that takes a data directory completes names only from that directory's server. */
 function serverFor(given: Candidates['given']): ServerAddress | undefined {
   const directory = given('directory');
-  const named = directory ?? given('data');
-  const data = named === undefined ? undefined : expandPath(named);
+  const path = directory ?? given('data');
+  const data = path === undefined ? undefined : expandPath(path);
   const isOwn = directory !== undefined && data !== undefined;
   const endpoint = isOwn ? findRunningServer(data)?.url : given('endpoint');
   if (directory !== undefined && endpoint === undefined) return undefined;

@@ -1,12 +1,12 @@
 /**
- * The scripts printed by `tessera completion`. Each calls this program (answer.ts) for candidates.
+ * The scripts printed by `tessera completion`. Each calls this program (print-completions.ts) for candidates.
  * They contain no commands or flags, so a saved copy never goes stale.
  *
  * The shell evaluates neither the typed text nor the program's output.
  */
 
 /** The command that the scripts call. `--help` does not show it. */
-export const ASK = '__complete';
+export const COMPLETE_COMMAND = '__complete';
 
 const BASH = `# Completion of tessera for Bash 4 and newer: source <(tessera completion bash)
 _tessera() {
@@ -15,7 +15,7 @@ _tessera() {
   {
     IFS= read -r paths
     while IFS= read -r reply; do COMPREPLY+=("$reply"); done
-  } < <(tessera ${ASK} bash "\${COMP_LINE:0:COMP_POINT}" "$2" 2>/dev/null)
+  } < <(tessera ${COMPLETE_COMMAND} bash "\${COMP_LINE:0:COMP_POINT}" "$2" 2>/dev/null)
   # Readline completes paths itself, when there are no replies.
   case $paths in
     files) compopt -o default ;;
@@ -29,7 +29,7 @@ const ZSH = `#compdef tessera
 # Completion of tessera for Zsh, behind compinit: source <(tessera completion zsh)
 _tessera() {
   local -a answer
-  answer=("\${(@f)$(tessera ${ASK} zsh "\${(@Q)words[1,CURRENT-1]}" "\${(Q)PREFIX}" 2>/dev/null)}")
+  answer=("\${(@f)$(tessera ${COMPLETE_COMMAND} zsh "\${(@Q)words[1,CURRENT-1]}" "\${(Q)PREFIX}" 2>/dev/null)}")
   local paths=$answer[1]
   shift answer
   [[ $PREFIX == --*=* ]] && compset -P 1 '*='
@@ -46,7 +46,7 @@ if [[ $funcstack[1] == _tessera ]]; then _tessera "$@"; else compdef _tessera te
 const FISH = `# Completion of tessera for fish: tessera completion fish | source
 function __tessera_complete
     set -l word (commandline -ct)
-    set -l answer (tessera ${ASK} fish (commandline -opc) "$word" 2>/dev/null)
+    set -l answer (tessera ${COMPLETE_COMMAND} fish (commandline -opc) "$word" 2>/dev/null)
     string join \\n -- $answer[2..-1]
     # A command without completions of its own has paths as arguments.
     switch "$answer[1]"

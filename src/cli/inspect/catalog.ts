@@ -29,18 +29,18 @@ async function* catalogItems(path: string, flags: InspectCatalogFlags): AsyncGen
   const databases = databasesOf(state).filter(
     ({ database: { name } }) => (flags.database ?? name) === name,
   );
-  let shownDatabases = 0;
+  let databaseCount = 0;
   let tables = 0;
   for (const { account, database } of databases) {
-    const shown = tablesOf(state, database, flags.table);
-    if (flags.table !== undefined && shown.length === 0) continue;
+    const matching = tablesOf(state, database, flags.table);
+    if (flags.table !== undefined && matching.length === 0) continue;
     yield databaseItem(account, database);
-    for (const table of shown) yield tableItem(table, state.tiles.within(table.id));
-    shownDatabases += 1;
-    tables += shown.length;
+    for (const table of matching) yield tableItem(table, state.tiles.within(table.id));
+    databaseCount += 1;
+    tables += matching.length;
   }
   remark(
-    `${countText(shownDatabases, 'database')}, ${countText(tables, 'table')}, ` +
+    `${countText(databaseCount, 'database')}, ${countText(tables, 'table')}, ` +
       `from ${countText(position, 'record')} of metadata`,
   );
   if (damage !== undefined) {

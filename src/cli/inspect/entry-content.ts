@@ -106,9 +106,9 @@ export class NameBook {
   #columnsOf(table: TableId): ReadonlyMap<number, string> {
     const load = [[LOAD_COLUMN_ID, LOAD_COLUMN_NAME] as const];
     const columns = this.#catalog?.tables.get(table)?.schema.columns ?? [];
-    const named = columns.flatMap((column) =>
+    const labels = columns.flatMap((column) =>
       'columnId' in column ? [[column.columnId, column.name] as const] : [],
     );
-    return new Map([...load, ...named]);
+    return new Map([...load, ...labels]);
   }
 }

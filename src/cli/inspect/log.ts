@@ -80,13 +80,13 @@ function* segmentItems(log: string, stored: StoredLog, inUse: boolean): Generato
       text: lines[at] ?? '',
       json: { kind: 'segment', log, file, first, entries, epoch: epoch ?? null, bytes },
     };
-    if (fault !== undefined) yield faultItem(log, fault, inUse);
+    if (fault !== undefined) yield damageItem(log, fault, inUse);
   }
 }
 
-function faultItem(log: string, fault: StoredError, inUse: boolean): Item {
-  const { kind, file, offset, index, bytes, why } = fault;
-  const onStart = whatStartDoes(fault, inUse);
+function damageItem(log: string, damage: StoredError, inUse: boolean): Item {
+  const { kind, file, offset, index, bytes, why } = damage;
+  const onStart = whatStartDoes(damage, inUse);
   return {
     text: `    ${kind} at offset ${offset} (entry ${index}): ${why}; ${onStart}`,
     json: { kind: 'fault', log, fault: kind, file, offset, index, bytes, why, onStart },

@@ -119,13 +119,13 @@ function objectsOf({ tables, tiles }: CatalogState): KnownObjects {
 }
 
 /** All objects that exist, in the order of their keys, followed by those that are missing. */
-async function* foundObjects(look: {
+async function* foundObjects(deps: {
   readonly stored: StoredDirectory;
   readonly directory: string;
   readonly known: KnownObjects | undefined;
   readonly checker: ObjectChecker | undefined;
 }): AsyncGenerator<FoundObject> {
-  const { stored, directory, known, checker } = look;
+  const { stored, directory, known, checker } = deps;
   const seen = new Set<string>();
   for await (const key of new ReadOnlyDirectoryObjects(nodeDisk, directory).list('')) {
     const path = `${directory}/${key}`;
@@ -221,9 +221,9 @@ function hex(sum: number): string {
 }
 
 /** Undefined when a running server has deleted the file meanwhile. */
-async function ifExists<T>(look: () => Promise<T>): Promise<T | undefined> {
+async function ifExists<T>(deps: () => Promise<T>): Promise<T | undefined> {
   try {
-    return await look();
+    return await deps();
   } catch (error) {
     if (isMissing(error)) return undefined;
     throw error;

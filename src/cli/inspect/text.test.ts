@@ -24,7 +24,7 @@ test('sizeText() counts in units of 1024', () => {
   ]);
 });
 
-test('printable() lets no name steer the terminal or turn the line around', () => {
+test('printable() escapes terminal control and bidirectional characters', () => {
   expect(printable('grün 火 a\u001b[2J\u009b\u202e\n')).toBe(
     'grün 火 a\\u{1b}[2J\\u{9b}\\u{202e}\\u{a}',
   );

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { onOneLine } from './history.ts';
 
-test('a statement comes back on one line, without what a comment would swallow', () => {
+test('a statement is recalled on one line, without its line comments', () => {
   expect(onOneLine("SELECT a -- the first\n  FROM d.t\nWHERE b = '--\n';")).toBe(
     "SELECT a  FROM d.t WHERE b = '--\n';",
   );

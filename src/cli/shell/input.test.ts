@@ -24,14 +24,14 @@ test('several statements on a line run one after the other', () => {
   expect(read('SELECT 1; SELECT 2;')).toEqual([{ kind: 'statements', statements }]);
 });
 
-test('a semicolon in a text that is still open ends nothing', () => {
+test('a semicolon in an unterminated string does not end the statement', () => {
   expect(read("SELECT 'a;", "b';")).toEqual([
     undefined,
     { kind: 'statements', statements: ["SELECT 'a;\nb'"] },
   ]);
 });
 
-test('a backslash begins a command, but not within a text', () => {
+test('a backslash begins a command, except within a string', () => {
   const leave = { kind: 'command', name: 'q', argument: '' };
   expect(read('SELECT 1,', '\\q', '2;')).toEqual([
     undefined,
@@ -44,7 +44,7 @@ test('a backslash begins a command, but not within a text', () => {
   expect(read("SELECT '", "\\d';")).toMatchObject([undefined, { kind: 'statements' }]);
 });
 
-test('a semicolon in a comment ends nothing, and one before a comment does', () => {
+test('a semicolon ends a statement before a comment, but not inside one', () => {
   const statements = ['SELECT a -- the first;\n, b'];
   expect(read('SELECT a -- the first;', ', b; -- done')).toEqual([
     undefined,
@@ -52,7 +52,7 @@ test('a semicolon in a comment ends nothing, and one before a comment does', () 
   ]);
 });
 
-test('what is left at the end is a statement, even with an open quote', () => {
+test('input that remains at the end is a statement, even with an open quote', () => {
   const input = new InputLines();
   expect(input.add("SELECT 'a")).toBeUndefined();
   expect(input.end()).toEqual({ kind: 'statements', statements: ["SELECT 'a"] });

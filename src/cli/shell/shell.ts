@@ -134,7 +134,9 @@ class Shell {
         await this.#runner.show('SHOW DATABASES');
         break;
       case 'd':
-        await this.#runner.show(argument === '' ? 'SHOW TABLES' : `DESCRIBE ${named(argument)}`);
+        await this.#runner.show(
+          argument === '' ? 'SHOW TABLES' : `DESCRIBE ${quotedTable(argument)}`,
+        );
         break;
       case 'watch':
         await this.#watch(Number(argument || WATCH_SECONDS));
@@ -177,6 +179,6 @@ class Shell {
 }
 
 /** `lab.a-b` as SQL needs it. Names that have quotes stay as they are. */
-function named(table: string): string {
+function quotedTable(table: string): string {
   return table.includes('"') ? table : table.split('.').map(quotedName).join('.');
 }

@@ -117,7 +117,7 @@ const FLAGS: Readonly<Record<Question['about'], string>> = {
   columns: '',
 };
 /** The flag that assigns each role to a column. */
-const PLACE_FLAGS: Readonly<Record<string, (column: string) => string>> = {
+const ROLE_FLAGS: Readonly<Record<string, (column: string) => string>> = {
   dimension: (column) => `--dimensions ${quoted(column)}`,
   measure: (column) => `--measures ${quoted(`${column}:varchar`)}`,
   'left out': (column) => `--skip ${quoted(column)}`,
@@ -129,7 +129,7 @@ export function describeQuestion({ about, column, place, why, choices }: Questio
     place === undefined ? '' : `line ${place.line}, column ${column}: '${place.text}'. `;
   if (about === 'columns') return printable(why);
   const flags = choices.slice(0, CHOICES_MAX).map((choice) => {
-    return about === 'place' ? PLACE_FLAGS[choice]?.(column) : `${FLAGS[about]} ${quoted(choice)}`;
+    return about === 'place' ? ROLE_FLAGS[choice]?.(column) : `${FLAGS[about]} ${quoted(choice)}`;
   });
   if (about === 'zone')
     return printable(`${where}${why} Specify it, as in --timezone Europe/Berlin.`);

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { STORED_TYPES, type StoredType } from '../../base/types.ts';
 import {
-  encodingNamed,
+  encodingByName,
   type Mapping,
   type MappingHints,
   mappingError,
@@ -59,8 +59,8 @@ export function mappingFrom(path: string): Mapping {
   } catch (error) {
     throw usage(`--mapping: ${path} cannot be read: ${(error as Error).message}`);
   }
-  const fault = mappingError(value);
-  if (fault !== undefined) throw usage(`--mapping: ${path}: ${fault}`);
+  const problem = mappingError(value);
+  if (problem !== undefined) throw usage(`--mapping: ${path}: ${problem}`);
   return value as Mapping;
 }
 
@@ -75,7 +75,7 @@ export function usage(message: string): CommandError {
 }
 
 function encodingOf(name: string): string {
-  const encoding = encodingNamed(name);
+  const encoding = encodingByName(name);
   if (encoding !== undefined) return encoding;
   throw usage(`--encoding is '${name}'; expected a name like utf-8, utf-16le or windows-1252`);
 }

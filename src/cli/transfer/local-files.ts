@@ -4,7 +4,7 @@ import { dirname } from 'node:path';
 import { Readable } from 'node:stream';
 import { createGunzip } from 'node:zlib';
 import {
-  FileFault,
+  FileError,
   type FileStore,
   openSources,
   openTable,
@@ -23,7 +23,7 @@ export const localFiles: FileStore = {
         const bytes = new Uint8Array(until - from);
         for (let at = 0; at < bytes.length; ) {
           const { bytesRead } = await file.read(bytes, at, bytes.length - at, from + at);
-          if (bytesRead === 0) throw new FileFault(`${path} has become shorter.`);
+          if (bytesRead === 0) throw new FileError(`${path} has become shorter.`);
           at += bytesRead;
         }
         return bytes.buffer;
@@ -51,19 +51,22 @@ export const localFiles: FileStore = {
 
 function fail(path: string, { code }: NodeJS.ErrnoException): never {
   const what = code === 'ENOENT' ? 'does not exist' : `cannot be read: ${code}`;
-  throw new FileFault(`${path} ${what}.`);
+  throw new FileError(`${path} ${what}.`);
 }
 
 /** The tables of a file. The last part of a path may name one within an archive. */
-export async function openFile(named: string, hints: SourceHints): Promise<readonly SourceFile[]> {
-  for (let path = dirname(named); dirname(path) !== path; path = dirname(path)) {
+export async function openFile(
+  argument: string,
+  hints: SourceHints,
+): Promise<readonly SourceFile[]> {
+  for (let path = dirname(argument); dirname(path) !== path; path = dirname(path)) {
     const found = await stat(path).catch(() => undefined);
     if (found?.isFile()) {
-      return await openSources(localFiles, { path, inner: named.slice(path.length + 1) }, hints);
+      return await openSources(localFiles, { path, inner: argument.slice(path.length + 1) }, hints);
     }
     if (found !== undefined) break;
   }
-  return await openSources(localFiles, { path: named }, hints);
+  return await openSources(localFiles, { path: argument }, hints);
 }
 
 /** A file that is not packed, but for gzip. */

@@ -52,7 +52,7 @@ async function postRows(
 ): Promise<readonly PartOutcome[]> {
   const command = new WriteRecordsCommand({ DatabaseName: '', TableName: '', Records: [] });
   replaceBody(command, Buffer.from(body));
-  let answer: { readonly Outcomes?: readonly PartOutcome[] } = {};
+  let output: { readonly Outcomes?: readonly PartOutcome[] } = {};
   command.middlewareStack.add(
     (next) => (args) => {
       (args.request as HttpRequest).headers['x-amz-target'] = TARGET;
@@ -69,13 +69,13 @@ async function postRows(
       const chunks: Uint8Array[] = [];
       for await (const chunk of response.body) chunks.push(chunk);
       const content = Buffer.concat(chunks);
-      answer = JSON.parse(content.toString());
+      output = JSON.parse(content.toString());
       return { ...result, response: Object.assign(response, { body: content }) };
     },
     { step: 'deserialize', priority: 'low', name: 'ownAnswer' },
   );
   await client.send(command);
-  return answer.Outcomes ?? [];
+  return output.Outcomes ?? [];
 }
 
 interface HttpRequest {

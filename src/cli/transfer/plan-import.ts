@@ -95,17 +95,18 @@ export async function planOf(
   return { files, mapping };
 }
 
-const NAMES_SHOWN = 3;
+const NAMES_LISTED_MAX = 3;
 
 function clashQuestion(
   files: readonly SourceFile[],
   [one, other]: readonly [SourceFile, SourceFile],
 ): string {
   const names = fileNames(files.map(locationOf));
-  const shown = names.slice(0, NAMES_SHOWN).join(', ') + (names.length > NAMES_SHOWN ? ', …' : '');
+  const listed =
+    names.slice(0, NAMES_LISTED_MAX).join(', ') + (names.length > NAMES_LISTED_MAX ? ', …' : '');
   return (
     `${locationOf(one)} and ${locationOf(other)} have different values for the same timestamps, and no column ` +
     `distinguishes their series. Use --file-dimension file to distinguish them by the names of ` +
-    `the files (${shown}), or specify the identifying columns with --dimensions.`
+    `the files (${listed}), or specify the identifying columns with --dimensions.`
   );
 }

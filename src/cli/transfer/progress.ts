@@ -8,15 +8,15 @@ import { Presets, SingleBar } from 'cli-progress';
 
 const LINE_EVERY_MS = 10_000;
 /** A short transfer needs no bar. */
-const SHOWN_AFTER_MS = 500;
+const DISPLAY_DELAY_MS = 500;
 
 export class Progress {
   readonly #what: string;
   readonly #bytes: number;
   readonly #startedMs = performance.now();
   readonly #bar: SingleBar | undefined;
-  #isShown = false;
-  #shownMs = performance.now();
+  #isVisible = false;
+  #renderedMs = performance.now();
   #doneBytes = 0;
   #doneRows = 0;
   #firstBytes = 0;
@@ -26,7 +26,7 @@ export class Progress {
     this.#what = what;
     this.#bytes = bytes;
     if (!process.stderr.isTTY) return;
-    const format = bytes > 0 ? `${what}  {bar} {percentage}%  {told}` : `${what}  {told}`;
+    const format = bytes > 0 ? `${what}  {bar} {percentage}%  {status}` : `${what}  {status}`;
     const options = { format, stream: process.stderr, hideCursor: true, clearOnComplete: true };
     this.#bar = new SingleBar(options, Presets.shades_classic);
   }
@@ -42,8 +42,8 @@ export class Progress {
     this.#doneRows += rows;
     const now = performance.now();
     if (this.#bar !== undefined) this.#draw(now);
-    else if (now - this.#shownMs > LINE_EVERY_MS) {
-      this.#shownMs = now;
+    else if (now - this.#renderedMs > LINE_EVERY_MS) {
+      this.#renderedMs = now;
       const percent = Math.floor((100 * this.#doneBytes) / this.#bytes);
       const part = this.#bytes > 0 ? `${percent}%  ` : '';
       process.stderr.write(`${this.#what}  ${part}${this.#statusText(now)}\n`);
@@ -55,14 +55,14 @@ export class Progress {
   }
 
   end(): void {
-    if (this.#isShown) this.#bar?.stop();
+    if (this.#isVisible) this.#bar?.stop();
   }
 
   #draw(now: number): void {
-    if (!this.#isShown && now - this.#startedMs < SHOWN_AFTER_MS) return;
-    if (!this.#isShown) this.#bar?.start(this.#bytes, 0, { told: '' });
-    this.#isShown = true;
-    this.#bar?.update(Math.min(this.#doneBytes, this.#bytes), { told: this.#statusText(now) });
+    if (!this.#isVisible && now - this.#startedMs < DISPLAY_DELAY_MS) return;
+    if (!this.#isVisible) this.#bar?.start(this.#bytes, 0, { status: '' });
+    this.#isVisible = true;
+    this.#bar?.update(Math.min(this.#doneBytes, this.#bytes), { status: this.#statusText(now) });
   }
 
   #statusText(now: number): string {

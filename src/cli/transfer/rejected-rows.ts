@@ -20,9 +20,9 @@ export class RejectedRows {
     else if (existsSync(path)) truncateSync(path, bytes);
   }
 
-  add(faults: readonly RejectedRow[]): void {
-    if (faults.length === 0) return;
-    const lines = faults.map(({ source, reason }) =>
+  add(rejected: readonly RejectedRow[]): void {
+    if (rejected.length === 0) return;
+    const lines = rejected.map(({ source, reason }) =>
       csvLine([source.path, String(source.line), reason, source.text]),
     );
     const text = (this.bytes === 0 ? HEADER : '') + lines.join('');

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import type { Mapping } from '../../formats/api.ts';
 import { pointWriter } from './row-writers.ts';
 
-test('line protocol is refused for a name that would make the line a comment', () => {
+test('line protocol export rejects a name that would make the line a comment', () => {
   const mapping: Mapping = {
     time: { column: 'time', format: 'iso' },
     dimensions: { site: 'site' },

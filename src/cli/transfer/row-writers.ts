@@ -73,15 +73,15 @@ function fieldText(value: string, type: string): string {
 
 /** A line that begins with `#` is a comment. */
 function measurement(name: string): string {
-  return name.startsWith('#') ? refused(name) : escaped(name);
+  return name.startsWith('#') ? rejectName(name) : escaped(name);
 }
 
 function escaped(name: string): string {
-  if (name === '' || /[\r\n]|\\$/.test(name)) refused(name);
+  if (name === '' || /[\r\n]|\\$/.test(name)) rejectName(name);
   return name.replace(/[,= ]/g, '\\$&');
 }
 
-function refused(name: string): never {
+function rejectName(name: string): never {
   const message = `line protocol cannot hold the name ${JSON.stringify(name)}; choose another --format`;
   throw new CommandError(EXIT.failed, message);
 }

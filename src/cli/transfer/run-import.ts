@@ -28,7 +28,7 @@ import { printErrors } from './show-records.ts';
 import { finishTable } from './target-table.ts';
 
 const SAVE_EVERY_MS = 1000;
-const ERRORS_SHOWN_MAX = 5;
+const ERRORS_PRINTED_MAX = 5;
 const LATE = /time range .* of the memory store/;
 /** What the server says of rows that lose to one of the same series and time. */
 const LOST = /record already exists|record version .* is lower/;
@@ -92,10 +92,10 @@ export async function runImport(begun: ImportState, options: RunOptions): Promis
   removeImportState(progressFile);
   printUndoHint(done.state, { target });
   summarise(done.state, { seconds: progress.seconds, begun, target });
-  printErrors(done.faults, rejected, rejectedFile);
-  if (done.faults.some(({ reason }) => LATE.test(reason))) printLateRowsHint(target);
-  explainTypeConflict(done.faults, target);
-  if (done.faults.some(({ reason }) => LOST.test(reason))) {
+  printErrors(done.errors, rejected, rejectedFile);
+  if (done.errors.some(({ reason }) => LATE.test(reason))) printLateRowsHint(target);
+  explainTypeConflict(done.errors, target);
+  if (done.errors.some(({ reason }) => LOST.test(reason))) {
     process.stderr.write(files.some(({ kind }) => kind === 'lines') ? LOST_POINTS : LOST_ROWS);
   }
   return rejected === 0 ? EXIT.ok : EXIT.failed;
@@ -105,7 +105,7 @@ export async function runImport(begun: ImportState, options: RunOptions): Promis
 class ProgressTracker {
   state: ImportState;
   /** The first rows that were rejected. */
-  readonly faults: RejectedRow[] = [];
+  readonly errors: RejectedRow[] = [];
   readonly #file: string;
   readonly #rejected: RejectedRows;
   readonly #progress: Progress;
@@ -121,7 +121,7 @@ class ProgressTracker {
 
   add({ place, stored, repeated, rejected, empty }: DoneRows): void {
     this.#rejected.add(rejected);
-    this.faults.push(...rejected.slice(0, ERRORS_SHOWN_MAX - this.faults.length));
+    this.errors.push(...rejected.slice(0, ERRORS_PRINTED_MAX - this.errors.length));
     this.state = {
       ...this.state,
       place,
@@ -202,10 +202,10 @@ function summarise(
 
 /** A name keeps its type when its rows are deleted or undone, so this says how to free it. */
 function explainTypeConflict(
-  faults: readonly { readonly reason: string }[],
+  errors: readonly { readonly reason: string }[],
   { database, table }: TableName,
 ): void {
-  const [, kind, name] = faults.map(({ reason }) => TYPE_CONFLICT.exec(reason)).find(Boolean) ?? [];
+  const [, kind, name] = errors.map(({ reason }) => TYPE_CONFLICT.exec(reason)).find(Boolean) ?? [];
   if (name === undefined) return;
   const alter = `ALTER TABLE ${quotedName(database)}.${quotedName(table)}`;
   const advice =

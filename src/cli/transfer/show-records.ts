@@ -10,36 +10,36 @@ import type { ImportPlan } from './import-state.ts';
 import { localFiles } from './local-files.ts';
 import { rowsText } from './progress.ts';
 
-const SHOWN_MAX = 5;
+const PRINTED_MAX = 5;
 
 export async function showRecords({ files, mapping }: ImportPlan): Promise<number> {
-  const faults: RejectedRow[] = [];
-  let shown = 0;
+  const errors: RejectedRow[] = [];
+  let printed = 0;
   let records = 0;
   let rejected = 0;
   let empty = 0;
   for await (const batch of importBatches(localFiles, { files, mapping })) {
-    const first = batch.records.slice(0, SHOWN_MAX - shown);
+    const first = batch.records.slice(0, PRINTED_MAX - printed);
     await writeOut(first.map((record) => `${JSON.stringify(record)}\n`).join(''));
-    shown += first.length;
+    printed += first.length;
     records += batch.records.length;
     rejected += batch.faults.length;
     empty += batch.empty;
-    faults.push(...batch.faults.slice(0, SHOWN_MAX - faults.length));
+    errors.push(...batch.faults.slice(0, PRINTED_MAX - errors.length));
   }
   process.stderr.write(`${rowsText(records)} would be sent; nothing was written.\n`);
   if (empty > 0) process.stderr.write(`${rowsText(empty)} without values left out.\n`);
-  printErrors(faults, rejected);
+  printErrors(errors, rejected);
   return rejected === 0 ? EXIT.ok : EXIT.failed;
 }
 
 /** Prints the first rows that were not stored, with their reasons. */
-export function printErrors(faults: readonly RejectedRow[], count: number, path?: string): void {
+export function printErrors(errors: readonly RejectedRow[], count: number, path?: string): void {
   if (count === 0) return;
   const where = path === undefined ? '' : `; see ${path}`;
   process.stderr.write(`${rowsText(count)} rejected${where}:\n`);
-  for (const { source, reason } of faults) {
+  for (const { source, reason } of errors) {
     process.stderr.write(`  ${printable(`${source.path} line ${source.line}: ${reason}`)}\n`);
   }
-  if (count > faults.length) process.stderr.write('  …\n');
+  if (count > errors.length) process.stderr.write('  …\n');
 }

@@ -3,7 +3,7 @@
  * reports each row's outcome.
  */
 export { type Batch, type ImportPosition, importBatches, type RejectedRow } from './batches.ts';
-export { FileFault, type FileStore, type OpenFile } from './file-store.ts';
+export { FileError, type FileStore, type OpenFile } from './file-store.ts';
 export { findClash } from './find-clash.ts';
 export { openSources, openTable, type SourceHints } from './open-source.ts';
 export { type PartOutcome, RowSender, type Sent } from './row-sender.ts';

@@ -2,7 +2,7 @@
 import type { StoredFile } from '../rows.ts';
 
 export interface FileStore {
-  /** Throws FileFault if the file does not exist or is not readable. */
+  /** Throws FileError if the file does not exist or is not readable. */
   open(path: string): Promise<OpenFile>;
   /** Decompresses gzip, including concatenated gzip streams. */
   gunzip(packed: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array>;
@@ -13,8 +13,8 @@ export interface OpenFile extends StoredFile {
 }
 
 /** A file cannot be read or parsed. The message is a sentence that starts with the file's name. */
-export class FileFault extends Error {
-  override readonly name = 'FileFault';
+export class FileError extends Error {
+  override readonly name = 'FileError';
 }
 
 const CHUNK_BYTES = 256 * 1024;

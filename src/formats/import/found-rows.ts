@@ -4,7 +4,7 @@ import { type Mapping, mappedColumns } from '../mapping.ts';
 import { type BuildResult, RecordBuilder } from '../record-builder.ts';
 import { csvLine } from '../row-text.ts';
 import { TextDecoding } from '../text-encoding.ts';
-import { FileFault, type FileStore } from './file-store.ts';
+import { FileError, type FileStore } from './file-store.ts';
 import { allOf, readRows, textOf } from './read-file.ts';
 import { locationOf, type SourceFile } from './source-file.ts';
 
@@ -56,14 +56,14 @@ export async function* foundRows(
     }
     return;
   }
-  if (mapping === undefined) throw new FileFault(`${path} has no mapping`);
+  if (mapping === undefined) throw new FileError(`${path} has no mapping`);
   const wanted = mappedColumns(mapping);
   const read = await readRows(store, file, { columns: wanted, decoding, onBytes });
   const { columns, rows } = read;
   const { column, clock = column } = mapping.time;
   const missing = [column, clock].find((name) => !columns.includes(name));
   if (missing !== undefined) {
-    throw new FileFault(`${path} has no column ${missing}, which has the times.`);
+    throw new FileError(`${path} has no column ${missing}, which has the times.`);
   }
   const builder = new RecordBuilder(mapping, columns);
   for await (const some of rows) {

@@ -12,7 +12,7 @@ import { type FileKind, isParquet, otherFile, textKind } from '../file-kind.ts';
 import type { TimeFormat } from '../mapping.ts';
 import { isPacked } from '../packed-file.ts';
 import { TextDecoding } from '../text-encoding.ts';
-import { FileFault, type FileStore } from './file-store.ts';
+import { FileError, type FileStore } from './file-store.ts';
 import { bytesOf, joined, tablesIn } from './read-file.ts';
 import { locationOf, type SourceFile } from './source-file.ts';
 
@@ -38,12 +38,12 @@ export async function openSources(
   const selected = all.filter(({ name }) => inner === undefined || name === inner);
   const names = all.map(({ name }) => name).join(', ');
   if (selected.length === 0)
-    throw new FileFault(`${path} has no table ${inner ?? ''}, but ${names}.`);
+    throw new FileError(`${path} has no table ${inner ?? ''}, but ${names}.`);
   const files: SourceFile[] = [];
   for (const { name } of selected) files.push(await openTable(store, { path, inner: name }, hints));
   const columns = new Set(files.map(({ layout }) => layout?.columns.join('\n')));
   if (columns.size === 1) return files;
-  throw new FileFault(
+  throw new FileError(
     `${path} holds different tables: ${names}. Name one, as in ${path}/${all[0]!.name}`,
   );
 }
@@ -58,7 +58,7 @@ export async function openTable(
   const head = await firstBytes(store, { ...location, isCompressed: false }, 1);
   const isCompressed = head[0] === 0x1f && head[1] === 0x8b;
   const other = otherFile(head);
-  if (other !== undefined) throw new FileFault(`${name} is ${other}.`);
+  if (other !== undefined) throw new FileError(`${name} is ${other}.`);
   const file = { ...location, bytes, modifiedMs, isCompressed };
   if (isParquet(head)) return { ...file, kind: 'parquet' };
   const decoding = new TextDecoding(hints.encoding);
@@ -69,9 +69,9 @@ export async function openTable(
   const kind = hints.kind ?? textKind(name.replace(/^.*[/\\]/, ''), sample);
   if (kind !== 'csv') return { ...file, kind, unit: hints.unit, ...encodingOf(decoding) };
   const layout = findCsvLayout(sample, isWhole, hints);
-  if (layout === undefined) throw new FileFault(`${name} has no rows.`);
+  if (layout === undefined) throw new FileError(`${name} has no rows.`);
   if (layout.columns.length === 0) {
-    throw new FileFault(
+    throw new FileError(
       `${name} has values in its first row, and no names: give these with --columns.`,
     );
   }

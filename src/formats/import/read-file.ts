@@ -5,7 +5,7 @@ import { JsonRows } from '../json-rows.ts';
 import { unpackFile } from '../packed-file.ts';
 import type { InnerFile, RowReader, SourceRow, StoredFile } from '../rows.ts';
 import type { TextDecoding } from '../text-encoding.ts';
-import { FileFault, type FileStore, storedBytes } from './file-store.ts';
+import { FileError, type FileStore, storedBytes } from './file-store.ts';
 import type { SourceFile } from './source-file.ts';
 
 type OnBytes = (bytes: number) => void;
@@ -16,7 +16,7 @@ export async function tablesIn(store: FileStore, path: string): Promise<readonly
   try {
     return await unpackFile(file);
   } catch (error) {
-    throw new FileFault((error as Error).message);
+    throw new FileError((error as Error).message);
   }
 }
 
@@ -31,8 +31,8 @@ export async function* bytesOf(
   try {
     yield* isCompressed ? store.gunzip(stored) : stored;
   } catch (error) {
-    if (error instanceof FileFault) throw error;
-    throw new FileFault(`${path} cannot be read: ${(error as Error).message}.`);
+    if (error instanceof FileError) throw error;
+    throw new FileError(`${path} cannot be read: ${(error as Error).message}.`);
   }
 }
 
@@ -41,7 +41,7 @@ async function* innerBytes(
   { path, inner }: { readonly path: string; readonly inner: string },
 ): AsyncGenerator<Uint8Array> {
   const table = (await tablesIn(store, path)).find(({ name }) => name === inner);
-  if (table === undefined) throw new FileFault(`${path} has no table ${inner} any more.`);
+  if (table === undefined) throw new FileError(`${path} has no table ${inner} any more.`);
   yield* table.chunks();
 }
 
@@ -111,7 +111,7 @@ async function parquetRows(
   const file =
     inner === undefined ? await store.open(path) : await inMemory(store, { path, inner });
   const refuse = (error: unknown): never => {
-    throw new FileFault((error as Error).message);
+    throw new FileError((error as Error).message);
   };
   const { columns, rows, count } = await openParquet(file).catch(refuse);
   const read = async function* (): ReturnType<typeof chunkRows> {
@@ -139,7 +139,7 @@ async function inMemory(
     bytes += chunk.length;
     if (bytes <= PACKED_PARQUET_BYTES_MAX) continue;
     const most = PACKED_PARQUET_BYTES_MAX / 1024 / 1024;
-    throw new FileFault(`${path}/${inner} is Parquet of more than ${most} MB; unpack it.`);
+    throw new FileError(`${path}/${inner} is Parquet of more than ${most} MB; unpack it.`);
   }
   const all = joined(chunks);
   const slice = (from: number, until = bytes) => ({

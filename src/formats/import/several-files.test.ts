@@ -10,7 +10,7 @@ const record = (site: string, Time: string, MeasureValue: string): BuiltRecord =
   MeasureValueType: 'DOUBLE',
 });
 
-test('only other values of one series and time are a clash between files', () => {
+test('files conflict only if they have different values for the same series and time', () => {
   const clashes = new FileClashes();
   expect(clashes.add(0, record('a', '1', '5'))).toBeUndefined();
   expect(clashes.add(0, record('a', '1', '6'))).toBeUndefined();
@@ -20,7 +20,7 @@ test('only other values of one series and time are a clash between files', () =>
   expect(clashes.add(1, record('a', '1', '6'))).toBe(0);
 });
 
-test('files have the names of their folders if they have none of their own', () => {
+test('files with the same name are identified by their directories', () => {
   expect(fileNames(['x/north.csv.gz', 'x/south.v2.csv', '.a'])).toEqual(['north', 'south', '.a']);
   expect(fileNames(['north/data.csv', 'south/data.csv'])).toEqual(['north', 'south']);
 });

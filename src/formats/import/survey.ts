@@ -3,7 +3,7 @@ import { LinePoints } from '../line-points.ts';
 import type { SourceRow } from '../rows.ts';
 import { TableProfile } from '../table-profile.ts';
 import { TextDecoding } from '../text-encoding.ts';
-import { FileFault, type FileStore } from './file-store.ts';
+import { FileError, type FileStore } from './file-store.ts';
 import { encodingOf } from './open-source.ts';
 import { allOf, readRows, textOf } from './read-file.ts';
 import { locationOf, type SourceFile } from './source-file.ts';
@@ -104,5 +104,5 @@ async function profileRows(
   // If most rows are malformed, the file is probably being parsed in the wrong format.
   if (faults <= count / 2) return;
   const most = `${faults.toLocaleString('en-US')} of ${count.toLocaleString('en-US')} rows`;
-  throw new FileFault(`${locationOf(file)}: ${most} cannot be read. The first is ${firstFault}`);
+  throw new FileError(`${locationOf(file)}: ${most} cannot be read. The first is ${firstFault}`);
 }

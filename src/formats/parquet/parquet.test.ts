@@ -49,7 +49,7 @@ async function all(rows: AsyncIterable<readonly SourceRow[]>): Promise<readonly 
 }
 
 test.each(['UNCOMPRESSED', 'SNAPPY', 'GZIP', 'ZSTD', 'BROTLI', 'LZ4_RAW'])(
-  'values have the texts that DuckDB gives them: %s',
+  'values are formatted as DuckDB formats them: %s',
   async (compression) => {
     const path = await write(`${compression}.parquet`, VALUES, `COMPRESSION ${compression}`);
     const { columns, rows: read } = await openParquet(await fileAt(path));
@@ -64,21 +64,21 @@ test.each(['UNCOMPRESSED', 'SNAPPY', 'GZIP', 'ZSTD', 'BROTLI', 'LZ4_RAW'])(
   },
 );
 
-test('times that the file gives in UTC say so, whatever the zone of other times is', async () => {
+test('UTC timestamps are marked as UTC, regardless of the zone of other times', async () => {
   const sql = `SELECT TIMESTAMPTZ '2026-12-18 09:00:00+01' AS t`;
   const path = await write('utc', sql, 'COMPRESSION SNAPPY');
   const rows = await all((await openParquet(await fileAt(path))).rows);
   expect(rows[0]?.cells).toEqual(['2026-12-18 08:00:00Z']);
 });
 
-test('rows of several groups have their numbers in the file', async () => {
+test('rows are numbered across row groups', async () => {
   const path = await write('groups', 'SELECT i FROM range(25000) t(i)', 'ROW_GROUP_SIZE 12000');
   const rows = await all((await openParquet(await fileAt(path))).rows);
   expect(rows).toHaveLength(25_000);
   expect(rows.every(({ line, cells }) => cells[0] === String(line - 1))).toBe(true);
 });
 
-test('a damaged file is refused by its name', async () => {
+test('a corrupt file is rejected with its name', async () => {
   const bytes = await readFile(await write('cut', VALUES, 'COMPRESSION ZSTD'));
   const file = new File([bytes.subarray(0, -40)], 'cut.parquet');
   await expect(openParquet(file)).rejects.toThrow(/^cut\.parquet cannot be read: /);

@@ -12,7 +12,7 @@ const read = (sources: Partial<ConfigSources>) =>
   readConfig({ flags: {}, environment: {}, machineBytes: 4096 * MB, terminal: false, ...sources });
 
 describe('readConfig()', () => {
-  test('gives durable storage on loopback port 8453 when nothing is said', () => {
+  test('defaults to durable storage and loopback port 8453', () => {
     expect(read({})).toMatchObject({
       port: 8453,
       host: '127.0.0.1',
@@ -29,16 +29,16 @@ describe('readConfig()', () => {
     expect(read({ environment, flags: { port: '9001' } }).port).toBe(9001);
   });
 
-  test('refuses auth none on an address that others can reach', () => {
+  test('rejects auth none on a non-loopback address', () => {
     expect(() => read({ flags: { auth: 'none', host: '0.0.0.0' } })).toThrow(/loopback/);
     expect(read({ flags: { auth: 'none', host: '::1' } }).auth).toBe('none');
   });
 
-  test('takes auth none on any address after the word that only loopback leads there', () => {
+  test('accepts auth none on any address with published-on-loopback', () => {
     const environment = { TESSERA_AUTH: 'none', TESSERA_HOST: '0.0.0.0' };
     expect(() => read({ environment })).toThrow(/TESSERA_PUBLISHED_ON_LOOPBACK=true$/);
-    const said = { ...environment, TESSERA_PUBLISHED_ON_LOOPBACK: 'true' };
-    expect(read({ environment: said })).toMatchObject({ auth: 'none', host: '0.0.0.0' });
+    const confirmed = { ...environment, TESSERA_PUBLISHED_ON_LOOPBACK: 'true' };
+    expect(read({ environment: confirmed })).toMatchObject({ auth: 'none', host: '0.0.0.0' });
   });
 
   test.each([
@@ -50,12 +50,12 @@ describe('readConfig()', () => {
     ['memory-store-limit', '0%'],
     ['memory-store-limit', 'much'],
     ['in-memory', 'perhaps'],
-  ] as const)('refuses %s = %s, naming both', (name, value) => {
+  ] as const)('rejects %s = %s, naming both', (name, value) => {
     expect(() => read({ flags: { [name]: value } })).toThrow(ConfigError);
     expect(() => read({ flags: { [name]: value } })).toThrow(`${name} is '${value}'`);
   });
 
-  test('finds NATS servers with and without TLS, and has a login for them in no message', () => {
+  test('parses NATS servers with and without TLS, and keeps credentials out of messages', () => {
     const natsOf = (nats: string, more = {}) =>
       read({ flags: { nats, role: 'gateway' }, environment: more }).cluster?.nats;
     const monitors = ['a:8222', 'b:8222'];
@@ -88,7 +88,7 @@ describe('readConfig()', () => {
     );
   });
 
-  test('sends notifications nowhere by itself, and never asks Amazon for the keys of others', () => {
+  test('sends no notifications by default, and uses AWS credentials only for Amazon SNS', () => {
     expect(read({}).notifications).toEqual({ sns: undefined, webhook: undefined });
     expect(read({ flags: { 'sns-endpoint': 'aws' } }).notifications.sns).toEqual({});
     const keys = { 'sns-access-key': 'A', 'sns-secret-key': 'S' };
@@ -106,7 +106,7 @@ describe('readConfig()', () => {
     [{ 'notify-webhook': 'http://a', 'notify-webhook-key': 'short' }, /^(?!.*short).*24 to 64/],
     [{ 'notify-webhook-key': 'whsec_' }, /without notify-webhook$/],
     [{ 'sns-endpoint': 'ftp://a' }, /^sns-endpoint is 'ftp:..a'; expected aws/],
-  ])('refuses notifications to %j', (flags, reason) => {
+  ])('rejects notifications to %j', (flags, reason) => {
     expect(() => read({ flags })).toThrow(reason);
   });
 
@@ -130,24 +130,24 @@ describe('readConfig()', () => {
     [{ 'tls-cert': 'c' }, 'tls-cert is given without tls-key; give both'],
     [{ 'tls-key': 'k' }, 'tls-key is given without tls-cert; give both'],
     [{ 'tls-cert': 'c', 'tls-key': 'k', 'public-url': 'http://a' }, /^public-url .* https:\/\/$/],
-  ])('refuses %j, which does not go together', (flags, message) => {
+  ])('rejects the incompatible settings %j', (flags, message) => {
     expect(() => read({ flags })).toThrow(ConfigError);
     expect(() => read({ flags })).toThrow(message);
   });
 
-  test('takes a cell of a cells file, and a cells file alone for discovery', () => {
+  test('accepts a cell with a cells file, or a cells file alone for discovery', () => {
     const ofFile = { 'cells-file': 'cells.json', host: '0.0.0.0', 'credentials-file': 'keys.json' };
     expect(read({ flags: { ...ofFile, cell: 'cell1' } }).cell).toBe('cell1');
     expect(read({ flags: ofFile }).cell).toBeUndefined();
   });
 
-  test('reads sizes in units, and in percent of what the server itself leaves', () => {
+  test('parses sizes with units, and as a percentage of the memory left after overhead', () => {
     expect(read({ flags: { 'memory-store-limit': '2G' } }).memoryStoreBytesMax).toBe(2 ** 31);
     const flags = { 'memory-limit': '1472M', 'memory-store-limit': '25%' };
     expect(read({ flags }).memoryStoreBytesMax).toBe(256 * MB);
   });
 
-  test('lets decoded objects have free memory unless they are given a size', () => {
+  test('lets the object cache use free memory unless it has an explicit limit', () => {
     const tenth = Math.floor(((4096 - 448) * MB) / 10);
     expect(read({})).toMatchObject({ objectCacheBytesMax: tenth, objectCacheGrows: true });
     const fixed = read({ flags: { 'object-cache-limit': '1G' } });
@@ -168,7 +168,7 @@ describe('buckets for other accounts', () => {
   });
 
   test.each(['plant', '1234:plant', '123456789012', '123456789012:', '123456789012:a*b'])(
-    'are refused when a part is no pair: %s',
+    'are rejected if an entry is not a pair: %s',
     (part) => {
       const flags = { ...store, 'account-buckets': `123456789012:a,${part}` };
       expect(() => read({ flags })).toThrow(`account-buckets has '${part}'; expected 12 digits`);
@@ -182,13 +182,10 @@ describe('buckets for other accounts', () => {
 });
 
 describe('the memory of the process', () => {
-  test.each([768, 1024, 2048, 24_576, 262_144])(
-    'is not given away twice where there are %d MB',
-    (all) => {
-      const config = read({ machineBytes: all * MB });
-      expect(memoryWarning(config)).toBeUndefined();
-    },
-  );
+  test.each([768, 1024, 2048, 24_576, 262_144])('is not overcommitted with %d MB', (all) => {
+    const config = read({ machineBytes: all * MB });
+    expect(memoryWarning(config)).toBeUndefined();
+  });
 
   test('is too small for a server below half a gigabyte, and enough for a gateway', () => {
     const machineBytes = 128 * MB;
@@ -202,11 +199,11 @@ describe('the memory of the process', () => {
     expect(read({ machineBytes, flags }).cluster?.role).toBe('gateway');
   });
 
-  test('is warned about where a server starts, but may be killed', () => {
+  test('causes a warning if a server can start but may be killed', () => {
     expect(memoryWarning(read({ machineBytes: 512 * MB }))).toMatch(/ add up to 556 MB /);
   });
 
-  test('is warned about when limits in bytes promise more than there is', () => {
+  test('causes a warning if the limits in bytes exceed it', () => {
     const flags = { 'memory-store-limit': '1G' };
     expect(memoryWarning(read({ machineBytes: 1024 * MB, flags }))).toMatch(
       /^the memory limits add up to 1\d{3} MB .* memory-limit is 1024 MB/,
@@ -253,7 +250,7 @@ describe('the access key', () => {
       /^TESSERA_SECRET_KEY_FILE is '\/no\/file'; .*\(ENOENT\)$/,
     ],
     [{ TESSERA_SECRET_KEY_FILE: fileOf('\n') }, /that file is empty$/],
-  ])('is refused in one sentence when it is wrong or half given: %j', (environment, message) => {
+  ])('is rejected in one sentence if it is invalid or incomplete: %j', (environment, message) => {
     expect(() => read({ environment })).toThrow(ConfigError);
     expect(() => read({ environment })).toThrow(message);
   });

@@ -6,13 +6,13 @@ test.each([
   ['TESSERA_DATA_DIR', 'TESSERA_DATA'],
   ['TESSERA_INMEMORY', 'TESSERA_IN_MEMORY'],
   ['TESSERA_LOGLEVEL', 'TESSERA_LOG_LEVEL'],
-])('%s is told to be no setting, with the nearest one, %s', (name, nearest) => {
+])('%s is reported as unknown, with the suggestion %s', (name, nearest) => {
   expect(unknownSettings({ [name]: 'x' })).toEqual([
     `${name} is not a setting and has no effect; did you mean ${nearest}?`,
   ]);
 });
 
-test('a variable that is like no setting is told without one, and others are left alone', () => {
+test('a variable unlike any setting is reported without a suggestion, and others are ignored', () => {
   const environment = { TESSERA_FAVOURITE_COLOUR: 'red', TESSERA_PORT: '1', HOME: '/root' };
   expect(unknownSettings(environment)).toEqual([
     'TESSERA_FAVOURITE_COLOUR is not a setting and has no effect',
@@ -24,7 +24,7 @@ test('a secret may be in a file, other settings may not', () => {
   expect(unknownSettings({ TESSERA_PORT_FILE: 'x' })).toHaveLength(1);
 });
 
-test('what Kubernetes says of a service named tessera is neither a setting nor misspelt', () => {
+test('Kubernetes service variables for a service named tessera are ignored', () => {
   const environment = {
     TESSERA_PORT: 'tcp://10.0.0.7:8453',
     TESSERA_PORT_8453_TCP_ADDR: '10.0.0.7',
@@ -35,10 +35,10 @@ test('what Kubernetes says of a service named tessera is neither a setting nor m
   expect(settingIn(environment, 'port')).toBeUndefined();
 });
 
-test('a setting of an earlier release that has no effect any more is told, however it is given', () => {
-  const told = ['the setting query-parts has no effect any more; remove it'];
-  expect(retiredSettings({ 'query-parts': '4' }, {})).toEqual(told);
-  expect(retiredSettings({}, { TESSERA_QUERY_PARTS: '4' })).toEqual(told);
+test('a retired setting causes a warning, as a flag or as a variable', () => {
+  const warnings = ['the setting query-parts has no effect any more; remove it'];
+  expect(retiredSettings({ 'query-parts': '4' }, {})).toEqual(warnings);
+  expect(retiredSettings({}, { TESSERA_QUERY_PARTS: '4' })).toEqual(warnings);
   expect(retiredSettings({ 'query-workers': '2' }, { TESSERA_PORT: '1' })).toEqual([]);
 });
 

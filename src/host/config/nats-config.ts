@@ -81,8 +81,8 @@ function addressOf(text: string): {
 } {
   const [, scheme = 'nats', written, server = ''] = ADDRESS.exec(text) ?? [];
   if (server === '' || !URL.canParse(`http://${server}`)) {
-    const shown = text.replace(/.*@/, '…@');
-    throw new ConfigError(`nats has '${shown}'; expected host:port or tls://host:port`);
+    const redacted = text.replace(/.*@/, '…@');
+    throw new ConfigError(`nats has '${redacted}'; expected host:port or tls://host:port`);
   }
   const login = written === undefined ? undefined : writtenLogin(written);
   return { scheme: scheme.toLowerCase(), server, login };

@@ -51,7 +51,7 @@ describe('result columns', () => {
     expect(columns(sql)).toBe(expected);
   });
 
-  test('say which table column they are', () => {
+  test('identify their source column', () => {
     const [host, time, sum] = query('SELECT host, time AS t, code + 1 FROM db.status').columns;
     expect(host?.origin).toEqual({ table: { database: 'db', table: 'status' }, name: 'host' });
     expect(host?.aliased).toBe(false);

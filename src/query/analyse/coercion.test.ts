@@ -49,7 +49,7 @@ describe('coercion', () => {
     expect(displayType(commonSuperType(a, b) ?? UNKNOWN)).toBe('row(x double, integer)');
   });
 
-  it('a number never becomes narrower or a text by itself', () => {
+  it('a number is never implicitly narrowed or converted to a string', () => {
     expect(canCoerce(DOUBLE, BIGINT)).toBe(false);
     expect(canCoerce(INTEGER, VARCHAR)).toBe(false);
   });

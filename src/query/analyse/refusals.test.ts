@@ -6,7 +6,7 @@ import { analyse } from './api.ts';
 
 const T = 'FROM (VALUES (1, 2)) t (x, y)';
 
-describe('the analyser refuses', () => {
+describe('the analyser rejects', () => {
   test.each([
     [
       `SELECT array_agg(DISTINCT x ORDER BY y) ${T}`,

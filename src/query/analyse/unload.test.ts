@@ -35,7 +35,7 @@ test.each([
   ['s3://b/a/', 'a/'],
   ['S3://b/a/b c', 'a/b c/'],
   ['s3://b/', ''],
-])('the folder of %s is "%s"', (target, prefix) => {
+])('the key prefix of %s is "%s"', (target, prefix) => {
   expect(unload(`UNLOAD (${HOSTS}) TO '${target}'`)).toMatchObject({ bucket: 'b', prefix });
 });
 
@@ -49,7 +49,7 @@ test.each([
   [`max_file_size = '4.9GB'`, { fileBytesMax: Math.round(4.9 * 1024 ** 3) }],
   [`max_file_size = '16 mb'`, { fileBytesMax: 16 * 1024 ** 2 }],
   [`encryption = 'SSE_KMS', kms_key = 'a-key'`, { format: 'CSV' }],
-])('takes the options %s', (options, expected) => {
+])('accepts the options %s', (options, expected) => {
   expect(withOptions(options)).toMatchObject(expected);
 });
 
@@ -76,11 +76,11 @@ test.each([
   ["max_file_size = '15MB'", "The value of max_file_size must be a size from '16MB' to '78GB'"],
   ["max_file_size = '79GB'", "The value of max_file_size must be a size from '16MB' to '78GB'"],
   ["include_header = 'yes'", "The value of include_header must be 'FALSE' or 'TRUE'"],
-])('refuses the options %s', (options, message) => {
+])('rejects the options %s', (options, message) => {
   expect(() => withOptions(options)).toThrow(message);
 });
 
-test('refuses columns that the files cannot have', () => {
+test('rejects columns that the output files cannot hold', () => {
   expect(() => withOptions("format = 'CSV'", 'SELECT NULL AS n')).toThrow(
     "UNLOAD does not support the type unknown of column 'n'",
   );
@@ -98,7 +98,7 @@ test('refuses columns that the files cannot have', () => {
   );
 });
 
-test('says which part of the key of its files is too long for S3', () => {
+test('reports which component of the object key is too long for S3', () => {
   const end = 'will exceed the S3 allowed key length. See documentation for more details.';
   const long = 'x'.repeat(1000);
   const short = 'x'.repeat(500);
@@ -117,7 +117,7 @@ test('says which part of the key of its files is too long for S3', () => {
   );
 });
 
-test('refuses targets that are no folder of a bucket', () => {
+test('rejects targets that are not a prefix in a bucket', () => {
   expect(() => unload(`UNLOAD (${HOSTS}) TO '/tmp/x'`)).toThrow(
     "line 1:57: The target of UNLOAD must have the form 's3://bucket/folder', not '/tmp/x'",
   );

@@ -3,7 +3,7 @@ import { caretUnder } from './mistake.ts';
 
 const MISSING = "Column 'x' does not exist";
 
-test('caretUnder() shows the line that a message names, with a caret under the place', () => {
+test('caretUnder() shows the line of an error, with a caret under its position', () => {
   expect(caretUnder('SELECT 1,\n\tx FROM a.b', `line 2:2: ${MISSING}`)).toBe(
     '  \tx FROM a.b\n  \t^',
   );
@@ -12,7 +12,7 @@ test('caretUnder() shows the line that a message names, with a caret under the p
   );
 });
 
-test('caretUnder() says what the grammar expects there', () => {
+test('caretUnder() shows what the grammar expects at that position', () => {
   expect(caretUnder('SELECT (1 FROM a.b', 'The query syntax is invalid at line 1:11')).toBe(
     "  SELECT (1 FROM a.b\n            ^ expected ')', found FROM",
   );
@@ -23,14 +23,14 @@ test('caretUnder() says what the grammar expects there', () => {
   );
 });
 
-test('caretUnder() shows the part of a long line that is around the place', () => {
+test('caretUnder() shortens a long line to the text around the position', () => {
   const sql = `SELECT ${'1, '.repeat(100)}x, ${'2, '.repeat(100)}3`;
   const [line = '', caret = ''] = caretUnder(sql, `line 1:308: ${MISSING}`)?.split('\n') ?? [];
   expect(line.length).toBeLessThan(80);
   expect(line[caret.indexOf('^')]).toBe('x');
 });
 
-test('caretUnder() shows nothing for a message without a place in the statement', () => {
+test('caretUnder() shows nothing for a message without a position in the statement', () => {
   expect(caretUnder('SELECT 1', 'no server answers')).toBeUndefined();
   expect(caretUnder('SELECT 1', `line 7:1: ${MISSING}`)).toBeUndefined();
 });

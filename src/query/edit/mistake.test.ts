@@ -17,20 +17,20 @@ function found(sql: string): string | undefined {
   return mistake && `${sql.slice(mistake.at)}: ${mistake.text}`;
 }
 
-test('a statement without a mistake has none', () => {
+test('a valid statement has no error', () => {
   expect(found('SELECT host FROM lab.runs')).toBeUndefined();
 });
 
-test('a wrong word and an unknown column are found where they stand', () => {
+test('a syntax error and an unknown column are located at their positions', () => {
   expect(found('SELECT host FORM lab.runs')).toMatch(/^lab.runs: Expected/);
   expect(found('SELECT\n hots FROM lab.runs')).toMatch(/^hots FROM lab.runs: Column 'hots' does/);
 });
 
-test('a statement that is not finished is wrong at its end', () => {
+test('an incomplete statement has its error at the end', () => {
   expect(found('SELECT (1')).toMatch(/^: Expected/);
 });
 
-test('an error whose words do not help comes with advice', () => {
+test('an unhelpful error message is supplemented with advice', () => {
   expect(found('SELECT hots FROM lab.runs')).toMatch(/does not exist; did you mean host\?$/);
   expect(found('SELECT hsot FROM lab.runs')).toMatch(/did you mean host\?$/);
   expect(found('SELECT cpu FROM lab.runs')).toMatch(/does not exist$/);

@@ -5,19 +5,19 @@ function texts(text: string): readonly string[] {
   return statementsIn(text).map(({ from, until }) => text.slice(from, until));
 }
 
-test('semicolons separate statements, but not in texts, names and comments', () => {
+test('semicolons separate statements, but not in strings, names and comments', () => {
   expect(texts(`SELECT ';' AS "a;b"; -- one; two\nSELECT /* ; */ 2 ;\n;`)).toEqual([
     `SELECT ';' AS "a;b"`,
     'SELECT /* ; */ 2',
   ]);
 });
 
-test('a text that is still being typed has a statement', () => {
+test('an unterminated string still belongs to a statement', () => {
   expect(texts("SELECT 'open; SELECT 2")).toEqual(["SELECT 'open; SELECT 2"]);
   expect(texts('-- nothing yet')).toEqual([]);
 });
 
-test('the statement at the cursor is the one that it stands in or behind', () => {
+test('the statement at the cursor is the one that contains or precedes it', () => {
   const text = 'SELECT 1;\n\nSELECT 2;  ';
   expect(statementAt(text, 3)).toEqual({ from: 0, until: 8 });
   expect(statementAt(text, 10)).toEqual({ from: 0, until: 8 });

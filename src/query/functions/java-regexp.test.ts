@@ -62,11 +62,11 @@ describe('Java regular expressions', () => {
     ['*', 'Dangling meta character'],
     ['[a', 'Unclosed character class'],
     ['a{x', 'Illegal repetition'],
-  ])('%s is refused by name', (pattern, message) => {
+  ])('%s is rejected with the name of the construct', (pattern, message) => {
     expect(() => translateJavaRegexp(pattern)).toThrow(message);
   });
 
-  it('a pattern that makes backtracking explode is matched, which would else never end', () => {
+  it('a pattern with catastrophic backtracking is matched in bounded time', () => {
     for (const flag of REGEXP_V8_FLAGS) setFlagsFromString(flag);
     expect(matches('(a+)+$', `${'a'.repeat(2000)}b`)).toEqual([]);
     expect(matches('(?i)(\\w+\\s?)+$', `${'a'.repeat(2000)}!`)).toEqual([]);

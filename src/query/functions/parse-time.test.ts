@@ -39,11 +39,11 @@ describe('parsing times', () => {
     '2022-01-01 24:00',
     '2022-01-01 10',
     '2022-1-1 1:1:61',
-  ])('parseTimestamp refuses %j', (text) => {
+  ])('parseTimestamp rejects %j', (text) => {
     expect(() => parseTimestamp(text)).toThrow(`Value cannot be cast to timestamp: ${text}`);
   });
 
-  it('a timestamp beyond 64 bits of nanoseconds is refused', () => {
+  it('a timestamp beyond 64 bits of nanoseconds is rejected', () => {
     expect(() => parseTimestamp('2263-01-01')).toThrow('timestamp out of range');
   });
 
@@ -84,7 +84,7 @@ describe('date patterns', () => {
     expect(printDate(mysqlPattern(format), t)).toBe(expected);
   });
 
-  it('date_format refuses what the language does not have', () => {
+  it('date_format rejects unsupported specifiers', () => {
     expect(() => mysqlPattern('%D')).toThrow('%D not supported in date format string');
   });
 
@@ -98,7 +98,7 @@ describe('date patterns', () => {
     expect(printDate(jodaPattern(pattern), t)).toBe(expected);
   });
 
-  it('parse_datetime reads digits that touch', () => {
+  it('parse_datetime reads adjacent numeric fields', () => {
     const read = readDate(jodaPattern('yyyyMMddHHmmss'), '20191020150405');
     expect(formatTimestamp(read)).toBe('2019-10-20 15:04:05.000000000');
   });
@@ -115,13 +115,13 @@ describe('date patterns', () => {
     expect(formatTimestamp(readDate(jodaPattern(pattern), text))).toBe(expected);
   });
 
-  it('parse_datetime refuses zones that do not exist, and times that a zone has left out', () => {
+  it('parse_datetime rejects unknown zones, and times in a DST gap', () => {
     const pattern = jodaPattern('yyyy-MM-dd HH:mm z');
     expect(() => readDate(pattern, '2024-01-01 10:00 Europe/Bern')).toThrow('is malformed at');
     expect(() => readDate(pattern, '2024-03-31 02:30 Europe/Berlin')).toThrow('Invalid format');
   });
 
-  it('parsing says where the text goes wrong', () => {
+  it('a parse error reports where the input is malformed', () => {
     expect(() => readDate(mysqlPattern('%Y-%m'), '2019x10')).toThrow(
       'Invalid format: "2019x10" is malformed at "x10"',
     );

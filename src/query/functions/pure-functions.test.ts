@@ -34,7 +34,7 @@ describe('hash functions', () => {
     expect(call('fn_hex_crc32', hex('123456789'))).toBe(0xcbf43926n);
   });
 
-  it('big-endian numbers go there and back', () => {
+  it('big-endian numbers round-trip', () => {
     for (const value of [0n, -1n, 258n, -(2n ** 63n)]) {
       const bytes = call('fn_to_big_endian', value, 8) as string;
       expect(call('fn_from_big_endian', bytes, 8)).toBe(value);
@@ -42,7 +42,7 @@ describe('hash functions', () => {
     expect(() => call('fn_from_big_endian', 'ff', 8)).toThrow('expected 8-byte input');
   });
 
-  it('what is no hexadecimal, base 64 or UTF-8 is told or replaced', () => {
+  it('invalid hexadecimal, base64 or UTF-8 is reported or replaced', () => {
     expect(() => call('fn_checked_hex', 'abc')).toThrow('Cannot decode as hexadecimal');
     expect(() => call('fn_base64_hex', 'a')).toThrow('Illegal base64');
     expect(call('fn_hex_text', '41ff')).toBe('A\ufffd');
@@ -63,7 +63,7 @@ describe('JSON functions', () => {
     expect(call('fn_json_extract_scalar', text, path)).toBe(expected);
   });
 
-  it('values keep their digits and lose their blanks', () => {
+  it('values keep their digits and lose their whitespace', () => {
     expect(call('fn_json_parse', '[1.0 , 12345678901234567890]')).toBe(
       '[1.0,12345678901234567890]',
     );
@@ -74,7 +74,7 @@ describe('JSON functions', () => {
     expect(call('fn_json_array_contains', '[1, 2.0]', '2.00')).toBe(true);
   });
 
-  it('text that is no JSON is NULL, except to json_parse', () => {
+  it('invalid JSON is NULL, except in json_parse', () => {
     expect(call('fn_json_extract_scalar', '{"a":', '$.a')).toBeNull();
     expect(call('fn_json_array_length', 'nothing')).toBeNull();
     for (const bad of ['{"a":', '[1,]', '01', '"\n"', '"\\x"', '1 2', '[['.repeat(1000)]) {
@@ -98,7 +98,7 @@ describe('URL functions', () => {
     expect(call(name, url)).toBe(expected);
   });
 
-  it('parameters are found by name; what is no URL has no parts', () => {
+  it('parameters are found by name; an invalid URL has no components', () => {
     expect(call('fn_url_extract_parameter', url, 'r')).toBe('x+y&');
     expect(call('fn_url_extract_parameter', url, 'e')).toBe('');
     expect(call('fn_url_extract_parameter', url, 'z')).toBeNull();

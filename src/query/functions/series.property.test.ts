@@ -141,7 +141,7 @@ describe('interpolation', () => {
     expect(await at('interpolate_spline_cubic', 2, line)).toBe(2);
   });
 
-  test('whole numbers and texts are interpolated as they are', async () => {
+  test('integers and strings are interpolated without conversion', async () => {
     const whole = `CAST([{'time': 0, 'value': 9007199254740993}, {'time': 4, 'value': 3}] AS STRUCT("time" BIGINT, "value" BIGINT)[])`;
     expect(await at('interpolate_locf', 1, whole)).toBe(9007199254740993n);
     expect(await at('interpolate_linear', 4, whole)).toBe(3);

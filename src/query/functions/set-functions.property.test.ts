@@ -62,7 +62,7 @@ test('set functions keep first occurrences, in order, and NULL is a value', asyn
   );
 });
 
-test('a weighted percentile is that of the values written out as often as they weigh', async () => {
+test('a weighted percentile equals that of the values repeated by their weights', async () => {
   const weighted = fc.array(
     fc.record({ v: fc.integer({ min: -5, max: 5 }), w: fc.integer({ min: 1, max: 4 }) }),
     { minLength: 1, maxLength: 8 },
@@ -82,7 +82,7 @@ test('a weighted percentile is that of the values written out as often as they w
   );
 });
 
-test('combinations come with the choice first whose last element is first', async () => {
+test('combinations are ordered by their last element first', async () => {
   expect(await one('fn_combinations(CAST(4 AS BIGINT), CAST(2 AS BIGINT))')).toEqual(
     [
       [1, 2],

@@ -26,7 +26,7 @@ describe('time texts', () => {
     );
   });
 
-  it('splitNanos puts together what it took apart', () => {
+  it('the results of splitNanos recombine to the original value', () => {
     fc.assert(
       fc.property(anyNanos, (value) => {
         const { seconds, nanos } = splitNanos(value);
@@ -36,7 +36,7 @@ describe('time texts', () => {
     );
   });
 
-  it('date patterns read what they print', () => {
+  it('date patterns parse their own output', () => {
     const patterns = [
       mysqlPattern('%Y-%m-%d %H:%i:%s'),
       mysqlPattern('%W %M %e %Y %r'),

@@ -117,7 +117,7 @@ describe('parseStatement()', () => {
     }
   });
 
-  test('refuses every reserved word as a name', () => {
+  test('rejects every reserved word as a name', () => {
     for (const word of ['order', 'NATURAL', 'cube', 'uescape', 'current_user', 'constraint']) {
       expect(() => parseStatement(`SELECT a AS ${word}`)).toThrow(ParseError);
       expect(() => parseStatement(`SELECT a AS "${word}"`)).not.toThrow();
@@ -173,7 +173,7 @@ describe('parseStatement()', () => {
     ['SELECT 1 = NOT TRUE', '1:12'],
     ['SELECT a FROM t.table', '1:17'],
     ['EXPLAIN EXPLAIN SELECT 1', '1:9'],
-  ])('refuses %s at %s', (sql, at) => {
+  ])('rejects %s at %s', (sql, at) => {
     const { line, column } = refused(sql);
     expect(`${line}:${column}`).toBe(at);
   });
@@ -279,7 +279,7 @@ describe('parseExpression()', () => {
     expect(parseExpression("interval - '1' day")).toMatchObject({ kind: 'interval-literal' });
   });
 
-  test('reads over, filter and ignore behind a call as an alias where no clause follows', () => {
+  test('reads over, filter and ignore after a call as an alias if no clause follows', () => {
     for (const word of ['over', 'filter', 'ignore', 'respect']) {
       expect(canonical(`SELECT f() ${word} FROM t`)).toBe(`SELECT f() AS ${word} FROM t`);
     }
@@ -364,7 +364,7 @@ describe('the depth of statements', () => {
     expect(refused(sql).message).toMatch(/ at line 1:\d+: nested deeper than \d+ levels$/);
   });
 
-  test('is not what limits long lists', () => {
+  test('does not limit the length of lists', () => {
     const conditions = `a = 1${' OR a = 1'.repeat(5000)}`;
     expect(() => parseExpression(conditions)).not.toThrow();
     expect(() => parseExpression(`a IN (1${', 1'.repeat(5000)})`)).not.toThrow();

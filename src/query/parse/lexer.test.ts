@@ -50,7 +50,7 @@ describe('tokenize()', () => {
     '1e3h',
     '1e',
     '9a',
-  ])('refuses %s', (sql) => expect(kinds(sql)).toEqual(['invalid', 'end']));
+  ])('rejects %s', (sql) => expect(kinds(sql)).toEqual(['invalid', 'end']));
 
   test('leaves a number and a unit apart when a blank is between them', () => {
     expect(tokens('15 m')).toEqual(['integer 15', 'word m']);
@@ -69,7 +69,7 @@ describe('tokenize()', () => {
     expect(tokens("'a\\n\nb'")).toEqual(['string a\\n\nb']);
   });
 
-  test('tells binary and unicode strings from words', () => {
+  test('distinguishes binary and Unicode strings from words', () => {
     expect(tokens("X'0a' u&'\\0041' x U")).toEqual([
       'binary 0a',
       'unicode-string \\0041',
@@ -83,7 +83,7 @@ describe('tokenize()', () => {
     expect(tokens('a /* /* */ b')).toEqual(['word a', 'word b']);
   });
 
-  test('tells operators apart', () => {
+  test('distinguishes operators', () => {
     const symbols = '<> != <= >= || -> = < > + - * / % . , ( ) [ ] ;'.split(' ');
     expect(tokens(symbols.join(' '))).toEqual(symbols.map((symbol) => `symbol ${symbol}`));
     expect(tokens('a<=-1')).toEqual(['word a', 'symbol <=', 'symbol -', 'integer 1']);
@@ -98,7 +98,7 @@ describe('tokenize()', () => {
   });
 
   test.each(['`a`', '?', '{', '“a”', 'ä', '#', '@ a', '""', "'a", '"a', '/* a', "'a''b"])(
-    'marks %s as no token',
+    'marks %s as an invalid token',
     (sql) => expect(kinds(sql)[0]).toBe('invalid'),
   );
 

@@ -345,7 +345,7 @@ function text(tree: unknown): string {
 }
 
 describe('printStatement()', () => {
-  test('writes what parses to the same tree', () => {
+  test('prints text that parses to the same tree', () => {
     fc.assert(
       fc.property(statementTree, (tree) => {
         const again = parseStatement(printStatement(tree));
@@ -357,7 +357,7 @@ describe('printStatement()', () => {
 });
 
 describe('printExpression()', () => {
-  test('writes what parses to the same tree', () => {
+  test('prints text that parses to the same tree', () => {
     fc.assert(
       fc.property(expressionTree, (tree) => {
         const again = parseExpression(printExpression(tree));

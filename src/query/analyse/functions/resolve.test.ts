@@ -82,7 +82,7 @@ describe('resolveFunction', () => {
     expect(seen).toEqual(['bigint, row(time timestamp, value double)', 'bigint']);
   });
 
-  it('a lambda widens the state that it makes, and is typed anew with it', () => {
+  it('a lambda widens the state that it returns, and is typed again with it', () => {
     const seen: string[] = [];
     const resultOf = (parameters: readonly SqlType[]): SqlType => {
       seen.push(parameters.map(displayType).join(', '));
@@ -95,7 +95,7 @@ describe('resolveFunction', () => {
     expect(seen).toEqual(['bigint, integer', 'double, integer']);
   });
 
-  it('a lambda that makes another kind of state is a mismatch', () => {
+  it('a lambda that returns another kind of state is a mismatch', () => {
     const wrong: Argument = { kind: 'lambda', parameterCount: 2, resultOf: () => VARCHAR };
     const done: Argument = { kind: 'lambda', parameterCount: 1, resultOf: () => DOUBLE };
     expect(resolveFunction('reduce', [arrayOf(INTEGER), BIGINT, wrong, done]).kind).toBe(
@@ -103,12 +103,12 @@ describe('resolveFunction', () => {
     );
   });
 
-  it('functions that are only known by name resolve for any arguments and say so', () => {
+  it('unsupported functions resolve for any arguments and are marked as unsupported', () => {
     const resolved = resolveFunction('word_stem', [VARCHAR, DOUBLE]);
     expect(resolved.kind === 'resolved' && resolved.overload.lower.kind).toBe('not-yet');
   });
 
-  it('the mismatch text lists what is expected', () => {
+  it('the mismatch message lists the expected signatures', () => {
     expect(mismatchText('chr', ['varchar(1)'], overloadsOf('chr'))).toBe(
       'Unexpected parameters (varchar(1)) for function chr. Expected: chr(bigint) -> varchar',
     );
@@ -142,7 +142,7 @@ describe('resolveOperator', () => {
     expect(shown(resolveOperator(name, args))).toBe(expected);
   });
 
-  it('the mismatch text names both types', () => {
+  it('the mismatch message names both types', () => {
     expect(operatorMismatchText('=', [VARCHAR, INTEGER])).toBe(
       "'=' cannot be applied to varchar, integer",
     );
@@ -150,7 +150,7 @@ describe('resolveOperator', () => {
 });
 
 describe('queryErrorText', () => {
-  it('messages of the engine that are not the query’s are left alone', () => {
+  it('engine errors that the query did not cause are left unchanged', () => {
     expect(queryErrorText('Binder Error: no such column')).toBe(undefined);
   });
 });

@@ -13,7 +13,7 @@ import { readLine, repliesFor } from './bash-line.ts';
 import { type Candidate, candidatesFor } from './candidates.ts';
 import type { Shell } from './scripts.ts';
 
-export async function answer(program: Command, args: readonly string[]): Promise<void> {
+export async function printCompletions(program: Command, args: readonly string[]): Promise<void> {
   const [shell = '', ...typed] = args;
   const [line = '', replaced = ''] = typed;
   const words = shell === 'bash' ? readLine(line).words : typed;
