@@ -96,7 +96,7 @@ export async function metricsPage(load) {
     sections.push(`## ${title}`, metricsTable(registry.getMetricsAsArray()));
   }
   const { METRIC_ALIASES } = await load('host/metrics');
-  const aliases = [...METRIC_ALIASES].map(([name, alias]) => [code(alias), code(name)]);
+  const aliases = [...METRIC_ALIASES].map(([name, alias]) => `* ${code(alias)}: use ${code(name)}`);
   return page({
     title: 'Metrics',
     source: 'the `metrics.ts` files under src/',
@@ -111,7 +111,7 @@ export async function metricsPage(load) {
       'These aliases are exported with the same labels and values as the metrics that replace ' +
         'them. Earlier releases export only the alias, so switch alerts and dashboards to the ' +
         'current name after all processes have been upgraded.',
-      table(['alias', 'current name'], aliases),
+      aliases.join('\n'),
     ],
   });
 }

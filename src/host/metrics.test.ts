@@ -12,14 +12,15 @@ test('a renamed metric is also exported under its alias, whose help names the re
     registers: [registry],
   });
   entries.inc({ log: 'shard-0' }, 3);
+  const alias = 'tessera_log_entries_total';
   expect(await registry.metrics()).toContain(`
-# HELP tessera_wal_entries_total Entries.
-# TYPE tessera_wal_entries_total counter
-tessera_wal_entries_total{log="shard-0"} 3
+# HELP ${name} Entries.
+# TYPE ${name} counter
+${name}{log="shard-0"} 3
 
-# HELP tessera_log_entries_total Deprecated: use tessera_wal_entries_total, which has the same values.
-# TYPE tessera_log_entries_total counter
-tessera_log_entries_total{log="shard-0"} 3
+# HELP ${alias} Deprecated: use ${name}, which has the same values.
+# TYPE ${alias} counter
+${alias}{log="shard-0"} 3
 `);
 });
 

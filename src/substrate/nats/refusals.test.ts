@@ -173,7 +173,7 @@ describe('a server that refuses the login', () => {
 
   test.concurrent.each(ends)('is named when it %s', async (_, end) => {
     const server = await startServer({ greeting, onLogin: (__, raw) => end(raw) });
-    expect(await refusalOf([server])).toMatch(/ rejected nats-user and nats-password: it ends/);
+    expect(await refusalOf([server])).toMatch(/ rejected nats-user and nats-password: it closed/);
   });
 });
 
