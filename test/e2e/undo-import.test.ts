@@ -149,9 +149,9 @@ test('rows that imports replaced are restored, from memory and from objects', as
   expect(afterFirst.join(' ')).toBe('hot,20 kept,3 new,40 old,10');
   const second = await replaced([6, 'hot', 200], [7, 'kept', 300]);
   await life.advance('2h');
-  expect(await undone(second)).toContain('2 rows removed from life.loads, and 2 rows brought back');
+  expect(await undone(second)).toContain('2 rows removed from life.loads, and 2 rows restored');
   expect(await rows()).toEqual(afterFirst);
-  expect(await undone(first)).toContain('3 rows removed from life.loads, and 2 rows brought back');
+  expect(await undone(first)).toContain('3 rows removed from life.loads, and 2 rows restored');
   expect(await rows()).toEqual(original);
   // The rows have their versions again, and nothing of the import is left in them.
   expect(await imported([6, 'hot', 2])).toContain('0 new rows in life.loads, 1 equal');
@@ -168,7 +168,7 @@ test('replaced rows are not restored by any other UNDELETE, or after a permanent
     ['0'],
   ]);
   await life.rows("DELETE FROM life.loads WHERE host = 'kept' PERMANENTLY");
-  expect(await undone(id)).toContain('and 1 row brought back');
+  expect(await undone(id)).toContain('and 1 row restored');
   expect((await rows()).join(' ')).toBe('hot,2 old,1');
 });
 
@@ -195,8 +195,7 @@ test('an interrupted import says how to undo it, and then starts from scratch', 
   const told = text(child.stderr);
   await expect.poll(async () => Number(await count()), { interval: 5 }).toBeGreaterThan(1000);
   child.kill('SIGINT');
-  const [, id = ''] =
-    /--undo (\w+) --table life.loads --progress '.+' takes/.exec(await told) ?? [];
+  const [, id = ''] = /--undo (\w+) --table life.loads --progress '.+'\n/.exec(await told) ?? [];
   const undone = await run('--undo', id, '--table', 'life.loads', '--progress', progress);
   expect(undone).toMatchObject({ code: 0 });
   expect(await count()).toEqual([['0']]);
