@@ -2,7 +2,7 @@
 import { signal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { tableInAddress } from './details/address.ts';
-import { droppedFiles, filePlace } from './import/dropped-file.ts';
+import { droppedFiles, fileIndex } from './import/dropped-file.ts';
 import { Keys } from './keys.tsx';
 import { isOutdated, later } from './later.tsx';
 import { Workspace } from './query/workspace.tsx';
@@ -27,16 +27,16 @@ const PAGES = [
 ] as const;
 
 /** How often an unreachable server is probed. */
-const ASKED_EVERY_MS = 2000;
+const POLL_MS = 2000;
 
 const page = signal(pageInAddress());
 /** The table whose details page the URL refers to. */
-const shownTable = signal(tableInAddress(location.hash));
-const areKeysShown = signal(false);
+const currentTable = signal(tableInAddress(location.hash));
+const areShortcutsOpen = signal(false);
 
 addEventListener('hashchange', () => {
   page.value = pageInAddress();
-  shownTable.value = tableInAddress(location.hash);
+  currentTable.value = tableInAddress(location.hash);
 });
 
 function pageInAddress(): string {
@@ -48,7 +48,7 @@ export function Shell() {
   useEffect(() => {
     const onKey = (event: KeyboardEvent) => {
       const isTyping = (event.target as Element).closest('input, textarea, [contenteditable]');
-      if (event.key === '?' && !isTyping) areKeysShown.value = true;
+      if (event.key === '?' && !isTyping) areShortcutsOpen.value = true;
     };
     addEventListener('keydown', onKey);
     return () => removeEventListener('keydown', onKey);
@@ -70,12 +70,16 @@ export function Shell() {
     <>
       <Bar />
       <Trouble />
-      {page.value === 'tables' && shownTable.value ? <Details name={shownTable.value} /> : <Page />}
-      {droppedFiles.value && <ImportDialog key={filePlace.value} files={droppedFiles.value} />}
-      {areKeysShown.value && (
+      {page.value === 'tables' && currentTable.value ? (
+        <Details name={currentTable.value} />
+      ) : (
+        <Page />
+      )}
+      {droppedFiles.value && <ImportDialog key={fileIndex.value} files={droppedFiles.value} />}
+      {areShortcutsOpen.value && (
         <Keys
           close={() => {
-            areKeysShown.value = false;
+            areShortcutsOpen.value = false;
           }}
         />
       )}
@@ -89,22 +93,22 @@ function Trouble() {
   useEffect(() => {
     // openSession() has its own retry loop.
     if (!isSilent || session.value === 'opening') return;
-    const ask = () => void call('ListDatabases', { MaxResults: 1 }).catch(() => {});
-    const timer = setInterval(ask, ASKED_EVERY_MS);
+    const poll = () => void call('ListDatabases', { MaxResults: 1 }).catch(() => {});
+    const timer = setInterval(poll, POLL_MS);
     return () => clearInterval(timer);
   }, [isSilent]);
   return (
     <>
       {isSilent && (
         <p class="unreachable" role="alert">
-          The server does not answer.
+          The server is not responding.
         </p>
       )}
       {isOutdated.value && (
         <p class="unreachable" role="alert">
           The server was updated since this page was opened.{' '}
           <button type="button" onClick={() => location.reload()}>
-            Load it again
+            Reload
           </button>
         </p>
       )}
@@ -124,16 +128,16 @@ function Bar() {
         ))}
       </nav>
       <span class="gap" />
-      <button type="button" class="quiet" onClick={nextTheme} title="Colours of the page">
+      <button type="button" class="quiet" onClick={nextTheme} title="Colour theme">
         {{ system: '◐', light: '☀', dark: '☾' }[theme.value]}
-        <span class="hidden">Colours: {theme.value}</span>
+        <span class="hidden">Theme: {theme.value}</span>
       </button>
       <button
         type="button"
         class="quiet"
-        title="Keys"
+        title="Keyboard shortcuts"
         onClick={() => {
-          areKeysShown.value = true;
+          areShortcutsOpen.value = true;
         }}
       >
         ?

@@ -36,7 +36,7 @@ import {
 import { rowsText } from '../texts.ts';
 import { zoneName } from '../times.ts';
 import { hasNextFiles, showNextFiles } from './dropped-file.ts';
-import { type Place, Preview, placedAs } from './preview.tsx';
+import { Preview, type Role, withRole } from './preview.tsx';
 import { NOTHING, Progress, withRows } from './progress.tsx';
 import { type DroppedFiles, readFiles } from './read-file.ts';
 import { rowSender } from './row-sender.ts';
@@ -71,7 +71,7 @@ export function ImportDialog({ files }: { files: readonly File[] }) {
     <dialog ref={dialog} class="import" aria-label="Import" onClose={showNextFiles}>
       <h2>Import {files.length === 1 ? files[0]?.name : `${files.length} files`}</h2>
       {found === undefined && <p class="hint">Reading …</p>}
-      {found instanceof Error && <p class="fault">{found.message}</p>}
+      {found instanceof Error && <p class="error">{found.message}</p>}
       {found !== undefined && !(found instanceof Error) && <Import survey={found} />}
       <form method="dialog" class="buttons">
         <button type="submit">{hasNextFiles.value ? 'Next' : 'Close'}</button>
@@ -107,8 +107,8 @@ function Import({ survey }: { survey: DroppedFiles }) {
         <Preview
           survey={survey}
           mapping={mapping}
-          place={(column, place) => {
-            hints.value = placedAs(hints.value, column, place);
+          role={(column, role) => {
+            hints.value = withRole(hints.value, column, role);
           }}
         />
       )}
@@ -129,7 +129,7 @@ function Import({ survey }: { survey: DroppedFiles }) {
             void drawTable(target);
           }}
           rows={survey.rows}
-          place={kind === 'parquet' ? 'Row' : 'Line'}
+          positionUnit={kind === 'parquet' ? 'Row' : 'Line'}
           isOneFile={survey.files.length === 1}
         />
       )}
@@ -178,8 +178,8 @@ function Apart({ apart }: { apart: Signal<SeriesApart> }) {
   return (
     <div class="advice">
       <p>
-        {clash.join(' and ')} have other values for the same times, and no column that tells their
-        series apart.
+        {clash.join(' and ')} have different values for the same timestamps, and no column
+        distinguishes their series.
       </p>
       <button
         type="button"
@@ -187,7 +187,7 @@ function Apart({ apart }: { apart: Signal<SeriesApart> }) {
           apart.value = { isSettled: true, clash, dimension: FILE_DIMENSION };
         }}
       >
-        Add the names of the files
+        Add the file name as a dimension
       </button>
       <button
         type="button"
@@ -252,11 +252,11 @@ function Questions({ all, hints }: { all: readonly Question[]; hints: Signal<Map
   return (
     <>
       {all.map((question) => (
-        <Open
+        <QuestionPrompt
           key={`${question.about} ${question.column}`}
           question={question}
-          answer={(choice) => {
-            hints.value = answered(hints.value, question, choice);
+          onChoose={(choice) => {
+            hints.value = withChoice(hints.value, question, choice);
           }}
         />
       ))}
@@ -275,31 +275,37 @@ function Questions({ all, hints }: { all: readonly Question[]; hints: Signal<Map
 }
 
 /** Asks the user to resolve an ambiguity in the file, such as whether 01/02 is in January. */
-function Open({ question, answer }: { question: Question; answer: (choice: string) => void }) {
+function QuestionPrompt({
+  question,
+  onChoose,
+}: {
+  question: Question;
+  onChoose: (choice: string) => void;
+}) {
   const { about, column, place, why, choices } = question;
   const names: Readonly<Record<string, string>> = {
     dmy: 'The day comes first',
     mdy: 'The month comes first',
-    '.': 'A point separates decimals',
-    ',': 'A comma separates decimals',
+    '.': 'Decimal point',
+    ',': 'Decimal comma',
     text: 'Like 14:30',
     hhmm: 'Hours and minutes: 1430',
-    hhmmss: 'Down to seconds: 143000',
+    hhmmss: 'With seconds: 143000',
     dotted: 'Hours and minutes: 14.30',
     hours: 'Hours',
-    ending: 'Hours that end then',
+    ending: 'Hour ending',
     counted: 'Hours counted from midnight',
-    'half-hours': 'Half hours, counted',
-    'quarter-hours': 'Quarter hours, counted',
+    'half-hours': 'Numbered half hours',
+    'quarter-hours': 'Numbered quarter hours',
     minutes: 'Minutes of the day',
     seconds: 'Seconds of the day',
-    days: 'Parts of a day',
-    first: 'The first one',
-    second: 'The second one',
+    days: 'Fractions of a day',
+    first: 'First occurrence',
+    second: 'Second occurrence',
     ymd: 'The year comes first',
-    dimension: 'Take what is left',
-    measure: 'Take the text',
-    'left out': 'Leave it out',
+    dimension: 'Use as a dimension',
+    measure: 'Store as a string measure',
+    'left out': 'Skip the column',
   };
   return (
     <div class="advice">
@@ -309,10 +315,10 @@ function Open({ question, answer }: { question: Question; answer: (choice: strin
         {about === 'time' &&
           (choices.length === 0
             ? ' Write them like 2026-12-18T08:00:00Z.'
-            : ' Which column has the times of the rows?')}
+            : ' Which column holds the timestamps?')}
       </p>
       {(about === 'zone' ? ['UTC', zoneName('local')] : choices).map((choice) => (
-        <button key={choice} type="button" onClick={() => answer(choice)}>
+        <button key={choice} type="button" onClick={() => onChoose(choice)}>
           {names[choice] ?? choice}
         </button>
       ))}
@@ -320,8 +326,12 @@ function Open({ question, answer }: { question: Question; answer: (choice: strin
   );
 }
 
-function answered(hints: MappingHints, { about, column }: Question, choice: string): MappingHints {
-  if (about === 'place') return placedAs(hints, column, choice as Place);
+function withChoice(
+  hints: MappingHints,
+  { about, column }: Question,
+  choice: string,
+): MappingHints {
+  if (about === 'place') return withRole(hints, column, choice as Role);
   if (about === 'decimal') return { ...hints, decimal: choice as '.' | ',' };
   const time: Partial<Record<typeof about, MappingHints['time']>> = {
     dates: { format: choice as 'dmy' },
@@ -345,7 +355,7 @@ function Zone({ survey, mapping: { time }, hints }: ZoneProps) {
   if (profile === undefined || !lacksZone(time, profile) || own === 'UTC') return null;
   return (
     <label>
-      The times of the file are in{' '}
+      Time zone of the file{' '}
       <select
         value={time.zone ?? 'UTC'}
         onChange={({ currentTarget: { value: zone } }) => {
@@ -371,7 +381,7 @@ interface SendingProps {
   readonly show: () => void;
   readonly rows: number;
   /** Whether the positions of rejected rows are row numbers or line numbers. */
-  readonly place: 'Row' | 'Line';
+  readonly positionUnit: 'Row' | 'Line';
   readonly isOneFile: boolean;
 }
 
@@ -399,12 +409,12 @@ function Sending({ start, show, rows, ...from }: SendingProps) {
       state.value = error as Error;
     }
   };
-  const { stored, repeated, faults } = outcome.value;
+  const { stored, repeated, errors } = outcome.value;
   return (
     <>
       {state.value !== 'ready' && <Progress outcome={outcome.value} rows={rows} />}
       {state.value instanceof Error && (
-        <p class="fault" role="alert">
+        <p class="error" role="alert">
           {state.value.message}
         </p>
       )}
@@ -419,19 +429,19 @@ function Sending({ start, show, rows, ...from }: SendingProps) {
         </button>
       )}
       {finished.current && stored > 0 && <UndoImport {...finished.current} />}
-      <Refused rows={faults} {...from} />
+      <RejectedRows rows={errors} {...from} />
     </>
   );
 }
 
-interface RefusedProps extends Pick<SendingProps, 'place' | 'isOneFile'> {
+interface RejectedRowsProps extends Pick<SendingProps, 'positionUnit' | 'isOneFile'> {
   readonly rows: readonly RejectedRow[];
 }
 
-function Refused({ rows, place, isOneFile }: RefusedProps) {
+function RejectedRows({ rows, positionUnit, isOneFile }: RejectedRowsProps) {
   return rows.map(({ source: { path, line }, reason }) => (
-    <p key={`${path} ${line}`} class="fault">
-      {place} {line}
+    <p key={`${path} ${line}`} class="error">
+      {positionUnit} {line}
       {!isOneFile && ` of ${path}`}: {reason}
     </p>
   ));

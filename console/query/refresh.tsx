@@ -21,24 +21,24 @@ export function Refresh({ run }: { run: () => Promise<void> }) {
   useEffect(() => {
     if (everyMs === 0) return;
     let timer: ReturnType<typeof setTimeout>;
-    let isWanted = true;
+    let isActive = true;
     const wait = () => {
       timer = setTimeout(next, everyMs);
     };
     const next = async () => {
       if (!document.hidden) await run();
-      if (isWanted) wait();
+      if (isActive) wait();
     };
     wait();
     return () => {
-      isWanted = false;
+      isActive = false;
       clearTimeout(timer);
     };
   }, [everyMs, run]);
   return (
     <select
       aria-label="Refresh"
-      title="Run the statements again by themselves"
+      title="Rerun the statements automatically"
       onChange={({ currentTarget }) => {
         refreshMs.value = CHOICES[currentTarget.selectedIndex]?.ms ?? 0;
         keep('refresh', refreshMs.value, false);

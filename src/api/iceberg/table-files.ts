@@ -260,7 +260,7 @@ export class TableFiles {
     const objects = contents.flatMap(({ tile }) => tile.objects);
     const fresh = objects.filter((object) => this.#isFresh(object));
     if (!this.#deps.magnetic.mayKeep([...this.#deps.keptObjects(), ...fresh])) {
-      const text = 'The objects of this table take more than half of --object-files-limit.';
+      const text = 'The objects of this table take more than half of --disk-cache-limit.';
       throw new ServiceError('ServiceQuotaExceededException', text);
     }
     if (objects.length + contents.length > SNAPSHOT_FILES_MAX) {

@@ -7,6 +7,7 @@
  *
  *     npx vitest bench --run --project unit snappy
  */
+import { serialize } from 'node:v8';
 import { snappyUncompress } from 'hyparquet';
 import { snappyCompress } from 'hyparquet-writer/src/snappy.js';
 import { bench, describe } from 'vitest';
@@ -55,15 +56,14 @@ function writeRequest(scrape: number): Buffer {
   );
 }
 
-/** Returns the rows of the remote read query, as they appear in a Query response. */
+/** Returns the rows of the remote read query, as a page of typed values. */
 function queryRows(): Buffer {
   const rows = Array.from({ length: 100 * 240 }, (_, row) => {
     const [series, scrape] = [Math.floor(row / 240), row % 240];
     const [name, ...labels] = Object.values(labelsOf(series));
-    const cells = [name, nowMs + scrape * SCRAPE_INTERVAL_MS, counter(series, scrape), ...labels];
-    return JSON.stringify({ Data: cells.map((cell) => ({ ScalarValue: `${cell}` })) });
+    return [name, BigInt(nowMs + scrape * SCRAPE_INTERVAL_MS), counter(series, scrape), ...labels];
   });
-  return Buffer.from(rows.join(','));
+  return serialize(rows);
 }
 
 const rows = queryRows();
@@ -71,7 +71,7 @@ const queries: QueryService = {
   ...NO_QUERIES,
   query: async () => ({
     queryId: 'q1',
-    columnInfo: '[]',
+    columns: [],
     nextToken: undefined,
     rows,
     progressPercentage: 100,

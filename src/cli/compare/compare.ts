@@ -13,7 +13,7 @@ import type { CompareFlags } from '../flags.ts';
 import { type Comparison, RequestMirror } from './request-mirror.ts';
 
 const TYPE = { 'Content-Type': 'application/x-amz-json-1.0' };
-const SHOWN = 200;
+const STATEMENT_CHARACTERS_MAX = 200;
 
 export async function compare(flags: CompareFlags): Promise<void> {
   const first = findServer({ endpoint: flags.source, data: flags.data }, 'QUERY');
@@ -31,14 +31,14 @@ export async function compare(flags: CompareFlags): Promise<void> {
   const port = typeof address === 'object' ? address?.port : flags.port;
   const url = `http://127.0.0.1:${port}`;
   process.stdout.write(
-    `Answers of ${first.url}, compared with those of ${second.url}. Point an AWS SDK here:\n` +
+    `Responses of ${first.url}, compared with those of ${second.url}. Point an AWS SDK here:\n` +
       `${endpointLines(url).join('\n')}\n`,
   );
   await Promise.race([once(process, 'SIGINT'), once(process, 'SIGTERM')]);
   server.close();
   server.closeIdleConnections();
   await sides.end();
-  process.stderr.write(`${counts.equal} answers were equal, ${counts.different} were not.\n`);
+  process.stderr.write(`${counts.equal} responses were equal, ${counts.different} were not.\n`);
   process.exit(counts.different === 0 ? EXIT.ok : EXIT.failed);
 }
 
@@ -51,7 +51,7 @@ function report(
     return;
   }
   counts.different++;
-  const text = statement.replaceAll(/\s+/g, ' ').slice(0, SHOWN);
+  const text = statement.replaceAll(/\s+/g, ' ').slice(0, STATEMENT_CHARACTERS_MAX);
   process.stdout.write(`different: ${text}\n${differences.map((one) => `  ${one}\n`).join('')}`);
 }
 

@@ -3,7 +3,7 @@
  *
  *   commands, flags      those that `--help` shows
  *   values with choices  the choices
- *   other values         by their names in the table: <file>, <folder>, <database>, …
+ *   other values         by their names in the table: <file>, <directory>, <database>, …
  */
 import type { Command, Option } from 'commander';
 
@@ -29,7 +29,7 @@ export interface Candidates extends Values {
 const KINDS: Readonly<Record<string, Values>> = {
   file: { paths: 'files' },
   files: { paths: 'files' },
-  folder: { paths: 'folders' },
+  directory: { paths: 'folders' },
   policy: { paths: 'files', names: 'policies' },
   get timezone() {
     return { fixed: Intl.supportedValuesOf('timeZone').map((value) => ({ value })) };
@@ -79,8 +79,8 @@ class ParserState {
   }
 
   #passFlag(word: string): void {
-    const { name, value } = partsOf(word);
-    const flag = this.#flagNamed(name);
+    const { name, value } = splitFlag(word);
+    const flag = this.#findFlag(name);
     if (flag?.required && value === undefined) this.#open = flag;
     else if (flag !== undefined) this.#flags.set(flag.attributeName(), value ?? '');
   }
@@ -88,9 +88,9 @@ class ParserState {
   #valuesFor(word: string): { readonly prefix: string; readonly values: Values } {
     if (this.#open !== undefined) return { prefix: '', values: valuesOfFlag(this.#open) };
     if (!this.#isFlag(word)) return { prefix: '', values: this.#valuesOfArgument() };
-    const { name, value } = partsOf(word);
+    const { name, value } = splitFlag(word);
     if (value === undefined) return { prefix: '', values: this.#newFlags() };
-    const flag = this.#flagNamed(name);
+    const flag = this.#findFlag(name);
     return { prefix: `${name}=`, values: flag?.required ? valuesOfFlag(flag) : {} };
   }
 
@@ -128,7 +128,7 @@ class ParserState {
     return this.#command.createHelp().visibleCommands(this.#command);
   }
 
-  #flagNamed(name: string): Option | undefined {
+  #findFlag(name: string): Option | undefined {
     return this.#command.options.find(({ long, short }) => long === name || short === name);
   }
 
@@ -147,7 +147,7 @@ class ParserState {
 }
 
 /** Divides `--format=csv` into its name and value, and returns only the name of `--format`. */
-function partsOf(word: string): { readonly name: string; readonly value: string | undefined } {
+function splitFlag(word: string): { readonly name: string; readonly value: string | undefined } {
   const [, name = word, value] = /^(-.*?)=(.*)$/s.exec(word) ?? [];
   return { name, value };
 }

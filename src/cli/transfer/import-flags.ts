@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { STORED_TYPES, type StoredType } from '../../base/types.ts';
 import {
-  encodingNamed,
+  encodingByName,
   type Mapping,
   type MappingHints,
   mappingError,
@@ -36,9 +36,10 @@ export function sourceHints(flags: ImportFlags): SourceHints {
 }
 
 export function mappingHints(flags: ImportFlags): MappingHints {
-  const { time, timeFormat, clockFormat, zone, repeatedHour: repeated, decimal } = flags;
+  const { time, timeFormat, repeatedHour: repeated, decimal } = flags;
+  const { timeOfDayFormat: clockFormat, timezone: zone } = flags;
   if (zone !== undefined && zoneNamed(zone) === undefined) {
-    throw usage(`--zone is '${zone}'; expected a name like Europe/Berlin, or +01:00`);
+    throw usage(`--timezone is '${zone}'; expected a name like Europe/Berlin, or +01:00`);
   }
   return {
     time: { column: time, format: timeFormat, clockFormat, zone, repeated },
@@ -58,8 +59,8 @@ export function mappingFrom(path: string): Mapping {
   } catch (error) {
     throw usage(`--mapping: ${path} cannot be read: ${(error as Error).message}`);
   }
-  const fault = mappingError(value);
-  if (fault !== undefined) throw usage(`--mapping: ${path}: ${fault}`);
+  const problem = mappingError(value);
+  if (problem !== undefined) throw usage(`--mapping: ${path}: ${problem}`);
   return value as Mapping;
 }
 
@@ -74,7 +75,7 @@ export function usage(message: string): CommandError {
 }
 
 function encodingOf(name: string): string {
-  const encoding = encodingNamed(name);
+  const encoding = encodingByName(name);
   if (encoding !== undefined) return encoding;
   throw usage(`--encoding is '${name}'; expected a name like utf-8, utf-16le or windows-1252`);
 }

@@ -67,7 +67,7 @@ export async function planOf(
     opened.reduce((sum, { bytes }) => sum + bytes, 0),
   );
   const onRead = (read: Parameters<Progress['add']>[0]) => progress.add(read);
-  const { zone } = flags;
+  const { timezone: zone } = flags;
   const survey = await surveyFiles(localFiles, opened, { zone, onRead });
   const { files, profile, rows } = survey;
   progress.end();
@@ -95,17 +95,18 @@ export async function planOf(
   return { files, mapping };
 }
 
-const NAMES_SHOWN = 3;
+const NAMES_LISTED_MAX = 3;
 
 function clashQuestion(
   files: readonly SourceFile[],
   [one, other]: readonly [SourceFile, SourceFile],
 ): string {
   const names = fileNames(files.map(locationOf));
-  const shown = names.slice(0, NAMES_SHOWN).join(', ') + (names.length > NAMES_SHOWN ? ', …' : '');
+  const listed =
+    names.slice(0, NAMES_LISTED_MAX).join(', ') + (names.length > NAMES_LISTED_MAX ? ', …' : '');
   return (
-    `${locationOf(one)} and ${locationOf(other)} have rows of the same times with other values, and no column ` +
-    `that tells their series apart. Say --file-dimension file to tell them apart by the names of ` +
-    `the files (${shown}), or name the columns that do it with --dimensions.`
+    `${locationOf(one)} and ${locationOf(other)} have different values for the same timestamps, and no column ` +
+    `distinguishes their series. Use --file-dimension file to distinguish them by the names of ` +
+    `the files (${listed}), or specify the identifying columns with --dimensions.`
   );
 }
