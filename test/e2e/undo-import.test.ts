@@ -154,7 +154,7 @@ test('rows that imports replaced are restored, from memory and from objects', as
   expect(await undone(first)).toContain('3 rows removed from life.loads, and 2 rows restored');
   expect(await rows()).toEqual(original);
   // The rows have their versions again, and nothing of the import is left in them.
-  expect(await imported([6, 'hot', 2])).toContain('0 new rows in life.loads, 1 equal');
+  expect(await imported([6, 'hot', 2])).toContain('0 new rows in life.loads, 1 already stored');
   await life.rows("DELETE FROM life.loads WHERE host = 'hot'");
   expect(await undone(first)).toContain('has no rows of the import');
   expect(await life.rows("UNDELETE FROM life.loads WHERE host = 'hot'")).toEqual([['1']]);

@@ -168,7 +168,7 @@ it('servers that may lose acknowledged rows, or do not respond, are reported', a
     : /^the NATS server [abc] acknowledges writes before syncing them to disk.*sync_interval: always/;
   expect(doubts).toEqual([
     ...ZONES.map(() => expect.stringMatching(what)),
-    expect.stringContaining(`nothing answers at ${silent}; make sure`),
+    expect.stringContaining(`no response from ${silent}; make sure`),
   ]);
 });
 
