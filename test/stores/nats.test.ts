@@ -164,7 +164,7 @@ it('servers that may lose acknowledged rows, or do not respond, are reported', a
   const silent = 'http://127.0.0.1:1';
   const doubts = await durabilityWarnings([...servers.monitors, silent], info!);
   const what = info?.version.startsWith('2.9.')
-    ? /^the NATS server [abc] has version 2\.9\.\d+, which can lose .* by 2\.12\.15 or newer$/
+    ? /^the NATS server [abc] has version 2\.9\.\d+, which can lose .* to 2\.12\.15 or newer$/
     : /^the NATS server [abc] acknowledges writes before syncing them to disk.*sync_interval: always/;
   expect(doubts).toEqual([
     ...ZONES.map(() => expect.stringMatching(what)),
