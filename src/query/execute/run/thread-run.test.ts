@@ -5,10 +5,10 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { SPILL_FOLDER } from '../../../../test/support/spill-folder.ts';
 import { type Engine, openEngine } from '../../../engine/api.ts';
 import { Slabs } from '../../../memory/api.ts';
+import { TileDictionaries } from '../../../scan/fragment/tile-dictionaries.ts';
 import type { SqlType } from '../../analyse/types.ts';
 import type { PageEncoding } from './encoding/encodings.ts';
 import { type ResultRow, valuesOf } from './encoding/typed-values.ts';
-import { TileDictionaries } from '../../../scan/fragment/tile-dictionaries.ts';
 import { ThreadRun } from './thread-run.ts';
 import type { PageRequest } from './worker-protocol.ts';
 
