@@ -21,8 +21,8 @@ import { nodeDisk } from '../src/host/node-disk.ts';
 import { systemRandom } from '../src/host/random.ts';
 import { MagneticStore, magneticMetrics } from '../src/magnetic/api.ts';
 import { planSeal } from '../src/maintenance/plan-seal.ts';
+import { writeSealJob } from '../src/maintenance/seal/write-seal-job.ts';
 import type { WrittenFile } from '../src/maintenance/seal-protocol.ts';
-import { writeSealJob } from '../src/maintenance/write-seal-job.ts';
 import { createMemoryStore, type MemoryStore, WriteBatch } from '../src/memory/api.ts';
 import { InMemoryObjects } from '../src/substrate/objects/api.ts';
 import { InMemoryLogs } from '../src/substrate/wal/api.ts';
@@ -164,9 +164,9 @@ async function seal(world: World, work: Work): Promise<readonly TileObject[]> {
   const rows =
     snapshots.reduce((sum, { statistics }) => sum + statistics.rows, 0) +
     work.objects.reduce((sum, object) => sum + object.rows, 0);
-  const order = plan.order(magnetic, Math.ceil(rows / work.objectCount));
-  if (order === undefined) throw new Error('there are rows');
-  const result = await writeSealJob(engine, memory.slabs, order);
+  const job = plan.job(magnetic, Math.ceil(rows / work.objectCount));
+  if (job === undefined) throw new Error('there are rows');
+  const result = await writeSealJob(engine, memory.slabs, job);
   for (const snapshot of snapshots) snapshot.release();
   return await Promise.all(result.written.map((staged) => put(magnetic, staged)));
 }

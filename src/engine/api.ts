@@ -19,7 +19,6 @@ export type { EngineOptions } from './open-database.ts';
 export { perRow, type RowFunction, readerOf, readRows } from './per-row.ts';
 export type { AbortSignalLike, ResultChunk, ResultStream } from './query-stream.ts';
 export type { ArgumentType, ScalarFunction, VectorValue } from './scalar-function.ts';
-export { rowsTableOf } from './scan-output.ts';
 export {
   type ColumnType,
   type ListType,

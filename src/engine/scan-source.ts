@@ -83,6 +83,8 @@ export interface ScanColumn
     codes: ArrayLike<number>,
     range: { readonly from: number; readonly until: number; readonly row: number },
   ): void;
+  /** Sets one row without a dictionary, so that the scan does not retain the string. */
+  setText?(row: number, text: string): void;
   /** List columns are filled only through this property. */
   readonly lists?: ResultVector;
 }

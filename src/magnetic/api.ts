@@ -1,13 +1,18 @@
 /**
  * Public interface of the magnetic store, which holds sealed rows as Parquet objects.
  *
- *   seal     objectLayout ─► mergedRelation ─► writeObject (in a worker) ─► MagneticStore.put
+ *   seal     objectLayout ─► writeParquet, assembleObject (in a worker) ─► MagneticStore.put
  *   scan     MagneticStore.pin ─► objectsRelation (in a worker's statement) ─► release
- *   replace  rejectedRelation ─► rejected reports;  MagneticStore.retire ─► set aside for days
+ *   replace  rejectedRecords ─► rejected reports;  MagneticStore.retire ─► set aside for days
  *
  * The tile index records which objects exist; this module writes, reads and deletes them.
  */
-export { writeChangedGroups } from './changed-groups.ts';
+export {
+  assembleObject,
+  type StoredChunk,
+  type StoredGroup,
+  storedGroupsOf,
+} from './assemble-object.ts';
 export { ALL_TIMES_NANOS, type SummaryDetail } from './coarse-summary.ts';
 export { fileChecksum } from './file-checksum.ts';
 export {
@@ -19,8 +24,6 @@ export { MagneticStore, type MagneticStoreOptions } from './magnetic-store.ts';
 export {
   type MergedSources,
   mergedRelation,
-  rejectedRelation,
-  replacedRelation,
 } from './merge-sources.ts';
 export { type MagneticMetrics, type MagneticUsage, magneticMetrics } from './metrics.ts';
 export {
@@ -36,13 +39,15 @@ export { type ObjectContents, objectContents } from './object-contents.ts';
 export type { ObjectPin } from './object-files.ts';
 export {
   type ColumnContent,
+  isKeyColumn,
+  type KeyColumn,
   type NamedColumn,
   type ObjectColumn,
   type ObjectLayout,
   objectColumn,
   objectLayout,
 } from './object-layout.ts';
-export { objectSeriesQuery, type SeriesQuery } from './object-series.ts';
+export { type ObjectSeries, readKeyAt, readSeries, seriesStarts } from './object-series.ts';
 export {
   listedRows,
   type NamedRows,
@@ -50,6 +55,7 @@ export {
   objectsRelation,
   positionsStatement,
   type ReadableObject,
+  updatedValues,
 } from './read-objects.ts';
 export {
   type ObjectSummary,
@@ -88,9 +94,9 @@ export {
 export { SummaryCache } from './summary-cache.ts';
 export type { MeasureStatistics, SummaryCells } from './summary-cells.ts';
 export {
+  OBJECT_ROW_GROUP_ROWS,
   objectOrder,
   type SortKey,
-  type WritePlan,
-  writeObject,
+  writeParquet,
 } from './write-object.ts';
 export { zstdDecoder } from './zstd.ts';

@@ -1,4 +1,5 @@
 /** Objects are plain Parquet: hyparquet, which shares no code with DuckDB, reads the same rows. */
+
 import { asyncBufferFromFile, parquetMetadataAsync, parquetReadObjects } from 'hyparquet';
 import { compressors } from 'hyparquet-compressors';
 import { afterAll, beforeAll, expect, it } from 'vitest';
@@ -6,12 +7,13 @@ import {
   LAYOUT,
   openWorkbench,
   type PlainRow,
+  summaryOf,
   type Workbench,
+  writeObject,
   written,
 } from '../../test/support/objects.ts';
 import { assertDefined } from '../base/assert.ts';
 import { nodeDisk } from '../host/node-disk.ts';
-import { summariseObject, writeObject } from './api.ts';
 import { addSummary } from './read-summary.ts';
 
 let bench: Workbench;
@@ -80,7 +82,7 @@ it('is read by another implementation: row groups, encodings of many values, a s
     FROM range(${rows}) AS t(i)`;
   const plan = { layout: LAYOUT, relation, path, sortFirst: undefined };
   const contents = assertDefined(await writeObject(bench.engine, plan), 'rows');
-  const summary = await summariseObject(bench.engine, { path, contents, layout: LAYOUT });
+  const summary = await summaryOf({ path, contents, layout: LAYOUT });
   await addSummary(nodeDisk, path, assertDefined(summary, 'a summary'));
   const found = await foreignRows(path);
   expect(found).toHaveLength(rows);

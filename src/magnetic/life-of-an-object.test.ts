@@ -1,23 +1,23 @@
 /** The whole way: an engine that may only touch the store's folders writes, reads, merges, replaces. */
+
 import { mkdir, mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { Registry } from 'prom-client';
 import { afterEach, expect, it } from 'vitest';
-import { heldBy, LAYOUT, type PlainRow, plainRelation } from '../../test/support/objects.ts';
+import {
+  heldBy,
+  LAYOUT,
+  type PlainRow,
+  plainRelation,
+  writeObject,
+} from '../../test/support/objects.ts';
 import type { TableId } from '../base/brand.ts';
 import { type Engine, openEngine, readRows, type VectorValue } from '../engine/api.ts';
 import { nodeDisk } from '../host/node-disk.ts';
 import { systemRandom } from '../host/random.ts';
 import { DirectoryObjects, InMemoryObjects, type Objects } from '../substrate/objects/api.ts';
 import type { TileObject } from '../tiles/api.ts';
-import {
-  MagneticStore,
-  magneticMetrics,
-  mergedRelation,
-  objectsRelation,
-  rejectedRelation,
-  writeObject,
-} from './api.ts';
+import { MagneticStore, magneticMetrics, mergedRelation, objectsRelation } from './api.ts';
 
 const TABLE = 9 as TableId;
 const cleanups: (() => Promise<void>)[] = [];
@@ -102,7 +102,6 @@ it.each(Object.entries(implementations))('with objects in %s', async (_name, cre
     measures: ['c0', 'c4', 'c5', 'c6', 'c7', 'c8'],
   };
   const newer = await sealed(parts, mergedRelation(merge));
-  expect(await cells(rejectedRelation(merge))).toEqual([['b', 1n, 20]]);
 
   const pin = store.pin([older]);
   store.retire([older.key]);

@@ -10,8 +10,9 @@ import {
   SCHEMA,
   type Workbench,
 } from '../../test/support/objects.ts';
+import { applyVersionRule, keyOf } from '../../test/support/version-model.ts';
 import { readRows, type VectorValue } from '../engine/api.ts';
-import { mergedRelation, objectLayout, rejectedRelation } from './api.ts';
+import { mergedRelation, objectLayout } from './api.ts';
 
 let bench: Workbench;
 beforeAll(async () => {
@@ -34,34 +35,7 @@ function mergeOf(sources: readonly (readonly PlainRow[])[]) {
 
 const cells = (row: PlainRow, names = NAMES): VectorValue[] =>
   names.map((name) => row[name] ?? null);
-const keyOf = (row: PlainRow): string =>
-  cells(row, [...DIMENSIONS, 'measure_name', 'time'])
-    .map((cell) => `${cell}`)
-    .join('|');
 const textOf = (row: readonly VectorValue[]): string => row.map((cell) => `${cell}`).join(' ');
-
-function applyRule(sources: readonly (readonly PlainRow[])[]) {
-  const stored = new Map<string, PlainRow>();
-  /** The values that came first for each key and version; repeats are compared with them. */
-  const firsts = new Map<string, string>();
-  const rejected: string[] = [];
-  const effective = (row: PlainRow): bigint => (row['ts_version'] as bigint) || 1n;
-  for (const row of sources.flat()) {
-    const existing = stored.get(keyOf(row));
-    const values = textOf(cells(row, MEASURES));
-    const first = `${keyOf(row)} v${effective(row)}`;
-    if (!firsts.has(first)) firsts.set(first, values);
-    if (existing !== undefined && row['ts_version'] === 0n) {
-      const amended = MEASURES.map((name) => [name, row[name] ?? existing[name]]);
-      stored.set(keyOf(row), { ...existing, ...Object.fromEntries(amended) });
-    } else if (existing === undefined || effective(row) > effective(existing)) {
-      stored.set(keyOf(row), row);
-    } else if (effective(row) < effective(existing) || firsts.get(first) !== values) {
-      rejected.push(textOf([...cells(row), effective(existing)]));
-    }
-  }
-  return { stored: [...stored.values()].map((row) => textOf(cells(row))), rejected };
-}
 
 const anyRow = fc.record({
   d0: fc.constantFrom(undefined, 'r'),
@@ -77,21 +51,18 @@ const anyRow = fc.record({
 const anySource = fc.uniqueArray(anyRow, { selector: keyOf, minLength: 1, maxLength: 12 });
 
 describe('merging sources', () => {
-  it('keeps, amends and rejects the rows that the version rule does', async () => {
-    let rejections = 0;
+  it('keeps and amends the rows that the version rule does', async () => {
     await fc.assert(
       fc.asyncProperty(fc.array(anySource, { minLength: 1, maxLength: 4 }), async (sources) => {
         const merge = mergeOf(sources);
-        const expected = applyRule(sources);
+        const expected = applyVersionRule(sources.flat());
         const merged = await readRows(bench.engine, mergedRelation(merge));
-        expect(merged.map(textOf).toSorted()).toEqual(expected.stored.toSorted());
-        const rejected = await readRows(bench.engine, rejectedRelation(merge));
-        expect(rejected.map(textOf).toSorted()).toEqual(expected.rejected.toSorted());
-        rejections += rejected.length;
+        expect(merged.map(textOf).toSorted()).toEqual(
+          expected.stored.map((row) => textOf(cells(row))).toSorted(),
+        );
       }),
       { numRuns: 100 },
     );
-    expect(rejections).toBeGreaterThan(50);
   });
 
   it('works for rows without measures or dimensions', async () => {
@@ -99,6 +70,5 @@ describe('merging sources', () => {
     const source = plainRelation(layout, [{ measure_name: 'm', time: 1n, ts_version: 1n }]);
     const merge = { sources: [source, source], dimensions: [], measures: [] };
     expect(await readRows(bench.engine, mergedRelation(merge))).toEqual([['m', 1n, 1n]]);
-    expect(await readRows(bench.engine, rejectedRelation(merge))).toEqual([]);
   });
 });

@@ -1,12 +1,19 @@
 /** Columns that are read without an engine have the values that DuckDB reads, however it wrote them. */
+
 import { readFile, writeFile } from 'node:fs/promises';
 import fc from 'fast-check';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { heldBy, LAYOUT, openWorkbench, type Workbench } from '../../test/support/objects.ts';
+import {
+  heldBy,
+  LAYOUT,
+  openWorkbench,
+  type Workbench,
+  writeObject,
+} from '../../test/support/objects.ts';
 import { assertDefined } from '../base/assert.ts';
 import { readRows, type VectorValue, type VectorView } from '../engine/api.ts';
 import { nodeDisk } from '../host/node-disk.ts';
-import { ObjectColumns, objectsRelation, writeObject } from './api.ts';
+import { ObjectColumns, objectsRelation } from './api.ts';
 
 let bench: Workbench;
 beforeAll(async () => {

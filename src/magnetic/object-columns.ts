@@ -4,12 +4,14 @@
  *     footer ─► where the pages of each column are ─► decompressed ─► decoded (column-chunk.ts)
  */
 import { type ColumnMetaData, parquetMetadata } from 'hyparquet';
+import { sumOf } from '../base/arithmetic.ts';
 import { assertDefined } from '../base/assert.ts';
 import type { VectorView } from '../engine/api.ts';
 import type { Disk, DiskFile } from '../host/disk.ts';
 import { type Decompress, decodeChunk, ROW_BYTES } from './column-chunk.ts';
 import { readTail } from './file-tail.ts';
 import { type ColumnContent, objectColumn } from './object-layout.ts';
+import { hasValues, pagesOf } from './parquet-footer.ts';
 import { zstdDecoder } from './zstd.ts';
 
 export interface RowGroup {
@@ -17,7 +19,16 @@ export interface RowGroup {
   readonly from: number;
   readonly until: number;
   /** Its columns by their field ids. */
-  readonly columns: ReadonlyMap<number, ColumnMetaData>;
+  readonly columns: ReadonlyMap<number, ChunkLocation>;
+}
+
+/** The part of a column chunk's metadata that is kept, because an object can have many thousands. */
+interface ChunkLocation extends Pick<ColumnMetaData, 'type' | 'codec'> {
+  readonly offset: number;
+  readonly bytes: number;
+  readonly uncompressedBytes: number;
+  /** False if all values are NULL. */
+  readonly hasValues: boolean;
 }
 
 /**
@@ -50,14 +61,44 @@ export class ObjectColumns {
     }
   }
 
+  /** Opens the object for the duration of `use`. */
+  static async with<T>(
+    disk: Disk,
+    path: string,
+    use: (file: ObjectColumns) => Promise<T>,
+  ): Promise<T> {
+    const file = await ObjectColumns.open(disk, path);
+    try {
+      return await use(file);
+    } finally {
+      await file.close();
+    }
+  }
+
+  get rows(): number {
+    return this.groups.at(-1)?.until ?? 0;
+  }
+
+  /** Returns the row groups in which the column has a value other than NULL. */
+  groupsWith(held: ColumnContent): readonly RowGroup[] {
+    const { fieldId } = objectColumn(held);
+    return this.groups.filter(({ columns }) => columns.get(fieldId)?.hasValues);
+  }
+
+  /** Returns the size of the column's encoded values before compression. */
+  uncompressedBytes(held: ColumnContent): number {
+    const { fieldId } = objectColumn(held);
+    return sumOf(this.groups, ({ columns }) => columns.get(fieldId)?.uncompressedBytes ?? 0);
+  }
+
   /**
    * Returns the values that a column of the object has in one of its groups. They are valid until
    * the next call, or until the object is closed.
    */
   async read({ from, until, columns }: RowGroup, held: ColumnContent): Promise<VectorView> {
     const column = assertDefined(columns.get(objectColumn(held).fieldId), 'a column of the object');
-    const bytes = new Uint8Array(Number(column.total_compressed_size));
-    await this.#file.read(bytes, Number(column.dictionary_page_offset ?? column.data_page_offset));
+    const bytes = new Uint8Array(column.bytes);
+    await this.#file.read(bytes, column.offset);
     const rows = until - from;
     if (this.#memory.byteLength < rows * ROW_BYTES)
       this.#memory = new ArrayBuffer(rows * ROW_BYTES);
@@ -80,8 +121,23 @@ async function readGroups(file: DiskFile): Promise<readonly RowGroup[]> {
     const from = rows;
     rows += Number(count);
     const byId = columns.flatMap(({ meta_data: column }, at) =>
-      column === undefined ? [] : [[assertDefined(ids[at], 'a field id'), column] as const],
+      column === undefined
+        ? []
+        : [[assertDefined(ids[at], 'a field id'), locationOf(column)] as const],
     );
     return { from, until: rows, columns: new Map(byId) };
   });
+}
+
+function locationOf(column: ColumnMetaData): ChunkLocation {
+  const { type, codec, total_uncompressed_size: uncompressedBytes } = column;
+  const { offset, bytes } = pagesOf(column);
+  return {
+    type,
+    codec,
+    offset,
+    bytes,
+    uncompressedBytes: Number(uncompressedBytes),
+    hasValues: hasValues(column),
+  };
 }

@@ -1,9 +1,6 @@
 /**
  * Collects the statistics of a written object for the tile index: all of TileObject except the
  * file's key, size and checksum.
- *
- * Most come from the footer: NULL counts, the time range, and each row group's distinct counts.
- * Only low-cardinality columns are read, to list their values.
  */
 import { assert } from '../base/assert.ts';
 import type { Nanos } from '../base/brand.ts';
@@ -12,115 +9,72 @@ import {
   OBJECT_VALUES_LISTED_BYTES_MAX,
   OBJECT_VALUES_LISTED_MAX,
 } from '../base/limits/store.ts';
-import { type Engine, type RunOptions, readRows } from '../engine/api.ts';
+import { viewOf } from '../engine/api.ts';
 import type { TileObject } from '../tiles/api.ts';
-import type { ColumnContent, ObjectLayout } from './object-layout.ts';
-import { objectsRelation } from './read-objects.ts';
-import { plainLiteral } from './sql-text.ts';
+import { INT64_MAX, INT64_MIN } from './int64-range.ts';
+import type { ObjectColumns } from './object-columns.ts';
+import type { KeyColumn, ObjectLayout } from './object-layout.ts';
 
 export type ObjectContents = Omit<TileObject, 'key' | 'bytes' | 'crc32'>;
 
-interface WrittenFile {
-  readonly layout: ObjectLayout;
-  readonly path: string;
-  /** The number of rows, which is at least one. */
-  readonly rows: number;
-}
-
+/** The layout has at least the columns of the file, which must have a row. */
 export async function objectContents(
-  engine: Engine,
-  file: WrittenFile,
-  options?: RunOptions,
+  file: ObjectColumns,
+  layout: ObjectLayout,
 ): Promise<ObjectContents> {
-  const footer = await readFooter(engine, file, options);
-  const found = file.layout.filter((_, at) => footer.found.has(at));
-  const texts = file.layout
-    .filter((_, at) => footer.found.has(at) && footer.fewValues.has(at))
+  assert(file.rows > 0, 'an object has rows');
+  const present = layout
     .map(({ holds }) => holds)
-    .filter(
-      ({ kind }, at) =>
-        kind === 'measure-name' || (kind === 'dimension' && at < OBJECT_DIMENSIONS_LISTED_MAX),
-    );
-  const values = await readValues(engine, file, texts, options);
+    .filter((held) => file.groupsWith(held).length > 0);
+  const dimensions = present.flatMap((held) => (held.kind === 'dimension' ? held.dimensionId : []));
   const dimensionValues = new Map<number, readonly string[]>();
-  let measureNames: readonly string[] | undefined;
-  for (const [holds, list] of values) {
-    if (holds.kind === 'dimension') dimensionValues.set(holds.dimensionId, list);
-    else measureNames = list;
+  for (const dimensionId of dimensions) {
+    if (dimensionValues.size === OBJECT_DIMENSIONS_LISTED_MAX) break;
+    const values = await listedValues(file, { kind: 'dimension', dimensionId });
+    if (values !== undefined) dimensionValues.set(dimensionId, values);
   }
   return {
     rows: file.rows,
-    minTime: footer.minTime,
-    maxTime: footer.maxTime,
-    dimensions: found.flatMap(({ holds }) =>
-      holds.kind === 'dimension' ? [holds.dimensionId] : [],
-    ),
-    columns: found.flatMap(({ holds }) => (holds.kind === 'measure' ? [holds.columnId] : [])),
-    measureNames,
+    ...(await timeRangeOf(file)),
+    dimensions,
+    columns: present.flatMap((held) => (held.kind === 'measure' ? held.columnId : [])),
+    measureNames: await listedValues(file, { kind: 'measure-name' }),
     dimensionValues,
   };
 }
 
-interface Footer {
-  readonly minTime: Nanos;
-  readonly maxTime: Nanos;
-  /** Positions of columns with a value that is not NULL. */
-  readonly found: ReadonlySet<number>;
-  /** Positions of columns whose row groups are not known to have many values. */
-  readonly fewValues: ReadonlySet<number>;
-}
-
-async function readFooter(
-  engine: Engine,
-  file: WrittenFile,
-  options: RunOptions | undefined,
-): Promise<Footer> {
-  const timeAt = file.layout.findIndex(({ holds }) => holds.kind === 'time');
-  const timeOf = (text: string): string =>
-    `CAST(CASE WHEN column_id = ${timeAt} THEN ${text} END AS TIMESTAMP_NS)`;
-  const rows = await readRows(
-    engine,
-    `SELECT column_id, bool_or(num_values > coalesce(stats_null_count, 0)),
-       coalesce(max(stats_distinct_count), 0) <= ${OBJECT_VALUES_LISTED_MAX},
-       epoch_ns(min(${timeOf('stats_min_value')})), epoch_ns(max(${timeOf('stats_max_value')}))
-     FROM parquet_metadata(${plainLiteral(file.path)}) GROUP BY column_id`,
-    options,
-  );
-  const found = new Set<number>();
-  const fewValues = new Set<number>();
-  for (const [position, isFound, hasFew] of rows) {
-    if (isFound === true) found.add(Number(position));
-    if (hasFew === true) fewValues.add(Number(position));
+async function timeRangeOf(
+  file: ObjectColumns,
+): Promise<Pick<ObjectContents, 'minTime' | 'maxTime'>> {
+  const range = BigInt64Array.of(INT64_MAX, INT64_MIN);
+  for (const group of file.groups) {
+    const { bigints: times } = viewOf(await file.read(group, { kind: 'time' }), 'bigint');
+    for (let row = 0; row < times.length; row++) {
+      if (times[row]! < range[0]!) range[0] = times[row]!;
+      if (times[row]! > range[1]!) range[1] = times[row]!;
+    }
   }
-  const time = rows.find(([position]) => Number(position) === timeAt);
-  const [, , , minTime, maxTime] = time ?? [];
-  assert(typeof minTime === 'bigint' && typeof maxTime === 'bigint', 'every row has a time');
-  return { minTime: minTime as Nanos, maxTime: maxTime as Nanos, found, fewValues };
+  return { minTime: range[0] as Nanos, maxTime: range[1] as Nanos };
 }
 
-/** For each column with few and short values, these values in ascending order. */
-async function readValues(
-  engine: Engine,
-  file: WrittenFile,
-  columns: readonly ColumnContent[],
-  options: RunOptions | undefined,
-): Promise<readonly (readonly [ColumnContent, readonly string[]])[]> {
-  if (columns.length === 0) return [];
-  const lists = columns.map((holds) => {
-    const relation = objectsRelation({ objects: [file], columns: [holds] });
-    // Fetch one value more than the limit, to detect that it is exceeded.
-    return `(SELECT list(v) FROM (SELECT DISTINCT v FROM (${relation}) AS r(v)
-             WHERE v IS NOT NULL LIMIT ${OBJECT_VALUES_LISTED_MAX + 1}))`;
-  });
-  const [row] = await readRows(engine, `SELECT ${lists.join(', ')}`, options);
-  return columns.flatMap((holds, at) => {
-    const values = (row?.[at] ?? []) as readonly string[];
-    return isListed(values) ? [[holds, values.toSorted()] as const] : [];
-  });
-}
-
-function isListed(values: readonly string[]): boolean {
-  if (values.length > OBJECT_VALUES_LISTED_MAX) return false;
-  const bytes = values.reduce((sum, value) => sum + Buffer.byteLength(value), 0);
-  return bytes <= OBJECT_VALUES_LISTED_BYTES_MAX;
+/** Returns the distinct values in ascending order, or undefined if they are too many or too long. */
+async function listedValues(
+  file: ObjectColumns,
+  key: KeyColumn,
+): Promise<readonly string[] | undefined> {
+  const distinct = new Set<string>();
+  let previous: string | undefined;
+  for (const group of file.groupsWith(key)) {
+    const values = viewOf(await file.read(group, key), 'varchar');
+    for (let row = 0; row < values.rows; row++) {
+      if (!values.allValid && values.isNull(row)) continue;
+      const text = values.text(row);
+      if (text === previous) continue;
+      previous = text;
+      if (distinct.add(text).size > OBJECT_VALUES_LISTED_MAX) return undefined;
+    }
+  }
+  const sorted = [...distinct].sort();
+  const bytes = sorted.reduce((sum, value) => sum + Buffer.byteLength(value), 0);
+  return bytes <= OBJECT_VALUES_LISTED_BYTES_MAX ? sorted : undefined;
 }

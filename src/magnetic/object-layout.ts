@@ -35,6 +35,13 @@ export type ColumnContent =
   | { readonly kind: 'dimension'; readonly dimensionId: number }
   | { readonly kind: 'measure'; readonly columnId: number; readonly type: StoredType };
 
+/** A column whose value is the same in all rows of a series. */
+export type KeyColumn = Extract<ColumnContent, { readonly kind: 'dimension' | 'measure-name' }>;
+
+export function isKeyColumn(column: ColumnContent): column is KeyColumn {
+  return column.kind === 'dimension' || column.kind === 'measure-name';
+}
+
 export interface ObjectColumn {
   readonly holds: ColumnContent;
   readonly fieldId: number;

@@ -2,31 +2,108 @@
  * Finds the series of one object in the order of their rows. Each series is one run of rows.
  *
  * The order is read from the file. It cannot be worked out from the table's sort order, which may
- * have been unknown when the object was written.
+ * have been unknown when the object was written. Key columns are read one at a time, so the memory
+ * that this takes does not depend on their number.
  */
-import { objectColumn } from './object-layout.ts';
-import { objectSource } from './read-objects.ts';
+import { viewOf } from '../engine/api.ts';
+import type { ObjectColumns } from './object-columns.ts';
+import type { KeyColumn } from './object-layout.ts';
 
-export interface SeriesQuery {
-  readonly path: string;
+export interface ObjectSeries {
+  /** The dimensions that are not NULL, in the order in which they were requested. */
+  readonly dimensions: readonly { readonly id: number; readonly value: string }[];
+  readonly measureName: string;
   readonly rows: number;
-  /** Ids of the dimensions that the object has. */
-  readonly dimensions: readonly number[];
+}
+
+/** Returns the columns that identify a series with these dimensions. */
+export function keyColumnsOf(dimensions: readonly number[]): readonly KeyColumn[] {
+  const keys = dimensions.map((dimensionId): KeyColumn => ({ kind: 'dimension', dimensionId }));
+  return [...keys, { kind: 'measure-name' }];
+}
+
+/** Returns the position of each series' first row, followed by the number of rows. */
+export async function seriesStarts(
+  file: ObjectColumns,
+  keys: readonly KeyColumn[],
+): Promise<Int32Array> {
+  const isStart = new Uint8Array(file.rows + 1);
+  isStart[0] = 1;
+  isStart[file.rows] = 1;
+  for (const key of keys) await markChanges(file, key, isStart);
+  let count = 0;
+  for (let row = 0; row < isStart.length; row++) count += isStart[row]!;
+  const starts = new Int32Array(count);
+  for (let row = 0, series = 0; row < isStart.length; row++) {
+    if (isStart[row] === 1) starts[series++] = row;
+  }
+  return starts;
+}
+
+/** Marks the rows in which the column has another value than in the row before. */
+async function markChanges(
+  file: ObjectColumns,
+  key: KeyColumn,
+  isStart: Uint8Array,
+): Promise<void> {
+  const withValues = new Set(file.groupsWith(key));
+  let previous: string | null = null;
+  for (const group of file.groups) {
+    if (!withValues.has(group)) {
+      if (previous !== null) isStart[group.from] = 1;
+      previous = null;
+      continue;
+    }
+    const values = viewOf(await file.read(group, key), 'varchar');
+    const { rows, allValid } = values;
+    for (let row = 0; row < rows; row++) {
+      const text: string | null = !allValid && values.isNull(row) ? null : values.text(row);
+      if (text !== previous) isStart[group.from + row] = 1;
+      previous = text;
+    }
+  }
 }
 
 /**
- * A SELECT whose columns are the dimensions, the measure name, and as BIGINT the number of rows,
- * the first row's position and the last one's.
+ * Calls back with the value of a key column in the rows at these ascending positions, unless it is
+ * NULL. `at` is the index of the position.
  */
-export function objectSeriesQuery({ path, rows, dimensions }: SeriesQuery): string {
-  const columns = [
-    ...dimensions.map((dimensionId) => objectColumn({ kind: 'dimension', dimensionId })),
-    objectColumn({ kind: 'measure-name' }),
-  ];
-  const names = columns.map(({ name }) => name).join(', ');
-  const source = objectSource([{ path, rows }], columns, ['file_row_number = true']);
-  return (
-    `SELECT ${names}, count(*), min(file_row_number) AS first, max(file_row_number) ` +
-    `FROM ${source} GROUP BY ${names} ORDER BY first`
-  );
+export async function readKeyAt(
+  file: ObjectColumns,
+  { key, positions }: { readonly key: KeyColumn; readonly positions: Int32Array },
+  visit: (at: number, text: string) => void,
+): Promise<void> {
+  let at = 0;
+  for (const group of file.groupsWith(key)) {
+    while (at < positions.length && positions[at]! < group.from) at++;
+    if (at === positions.length || positions[at]! >= group.until) continue;
+    const values = viewOf(await file.read(group, key), 'varchar');
+    for (; at < positions.length && positions[at]! < group.until; at++) {
+      const row = positions[at]! - group.from;
+      if (!values.isNull(row)) visit(at, values.text(row));
+    }
+  }
+}
+
+/** Lists the series of an object with these dimensions. `starts` is computed if it is omitted. */
+export async function readSeries(
+  file: ObjectColumns,
+  dimensions: readonly number[],
+  starts?: Int32Array,
+): Promise<readonly ObjectSeries[]> {
+  const keys = keyColumnsOf(dimensions);
+  const bounds = starts ?? (await seriesStarts(file, keys));
+  const positions = bounds.subarray(0, -1);
+  const series = Array.from(positions, (from, at) => ({
+    dimensions: [] as { id: number; value: string }[],
+    measureName: '',
+    rows: bounds[at + 1]! - from,
+  }));
+  for (const key of keys) {
+    await readKeyAt(file, { key, positions }, (at, value) => {
+      if (key.kind === 'dimension') series[at]!.dimensions.push({ id: key.dimensionId, value });
+      else series[at]!.measureName = value;
+    });
+  }
+  return series;
 }

@@ -4,13 +4,14 @@
  *
  *     npx vitest bench --run --project unit page-header
  */
+
 import { readFile } from 'node:fs/promises';
 import { deserializeTCompactProtocol } from 'hyparquet/src/thrift.js';
 import { afterAll, bench, describe } from 'vitest';
 import { CPU_TIME } from '../../test/support/cpu-time.ts';
-import { heldBy, LAYOUT, openWorkbench } from '../../test/support/objects.ts';
+import { heldBy, LAYOUT, openWorkbench, writeObject } from '../../test/support/objects.ts';
 import { nodeDisk } from '../host/node-disk.ts';
-import { ObjectColumns, writeObject } from './api.ts';
+import { ObjectColumns } from './api.ts';
 import { readPageHeader } from './page-header.ts';
 
 const workbench = await openWorkbench();
@@ -31,8 +32,8 @@ async function pageOffsets(): Promise<readonly number[]> {
   await object.close();
   const found: number[] = [];
   for (const column of object.groups.flatMap(({ columns }) => [...columns.values()])) {
-    let offset = Number(column.dictionary_page_offset ?? column.data_page_offset);
-    const end = offset + Number(column.total_compressed_size);
+    let { offset } = column;
+    const end = offset + column.bytes;
     while (offset < end) {
       found.push(offset);
       const header = readPageHeader(bytes, offset);

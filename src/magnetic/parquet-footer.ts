@@ -2,7 +2,12 @@
  * Reads and writes Parquet footers, which hold the offset of every column chunk. This allows row
  * groups to be copied unchanged into another file with an adjusted footer.
  */
-import { type ColumnChunk, type FileMetaData, parquetMetadata } from 'hyparquet';
+import {
+  type ColumnChunk,
+  type ColumnMetaData,
+  type FileMetaData,
+  parquetMetadata,
+} from 'hyparquet';
 import { ByteWriter } from 'hyparquet-writer';
 import { writeMetadata } from 'hyparquet-writer/src/metadata.js';
 import type { Disk } from '../host/disk.ts';
@@ -56,4 +61,18 @@ export function movedBy(shift: bigint, column: ColumnChunk): ColumnChunk {
       ...(filter !== undefined && { bloom_filter_offset: filter + shift }),
     },
   };
+}
+
+/** Returns where the pages of a column chunk are in its file. */
+export function pagesOf(column: ColumnMetaData): {
+  readonly offset: number;
+  readonly bytes: number;
+} {
+  const offset = Number(column.dictionary_page_offset ?? column.data_page_offset);
+  return { offset, bytes: Number(column.total_compressed_size) };
+}
+
+/** Whether the column chunk may have a value other than NULL. */
+export function hasValues({ num_values: rows, statistics }: ColumnMetaData): boolean {
+  return rows > (statistics?.null_count ?? 0n);
 }

@@ -18,7 +18,7 @@
 import { assert } from '../base/assert.ts';
 import type { ObjectPredicate } from '../tiles/api.ts';
 import { INT64_MAX, INT64_MIN } from './int64-range.ts';
-import { type ColumnContent, type ObjectColumn, objectColumn } from './object-layout.ts';
+import { type ColumnContent, type ObjectColumn, objectColumn, TYPES } from './object-layout.ts';
 import { plainLiteral, textLiterals, timeLiteral } from './sql-text.ts';
 
 /** An object whose files are available locally. */
@@ -130,6 +130,15 @@ export function positionsStatement(
 /** A SELECT of the positions in a deletion list. */
 export function listedRows(list: string): string {
   return `SELECT position FROM read_parquet(${plainLiteral(list)}, hive_partitioning = false)`;
+}
+
+/** A SELECT of the positions in a position file, and of the new values of one changed measure. */
+export function updatedValues(
+  path: string,
+  { columnId, type }: Extract<ColumnContent, { readonly kind: 'measure' }>,
+): string {
+  const value = `CAST(new_c${columnId} AS ${TYPES[type === 'timestamp' ? 'bigint' : type]})`;
+  return `SELECT position, ${value} FROM read_parquet(${plainLiteral(path)}, hive_partitioning = false)`;
 }
 
 /** A FROM item with the objects' columns as they are stored. */

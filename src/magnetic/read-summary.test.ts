@@ -1,18 +1,18 @@
 /** Summaries against what the engine adds up from the rows of the same object. */
+
 import { copyFile, rename } from 'node:fs/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { LAYOUT, openWorkbench, type Workbench } from '../../test/support/objects.ts';
+import {
+  LAYOUT,
+  openWorkbench,
+  summaryOf,
+  type Workbench,
+  writeObject,
+} from '../../test/support/objects.ts';
 import type { Nanos } from '../base/brand.ts';
 import { readRows } from '../engine/api.ts';
 import { nodeDisk } from '../host/node-disk.ts';
-import {
-  ALL_TIMES_NANOS,
-  type ObjectSummary,
-  readSummary,
-  SummaryCache,
-  summariseObject,
-  writeObject,
-} from './api.ts';
+import { ALL_TIMES_NANOS, type ObjectSummary, readSummary, SummaryCache } from './api.ts';
 import { addSummary } from './read-summary.ts';
 
 const HOUR = 3_600_000_000_000n;
@@ -42,7 +42,7 @@ async function summarised(relation: string) {
   const plan = { layout: LAYOUT, relation, path, sortFirst: undefined };
   const contents = await writeObject(bench.engine, plan);
   if (contents === undefined) throw new Error('no rows were written');
-  const summary = await summariseObject(bench.engine, { path, contents, layout: LAYOUT });
+  const summary = await summaryOf({ path, contents, layout: LAYOUT });
   const copy = `${path}.copy`;
   await copyFile(path, copy);
   if (summary !== undefined) await addSummary(nodeDisk, copy, summary);

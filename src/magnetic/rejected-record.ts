@@ -1,5 +1,5 @@
 /**
- * Turns rows of the rejected relation (merge-sources.ts) into the records that a client had sent.
+ * Turns the rows that a seal has rejected into the records that a client had sent.
  * The reasons are in the words of WriteRecords' RejectedRecordsException.
  */
 
@@ -31,7 +31,7 @@ type RejectedMeasure =
 
 export interface RejectedRowsOf {
   readonly schema: TableSchema;
-  /** The rows have the columns of this layout, then existing_version. */
+  /** The rows have the columns of this layout, then the existing version. NULLs may be missing. */
   readonly layout: ObjectLayout;
   readonly rows: readonly (readonly VectorValue[])[];
 }

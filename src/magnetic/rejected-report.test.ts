@@ -5,13 +5,11 @@ import {
   LAYOUT,
   openWorkbench,
   type PlainRow,
-  plainRelation,
   SCHEMA,
   type Workbench,
 } from '../../test/support/objects.ts';
 import { seededRandom } from '../../test/support/seeded-random.ts';
 import { REPORT_RECORDS_MAX } from '../base/limits/store.ts';
-import { readRows } from '../engine/api.ts';
 import { ManualClock } from '../host/clock.ts';
 import { nodeDisk } from '../host/node-disk.ts';
 import { BucketError } from '../substrate/buckets/api.ts';
@@ -22,7 +20,6 @@ import {
   RejectedReports,
   type ReportSink,
   rejectedRecords,
-  rejectedRelation,
 } from './api.ts';
 import { bucketReports, reportKey, storedReports } from './report-sink.ts';
 
@@ -65,13 +62,13 @@ function reportsTo(sink: ReportSink) {
   return { reports, registry, warnings };
 }
 
-async function rejectedOf(sources: readonly (readonly PlainRow[])[]): Promise<RejectedRecord[]> {
-  const relation = rejectedRelation({
-    sources: sources.map((rows) => plainRelation(LAYOUT, rows)),
-    dimensions: ['d0', 'd1'],
-    measures: ['c0', 'c4', 'c5', 'c6', 'c7', 'c8'],
-  });
-  const rows = await readRows(bench.engine, `${relation} ORDER BY measure_name`);
+function rejectedOf(
+  rejected: readonly (readonly [PlainRow, existing: bigint])[],
+): RejectedRecord[] {
+  const rows = rejected.map(([row, existing]) => [
+    ...LAYOUT.map(({ name }) => row[name] ?? null),
+    existing,
+  ]);
   return rejectedRecords({ schema: SCHEMA, layout: LAYOUT, rows });
 }
 
@@ -79,15 +76,12 @@ describe('a report of rejected records', () => {
   it('contains the records as they were sent, grouped by reason', async () => {
     const multi = { d0: 'r', d1: 'a', measure_name: 'cpu', time: T0 };
     const single = { d1: 'ä', measure_name: 'load', time: T0 + 1n };
-    const records = await rejectedOf([
-      [
-        { ...multi, ts_version: 2n ** 60n + 1n, c4: 1 },
-        { ...single, ts_version: 1n, c0: 0.5 },
-      ],
+    const records = rejectedOf([
       [
         { ...multi, ts_version: 2n ** 60n, c4: 2.5, c5: -7n, c6: 'x', c7: false, c8: 9n },
-        { ...single, ts_version: 1n, c0: 3 },
+        2n ** 60n + 1n,
       ],
+      [{ ...single, ts_version: 1n, c0: 3 }, 1n],
     ]);
     const { sink, puts } = collecting();
     const { reports, registry } = reportsTo(sink);

@@ -6,18 +6,18 @@
  * few percent of the object's size. An object whose series have few rows gets no summary.
  */
 import { assertDefined } from '../base/assert.ts';
-import {
-  type Engine,
-  type RunOptions,
-  readRows,
-  type VectorValue,
-  type VectorView,
-} from '../engine/api.ts';
+import { SUMMARY_STATISTICS_MAX } from '../base/limits/store.ts';
+import { type VectorView, viewOf } from '../engine/api.ts';
+import type { ObjectColumns } from './object-columns.ts';
 import type { ObjectContents } from './object-contents.ts';
 import { type ColumnContent, type ObjectLayout, objectColumn } from './object-layout.ts';
-import { objectSeriesQuery } from './object-series.ts';
-import { objectsRelation } from './read-objects.ts';
-import { CellBuilder, type SummaryCells, type SummaryMeasure } from './summary-cells.ts';
+import { keyColumnsOf, type ObjectSeries, readSeries, seriesStarts } from './object-series.ts';
+import {
+  CellBuilder,
+  type MeasureStatistics,
+  StatisticsBuilder,
+  type SummaryCells,
+} from './summary-cells.ts';
 import { encodeSummary, type SummaryArray } from './summary-format.ts';
 
 const HOUR = 3_600_000_000_000n;
@@ -31,30 +31,19 @@ export const SUMMARY_SPANS_NANOS = [HOUR / 12n, HOUR, 6n * HOUR, 24n * HOUR] as 
  */
 export const SUMMARY_ROWS_PER_CELL_MIN = 200;
 
-/** Receives all rows of the object during aggregation, so that they are read only once. */
+/** Receives all rows of the object during aggregation, so that they are decoded only once. */
 export interface RowSink {
-  readonly columns: readonly ColumnContent[];
-  /** Gets the series in the order of their rows, in the form of objectSeriesQuery(). */
-  begin(series: readonly (readonly VectorValue[])[]): void;
-  /** Gets the next rows, with a vector for each of `columns`. */
-  add(rows: number, vectors: readonly VectorView[]): void;
+  /** Gets the series in the order of their rows. */
+  begin(series: readonly ObjectSeries[]): void;
+  /** Gets the next values of the time, the version or a measure. */
+  add(column: ColumnContent, values: VectorView): void;
 }
 
 export interface SummarisedObject {
-  readonly path: string;
   readonly contents: ObjectContents;
   readonly layout: ObjectLayout;
   /** Gets no rows if the object has too few for a summary. */
   readonly sink?: RowSink | undefined;
-}
-
-/** Returns the numeric measure columns that have at least one value. */
-function measuresOf({ layout, contents }: SummarisedObject): readonly SummaryMeasure[] {
-  return layout.flatMap(({ holds }) => {
-    if (holds.kind !== 'measure' || !contents.columns.includes(holds.columnId)) return [];
-    const { columnId, type } = holds;
-    return type === 'double' || type === 'bigint' ? [{ columnId, type }] : [];
-  });
 }
 
 /**
@@ -62,29 +51,27 @@ function measuresOf({ layout, contents }: SummarisedObject): readonly SummaryMea
  * summary.
  */
 export async function summariseObject(
-  engine: Engine,
+  file: ObjectColumns,
   object: SummarisedObject,
-  options?: RunOptions,
 ): Promise<Uint8Array | undefined> {
-  const { path, contents } = object;
+  const { contents, sink } = object;
   const { rows, dimensions } = contents;
   if (rows < SUMMARY_ROWS_PER_CELL_MIN) return undefined;
-  const series = await readRows(engine, objectSeriesQuery({ path, rows, dimensions }), options);
-  const counts = series.map((one) => Number(one[dimensions.length + 1]));
+  const starts = await seriesStarts(file, keyColumnsOf(dimensions));
+  const counts = starts.subarray(1).map((until, series) => until - starts[series]!);
   const spanNanos = SUMMARY_SPANS_NANOS.find(
     (span) => cellsMax(contents, counts, span) <= rows / SUMMARY_ROWS_PER_CELL_MIN,
   );
   if (spanNanos === undefined) return undefined;
-  object.sink?.begin(series);
-  const cells = await aggregateCells(engine, { ...object, counts, spanNanos }, options);
-  const fields: readonly ColumnContent[] = [
-    ...dimensions.map((dimensionId): ColumnContent => ({ kind: 'dimension', dimensionId })),
-    { kind: 'measure-name' },
-  ];
-  const keys = fields.map((holds, at) => ({
-    fieldId: objectColumn(holds).fieldId,
-    ...codesOf(series.map((one) => one[at] ?? null)),
-  }));
+  const series = await readSeries(file, dimensions, starts);
+  sink?.begin(series);
+  const bounds = await cellBounds(file, { starts, spanNanos, sink });
+  const cells = { ...bounds, measures: await aggregateMeasures(file, object, bounds.rows) };
+  const keys = keyColumnsOf(dimensions).map((key) => {
+    const textOf = ({ dimensions: own, measureName }: ObjectSeries): string | undefined =>
+      key.kind === 'dimension' ? own.find(({ id }) => id === key.dimensionId)?.value : measureName;
+    return { fieldId: objectColumn(key).fieldId, ...codesOf(series.map(textOf)) };
+  });
   return encodeSummary(
     {
       span: `${spanNanos}`,
@@ -99,65 +86,75 @@ export async function summariseObject(
 }
 
 /** Upper bound on the number of cells: a series has at most one per span and one per row. */
-function cellsMax(
-  { minTime, maxTime }: ObjectContents,
-  counts: readonly number[],
-  span: bigint,
-): number {
+function cellsMax({ minTime, maxTime }: ObjectContents, counts: Int32Array, span: bigint): number {
   const spans = Number((maxTime - minTime) / span) + 1;
   return counts.reduce((sum, rows) => sum + Math.min(rows, spans), 0);
 }
 
-async function aggregateCells(
-  engine: Engine,
-  object: SummarisedObject & { readonly counts: readonly number[]; readonly spanNanos: bigint },
-  options: RunOptions | undefined,
-): Promise<SummaryCells> {
-  const { path, contents, counts, spanNanos, sink } = object;
-  const measures = measuresOf(object);
-  const builder = new CellBuilder(spanNanos, measures);
-  const columns: readonly ColumnContent[] = [
-    { kind: 'time' },
-    ...measures.map(({ columnId, type }): ColumnContent => ({ kind: 'measure', columnId, type })),
-  ];
-  const fieldOf = (holds: ColumnContent): number => objectColumn(holds).fieldId;
-  const summed = new Set(columns.map(fieldOf));
-  const all = [...columns, ...(sink?.columns ?? []).filter((one) => !summed.has(fieldOf(one)))];
-  const ordinals = new Map(all.map((holds, at) => [fieldOf(holds), at]));
-  const relation = objectsRelation({ objects: [{ path, rows: contents.rows }], columns: all });
-  const stream = await engine.run(assertDefined(relation, 'a relation'), options);
-  try {
-    let series = 0;
-    let left = counts[0] ?? 0;
-    for (let chunk = await stream.next(); chunk !== null; chunk = await stream.next()) {
-      const vectors = all.map((_, at) => assertDefined(chunk, 'a chunk').column(at));
-      sink?.add(
-        chunk.rows,
-        sink.columns.map((holds) => vectors[ordinals.get(fieldOf(holds))!]!),
-      );
-      for (let from = 0; from < chunk.rows; ) {
-        if (left === 0) left = assertDefined(counts[++series], 'rows belong to a series');
-        const until = Math.min(chunk.rows, from + left);
-        builder.add(series, { from, until }, vectors);
-        left -= until - from;
-        from = until;
-      }
+async function cellBounds(
+  file: ObjectColumns,
+  object: {
+    readonly starts: Int32Array;
+    readonly spanNanos: bigint;
+    readonly sink: RowSink | undefined;
+  },
+): Promise<Omit<SummaryCells, 'measures'>> {
+  const { starts, spanNanos, sink } = object;
+  const builder = new CellBuilder(spanNanos);
+  let series = 0;
+  for (const group of file.groups) {
+    const times = viewOf(await file.read(group, { kind: 'time' }), 'bigint');
+    sink?.add({ kind: 'time' }, times);
+    for (let from = group.from; from < group.until; ) {
+      const end = assertDefined(starts[series + 1], 'the end of a series');
+      const until = Math.min(group.until, end);
+      builder.add(series, times.bigints.subarray(from - group.from, until - group.from));
+      if (until === end) series++;
+      from = until;
     }
-  } finally {
-    await stream.close();
+    sink?.add({ kind: 'version' }, await file.read(group, { kind: 'version' }));
   }
   return builder.finish();
 }
 
+/**
+ * Reads the measures one at a time. In a very wide object only the first ones get statistics, and
+ * queries read the rows of the others.
+ */
+async function aggregateMeasures(
+  file: ObjectColumns,
+  { layout, contents, sink }: SummarisedObject,
+  cellRows: Int32Array,
+): Promise<SummaryCells['measures']> {
+  const measures = new Map<number, MeasureStatistics>();
+  for (const { holds } of layout) {
+    if (holds.kind !== 'measure' || !contents.columns.includes(holds.columnId)) continue;
+    const { columnId, type } = holds;
+    const fits = (measures.size + 1) * cellRows.length <= SUMMARY_STATISTICS_MAX;
+    const builder =
+      fits && (type === 'double' || type === 'bigint')
+        ? new StatisticsBuilder(type, cellRows)
+        : undefined;
+    if (builder === undefined && sink === undefined) continue;
+    for (const group of file.groups) {
+      const values = await file.read(group, holds);
+      builder?.add(values);
+      sink?.add(holds, values);
+    }
+    const statistics = builder?.finish();
+    if (statistics !== undefined) measures.set(columnId, statistics);
+  }
+  return measures;
+}
+
 /** Dictionary-encodes the values in order of first appearance; NULL becomes -1. */
-function codesOf(values: readonly VectorValue[]): {
+function codesOf(values: readonly (string | undefined)[]): {
   readonly codes: Int32Array;
   readonly texts: readonly string[];
 } {
   const numbers = new Map<string, number>();
-  const codes = Int32Array.from(values, (value) => {
-    if (value === null) return -1;
-    const text = String(value);
+  const codes = Int32Array.from(values, (text) => {
+    if (text === undefined) return -1;
     const code = numbers.get(text) ?? numbers.size;
     numbers.set(text, code);
     return code;

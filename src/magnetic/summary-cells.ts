@@ -9,13 +9,8 @@
  * so sums are deterministic. Pure.
  */
 import { floorDiv } from '../base/arithmetic.ts';
-import { assert, assertDefined } from '../base/assert.ts';
+import { assert } from '../base/assert.ts';
 import type { VectorView } from '../engine/api.ts';
-
-export interface SummaryMeasure {
-  readonly columnId: number;
-  readonly type: 'double' | 'bigint';
-}
 
 /**
  * The statistics of a measure in each cell. If a cell has NULLs, `counts` is lower than its row
@@ -46,9 +41,9 @@ export interface SummaryCells {
 /** A sum of larger integers could exceed 64 bits unnoticed. */
 const SUM_MAX = 2 ** 62;
 
+/** Divides the rows into cells. */
 export class CellBuilder {
   readonly #spanNanos: bigint;
-  readonly #measures: readonly MeasureBuilder[];
   #capacity = 1024;
   #cells = 0;
   #series = new Int32Array(this.#capacity);
@@ -59,39 +54,27 @@ export class CellBuilder {
   /** The cell that rows are being added to ends before this time. */
   #untilTime = 0n;
 
-  constructor(spanNanos: bigint, measures: readonly SummaryMeasure[]) {
+  constructor(spanNanos: bigint) {
     this.#spanNanos = spanNanos;
-    this.#measures = measures.map((measure) =>
-      measure.type === 'double' ? new DoubleBuilder(measure) : new IntegerBuilder(measure),
-    );
   }
 
-  /** Adds rows `from` to before `until` of the vectors, all of one series. */
-  add(
-    series: number,
-    rows: { readonly from: number; readonly until: number },
-    [times, ...values]: readonly VectorView[],
-  ): void {
-    assert(times?.kind === 'bigint', 'times are nanoseconds');
-    const { bigints } = times;
-    for (let from = rows.from; from < rows.until; ) {
-      const time = assertDefined(bigints[from], 'a time');
+  /** Adds the times of the next rows, which are all of one series. */
+  add(series: number, times: BigInt64Array): void {
+    for (let from = 0; from < times.length; ) {
+      const time = times[from]!;
       const isNew =
         this.#cells === 0 || this.#series[this.#cells - 1] !== series || time >= this.#untilTime;
       if (isNew) this.#begin(series, time);
       let until = from + 1;
-      while (until < rows.until && bigints[until]! < this.#untilTime) until++;
+      while (until < times.length && times[until]! < this.#untilTime) until++;
       const cell = this.#cells - 1;
       this.#rows[cell]! += until - from;
-      this.#lastTimes[cell] = bigints[until - 1]!;
-      this.#measures.forEach((measure, at) => {
-        measure.add(cell, { from, until }, assertDefined(values[at], 'a vector for each measure'));
-      });
+      this.#lastTimes[cell] = times[until - 1]!;
       from = until;
     }
   }
 
-  finish(): SummaryCells {
+  finish(): Omit<SummaryCells, 'measures'> {
     const cells = this.#cells;
     return {
       series: this.#series.slice(0, cells),
@@ -99,12 +82,6 @@ export class CellBuilder {
       rows: this.#rows.slice(0, cells),
       firstTimes: this.#firstTimes.slice(0, cells),
       lastTimes: this.#lastTimes.slice(0, cells),
-      measures: new Map(
-        this.#measures.flatMap((measure) => {
-          const found = measure.finish(cells);
-          return found === undefined ? [] : [[measure.columnId, found] as const];
-        }),
-      ),
     };
   }
 
@@ -125,7 +102,6 @@ export class CellBuilder {
     this.#rows = grown(this.#rows, new Int32Array(this.#capacity));
     this.#firstTimes = grown(this.#firstTimes, new BigInt64Array(this.#capacity));
     this.#lastTimes = grown(this.#lastTimes, new BigInt64Array(this.#capacity));
-    for (const measure of this.#measures) measure.grow(this.#capacity);
   }
 }
 
@@ -134,11 +110,41 @@ interface RowRange {
   readonly until: number;
 }
 
-interface MeasureBuilder {
-  readonly columnId: number;
-  add(cell: number, rows: RowRange, values: VectorView): void;
-  grow(capacity: number): void;
+/** Computes the statistics of one measure in each cell. */
+export class StatisticsBuilder {
+  readonly #measure: MeasureBuilder;
+  readonly #cellRows: Int32Array;
+  #cell = 0;
+  /** The rows of the current cell that have been added. */
+  #added = 0;
+
+  constructor(type: 'double' | 'bigint', cellRows: Int32Array) {
+    const cells = cellRows.length;
+    this.#measure = type === 'double' ? new DoubleBuilder(cells) : new IntegerBuilder(cells);
+    this.#cellRows = cellRows;
+  }
+
+  /** Adds the values of the next rows. */
+  add(values: VectorView): void {
+    for (let from = 0; from < values.rows; ) {
+      const left = this.#cellRows[this.#cell]! - this.#added;
+      assert(left > 0, 'every row belongs to a cell');
+      const until = Math.min(values.rows, from + left);
+      this.#measure.add(this.#cell, { from, until }, values);
+      this.#added = until - from === left ? 0 : this.#added + until - from;
+      if (this.#added === 0) this.#cell++;
+      from = until;
+    }
+  }
+
   /** Returns undefined when a sum is not exact. */
+  finish(): MeasureStatistics | undefined {
+    return this.#measure.finish(this.#cellRows.length);
+  }
+}
+
+interface MeasureBuilder {
+  add(cell: number, rows: RowRange, values: VectorView): void;
   finish(cells: number): MeasureStatistics | undefined;
 }
 
@@ -146,12 +152,12 @@ interface MeasureBuilder {
 const WIDTH = 5;
 
 class DoubleBuilder implements MeasureBuilder {
-  readonly columnId: number;
-  #counts = new Int32Array(1024);
-  #cells = new Float64Array(1024 * WIDTH);
+  readonly #counts: Int32Array;
+  readonly #cells: Float64Array;
 
-  constructor({ columnId }: SummaryMeasure) {
-    this.columnId = columnId;
+  constructor(cells: number) {
+    this.#counts = new Int32Array(cells);
+    this.#cells = new Float64Array(cells * WIDTH);
   }
 
   add(cell: number, { from, until }: RowRange, values: VectorView): void {
@@ -185,11 +191,6 @@ class DoubleBuilder implements MeasureBuilder {
     cells[at + 4] = last;
   }
 
-  grow(capacity: number): void {
-    this.#counts = grown(this.#counts, new Int32Array(capacity));
-    this.#cells = grown(this.#cells, new Float64Array(capacity * WIDTH));
-  }
-
   finish(cells: number): MeasureStatistics | undefined {
     const column = (at: number) =>
       Float64Array.from({ length: cells }, (_, cell) => this.#cells[cell * WIDTH + at]!);
@@ -198,7 +199,7 @@ class DoubleBuilder implements MeasureBuilder {
     // whether there was one.
     if (!sums.every(Number.isFinite)) return undefined;
     return {
-      counts: this.#counts.slice(0, cells),
+      counts: this.#counts,
       sums,
       minima: column(1),
       maxima: column(2),
@@ -209,14 +210,14 @@ class DoubleBuilder implements MeasureBuilder {
 }
 
 class IntegerBuilder implements MeasureBuilder {
-  readonly columnId: number;
-  #counts = new Int32Array(1024);
-  #cells = new BigInt64Array(1024 * WIDTH);
+  readonly #counts: Int32Array;
+  readonly #cells: BigInt64Array;
   /** The sum of absolute values as a double, to detect that the exact sum may have overflowed. */
   #size = 0;
 
-  constructor({ columnId }: SummaryMeasure) {
-    this.columnId = columnId;
+  constructor(cells: number) {
+    this.#counts = new Int32Array(cells);
+    this.#cells = new BigInt64Array(cells * WIDTH);
   }
 
   add(cell: number, { from, until }: RowRange, values: VectorView): void {
@@ -248,17 +249,12 @@ class IntegerBuilder implements MeasureBuilder {
     this.#cells[at + 2] = max;
   }
 
-  grow(capacity: number): void {
-    this.#counts = grown(this.#counts, new Int32Array(capacity));
-    this.#cells = grown(this.#cells, new BigInt64Array(capacity * WIDTH));
-  }
-
   finish(cells: number): MeasureStatistics | undefined {
     if (this.#size > SUM_MAX) return undefined;
     const column = (at: number) =>
       BigInt64Array.from({ length: cells }, (_, cell) => this.#cells[cell * WIDTH + at]!);
     return {
-      counts: this.#counts.slice(0, cells),
+      counts: this.#counts,
       sums: column(0),
       minima: column(1),
       maxima: column(2),
@@ -268,7 +264,7 @@ class IntegerBuilder implements MeasureBuilder {
   }
 }
 
-function grown<A extends Int32Array | Float64Array | BigInt64Array>(from: A, to: A): A {
+function grown<A extends Int32Array | BigInt64Array>(from: A, to: A): A {
   to.set(from as never);
   return to;
 }

@@ -1,4 +1,5 @@
 /** Objects written by the engine: what is in them, and what is said to be. */
+
 import { stat } from 'node:fs/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import {
@@ -9,10 +10,11 @@ import {
   readObjects,
   SCHEMA,
   type Workbench,
+  writeObject,
   written,
 } from '../../test/support/objects.ts';
 import { readRows } from '../engine/api.ts';
-import { objectLayout, writeObject } from './api.ts';
+import { objectLayout } from './api.ts';
 
 let bench: Workbench;
 beforeAll(async () => {

@@ -1,28 +1,26 @@
 /**
- * Writes a relation to a Parquet file and returns its statistics.
+ * Encodes the rows of a relation as a Parquet file with the settings of objects:
  *
- *     COPY (SELECT … FROM (relation) ORDER BY partition key, dimensions, measure name, time)
- *     TO 'staging file' (FORMAT parquet, …)
+ *     COPY (SELECT … FROM (relation)) TO 'staging file' (FORMAT parquet, …)
  *
+ * The rows of an object are sorted by partition key, dimensions, measure name and time.
  * In this order each series is one run of rows, which compresses best and lets queries for few
  * series skip the most. Only the compression level differs from DuckDB's default: for integers,
  * level 6 is 15 % smaller than level 3, whole row groups included, and is no slower to read.
  * Disabling dictionaries would save another 15 %, but scans would take three times as long
  * (docs/internals/magnetic-store.md has the numbers).
  *
- * This runs in the worker thread that owns the engine, so a WritePlan is plain data. The output is
- * a staging file: it is neither durable nor an object until MagneticStore.put().
+ * DuckDB buffers a whole row group, so the caller must limit the number and size of the columns.
+ * The output is neither durable nor an object until MagneticStore.put().
  */
 import { assert } from '../base/assert.ts';
-import type { Engine, RunOptions } from '../engine/api.ts';
-import { readRows } from '../engine/api.ts';
+import { type Engine, readRows } from '../engine/api.ts';
 import { INT64_MAX } from './int64-range.ts';
-import { type ObjectContents, objectContents } from './object-contents.ts';
 import type { NamedColumn, ObjectLayout } from './object-layout.ts';
 import { identifier, plainLiteral } from './sql-text.ts';
 
 /**
- * The number of rows in a row group. DuckDB reads a row group as one piece of work, and wants a
+ * The maximum number of rows in a row group. DuckDB reads a row group as one piece of work, and wants a
  * multiple of its vectors.
  */
 export const OBJECT_ROW_GROUP_ROWS = 122_880;
@@ -34,38 +32,17 @@ export type SortKey =
   | { readonly kind: 'dimension'; readonly dimensionId: number };
 
 export interface WritePlan {
-  /** All columns that a row may have. Those without any value cost only some bytes. */
   readonly layout: ObjectLayout;
-  /** A SELECT that has the columns of the layout, by their names in relations. */
+  /** A SELECT that has the columns of the layout, by their names in relations. Its order is kept. */
   readonly relation: string;
   /** The path of the new file. */
   readonly path: string;
-  readonly sortFirst: SortKey | undefined;
-  /** Whether the relation has its rows in the order of objectOrder() already. */
-  readonly isSorted?: boolean;
 }
 
-/**
- * Writes the file and returns what is in it, or undefined when the relation has no rows; the file
- * is then of no use. Throws EngineError, which may leave a file behind.
- */
-export async function writeObject(
-  engine: Engine,
-  plan: WritePlan,
-  options?: RunOptions,
-): Promise<ObjectContents | undefined> {
-  const rows = await copyRows(engine, plan, options);
-  return rows === 0 ? undefined : await objectContents(engine, { ...plan, rows }, options);
-}
-
-/** Writes the file, and returns the number of its rows. */
-export async function copyRows(
-  engine: Engine,
-  plan: WritePlan,
-  options?: RunOptions,
-): Promise<number> {
-  const [[rows] = []] = await readRows(engine, copyStatement(plan), options);
-  assert(typeof rows === 'bigint', 'COPY answers with the number of rows');
+/** Returns the number of rows written. Throws EngineError, which may leave a file behind. */
+export async function writeParquet(engine: Engine, plan: WritePlan): Promise<number> {
+  const [[rows] = []] = await readRows(engine, copyStatement(plan));
+  assert(typeof rows === 'bigint', 'COPY returns the number of rows');
   return Number(rows);
 }
 
@@ -74,8 +51,6 @@ function copyStatement(plan: WritePlan): string {
   const items = layout.map(
     (column) => `${writtenText(column)} AS ${identifier(column.nameInFile)}`,
   );
-  const order = objectOrder(layout, plan.sortFirst).map(({ name }) => `r.${name}`);
-  const sorting = plan.isSorted === true ? '' : ` ORDER BY ${order.join(', ')}`;
   const fieldIds = layout.map(({ nameInFile, fieldId }) => `${identifier(nameInFile)}: ${fieldId}`);
   const parameters = [
     'FORMAT parquet',
@@ -87,7 +62,7 @@ function copyStatement(plan: WritePlan): string {
     'USE_TMP_FILE false',
   ];
   return (
-    `COPY (SELECT ${items.join(', ')} FROM (${relation}) AS r${sorting}) ` +
+    `COPY (SELECT ${items.join(', ')} FROM (${relation}) AS r) ` +
     `TO ${plainLiteral(path)} (${parameters.join(', ')})`
   );
 }

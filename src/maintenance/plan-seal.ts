@@ -1,18 +1,19 @@
 /**
  * Plans the seal job for a tile: its frozen generations, plus the objects that overlap them in
  * time. The sealing thread merges only those objects that share a row key with the generations, and
- * leaves the others unchanged (write-seal-job.ts).
+ * leaves the others unchanged (seal/write-seal-job.ts).
  *
  * Without frozen generations, all objects of the tile are rewritten: a compaction.
  */
+import { sumOf } from '../base/arithmetic.ts';
 import { assert } from '../base/assert.ts';
 import { LOAD_COLUMN_ID, REPLACED_COLUMN_ID } from '../base/load-column.ts';
 import type { TableEntry } from '../catalog/api.ts';
 import { type MagneticStore, type ObjectLayout, objectLayout } from '../magnetic/api.ts';
 import type { TileSnapshot } from '../memory/api.ts';
-import { hotScan } from '../scan/api.ts';
 import type { Tile, TileObject } from '../tiles/api.ts';
-import { objectsFor, type SealJob } from './seal-protocol.ts';
+import { objectsFor, objectWeight } from './object-size.ts';
+import type { SealJob } from './seal-protocol.ts';
 
 export interface SealSources {
   readonly table: TableEntry;
@@ -27,7 +28,7 @@ export interface SealPlan {
   /** Objects that may be replaced. */
   readonly objects: readonly TileObject[];
   /** Returns the job for the sealing thread, or undefined if there are no rows. */
-  order(magnetic: MagneticStore, objectRowsMax: number): SealJob | undefined;
+  job(magnetic: MagneticStore, objectRowsMax: number): SealJob | undefined;
 }
 
 export function planSeal({ table, tile, snapshots, keepsReplaced }: SealSources): SealPlan {
@@ -39,28 +40,34 @@ export function planSeal({ table, tile, snapshots, keepsReplaced }: SealSources)
   );
   return {
     objects,
-    order(magnetic, objectRowsMax) {
-      const rows =
-        snapshots.reduce((sum, { statistics }) => sum + statistics.rows, 0) +
-        objects.reduce((sum, object) => sum + object.rows, 0);
-      if (rows === 0) return undefined;
+    job(magnetic, objectRowsMax) {
+      const inputs = objects.map((object) => {
+        return {
+          key: object.key,
+          weight: objectWeight(object, objectRowsMax),
+          ...magnetic.readable(object),
+        };
+      });
+      const weight =
+        sumOf(snapshots, ({ statistics }) => statistics.rows) +
+        sumOf(inputs, (input) => input.weight);
+      if (weight === 0) return undefined;
       const columns = [
         ...snapshots.flatMap((snapshot) => snapshot.columns()),
         ...objects.flatMap((object) => object.columns),
       ];
       const layout = layoutOf(table, columns);
       const newStagingPaths = () =>
-        Array.from({ length: objectsFor(rows, objectRowsMax) }, () => magnetic.newStagingPath());
+        Array.from({ length: objectsFor(weight, objectRowsMax) }, () => magnetic.newStagingPath());
       const displaced = keepsReplaced &&
         snapshots.some(hasLoads) && {
           layout: layoutOf(table, [...columns, REPLACED_COLUMN_ID]),
           staging: snapshots.map((snapshot) => (hasLoads(snapshot) ? newStagingPaths() : [])),
         };
-      const held = layout.map(({ holds }) => holds);
       return {
         layout,
-        objects: objects.map((object) => ({ key: object.key, ...magnetic.readable(object) })),
-        generations: snapshots.map((snapshot, at) => hotScan(held, [snapshot], at + 1)),
+        objects: inputs,
+        generations: snapshots.map(({ descriptor }) => descriptor),
         sortFirst: sortKeyOf(table),
         objectRowsMax,
         staging: newStagingPaths(),

@@ -1,9 +1,9 @@
 /**
  * The messages between the main thread and the sealing thread.
  *
- *   main ── seal ─► thread ── sealed | failed ──► main      one at a time
- *   main ── run ──► thread ── done | failed ────► main      one at a time
- *   main ── stop ─► thread                                  exits after the current seal
+ *   main ── seal ─► thread ── sealed | abandoned | failed ──► main      one at a time
+ *   main ── run ──► thread ── done | failed ────────────────► main      one at a time
+ *   main ── stop ─► thread                                              exits after the current seal
  */
 import type { TableId } from '../base/brand.ts';
 import type { VectorValue } from '../engine/api.ts';
@@ -14,12 +14,14 @@ import type {
   ReadableObject,
   SortKey,
 } from '../magnetic/api.ts';
-import type { SlabHandle } from '../memory/api.ts';
-import type { DecodedObject, RowsFragment } from '../scan/api.ts';
+import type { SlabHandle, SnapshotDescriptor } from '../memory/api.ts';
+import type { DecodedObject } from '../scan/api.ts';
 
 /** An object of the tile that overlaps the generations in time. */
 export interface SealedObject extends ReadableObject {
   readonly key: string;
+  /** Its size in rows, as objectWeight() counts it. */
+  readonly weight: number;
 }
 
 /** Rows to write as objects. Multiple output objects cover consecutive time ranges. */
@@ -31,31 +33,25 @@ export interface SealJob {
   readonly objects: readonly SealedObject[];
   /** Selects the rows to write from the single input object. */
   readonly named?: NamedRows;
-  /** A scan of each generation, the oldest first, with the columns of the layout. */
-  readonly generations: readonly RowsFragment[];
+  /** Snapshots of the generations, the oldest first. */
+  readonly generations: readonly SnapshotDescriptor[];
   readonly sortFirst: SortKey;
   readonly objectRowsMax: number;
   /** Staging paths for the output files, enough for the worst case. */
   readonly staging: readonly string[];
+  /** Whether the job only speeds up queries, so that it may be abandoned when memory fills. */
+  readonly isDeferrable?: boolean;
   /** Output for rows that loads overwrite. Absent if they are not retained or there is no load. */
   readonly displaced?: {
     readonly layout: ObjectLayout;
-    /** For each generation as many paths as `drafts`, or none if it has no rows of loads. */
+    /** For each generation as many paths as `staging`, or none if it has no rows of loads. */
     readonly staging: readonly (readonly string[])[];
   };
   /**
-   * Also return the decoded form of objects up to `bytesMax`, for the object cache. Absent if there
-   * is no cache.
+   * Also return the decoded form of objects, up to `bytesMax` in total, for the object cache. Absent
+   * if there is no cache.
    */
   readonly decoded?: { readonly table: TableId; readonly bytesMax: number };
-}
-
-/** An object may exceed the target row count by this factor, to avoid a small remainder. */
-const OBJECT_ROWS_SLACK = 1.25;
-
-/** Returns the number of objects to write for `rows` rows. */
-export function objectsFor(rows: number, objectRowsMax: number): number {
-  return Math.ceil(rows / (objectRowsMax * OBJECT_ROWS_SLACK));
 }
 
 export type WrittenFile = ObjectContents & {
@@ -80,12 +76,12 @@ export interface SealResult {
 }
 
 export type SealThreadJob =
-  | { readonly kind: 'seal'; readonly order: SealJob }
+  | { readonly kind: 'seal'; readonly job: SealJob }
   /** A SQL statement that writes a file. */
   | { readonly kind: 'run'; readonly statement: string };
 
 export type ToSealThread =
-  | (SealThreadJob & { readonly slabs: readonly SlabHandle[] })
+  | (SealThreadJob & { readonly slabs: readonly SlabHandle[]; readonly isUrgent: boolean })
   | { readonly kind: 'stop' };
 
 export type FromSealThread =
@@ -93,7 +89,13 @@ export type FromSealThread =
   | { readonly kind: 'sealed'; readonly result: SealResult }
   /** `rows` is the number of rows written. */
   | { readonly kind: 'done'; readonly rows: number }
+  | { readonly kind: 'abandoned' }
   | { readonly kind: 'failed'; readonly text: string };
+
+/** Thrown when a deferrable job has given way to a flush. Nothing has changed. */
+export class SealAbandoned extends Error {
+  override readonly name = 'SealAbandoned';
+}
 
 export interface SealThreadSettings {
   readonly memoryBytesMax: number;
@@ -101,4 +103,9 @@ export interface SealThreadSettings {
   readonly tempDir: string;
   /** One double: the bytes that the thread may spill at present. */
   readonly spillLimit: SharedArrayBuffer;
+}
+
+export interface SealThreadData extends SealThreadSettings {
+  /** One 32-bit integer, which the main thread sets to 1 to abandon the current job. */
+  readonly abandon: SharedArrayBuffer;
 }

@@ -5,16 +5,25 @@
 import { parentPort, workerData } from 'node:worker_threads';
 import { assertDefined } from '../base/assert.ts';
 import { openEngine, readRows } from '../engine/api.ts';
+import { collectGarbageAfter } from '../host/garbage-collection.ts';
 import { post } from '../host/thread-messages.ts';
 import { giveWay } from '../host/thread-priority.ts';
 import { Slabs } from '../memory/api.ts';
-import type { FromSealThread, SealThreadSettings, ToSealThread } from './seal-protocol.ts';
-import { writeSealJob } from './write-seal-job.ts';
+import { writeSealJob } from './seal/write-seal-job.ts';
+import {
+  type FromSealThread,
+  SealAbandoned,
+  type SealThreadData,
+  type ToSealThread,
+} from './seal-protocol.ts';
+
+/** Garbage that may accumulate during a job. */
+const GARBAGE_BYTES = 24 * 1024 * 1024;
 
 const port = assertDefined(parentPort, 'the port of the sealing thread');
-const settings = workerData as SealThreadSettings;
+const settings = workerData as SealThreadData;
 const slabs = new Slabs();
-giveWay();
+const abandon = new Int32Array(settings.abandon);
 const engine = await openEngine({
   memoryLimitBytes: settings.memoryBytesMax,
   threads: 1,
@@ -27,6 +36,11 @@ function send(message: FromSealThread): void {
   post(port, message);
 }
 
+function checkpoint(): void {
+  if (Atomics.load(abandon, 0) === 1) throw new SealAbandoned();
+  collectGarbageAfter(GARBAGE_BYTES);
+}
+
 async function handle(message: ToSealThread): Promise<void> {
   if (message.kind === 'stop') {
     await engine.close();
@@ -34,14 +48,22 @@ async function handle(message: ToSealThread): Promise<void> {
     return;
   }
   for (const slab of message.slabs) slabs.add(slab);
+  if (!message.isUrgent) giveWay();
   try {
     if (message.kind === 'run') {
       const [[rows] = []] = await readRows(engine, message.statement);
       send({ kind: 'done', rows: Number(rows) });
-    } else send({ kind: 'sealed', result: await writeSealJob(engine, slabs, message.order) });
+    } else
+      send({
+        kind: 'sealed',
+        result: await writeSealJob(engine, slabs, message.job, { checkpoint }),
+      });
   } catch (error) {
-    send({ kind: 'failed', text: String((error as Error).stack ?? error) });
+    const text = String((error as Error).stack ?? error);
+    send(error instanceof SealAbandoned ? { kind: 'abandoned' } : { kind: 'failed', text });
   }
+  // An idle thread collects nothing, and would keep the buffers of its last job.
+  collectGarbageAfter(GARBAGE_BYTES / 4);
 }
 
 port.on('message', (message: ToSealThread) => void handle(message));

@@ -13,7 +13,7 @@ test('a seal fails when its thread cannot start, and so does the next one', asyn
   };
   const memory = createMemoryStore({ memoryLimitBytes: 2 ** 20 });
   const sealer = new ThreadSealer({ settings, memory });
-  const order: SealJob = {
+  const job: SealJob = {
     layout: [],
     objects: [],
     generations: [],
@@ -22,7 +22,7 @@ test('a seal fails when its thread cannot start, and so does the next one', asyn
     staging: [],
   };
   for (let attempt = 0; attempt < 2; attempt++) {
-    await expect(sealer.seal(order)).rejects.toThrow('seal-thread.js');
+    await expect(sealer.seal(job)).rejects.toThrow('seal-thread.js');
   }
   await sealer.stop();
 });

@@ -1,16 +1,31 @@
-/** Submits jobs to the sealing thread one at a time, and restarts the thread if it dies. */
+/**
+ * Submits jobs to the sealing thread one at a time, and restarts the thread if it dies. The priority
+ * of sealing rises as the memory store fills:
+ *
+ *     under half full    the thread has a lower priority than requests and queries
+ *     half full          further jobs run at normal priority, until the store is a quarter full
+ *     nearly full        a running compaction is abandoned, so that a flush can begin
+ */
 import { Worker } from 'node:worker_threads';
 import { SerialQueue } from '../base/serial-queue.ts';
 import { post } from '../host/thread-messages.ts';
+import { systemTimers } from '../host/timers.ts';
 import type { MemoryStore, SlabFeed } from '../memory/api.ts';
-import type {
-  FromSealThread,
-  SealJob,
-  SealResult,
-  SealThreadJob,
-  SealThreadSettings,
-  ToSealThread,
+import {
+  type FromSealThread,
+  SealAbandoned,
+  type SealJob,
+  type SealResult,
+  type SealThreadData,
+  type SealThreadJob,
+  type SealThreadSettings,
+  type ToSealThread,
 } from './seal-protocol.ts';
+
+const URGENT_SHARE = 0.5;
+const RELAXED_SHARE = 0.25;
+const ABANDON_SHARE = 0.8;
+const PRESSURE_POLL_MS = 50;
 
 export interface SealerOptions {
   readonly settings: SealThreadSettings;
@@ -30,6 +45,8 @@ interface Thread {
   readonly slabFeed: SlabFeed;
   readonly ready: Promise<void>;
   readonly ended: Promise<void>;
+  /** Whether the thread has lowered its priority, which it has no permission to raise again. */
+  isLowPriority: boolean;
 }
 
 type Outcome = Exclude<FromSealThread, { readonly kind: 'ready' }>;
@@ -37,6 +54,7 @@ type Outcome = Exclude<FromSealThread, { readonly kind: 'ready' }>;
 export class ThreadSealer implements Sealer {
   readonly #options: SealerOptions;
   readonly #queue = new SerialQueue();
+  readonly #abandon = new Int32Array(new SharedArrayBuffer(4));
   #isStopped = false;
   #thread: Thread | undefined;
   #pending: ((outcome: Outcome) => void) | undefined;
@@ -46,8 +64,9 @@ export class ThreadSealer implements Sealer {
   }
 
   async seal(job: SealJob): Promise<SealResult> {
-    const outcome = await this.#submit({ kind: 'seal', order: job });
+    const outcome = await this.#submit({ kind: 'seal', job });
     if (outcome.kind === 'sealed') return outcome.result;
+    if (outcome.kind === 'abandoned') throw new SealAbandoned();
     throw new Error(outcome.kind === 'failed' ? outcome.text : 'unexpected response to a seal job');
   }
 
@@ -63,19 +82,41 @@ export class ThreadSealer implements Sealer {
   /** Jobs run in submission order. */
   #submit(job: SealThreadJob): Promise<Outcome> {
     return this.#queue.run(async () => {
+      const { memory } = this.#options;
+      const staysUrgent = this.#thread?.isLowPriority === false && memory.isFull(RELAXED_SHARE);
+      const isUrgent = staysUrgent || memory.isFull(URGENT_SHARE);
+      if (isUrgent && this.#thread?.isLowPriority) await this.#endThread();
       if (this.#isStopped) return { kind: 'failed', text: 'the sealing thread was stopped' };
       const thread = this.#started();
+      thread.isLowPriority ||= !isUrgent;
       await thread.ready;
-      return await new Promise((resolve) => {
+      Atomics.store(this.#abandon, 0, 0);
+      const stopWatching =
+        job.kind === 'seal' && job.job.isDeferrable ? this.#watchPressure() : undefined;
+      return await new Promise<Outcome>((resolve) => {
         this.#pending = resolve;
-        post<ToSealThread>(thread.worker, { ...job, slabs: thread.slabFeed.take() });
-      });
+        post<ToSealThread>(thread.worker, { ...job, isUrgent, slabs: thread.slabFeed.take() });
+      }).finally(stopWatching);
+    });
+  }
+
+  /** Abandons the next job when the store becomes nearly full, until the returned function is called. */
+  #watchPressure(): (() => void) | undefined {
+    const { memory } = this.#options;
+    // The scheduler flushes first, so a store that is this full already has nothing to flush.
+    if (memory.isFull(ABANDON_SHARE)) return undefined;
+    return systemTimers.every(PRESSURE_POLL_MS, () => {
+      if (memory.isFull(ABANDON_SHARE)) Atomics.store(this.#abandon, 0, 1);
     });
   }
 
   /** Resolves when the thread has finished its current job and exited. Later jobs fail. */
   async stop(): Promise<void> {
     this.#isStopped = true;
+    await this.#endThread();
+  }
+
+  async #endThread(): Promise<void> {
     const thread = this.#thread;
     if (thread === undefined) return;
     post<ToSealThread>(thread.worker, { kind: 'stop' });
@@ -90,7 +131,7 @@ export class ThreadSealer implements Sealer {
   #start(): Thread {
     const { settings, memory, module } = this.#options;
     const worker = new Worker(module ?? new URL('./seal-thread.js', import.meta.url), {
-      workerData: settings,
+      workerData: { ...settings, abandon: this.#abandon.buffer } satisfies SealThreadData,
       name: 'seal',
     });
     let failure = new Error('the sealing thread ended');
@@ -112,7 +153,7 @@ export class ThreadSealer implements Sealer {
         resolve();
       });
     });
-    return { worker, slabFeed: memory.createSlabFeed(), ready, ended };
+    return { worker, slabFeed: memory.createSlabFeed(), ready, ended, isLowPriority: false };
   }
 
   #settle(outcome: Outcome): void {

@@ -1,6 +1,7 @@
 /** The policy of background work, branch by branch. Times are hours, and it is hour 1000. */
 import { describe, expect, test } from 'vitest';
 import type { GenerationId, LogIndex, Nanos, TableId, TileId } from '../base/brand.ts';
+import { OBJECT_BYTES_MAX } from '../base/limits/store.ts';
 import { type Tile, type TileObject, WHOLE_PLANE } from '../tiles/api.ts';
 import { horizons, nextTileTask, type TileFacts, type TileTask } from './tile-policy.ts';
 import { tileSettings } from './tile-settings.ts';
@@ -262,6 +263,15 @@ describe('a tile of objects alone', () => {
   test('or fewer that have half the rows of one', () => {
     expect(need(...many(2, 124))).toBeUndefined();
     expect(need(...many(3, 124))).toMatchObject({ kind: 'compact' });
+  });
+
+  test('measures objects with long rows by their bytes', () => {
+    const sized = (count: number, share: number) =>
+      many(count, 1).map((object) => ({ ...object, bytes: share * OBJECT_BYTES_MAX }));
+    expect(need(...sized(3, 0.2))).toMatchObject({ kind: 'compact' });
+    expect(need(...sized(2, 0.3))).toBeUndefined();
+    const [first, , third] = sized(3, 0.8);
+    expect(need(first!, third!)).toMatchObject({ kind: 'divide' });
   });
 
   test('keeps a larger object when few late rows come', () => {

@@ -13,11 +13,13 @@
  * queries.
  */
 
+import { sumOf } from '../base/arithmetic.ts';
 import type { GenerationId, Nanos, TileId } from '../base/brand.ts';
 import { memoryHorizon, type Retention, retentionHorizon } from '../catalog/api.ts';
 import type { GenerationUsage, TimeExtent } from '../memory/api.ts';
 import { generationsOf, storedIn, type Tile, type TileObject } from '../tiles/api.ts';
 import { hasMisplacedRows } from './misplaced-rows.ts';
+import { objectWeight } from './object-size.ts';
 import type { TileSettings } from './tile-settings.ts';
 
 export type TileTask =
@@ -58,13 +60,13 @@ const DAY = 24n * HOUR;
  */
 const SMALL_HOT_SHARE = 1 / 8;
 /**
- * Objects with at least this fraction of the target row count are not compacted into larger ones,
+ * Objects with at least this fraction of the target size are not compacted into larger ones,
  * so each row is written once or twice.
  */
 const LARGE_SHARE = 1 / 4;
-/** Small objects are compacted once there are this many, or they total half the target rows. */
+/** Small objects are compacted once there are this many, or they total half the target size. */
 const SMALL_OBJECTS_MAX = 16;
-/** Objects are in the same size tier if their row counts differ by less than this factor. */
+/** Objects are in the same size tier if their sizes differ by less than this factor. */
 const TIER_RATIO_MAX = 8;
 /** Minimum number of overlapping objects that triggers a compaction, and maximum per compaction. */
 const OVERLAPPING_MIN = 4;
@@ -218,10 +220,12 @@ function smallObjects(
   objects: readonly TileObject[],
   settings: TileSettings,
 ): readonly TileObject[] {
+  const weightOf = (object: TileObject): number => objectWeight(object, settings.objectRowsMax);
   let found: TileObject[] = [];
-  for (const object of objects.toSorted((a, b) => a.rows - b.rows)) {
+  for (const object of objects.toSorted((a, b) => weightOf(a) - weightOf(b))) {
     if (isLargeObject(object, settings) || areEnough(found, settings)) break;
-    const isSameTier = found[0] === undefined || object.rows < TIER_RATIO_MAX * found[0].rows;
+    const isSameTier =
+      found[0] === undefined || weightOf(object) < TIER_RATIO_MAX * weightOf(found[0]);
     if (isSameTier) found.push(object);
     else found = [object];
   }
@@ -232,11 +236,13 @@ function areEnough(
   objects: readonly TileObject[],
   { objectRowsMax }: Pick<TileSettings, 'objectRowsMax'>,
 ): boolean {
-  return objects.length >= SMALL_OBJECTS_MAX || rowsOf(objects) >= objectRowsMax / 2;
+  return (
+    objects.length >= SMALL_OBJECTS_MAX || totalWeight(objects, objectRowsMax) >= objectRowsMax / 2
+  );
 }
 
-function isLargeObject({ rows }: TileObject, { objectRowsMax }: TileSettings): boolean {
-  return rows >= objectRowsMax * LARGE_SHARE;
+function isLargeObject(object: TileObject, { objectRowsMax }: TileSettings): boolean {
+  return objectWeight(object, objectRowsMax) >= objectRowsMax * LARGE_SHARE;
 }
 
 /**
@@ -250,7 +256,9 @@ function overlappingObjects(
   settings: TileSettings,
 ): readonly TileObject[] {
   const splittable = objects.filter(
-    (object) => isLargeObject(object, settings) && object.rows < 2 * settings.objectRowsMax,
+    (object) =>
+      isLargeObject(object, settings) &&
+      objectWeight(object, settings.objectRowsMax) < 2 * settings.objectRowsMax,
   );
   for (const { minTime } of splittable) {
     const overlapping = splittable.filter(
@@ -267,11 +275,12 @@ function divisionOf(objects: readonly TileObject[], rowsMax: number): readonly N
   let rows = 0;
   let newest: bigint | undefined;
   for (const object of objects) {
-    if (newest !== undefined && newest < object.minTime && rows + object.rows > rowsMax) {
+    const weight = objectWeight(object, rowsMax);
+    if (newest !== undefined && newest < object.minTime && rows + weight > rowsMax) {
       cuts.push(object.minTime);
       rows = 0;
     }
-    rows += object.rows;
+    rows += weight;
     if (newest === undefined || object.maxTime > newest) newest = object.maxTime;
   }
   return cuts;
@@ -289,7 +298,10 @@ function canMerge(low: Tile, high: Tile, facts: TileFacts): boolean {
   const objects = [...low.objects, ...high.objects];
   const { settings, retention } = facts;
   if (objects.some((object) => isLargeObject(object, settings))) return false;
-  return rowsOf(objects) <= settings.objectRowsMax && spanOf(objects) <= spanMax(retention);
+  return (
+    totalWeight(objects, settings.objectRowsMax) <= settings.objectRowsMax &&
+    spanOf(objects) <= spanMax(retention)
+  );
 }
 
 function spanMax({ magneticDays }: Retention): bigint {
@@ -306,6 +318,6 @@ function spanOf(objects: readonly TileObject[]): bigint {
   return last - first;
 }
 
-function rowsOf(objects: readonly TileObject[]): number {
-  return objects.reduce((sum, { rows }) => sum + rows, 0);
+function totalWeight(objects: readonly TileObject[], objectRowsMax: number): number {
+  return sumOf(objects, (object) => objectWeight(object, objectRowsMax));
 }

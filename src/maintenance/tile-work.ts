@@ -50,7 +50,7 @@ import type { CrashPoint, ReachCrashPoint } from './crash-points.ts';
 import type { TileTaskMetrics } from './metrics.ts';
 import { hasMisplacedRows } from './misplaced-rows.ts';
 import { planSeal } from './plan-seal.ts';
-import type { SealJob, SealResult } from './seal-protocol.ts';
+import { SealAbandoned, type SealJob, type SealResult } from './seal-protocol.ts';
 import type { Sealer } from './sealer.ts';
 import type { TileTask } from './tile-policy.ts';
 import type { TileSettings } from './tile-settings.ts';
@@ -294,7 +294,13 @@ export class TileWork {
     const objects = found.tile.objects.filter(({ key }) => keys.includes(key));
     if (objects.length < keys.length) return;
     const tile = { ...found.tile, objects, frozen: [] };
-    await this.#replace({ ...found, tile, snapshots: [] }, ['compact: written', 'compact: put']);
+    try {
+      await this.#replace({ ...found, tile, snapshots: [] }, ['compact: written', 'compact: put']);
+    } catch (error) {
+      // The policy picks the compaction again after the flush.
+      if (error instanceof SealAbandoned) return;
+      throw error;
+    }
     this.#options.reached('compact: recorded');
   }
 
@@ -328,16 +334,24 @@ export class TileWork {
     const { magnetic, settings, metrics } = this.#options;
     const { table, snapshots } = sources;
     const plan = planSeal({ ...sources, keepsReplaced: settings.keepDeletedMs > 0 });
-    const job = plan.order(magnetic, settings.objectRowsMax);
+    const job = plan.job(magnetic, settings.objectRowsMax);
     const hotRows = snapshots.reduce((sum, { statistics }) => sum + statistics.rows, 0);
     let isCommitted = false;
-    await this.#write({ table, objects: plan.objects, order: job }, points, async (put, result) => {
-      const replaced = plan.objects.filter(({ key }) => result?.replaced.includes(key));
-      isCommitted = await this.#commitObjects(sources, replaced, put);
-      if (!isCommitted) return;
-      metrics?.sealed({ hotRows, replaced, added: put.added });
-      if (job && result) await this.#report(table, job, result);
-    });
+    await this.#write(
+      {
+        table,
+        objects: plan.objects,
+        job: job && { ...job, isDeferrable: snapshots.length === 0 },
+      },
+      points,
+      async (put, result) => {
+        const replaced = plan.objects.filter(({ key }) => result?.replaced.includes(key));
+        isCommitted = await this.#commitObjects(sources, replaced, put);
+        if (!isCommitted) return;
+        metrics?.sealed({ hotRows, replaced, added: put.added });
+        if (job && result) await this.#report(table, job, result);
+      },
+    );
     return isCommitted;
   }
 
@@ -356,12 +370,12 @@ export class TileWork {
     const source = { objects: [{ ...object, columns }], frozen: [] };
     const plan = planSeal({ table, tile: source, snapshots: [] });
     const job = assertDefined(
-      plan.order(magnetic, settings.objectRowsMax),
+      plan.job(magnetic, settings.objectRowsMax),
       'a seal job for the object',
     );
     const points = ['change: written', 'change: put'] as const;
     let added: readonly TileObject[] = [];
-    await this.#write({ table, objects, order: { ...job, named } }, points, (put) => {
+    await this.#write({ table, objects, job: { ...job, named } }, points, (put) => {
       added = put.added;
       metrics?.sealed({ hotRows: 0, replaced: objects, added });
     });
@@ -374,13 +388,13 @@ export class TileWork {
       readonly table: TableEntry;
       readonly objects: readonly TileObject[];
       /** Undefined if there are no rows to write. */
-      readonly order: SealJob | undefined;
+      readonly job: SealJob | undefined;
     },
     points: readonly [written: CrashPoint, put: CrashPoint],
     use: (put: PutObjects, result: SealResult | undefined) => Promise<void> | void,
   ): Promise<void> {
     const { magnetic, reached, objectCache, sealer } = this.#options;
-    const { table, objects, order: job } = work;
+    const { table, objects, job } = work;
     const bytesMax = objectCache?.objectBytesMax ?? 0;
     const decoded = bytesMax > 0 ? { table: table.id, bytesMax } : undefined;
     // Verify the inputs first, or a corrupt row would be rewritten with a valid checksum.

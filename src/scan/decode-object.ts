@@ -5,7 +5,7 @@
  *     object ──► its series, in order ─────────────────┐
  *            └─► its rows, in order, projected columns ┴──► SealedTile ──► image
  *
- * The summary lists the series and their row counts. Objects without a summary are grouped by SQL.
+ * The summary lists the series and their row counts. Without one, the key columns are read.
  * If an object has a deletion list, both describe its base file, and the deleted rows are skipped.
  */
 
@@ -13,13 +13,13 @@ import { floorDiv, sumOf } from '../base/arithmetic.ts';
 import { assertDefined } from '../base/assert.ts';
 import { EXTRACT_GAP_ROWS_MAX } from '../base/limits/query.ts';
 import { ALL_TIMES } from '../base/types.ts';
-import { type AbortSignalLike, type Engine, type RunOptions, readRows } from '../engine/api.ts';
+import type { AbortSignalLike, Engine, RunOptions } from '../engine/api.ts';
 import { nodeDisk } from '../host/node-disk.ts';
 import {
   type ColumnContent,
   ObjectColumns,
   type ObjectSummary,
-  objectSeriesQuery,
+  readSeries,
   readSummary,
   type SeriesTexts,
   SummaryCache,
@@ -55,7 +55,7 @@ export async function decodeObject(
 ): Promise<TileImage> {
   const { path, rows } = object.base ?? object;
   const summary = await readSummary(nodeDisk, path, KEYS_ONLY);
-  const all = summary ? summedSeries(summary, object) : await seriesOf(engine, object, options);
+  const all = summary ? summedSeries(summary, object) : await seriesOf(object);
   const whole = { series: all, stretches: [{ from: 0, until: rows }] };
   const { series, stretches } = await withoutDeletedRows(whole, { engine, object, options });
   const lent = memory && new LentChunks(memory.slabs, memory.lent);
@@ -96,25 +96,17 @@ function textOf(column: SeriesTexts | undefined): (series: number) => string | u
   return (series) => column?.texts[codes?.[series] ?? -1];
 }
 
-/** Finds the series of an object by SQL. */
-export async function seriesOf(
-  engine: Engine,
-  { dimensions, ...object }: CachedObject,
-  options: RunOptions,
-): Promise<readonly SealedSeries[]> {
-  const { path, rows } = object.base ?? object;
-  const ids = dimensions.map(({ id }) => id);
-  const query = objectSeriesQuery({ path, rows, dimensions: ids });
-  const found = await readRows(engine, query, options);
-  return found.map((row) => ({
-    definition: {
-      dimensions: dimensions.flatMap(({ id, name }, at) =>
-        row[at] === null ? [] : [{ id, name, value: String(row[at]) }],
-      ),
-      measureName: String(row[dimensions.length]),
-    },
-    rows: Number(row[dimensions.length + 1]),
-  }));
+/** Reads the series of an object that has no summary from its key columns. */
+async function seriesOf({ dimensions, ...object }: CachedObject): Promise<readonly SealedSeries[]> {
+  const names = new Map(dimensions.map(({ id, name }) => [id, name]));
+  const { path } = object.base ?? object;
+  const series = await ObjectColumns.with(nodeDisk, path, (file) =>
+    readSeries(file, [...names.keys()]),
+  );
+  return series.map(({ dimensions: values, measureName, rows }) => {
+    const named = values.map(({ id, value }) => ({ id, name: names.get(id)!, value }));
+    return { definition: { dimensions: named, measureName }, rows };
+  });
 }
 
 /**
@@ -198,7 +190,7 @@ export async function extractRows(
   });
   const { engine } = thread;
   const extract = found ?? {
-    series: await seriesOf(assertDefined(engine, 'an engine'), object, options),
+    series: await seriesOf(object),
     stretches: [{ from: 0, until: file.rows }],
   };
   const { series, stretches } = await withoutDeletedRows(extract, { engine, object, options });

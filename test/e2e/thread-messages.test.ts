@@ -15,9 +15,15 @@ import type { Nanos, TileId } from '../../src/base/brand.ts';
 import { QUERY_PAGE_BYTES_MAX } from '../../src/base/limits/query.ts';
 import { createLogger } from '../../src/host/logger.ts';
 import type { Timers } from '../../src/host/timers.ts';
+import { nextTurn } from '../../src/host/timers.ts';
 import { writeThreadCounter } from '../../src/http/metrics.ts';
 import { planSeal } from '../../src/maintenance/plan-seal.ts';
-import type { FromSealThread, SealJob, ToSealThread } from '../../src/maintenance/seal-protocol.ts';
+import {
+  type FromSealThread,
+  SealAbandoned,
+  type SealJob,
+  type ToSealThread,
+} from '../../src/maintenance/seal-protocol.ts';
 import { ThreadSealer } from '../../src/maintenance/sealer.ts';
 import type { TileSnapshot } from '../../src/memory/api.ts';
 import { QueryWorker } from '../../src/query/execute/run/query-worker.ts';
@@ -208,6 +214,9 @@ test('a query worker exchanges every kind of message', async () => {
 
 test('the sealing thread exchanges every kind of message', async () => {
   const { memory, magnetic, settings, snapshots, generations, table } = await newWorld();
+  // The store reports this share as used, so that the test can fill it at once.
+  let usedShare = 0;
+  memory.isFull = (share = 1) => usedShare >= share;
   const sealer = new ThreadSealer({ settings, memory, module: module('seal-thread') });
   const tile = {
     id: 1 as TileId,
@@ -219,13 +228,18 @@ test('the sealing thread exchanges every kind of message', async () => {
   };
   const plan = planSeal({ table: table(), tile, snapshots });
   for (let round = 0; round < ROUNDS; round++) {
-    const order = plan.order(magnetic, 1_000_000) as SealJob;
+    const job = plan.job(magnetic, 1_000_000) as SealJob;
     const decoded = { table: table().id, bytesMax: 2 ** 24 };
-    const { written } = await sealer.seal({ ...order, decoded });
+    const { written } = await sealer.seal({ ...job, decoded });
     expect(written).toMatchObject([{ rows: 100 }]);
-    await expect(sealer.seal({ ...order, staging: [] })).rejects.toThrow('a staging path');
+    await expect(sealer.seal({ ...job, staging: [] })).rejects.toThrow('a staging path');
     expect(await sealer.run('SELECT 7')).toBe(7);
   }
+  const job = plan.job(magnetic, 1) as SealJob;
+  const compaction = sealer.seal({ ...job, isDeferrable: true, objectRowsMax: 1 });
+  await nextTurn();
+  usedShare = 0.9;
+  await expect(compaction).rejects.toBeInstanceOf(SealAbandoned);
   await sealer.stop();
   expectAll({
     run: 'often',
@@ -233,6 +247,7 @@ test('the sealing thread exchanges every kind of message', async () => {
     stop: 'once',
     ready: 'once',
     sealed: 'often',
+    abandoned: 'once',
     done: 'often',
     failed: 'often',
   } satisfies Record<(ToSealThread | FromSealThread)['kind'], 'once' | 'often'>);

@@ -14,14 +14,14 @@ import { nodeDisk } from '../../src/host/node-disk.ts';
 import { systemTimers } from '../../src/host/timers.ts';
 import {
   type MagneticStore,
+  ObjectColumns,
   objectLayout,
   objectsRelation,
   positionsStatement,
   SummaryCache,
   summariseObject,
-  writeObject,
 } from '../../src/magnetic/api.ts';
-import { decodingSink } from '../../src/maintenance/sealed-image.ts';
+import { decodingSink } from '../../src/maintenance/seal/sealed-image.ts';
 import type { SnapshotDescriptor, SnapshotRequest } from '../../src/memory/api.ts';
 import {
   prepareShared,
@@ -62,6 +62,7 @@ import { withManyRows } from './in-process-workers.ts';
 import { OWNER, START_MS } from './new-catalog.ts';
 import type { IngestWorld } from './new-ingest.ts';
 import { newMagnetic } from './new-magnetic.ts';
+import { writeObject } from './objects.ts';
 import { type Query, textOf } from './random-statements.ts';
 import { SPILL_FOLDER } from './spill-folder.ts';
 
@@ -138,9 +139,11 @@ export class BothWays {
     const plan = { layout, relation, path, sortFirst: { kind: 'measure' } as const };
     const contents = assertDefined(await writeObject(this.#engine, plan), 'rows');
     snapshot.release();
-    const decoded = { table: id, bytesMax: Number.POSITIVE_INFINITY };
-    const sink = assertDefined(decodingSink({ layout, decoded }, contents), 'a sink');
-    const summary = await summariseObject(this.#engine, { path, contents, layout, sink });
+    const { sink, summary } = await ObjectColumns.with(nodeDisk, path, async (columns) => {
+      const decoded = { table: id, layout, contents, bytesMax: Number.POSITIVE_INFINITY };
+      const sink = assertDefined(decodingSink(columns, decoded), 'a sink');
+      return { sink, summary: await summariseObject(columns, { contents, layout, sink }) };
+    });
     const file = await this.#magnetic.put(id, path, summary);
     // Objects without a summary are decoded when they are asked for.
     if (summary !== undefined) {

@@ -4,15 +4,20 @@ import { tmpdir } from 'node:os';
 import { textLiteral } from '../../src/base/sql-quotes.ts';
 import { TableSchema } from '../../src/catalog/api.ts';
 import { type Engine, openEngine, readRows, type VectorValue } from '../../src/engine/api.ts';
+import { nodeDisk } from '../../src/host/node-disk.ts';
 import {
   type ColumnContent,
+  ObjectColumns,
   type ObjectContents,
   type ObjectLayout,
   type ObjectsRead,
+  objectContents,
   objectLayout,
+  objectOrder,
   objectsRelation,
   type SortKey,
-  writeObject,
+  summariseObject,
+  writeParquet,
 } from '../../src/magnetic/api.ts';
 import { TYPES } from '../../src/magnetic/object-layout.ts';
 
@@ -76,6 +81,30 @@ export function plainRelation(layout: ObjectLayout, rows: readonly PlainRow[]): 
   });
   const names = layout.map(({ name }) => name).join(', ');
   return `SELECT * FROM (VALUES ${texts.join(', ')}) AS v(${names})`;
+}
+
+/** Sorts a relation with SQL and writes it as an object. Returns undefined if it has no rows. */
+export async function writeObject(
+  engine: Engine,
+  plan: {
+    readonly layout: ObjectLayout;
+    readonly relation: string;
+    readonly path: string;
+    readonly sortFirst: SortKey | undefined;
+  },
+): Promise<ObjectContents | undefined> {
+  const { layout, path } = plan;
+  const order = objectOrder(layout, plan.sortFirst).map(({ name }) => `"${name}"`);
+  const relation = `SELECT * FROM (${plan.relation}) ORDER BY ${order.join(', ')}`;
+  if ((await writeParquet(engine, { layout, relation, path })) === 0) return undefined;
+  return await ObjectColumns.with(nodeDisk, path, (file) => objectContents(file, layout));
+}
+
+export function summaryOf({
+  path,
+  ...object
+}: Parameters<typeof summariseObject>[1] & { path: string }) {
+  return ObjectColumns.with(nodeDisk, path, (file) => summariseObject(file, object));
 }
 
 let staging = 0;

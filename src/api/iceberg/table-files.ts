@@ -293,12 +293,12 @@ export class TableFiles {
     const { magnetic, sealer, objectRowsMax } = this.#deps;
     const snapshots = hot.filter(({ statistics }) => statistics.rows > 0);
     const plan = snapshots.length > 0 ? planSeal({ table, tile, snapshots }) : undefined;
-    const order = plan?.order(magnetic, objectRowsMax);
-    if (order === undefined) return { state, files: [], replaced: [] };
-    const unused = new Set(order.staging);
+    const job = plan?.job(magnetic, objectRowsMax);
+    if (job === undefined) return { state, files: [], replaced: [] };
+    const unused = new Set(job.staging);
     const files: MadeFile[] = [];
     try {
-      const { written, replaced } = await sealer.seal(order);
+      const { written, replaced } = await sealer.seal(job);
       for (const { staged: path, rows, minTime } of written) {
         const about = { path, rows, minTime };
         const drop = () => this.#discard([path]);

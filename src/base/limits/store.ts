@@ -31,6 +31,8 @@ export const TILE_WAITING_WRITES_MAX = 1024;
 
 // --- magnetic store ---
 
+/** Target size of an object whose rows are so long that it reaches this before its row limit. */
+export const OBJECT_BYTES_MAX = 256 * 1024 * 1024;
 /**
  * Values of a dimension, or measure names, that the tile index lists for an object. This is enough
  * for regions, kinds and states, by which dashboards select. Hosts are found by the statistics in
@@ -44,6 +46,11 @@ export const OBJECT_VALUES_LISTED_BYTES_MAX = 1024;
  * metadata record, even if Prometheus has given the table many more dimensions.
  */
 export const OBJECT_DIMENSIONS_LISTED_MAX = 128;
+/**
+ * Pairs of a cell and a measure for which one summary has statistics, at 44 bytes each. That is
+ * enough for 100 measures in an object of a million rows.
+ */
+export const SUMMARY_STATISTICS_MAX = 500_000;
 /** Objects that are copied to this machine at once, which is enough to use a fast network. */
 export const OBJECT_FETCHES_AT_ONCE_MAX = 8;
 /**

@@ -120,6 +120,13 @@ export const SEAL_MEMORY_BYTES_MIN = 256 * 1024 * 1024;
  * data with other values does not fill the memory.
  */
 export const SEAL_REJECTED_ROWS_MAX = 100_000;
+/** Memory of those rows, which limits their number if they are long. */
+export const SEAL_REJECTED_BYTES_MAX = 32 * 1024 * 1024;
+/**
+ * Size of the pieces in which a seal reads and encodes rows. A piece must hold a numeric column of
+ * an object, or else the inputs are decoded several times.
+ */
+export const SEAL_PIECE_BYTES = 12 * 1024 * 1024;
 /**
  * Partition keys in one predicate up to which objects are selected by them. With more, checking
  * each key costs more than it saves.

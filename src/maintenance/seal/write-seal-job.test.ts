@@ -1,14 +1,14 @@
 /** Tests which objects a seal replaces, and what is in the new ones. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { newMagnetic } from '../../test/support/new-magnetic.ts';
-import type { GenerationId, Nanos, ShardId, TableId, TileId } from '../base/brand.ts';
-import { type TableEntry, TableSchema } from '../catalog/api.ts';
-import { type Engine, openEngine, readRows } from '../engine/api.ts';
-import type { MagneticStore } from '../magnetic/api.ts';
-import { createMemoryStore, type MemoryStore, WriteBatch } from '../memory/api.ts';
-import { InMemoryLogs } from '../substrate/wal/api.ts';
-import { type TileObject, WHOLE_PLANE } from '../tiles/api.ts';
-import { planSeal } from './plan-seal.ts';
+import { newMagnetic } from '../../../test/support/new-magnetic.ts';
+import type { GenerationId, Nanos, ShardId, TableId, TileId } from '../../base/brand.ts';
+import { type TableEntry, TableSchema } from '../../catalog/api.ts';
+import { type Engine, openEngine, readRows } from '../../engine/api.ts';
+import type { MagneticStore } from '../../magnetic/api.ts';
+import { createMemoryStore, type MemoryStore, WriteBatch } from '../../memory/api.ts';
+import { InMemoryLogs } from '../../substrate/wal/api.ts';
+import { type TileObject, WHOLE_PLANE } from '../../tiles/api.ts';
+import { planSeal } from '../plan-seal.ts';
 import { writeSealJob } from './write-seal-job.ts';
 
 const TABLE = 1 as TableId;
@@ -92,8 +92,8 @@ async function seal(rows: Rows, objects: readonly TileObject[], objectRowsMax = 
   };
   const pin = magnetic.pin(objects);
   await pin.fetch?.();
-  const order = planSeal({ table, tile, snapshots }).order(magnetic, objectRowsMax);
-  const { written, replaced, rejected } = await writeSealJob(engine, memory.slabs, order!);
+  const job = planSeal({ table, tile, snapshots }).job(magnetic, objectRowsMax);
+  const { written, replaced, rejected } = await writeSealJob(engine, memory.slabs, job!);
   pin.release();
   snapshots[0]?.release();
   const added: TileObject[] = [];

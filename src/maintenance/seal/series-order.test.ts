@@ -3,15 +3,15 @@
  * them.
  */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { newMagnetic } from '../../test/support/new-magnetic.ts';
-import type { GenerationId, Nanos, ShardId, TableId, TileId } from '../base/brand.ts';
-import { type PartitionKey, type TableEntry, TableSchema } from '../catalog/api.ts';
-import { type Engine, openEngine, readRows } from '../engine/api.ts';
-import type { MagneticStore } from '../magnetic/api.ts';
-import { createMemoryStore, type MemoryStore, WriteBatch } from '../memory/api.ts';
-import { InMemoryLogs } from '../substrate/wal/api.ts';
-import { WHOLE_PLANE } from '../tiles/api.ts';
-import { planSeal } from './plan-seal.ts';
+import { newMagnetic } from '../../../test/support/new-magnetic.ts';
+import type { GenerationId, Nanos, ShardId, TableId, TileId } from '../../base/brand.ts';
+import { type PartitionKey, type TableEntry, TableSchema } from '../../catalog/api.ts';
+import { type Engine, openEngine, readRows } from '../../engine/api.ts';
+import type { MagneticStore } from '../../magnetic/api.ts';
+import { createMemoryStore, type MemoryStore, WriteBatch } from '../../memory/api.ts';
+import { InMemoryLogs } from '../../substrate/wal/api.ts';
+import { WHOLE_PLANE } from '../../tiles/api.ts';
+import { planSeal } from '../plan-seal.ts';
 import { writeSealJob } from './write-seal-job.ts';
 
 const TABLE = 1 as TableId;
@@ -102,8 +102,8 @@ async function sealed(partitionKey: PartitionKey, objectRowsMax: number) {
     objects: [],
     frozen: [GENERATION],
   };
-  const order = planSeal({ table, tile, snapshots }).order(magnetic, objectRowsMax);
-  const { written } = await writeSealJob(engine, memory.slabs, order!);
+  const job = planSeal({ table, tile, snapshots }).job(magnetic, objectRowsMax);
+  const { written } = await writeSealJob(engine, memory.slabs, job!);
   const rows = written.reduce((sum, one) => sum + one.rows, 0);
   expect(rows).toBe(snapshots[0]?.statistics.rows);
   snapshots[0]?.release();

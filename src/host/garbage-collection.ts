@@ -1,0 +1,27 @@
+/**
+ * Collects a thread's garbage before it adds up. V8 paces its collections by the size of the heap,
+ * so a thread with a small heap and large buffers would hold many times the memory that it uses.
+ */
+import { getHeapStatistics, setFlagsFromString } from 'node:v8';
+import { runInNewContext } from 'node:vm';
+
+let collect: (() => void) | undefined;
+/** The memory that was in use after the last collection. */
+let liveBytes = 0;
+
+/** Runs a full collection if the heap and its buffers have grown by this much since the last one. */
+export function collectGarbageAfter(grownBytes: number): void {
+  if (usedBytes() - liveBytes < grownBytes) return;
+  if (collect === undefined) {
+    // The flag only affects contexts that are created afterwards.
+    setFlagsFromString('--expose-gc');
+    collect = runInNewContext('gc') as () => void;
+  }
+  collect();
+  liveBytes = usedBytes();
+}
+
+function usedBytes(): number {
+  const { used_heap_size: heap, external_memory: external } = getHeapStatistics();
+  return heap + external;
+}

@@ -1,0 +1,225 @@
+/** The values of one column for a range of output rows, and the reusable memory that holds them. */
+import { assert } from '../../base/assert.ts';
+import type {
+  ColumnType,
+  ScanColumn,
+  ScanDictionary,
+  VectorValue,
+  VectorView,
+} from '../../engine/api.ts';
+import type { ColumnContent } from '../../magnetic/api.ts';
+import { StringPool } from './string-pool.ts';
+
+/** Thrown when the strings of a column need too much memory. The caller retries with fewer rows. */
+export class SliceTooLarge extends Error {
+  override readonly name = 'SliceTooLarge';
+}
+
+/** Memory for column buffers, all of which are freed together. */
+export class Workspace {
+  readonly strings = new StringPool();
+  #memory = new ArrayBuffer(0);
+  #offset = 0;
+  #takenBytes = 0;
+
+  get usedBytes(): number {
+    return this.#takenBytes + this.strings.usedBytes;
+  }
+
+  clear(): void {
+    this.#offset = 0;
+    this.#takenBytes = 0;
+    this.strings.clear();
+  }
+
+  /** Frees the cells of the newest buffer. */
+  giveBack({ hasValue, cells }: ColumnBuffer): void {
+    for (const { buffer, byteOffset, byteLength } of [cells, hasValue]) {
+      this.#takenBytes -= alignedLength(byteLength);
+      if (buffer === this.#memory) this.#offset = byteOffset;
+    }
+  }
+
+  /** Returns bytes with arbitrary contents, aligned for any type. */
+  take(length: number): Uint8Array {
+    const aligned = alignedLength(length);
+    this.#takenBytes += aligned;
+    if (this.#offset + aligned > this.#memory.byteLength) {
+      // Earlier buffers keep the old memory. The new one can hold them too after clear().
+      this.#memory = new ArrayBuffer(Math.max(this.#takenBytes, 2 * this.#memory.byteLength));
+      this.#offset = 0;
+    }
+    this.#offset += aligned;
+    return new Uint8Array(this.#memory, this.#offset - aligned, length);
+  }
+}
+
+function alignedLength(bytes: number): number {
+  return Math.ceil(bytes / 8) * 8;
+}
+
+/** A string is passed to the engine once, instead of once per row, if this many rows have it. */
+const ROWS_PER_SHARED_STRING = 8;
+
+/** Row `positions[i] - firstPosition` of some values goes to row `targets[i] - firstTarget` of a buffer. */
+export interface RowMoves {
+  readonly positions: Int32Array;
+  readonly firstPosition: number;
+  readonly targets: Int32Array;
+  readonly firstTarget: number;
+}
+
+export class ColumnBuffer {
+  readonly type: ColumnType;
+  readonly rows: number;
+  /** For each row, 1 if it is not NULL. */
+  readonly hasValue: Uint8Array;
+  /** Numbers take two cells each. A boolean is 0 or 1, and a string is its code. */
+  readonly cells: Int32Array;
+  readonly #strings: StringPool;
+  /** Codes in `cells` count from this code of the pool. */
+  readonly #firstCode: number;
+  readonly #poolBytesMax: number;
+  #codes = 0;
+  readonly #dictionary: ScanDictionary = {
+    text: (code) => this.#strings.text(this.#firstCode + code),
+  };
+
+  /** Only the newest buffer of a workspace may be filled. All its rows are NULL at first. */
+  constructor(
+    workspace: Workspace,
+    column: ColumnContent,
+    { rows, stringBytesMax }: { readonly rows: number; readonly stringBytesMax: number },
+  ) {
+    this.type = physicalType(column);
+    this.rows = rows;
+    this.hasValue = workspace.take(rows).fill(0);
+    const { buffer, byteOffset, length } = workspace.take(rows * (this.isNumeric ? 8 : 4));
+    this.cells = new Int32Array(buffer, byteOffset, length / 4);
+    this.#strings = workspace.strings;
+    this.#strings.forgetRecent();
+    this.#firstCode = this.#strings.size;
+    this.#poolBytesMax = this.#strings.usedBytes + stringBytesMax;
+  }
+
+  get isNumeric(): boolean {
+    return this.type === 'double' || this.type === 'bigint';
+  }
+
+  /** Returns the cell for a string. Throws SliceTooLarge. */
+  codeOf(text: string): number {
+    const code = this.#strings.add(text) - this.#firstCode;
+    if (this.#strings.usedBytes > this.#poolBytesMax) throw new SliceTooLarge();
+    this.#codes = Math.max(this.#codes, code + 1);
+    return code;
+  }
+
+  /** Copies the values that are not NULL to their rows. Throws SliceTooLarge. */
+  scatter(values: VectorView, moves: RowMoves): void {
+    assert(values.kind === this.type, `a column of ${this.type} came as ${values.kind}`);
+    const { cells, hasValue, rows } = this;
+    const { positions, firstPosition, targets, firstTarget } = moves;
+    const { allValid } = values;
+    const halves = this.isNumeric ? halvesOf(values) : undefined;
+    for (let move = 0; move < targets.length; move++) {
+      const target = targets[move]! - firstTarget;
+      const row = positions[move]! - firstPosition;
+      if (target < 0 || target >= rows || (!allValid && values.isNull(row))) continue;
+      hasValue[target] = 1;
+      if (halves !== undefined) {
+        cells[2 * target] = halves[2 * row]!;
+        cells[2 * target + 1] = halves[2 * row + 1]!;
+      } else if (values.kind === 'varchar') cells[target] = this.codeOf(values.text(row));
+      else if (values.kind === 'boolean') cells[target] = values.bytes[row]!;
+    }
+  }
+
+  /** Sets these rows to NULL. Targets outside of the buffer are ignored. */
+  clear({ targets, firstTarget }: Pick<RowMoves, 'targets' | 'firstTarget'>): void {
+    for (const target of targets) {
+      if (target >= firstTarget && target - firstTarget < this.rows)
+        this.hasValue[target - firstTarget] = 0;
+    }
+  }
+
+  /** Returns a function that returns the value of a row. */
+  reader(): (row: number) => VectorValue {
+    const { buffer, byteOffset } = this.cells;
+    const numbers = this.isNumeric
+      ? new (this.type === 'double' ? Float64Array : BigInt64Array)(
+          buffer as ArrayBuffer,
+          byteOffset,
+          this.rows,
+        )
+      : undefined;
+    return (row) => {
+      if (this.hasValue[row] === 0) return null;
+      if (numbers !== undefined) return numbers[row]!;
+      return this.type === 'boolean'
+        ? this.cells[row] !== 0
+        : this.#dictionary.text(this.cells[row]!);
+    };
+  }
+
+  /** Returns the total length of the strings in these rows, however many of them are equal. */
+  stringBytes(from: number, until: number): number {
+    if (this.type !== 'varchar') return 0;
+    const { cells, hasValue } = this;
+    let bytes = 0;
+    for (let row = from, code = -1, length = 0; row < until; row++) {
+      if (hasValue[row] === 0) continue;
+      if (cells[row] !== code) {
+        code = cells[row]!;
+        length = this.#strings.byteLength(this.#firstCode + code);
+      }
+      bytes += length;
+    }
+    return bytes;
+  }
+
+  /** Passes rows to the engine. */
+  fill(out: ScanColumn, from: number, until: number): void {
+    const { cells, hasValue } = this;
+    if (this.type === 'varchar') {
+      this.#fillStrings(out, from, until);
+      return;
+    }
+    if (this.isNumeric) out.cells32.set(cells.subarray(2 * from, 2 * until));
+    else out.bytes.set(cells.subarray(from, until));
+    if (!hasValue.subarray(from, until).includes(0)) return;
+    for (let row = from; row < until; row++) if (hasValue[row] === 0) out.setNull(row - from);
+  }
+
+  #fillStrings(out: ScanColumn, from: number, until: number): void {
+    const { cells, hasValue } = this;
+    if (out.setText === undefined || this.#codes * ROWS_PER_SHARED_STRING <= this.rows) {
+      // Dimensions are long runs of one string, or of NULL.
+      for (let row = from, end = row; row < until; row = end) {
+        const isSet = hasValue[row]!;
+        const code = cells[row]!;
+        while (end < until && hasValue[end] === isSet && (isSet === 0 || cells[end] === code))
+          end++;
+        out.fillText(this.#dictionary, isSet === 1 ? code : -1, row - from, end - from);
+      }
+      return;
+    }
+    for (let row = from; row < until; row++) {
+      if (hasValue[row] === 0) out.setNull(row - from);
+      else out.setText(row - from, this.#dictionary.text(cells[row]!));
+    }
+  }
+}
+
+/** Views 8-byte cells as halves of 32 bits. */
+function halvesOf(values: VectorView): Int32Array {
+  if (values.kind === 'bigint') return values.cells32;
+  assert(values.kind === 'double', `cells of 8 bytes, not ${values.kind}`);
+  const { buffer, byteOffset, length } = values.doubles;
+  return new Int32Array(buffer, byteOffset, 2 * length);
+}
+
+/** The type that the column has in relations, where timestamps are nanoseconds. */
+export function physicalType(column: ColumnContent): ColumnType {
+  if (column.kind === 'measure') return column.type === 'timestamp' ? 'bigint' : column.type;
+  return column.kind === 'time' || column.kind === 'version' ? 'bigint' : 'varchar';
+}

@@ -1,0 +1,149 @@
+/** Reads the snapshot of a generation as an input of a seal job. */
+import { assertNever } from '../../base/assert.ts';
+import { Validity, type VectorView } from '../../engine/api.ts';
+import type { ColumnContent, KeyColumn } from '../../magnetic/api.ts';
+import { type Slabs, type SnapshotDescriptor, TileCursor, TileReader } from '../../memory/api.ts';
+import type { RangeFilter, RowSource, VisitBlock } from './row-source.ts';
+
+const BLOCK_ROWS = 8192;
+/** Size of the direct-mapped cache of decoded strings; a power of two. */
+const CACHED_STRINGS = 1024;
+
+export class GenerationSource implements RowSource {
+  readonly runStarts: Int32Array;
+  readonly isExcluded = undefined;
+  readonly #reader: TileReader;
+  /** The series of each run. */
+  readonly #series: Int32Array;
+  readonly #measures: ReadonlySet<number>;
+  readonly #memory = new ArrayBuffer(BLOCK_ROWS * 8);
+  readonly #nulls = new NullBits();
+  readonly #cachedCodes = new Int32Array(CACHED_STRINGS).fill(-1);
+  readonly #cachedTexts = new Array<string>(CACHED_STRINGS).fill('');
+
+  constructor(slabs: Slabs, descriptor: SnapshotDescriptor) {
+    const reader = new TileReader(slabs, descriptor);
+    const starts = new Int32Array(reader.sliceCount + 1);
+    const series = new Int32Array(reader.sliceCount);
+    let runs = 0;
+    let rows = 0;
+    // The slices of a series are adjacent and in time order.
+    for (let slice = 0; slice < reader.sliceCount; slice++) {
+      if (runs === 0 || series[runs - 1] !== reader.seriesOf(slice)) {
+        series[runs] = reader.seriesOf(slice);
+        starts[runs++] = rows;
+      }
+      rows += reader.rowUntil(slice) - reader.rowFrom(slice);
+    }
+    starts[runs] = rows;
+    this.#reader = reader;
+    this.runStarts = starts.subarray(0, runs + 1);
+    this.#series = series.subarray(0, runs);
+    const measures = new Set<number>();
+    for (const { columns } of reader.layouts) for (const { id } of columns) measures.add(id);
+    this.#measures = measures;
+  }
+
+  async read(column: ColumnContent, visit: VisitBlock, isNeeded?: RangeFilter): Promise<void> {
+    if (column.kind === 'measure' && !this.#measures.has(column.columnId)) return;
+    const cursor = new TileCursor(this.#reader);
+    for (let from = 0; cursor.next(BLOCK_ROWS) > 0; from += cursor.rows) {
+      if (isNeeded?.(from, from + cursor.rows) === false) continue;
+      const values = this.#blockOf(cursor, column);
+      if (this.#nulls.count < cursor.rows) visit(from, values);
+    }
+  }
+
+  async readKey(
+    key: KeyColumn,
+    runs: Int32Array,
+    visit: (at: number, text: string) => void,
+  ): Promise<void> {
+    const reader = this.#reader;
+    if (key.kind === 'dimension' && key.dimensionId >= reader.dimensionIds) return;
+    for (let at = 0; at < runs.length; at++) {
+      const series = this.#series[runs[at]!]!;
+      const code =
+        key.kind === 'dimension'
+          ? reader.dimensionCode(series, key.dimensionId)
+          : reader.measureCode(series);
+      if (code >= 0) visit(at, this.#text(code));
+    }
+  }
+
+  #blockOf(cursor: TileCursor, column: ColumnContent): VectorView {
+    const { rows } = cursor;
+    const nulls = this.#nulls.reset();
+    const cells32 = new Int32Array(this.#memory, 0, 2 * rows);
+    const bigints = new BigInt64Array(this.#memory, 0, rows);
+    if (column.kind !== 'measure') {
+      if (column.kind === 'time') cursor.readTime(cells32);
+      else cursor.readVersion(cells32);
+      return Object.assign(nulls.validity(rows), { kind: 'bigint' as const, bigints, cells32 });
+    }
+    switch (column.type) {
+      case 'bigint':
+      case 'timestamp':
+        cursor.readCells(column.columnId, cells32, nulls);
+        return Object.assign(nulls.validity(rows), { kind: 'bigint' as const, bigints, cells32 });
+      case 'double': {
+        cursor.readCells(column.columnId, cells32, nulls);
+        const doubles = new Float64Array(this.#memory, 0, rows);
+        return Object.assign(nulls.validity(rows), { kind: 'double' as const, doubles });
+      }
+      case 'boolean': {
+        const bytes = new Uint8Array(this.#memory, 0, rows);
+        cursor.readBooleans(column.columnId, bytes, nulls);
+        return Object.assign(nulls.validity(rows), { kind: 'boolean' as const, bytes });
+      }
+      case 'varchar': {
+        cursor.readCodes(column.columnId, cells32, nulls);
+        const text = (row: number): string => (cells32[row]! < 0 ? '' : this.#text(cells32[row]!));
+        return Object.assign(nulls.validity(rows), { kind: 'varchar' as const, text });
+      }
+      default:
+        return assertNever(column.type, 'stored type');
+    }
+  }
+
+  #text(code: number): string {
+    const slot = code & (CACHED_STRINGS - 1);
+    if (this.#cachedCodes[slot] !== code) {
+      this.#cachedCodes[slot] = code;
+      this.#cachedTexts[slot] = this.#reader.dictionary.text(code);
+    }
+    return this.#cachedTexts[slot]!;
+  }
+}
+
+/** Collects the NULLs that a cursor reports for one block. */
+class NullBits {
+  count = 0;
+  /** A bit for each row, which is 1 if the row has a value. */
+  readonly #bits = new Uint8Array(BLOCK_ROWS / 8).fill(0xff);
+
+  reset(): this {
+    if (this.count > 0) this.#bits.fill(0xff);
+    this.count = 0;
+    return this;
+  }
+
+  setNull(row: number): void {
+    this.#bits[row >> 3]! &= ~(1 << (row & 7));
+    this.count++;
+  }
+
+  setNulls(from: number, until: number): void {
+    let row = from;
+    for (; row < until && (row & 7) !== 0; row++) this.setNull(row);
+    for (; row + 8 <= until; row += 8) {
+      this.#bits[row >> 3] = 0;
+      this.count += 8;
+    }
+    for (; row < until; row++) this.setNull(row);
+  }
+
+  validity(rows: number): Validity {
+    return new Validity(rows, this.count === 0 ? null : this.#bits);
+  }
+}

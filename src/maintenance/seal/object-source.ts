@@ -1,0 +1,129 @@
+/**
+ * Reads an object as an input of a seal job, with its deletion list and a statement's position file
+ * applied. Positions are those of the file that has the rows.
+ */
+import { assert } from '../../base/assert.ts';
+import { type Engine, type VectorView, viewOf } from '../../engine/api.ts';
+import { nodeDisk } from '../../host/node-disk.ts';
+import {
+  type ColumnContent,
+  type KeyColumn,
+  listedRows,
+  type NamedRows,
+  ObjectColumns,
+  type ReadableObject,
+  readKeyAt,
+  seriesStarts,
+  updatedValues,
+} from '../../magnetic/api.ts';
+import type { RangeFilter, RowSource, VisitBlock } from './row-source.ts';
+
+export interface ObjectInput {
+  readonly object: ReadableObject;
+  /** All key columns that the object may have. */
+  readonly keys: readonly KeyColumn[];
+  readonly named?: NamedRows | undefined;
+}
+
+export class ObjectSource implements RowSource {
+  /** The file that has the rows. */
+  readonly path: string;
+  runStarts: Int32Array = new Int32Array(1);
+  isExcluded: Uint8Array | undefined;
+  /** For each position, 1 if the row gets new values. Undefined if none does. */
+  isUpdated: Uint8Array | undefined;
+  readonly #engine: Engine;
+  readonly #file: ObjectColumns;
+  readonly #named: NamedRows | undefined;
+
+  private constructor(engine: Engine, file: ObjectColumns, { object, named }: ObjectInput) {
+    this.path = (object.base ?? object).path;
+    this.#engine = engine;
+    this.#file = file;
+    this.#named = named;
+  }
+
+  /** The caller must close the source. */
+  static async open(engine: Engine, input: ObjectInput): Promise<ObjectSource> {
+    const { object, keys, named } = input;
+    const { path, rows } = object.base ?? object;
+    const file = await ObjectColumns.open(nodeDisk, path);
+    try {
+      assert(file.rows === rows, `${path} has the rows that the tile index states`);
+      const source = new ObjectSource(engine, file, input);
+      source.runStarts = await seriesStarts(file, keys);
+      if (object.base !== undefined) source.#exclude(await source.#rowsIn(object.path));
+      if (named !== undefined) source.#apply(named, await source.#rowsIn(named.path));
+      return source;
+    } catch (error) {
+      await file.close();
+      throw error;
+    }
+  }
+
+  async read(column: ColumnContent, visit: VisitBlock, isNeeded?: RangeFilter): Promise<void> {
+    for (const group of this.#file.groupsWith(column)) {
+      if (isNeeded?.(group.from, group.until) === false) continue;
+      visit(group.from, await this.#file.read(group, column));
+    }
+  }
+
+  readKey(
+    key: KeyColumn,
+    runs: Int32Array,
+    visit: (at: number, text: string) => void,
+  ): Promise<void> {
+    if (this.#file.groupsWith(key).length === 0) return Promise.resolve();
+    const positions = runs.map((run) => this.runStarts[run]!);
+    return readKeyAt(this.#file, { key, positions }, visit);
+  }
+
+  async readUpdates(
+    column: ColumnContent,
+    visit: (positions: BigInt64Array, values: VectorView) => void,
+  ): Promise<void> {
+    const named = this.#named;
+    if (column.kind !== 'measure' || !named?.changed?.includes(column.columnId)) return;
+    await this.#stream(updatedValues(named.path, column), (positions, chunk) =>
+      visit(positions, chunk.column(1)),
+    );
+  }
+
+  close(): Promise<void> {
+    return this.#file.close();
+  }
+
+  #apply({ wanted, changed = [] }: NamedRows, isNamed: Uint8Array): void {
+    if (changed.length > 0) this.isUpdated = isNamed;
+    if (wanted === 'others') this.#exclude(isNamed);
+    else if (wanted !== 'all') this.#exclude(isNamed.map((flag) => 1 - flag));
+  }
+
+  #exclude(flags: Uint8Array): void {
+    this.isExcluded = this.isExcluded?.map((flag, row) => flag | flags[row]!) ?? flags;
+  }
+
+  /** Returns a flag for each row, which is 1 if the position file lists it. */
+  async #rowsIn(path: string): Promise<Uint8Array> {
+    const flags = new Uint8Array(this.#file.rows);
+    await this.#stream(listedRows(path), (positions) => {
+      for (const position of positions) flags[Number(position)] = 1;
+    });
+    return flags;
+  }
+
+  /** Runs a SELECT whose first column has positions. */
+  async #stream(
+    select: string,
+    visit: (positions: BigInt64Array, chunk: { column(at: number): VectorView }) => void,
+  ): Promise<void> {
+    const stream = await this.#engine.run(select);
+    try {
+      for (let chunk = await stream.next(); chunk !== null; chunk = await stream.next()) {
+        visit(viewOf(chunk.column(0), 'bigint').bigints.subarray(0, chunk.rows), chunk);
+      }
+    } finally {
+      await stream.close();
+    }
+  }
+}

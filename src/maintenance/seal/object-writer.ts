@@ -1,0 +1,235 @@
+/**
+ * Writes one object in pieces of bounded size, whatever the number and length of its columns:
+ *
+ *     slice of rows ─► a few columns ─► engine ─► temporary file ─┐
+ *                   ─► the next ones ─► engine ─► temporary file ─┼─► assembleObject
+ *     unchanged row group of an existing object ──────────────────┘
+ *
+ * A column without any value is not in the object. Where a column has no value in a slice only, its
+ * chunks are copies of one chunk of NULLs.
+ */
+import { assert, assertDefined } from '../../base/assert.ts';
+import { SCAN_ROWS_MAX, type ScanSource } from '../../engine/api.ts';
+import { removeIfThere } from '../../host/disk.ts';
+import { nodeDisk } from '../../host/node-disk.ts';
+import {
+  assembleObject,
+  type ColumnContent,
+  type NamedColumn,
+  OBJECT_ROW_GROUP_ROWS,
+  type ObjectLayout,
+  type StoredGroup,
+  storedGroupsOf,
+  writeParquet,
+} from '../../magnetic/api.ts';
+import { type ColumnBuffer, physicalType, SliceTooLarge } from './column-buffer.ts';
+import { forEachSlice, type SealContext, type Slice } from './slices.ts';
+
+/** Reads a column of a slice into the workspace. */
+export type ReadSlice = (column: ColumnContent, slice: Slice) => Promise<ColumnBuffer>;
+
+interface GatheredColumn {
+  readonly column: NamedColumn;
+  readonly buffer: ColumnBuffer;
+}
+
+/** DuckDB needs up to a megabyte for each column that it encodes, even for few rows. */
+const PIECE_COLUMNS_MAX = 32;
+/** The size of DuckDB's largest cell, which is that of a string. */
+const ENGINE_CELL_BYTES = 16;
+
+export class ObjectWriter {
+  readonly #context: SealContext;
+  readonly #layout: ObjectLayout;
+  readonly #path: string;
+  readonly #groups: StoredGroup[] = [];
+  readonly #temporaryPaths: string[] = [];
+
+  private constructor(context: SealContext, layout: ObjectLayout, path: string) {
+    this.#context = context;
+    this.#layout = layout;
+    this.#path = path;
+  }
+
+  /** Writes the rows that `fill` adds. Resolves with false, and writes no file, if there are none. */
+  static async write(
+    context: SealContext,
+    { layout, path }: { readonly layout: ObjectLayout; readonly path: string },
+    fill: (writer: ObjectWriter) => Promise<void>,
+  ): Promise<boolean> {
+    const writer = new ObjectWriter(context, layout, path);
+    try {
+      await fill(writer);
+      if (writer.#groups.length === 0) return false;
+      await writer.#finish();
+      return true;
+    } finally {
+      for (const temporary of writer.#temporaryPaths) await removeIfThere(nodeDisk, temporary);
+    }
+  }
+
+  /** Appends a row group of an existing object without decoding it. */
+  addGroup(group: StoredGroup): void {
+    this.#groups.push(group);
+  }
+
+  async addRows(
+    range: { readonly from: number; readonly until: number },
+    read: ReadSlice,
+  ): Promise<void> {
+    await forEachSlice(this.#context, range, async (slice) => {
+      this.#groups.push(...(await this.#encodeSlice(slice, read)));
+    });
+  }
+
+  async #encodeSlice(slice: Slice, read: ReadSlice): Promise<readonly StoredGroup[]> {
+    const { workspace, pieceBytes } = this.#context;
+    const groups = emptyGroups(slice.until - slice.from);
+    let piece: GatheredColumn[] = [];
+    let engineBytes = 0;
+    workspace.clear();
+    for (const column of stringsFirst(this.#layout)) {
+      const buffer = await read(column.holds, slice);
+      if (buffer.hasValue.includes(1)) {
+        const stringBytes = largestGroupStringBytes(buffer);
+        if (stringBytes > slice.stringBytesMax) throw new SliceTooLarge();
+        engineBytes += stringBytes + groups[0]!.rows * ENGINE_CELL_BYTES;
+        piece.push({ column, buffer });
+      } else workspace.giveBack(buffer);
+      const bytes = Math.max(engineBytes, workspace.usedBytes);
+      if (bytes < pieceBytes && piece.length < PIECE_COLUMNS_MAX) continue;
+      await this.#encodePiece(piece, groups);
+      piece = [];
+      engineBytes = 0;
+      workspace.clear();
+    }
+    await this.#encodePiece(piece, groups);
+    return groups;
+  }
+
+  /** Encodes the columns, and adds their chunks to the row groups. */
+  async #encodePiece(
+    piece: readonly GatheredColumn[],
+    groups: readonly StoredGroup[],
+  ): Promise<void> {
+    if (piece.length === 0) return;
+    const { engine } = this.#context;
+    const scan = engine.addScan(scanOf(piece));
+    try {
+      const inPiece = new Set(piece.map(({ column }) => column));
+      const layout = this.#layout.filter((column) => inPiece.has(column));
+      const written = await this.#encode(layout, `SELECT * FROM ${engine.tableOf(scan)}`);
+      const sizesOf = (all: readonly StoredGroup[]): string => all.map(({ rows }) => rows).join();
+      assert(
+        sizesOf(written) === sizesOf(groups),
+        'the engine divides all columns into the same row groups',
+      );
+      for (const [at, { chunks }] of written.entries()) {
+        for (const [fieldId, chunk] of chunks) groups[at]!.chunks.set(fieldId, chunk);
+      }
+    } finally {
+      engine.dropScan(scan);
+    }
+  }
+
+  async #encode(layout: ObjectLayout, relation: string): Promise<readonly StoredGroup[]> {
+    const path = `${this.#path}.${this.#temporaryPaths.length}`;
+    this.#temporaryPaths.push(path);
+    await writeParquet(this.#context.engine, { layout, relation, path });
+    return await storedGroupsOf(nodeDisk, path);
+  }
+
+  async #finish(): Promise<void> {
+    const groups = this.#groups;
+    const layout = this.#layout.filter(({ fieldId }) =>
+      groups.some(({ chunks }) => chunks.get(fieldId)?.hasValues),
+    );
+    const [only, ...others] = this.#temporaryPaths;
+    const isOnePiece =
+      only !== undefined &&
+      others.length === 0 &&
+      groups.every(({ chunks }) => [...chunks.values()].every(({ path }) => path === only));
+    if (isOnePiece) {
+      await nodeDisk.rename(only, this.#path);
+      return;
+    }
+    for (const rows of new Set(groups.map((group) => group.rows))) {
+      await this.#addNullChunks(
+        layout,
+        groups.filter((group) => group.rows === rows),
+      );
+    }
+    await assembleObject(nodeDisk, { path: this.#path, layout }, groups);
+  }
+
+  /** Completes row groups that all have the same number of rows. */
+  async #addNullChunks(layout: ObjectLayout, groups: readonly StoredGroup[]): Promise<void> {
+    const missing = layout.filter(({ fieldId }) =>
+      groups.some(({ chunks }) => !chunks.has(fieldId)),
+    );
+    if (missing.length === 0) return;
+    const ofType = new Map(missing.map((column) => [column.type, column]));
+    const samples = [...ofType.values()];
+    const nulls = samples.map(
+      ({ holds, name }) => `CAST(NULL AS ${physicalType(holds)}) AS ${name}`,
+    );
+    const relation = `SELECT ${nulls.join(', ')} FROM range(${groups[0]!.rows})`;
+    const [written] = await this.#encode(samples, relation);
+    for (const { fieldId, type } of missing) {
+      const chunk = assertDefined(
+        written?.chunks.get(ofType.get(type)!.fieldId),
+        'a chunk of NULLs',
+      );
+      for (const { chunks } of groups) if (!chunks.has(fieldId)) chunks.set(fieldId, chunk);
+    }
+  }
+}
+
+/** Only strings can make a slice too large, so they come before any work that would be wasted. */
+function stringsFirst(layout: ObjectLayout): ObjectLayout {
+  const rankOf = ({ holds, type }: NamedColumn): number => {
+    if (type !== 'VARCHAR') return 2;
+    return holds.kind === 'measure' ? 0 : 1;
+  };
+  return layout.toSorted((a, b) => rankOf(a) - rankOf(b));
+}
+
+function emptyGroups(rows: number): readonly StoredGroup[] {
+  return Array.from({ length: Math.ceil(rows / OBJECT_ROW_GROUP_ROWS) }, (_, at) => ({
+    rows: Math.min(OBJECT_ROW_GROUP_ROWS, rows - at * OBJECT_ROW_GROUP_ROWS),
+    chunks: new Map(),
+  }));
+}
+
+/** The engine holds the strings of a whole row group, with a copy for each row. */
+function largestGroupStringBytes(buffer: ColumnBuffer): number {
+  let largest = 0;
+  for (let from = 0; from < buffer.rows; from += OBJECT_ROW_GROUP_ROWS) {
+    largest = Math.max(
+      largest,
+      buffer.stringBytes(from, Math.min(buffer.rows, from + OBJECT_ROW_GROUP_ROWS)),
+    );
+  }
+  return largest;
+}
+
+function scanOf(piece: readonly GatheredColumn[]): ScanSource {
+  const { rows } = piece[0]!.buffer;
+  return {
+    columns: piece.map(({ column, buffer }) => ({ name: column.name, type: buffer.type })),
+    rowsEstimated: rows,
+    open(projected) {
+      let from = 0;
+      return {
+        next(out, rowsMax) {
+          // Row groups end at the same row in every piece only if all vectors are full.
+          const count = Math.min(rows - from, rowsMax - (rowsMax % SCAN_ROWS_MAX));
+          for (const [at, column] of projected.entries())
+            piece[column]!.buffer.fill(out[at]!, from, from + count);
+          from += count;
+          return count;
+        },
+      };
+    },
+  };
+}
