@@ -150,7 +150,7 @@ describe('a query over sealed rows', () => {
     // Clients must disconnect while fragments run, so the delay differs in each round.
     let round = 0;
     const hangUp = async () => {
-      const abortSignal = AbortSignal.timeout(10 * 2 ** (round++ % 6));
+      const abortSignal = AbortSignal.timeout(5 + ((round++ * 37) % 300));
       const asked = Array.from({ length: 30 }, () =>
         client.send(withoutToken(QUERIES[1]!), { abortSignal }),
       );
