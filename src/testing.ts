@@ -12,6 +12,7 @@
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
+import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import type { Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -66,16 +67,11 @@ export async function startServer(
   options?: ServerOptions & { dataDir?: never },
 ): Promise<TestServer>;
 export async function startServer(options: ServerOptions = {}): Promise<Server> {
-  const child = spawn(process.execPath, [PROGRAM, ...argumentsOfServer(options)], {
-    env: environmentOfServer(),
-    stdio: ['ignore', 'pipe', 'pipe', 'ipc'],
-  });
-  const ended = new Promise<void>((resolve) => child.once('close', () => resolve()));
-  const banner = await bannerOf(child);
+  const { child, ended, settings } = await spawnServer(options);
   release(child);
-  const url = extract(/API\s+(http:\/\/\S+)/, banner);
-  const accessKeyId = extract(/AWS_ACCESS_KEY_ID=(\S+)/, banner);
-  const secretAccessKey = extract(/AWS_SECRET_ACCESS_KEY=(\S+)/, banner);
+  const url = extract('AWS_ENDPOINT_URL_TIMESTREAM_WRITE', settings);
+  const accessKeyId = extract('AWS_ACCESS_KEY_ID', settings);
+  const secretAccessKey = extract('AWS_SECRET_ACCESS_KEY', settings);
   const server: Server = {
     url,
     region: REGION,
@@ -103,6 +99,28 @@ export async function startServer(options: ServerOptions = {}): Promise<Server> 
   return { ...server, ...control };
 }
 
+/** The server prints no secret to a pipe, so its settings are read from a temporary ready-file. */
+async function spawnServer(options: ServerOptions) {
+  const directory = await mkdtemp(join(tmpdir(), 'tessera-ready-'));
+  const readyFile = join(directory, 'ready.env');
+  try {
+    const args = [PROGRAM, ...argumentsOfServer(options), '--ready-file', readyFile];
+    const child = spawn(process.execPath, args, {
+      env: environmentOfServer(),
+      stdio: ['ignore', 'pipe', 'pipe', 'ipc'],
+    });
+    const ended = new Promise<void>((resolve) => child.once('close', () => resolve()));
+    await untilReady(child);
+    const settings = await readFile(readyFile, 'utf8').catch((error: unknown) => {
+      child.kill();
+      throw error;
+    });
+    return { child, ended, settings };
+  } finally {
+    await rm(directory, { recursive: true, force: true });
+  }
+}
+
 function argumentsOfServer({ port = 0, dataDir }: ServerOptions): readonly string[] {
   const serve = ['serve', '--host', '127.0.0.1', '--port', String(port), '--region', REGION];
   const quiet = ['--log-level', 'warn'];
@@ -119,13 +137,12 @@ function environmentOfServer(): NodeJS.ProcessEnv {
   return Object.fromEntries(inherited);
 }
 
-/** Resolves with the banner that the server prints when it is ready. */
-async function bannerOf(child: ChildProcess): Promise<string> {
-  let banner = '';
+/** Resolves when the server has reported that it is ready. */
+async function untilReady(child: ChildProcess): Promise<void> {
   let log = '';
-  child.stdout?.on('data', (text) => (banner += String(text)));
+  child.stdout?.resume();
   child.stderr?.on('data', (text) => (log = `${log}${String(text)}`.slice(-4000)));
-  return await new Promise((resolve, reject) => {
+  await new Promise<void>((resolve, reject) => {
     const fail = (why: string): void => {
       clearTimeout(timer);
       child.kill('SIGKILL');
@@ -134,10 +151,9 @@ async function bannerOf(child: ChildProcess): Promise<string> {
     const timer = setTimeout(() => fail('did not get ready in a minute'), START_MS_MAX);
     child.once('error', (error) => fail(`could not be started: ${error.message}`));
     child.once('close', (code) => fail(`ended with ${code} while starting`));
-    child.stdout?.on('data', () => {
-      if (!/AWS_SECRET_ACCESS_KEY=\S+\s/.test(banner)) return;
+    child.once('message', () => {
       clearTimeout(timer);
-      resolve(banner);
+      resolve();
     });
   });
 }
@@ -149,10 +165,10 @@ function release(child: ChildProcess): void {
   for (const stream of [child.stdout, child.stderr]) (stream as Socket | null)?.unref();
 }
 
-function extract(pattern: RegExp, banner: string): string {
-  const [, text] = pattern.exec(banner) ?? [];
-  if (text === undefined) throw new Error(`The Tessera server did not print ${pattern}: ${banner}`);
-  return text;
+function extract(name: string, settings: string): string {
+  const [, value] = new RegExp(`^${name}=(.+)$`, 'm').exec(settings) ?? [];
+  if (value === undefined) throw new Error(`The Tessera server did not report ${name}.`);
+  return value;
 }
 
 async function post(url: string, body: object): Promise<Date> {

@@ -5,11 +5,13 @@
  * `TESSERA_BENCH_NODE="--cpu-prof --cpu-prof-dir=…"` passes flags to its Node process, for
  * profiling. `TESSERA_BENCH_PROGRAM=…` runs another build, for comparison.
  */
+
 import { type ChildProcess, spawn } from 'node:child_process';
 import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { assertDefined } from '../../src/base/assert.ts';
+import { bannerKey } from '../../test/support/banner-key.ts';
 import { sendOne } from './load.ts';
 import { cpuSeconds } from './machine.ts';
 import { sign, type Target } from './signed-requests.ts';
@@ -43,11 +45,7 @@ export class BenchServer {
     this.startMs = startMs;
     const url = new URL(/API\s+(http:\/\/\S+)/.exec(banner)?.[1] ?? '');
     this.port = Number(url.port);
-    this.target = {
-      host: url.host,
-      accessKeyId: /AWS_ACCESS_KEY_ID=(\S+)/.exec(banner)?.[1] ?? '',
-      secretAccessKey: /AWS_SECRET_ACCESS_KEY=(\S+)/.exec(banner)?.[1] ?? '',
-    };
+    this.target = { host: url.host, ...bannerKey(banner) };
   }
 
   static async start(

@@ -57,6 +57,13 @@ groups:
         annotations:
           summary: "Queries have been queuing on {{ $labels.instance }} for 10 minutes"
           runbook: docs/guides/runbooks.md#slow-queries
+      - alert: TesseraEventLoopBlocked
+        expr: tessera_event_loop_delay_max_seconds > 0.3
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The main thread of {{ $labels.instance }} is repeatedly blocked for more than 300 ms"
+          runbook: docs/guides/runbooks.md#event-loop-blocked
       - alert: TesseraRequestsFail
         expr: sum by (instance) (rate(tessera_http_requests_total{status=~"5.."}[5m])) > 0
         for: 10m

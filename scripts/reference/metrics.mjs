@@ -95,7 +95,9 @@ export async function metricsPage(load) {
     make(await load(module), registry);
     sections.push(`## ${title}`, metricsTable(registry.getMetricsAsArray()));
   }
-  const { METRIC_ALIASES } = await load('host/metrics');
+  const { METRIC_ALIASES, eventLoopMetrics } = await load('host/metrics');
+  const runtime = new Registry();
+  eventLoopMetrics(runtime, { maxMs: 0 });
   const aliases = [...METRIC_ALIASES].map(([name, alias]) => `* ${code(alias)}: use ${code(name)}`);
   return page({
     title: 'Metrics',
@@ -104,6 +106,7 @@ export async function metricsPage(load) {
       '`GET /metrics` responds in the Prometheus text format. Times are in seconds, sizes in bytes.',
       ...sections,
       '## Runtime',
+      metricsTable(runtime.getMetricsAsArray()),
       'Node.js adds its own metrics, where the platform supports them: `tessera_process_…` ' +
         '(CPU, memory, file descriptors) and `tessera_nodejs_…` (event-loop delay, heap, garbage ' +
         'collection).',

@@ -24,7 +24,7 @@ export interface AuditEvent {
   readonly resource?: string | undefined;
   /** Undefined for a key that does not exist. */
   readonly accountId: string | undefined;
-  /** As given in the request, even if no such key exists. */
+  /** As given in the request. If no such key exists, what may be a secret is not logged. */
   readonly accessKeyId: string;
   readonly address?: string | undefined;
   readonly requestId?: string | undefined;
@@ -40,6 +40,11 @@ export interface AuditLogOptions {
 
 /** Maximum logged length of client-supplied strings. */
 const LOGGED_CHARS_MAX = 300;
+
+/** Generated key ids have 20 characters and secrets 40, so a longer unknown id may be a secret. */
+const UNKNOWN_ID_CHARS_MAX = 32;
+/** The characters of such an id that are logged. */
+const UNKNOWN_ID_PREFIX_CHARS = 4;
 
 interface Repeated {
   readonly loggedMs: number;
@@ -118,7 +123,18 @@ function loggedFields({ accessKeyId, resource, ...event }: AuditEvent): AuditEve
     requestId,
     ...(rows !== undefined && { rows }),
     ...(mutationId !== undefined && { mutationId }),
-    accessKeyId: accessKeyId.slice(0, LOGGED_CHARS_MAX),
+    accessKeyId: loggedKeyId(accessKeyId, accountId !== undefined),
     resource: resource?.slice(0, LOGGED_CHARS_MAX),
   };
+}
+
+/**
+ * Removes what may be a secret from a claimed key id. Misconfigured clients send `KEY:SECRET`,
+ * perhaps percent-encoded, or the secret alone as the user name.
+ */
+function loggedKeyId(claimed: string, isKnown: boolean): string {
+  if (isKnown) return claimed.slice(0, LOGGED_CHARS_MAX);
+  const [id = ''] = claimed.split(/[:%\s]/, 1);
+  if (id.length > UNKNOWN_ID_CHARS_MAX) return `${id.slice(0, UNKNOWN_ID_PREFIX_CHARS)}…`;
+  return id === claimed ? id : `${id}…`;
 }

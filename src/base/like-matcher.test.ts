@@ -1,3 +1,4 @@
+import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { likeMatcher } from './like-matcher.ts';
 
@@ -26,4 +27,20 @@ test('escaped wildcards match literally', () => {
 
 test('a pattern with many wildcards does not cause exponential backtracking', () => {
   expect(likeMatcher({ pattern: `${'%a'.repeat(60)}%b` })('a'.repeat(256))).toBe(false);
+});
+
+test('a pattern matches the same strings as its regular expression', () => {
+  const stringOf = (...units: string[]) =>
+    fc.string({ unit: fc.constantFrom(...units), maxLength: 6 });
+  fc.assert(
+    fc.property(
+      stringOf('a', 'b', '😀', '%', '%', '_'),
+      stringOf('a', 'b', '😀'),
+      (pattern, text) => {
+        const expected = new RegExp(`^${pattern.replaceAll('%', '.*').replaceAll('_', '.')}$`, 'u');
+        return likeMatcher({ pattern })(text) === expected.test(text);
+      },
+    ),
+    { numRuns: 20_000 },
+  );
 });

@@ -1,7 +1,10 @@
 /**
- * Matches names against patterns of SQL's LIKE: `%` stands for any text and `_` for one code point.
- * The time is at most proportional to the product of both lengths. That matters because clients
- * send the patterns, and they are matched in the main thread.
+ * Matches strings against patterns of SQL's LIKE: `%` stands for any string and `_` for one code
+ * point. A pattern is split at `%` into segments. The first and the last are anchored, and each of
+ * the others takes its leftmost match, so there is no backtracking between segments.
+ *
+ * Segments without `_` use the runtime's substring search. For the others, the time is at most
+ * proportional to the product of both lengths.
  */
 import { validation } from './errors.ts';
 
@@ -10,58 +13,101 @@ export interface LikePattern {
   readonly escape?: string | undefined;
 }
 
-/** Without a pattern, every name matches. Throws ValidationException for a wrong escape. */
+/** The part of a pattern between two `%`. */
+interface Segment {
+  /** The literal strings before, between and after its `_`. There is at least one. */
+  readonly literals: string[];
+  codePoints: number;
+}
+
+/** Without a pattern, every string matches. Throws ValidationException for a wrong escape. */
 export function likeMatcher(like: LikePattern | undefined): (text: string) => boolean {
   if (!like) return () => true;
-  const escapeChar = like.escape;
+  const segments = segmentsOf(like);
+  // Half of a surrogate pair must not match the whole pair, and strings have no unpaired halves.
+  if (segments.some(({ literals }) => literals.some((each) => /\p{Surrogate}/u.test(each)))) {
+    return () => false;
+  }
+  const first = segments[0]!;
+  if (segments.length === 1) return (text) => matchAt(first, text, 0) === text.length;
+  const last = segments.at(-1)!;
+  const middle = segments.slice(1, -1);
+  return (text) => {
+    let at = matchAt(first, text, 0);
+    for (let i = 0; at >= 0 && i < middle.length; i++) at = search(middle[i]!, text, at);
+    if (at < 0) return false;
+    const start = suffixStart(text, last.codePoints);
+    return start >= at && matchAt(last, text, start) >= 0;
+  };
+}
+
+function segmentsOf({ pattern, escape: escapeChar }: LikePattern): readonly Segment[] {
   if (escapeChar !== undefined && [...escapeChar].length !== 1) {
     throw validation('Escape string must be a single character');
   }
-  const tokens: Token[] = [];
-  let escaped = false;
-  for (const char of like.pattern) {
-    if (!escaped && char === escapeChar) {
-      escaped = true;
+  let segment: Segment = { literals: [''], codePoints: 0 };
+  const segments = [segment];
+  let isEscaped = false;
+  for (const char of pattern) {
+    if (!isEscaped && char === escapeChar) {
+      isEscaped = true;
       continue;
     }
-    if (escaped && !['%', '_', escapeChar].includes(char)) throw badEscape();
-    tokens.push(escaped ? { char } : tokenOf(char));
-    escaped = false;
+    if (isEscaped && !['%', '_', escapeChar].includes(char)) throw badEscape();
+    if (isEscaped || char !== '%') {
+      segment.codePoints++;
+      if (!isEscaped && char === '_') segment.literals.push('');
+      else segment.literals[segment.literals.length - 1] += char;
+    } else if (segment.codePoints > 0 || segments.length === 1) {
+      segment = { literals: [''], codePoints: 0 };
+      segments.push(segment);
+    }
+    isEscaped = false;
   }
-  if (escaped) throw badEscape();
-  return (text) => matches(tokens, [...text]);
+  if (isEscaped) throw badEscape();
+  return segments;
 }
 
-/** A pattern token: any string (`%`), any character (`_`), or a literal character. */
-type Token = 'run' | 'one' | { readonly char: string };
-
-function tokenOf(char: string): Token {
-  if (char === '%') return 'run';
-  return char === '_' ? 'one' : { char };
+/** Returns the end of the segment's match that starts at `start`, or -1. */
+function matchAt({ literals }: Segment, text: string, start: number): number {
+  let at = start;
+  for (let i = 0; i < literals.length; i++) {
+    if (i > 0) {
+      if (at >= text.length) return -1;
+      at = nextCodePoint(text, at);
+    }
+    const literal = literals[i]!;
+    if (!text.startsWith(literal, at)) return -1;
+    at += literal.length;
+  }
+  return at;
 }
 
-/**
- * When the text does not match, the last `%` is tried with one more character. Longer matches of
- * earlier ones could not help.
- */
-function matches(tokens: readonly Token[], text: readonly string[]): boolean {
-  let at = 0;
-  let part = 0;
-  let run: { readonly part: number; at: number } | undefined;
-  while (at < text.length) {
-    const expected = tokens[part];
-    if (expected === 'run') {
-      run = { part: part++, at };
-    } else if (expected === 'one' || (expected !== undefined && expected.char === text[at])) {
-      at++;
-      part++;
-    } else if (run) {
-      at = ++run.at;
-      part = run.part + 1;
-    } else return false;
+/** Returns the end of the segment's leftmost match at or after `from`, or -1. */
+function search(segment: Segment, text: string, from: number): number {
+  const prefix = segment.literals[0]!;
+  for (let at = from; at + segment.codePoints <= text.length; at = nextCodePoint(text, at)) {
+    at = text.indexOf(prefix, at);
+    if (at < 0) break;
+    const end = matchAt(segment, text, at);
+    if (end >= 0) return end;
   }
-  while (tokens[part] === 'run') part++;
-  return part === tokens.length;
+  return -1;
+}
+
+/** Returns the start of the last code points of a string; negative if it has fewer. */
+function suffixStart(text: string, codePoints: number): number {
+  let at = text.length;
+  for (let i = 0; i < codePoints && at >= 0; i++) at -= isPairAt(text, at - 2) ? 2 : 1;
+  return at;
+}
+
+function nextCodePoint(text: string, at: number): number {
+  return at + (isPairAt(text, at) ? 2 : 1);
+}
+
+function isPairAt(text: string, at: number): boolean {
+  return (text.codePointAt(at) ?? 0) > 0xffff;
 }
 
 function badEscape(): Error {

@@ -59,7 +59,7 @@ export function explainFailure(error: unknown, server: ServerAddress): CommandEr
     return new CommandError(
       EXIT.failed,
       `the server at ${where} does not know this access key. Set AWS_ACCESS_KEY_ID and ` +
-        'AWS_SECRET_ACCESS_KEY to the key that it printed, or specify its data directory with --data.',
+        'AWS_SECRET_ACCESS_KEY to one of its keys, or specify its data directory with --data.',
     );
   }
   if (name === 'UnknownOperationException') {

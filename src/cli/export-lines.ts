@@ -24,6 +24,22 @@ export function keyText({ accessKeyId, secretAccessKey }: AccessKey): string {
   return `AWS_ACCESS_KEY_ID=${accessKeyId} AWS_SECRET_ACCESS_KEY=${secretAccessKey}`;
 }
 
+/** Whether a banner may show secrets. Output to a pipe or a file ends up in logs. */
+export function isTerminalOutput(): boolean {
+  return process.stdout.isTTY === true;
+}
+
+/** The key without its secret, followed by a shell comment that says how to get the secret. */
+export function keyIdText({ accessKeyId }: AccessKey, hint: string): string {
+  return `AWS_ACCESS_KEY_ID=${accessKeyId}   # ${hint}`;
+}
+
+/** A key from a credentials file, as a banner shows it. */
+export function bannerKeyText(key: AccessKey, credentialsFile: string): string {
+  if (isTerminalOutput()) return keyText(key);
+  return keyIdText(key, `its secret key is in ${credentialsFile}`);
+}
+
 /** Replaces a wildcard listen address, as used in containers, with localhost. */
 export function fromHere(url: string): string {
   return url.replace(/\/\/(?:0\.0\.0\.0|\[::\])(?=:|$)/, '//localhost');

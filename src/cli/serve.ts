@@ -4,17 +4,27 @@
  * It starts one of: a server (single, or one cell of several), endpoint discovery for remote cells,
  * several local cells as child processes, a cluster worker, or a cluster gateway.
  */
+import { resolve } from 'node:path';
 import type { Config } from '../host/config/config.ts';
 import { retiredSettings, unknownSettings } from '../host/config/environment.ts';
 import { memoryShares, memoryWarning } from '../host/config/memory-plan.ts';
 import type { AccessKey } from '../host/credentials.ts';
 import { createLogger, type Logger } from '../host/logger.ts';
 import { nodeWarning } from '../host/node-support.ts';
+import { OWN_COMMAND } from '../host/own-command.ts';
 import { VERSION } from '../host/version.ts';
 import { type RunningServer, startServer } from '../server/server.ts';
 import { checkedConfig } from './checked-config.ts';
 import { EXIT } from './exit.ts';
-import { consoleLink, endpointLines, fromHere, keyText, regionText } from './export-lines.ts';
+import {
+  consoleLink,
+  endpointLines,
+  fromHere,
+  isTerminalOutput,
+  keyIdText,
+  keyText,
+  regionText,
+} from './export-lines.ts';
 import { NEXT_STEPS } from './next-steps.ts';
 import { type ReadyServer, removeReadyFile, writeReadyFile } from './ready-file.ts';
 import { runUntilSignal } from './run-until-signal.ts';
@@ -153,21 +163,24 @@ function gatewayBanner({ cluster, region }: Config, url: string): readonly strin
 }
 
 /**
- * The key as the banner shows it. Banners end up in logs, so a secret is left out if its user can
- * find it elsewhere.
+ * The key as the banner shows it. Banners end up in logs, so the secret is printed only to a
+ * terminal, and only if the user has neither supplied it nor requested it in a ready-file.
  */
 function serverKeyText(config: Config, { accessKey }: RunningServer): string {
   if (config.auth === 'none') return keyText(ANY_KEY);
   if (accessKey === undefined) return '  # and an access key of an account';
-  const { readyFile } = config;
-  if (printsSecret(config)) return keyText(accessKey);
-  const secretLocation =
-    readyFile === undefined ? 'and its secret key' : `its secret key is in ${readyFile}`;
-  return `AWS_ACCESS_KEY_ID=${accessKey.accessKeyId}   # ${secretLocation}`;
+  return printsSecret(config) ? keyText(accessKey) : keyIdText(accessKey, secretHint(config));
 }
 
 function printsSecret({ readyFile, accessKey }: Config): boolean {
-  return readyFile === undefined && accessKey === undefined;
+  return isTerminalOutput() && readyFile === undefined && accessKey === undefined;
+}
+
+function secretHint({ readyFile, accessKey, dataDir }: Config): string {
+  if (readyFile !== undefined) return `its secret key is in ${readyFile}`;
+  if (accessKey !== undefined) return 'and its secret key';
+  const directory = `'${resolve(dataDir).replaceAll("'", "'\\''")}'`;
+  return `to get its secret key, run: ${OWN_COMMAND} env --data ${directory}`;
 }
 
 /** A local console URL includes the credentials, if the banner shows the secret anyway. */

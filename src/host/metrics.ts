@@ -8,7 +8,10 @@
  * program. OpenTelemetry's exporter for Prometheus would add 720 KB, take twice as long to load,
  * and add a label of its own to every metric.
  */
-import { collectDefaultMetrics, Registry } from 'prom-client';
+import { collectDefaultMetrics, Gauge, Registry } from 'prom-client';
+import { systemClock } from './clock.ts';
+import { EventLoopDelay } from './event-loop-delay.ts';
+import { systemTimers } from './timers.ts';
 
 export type { Registry } from 'prom-client';
 
@@ -29,10 +32,26 @@ export const METRIC_ALIASES: ReadonlyMap<string, string> = new Map([
   ['tessera_wal_written_bytes_total', 'tessera_log_written_bytes_total'],
 ]);
 
+/** Shared by all registries of the process, and started with the first. */
+let eventLoopDelay: EventLoopDelay | undefined;
+
 export function createRegistry(): Registry {
   const registry = new AliasingRegistry();
   collectDefaultMetrics({ register: registry, prefix: 'tessera_' });
+  eventLoopDelay ??= new EventLoopDelay(systemClock, systemTimers);
+  eventLoopMetrics(registry, eventLoopDelay);
   return registry;
+}
+
+export function eventLoopMetrics(registry: Registry, delay: Pick<EventLoopDelay, 'maxMs'>): void {
+  new Gauge({
+    name: 'tessera_event_loop_delay_max_seconds',
+    help: 'Longest time for which the main thread was blocked in the last minute.',
+    registers: [registry],
+    collect() {
+      this.set(delay.maxMs / 1000);
+    },
+  });
 }
 
 /**

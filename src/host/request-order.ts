@@ -131,11 +131,16 @@ export class RequestOrder {
     if (isLate && !this.#isOpenFor(account)) throw OVERLOADED;
   }
 
+  /** Stops counting an admitted request as on its way. `enter` does this itself. */
+  withdraw(account: string): void {
+    const sent = this.#sending.findIndex((admitted) => admitted.account === account);
+    if (sent >= 0) this.#forgetSending(sent);
+  }
+
   /** Resolves when the request begins. Throws ThrottlingException if that takes too long. */
   enter(request: OrderedRequest): Promise<BegunRequest> {
     const { account, bytes } = request;
-    const sent = this.#sending.findIndex((admitted) => admitted.account === account);
-    if (sent >= 0) this.#forgetSending(sent);
+    this.withdraw(account);
     // A burst may have been admitted while the queue was empty.
     if (this.#waitMs > REQUEST_WAIT_MS_MAX && this.#inside.has(account)) {
       return Promise.reject(OVERLOADED);

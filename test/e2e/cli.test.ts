@@ -125,6 +125,12 @@ test('a table fits into a narrow terminal', async () => {
   expect(Math.max(...lines.map(({ length }) => length))).toBeLessThanOrEqual(40);
 });
 
+test('a banner that goes to a pipe has no secret, and says how to get it', () => {
+  expect(server.banner()).not.toContain(server.secretAccessKey);
+  expect(server.banner()).not.toContain('#sign-in');
+  expect(server.banner()).toContain(` env --data '${server.dataDir}'`);
+});
+
 test('tessera env prints what another terminal needs', async () => {
   const { code, stdout, stderr } = await runCommand(['env', '--data', server.dataDir], NOBODY);
   expect({ code, lines: stdout.split('\n') }).toEqual({
@@ -136,7 +142,7 @@ test('tessera env prints what another terminal needs', async () => {
       '',
     ],
   });
-  expect(server.banner()).toContain(stderr.replace('Console: ', '').trim());
+  expect(stderr).toContain(`Console: ${server.url}/console#sign-in=${server.accessKeyId}:`);
   const nobody = await runCommand(['env', '--data', `${tmpdir()}/tessera-nowhere`], NOBODY);
   expect(nobody).toMatchObject({ code: 3, stdout: '' });
   expect(nobody.stderr).toMatch(/^tessera: no server is ready on .* serve`/);

@@ -56,7 +56,7 @@ export async function expectMainJob(
     await server.write.send(new WriteRecordsCommand({ ...table, Records: [record] }));
     const banner = server.banner();
     expect(banner).toContain(`  ${command} query "SHOW DATABASES"`);
-    const settings = banner.match(/^ *export .*$/gm)?.join('\n');
+    const settings = `eval "$(${/run: (.+)$/m.exec(banner)?.[1]} 2> /dev/null)"`;
     const sql = 'SELECT room, measure_value::double AS degrees FROM home.rooms';
     const answer = await shell(`${settings}\n${command} query "${sql}"`, options);
     expect(answer).toBe('room,degrees\nkitchen,21.5\n');

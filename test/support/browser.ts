@@ -1,8 +1,11 @@
 /** A real browser, Debian's Chromium, for tests of the console. */
+
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { type Browser, type BrowserContextOptions, chromium, type Page } from 'playwright-core';
+import { consoleLink } from '../../src/cli/export-lines.ts';
+import { bannerKey } from './banner-key.ts';
 import type { Tessera } from './tessera.ts';
 
 /** Installs the browser if it is missing, and fails if that cannot be done. */
@@ -21,13 +24,20 @@ export interface ConsolePage extends Page {
   readonly complaints: string[];
 }
 
-/** Opens the console of a server by the link that it has printed. */
+/** Opens the console of a server by the link that it would print to a terminal. */
 export async function openConsole(
   browser: Browser,
   server: Pick<Tessera, 'banner'>,
   options: BrowserContextOptions = {},
 ): Promise<ConsolePage> {
-  const [, link = ''] = /Console\s+(\S+)/.exec(server.banner()) ?? [];
+  const banner = server.banner();
+  const [, url = ''] = /Console\s+(\S+)\/console/.exec(banner) ?? [];
+  const [, region = ''] = /AWS_REGION=(\S+)/.exec(banner) ?? [];
+  const link = consoleLink(
+    url,
+    banner.includes(' env --data ') ? bannerKey(banner) : undefined,
+    region,
+  );
   const context = await browser.newContext({ viewport: { width: 1280, height: 800 }, ...options });
   const page = Object.assign(await context.newPage(), { complaints: [] as string[] });
   page.on('pageerror', (error) => page.complaints.push(String(error.stack)));

@@ -9,6 +9,7 @@ import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:f
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, vi } from 'vitest';
+import { bannerKey } from './banner-key.ts';
 
 const ROOT = join(import.meta.dirname, '..', '..');
 const PROGRAM = `"${process.execPath}" "${join(ROOT, 'bin', 'tessera.cjs')}"`;
@@ -50,12 +51,8 @@ export class CommandFolder {
     this.#server.stdout?.on('data', (text) => (banner += String(text)));
     const isReady = () => expect(banner).toMatch(/^tessera .* ready[\s\S]*\n$/);
     await vi.waitFor(isReady, { timeout: START_MS_MAX, interval: 50 });
-    const found = (pattern: RegExp) => pattern.exec(banner)?.[1] ?? '';
-    return {
-      url: found(/API\s+(https?:\/\/\S+)/),
-      accessKeyId: found(/AWS_ACCESS_KEY_ID=(\S+)/),
-      secretAccessKey: found(/AWS_SECRET_ACCESS_KEY=(\S+)/),
-    };
+    const [, url = ''] = /API\s+(https?:\/\/\S+)/.exec(banner) ?? [];
+    return { url, ...bannerKey(banner) };
   }
 
   async stop(): Promise<void> {
@@ -74,6 +71,7 @@ export class CommandFolder {
     return {
       PATH: `${join(this.path, 'bin')}:${process.env['PATH']}`,
       HOME: this.path,
+      TMPDIR: tmpdir(),
       TESSERA_PORT: '0',
       TESSERA_LOG_LEVEL: 'warn',
       AWS_ENDPOINT_URL: 'http://127.0.0.1:1',

@@ -10,6 +10,7 @@ import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { TimestreamQueryClient } from '@aws-sdk/client-timestream-query';
 import { TimestreamWriteClient } from '@aws-sdk/client-timestream-write';
+import { bannerKey } from './banner-key.ts';
 
 export const PROGRAM = join(process.cwd(), 'bin', 'tessera.cjs');
 const START_MS_MAX = 100_000;
@@ -93,10 +94,7 @@ export async function startTessera(options: StartOptions = {}): Promise<Tessera>
     throw error;
   });
   const url = /API\s+(https?:\/\/\S+)/.exec(output.stdout)?.[1] ?? '';
-  const {
-    accessKeyId = /AWS_ACCESS_KEY_ID=(\S+)/.exec(output.stdout)?.[1] ?? '',
-    secretAccessKey = /AWS_SECRET_ACCESS_KEY=(\S+)/.exec(output.stdout)?.[1] ?? '',
-  } = options.key ?? {};
+  const { accessKeyId, secretAccessKey } = options.key ?? bannerKey(output.stdout);
   const { write, query } = clientsOf({ url, accessKeyId, secretAccessKey }, options.authority);
   let isToldToEnd = false;
   void exited.then((code) => {

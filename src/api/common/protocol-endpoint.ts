@@ -15,10 +15,13 @@ import type { QueryService } from '../../query/execute/api.ts';
 import type { Access } from './access.ts';
 import type { EndpointMetrics } from './metrics.ts';
 import type { BatchTarget } from './write-batches.ts';
+import type { WriteQueue, WriteQueues } from './write-queues.ts';
 import { WriteReport } from './write-report.ts';
 
 /** The dependencies of a write, for the request's account. Available once the server is ready. */
-export interface EndpointDeps extends Omit<BatchTarget, 'caller' | 'signal' | 'isSentAgain'> {
+export interface EndpointDeps
+  extends Omit<BatchTarget, 'caller' | 'signal' | 'isSentAgain' | 'queue'> {
+  readonly queues: WriteQueues;
   readonly clock: Clock;
   readonly catalog: AccountCatalog;
   readonly queries: QueryService;
@@ -29,6 +32,7 @@ export interface RequestDeps extends EndpointDeps {
   /** Returns a signal that is aborted when the client disconnects. */
   readonly signal: () => AbortSignal;
   readonly isSentAgain: boolean;
+  readonly queue: WriteQueue;
 }
 
 export interface EndpointContext {
@@ -112,7 +116,7 @@ export function endpointRoute(endpoint: ProtocolEndpoint, deps: EndpointContext)
       if (protocol === 'remote_read') return undefined;
       const { accountId } = await deps.access.callerOf(head);
       try {
-        await deps.forAccount(accountId)?.order.admit(accountId);
+        await deps.forAccount(accountId)?.queues.forRequest(head).admit(accountId);
         return undefined;
       } catch (error) {
         return refused(refusalOf(error));
@@ -122,7 +126,8 @@ export function endpointRoute(endpoint: ProtocolEndpoint, deps: EndpointContext)
       const caller = await deps.access.callerOf(head);
       const account = deps.forAccount(caller.accountId);
       if (account === undefined) throw new ServiceError('ServiceUnavailableException', 'not ready');
-      const request = { caller, signal, isSentAgain: isSentAgain(head.headers) };
+      const queue = account.queues.forRequest(head);
+      const request = { caller, signal, queue, isSentAgain: isSentAgain(head.headers) };
       const writing = endpoint.write(body, head, { ...account, ...request });
       const report = await writing.catch((error) => {
         account.tables.logDenied(error, caller);

@@ -1,9 +1,7 @@
 /** The routes of all non-AWS protocols. They exist from startup, and accept writes once opened. */
 import type { AuditLog } from '../../access/api.ts';
-import { LINE_REQUESTS_BEGUN_MAX } from '../../base/limits/requests.ts';
 import type { Catalog } from '../../catalog/api.ts';
 import { type Clock, systemClock } from '../../host/clock.ts';
-import { RequestOrder } from '../../host/request-order.ts';
 import { systemTimers } from '../../host/timers.ts';
 import type { BufferedRoute } from '../../http/buffered-route.ts';
 import type { Ingest } from '../../ingest/api.ts';
@@ -17,6 +15,7 @@ import { BatchPool } from './batch.ts';
 import type { EndpointMetrics } from './metrics.ts';
 import { type EndpointDeps, endpointRoute } from './protocol-endpoint.ts';
 import { TableMaker } from './table-maker.ts';
+import { WriteQueues } from './write-queues.ts';
 
 export interface OpenOptions {
   readonly catalog: Catalog;
@@ -47,11 +46,7 @@ export class ProtocolEndpoints {
     const shared = {
       ...deps,
       pool: new BatchPool(),
-      order: new RequestOrder({
-        clock: systemClock,
-        timers: systemTimers,
-        underWayMax: LINE_REQUESTS_BEGUN_MAX,
-      }),
+      queues: new WriteQueues({ clock: systemClock, timers: systemTimers }),
     };
     const accounts = new Map<string, EndpointDeps>();
     this.#forAccount = (accountId) => {

@@ -1,23 +1,28 @@
 /**
  * Sends a request's batches to ingest concurrently, so that one fsync covers several:
  *
- *   next() ──► in flight, at most BATCHES_IN_FLIGHT_MAX ──► report
+ *   reader ──► in flight, at most BATCHES_IN_FLIGHT_MAX ──► report
  *
- * Parsing pauses at that limit, which provides backpressure within a request. If ingest is out of
+ * Parsing yields to the event loop after a few batches, or after a slice of the body even if that
+ * has no valid record. It pauses at the limit, which provides backpressure within a request. If ingest is out of
  * capacity, parsing stops and the client must retry the whole request. On the retry, records that
  * were already stored count as stored.
  */
 import { type Caller, tableResource } from '../../base/caller.ts';
 import { ServiceError, type ServiceErrorName } from '../../base/errors.ts';
-import { BATCHES_IN_FLIGHT_MAX, BATCHES_PER_TURN } from '../../base/limits/requests.ts';
+import {
+  BATCHES_IN_FLIGHT_MAX,
+  BATCHES_PER_TURN,
+  BODY_BYTES_PER_TURN,
+} from '../../base/limits/requests.ts';
 import type { AccountCatalog } from '../../catalog/api.ts';
-import type { RequestOrder } from '../../host/request-order.ts';
 import { nextTurn } from '../../host/timers.ts';
 import type { Ingest } from '../../ingest/api.ts';
 import type { Batch, BatchPool } from './batch.ts';
 import type { Creates } from './destination.ts';
 import { recordText } from './record-text.ts';
 import type { TableMaker } from './table-maker.ts';
+import type { WriteQueue } from './write-queues.ts';
 import type { WriteReport } from './write-report.ts';
 
 export interface BatchTarget {
@@ -26,11 +31,22 @@ export interface BatchTarget {
   readonly catalog: Pick<AccountCatalog, 'accountId'>;
   readonly tables: TableMaker;
   readonly pool: BatchPool;
-  readonly order: RequestOrder;
+  readonly queue: WriteQueue;
   /** Returns a signal that is aborted when the client disconnects. */
   readonly signal: () => AbortSignal;
   /** Whether this is a retry of a request that got no response. */
   readonly isSentAgain: boolean;
+}
+
+/** Parses a request's body into batches. */
+export interface BatchReader {
+  /** The offset up to which the body has been read. */
+  readonly position: number;
+  /**
+   * Returns the next batch. Returns undefined if none is left, or if the reader has passed the
+   * offset `until` before the end of the body.
+   */
+  next(until: number): Batch | undefined;
 }
 
 export interface WrittenRequest {
@@ -47,9 +63,9 @@ const PASSING: readonly ServiceErrorName[] = [
   'InternalServerException',
 ];
 
-/** Throws errors from `next`, and errors that are not caused by the records. */
+/** Throws errors from the reader, and errors that are not caused by the records. */
 export async function writeBatches(
-  next: () => Batch | undefined,
+  reader: BatchReader,
   request: WrittenRequest,
   target: BatchTarget,
 ): Promise<void> {
@@ -67,14 +83,23 @@ export async function writeBatches(
   };
   const read = async (): Promise<void> => {
     let batches = 0;
-    for (let batch = next(); batch !== undefined; batch = next()) {
-      start(batch);
-      if (inFlight.size >= BATCHES_IN_FLIGHT_MAX) await Promise.race(inFlight);
-      else if (++batches % BATCHES_PER_TURN === 0) await nextTurn();
-      if (failures.length > 0) break;
+    let until = BODY_BYTES_PER_TURN;
+    while (failures.length === 0) {
+      const batch = reader.next(until);
+      if (batch !== undefined) {
+        start(batch);
+        if (inFlight.size >= BATCHES_IN_FLIGHT_MAX) {
+          await Promise.race(inFlight);
+          continue;
+        }
+        if (++batches < BATCHES_PER_TURN) continue;
+      } else if (reader.position >= request.bytes) return;
+      await nextTurn();
+      batches = 0;
+      until = reader.position + BODY_BYTES_PER_TURN;
     }
   };
-  const begun = await target.order.enter({
+  const begun = await target.queue.enter({
     account: target.catalog.accountId,
     bytes: request.bytes,
     isGone: () => target.signal().aborted,

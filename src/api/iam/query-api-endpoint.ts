@@ -83,7 +83,6 @@ export function isQueryApiCall(service: SignedService): (request: IncomingMessag
 
 export class QueryApiEndpoint implements RouteHandler {
   readonly operation: string;
-  readonly allowsSlowRequests = true;
   readonly #api: QueryApi;
   readonly #options: QueryApiEndpointOptions;
   readonly #verifier: SignatureVerifier | undefined;

@@ -9,6 +9,8 @@
  * programs.
  */
 import { validation } from '../../base/errors.ts';
+import { BODY_BYTES_PER_TURN } from '../../base/limits/requests.ts';
+import { nextTurn } from '../../host/timers.ts';
 import { BACKSLASH, NEWLINE, QUOTE, RETURN } from './syntax.ts';
 
 const END_OF_FILE = 0x1a;
@@ -20,11 +22,15 @@ export function isByteOrderMark(bytes: Uint8Array, at: number): boolean {
 }
 
 /** Throws ValidationException for a compressed body that is not declared as such. */
-export function plainLines(body: Uint8Array): Uint8Array {
+export async function plainLines(body: Uint8Array): Promise<Uint8Array> {
   if (body[0] === 0x1f && body[1] === 0x8b) {
     throw validation('The body is compressed: send it with the header Content-Encoding: gzip.');
   }
-  return withLineFeeds(withoutEndMarks(asUtf8(body)));
+  const encoding = utf16EncodingOf(body);
+  const utf8 = withoutEndMarks(encoding === undefined ? body : await fromUtf16(body, encoding));
+  // The search of Buffer is much faster than that of Uint8Array.
+  const bytes = Buffer.from(utf8.buffer, utf8.byteOffset, utf8.length);
+  return bytes.includes(NEWLINE) || !bytes.includes(RETURN) ? utf8 : await withLineFeeds(utf8);
 }
 
 function withoutEndMarks(body: Uint8Array): Uint8Array {
@@ -34,26 +40,43 @@ function withoutEndMarks(body: Uint8Array): Uint8Array {
 }
 
 /** In a file without line feeds, a carriage return ends a line unless it is inside a string. */
-function withLineFeeds(body: Uint8Array): Uint8Array {
-  if (body.includes(NEWLINE) || !body.includes(RETURN)) return body;
-  const lines = Uint8Array.from(body);
-  let isText = false;
-  for (const [at, byte] of body.entries()) {
-    if (byte === QUOTE && body[at - 1] !== BACKSLASH) isText = !isText;
-    else if (byte === RETURN && !isText) lines[at] = NEWLINE;
-  }
+async function withLineFeeds(body: Uint8Array): Promise<Uint8Array> {
+  const lines = new Uint8Array(body);
+  let isInString = false;
+  await forEachSlice(body, (from, end) => {
+    for (let at = from; at < end; at++) {
+      if (body[at] === QUOTE && body[at - 1] !== BACKSLASH) isInString = !isInString;
+      else if (body[at] === RETURN && !isInString) lines[at] = NEWLINE;
+    }
+  });
   return lines;
 }
 
-function asUtf8(body: Uint8Array): Uint8Array {
+function utf16EncodingOf(body: Uint8Array): 'utf-16le' | 'utf-16be' | undefined {
   const [first, second] = body;
-  if (first === undefined || second === undefined) return body;
+  if (first === undefined || second === undefined) return undefined;
   const mark = (first << 8) | second;
-  if (mark === 0xfffe || (first !== 0 && second === 0)) return fromUtf16(body, 'utf-16le');
-  if (mark === 0xfeff || (first === 0 && second !== 0)) return fromUtf16(body, 'utf-16be');
-  return body;
+  if (mark === 0xfffe || (first !== 0 && second === 0)) return 'utf-16le';
+  return mark === 0xfeff || (first === 0 && second !== 0) ? 'utf-16be' : undefined;
 }
 
-function fromUtf16(body: Uint8Array, encoding: 'utf-16le' | 'utf-16be'): Uint8Array {
-  return Buffer.from(new TextDecoder(encoding).decode(body));
+async function fromUtf16(body: Uint8Array, encoding: string): Promise<Uint8Array> {
+  const decoder = new TextDecoder(encoding);
+  const chunks: Buffer[] = [];
+  await forEachSlice(body, (from, end) => {
+    const stream = end < body.length;
+    chunks.push(Buffer.from(decoder.decode(body.subarray(from, end), { stream })));
+  });
+  return Buffer.concat(chunks);
+}
+
+/** Yields to the event loop between slices. */
+async function forEachSlice(
+  { length }: Uint8Array,
+  visit: (from: number, end: number) => void,
+): Promise<void> {
+  for (let from = 0; from < length; from += BODY_BYTES_PER_TURN) {
+    if (from > 0) await nextTurn();
+    visit(from, Math.min(length, from + BODY_BYTES_PER_TURN));
+  }
 }

@@ -70,9 +70,9 @@ async function write(
   const report = new WriteReport();
   const batches = new BatchSet(deps.pool, database);
   const now = fromBigInt(cutTo(precision, nowNanos(deps.clock)));
-  const lines = plainLines(body);
+  const lines = await plainLines(body);
   const reader = new LineReader({ body: lines, precision, table, now, batches, report }, memory);
-  await writeBatches(() => reader.next(), { bytes: lines.length, creates, report }, deps);
+  await writeBatches(reader, { bytes: lines.length, creates, report }, deps);
   return report;
 }
 

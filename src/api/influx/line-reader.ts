@@ -11,7 +11,11 @@
 
 import { BytesCache } from '../../base/bytes-cache.ts';
 import { multiplyInt64, parseInt64 } from '../../base/int64.ts';
-import { LINE_QUOTED_BYTES_MAX } from '../../base/limits/requests.ts';
+import {
+  ENCODED_SERIES_BYTES_MAX,
+  LINE_FIELDS_BYTES_MAX,
+  LINE_QUOTED_BYTES_MAX,
+} from '../../base/limits/requests.ts';
 import { MEASURE_NAME_BYTES_MAX, RECORDS_PER_WRITE_MAX } from '../../base/limits/write.ts';
 import { seriesCacheLimits } from '../../host/series-cache-limits.ts';
 import { ABSENT, MULTI, NANOSECONDS, TIME_READ } from '../../ingest/api.ts';
@@ -62,6 +66,8 @@ export class LineReader extends ValueReader {
   readonly #series: BytesCache<Series>;
   readonly #fields: FieldTrie;
   #line = 0;
+  /** The line break that was found last. It is cached, because each field may need it. */
+  #nextBreak = -1;
   /** The batch that was filled last. */
   #batch: Batch | undefined;
   #table = '';
@@ -74,10 +80,18 @@ export class LineReader extends ValueReader {
     this.begin(request.body);
   }
 
-  /** Returns the next full batch; after the last line, the partial ones, and then undefined. */
-  next(): Batch | undefined {
+  get position(): number {
+    return this.at;
+  }
+
+  /**
+   * Returns the next full batch; after the last line, the partial ones, and then undefined. It also
+   * returns undefined instead of starting a line at or after the offset `until`.
+   */
+  next(until = this.bytes.length): Batch | undefined {
     const { length } = this.bytes;
     while (this.at < length) {
+      if (this.at >= until) return undefined;
       const batch = this.#readLine();
       if (batch !== undefined) return batch;
     }
@@ -127,9 +141,19 @@ export class LineReader extends ValueReader {
   #otherSeries(): Series | undefined {
     const { bytes, view } = this;
     const from = this.at;
-    const space = findUnescaped(bytes, { from, end: this.#lineEnd() }, SPACE, SPACE);
+    const limit = from + ENCODED_SERIES_BYTES_MAX;
+    const space = findUnescaped(
+      bytes,
+      { from, end: Math.min(this.#lineEnd(), limit) },
+      SPACE,
+      SPACE,
+    );
+    if (space === limit) {
+      this.error = `a measurement and tags of more than ${ENCODED_SERIES_BYTES_MAX} bytes`;
+      return undefined;
+    }
     if (bytes[space] !== SPACE) {
-      this.#skipEscapedBreaks();
+      this.#skipEscapedBreaks(limit);
       this.error = 'missing fields';
       return undefined;
     }
@@ -192,6 +216,7 @@ export class LineReader extends ValueReader {
   #readFields(): FieldNode | undefined {
     this.#skipSpace();
     const first = this.decoded.cellCount;
+    const limit = this.at + LINE_FIELDS_BYTES_MAX;
     let node = this.#fields.root();
     for (;;) {
       let name = node.match(this.view, this.at);
@@ -210,7 +235,10 @@ export class LineReader extends ValueReader {
       if (next.repeats === undefined) node = next;
       else this.#replaceCell(first + next.repeats);
       if (this.bytes[this.at] !== COMMA) return node;
-      this.at++;
+      if (++this.at > limit) {
+        this.error = `fields of more than ${LINE_FIELDS_BYTES_MAX} bytes`;
+        return undefined;
+      }
     }
   }
 
@@ -289,8 +317,8 @@ export class LineReader extends ValueReader {
   }
 
   /** Skips escaped line breaks, which are part of a name. */
-  #skipEscapedBreaks(): void {
-    const { length } = this.bytes;
+  #skipEscapedBreaks(limit: number): void {
+    const length = Math.min(this.bytes.length, limit);
     for (let end = this.#lineEnd(); end < length; end = this.#lineEnd()) {
       if (this.bytes[end - 1] !== BACKSLASH) return;
       this.at = end + 1;
@@ -304,7 +332,8 @@ export class LineReader extends ValueReader {
   }
 
   #lineEnd(): number {
-    return this.#endFrom(this.at);
+    if (this.#nextBreak < this.at) this.#nextBreak = this.#endFrom(this.at);
+    return this.#nextBreak;
   }
 
   #endFrom(at: number): number {

@@ -22,7 +22,7 @@ import type { MetricSeries } from './metric-series.ts';
 import { readSamples, TABLE_DEFAULT } from './read-samples.ts';
 import { asVersion1, beginsAsVersion2 } from './remote-write-2.ts';
 import { RemoteWriteReader } from './remote-write-reader.ts';
-import { decompressSnappy } from './snappy.ts';
+import { decompressSnappyInSlices } from './snappy.ts';
 
 const VERSION_2 = 'io.prometheus.write.v2.Request';
 /** Message types that senders can name in Content-Type. The first is the default. */
@@ -60,13 +60,13 @@ async function write(
   const { database, table = TABLE_DEFAULT, creates } = destination;
   requireTable(deps.caller, { database, table });
   await deps.tables.needDatabase(destination, deps.caller);
-  const sent = decompressSnappy(body, REMOTE_WRITE_BODY_BYTES_MAX);
+  const sent = await decompressSnappyInSlices(body, REMOTE_WRITE_BODY_BYTES_MAX);
   const isVersion2 = messageOf(head) === VERSION_2 || beginsAsVersion2(sent);
-  const content = isVersion2 ? asVersion1(sent) : sent;
+  const content = isVersion2 ? await asVersion1(sent) : sent;
   const report = new WriteReport();
   const batches = new BatchSet(deps.pool, database);
   const reader = new RemoteWriteReader({ body: content, table, batches, report }, known);
-  await writeBatches(() => reader.next(), { bytes: content.length, creates, report }, deps);
+  await writeBatches(reader, { bytes: content.length, creates, report }, deps);
   return report;
 }
 

@@ -9,10 +9,7 @@
 import { snappyCompress } from 'hyparquet-writer/src/snappy.js';
 import { tableResource } from '../../base/caller.ts';
 import { type ServiceError, validation } from '../../base/errors.ts';
-import {
-  REMOTE_READ_SAMPLES_MAX,
-  REMOTE_WRITE_BODY_BYTES_MAX,
-} from '../../base/limits/requests.ts';
+import { REMOTE_READ_BODY_BYTES_MAX, REMOTE_READ_SAMPLES_MAX } from '../../base/limits/requests.ts';
 import type { HttpPage, RequestHead } from '../../http/buffered-route.ts';
 import { valuesOf } from '../../query/execute/api.ts';
 import { destinationOf } from '../common/destination.ts';
@@ -40,7 +37,7 @@ export async function readSamples(
   context.catalog.database(database);
   const results: (readonly ReadSeries[])[] = [];
   let samplesLeft = REMOTE_READ_SAMPLES_MAX;
-  for (const requested of readQueries(decompressSnappy(body, REMOTE_WRITE_BODY_BYTES_MAX))) {
+  for (const requested of readQueries(decompressSnappy(body, REMOTE_READ_BODY_BYTES_MAX))) {
     const found = await seriesOf(requested, { database, table, samplesLeft }, context);
     samplesLeft -= found.reduce((sum, { samples }) => sum + samples.length, 0);
     results.push(found);

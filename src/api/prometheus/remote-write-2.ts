@@ -9,7 +9,8 @@
  * Metadata and exemplars are not stored, and are dropped.
  */
 import { ServiceError } from '../../base/errors.ts';
-import { REMOTE_WRITE_BODY_BYTES_MAX } from '../../base/limits/requests.ts';
+import { BODY_BYTES_PER_TURN, REMOTE_WRITE_BODY_BYTES_MAX } from '../../base/limits/requests.ts';
+import { nextTurn } from '../../host/timers.ts';
 import { BYTES, ProtobufCursor } from './protobuf-cursor.ts';
 import { ProtobufWriter } from './protobuf-writer.ts';
 
@@ -27,76 +28,130 @@ export function beginsAsVersion2(body: Buffer): boolean {
   return body[0] === SYMBOL || body[0] === TIME_SERIES;
 }
 
-/** Throws MalformedHttpRequestException or RequestEntityTooLargeException. */
-export function asVersion1(body: Buffer): Buffer {
-  const symbols = symbolsOf(body);
-  const request = new ProtobufWriter();
-  const series = new ProtobufWriter();
-  const label = new ProtobufWriter();
-  const cursor = new ProtobufCursor(body);
-  while (cursor.at < body.length) {
-    const tag = cursor.tag(body.length);
-    if (tag !== TIME_SERIES) {
-      cursor.skip(tag, body.length);
-      continue;
-    }
-    series.clear();
-    copySeries({ cursor, end: cursor.valueEnd(body.length), symbols, series, label });
-    request.bytes(V1.series, series.written);
-    if (request.length > REMOTE_WRITE_BODY_BYTES_MAX) throw tooLarge();
-  }
-  return request.written;
+/**
+ * Yields to the event loop between slices of a large body. Throws MalformedHttpRequestException or
+ * RequestEntityTooLargeException.
+ */
+export async function asVersion1(body: Buffer): Promise<Buffer> {
+  const symbols = new Symbols(body);
+  while (!symbols.readSlice()) await nextTurn();
+  const converter = new Converter(body, symbols);
+  while (!converter.convertSlice()) await nextTurn();
+  return converter.request.written;
 }
 
 /** All symbols of the request. They may come after the series that use them. */
-function symbolsOf(body: Buffer): readonly Buffer[] {
-  const symbols: Buffer[] = [];
-  const cursor = new ProtobufCursor(body);
-  while (cursor.at < body.length) {
-    const tag = cursor.tag(body.length);
-    if (tag !== SYMBOL) {
-      cursor.skip(tag, body.length);
-      continue;
-    }
-    const end = cursor.valueEnd(body.length);
-    symbols.push(body.subarray(cursor.at, end));
-    cursor.at = end;
+class Symbols {
+  readonly #cursor: ProtobufCursor;
+  /** The start and the end of each symbol. A Buffer for each would take a hundred bytes. */
+  #offsets = new Int32Array(1024);
+  #count = 0;
+
+  constructor(body: Buffer) {
+    this.#cursor = new ProtobufCursor(body);
   }
-  return symbols;
+
+  /** Returns whether the whole body has been read. */
+  readSlice(): boolean {
+    const cursor = this.#cursor;
+    const { length } = cursor.bytes;
+    const until = Math.min(length, cursor.at + BODY_BYTES_PER_TURN);
+    while (cursor.at < until) {
+      const tag = cursor.tag(length);
+      if (tag !== SYMBOL) {
+        cursor.skip(tag, length);
+        continue;
+      }
+      const end = cursor.valueEnd(length);
+      this.#add(cursor.at, end);
+      cursor.at = end;
+    }
+    return cursor.at >= length;
+  }
+
+  get(index: number): Buffer | undefined {
+    if (!(index >= 0 && index < this.#count)) return undefined;
+    return this.#cursor.bytes.subarray(this.#offsets[2 * index], this.#offsets[2 * index + 1]);
+  }
+
+  #add(start: number, end: number): void {
+    const at = 2 * this.#count++;
+    if (at === this.#offsets.length) {
+      const grown = new Int32Array(2 * at);
+      grown.set(this.#offsets);
+      this.#offsets = grown;
+    }
+    this.#offsets[at] = start;
+    this.#offsets[at + 1] = end;
+  }
 }
 
-interface Copying {
-  readonly cursor: ProtobufCursor;
-  readonly end: number;
-  readonly symbols: readonly Buffer[];
-  readonly series: ProtobufWriter;
-  readonly label: ProtobufWriter;
-}
+/** Copies one field or label at a time, so that it can pause within a series. */
+class Converter {
+  readonly request = new ProtobufWriter();
+  readonly #series = new ProtobufWriter();
+  readonly #label = new ProtobufWriter();
+  readonly #cursor: ProtobufCursor;
+  readonly #symbols: Symbols;
+  /** The ends of the series and of the label references that are being copied. */
+  #seriesEnd = 0;
+  #labelsEnd = 0;
 
-function copySeries({ cursor, end, symbols, series, label }: Copying): void {
-  const symbol = (valueEnd: number): Buffer => {
-    const found = cursor.at < valueEnd ? symbols[cursor.small(valueEnd)] : undefined;
+  constructor(body: Buffer, symbols: Symbols) {
+    this.#cursor = new ProtobufCursor(body);
+    this.#symbols = symbols;
+  }
+
+  /** Returns whether the whole body has been converted. */
+  convertSlice(): boolean {
+    const cursor = this.#cursor;
+    const { length } = cursor.bytes;
+    // Two bytes of references become a whole label, so these slices are smaller.
+    const until = Math.min(length, cursor.at + BODY_BYTES_PER_TURN / 4);
+    while (cursor.at < until) {
+      if (cursor.at < this.#labelsEnd) this.#copyLabel();
+      else if (cursor.at < this.#seriesEnd) this.#copyField();
+      else {
+        const tag = cursor.tag(length);
+        if (tag === TIME_SERIES) this.#seriesEnd = cursor.valueEnd(length);
+        else cursor.skip(tag, length);
+      }
+      if (cursor.at === this.#seriesEnd) {
+        this.request.bytes(V1.series, this.#series.written);
+        this.#series.clear();
+      }
+      if (this.request.length + this.#series.length > REMOTE_WRITE_BODY_BYTES_MAX) throw tooLarge();
+    }
+    return cursor.at >= length;
+  }
+
+  #copyField(): void {
+    const cursor = this.#cursor;
+    const tag = cursor.tag(this.#seriesEnd);
+    if (tag === LABEL_REFERENCES) this.#labelsEnd = cursor.valueEnd(this.#seriesEnd);
+    else if (tag === SAMPLE || tag === HISTOGRAM) {
+      const end = cursor.valueEnd(this.#seriesEnd);
+      const field = tag === SAMPLE ? V1.sample : V1.histogram;
+      this.#series.bytes(field, cursor.bytes.subarray(cursor.at, end));
+      cursor.at = end;
+    } else cursor.skip(tag, this.#seriesEnd);
+  }
+
+  #copyLabel(): void {
+    const label = this.#label;
+    label.clear();
+    label.bytes(V1.name, this.#nextSymbol());
+    label.bytes(V1.value, this.#nextSymbol());
+    this.#series.bytes(V1.label, label.written);
+  }
+
+  #nextSymbol(): Buffer {
+    const cursor = this.#cursor;
+    const end = this.#labelsEnd;
+    const found = cursor.at < end ? this.#symbols.get(cursor.small(end)) : undefined;
     if (found !== undefined) return found;
     const text = 'A label of the remote write request refers to a symbol that is not there.';
     throw new ServiceError('MalformedHttpRequestException', text);
-  };
-  while (cursor.at < end) {
-    const tag = cursor.tag(end);
-    if (tag === LABEL_REFERENCES) {
-      const labelsEnd = cursor.valueEnd(end);
-      while (cursor.at < labelsEnd) {
-        label.clear();
-        label.bytes(V1.name, symbol(labelsEnd));
-        label.bytes(V1.value, symbol(labelsEnd));
-        series.bytes(V1.label, label.written);
-        if (series.length > REMOTE_WRITE_BODY_BYTES_MAX) throw tooLarge();
-      }
-    } else if (tag === SAMPLE || tag === HISTOGRAM) {
-      const valueEnd = cursor.valueEnd(end);
-      const field = tag === SAMPLE ? V1.sample : V1.histogram;
-      series.bytes(field, cursor.bytes.subarray(cursor.at, valueEnd));
-      cursor.at = valueEnd;
-    } else cursor.skip(tag, end);
   }
 }
 

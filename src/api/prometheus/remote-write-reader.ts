@@ -12,6 +12,7 @@
 
 import type { BytesCache } from '../../base/bytes-cache.ts';
 import { multiplyInt64 } from '../../base/int64.ts';
+import { ENCODED_SERIES_BYTES_MAX } from '../../base/limits/requests.ts';
 import { LABELS_PER_TABLE_MAX, RECORDS_PER_WRITE_MAX } from '../../base/limits/write.ts';
 import { DOUBLE, NANOSECONDS, SCALAR_IN_CELL, TIME_READ } from '../../ingest/api.ts';
 import type { Batch, BatchSet } from '../common/batch.ts';
@@ -27,6 +28,7 @@ const VALUE = 1 * 8 + FIXED64;
 const TIMESTAMP = 2 * 8 + VARINT;
 
 const NANOS_PER_MS = 1e6;
+const LABELS_TOO_LONG = `the labels take more than ${ENCODED_SERIES_BYTES_MAX} bytes`;
 
 export interface RemoteWriteRequest {
   /** The decompressed body of the request. */
@@ -42,6 +44,7 @@ export class RemoteWriteReader {
   readonly #known: BytesCache<MetricSeries>;
   /** The end of the series that is being read. It has more fields while `at` is before its end. */
   #seriesEnd = 0;
+  /** Undefined if the labels are too long to be decoded. */
   #series: MetricSeries | undefined;
   #sample = 0;
 
@@ -51,11 +54,19 @@ export class RemoteWriteReader {
     this.#known = known;
   }
 
-  /** Returns the next full batch; after the last sample, the partial one, and then undefined. */
-  next(): Batch | undefined {
+  get position(): number {
+    return this.#cursor.at;
+  }
+
+  /**
+   * Returns the next full batch; after the last sample, the partial one, and then undefined. It
+   * also returns undefined instead of starting a field at or after the offset `until`.
+   */
+  next(until = this.#request.body.length): Batch | undefined {
     const cursor = this.#cursor;
     const { length } = this.#request.body;
     while (cursor.at < length) {
+      if (cursor.at >= until) return undefined;
       if (cursor.at < this.#seriesEnd) {
         const batch = this.#readField();
         if (batch !== undefined) return batch;
@@ -72,7 +83,7 @@ export class RemoteWriteReader {
   }
 
   /** Reads the labels. They come first, so their bytes are one run, which identifies the series. */
-  #readLabels(): MetricSeries {
+  #readLabels(): MetricSeries | undefined {
     const cursor = this.#cursor;
     const end = this.#seriesEnd;
     const from = cursor.at;
@@ -80,6 +91,7 @@ export class RemoteWriteReader {
     while (cursor.at < end && cursor.tag(end) === LABEL) {
       cursor.at = cursor.valueEnd(end);
       until = cursor.at;
+      if (until - from > ENCODED_SERIES_BYTES_MAX) return undefined;
     }
     cursor.at = until;
     const known = this.#known.follower(cursor.view, from);
@@ -98,7 +110,7 @@ export class RemoteWriteReader {
     cursor.skip(tag, this.#seriesEnd);
     if (tag === HISTOGRAM) {
       this.#sample++;
-      this.#request.report.reject(this.#sample, this.#told('native histograms are not stored'));
+      this.#request.report.reject(this.#sample, this.#message('native histograms are not stored'));
     }
     return undefined;
   }
@@ -106,7 +118,7 @@ export class RemoteWriteReader {
   #readSample(end: number): Batch | undefined {
     const { report, batches, table } = this.#request;
     const cursor = this.#cursor;
-    const series = this.#series!;
+    const series = this.#series;
     const batch = batches.of(table);
     const { decoded } = batch;
     const row = decoded.records;
@@ -124,10 +136,11 @@ export class RemoteWriteReader {
       else if (tag === TIMESTAMP) cursor.int64(end, i32, row);
       else cursor.skip(tag, end);
     }
-    if (series.fault !== undefined) report.reject(this.#sample, this.#told(series.fault));
+    if (series === undefined) report.reject(this.#sample, LABELS_TOO_LONG);
+    else if (series.fault !== undefined) report.reject(this.#sample, this.#message(series.fault));
     else if (!Number.isFinite(value)) report.skipped++;
     else if (!multiplyInt64(i32, row, NANOS_PER_MS)) {
-      report.reject(this.#sample, this.#told('the timestamp is outside the range'));
+      report.reject(this.#sample, this.#message('the timestamp is outside the range'));
     } else return this.#addRow(batch, row, value);
     return undefined;
   }
@@ -151,7 +164,7 @@ export class RemoteWriteReader {
     return batch;
   }
 
-  #told(fault: string): string {
-    return `${this.#series?.measureName ?? ''}: ${fault}`;
+  #message(reason: string): string {
+    return `${this.#series?.measureName ?? ''}: ${reason}`;
   }
 }

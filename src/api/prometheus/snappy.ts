@@ -13,13 +13,39 @@
  * of the CPU time of a remote write (snappy.bench.ts).
  */
 import { ServiceError } from '../../base/errors.ts';
+import { BODY_BYTES_PER_TURN } from '../../base/limits/requests.ts';
+import { nextTurn } from '../../host/timers.ts';
 
 const LENGTH_BYTES_MAX = 5;
 /** Tag values from 60 to 63 mean that the literal's length is in the next one to four bytes. */
 const LONG_LITERAL = 60;
 
+interface Decompression {
+  readonly input: Uint8Array;
+  readonly output: Buffer;
+  /** The offsets up to which the input has been read and the output has been written. */
+  at: number;
+  written: number;
+}
+
 /** Throws MalformedHttpRequestException or RequestEntityTooLargeException. */
 export function decompressSnappy(input: Uint8Array, bytesMax: number): Buffer {
+  const state = begin(input, bytesMax);
+  advance(state, input.length);
+  return state.output;
+}
+
+/** Like decompressSnappy, but yields to the event loop between slices of a large input. */
+export async function decompressSnappyInSlices(
+  input: Uint8Array,
+  bytesMax: number,
+): Promise<Buffer> {
+  const state = begin(input, bytesMax);
+  while (!advance(state, state.at + BODY_BYTES_PER_TURN)) await nextTurn();
+  return state.output;
+}
+
+function begin(input: Uint8Array, bytesMax: number): Decompression {
   const { length, end } = readLength(input);
   if (length > bytesMax) {
     throw new ServiceError(
@@ -27,10 +53,16 @@ export function decompressSnappy(input: Uint8Array, bytesMax: number): Buffer {
       `The request body is larger than ${bytesMax} bytes when decompressed.`,
     );
   }
-  const output = Buffer.allocUnsafe(length);
-  let at = end;
-  let written = 0;
-  while (at < input.length) {
+  return { input, output: Buffer.allocUnsafe(length), at: end, written: 0 };
+}
+
+/** Decodes the elements that start before the offset `until`. Returns whether none is left. */
+function advance(state: Decompression, until: number): boolean {
+  const { input, output } = state;
+  const { length } = output;
+  const end = Math.min(until, input.length);
+  let { at, written } = state;
+  while (at < end) {
     const tag = input[at++]!;
     const kind = tag & 3;
     if (kind === 0) {
@@ -55,8 +87,11 @@ export function decompressSnappy(input: Uint8Array, bytesMax: number): Buffer {
     copy(output, { written, offset, size });
     written += size;
   }
+  state.at = at;
+  state.written = written;
+  if (at < input.length) return false;
   if (written !== length) throw malformed();
-  return output;
+  return true;
 }
 
 /** Copies earlier output. The range may reach into the copy itself, which then repeats it. */

@@ -17,6 +17,9 @@ export const REPLACEABLE = [
 ];
 
 /** The parts of a call and of the buckets that a read needs. */
+/** The characters that HTTP allows in the value of a header. */
+const HEADER_VALUE = /^[\t\x20-\x7e\x80-\xff]*$/;
+
 export interface ReadCall extends Pick<S3Call, 'bucket' | 'key' | 'query' | 'headers'> {
   readonly buckets: Pick<DirectoryBuckets, 'openFile' | 'has'>;
 }
@@ -78,7 +81,11 @@ function answerOf(
   }
   for (const name of REPLACEABLE) {
     const replaced = query.get(`response-${name}`);
-    if (replaced !== null) reported[name] = replaced;
+    if (replaced === null) continue;
+    if (!HEADER_VALUE.test(replaced)) {
+      throw new S3Error('InvalidArgument', 'Header value cannot be represented using ISO-8859-1.');
+    }
+    reported[name] = replaced;
   }
   const { from, until } = range ?? { from: 0, until: file.bytes };
   reported['content-length'] = String(until - from);

@@ -41,8 +41,8 @@ interface Reading {
 const FORMS: Readonly<Record<string, (reading: Reading) => Order>> = {
   USE: use,
   'SET SESSION': setSession,
-  'RESET SESSION': ({ text, tokens }) =>
-    changed('RESET SESSION', { 'Clear-Session': textFrom(text, tokens, 2) }),
+  'RESET SESSION': ({ tokens }) =>
+    changed('RESET SESSION', { 'Clear-Session': propertyName(tokens.slice(2)) }),
   'SET TIME': ({ tokens }) => {
     const zone = tokens[3]?.kind === 'string' ? tokens[3].text : '';
     return changed('SET TIME ZONE', { 'Set-Session': `time_zone_id=${encoded(zone)}` });
@@ -65,14 +65,13 @@ const FORMS: Readonly<Record<string, (reading: Reading) => Order>> = {
 
 /** Throws TrinoError for an invalid session statement. */
 export function orderOf(text: string, session: Session): Order {
-  const tokens = tokenize(text);
-  const [first = '', second = ''] = tokens.map(({ word }) => word);
+  const head = tokenize(text, 3);
+  const [first = '', second = ''] = head.map(({ word }) => word);
   const read = FORMS[`${first} ${second}`] ?? FORMS[first];
   // `DESCRIBE input` alone is about a table of that name.
-  const isTable =
-    first === 'DESCRIBE' && tokens[2]?.kind !== 'word' && tokens[2]?.kind !== 'quoted';
+  const isTable = first === 'DESCRIBE' && head[2]?.kind !== 'word' && head[2]?.kind !== 'quoted';
   if (read === undefined || isTable) return { kind: 'run', sql: text };
-  return read({ text, tokens, session });
+  return read({ text, tokens: tokenize(text), session });
 }
 
 function changed(updateType: string, headers: Readonly<Record<string, string>>): Order {
@@ -101,10 +100,16 @@ function schemaNamed(name: string): string {
 function setSession({ text, tokens }: Reading): Order {
   const equals = tokens.findIndex((token) => token.text === '=');
   if (equals < 0) throw new TrinoError('SYNTAX_ERROR', 'SET SESSION name = value');
-  const name = tokens.slice(2, equals).map((token) => token.text);
+  const name = propertyName(tokens.slice(2, equals));
   const value = tokens[equals + 1];
   const written = value?.kind === 'string' ? value.text : textFrom(text, tokens, equals + 1);
-  return changed('SET SESSION', { 'Set-Session': `${encoded(name.join(''))}=${encoded(written)}` });
+  return changed('SET SESSION', { 'Set-Session': `${name}=${encoded(written)}` });
+}
+
+/** Returns the name of a session property, encoded for a header. */
+function propertyName(tokens: readonly Token[]): string {
+  const parts = tokens.filter(({ kind, text }) => kind !== 'symbol' || text !== ';');
+  return encoded(parts.map(({ text }) => text).join(''));
 }
 
 function execute({ text, tokens, session }: Reading): Order {
@@ -142,7 +147,10 @@ function preparedAt(tokens: readonly Token[], at: number, { prepared }: Session)
 
 /** Returns the text from a token on, without a semicolon at the end. */
 function textFrom(text: string, tokens: readonly Token[], at: number): string {
-  return text.slice(tokens[at]?.from ?? text.length).replace(/[\s;]+$/, '');
+  // A regular expression that is anchored only at the end would take quadratic time.
+  let end = text.length;
+  while (end > 0 && /[\s;]/.test(text.charAt(end - 1))) end--;
+  return text.slice(tokens[at]?.from ?? end, end);
 }
 
 /** Splits a comma-separated list of expressions. */

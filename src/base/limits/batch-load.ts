@@ -46,3 +46,10 @@ export const BATCH_LOAD_MEMORY_SHARE = 0.85;
  * them.
  */
 export const BATCH_LOAD_BATCHES_MAX = 32;
+/**
+ * First line of a batch in a LoadRows request, with its columns and its data model. The widest
+ * record with the longest names takes half of this. @public
+ */
+export const LOAD_ROWS_MODEL_BYTES_MAX = 512 * 1024;
+/** Rejected rows of one LoadRows request, all of which are listed in the response. @public */
+export const LOAD_ROWS_REJECTED_MAX = 200_000;

@@ -233,6 +233,11 @@ export const IN_PLACE_CELLS_MAX = 400_000;
  * Cells that a statement may read in the main thread if the estimate was wrong: 5 ms, with yields.
  */
 export const IN_PLACE_CELLS_GUESSED_MAX = 2_000_000;
+/**
+ * Bytes of strings that filters may read in the main thread, if all have the maximum length: about
+ * 10 ms. Typical strings take a fraction of that.
+ */
+export const IN_PLACE_FILTER_BYTES_MAX = 8 * 1024 * 1024;
 /** Result cells that may be formatted in the main thread: about a millisecond. */
 export const IN_PLACE_RESULT_CELLS_MAX = 10_000;
 /**

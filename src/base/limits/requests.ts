@@ -142,12 +142,31 @@ export const REMOTE_READ_SAMPLES_MAX = 5_000_000;
  */
 export const BATCHES_IN_FLIGHT_MAX = 16;
 /**
- * Concurrent line protocol and remote write requests. Their batches take half of
- * WRITES_IN_FLIGHT_MAX.
+ * Concurrent line protocol and remote write requests in each of the two queues, for small and for
+ * bulk writes. The batches of one queue take at most half of WRITES_IN_FLIGHT_MAX.
  */
 export const LINE_REQUESTS_BEGUN_MAX = 32;
 /** Batches that are parsed before yielding to the event loop: a millisecond. */
 export const BATCHES_PER_TURN = 3;
+/** Bytes of a body that are parsed before yielding to the event loop: a few milliseconds at most. */
+export const BODY_BYTES_PER_TURN = 64 * 1024;
+/**
+ * Uncompressed body up to which a line protocol or remote write request does not queue behind
+ * larger ones. @public
+ */
+export const SMALL_WRITE_BYTES_MAX = 32 * 1024;
+/**
+ * Fields of one line of line protocol, as they are sent. The widest record that can be stored takes
+ * about half of this. @public
+ */
+export const LINE_FIELDS_BYTES_MAX = 256 * 1024;
+/**
+ * Measurement and tags of a line, or labels of a Prometheus series, as they are sent. A series that
+ * can be stored is much shorter. @public
+ */
+export const ENCODED_SERIES_BYTES_MAX = 64 * 1024;
+/** Decompressed body of a Prometheus remote read request. @public */
+export const REMOTE_READ_BODY_BYTES_MAX = 1024 * 1024;
 /** Tables for which one request fills batches at the same time, at about 60 KB each. */
 export const BATCHES_OPEN_MAX = 64;
 /** Rejected lines or samples that a response lists. The others are only counted. @public */

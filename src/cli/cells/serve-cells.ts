@@ -14,7 +14,7 @@ import { VERSION } from '../../host/version.ts';
 import { startDiscovery } from '../../server/discovery-server.ts';
 import { urlOf } from '../../server/endpoints.ts';
 import { explainStart } from '../../server/start-failure.ts';
-import { endpointLines, keyText, regionText } from '../export-lines.ts';
+import { bannerKeyText, endpointLines, regionText } from '../export-lines.ts';
 import { NEXT_STEPS } from '../next-steps.ts';
 import { type HeldDirectory, holdDirectory } from '../processes/held-directory.ts';
 import { serverProcess } from '../processes/server-process.ts';
@@ -138,7 +138,7 @@ function cellsBanner(started: {
     ...files.accounts.flatMap(({ id, cell, key }) => [
       `  and for account ${id}, in ${cell}:`,
       ...linesFor(cell),
-      `    export ${keyText(key)}`,
+      `    export ${bannerKeyText(key, files.credentialsFile)}`,
     ]),
     NEXT_STEPS,
   ];

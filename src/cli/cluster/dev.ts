@@ -19,7 +19,7 @@ import { createLogger, type Logger } from '../../host/logger.ts';
 import { VERSION } from '../../host/version.ts';
 import { explainStart, StartFailure } from '../../server/start-failure.ts';
 import { CommandError, EXIT, exitWith } from '../exit.ts';
-import { endpointLines, keyText, regionText } from '../export-lines.ts';
+import { bannerKeyText, endpointLines, regionText } from '../export-lines.ts';
 import type { ClusterDevFlags } from '../flags.ts';
 import { NEXT_STEPS } from '../next-steps.ts';
 import { freePorts } from '../processes/free-ports.ts';
@@ -223,7 +223,7 @@ function clusterBanner(
     '  Durability acknowledged writes survive the loss of any process, but no power cut',
     '  Point an AWS SDK here:',
     ...endpointLines(url),
-    `    export ${regionText(REGION)} ${keyText(key)}`,
+    `    export ${regionText(REGION)} ${bannerKeyText(key, credentialsFileOf(plan.directory))}`,
     NEXT_STEPS,
     `  Inject a failure; killed processes restart after ${RESTART_PAUSE_MS / 1000} s:`,
     `    kill a zone          kill -9 ${pids('c')}`,

@@ -9,6 +9,7 @@
  * quotes the first such value.
  */
 
+import { sumOf } from '../../base/arithmetic.ts';
 import { BytesCache } from '../../base/bytes-cache.ts';
 import { parseDouble, readShortDouble } from '../../base/double-text.ts';
 import { fromBigInt, multiplyInt64, parseInt64 } from '../../base/int64.ts';
@@ -40,10 +41,12 @@ interface Series {
   readonly dimensions: DimensionSet;
   /** The text of the measure name column, if there is one. */
   readonly measureName: string | undefined;
+  /** The mappings that apply to its rows. */
+  readonly measures: readonly BoundMeasure[];
   readonly fault: string | undefined;
 }
 
-interface BoundMeasure extends Pick<PlannedMeasure, 'selects' | 'name' | 'type'> {
+interface BoundMeasure extends Pick<PlannedMeasure, 'name' | 'type'> {
   readonly sources: readonly string[];
   readonly columns: Int32Array;
   readonly types: Uint8Array;
@@ -73,14 +76,24 @@ const QUOTE = 0x22;
 export const NOTHING_MEASURED = 'All measures of the row are missing.';
 const NO_DIMENSION = 'At least one dimension is required for a record.';
 
+/** Rows to process before yielding to the event loop, if they are narrow: about 1 ms of work. */
+const ROWS_PER_TURN_MAX = 250;
+/** Values to process before yielding. It limits the work for wide rows. */
+const VALUES_PER_TURN = 10_000;
+/** The fixed cost of a record, in values. */
+const RECORD_VALUES = 10;
+
 export class CsvRecords {
+  /** The number of rows after which the caller should yield to the event loop. */
+  readonly rowsPerTurn: number;
   readonly #options: CsvRecordsOptions;
   readonly #time: number;
   readonly #seriesColumns: Int32Array;
   /** The series columns: their positions, or their constant values if they are not in the file. */
   readonly #seriesSources: readonly (number | string)[];
   readonly #dimensionNames: readonly string[];
-  readonly #measures: readonly BoundMeasure[];
+  /** The mappings by the measure name that selects them; undefined is the key for all rows. */
+  readonly #measures = new Map<string | undefined, BoundMeasure[]>();
   readonly #version: { readonly lo: number; readonly hi: number };
   readonly #series: BytesCache<Series>;
   readonly #hasEmptyTexts: boolean;
@@ -93,7 +106,9 @@ export class CsvRecords {
 
   constructor(options: CsvRecordsOptions) {
     const { plan, header, version } = options;
-    const indexOf = (source: string): number => header.indexOf(source);
+    // If a name occurs twice, its first column is used.
+    const indexes = new Map(header.map((name, at) => [name, at] as const).reverse());
+    const indexOf = (source: string): number => indexes.get(source) ?? -1;
     const { entriesMax, bytesMax } = seriesCacheLimits();
     this.#options = options;
     this.#hasEmptyTexts = options.hasEmptyTexts ?? false;
@@ -112,13 +127,26 @@ export class CsvRecords {
       entriesMax: entriesMax * CACHE_SHARE,
       bytesMax: bytesMax * CACHE_SHARE,
     });
-    this.#measures = plan.measures.map(({ values, ...measure }) => ({
-      ...measure,
-      sources: values.map(({ source }) => source),
-      columns: Int32Array.from(values, ({ source }) => indexOf(source)),
-      types: Uint8Array.from(values, ({ type }) => type),
-      shapes: new MeasureShapes(values),
-    }));
+    for (const { selects, name, type, values } of plan.measures) {
+      const selected = this.#measures.get(selects) ?? [];
+      this.#measures.set(selects, selected);
+      selected.push({
+        name,
+        type,
+        sources: values.map(({ source }) => source),
+        columns: Int32Array.from(values, ({ source }) => indexOf(source)),
+        types: Uint8Array.from(values, ({ type }) => type),
+        shapes: new MeasureShapes(values),
+      });
+    }
+    const mappedValues = [...this.#measures.values()].reduce((most, selected) => {
+      return Math.max(
+        most,
+        sumOf(selected, ({ columns }) => RECORD_VALUES + columns.length),
+      );
+    }, 0);
+    const rowValues = Math.max(header.length, sources.length + mappedValues);
+    this.rowsPerTurn = Math.min(ROWS_PER_TURN_MAX, Math.ceil(VALUES_PER_TURN / rowValues));
   }
 
   /** Adds the records of the reader's row to the writer. Returns how many there are. */
@@ -129,9 +157,8 @@ export class CsvRecords {
     if (series.fault !== undefined) return this.#reject(reader, series.fault);
     let records = 0;
     let rejected = 0;
-    for (let i = 0; i < this.#measures.length; i++) {
-      const measure = this.#measures[i]!;
-      if (measure.selects !== undefined && measure.selects !== series.measureName) continue;
+    for (let i = 0; i < series.measures.length; i++) {
+      const measure = series.measures[i]!;
       if (this.#readRecord(reader, series, measure)) records++;
       else if (this.#error !== undefined) rejected += this.#reject(reader, this.#error);
     }
@@ -140,9 +167,10 @@ export class CsvRecords {
   }
 
   /** Says why a row has no record at all. */
-  #missing({ measureName }: Series): string {
-    const isMeant = this.#measures.some(({ selects = measureName }) => selects === measureName);
-    return isMeant ? NOTHING_MEASURED : `No mapping has the measure name '${measureName}'.`;
+  #missing({ measureName, measures }: Series): string {
+    return measures.length > 0
+      ? NOTHING_MEASURED
+      : `No mapping has the measure name '${measureName}'.`;
   }
 
   /**
@@ -220,7 +248,9 @@ export class CsvRecords {
     let fault = names.length === 0 ? NO_DIMENSION : undefined;
     if (measureName === '') fault ??= `The measure name column '${column}' is empty.`;
     else if (measureName !== undefined) fault ??= measureNameError(measureName);
-    return { dimensions: new DimensionSet(names, values), measureName, fault };
+    // A valid model does not mix mappings for all rows with those for one measure name.
+    const measures = this.#measures.get(measureName) ?? this.#measures.get(undefined) ?? [];
+    return { dimensions: new DimensionSet(names, values), measureName, measures, fault };
   }
 
   /** Returns false if there is no such record, or its `#fault` says why it cannot be read. */

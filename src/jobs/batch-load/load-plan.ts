@@ -58,13 +58,14 @@ export function modelError(model: LoadModel, table: Target): string | undefined 
   if (timeColumn === undefined) return 'The data model needs a TimeColumn.';
   const { dimensions, measures } = planOf(model, table);
   const names = dimensions.map(({ name }) => name);
+  const nameSet = new Set(names);
   return (
     mappingsOf(model)
       .map((mapping) => mappingError(mapping, model))
       .find(Boolean) ??
     names.map(dimensionNameError).find(Boolean) ??
     repeated(names, 'dimension') ??
-    measures.map((measure) => measureError(measure, names)).find(Boolean) ??
+    measures.map((measure) => measureError(measure, nameSet)).find(Boolean) ??
     partitionKeyError(table, names)
   );
 }
@@ -149,7 +150,7 @@ function needsMeasureName({ measureName }: LoadMapping, model: LoadModel): strin
 
 function measureError(
   { name, type, values }: PlannedMeasure,
-  dimensions: readonly string[],
+  dimensions: ReadonlySet<string>,
 ): string | undefined {
   const error = name === undefined ? undefined : measureNameError(name);
   if (error !== undefined || type !== MULTI) return error;
@@ -157,11 +158,17 @@ function measureError(
   return (
     names.map(attributeNameError).find(Boolean) ??
     repeated(names, 'multi-measure attribute') ??
-    repeated([...dimensions, ...names], 'dimension and multi-measure attribute')
+    repeated(names, 'dimension and multi-measure attribute', dimensions)
   );
 }
 
-function repeated(names: readonly string[], what: string): string | undefined {
-  const twice = names.find((name, at) => names.indexOf(name) < at);
+/** Reports the first name that is among the earlier ones, or among `others`. */
+function repeated(
+  names: readonly string[],
+  what: string,
+  others?: ReadonlySet<string>,
+): string | undefined {
+  const seen = new Set<string>();
+  const twice = names.find((name, at) => others?.has(name) || seen.add(name).size === at);
   return twice === undefined ? undefined : `The ${what} name '${twice}' occurs more than once.`;
 }

@@ -4,6 +4,7 @@
  */
 import { assertDefined } from '../../base/assert.ts';
 import { ServiceError, validation } from '../../base/errors.ts';
+import { LOAD_ROWS_REJECTED_MAX } from '../../base/limits/batch-load.ts';
 import type { CsvConfiguration, LoadModel, TableEntry } from '../../catalog/api.ts';
 import { CsvReader } from '../../formats/api.ts';
 import { nextTurn } from '../../host/timers.ts';
@@ -11,7 +12,6 @@ import type { Ingest } from '../../ingest/api.ts';
 import { CsvRecords, NOTHING_MEASURED } from './csv-records.ts';
 import { formatOf } from './file-head.ts';
 import { type LoadPlan, modelError, planOf, sourcesOf } from './load-plan.ts';
-import { ROWS_PER_TURN } from './load-run.ts';
 import { RecordWriter } from './record-writer.ts';
 
 export interface GivenRows {
@@ -24,6 +24,8 @@ export interface GivenRows {
   readonly hasEmptyTexts: boolean;
   /** The id of the import that the rows belong to; empty if there is none. */
   readonly load: string;
+  /** The number of rejected rows beyond which the load fails. */
+  readonly rejectedMax: number;
 }
 
 export interface LoadTarget {
@@ -59,11 +61,15 @@ export class RowLoads {
    * Throws ValidationException if the model does not fit, or the error of a retryable write
    * failure. In the latter case some rows may already be stored.
    */
-  async load({ rows, model, ...given }: GivenRows, target: LoadTarget): Promise<LoadedRows> {
+  async load(
+    { rows, model, rejectedMax, ...given }: GivenRows,
+    target: LoadTarget,
+  ): Promise<LoadedRows> {
     const error = modelError(model, target.table);
     if (error !== undefined) throw validation(error);
     const plan = planOf(model, target.table);
-    const missing = sourcesOf(plan).find((name) => !given.columns.includes(name));
+    const columns = new Set(given.columns);
+    const missing = sourcesOf(plan).find((name) => !columns.has(name));
     if (missing !== undefined) throw validation(`The rows have no column '${missing}'.`);
     const { accountId, database, table } = target;
     const version = String(given.version);
@@ -71,7 +77,7 @@ export class RowLoads {
     const loader =
       this.#takeSpare(key) ??
       new RowLoader({ ...given, plan }, { ...target, ingest: this.#ingest });
-    const loaded = await loader.load(rows);
+    const loaded = await loader.load(rows, rejectedMax);
     // A loader whose write failed never gets here, so it is not reused.
     this.#spare.set(loader, key);
     if (this.#spare.size > SPARE_MAX)
@@ -103,7 +109,7 @@ class RowLoader {
       csv,
       load,
       ...own
-    }: Omit<GivenRows, 'rows' | 'model'> & { readonly plan: LoadPlan },
+    }: Omit<GivenRows, 'rows' | 'model' | 'rejectedMax'> & { readonly plan: LoadPlan },
     { table, ...target }: LoadTarget & { readonly ingest: Pick<Ingest, 'write'> },
   ) {
     const reject = (reason: string, [line]: readonly [number, number]): void => {
@@ -128,7 +134,7 @@ class RowLoader {
     this.#records = new CsvRecords({ ...own, ...options });
   }
 
-  async load(rows: Uint8Array): Promise<LoadedRows> {
+  async load(rows: Uint8Array, rejectedMax: number): Promise<LoadedRows> {
     const loaded = nothing();
     this.#loaded = loaded;
     const writer = this.#writer;
@@ -139,7 +145,8 @@ class RowLoader {
       for (let row = 1; reader.next(); row++) {
         this.#records.read(reader);
         if (writer.isBusy) await writer.waitForCapacity();
-        if (row % ROWS_PER_TURN === 0) await nextTurn();
+        if (loaded.rejected.length > rejectedMax) throw tooManyRejected();
+        if (row % this.#records.rowsPerTurn === 0) await nextTurn();
       }
       await writer.settled();
     } finally {
@@ -148,6 +155,14 @@ class RowLoader {
     loaded.rejected.sort((a, b) => a.line - b.line);
     return loaded;
   }
+}
+
+function tooManyRejected(): ServiceError {
+  return new ServiceError(
+    'RequestEntityTooLargeException',
+    `More than ${LOAD_ROWS_REJECTED_MAX} rows of the request were rejected, so the rest was not ` +
+      'read. Valid rows up to that point are stored. Send fewer rows to see the reasons.',
+  );
 }
 
 function nothing() {

@@ -68,8 +68,6 @@ export interface LoadDeps {
   readonly hasCapacity: () => boolean;
 }
 
-/** Rows to process before yielding to the event loop and checking the clock: about 1 ms of work. */
-export const ROWS_PER_TURN = 250;
 const REPLACED = 'The file was replaced while it was being loaded.';
 /** The line position of a finished file. */
 const ALL_LINES = Number.MAX_SAFE_INTEGER;
@@ -258,7 +256,7 @@ export class LoadRun {
       if (reader.lastLine <= linesBefore) continue;
       this.#counts.recordsProcessed += records.read(reader);
       if (writer.isBusy) await writer.waitForCapacity();
-      if (++rows % ROWS_PER_TURN > 0) continue;
+      if (++rows % records.rowsPerTurn > 0) continue;
       await nextTurn();
       this.#advance(reader, from);
       await this.#checkpointIfDue();

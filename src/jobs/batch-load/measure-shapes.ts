@@ -14,34 +14,44 @@ export class ShapeNode {
   /** The nodes that follow if the next value is there, and if it is missing. */
   with: ShapeNode | undefined = undefined;
   without: ShapeNode | undefined = undefined;
-  readonly present: readonly NamedValue[];
   readonly depth: number;
-  /** Size of all values but texts, as the service counts it. */
+  /** Size of all values but strings, as the service counts it. */
   readonly fixedBytes: number;
+  readonly #parent: ShapeNode | undefined;
+  /** The value that this node adds to those of its parent; undefined if it is missing. */
+  readonly #value: NamedValue | undefined;
   #shape: MeasureShape | undefined;
 
-  constructor(present: readonly NamedValue[], depth: number) {
-    this.present = present;
-    this.depth = depth;
-    this.fixedBytes = present.reduce((sum, { type }) => {
-      return type === VARCHAR ? sum : sum + valueBytes(type);
-    }, 0);
+  constructor(parent?: ShapeNode, value?: NamedValue) {
+    this.#parent = parent;
+    this.#value = value;
+    this.depth = parent === undefined ? 0 : parent.depth + 1;
+    const bytes = value === undefined || value.type === VARCHAR ? 0 : valueBytes(value.type);
+    this.fixedBytes = (parent?.fixedBytes ?? 0) + bytes;
   }
 
   get shape(): MeasureShape {
-    const { present } = this;
+    this.#shape ??= this.#newShape();
+    return this.#shape;
+  }
+
+  #newShape(): MeasureShape {
+    const present: NamedValue[] = [];
+    for (let node: ShapeNode | undefined = this; node !== undefined; node = node.#parent) {
+      if (node.#value !== undefined) present.push(node.#value);
+    }
     if (present.length === 0) return NO_MEASURES;
-    this.#shape ??= new MeasureShape(
+    present.reverse();
+    return new MeasureShape(
       present.map(({ name }) => name),
       present.map(({ type }) => type),
     );
-    return this.#shape;
   }
 }
 
 export class MeasureShapes {
   readonly #values: readonly NamedValue[];
-  #root = new ShapeNode([], 0);
+  #root = new ShapeNode();
   #nodes = 0;
 
   constructor(values: readonly NamedValue[]) {
@@ -51,16 +61,14 @@ export class MeasureShapes {
   /** The node at which every row starts. A tree that has grown too large is dropped here. */
   root(): ShapeNode {
     if (this.#nodes > MEASURE_TRIE_NODES_MAX) {
-      this.#root = new ShapeNode([], 0);
+      this.#root = new ShapeNode();
       this.#nodes = 0;
     }
     return this.#root;
   }
 
   extend(node: ShapeNode, isPresent: boolean): ShapeNode {
-    const { present, depth } = node;
-    const next = isPresent ? [...present, this.#values[depth]!] : present;
-    const child = new ShapeNode(next, depth + 1);
+    const child = new ShapeNode(node, isPresent ? this.#values[node.depth] : undefined);
     if (isPresent) node.with = child;
     else node.without = child;
     this.#nodes++;

@@ -69,9 +69,8 @@ export function resolveField(
   const name = parts.at(-1) ?? '';
   const qualifier = parts.slice(0, -1);
   for (let level = scope; level !== undefined; level = level.parent) {
-    const fields = level.fields.filter(
-      (field) =>
-        field.name !== undefined && sameName(field.name, name) && qualifierFits(field, qualifier),
+    const fields = fieldsNamed(level.fields, name).filter((field) =>
+      qualifierFits(field, qualifier),
     );
     const exact = fields.filter((field) => field.name === name);
     const found = exact.length > 0 ? exact : fields;
@@ -80,6 +79,32 @@ export function resolveField(
     if (found[0]) return found[0];
   }
   return undefined;
+}
+
+/** Lists with at least this many fields are indexed, so that lookups do not take quadratic time. */
+const INDEXED_FIELDS_MIN = 64;
+const fieldIndexes = new WeakMap<readonly Field[], ReadonlyMap<string, readonly Field[]>>();
+
+/** Returns the fields that have this name in any case. */
+function fieldsNamed(fields: readonly Field[], name: string): readonly Field[] {
+  if (fields.length < INDEXED_FIELDS_MIN) {
+    return fields.filter((field) => field.name !== undefined && sameName(field.name, name));
+  }
+  const index = fieldIndexes.get(fields) ?? indexByName(fields);
+  fieldIndexes.set(fields, index);
+  return index.get(name.toLowerCase()) ?? [];
+}
+
+function indexByName(fields: readonly Field[]): ReadonlyMap<string, readonly Field[]> {
+  const index = new Map<string, Field[]>();
+  for (const field of fields) {
+    const key = field.name?.toLowerCase();
+    if (key === undefined) continue;
+    const sameKey = index.get(key) ?? [];
+    sameKey.push(field);
+    index.set(key, sameKey);
+  }
+  return index;
 }
 
 /**

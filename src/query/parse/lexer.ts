@@ -37,10 +37,11 @@ const UNTERMINATED = [
 
 const SURROGATE_PAIRS = /[\ud800-\udbff][\udc00-\udfff]/g;
 
-export function tokenize(sql: string): readonly Token[] {
+/** With `tokensMax`, only the first tokens are read. The last token is always of kind `end`. */
+export function tokenize(sql: string, tokensMax = Number.POSITIVE_INFINITY): readonly Token[] {
   const tokens: Token[] = [];
   let [from, line, column] = [0, 1, 1];
-  while (from < sql.length) {
+  while (from < sql.length && tokens.length < tokensMax) {
     TOKEN.lastIndex = from;
     const match = TOKEN.exec(sql);
     const content = match ? contentOf(match) : unknownAt(sql, from);

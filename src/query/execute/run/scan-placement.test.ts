@@ -13,10 +13,12 @@ import type { GroupsStatement, RowsStatement, Statement } from './statement.ts';
 import { InPlaceRun } from './thread-run.ts';
 
 let world: IngestWorld;
+let logs: IngestWorld;
 let magnetic: MagneticStore;
 
 beforeAll(async () => {
   world = await newIngest();
+  logs = await newIngest();
   magnetic = await newMagnetic();
   for (let from = 0; from < 3000; from += 100) {
     await world.write(
@@ -30,16 +32,15 @@ beforeAll(async () => {
   }
 });
 
-function prepared(sql: string): PreparedQuery {
-  const { catalog, memory, clock } = world;
+function prepared(sql: string, { catalog, memory, clock } = world): PreparedQuery {
   const parts = { catalog: catalog.own, memory, magnetic, clock, caller: OWNER };
   const statement = prepareStatement(sql, parts);
   if (statement.kind !== 'query') throw new Error(`${sql} is no query`);
   return statement;
 }
 
-function isInPlace(sql: string): boolean {
-  const { statement, release } = prepared(sql);
+function isInPlace(sql: string, source = world): boolean {
+  const { statement, release } = prepared(sql, source);
   release();
   return fitsInPlace(statement);
 }
@@ -54,7 +55,39 @@ function runOf(statement: Statement, release: () => void): InPlaceRun {
   return new InPlaceRun(thread, statement, { release });
 }
 
+const LINE = 'measure_value::varchar';
 const VALUE = 'measure_value::double';
+
+describe('the cost of filters decides between the main thread and a worker', () => {
+  beforeAll(async () => {
+    for (let from = 0; from < 5000; from += 100) {
+      await logs.write(
+        Array.from({ length: 100 }, (_, i) => ({
+          Dimensions: [{ Name: 'host', Value: `h${i % 5}` }],
+          MeasureName: 'log',
+          MeasureValueType: 'VARCHAR',
+          MeasureValue: `line ${from + i}`,
+          Time: String(START_MS - 3_600_000 + from + i),
+        })),
+      );
+    }
+  });
+
+  it.each([
+    [`SELECT count(*) FROM iot.sensors WHERE ${LINE} LIKE '%timeout%'`, false],
+    [`SELECT time FROM iot.sensors WHERE ${LINE} LIKE '%timeout%' LIMIT 1`, false],
+    [`SELECT count(*) FROM iot.sensors WHERE ${LINE} LIKE '%timeout%' AND host = 'h1'`, true],
+    [`SELECT count(*) FROM iot.sensors WHERE ${LINE} LIKE '%a_a_a_b%' AND host = 'h1'`, false],
+    ["SELECT count(*) FROM iot.sensors WHERE host LIKE '%1%'", true],
+  ])('%s', (sql, expected) => {
+    expect(isInPlace(sql, logs)).toBe(expected);
+  });
+
+  it('a thousand conditions on few rows need a worker', () => {
+    const conditions = Array.from({ length: 1000 }, (_, at) => `${VALUE} = ${at}`).join(' OR ');
+    expect(isInPlace(`SELECT count(*) FROM iot.sensors WHERE ${conditions}`)).toBe(false);
+  });
+});
 
 describe('a statement runs in place', () => {
   it.each([

@@ -16,6 +16,7 @@ import { noOtherFields } from '../../../base/fast-paths.ts';
 import {
   IN_PLACE_CELLS_GUESSED_MAX,
   IN_PLACE_CELLS_MAX,
+  IN_PLACE_FILTER_BYTES_MAX,
   IN_PLACE_RESULT_CELLS_MAX,
 } from '../../../base/limits/query.ts';
 import {
@@ -39,6 +40,7 @@ import {
   timesOf,
 } from '../../../scan/api.ts';
 import type { DirectResult } from '../../plan/api.ts';
+import { filterBytes } from './filter-cost.ts';
 import type { GroupsStatement, RowsStatement, Statement } from './statement.ts';
 
 /** Approximate encoded size of one column of a group in a fragment result. */
@@ -57,6 +59,7 @@ export function fitsInPlace(statement: Statement): statement is GroupsStatement 
     case 'rows': {
       const { scan, result } = statement;
       const { columns, filters, sources } = scan;
+      if (filters && filterBytes(filters, [], sources) > IN_PLACE_FILTER_BYTES_MAX) return false;
       const { limit } = result;
       const read = rowsOf(extentsOf(sources));
       const most = limit === undefined ? read : Math.min(read, Number(limit));
@@ -70,6 +73,8 @@ export function fitsInPlace(statement: Statement): statement is GroupsStatement 
       const { limit = Infinity, outputs } = result;
       // Assumes that summaries cover all objects.
       if (!scan.sources.every((source) => isInMemory(source) || isSummed(source))) return false;
+      const { kernel, sources } = scan;
+      if (filterBytes(kernel, kernel.keys, sources) > IN_PLACE_FILTER_BYTES_MAX) return false;
       const merged = mergedColumns(scan);
       const groups = groupsIn(scan) * outputs.length + merged;
       if (Math.min(groups, Number(limit) * outputs.length) > IN_PLACE_RESULT_CELLS_MAX)
