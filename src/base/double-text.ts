@@ -144,11 +144,16 @@ function productError(a: number, b: number, product: number): number {
   return aLow * bLow - (product - aHigh * bHigh - aLow * bHigh - aHigh * bLow);
 }
 
+/** Longer numbers are decoded in one call, which costs more at first but far less per digit. */
+const CONCATENATED_CHARS_MAX = 64;
+const decoder = new TextDecoder();
+
 /** Reads numbers of all other forms. The mantissa ends at `at`, so the rest must be an exponent. */
 function parseSlowly(bytes: Uint8Array, start: number, at: number, end: number): number {
   if (at < end && !isExponent(bytes, at, end)) return Number.NaN;
   let text = '';
-  for (let i = start; i < end; i++) text += String.fromCharCode(bytes[i]!);
+  if (end - start > CONCATENATED_CHARS_MAX) text = decoder.decode(bytes.slice(start, end));
+  else for (let i = start; i < end; i++) text += String.fromCharCode(bytes[i]!);
   const value = Number(text);
   return Number.isFinite(value) ? value : Number.NaN;
 }

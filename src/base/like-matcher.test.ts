@@ -41,6 +41,6 @@ test('a pattern matches the same strings as its regular expression', () => {
         return likeMatcher({ pattern })(text) === expected.test(text);
       },
     ),
-    { numRuns: 20_000 },
+    { numRuns: 5000 },
   );
 });

@@ -157,3 +157,8 @@ function mapped(value: JsonValue, leaf: (value: JsonValue) => JsonValue): unknow
   }
   return copy;
 }
+
+test('a request with too many values is rejected, but commas in strings do not count', () => {
+  expect(() => parseJson(`[${'{},'.repeat(200_000)}{}]`)).toThrow('more than 250000 JSON values');
+  expect(parseJson(`"${','.repeat(300_000)}"`)).toHaveLength(300_000);
+});

@@ -12,7 +12,7 @@
  */
 import { ServiceError } from '../base/errors.ts';
 import { type JsonBuilder, readJsonAs } from '../base/json-reader.ts';
-import { JSON_DEPTH_MAX } from '../base/limits/requests.ts';
+import { JSON_DEPTH_MAX, JSON_VALUES_MAX } from '../base/limits/requests.ts';
 
 export type JsonValue =
   | null
@@ -54,6 +54,7 @@ const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
 export function parseJson(source: Uint8Array | string): JsonValue {
   const text = typeof source === 'string' ? source : decodeUtf8(source);
+  if (text.length > JSON_VALUES_MAX) checkValueCount(text);
   if (needsExactParser(text)) return readJsonAs(text, EXACT);
   try {
     return JSON.parse(text) as JsonValue;
@@ -120,6 +121,18 @@ function needsExactParser(text: string): boolean {
     else if (char !== 0x2e) digits = 0;
   }
   return false;
+}
+
+/** Counts commas and opening brackets, which is much faster than building the values. */
+function checkValueCount(text: string): void {
+  let values = 0;
+  for (let at = 0; at < text.length; at++) {
+    const char = text.charCodeAt(at);
+    if (char === 0x22) at = endOfString(text, at + 1);
+    else if ((char === 0x2c || char === 0x5b || char === 0x7b) && ++values > JSON_VALUES_MAX) {
+      throw serializationError(`The request has more than ${JSON_VALUES_MAX} JSON values.`);
+    }
+  }
 }
 
 /** The position of the string's closing quote, or the end of the text. */

@@ -37,7 +37,7 @@ import {
   TAB,
   unescapeName,
 } from './syntax.ts';
-import { isEnd, ValueReader } from './value-reader.ts';
+import { FIELDS_TOO_LONG, isEnd, ValueReader } from './value-reader.ts';
 
 /** The maximum length of a fully escaped name. Longer ones are not cached. */
 const NAME_SPELLING_BYTES_MAX = 2 * MEASURE_NAME_BYTES_MAX;
@@ -236,7 +236,7 @@ export class LineReader extends ValueReader {
       else this.#replaceCell(first + next.repeats);
       if (this.bytes[this.at] !== COMMA) return node;
       if (++this.at > limit) {
-        this.error = `fields of more than ${LINE_FIELDS_BYTES_MAX} bytes`;
+        this.error = FIELDS_TOO_LONG;
         return undefined;
       }
     }

@@ -11,6 +11,7 @@
 import { isUtf8 } from 'node:buffer';
 import { parseDouble, readShortDouble } from '../../base/double-text.ts';
 import { parseInt64 } from '../../base/int64.ts';
+import { LINE_FIELDS_BYTES_MAX } from '../../base/limits/requests.ts';
 import { MEASURE_VALUE_BYTES_MAX as TEXT_BYTES_MAX } from '../../base/limits/write.ts';
 import { ABSENT, BIGINT, BOOLEAN, DecodedWrite, DOUBLE, VARCHAR } from '../../ingest/api.ts';
 import { BACKSLASH, COMMA, NEWLINE, QUOTE, RETURN, SPACE, unescapeString } from './syntax.ts';
@@ -27,6 +28,8 @@ const BOOLEANS: ReadonlyMap<string, number> = new Map([
 const BOOLEAN_BYTES_MAX = 5;
 /** The maximum length of a fully escaped string, including its closing quote. */
 const TEXT_SPELLING_BYTES_MAX = 2 * TEXT_BYTES_MAX + 1;
+
+export const FIELDS_TOO_LONG = `fields of more than ${LINE_FIELDS_BYTES_MAX} bytes`;
 
 export class ValueReader {
   protected bytes: Buffer = Buffer.alloc(0);
@@ -84,8 +87,10 @@ export class ValueReader {
     const start = this.at;
     if (bytes[start] === QUOTE) return this.#text(cell);
     let end = start;
-    while (!isEnd(bytes[end])) end++;
+    const limit = start + LINE_FIELDS_BYTES_MAX;
+    while (end < limit && !isEnd(bytes[end])) end++;
     this.at = end;
+    if (end === limit) return this.#refuse(FIELDS_TOO_LONG);
     if (end === start) return this.#refuse('missing field value');
     const suffix = bytes[end - 1];
     if (suffix === LETTER_I || suffix === LETTER_U) {

@@ -26,6 +26,11 @@ export const BODY_BUFFERS_BYTES_MAX = 16 * 1024 * 1024;
 export const REQUEST_HEADER_BYTES_MAX = 16 * 1024;
 /** Levels of arrays and objects in a request's JSON. No operation needs more than 5. @public */
 export const JSON_DEPTH_MAX = 32;
+/**
+ * Arrays, objects and their members in a request's JSON. The largest WriteRecords request has about
+ * 180,000. @public
+ */
+export const JSON_VALUES_MAX = 250_000;
 /** Difference between the time in a request's signature and the server's clock. @public */
 export const SIGNATURE_SKEW_MS = 15 * 60_000;
 

@@ -9,6 +9,7 @@ import type { CsvConfiguration, LoadModel, TableEntry } from '../../catalog/api.
 import { CsvReader } from '../../formats/api.ts';
 import { nextTurn } from '../../host/timers.ts';
 import type { Ingest } from '../../ingest/api.ts';
+import { mappingsOf } from '../measure-mappings.ts';
 import { CsvRecords, NOTHING_MEASURED } from './csv-records.ts';
 import { formatOf } from './file-head.ts';
 import { type LoadPlan, modelError, planOf, sourcesOf } from './load-plan.ts';
@@ -48,6 +49,9 @@ export interface LoadedRows {
 /** Maximum number of idle loaders kept for reuse. It matches typical client concurrency. */
 const SPARE_MAX = 16;
 
+/** Columns and mappings beyond which preparing a load yields to the event loop between its steps. */
+const ENTRIES_PER_TURN = 1000;
+
 export class RowLoads {
   readonly #ingest: Pick<Ingest, 'write'>;
   /** Idle loaders with their configuration keys, oldest first. */
@@ -67,6 +71,9 @@ export class RowLoads {
   ): Promise<LoadedRows> {
     const error = modelError(model, target.table);
     if (error !== undefined) throw validation(error);
+    // Each pass over a large model takes some tens of milliseconds.
+    const isLarge = given.columns.length + mappingsOf(model).length > ENTRIES_PER_TURN;
+    if (isLarge) await nextTurn();
     const plan = planOf(model, target.table);
     const columns = new Set(given.columns);
     const missing = sourcesOf(plan).find((name) => !columns.has(name));
@@ -74,6 +81,7 @@ export class RowLoads {
     const { accountId, database, table } = target;
     const version = String(given.version);
     const key = JSON.stringify([accountId, database, table.name, plan, { ...given, version }]);
+    if (isLarge) await nextTurn();
     const loader =
       this.#takeSpare(key) ??
       new RowLoader({ ...given, plan }, { ...target, ingest: this.#ingest });

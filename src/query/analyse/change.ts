@@ -12,6 +12,7 @@ import { parseExpression } from '../parse/api.ts';
 import type * as ast from '../parse/ast.ts';
 import { canCoerce } from './coercion.ts';
 import { analysisError } from './errors.ts';
+import { checkMutationCondition } from './long-conditions.ts';
 import type { ColumnRef, SchemaLookup, TableRef, TableSchema } from './schema-lookup.ts';
 import { sameName } from './scope.ts';
 import { anyWithin, expressionsOf, subqueryOf } from './tree.ts';
@@ -123,6 +124,7 @@ function checkedScan(rows: Relation, { kind, at }: ast.Change) {
     if (expressions.some((one) => anyWithin(one, (each) => subqueryOf(each) !== undefined))) {
       throw analysisError(at, `${name} cannot contain a sub-query`);
     }
+    if (relation.kind === 'filter') checkMutationCondition(relation.condition, name, at);
     if (relation.kind === 'scan') return relation;
     if (relation.kind === 'aggregate' || relation.kind === 'window') {
       const what = 'aggregations, window functions or grouping operations';

@@ -4,6 +4,7 @@
  * Each kind of node has one function. Calls of functions are in calls.ts, operators in
  * operators.ts, literals in literals.ts.
  */
+
 import { assertDefined, assertNever } from '../../base/assert.ts';
 import { textOf } from '../parse/api.ts';
 import type * as ast from '../parse/ast.ts';
@@ -21,6 +22,7 @@ import {
   shortInterval,
   typedLiteral,
 } from './literals.ts';
+import { asInList } from './long-conditions.ts';
 import {
   between,
   condition,
@@ -309,7 +311,8 @@ function logical({ operator, operands }: ast.Logical, env: Environment): Express
       operand.at,
     ),
   );
-  return { kind: operator, type: BOOLEAN, operands: sides };
+  const list = operator === 'or' ? asInList(sides) : undefined;
+  return list ?? { kind: operator, type: BOOLEAN, operands: sides };
 }
 
 function caseExpression(node: ast.Case, env: Environment): Expression {

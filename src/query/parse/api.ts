@@ -31,30 +31,26 @@ export function parseExpression(sql: string): Expression {
   return expression;
 }
 
-interface Pending {
-  readonly value: object;
-  readonly depth: number;
-  /** The position of the node, or of the nearest node around it that has one. */
-  readonly at: Position;
-}
-
 /**
  * Limits the height of a finished tree. Chains such as `a + b + …` are read in a loop, so that the
  * limit on the parser's recursion does not apply to them, but later stages walk the tree
  * recursively.
  *
- * This walk is not recursive, and works for any kind of node.
+ * This walk stops at the limit, and works for any kind of node.
  */
 function checkTreeDepth(root: Statement | Expression): void {
-  const pending: Pending[] = [{ value: root, depth: 1, at: root.at }];
-  for (let next = pending.pop(); next !== undefined; next = pending.pop()) {
-    const { value, depth } = next;
-    const isList = Array.isArray(value);
-    const at = !isList && 'at' in value ? (value.at as Position) : next.at;
-    if (depth > SQL_DEPTH_MAX) throw tooDeep(at);
-    for (const child of Object.values(value)) {
-      if (isBranch(child)) pending.push({ value: child, depth: isList ? depth : depth + 1, at });
-    }
+  checkDepth(root, 1, root.at);
+}
+
+/** `outer` is the position of the nearest enclosing node that has one. */
+function checkDepth(value: object, depth: number, outer: Position): void {
+  const isList = Array.isArray(value);
+  const at = !isList && 'at' in value ? (value.at as Position) : outer;
+  if (depth > SQL_DEPTH_MAX) throw tooDeep(at);
+  const children: readonly unknown[] = isList ? value : Object.values(value);
+  for (let i = children.length - 1; i >= 0; i--) {
+    const child = children[i];
+    if (isBranch(child)) checkDepth(child, isList ? depth : depth + 1, at);
   }
 }
 

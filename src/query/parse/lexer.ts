@@ -35,13 +35,16 @@ const UNTERMINATED = [
   [/\/\*/y, 'a comment without an end'],
 ] as const;
 
-const SURROGATE_PAIRS = /[\ud800-\udbff][\udc00-\udfff]/g;
-
 /** With `tokensMax`, only the first tokens are read. The last token is always of kind `end`. */
 export function tokenize(sql: string, tokensMax = Number.POSITIVE_INFINITY): readonly Token[] {
   const tokens: Token[] = [];
   let [from, line, column] = [0, 1, 1];
   while (from < sql.length && tokens.length < tokensMax) {
+    if (sql[from] === ' ') {
+      from++;
+      column++;
+      continue;
+    }
     TOKEN.lastIndex = from;
     const match = TOKEN.exec(sql);
     const content = match ? contentOf(match) : unknownAt(sql, from);
@@ -50,14 +53,15 @@ export function tokenize(sql: string, tokensMax = Number.POSITIVE_INFINITY): rea
       const { kind, text, word = '', unit } = content;
       tokens.push({ kind, text, word, unit, at: { line, column }, from, until });
     }
-    const passed = sql.slice(from, until);
-    const lastLine = passed.slice(passed.lastIndexOf('\n') + 1);
-    if (lastLine.length < passed.length) {
-      line += passed.split('\n').length - 1;
-      column = 1;
+    for (; from < until; from++) {
+      if (sql[from] === '\n') {
+        line++;
+        column = 1;
+        continue;
+      }
+      if (sql.codePointAt(from)! > 0xffff) from++;
+      column++;
     }
-    column += lastLine.length - (lastLine.match(SURROGATE_PAIRS)?.length ?? 0);
-    from = until;
   }
   const end = { kind: 'end', text: '', word: '', unit: undefined } as const;
   return [...tokens, { ...end, at: { line, column }, from, until: from }];
