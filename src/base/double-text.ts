@@ -89,7 +89,7 @@ export function readShortDouble(
   const first = at;
   let mantissa = 0;
   let point = -1;
-  for (;;) {
+  while (at - first <= DIGITS_EXACT + 1) {
     const digit = byte - ZERO;
     if (digit >= 0 && digit <= 9) mantissa = mantissa * 10 + digit;
     else if (byte === POINT && point < 0) point = at;

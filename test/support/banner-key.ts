@@ -1,5 +1,5 @@
 /** Gets the access key of a server whose output is a pipe, by following the hint in its banner. */
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { findRunningServer } from '../../src/cli/running-server.ts';
 import type { AccessKey } from '../../src/host/credentials.ts';
 
@@ -18,7 +18,7 @@ function secretOf(accessKeyId: string, banner: string): string | undefined {
   // A server on a full disk cannot announce itself.
   const [, file = dataDir && `${dataDir}/credentials.json`] =
     /is in (.+credentials\.json)$/m.exec(banner) ?? [];
-  if (file === undefined) return undefined;
+  if (file === undefined || !existsSync(file)) return undefined;
   const { keys } = JSON.parse(readFileSync(file, 'utf8')) as { keys: readonly AccessKey[] };
   return keys.find((key) => key.accessKeyId === accessKeyId)?.secretAccessKey;
 }
