@@ -1,4 +1,5 @@
 /** The `export` lines in the startup banner, which set the AWS SDK environment variables. */
+import { resolve } from 'node:path';
 import type { AccessKey } from '../host/credentials.ts';
 
 export function endpointLines(url: string): readonly string[] {
@@ -37,7 +38,7 @@ export function keyIdText({ accessKeyId }: AccessKey, hint: string): string {
 /** A key from a credentials file, as a banner shows it. */
 export function bannerKeyText(key: AccessKey, credentialsFile: string): string {
   if (isTerminalOutput()) return keyText(key);
-  return keyIdText(key, `its secret key is in ${credentialsFile}`);
+  return keyIdText(key, `its secret key is in ${resolve(credentialsFile)}`);
 }
 
 /** Replaces a wildcard listen address, as used in containers, with localhost. */
