@@ -20,11 +20,11 @@ import { writeResults } from './lib/json-file.ts';
 import { cpuMs, describeMachine, median } from './lib/machine.ts';
 import { ObjectReader, objectFiles } from './lib/object-reader.ts';
 import { CHDB, EmbeddedPeer } from './lib/peers/embedded-peer.ts';
+import { Random } from './lib/random.ts';
 import type { TimedRows } from './lib/tsbs/system.ts';
 import { Tessera } from './lib/tsbs/tessera.ts';
 import { CLICKHOUSE, type Dialect, DUCKDB, EXACT, TESSERA } from './questions/dialects.ts';
 import { type RandomQuery, randomQuery } from './questions/grammar.ts';
-import { Random } from './questions/random.ts';
 import {
   comparisonsJson,
   differencesOf,

@@ -12,8 +12,9 @@
  *
  * Syntax that differs between systems comes from a Dialect (dialects.ts).
  */
+
+import type { Random } from '../lib/random.ts';
 import type { Dialect } from './dialects.ts';
-import type { Random } from './random.ts';
 import { type Measure, type RandomTable, STATES } from './table.ts';
 
 export interface RandomQuery {

@@ -5,8 +5,9 @@
  *     devices ──► dimensions: device, and others that several devices share
  *        └──────► a row every interval, unless the device is silent ──► measures, some often absent
  */
+
+import { Random } from '../lib/random.ts';
 import { Walks } from '../lib/walks.ts';
-import { Random } from './random.ts';
 
 const HOUR_MS = 3_600_000;
 

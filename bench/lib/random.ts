@@ -1,5 +1,5 @@
 /** A seeded, deterministic source of random choices. */
-import { Noise } from '../lib/walks.ts';
+import { Noise } from './walks.ts';
 
 export class Random {
   readonly #noise: Noise;
