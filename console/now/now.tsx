@@ -7,6 +7,7 @@ import { call, readPage } from '../server/request.ts';
 import { useRows } from '../server/use-rows.ts';
 import { bytesText, countText, msText } from '../texts.ts';
 import { serverTimeText } from '../times.ts';
+import { Memory } from './memory.tsx';
 import { meanMsOf, type Reading, rateOf, readMetrics, valueAt } from './metrics.ts';
 
 const EVERY_MS = 2000;
@@ -109,6 +110,7 @@ export function Now() {
       <Members />
       <Backup />
       <RunningQueries />
+      {now && <Memory now={now} />}
     </main>
   );
 }

@@ -75,9 +75,10 @@ export const METRIC_MODULES = [
   },
   {
     module: 'server/metrics',
-    title: 'Disk and cluster',
+    title: 'Disk, memory budget and cluster',
     make: (m, registry) => {
       m.diskMetrics(registry);
+      m.memoryBudgetMetrics(registry, { limitBytes: 0, pressure: 'normal', usage: () => ({}) });
       m.clusterMetrics(registry, () => ({}));
     },
   },

@@ -11,6 +11,7 @@ import { assert } from '../base/assert.ts';
 import { ENGINE_STATEMENTS_MAX } from '../base/limits/query.ts';
 import { TEXT_TOO_LARGE } from '../base/too-large.ts';
 import { EngineError, interruptedError, ThrownErrors, toEngineError } from './engine-error.ts';
+import { EngineMemory } from './engine-memory.ts';
 import { type EngineOptions, openDatabase, ThreadCount } from './open-database.ts';
 import { type AbortSignalLike, QueryStream, type ResultStream } from './query-stream.ts';
 import { readVector } from './read-vector.ts';
@@ -41,6 +42,10 @@ export interface Engine {
   tableOf(id: number): string;
   /** Removes a source. All streams that read it must have ended or been closed before. */
   dropScan(id: number): void;
+  /** Returns the bytes that DuckDB accounts for, as measured after the previous call. */
+  usedBytes(): number;
+  /** Returns free memory to the system in the background, and optionally that of cached files. */
+  releaseMemory(options: { readonly includesCache: boolean }): void;
   /** Interrupts all statements, waits for them, and frees the instance. */
   close(): Promise<void>;
 }
@@ -57,6 +62,7 @@ export async function openEngine(options: EngineOptions): Promise<Engine> {
     spilling,
     control: await duckdb.connect(database),
     threads: new ThreadCount(await duckdb.connect(database), { small: threads, large: threadsMax }),
+    memory: new EngineMemory(await duckdb.connect(database)),
     thrown,
     scans: new TileScans(thrown, threadsMax),
   });
@@ -68,6 +74,7 @@ class DuckdbEngine implements Engine {
   readonly #control: duckdb.Connection;
   readonly #spilling: SpillLimit | undefined;
   readonly #threads: ThreadCount;
+  readonly #memory: EngineMemory;
   readonly #thrown: ThrownErrors;
   readonly #scans: TileScans;
   readonly #idle: duckdb.Connection[] = [];
@@ -80,6 +87,7 @@ class DuckdbEngine implements Engine {
     readonly control: duckdb.Connection;
     readonly spilling: SpillLimit | undefined;
     readonly threads: ThreadCount;
+    readonly memory: EngineMemory;
     readonly thrown: ThrownErrors;
     readonly scans: TileScans;
   }) {
@@ -87,6 +95,7 @@ class DuckdbEngine implements Engine {
     this.#control = deps.control;
     this.#spilling = deps.spilling;
     this.#threads = deps.threads;
+    this.#memory = deps.memory;
     this.#thrown = deps.thrown;
     this.#scans = deps.scans;
     this.#scans.register(deps.control);
@@ -111,6 +120,7 @@ class DuckdbEngine implements Engine {
     this.#starting += 1;
     try {
       await this.#threads.begin(isLarge);
+      if (this.#memory.clearing !== undefined) await this.#memory.clearing;
       const connection = this.#idle.pop() ?? (await duckdb.connect(this.#database));
       const stream: QueryStream = new QueryStream({
         connection,
@@ -119,6 +129,7 @@ class DuckdbEngine implements Engine {
         release: () => {
           this.#running.delete(stream);
           this.#idle.push(connection);
+          this.#memory.invalidate();
           this.#threads.end(isLarge);
         },
       });
@@ -152,6 +163,18 @@ class DuckdbEngine implements Engine {
     this.#scans.drop(id);
   }
 
+  usedBytes(): number {
+    return this.#memory.usedBytes(this.#isIdle());
+  }
+
+  releaseMemory({ includesCache }: { readonly includesCache: boolean }): void {
+    this.#memory.release(includesCache && this.#isIdle());
+  }
+
+  #isIdle(): boolean {
+    return this.#running.size + this.#starting === 0;
+  }
+
   close(): Promise<void> {
     this.#closing ??= this.#close();
     return this.#closing;
@@ -165,6 +188,7 @@ class DuckdbEngine implements Engine {
     }
     await this.#spilling?.stop();
     await this.#threads.stop();
+    await this.#memory.stop();
     for (const connection of this.#idle) duckdb.disconnect_sync(connection);
     duckdb.disconnect_sync(this.#control);
     duckdb.close_sync(this.#database);

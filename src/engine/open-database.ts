@@ -41,6 +41,13 @@ export interface EngineOptions {
   readonly allowedDirectories: readonly string[];
 }
 
+const CHANGEABLE_SETTINGS = [
+  'max_temp_directory_size',
+  'threads',
+  'allocator_bulk_deallocation_flush_threshold',
+  'enable_external_file_cache',
+];
+
 export async function openDatabase(
   options: EngineOptions,
   thrown: ThrownErrors,
@@ -75,7 +82,7 @@ function settings(options: EngineOptions): readonly string[] {
     `SET GLOBAL autoload_known_extensions = false`,
     `SET GLOBAL allowed_directories = [${allowed}]`,
     `SET GLOBAL enable_external_access = false`,
-    `SET GLOBAL allowed_configs = ['max_temp_directory_size', 'threads']`,
+    `SET GLOBAL allowed_configs = [${CHANGEABLE_SETTINGS.map(quotedText).join(', ')}]`,
     `SET GLOBAL lock_configuration = true`,
   ];
 }

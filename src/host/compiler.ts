@@ -7,16 +7,20 @@
  */
 import module from 'node:module';
 import { setFlagsFromString } from 'node:v8';
+import { HEAP_GROWTH_PERCENT_MAX } from '../base/limits/memory.ts';
 
 /** Node.js has no compile cache before version 22. */
 const { flushCompileCache } = module as typeof module & { flushCompileCache?: () => void };
 
-export function tuneForServing(): void {
-  // Flush now, because Node.js does not write the cache if a signal terminates the process.
+/** Call it before a flag is changed. Node.js also does not save the cache if a signal ends it. */
+export function saveCompileCache(): void {
   flushCompileCache?.();
+}
+
+export function tuneForServing(): void {
+  saveCompileCache();
   // Skip the interpreter tier, which speeds up the first queries.
   setFlagsFromString('--always-sparkplug');
-  // Let the heap grow to three times its live size before a major GC. Request bodies are off-heap
-  // but count against the heap limit, so a small heap would be collected every hundred writes.
-  setFlagsFromString('--heap-growing-percent=200');
+  // Collect the old generation less often. heap-tuning.ts lowers this when memory is scarce.
+  setFlagsFromString(`--heap-growing-percent=${HEAP_GROWTH_PERCENT_MAX}`);
 }

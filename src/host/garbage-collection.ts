@@ -6,12 +6,14 @@ import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 
 let collect: (() => void) | undefined;
-/** The memory that was in use after the last collection. */
+/** The least memory that was in use since the last forced collection. */
 let liveBytes = 0;
 
 /** Runs a full collection if the heap and its buffers have grown by this much since the last one. */
 export function collectGarbageAfter(grownBytes: number): void {
-  if (usedBytes() - liveBytes < grownBytes) return;
+  const bytes = usedBytes();
+  liveBytes = Math.min(liveBytes, bytes);
+  if (bytes - liveBytes < grownBytes) return;
   if (collect === undefined) {
     // The flag only affects contexts that are created afterwards.
     setFlagsFromString('--expose-gc');

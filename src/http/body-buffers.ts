@@ -10,6 +10,13 @@ import { BODY_BUFFERS_BYTES_MAX, REQUEST_BODY_BYTES_MAX } from '../base/limits/r
 const CLASS_MIN = 16;
 const CLASS_MAX = Math.ceil(Math.log2(REQUEST_BODY_BYTES_MAX));
 
+let allocatedBytes = 0;
+
+/** Bytes of the buffers of all pools, whether they hold a body or are free. */
+export function bodyBufferBytes(): number {
+  return allocatedBytes;
+}
+
 export class BodyBuffers {
   /** Free lists, indexed by log2 of the buffer size. */
   readonly #free: Buffer[][] = Array.from({ length: CLASS_MAX + 1 }, () => []);
@@ -19,7 +26,10 @@ export class BodyBuffers {
   take(bytes: number): Buffer {
     const sizeClass = Math.max(CLASS_MIN, Math.ceil(Math.log2(bytes)));
     const free = this.#free[sizeClass]?.pop();
-    if (free === undefined) return Buffer.allocUnsafeSlow(2 ** sizeClass);
+    if (free === undefined) {
+      allocatedBytes += 2 ** sizeClass;
+      return Buffer.allocUnsafeSlow(2 ** sizeClass);
+    }
     this.#freeBytes -= free.length;
     return free;
   }
@@ -27,7 +37,10 @@ export class BodyBuffers {
   /** Returns a buffer to the pool. The largest ones are not kept. */
   giveBack(buffer: Buffer): void {
     const free = this.#free[Math.log2(buffer.length)];
-    if (free === undefined || this.#freeBytes + buffer.length > BODY_BUFFERS_BYTES_MAX) return;
+    if (free === undefined || this.#freeBytes + buffer.length > BODY_BUFFERS_BYTES_MAX) {
+      allocatedBytes -= buffer.length;
+      return;
+    }
     this.#freeBytes += buffer.length;
     free.push(buffer);
   }

@@ -57,6 +57,14 @@ export class SummaryCache {
     });
   }
 
+  get bytes(): number {
+    return this.#packed.calculatedSize + this.#arrays.calculatedSize + this.#coarse.calculatedSize;
+  }
+
+  clear(): void {
+    for (const cache of [this.#packed, this.#arrays, this.#coarse]) cache.clear();
+  }
+
   /**
    * Passes the summary of an object with these measure columns to `use`, or undefined if the object
    * has none. Without `detail` it has all cells. Otherwise it has as few as the detail allows, and

@@ -353,6 +353,8 @@ export interface MemoryStore {
   isFull(share?: number): boolean;
   /** Bytes still available for rows before writes are throttled. */
   readonly freeBytes: number;
+  /** Sets the limit to a share of the configured one, so that the store gives way to other needs. */
+  scaleLimit(share: number): void;
   usage(): MemoryUsage;
   /** Creates a record of the slabs that one receiver (a worker thread) has been sent. */
   createSlabFeed(): SlabFeed;

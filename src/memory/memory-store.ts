@@ -78,7 +78,8 @@ class HotTiles implements MemoryStore {
   readonly #arena = new SharedArena();
   /** Memory of remote rows and cached objects, which does not count against the store's limit. */
   readonly #remoteArena = new SharedArena(this.#arena);
-  readonly #limitBytes: number;
+  readonly #configuredLimitBytes: number;
+  #limitBytes: number;
   readonly #shardOptions: ShardOptions;
   readonly #shards = new Map<ShardId, Shard>();
   readonly #encoder = new EntryEncoder();
@@ -88,6 +89,7 @@ class HotTiles implements MemoryStore {
   #replacedBefore = 0;
 
   constructor(options: MemoryStoreOptions) {
+    this.#configuredLimitBytes = options.memoryLimitBytes;
     this.#limitBytes = options.memoryLimitBytes;
     this.#shardOptions = {
       catchUp: options.catchUp,
@@ -273,6 +275,10 @@ class HotTiles implements MemoryStore {
 
   get freeBytes(): number {
     return Math.max(0, this.#limitBytes - this.#arena.usedBytes);
+  }
+
+  scaleLimit(share: number): void {
+    this.#limitBytes = Math.floor(this.#configuredLimitBytes * share);
   }
 
   usage(): MemoryUsage {

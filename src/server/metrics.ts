@@ -1,7 +1,8 @@
-/** Metrics of the data directory's disk, of the backup, and of cluster membership. */
+/** Metrics of the data directory's disk, of the backup, of the memory budget, and of cluster membership. */
 import { Counter, Gauge } from 'prom-client';
 import type { BackupMetrics, BackupStatus } from '../backup/api.ts';
 import type { DiskMetrics } from '../host/disk-space.ts';
+import type { MemoryBudget } from '../host/memory-budget.ts';
 import type { Registry } from '../host/metrics.ts';
 import type { ServerState, ServersState } from '../substrate/nats/api.ts';
 
@@ -91,6 +92,37 @@ function copiedBytes(registry: Registry): BackupMetrics['bytes'] {
     },
     total: () => total,
   };
+}
+
+const PRESSURE_LEVELS = { normal: 0, high: 1, critical: 2, sustained: 3 } as const;
+
+export function memoryBudgetMetrics(
+  registry: Registry,
+  budget: Pick<MemoryBudget, 'limitBytes' | 'pressure' | 'usage'>,
+): void {
+  const registers = [registry];
+  new Gauge({
+    name: 'tessera_memory_budget_bytes',
+    help: 'The memory limit of the whole process.',
+    registers,
+  }).set(budget.limitBytes);
+  new Gauge({
+    name: 'tessera_memory_consumer_bytes',
+    help: 'Memory of each consumer of the budget. The sum is close to the resident size.',
+    labelNames: ['consumer'],
+    registers,
+    collect() {
+      for (const [consumer, bytes] of Object.entries(budget.usage())) this.set({ consumer }, bytes);
+    },
+  });
+  new Gauge({
+    name: 'tessera_memory_pressure',
+    help: 'Memory pressure of the process: 0 normal, 1 high, 2 critical, 3 sustained.',
+    registers,
+    collect() {
+      this.set(PRESSURE_LEVELS[budget.pressure]);
+    },
+  });
 }
 
 /** What a member knows of its cluster, read when metrics are requested. */

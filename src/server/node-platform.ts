@@ -18,6 +18,7 @@ import { openS3Buckets } from '../substrate/buckets/api.ts';
 import { openSns, type Receiver, WebhookReceiver } from '../substrate/notifications/api.ts';
 import { type Certificates, openCertificates } from './certificate.ts';
 import type { ServerDeps } from './deps.ts';
+import { openMemoryBudget } from './memory-budget.ts';
 import { newOutgoing } from './outgoing.ts';
 import type { Platform } from './platform.ts';
 import { warmUp } from './warm-up.ts';
@@ -41,6 +42,7 @@ export function nodePlatform(config: Config, certificates: Certificates, logger:
   return {
     ...machine,
     clock: systemClock,
+    memoryBudget: openMemoryBudget(config),
     watchDisk: (options) => DiskSpace.watch(options),
     startQueryWorkers: (options) => new WorkerPool(options),
     startSealer: (options) => new ThreadSealer(options),

@@ -11,6 +11,7 @@ import type { StoreConfig } from '../host/config/config.ts';
 import type { Disk } from '../host/disk.ts';
 import type { DiskSpace, DiskSpaceOptions } from '../host/disk-space.ts';
 import type { HttpPost } from '../host/http-post.ts';
+import type { MemoryBudget } from '../host/memory-budget.ts';
 import type { Random } from '../host/random.ts';
 import type { Timers } from '../host/timers.ts';
 import type { MagneticStore } from '../magnetic/api.ts';
@@ -34,6 +35,7 @@ export interface Platform {
   readonly timers: Timers;
   readonly random: Random;
   readonly disk: Disk;
+  readonly memoryBudget: Pick<MemoryBudget, keyof MemoryBudget>;
   watchDisk(options: DiskSpaceOptions): Promise<DiskUsage>;
   startQueryWorkers(options: ConstructorParameters<typeof WorkerPool>[0]): QueryWorkers;
   startSealer(options: ConstructorParameters<typeof ThreadSealer>[0]): ObjectWriter;

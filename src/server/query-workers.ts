@@ -20,7 +20,8 @@ import {
   fragmentRunnerMetrics,
   ObjectCache,
 } from '../scan/api.ts';
-import { diskMetrics } from './metrics.ts';
+import { addSlabConsumers } from './memory-budget.ts';
+import { diskMetrics, memoryBudgetMetrics } from './metrics.ts';
 import type { DiskUsage, Platform, QueryWorkers } from './platform.ts';
 
 /** How many engines there are besides those of query workers: the sealing thread has one. */
@@ -66,7 +67,9 @@ export function watchDisk(
 export function openWorkerPool(context: WorkerPoolDeps): QueryWorkers {
   const { config, logger, registry, memory, magnetic, spillDir, disk, platform } = context;
   const workers = config.queryWorkers;
-  return platform.startQueryWorkers({
+  const budget = platform.memoryBudget;
+  memoryBudgetMetrics(registry, budget);
+  const workerPool = platform.startQueryWorkers({
     workers,
     settings: {
       memoryBytesMax: Math.floor(config.queryMemoryBytesMax / workers),
@@ -84,15 +87,22 @@ export function openWorkerPool(context: WorkerPoolDeps): QueryWorkers {
     logger,
     timers: platform.timers,
     processMemory: { ...systemMemory, bytesMax: plannedBytes(config) },
+    budget,
     metrics: workerPoolMetrics(registry),
   });
+  // The caller also waits for the workers, and reports their failure.
+  workerPool.started().then(
+    () => budget.measureBaseline(),
+    () => {},
+  );
+  return workerPool;
 }
 
 export function openObjectCache(
   { config, logger, memory, magnetic, platform }: WorkerPoolDeps,
   workerPool: QueryWorkers,
 ): ObjectCache {
-  return new ObjectCache({
+  const cache = new ObjectCache({
     memory,
     magnetic,
     bytesMax: config.objectCacheBytesMax,
@@ -104,6 +114,8 @@ export function openObjectCache(
     onFailed: (err) =>
       logger.warn({ err }, 'an object could not be cached; falling back to the SQL engine'),
   });
+  addSlabConsumers(platform.memoryBudget, memory, cache);
+  return cache;
 }
 
 export function fragmentReader(

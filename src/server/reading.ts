@@ -106,6 +106,7 @@ export function newQueries(
     timers: platform.timers,
     logger,
     metrics: queryMetrics(registry),
+    memoryBudget: platform.memoryBudget,
     members,
     backups: (caller) => later().backup.reportsFor(caller),
     idPrefix,

@@ -377,6 +377,23 @@ describe('an object that is wanted', () => {
     expect(found()).toEqual([true, false, false, true]);
   });
 
+  it('gives way under memory pressure, and still serves its readers', async () => {
+    const objects = [(await sealed())('d'), (await sealed())('d')];
+    const one = cachedBytes(assertDefined(objects[0], 'an object').resident) * 1.5;
+    const timers = { ...systemTimers, every: () => () => {} };
+    const objectCache = newResidents(one, { bytes: () => one, timers });
+    const found = () => objects.map(({ resident }) => objectCache.find(resident) !== undefined);
+    releaseAll(await objectCache.open(objects, EVERYTHING));
+    objectCache.setPressure('high');
+    expect(found()).toEqual([false, true]);
+    objectCache.setPressure('critical');
+    releaseAll(await objectCache.open(objects, EVERYTHING));
+    expect([found(), objectCache.bytes]).toEqual([[false, false], 0]);
+    objectCache.setPressure('normal');
+    releaseAll(await objectCache.open(objects, EVERYTHING));
+    expect(found()).toEqual([true, true]);
+  });
+
   it('is forgotten with its tile, also while it is decoded', async () => {
     const object = (await sealed())('d');
     const objectCache = newResidents();

@@ -25,6 +25,7 @@ import {
   OBJECTS_COUNTED_MAX,
 } from '../../base/limits/query.ts';
 import { MEMORY_SLAB_BYTES } from '../../base/limits/store.ts';
+import type { MemoryPressure } from '../../host/memory-budget.ts';
 import type { Timers } from '../../host/timers.ts';
 import type { MagneticStore } from '../../magnetic/api.ts';
 import type {
@@ -50,7 +51,7 @@ export interface ObjectCacheOptions {
   readonly decode: (object: DecodableObject, lent: LentMemory) => Promise<TileImage>;
   /** Whether another decoding thread is idle. Defaults to never. */
   readonly isIdle?: () => boolean;
-  /** The cache's guaranteed budget in bytes, regardless of other demand for memory. */
+  /** The cache's own budget in bytes, which it gives up only under critical memory pressure. */
   readonly bytesMax: number;
   /** Additional memory that the cache may use while nothing else needs it. */
   readonly spare?: { readonly bytes: () => number; readonly timers: Timers };
@@ -70,7 +71,7 @@ interface CacheEntry {
 const WHOLE_CELLS_MAX = 16_000_000;
 /** Memory lent for decoding, as a multiple of the estimate, since blocks come in fixed sizes. */
 const LENT_SHARE = 5 / 4;
-/** Interval at which the cache releases memory that is needed elsewhere. */
+/** Interval at which the cache releases memory that is needed by the memory store. */
 const TRIM_MS = 1000;
 /** The largest fraction of the cache that one object may take when it is cached on write. */
 const WRITE_THROUGH_SHARE_MAX = 1 / 4;
@@ -91,6 +92,7 @@ export class ObjectCache {
   readonly #forgotten = new Set<string>();
   #working: Promise<void> | undefined;
   #isStopped = false;
+  #pressure: MemoryPressure = 'normal';
   readonly #stopTrimming: (() => void) | undefined;
 
   constructor(options: ObjectCacheOptions) {
@@ -107,7 +109,24 @@ export class ObjectCache {
   /** The current budget of the cache, in bytes. */
   get bytesMax(): number {
     const { bytesMax, spare } = this.#options;
-    return bytesMax + (spare?.bytes() ?? 0);
+    if (this.#pressure === 'normal') return bytesMax + (spare?.bytes() ?? 0);
+    return this.#pressure === 'high' ? bytesMax : 0;
+  }
+
+  get bytes(): number {
+    return this.#byPath.calculatedSize;
+  }
+
+  /** Under pressure the cache stops borrowing. Under critical pressure it keeps nothing. */
+  setPressure(pressure: MemoryPressure): void {
+    this.#pressure = pressure;
+    this.#trim();
+  }
+
+  /** Evicts all objects, and drops those that are queued for decoding. */
+  clear(): void {
+    this.#byPath.clear();
+    this.#queued.clear();
   }
 
   /** Maximum size of an object that is cached on write. Larger ones would evict too many others. */

@@ -3,6 +3,7 @@
  * threads runs in this one, on an engine that all members share, while simulated time stands still.
  */
 import { readRows } from '../../../src/engine/api.ts';
+import { MemoryBudget } from '../../../src/host/memory-budget.ts';
 import type { MemoryStore } from '../../../src/memory/api.ts';
 import type { ObjectWriter, Platform, QueryWorkers } from '../../../src/server/platform.ts';
 import { RestrictedBuckets } from '../../../src/substrate/buckets/api.ts';
@@ -35,6 +36,14 @@ export function simPlatform(context: MemberContext, place: SimPlace): Platform {
     timers: process.timers,
     random: ground.random,
     disk: diskOf(context),
+    // The members share one process, so none has a resident size of its own.
+    memoryBudget: new MemoryBudget({
+      limitBytes: Number.POSITIVE_INFINITY,
+      process: { residentBytes: () => 0, heapBytes: () => 0, codeBytes: () => 0 },
+      threads: { usage: () => [], request() {} },
+      heap: { tune() {}, collect() {} },
+      timers: process.timers,
+    }),
     // A simulated disk fills up without warning, so that writes to it really fail.
     watchDisk: async () => ({
       isShort: false,

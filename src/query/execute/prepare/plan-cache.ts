@@ -66,11 +66,23 @@ interface PlanTemplate extends FoundQuery {
 
 /** Maximum number of plans per fingerprint, for example with different bin widths. */
 const VARIANTS_MAX = 8;
+/** A rough estimate of a plan's size in the heap, per character of its fingerprint. */
+const PLAN_BYTES_PER_CHAR = 64;
 
 export class PlanCache {
   readonly #templates = new LRUCache<string, readonly PlanTemplate[]>({
     max: PLAN_CACHE_ENTRIES_MAX,
   });
+
+  get bytes(): number {
+    let chars = 0;
+    for (const [text, variants] of this.#templates) chars += text.length * variants.length;
+    return chars * PLAN_BYTES_PER_CHAR;
+  }
+
+  clear(): void {
+    this.#templates.clear();
+  }
 
   /** The result has `known` on a cache hit. */
   find(

@@ -26,6 +26,9 @@ class Bench {
   newest = 0;
   stops = 0;
   held = 0;
+  /** Bytes that reclaiming frees. */
+  reclaimable = 0;
+  readonly budget = { limitBytes: 0, reclaim: () => this.#reclaim() };
   /** Bytes that the whole process may hold. */
   bytesMax = Number.POSITIVE_INFINITY;
   readonly watch = new MemoryWatch({
@@ -33,6 +36,7 @@ class Bench {
     timers: { after: () => () => {}, every: () => () => {}, sleep: async () => {} },
     queryBytesMax: LIMIT,
     accountedBytes: () => 0,
+    budget: this.budget,
     pages: { oldest: () => this.oldest, newest: () => this.newest },
     onExceeded: () => {
       this.stops += 1;
@@ -41,6 +45,11 @@ class Bench {
       this.held = bytes;
     },
   });
+
+  #reclaim(): void {
+    this.resident -= this.reclaimable;
+    this.reclaimable = 0;
+  }
 
   /** Begins a page, which is the oldest if there is no other. */
   begin(): void {
@@ -65,6 +74,25 @@ describe('the memory watch', () => {
     expect(bench.stops).toBe(0);
     bench.resident += 1;
     bench.checks(1);
+    expect(bench.stops).toBe(1);
+  });
+
+  it('does not stop a query for garbage and caches that earlier queries left behind', () => {
+    const bench = new Bench();
+    bench.budget.limitBytes = 10 * LIMIT;
+    bench.begin();
+    bench.resident += 2 * LIMIT;
+    bench.reclaimable = 1.5 * LIMIT;
+    bench.checks(10);
+    expect([bench.held, bench.stops]).toEqual([LIMIT / 2, 0]);
+  });
+
+  it('stops a query if reclaiming memory does not help', () => {
+    const bench = new Bench();
+    bench.budget.limitBytes = 10 * LIMIT;
+    bench.begin();
+    bench.resident += 2 * LIMIT;
+    bench.checks(3);
     expect(bench.stops).toBe(1);
   });
 

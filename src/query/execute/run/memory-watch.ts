@@ -1,11 +1,14 @@
 /**
- * Limits the memory of the whole process. DuckDB accounts for the memory of its operators, but not
+ * Limits the memory of running queries. DuckDB accounts for the memory of its operators, but not
  * for that of expressions and functions, so a few nested functions could exhaust the machine's
  * memory unnoticed.
  *
- *   RSS ─┬─ accounted for: memory store, object cache, this thread's heap
+ *   RSS ─┬─ accounted for: memory store, object cache, threads other than query workers
  *        ├─ baseline: held while no page is in progress
  *        └─ the rest, attributed to queries ── over the limit? ──► `onExceeded`
+ *
+ * Caches and garbage give way first: `reclaim` is called when queries near their limit, and has time
+ * to take effect before a query is stopped, unless the process is at its own limit.
  *
  * Memory is checked a few times per second. Between checks, and where the engine cannot be
  * interrupted, functions check the free memory before they build large values (size-functions.ts).
@@ -15,11 +18,13 @@
  * server, this baseline is measured while no page is in progress. On a server that is never idle,
  * it is measured once all queries that were running at the last stop have ended.
  */
+import { QUERY_RECLAIM_SHARE } from '../../../base/limits/memory.ts';
 import {
   QUERY_MEMORY_CHECK_MS,
   QUERY_MEMORY_GRACE_MS,
   QUERY_MEMORY_MARGIN_BYTES,
 } from '../../../base/limits/query.ts';
+import type { MemoryBudget } from '../../../host/memory-budget.ts';
 import type { ProcessMemory } from '../../../host/process-memory.ts';
 import type { Timers } from '../../../host/timers.ts';
 
@@ -39,14 +44,18 @@ export interface MemoryWatchOptions {
   readonly timers: Timers;
   /** Bytes that all running queries may hold together. */
   readonly queryBytesMax: number;
-  /** Returns the bytes that stores and caches hold. */
+  /** Returns the bytes that stores, caches and the writing and sealing threads hold. */
   readonly accountedBytes: () => number;
   readonly pages: PagesInProgress;
+  readonly budget: Pick<MemoryBudget, 'limitBytes' | 'reclaim'>;
   /** Called with the bytes that queries hold if these are too many. */
   readonly onExceeded: (bytes: number) => void;
   /** Called at every check with the bytes that queries hold. */
   readonly onChecked: (bytes: number) => void;
 }
+
+/** Number of checks that the threads need to reclaim memory. */
+const RECLAIM_CHECKS = 2;
 
 export class MemoryWatch {
   /** One double: the bytes that the process may hold according to the last check. */
@@ -59,6 +68,8 @@ export class MemoryWatch {
   #idleBytes: number;
   /** Remaining checks of the grace period in which stopped queries free their memory. */
   #grace = 0;
+  /** Number of consecutive checks at which queries were near their limit. */
+  #reclaiming = 0;
   /** The newest page that was being made at the last stop. */
   #stopped = 0;
 
@@ -82,7 +93,9 @@ export class MemoryWatch {
     this.#ceiling[0] = othersBytes + bytesMax;
     const bytes = Math.max(0, unaccounted - this.#baselineBytes);
     onChecked(bytes);
+    const isReclaiming = this.#reclaim(bytes > bytesMax * QUERY_RECLAIM_SHARE);
     if (bytes <= bytesMax) this.#grace = 0;
+    else if (isReclaiming) return;
     else if (this.#grace > 0) this.#grace--;
     else if (this.#isLeftBehind(oldest, unaccounted, bytesMax)) {
       this.#baselineBytes = Math.min(unaccounted, this.#idleBytes + queryBytesMax);
@@ -92,6 +105,15 @@ export class MemoryWatch {
       this.#grace = Math.ceil(QUERY_MEMORY_GRACE_MS / QUERY_MEMORY_CHECK_MS);
       onExceeded(bytes);
     }
+  }
+
+  /** Returns whether it is worth waiting for the memory that is being reclaimed. */
+  #reclaim(isNearLimit: boolean): boolean {
+    const { budget, process } = this.#options;
+    this.#reclaiming = isNearLimit ? this.#reclaiming + 1 : 0;
+    if (!isNearLimit) return false;
+    budget.reclaim();
+    return this.#reclaiming <= RECLAIM_CHECKS && process.residentBytes() < budget.limitBytes;
   }
 
   /**

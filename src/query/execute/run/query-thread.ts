@@ -12,6 +12,7 @@ import { UNLOAD_DISK_BYTES_MAX, UNLOAD_DISK_SHARE_MAX } from '../../../base/limi
 import { EngineError, openEngine } from '../../../engine/api.ts';
 import { nodeDisk } from '../../../host/node-disk.ts';
 import { systemMemory } from '../../../host/process-memory.ts';
+import { joinMemoryBudget } from '../../../host/thread-memory.ts';
 import { post } from '../../../host/thread-messages.ts';
 import { giveWay } from '../../../host/thread-priority.ts';
 import { SummaryCache } from '../../../magnetic/api.ts';
@@ -59,6 +60,7 @@ registerFunctions(engine, (bytes) => {
 
 const summaries = new SummaryCache(nodeDisk, settings.summaryBytesMax);
 const thread = { engine, slabs, dictionaries, summaries, pages, files };
+joinMemoryBudget('query', thread);
 
 function send(message: FromWorker, memory: readonly ArrayBufferView[] = []): void {
   post(port, message, memory);

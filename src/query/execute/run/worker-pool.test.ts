@@ -108,6 +108,7 @@ async function openRoom(timers: ManualTimers, workers = 1): Promise<WorkerPool> 
     logger: createLogger({ level: 'silent', format: 'json' }),
     timers,
     processMemory: { residentBytes: () => residentBytes, heapBytes: () => 0 },
+    budget: { limitBytes: 0, reclaim() {}, backgroundBytes: () => 0 },
     metrics: workerPoolMetrics(registry),
     module: new URL(`data:text/javascript,${encodeURIComponent(THREAD)}`),
   });

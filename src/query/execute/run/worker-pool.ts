@@ -16,6 +16,7 @@ import { sumOf } from '../../../base/arithmetic.ts';
 import { assertDefined } from '../../../base/assert.ts';
 import { WORKER_POOL_STOP_MS_MAX, WORKERS_RETIRED_MAX } from '../../../base/limits/query.ts';
 import type { Logger } from '../../../host/logger.ts';
+import type { MemoryBudget } from '../../../host/memory-budget.ts';
 import type { ProcessMemory } from '../../../host/process-memory.ts';
 import type { Timers } from '../../../host/timers.ts';
 import type { LentMemory, MemoryStore, TileImage } from '../../../memory/api.ts';
@@ -46,6 +47,7 @@ export interface WorkerPoolOptions {
   readonly logger: Logger;
   readonly timers: Timers;
   readonly processMemory: ProcessMemory;
+  readonly budget: Pick<MemoryBudget, 'limitBytes' | 'reclaim' | 'backgroundBytes'>;
   readonly metrics: WorkerPoolMetrics;
   /** The module that the threads run, for tests. */
   readonly module?: URL;
@@ -184,12 +186,13 @@ export class WorkerPool {
   }
 
   #newWatch(): MemoryWatch {
-    const { settings, memory, processMemory, timers, metrics, workers } = this.#options;
+    const { settings, memory, processMemory, budget, timers, metrics, workers } = this.#options;
     return new MemoryWatch({
       process: processMemory,
       timers,
       queryBytesMax: workers * settings.memoryBytesMax,
-      accountedBytes: () => memory.usage().reservedBytes,
+      accountedBytes: () => memory.usage().reservedBytes + budget.backgroundBytes(),
+      budget,
       pages: {
         oldest: () => this.#pagesInProgress.values().next().value,
         newest: () => this.#lastPage,

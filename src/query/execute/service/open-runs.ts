@@ -15,6 +15,7 @@
  * usual error for an expired token.
  */
 import { LRUCache } from 'lru-cache';
+import { sumOf } from '../../../base/arithmetic.ts';
 import { ServiceError } from '../../../base/errors.ts';
 import {
   RESULT_UNREAD_MS_MAX,
@@ -32,6 +33,7 @@ import {
 import { Shares } from '../../../base/shares.ts';
 import type { Clock } from '../../../host/clock.ts';
 import type { Logger } from '../../../host/logger.ts';
+import type { MemoryConsumers } from '../../../host/memory-budget.ts';
 import type { Timers } from '../../../host/timers.ts';
 import type { MemoryStore } from '../../../memory/api.ts';
 import type { RunningQuery } from '../prepare/present-rows.ts';
@@ -45,6 +47,7 @@ export interface OpenRunsOptions {
   readonly clock: Pick<Clock, 'elapsedMs'>;
   readonly timers: Pick<Timers, 'after' | 'every'>;
   readonly logger: Pick<Logger, 'warn'>;
+  readonly memoryBudget?: MemoryConsumers;
 }
 
 export class OpenRuns {
@@ -65,6 +68,12 @@ export class OpenRuns {
 
   constructor(options: OpenRunsOptions) {
     this.#options = options;
+    options.memoryBudget?.add({ name: 'open_results', bytes: () => this.#bytes(), isInHeap: true });
+  }
+
+  #bytes(): number {
+    const openBytes = sumOf([...this.#open.values()], (run) => RUN_BYTES + run.bytesHeld);
+    return openBytes + this.#ended.calculatedSize;
   }
 
   get(queryId: string): QueryRun | undefined {

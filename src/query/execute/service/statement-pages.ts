@@ -25,6 +25,7 @@ import {
 import { type CancelWait, Semaphore } from '../../../base/semaphore.ts';
 import { type Catalog, queryConcurrencyOf } from '../../../catalog/api.ts';
 import type { Clock } from '../../../host/clock.ts';
+import { cacheInHeap, type MemoryConsumers } from '../../../host/memory-budget.ts';
 import { nodeDisk } from '../../../host/node-disk.ts';
 import type { Timers } from '../../../host/timers.ts';
 import { SummaryCache } from '../../../magnetic/api.ts';
@@ -59,6 +60,7 @@ export interface StatementPagesOptions {
   readonly clock: Clock;
   readonly timers: Pick<Timers, 'after'>;
   readonly metrics: QueryMetrics;
+  readonly memoryBudget?: MemoryConsumers;
   readonly buckets?: BucketsOf;
   readonly changeRows?: ChangeRows;
   readonly changeTable?: ChangeTable;
@@ -101,11 +103,13 @@ export class StatementPages {
 
   constructor(options: StatementPagesOptions) {
     this.#options = options;
+    const summaries = new SummaryCache(nodeDisk, options.workerPool.summaryBytesMax);
+    options.memoryBudget?.add(cacheInHeap('summary_cache', summaries));
     this.#mainThread = {
       engine: undefined,
       slabs: options.slabs,
       dictionaries: new TileDictionaries(),
-      summaries: new SummaryCache(nodeDisk, options.workerPool.summaryBytesMax),
+      summaries,
     };
     this.#permits = new Semaphore(options.workerPool.workers * QUERIES_RUNNING_PER_WORKER, {
       lineMax: QUERIES_WAITING_MAX,

@@ -9,6 +9,7 @@ import type { Caller } from '../../../base/caller.ts';
 import type { Catalog } from '../../../catalog/api.ts';
 import type { Clock } from '../../../host/clock.ts';
 import type { Logger } from '../../../host/logger.ts';
+import { cacheInHeap, type MemoryConsumers } from '../../../host/memory-budget.ts';
 import type { Timers } from '../../../host/timers.ts';
 import type { MagneticStore } from '../../../magnetic/api.ts';
 import type { MemoryStore } from '../../../memory/api.ts';
@@ -50,6 +51,7 @@ export interface PreparerOptions {
   readonly timers: Timers;
   readonly logger: Logger;
   readonly metrics: QueryMetrics;
+  readonly memoryBudget?: MemoryConsumers;
   /** Reads fragments locally. Without it, SQL reads objects that a time range covers partly. */
   readonly readFragments?: RemoteReaders['readHere'];
   /**
@@ -90,9 +92,11 @@ export class StatementPreparer {
     this.#options = options;
     const { shared, workerPool, groupsBytesMax, thresholds = SIZE_THRESHOLDS } = options;
     const cellsMin = thresholds.parallelCellsMin;
+    const planCache = new PlanCache();
+    options.memoryBudget?.add(cacheInHeap('plan_cache', planCache));
     this.#deps = {
       ...options,
-      forms: new PlanCache(),
+      forms: planCache,
       plans: options.metrics.plans,
       readsFragments: shared !== undefined || options.readFragments !== undefined,
       ...(shared && { sharing: shared.sharing }),

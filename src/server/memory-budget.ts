@@ -1,0 +1,59 @@
+/** Creates the memory budget of a server, and adds the consumers that live in shared memory. */
+import { MEMORY_STORE_PRESSURE_SHARE } from '../base/limits/memory.ts';
+import type { Config } from '../host/config/config.ts';
+import { HeapTuner } from '../host/heap-tuning.ts';
+import { MemoryBudget, type MemoryConsumers } from '../host/memory-budget.ts';
+import { systemMemory } from '../host/process-memory.ts';
+import { ThreadMemoryTable } from '../host/thread-memory.ts';
+import { systemTimers } from '../host/timers.ts';
+import { bodyBufferBytes } from '../http/body-buffers.ts';
+import type { MemoryStore } from '../memory/api.ts';
+import type { ObjectCache } from '../scan/api.ts';
+
+const SEALING_THREADS = 1;
+
+/** Call it before any thread is started. The budget is watched for as long as the process runs. */
+export function openMemoryBudget(config: Config): MemoryBudget {
+  const { processBytesMax: limitBytes, queryWorkers, writeThreads } = config;
+  const budget = new MemoryBudget({
+    limitBytes,
+    process: systemMemory,
+    threads: new ThreadMemoryTable(limitBytes),
+    heap: new HeapTuner(limitBytes, queryWorkers + writeThreads + SEALING_THREADS),
+    timers: systemTimers,
+  });
+  budget.add({ name: 'request_bodies', bytes: bodyBufferBytes, isInHeap: true });
+  budget.watch();
+  return budget;
+}
+
+/** The memory store, the object cache and remote rows take their blocks from the same slabs. */
+export function addSlabConsumers(
+  budget: MemoryConsumers,
+  memory: MemoryStore,
+  cache: ObjectCache,
+): void {
+  budget.add({
+    name: 'memory_store',
+    bytes: () => memory.usage().usedBytes,
+    onPressure: (pressure) =>
+      memory.scaleLimit(pressure === 'sustained' ? MEMORY_STORE_PRESSURE_SHARE : 1),
+  });
+  budget.add({
+    name: 'object_cache',
+    bytes: () => cache.bytes,
+    onPressure: (pressure) => cache.setPressure(pressure),
+    evict: () => cache.clear(),
+  });
+  budget.add({
+    name: 'remote_rows',
+    bytes: () => Math.max(0, memory.usage().remoteBytes - cache.bytes),
+  });
+  budget.add({
+    name: 'free_slabs',
+    bytes() {
+      const { reservedBytes, usedBytes, remoteBytes } = memory.usage();
+      return Math.max(0, reservedBytes - usedBytes - remoteBytes);
+    },
+  });
+}
