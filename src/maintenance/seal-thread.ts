@@ -6,6 +6,7 @@ import { parentPort, workerData } from 'node:worker_threads';
 import { assertDefined } from '../base/assert.ts';
 import { openEngine, readRows } from '../engine/api.ts';
 import { collectGarbageAfter } from '../host/garbage-collection.ts';
+import { joinMemoryBudget } from '../host/thread-memory.ts';
 import { post } from '../host/thread-messages.ts';
 import { giveWay } from '../host/thread-priority.ts';
 import { Slabs } from '../memory/api.ts';
@@ -31,6 +32,7 @@ const engine = await openEngine({
   spillLimit: settings.spillLimit,
   allowedDirectories: settings.allowedDirectories,
 });
+joinMemoryBudget('sealing', { engine });
 
 function send(message: FromSealThread): void {
   post(port, message);
