@@ -50,10 +50,19 @@ export interface Engine {
   close(): Promise<void>;
 }
 
+/**
+ * Each thread of a sort or a grouping has buffers that DuckDB cannot spill. With less memory than
+ * this per thread, statements fail that fewer threads would complete.
+ */
+const THREAD_BYTES_MIN = 32 * 1024 * 1024;
+
 export async function openEngine(options: EngineOptions): Promise<Engine> {
   const thrown = new ThrownErrors();
-  const database = await openDatabase(options, thrown);
-  const { spillLimit, threads, threadsMax = threads } = options;
+  const { spillLimit } = options;
+  const affordable = Math.max(1, Math.floor(options.memoryLimitBytes / THREAD_BYTES_MIN));
+  const threads = Math.min(options.threads, affordable);
+  const threadsMax = Math.min(options.threadsMax ?? threads, affordable);
+  const database = await openDatabase({ ...options, threads }, thrown);
   const spilling =
     spillLimit && new SpillLimit(await duckdb.connect(database), spillLimit, options.spillTaken);
   await spilling?.apply();

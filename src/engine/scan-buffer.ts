@@ -1,9 +1,11 @@
 /**
  * Holds a column that a ScanCursor fills, and copies it into a vector of DuckDB: the cells at once,
- * and the validity if a row is NULL.
+ * and the validity if a row is NULL. Its strings take one of two routes:
+ *
+ *     short, while the scan's budget lasts ─► converted once per scan and retained (DictionaryCells)
+ *     all others ───────────────────────────► copied once into each vector, and freed with it
  */
 import duckdb from '@duckdb/node-bindings';
-import { assert } from '../base/assert.ts';
 import type { ColumnType, ListType, ScanColumn, ScanDictionary } from './scan-source.ts';
 import { TEXT_CELL_BYTES, writeInline } from './text-view.ts';
 import { type ResultVector, toLogicalType } from './vector.ts';
@@ -12,8 +14,13 @@ import { VectorWriter } from './write-vector.ts';
 export class ScanBuffer extends VectorWriter implements ScanColumn {
   declare readonly type: ColumnType | ListType;
   readonly #scanCells: ScanCells;
-  #lastDictionary: ScanDictionary | undefined;
-  #lastCells = new DictionaryCells();
+  #lastCells: DictionaryCells | undefined;
+  /** The first row of each code of the last dictionary whose string is not retained. */
+  readonly #firstRows = new Map<number, number>();
+  /** The long strings that the vector is to own, by their first row. */
+  readonly #ownedTexts = new Map<number, string>();
+  /** Ranges of rows that repeat such a string, as triples: its first row, from, until. */
+  readonly #repeats: number[] = [];
 
   constructor(type: ColumnType | ListType, scanCells: ScanCells) {
     super(type);
@@ -23,6 +30,30 @@ export class ScanBuffer extends VectorWriter implements ScanColumn {
   /** List columns are filled only through this property. */
   get lists(): ResultVector {
     return this;
+  }
+
+  override begin(rows: number): void {
+    super.begin(rows);
+    this.#forgetOwnedTexts();
+  }
+
+  override flush(vector: duckdb.Vector, rows: number): void {
+    super.flush(vector, rows);
+    if (this.#ownedTexts.size === 0) return;
+    for (const [row, text] of this.#ownedTexts) {
+      duckdb.vector_assign_string_element(vector, row, text);
+    }
+    const repeats = this.#repeats;
+    if (repeats.length > 0) {
+      // The cells point into the vector now, so they can be copied to the rows that repeat them.
+      const bytes = rows * TEXT_CELL_BYTES;
+      this.bytes.set(duckdb.vector_get_data(vector, bytes));
+      for (let at = 0; at < repeats.length; at += 3) {
+        this.#repeatCell(this.cells32, repeats[at]!, repeats[at + 1]!, repeats[at + 2]!);
+      }
+      duckdb.copy_data_to_vector(vector, 0, this.bytes.buffer as ArrayBuffer, 0, bytes);
+    }
+    this.#forgetOwnedTexts();
   }
 
   setNulls(from: number, until: number): void {
@@ -39,12 +70,18 @@ export class ScanBuffer extends VectorWriter implements ScanColumn {
 
   protected fillCells(dictionary: ScanDictionary, code: number, from: number, until: number): void {
     const source = this.#cellsOf(dictionary);
-    if (source.known[code] !== 1) source.learn(dictionary, code);
+    if (source.known[code] === 1 || this.#learn(source, code, from, until)) {
+      this.#repeatCell(source.cells32, code, from, until);
+    }
+  }
+
+  /** Copies cell `index` of `source` to a range of rows. */
+  #repeatCell(source: Int32Array, index: number, from: number, until: number): void {
     const cells = this.cells32;
-    const cell0 = source.cells32[4 * code]!;
-    const cell1 = source.cells32[4 * code + 1]!;
-    const cell2 = source.cells32[4 * code + 2]!;
-    const cell3 = source.cells32[4 * code + 3]!;
+    const cell0 = source[4 * index]!;
+    const cell1 = source[4 * index + 1]!;
+    const cell2 = source[4 * index + 2]!;
+    const cell3 = source[4 * index + 3]!;
     for (let i = 4 * from; i < 4 * until; i += 4) {
       cells[i] = cell0;
       cells[i + 1] = cell1;
@@ -67,7 +104,7 @@ export class ScanBuffer extends VectorWriter implements ScanColumn {
         this.setNull(to >> 2);
         continue;
       }
-      if (source.known[code] !== 1) source.learn(dictionary, code);
+      if (source.known[code] !== 1 && !this.#learn(source, code, to >> 2, (to >> 2) + 1)) continue;
       const from = 4 * code;
       const learned = source.cells32;
       cells[to] = learned[from]!;
@@ -77,10 +114,33 @@ export class ScanBuffer extends VectorWriter implements ScanColumn {
     }
   }
 
+  /** Returns whether `source` has the cell of the code now. If not, the rows have been filled. */
+  #learn(source: DictionaryCells, code: number, from: number, until: number): boolean {
+    if (from === until) return false;
+    let first = this.#firstRows.get(code);
+    if (first === undefined) {
+      const text = source.dictionary.text(code);
+      if (source.learn(code, text)) return true;
+      first = from;
+      this.#firstRows.set(code, first);
+      if (!writeInline(this, first, text)) this.#ownedTexts.set(first, text);
+    }
+    if (!this.#ownedTexts.has(first)) this.#repeatCell(this.cells32, first, from, until);
+    else if (first !== until - 1) this.#repeats.push(first, from, until);
+    return false;
+  }
+
+  #forgetOwnedTexts(): void {
+    if (this.#firstRows.size + this.#ownedTexts.size === 0) return;
+    this.#firstRows.clear();
+    this.#ownedTexts.clear();
+    this.#repeats.length = 0;
+  }
+
   #cellsOf(dictionary: ScanDictionary): DictionaryCells {
-    if (dictionary !== this.#lastDictionary) {
+    if (dictionary !== this.#lastCells?.dictionary) {
       this.#lastCells = this.#scanCells.of(dictionary);
-      this.#lastDictionary = dictionary;
+      if (this.#firstRows.size > 0) this.#firstRows.clear();
     }
     return this.#lastCells;
   }
@@ -91,11 +151,13 @@ export class ScanBuffer extends VectorWriter implements ScanColumn {
  * cells before it.
  */
 const HEAP_TEXTS = 128;
-/** A larger dictionary would need more than 2 GB of cells. */
-const CODES_MAX = 1 << 26;
+/** The memory that one scan retains for cells and strings. No limit of DuckDB covers it. */
+const RETAINED_BYTES_MAX = 8 * 1024 * 1024;
+/** Longer strings are rarely repeated, and would use up that memory. */
+const RETAINED_LENGTH_MAX = 256;
 
 /**
- * Converts each string of a ScanDictionary to DuckDB's 16-byte cell format, once.
+ * Converts strings of a ScanDictionary to DuckDB's 16-byte cell format, once.
  *
  *   code ──► cells32[4·code …]   up to 12 bytes: inlined in the cell
  *                                longer: the cell points into a retained vector (HEAP_TEXTS each)
@@ -104,23 +166,31 @@ const CODES_MAX = 1 << 26;
  * any other vector as long as the vector that owns the string is referenced. DictionaryCells must
  * therefore outlive the statement.
  */
-export class DictionaryCells {
+class DictionaryCells {
+  readonly dictionary: ScanDictionary;
   cells32 = new Int32Array(0);
   /** For each code, 1 if its cell has been written. */
   known = new Uint8Array(0);
   #bytes = new Uint8Array(0);
   readonly #heap: duckdb.Vector[] = [];
   #heapTexts = HEAP_TEXTS;
+  readonly #scan: ScanCells;
 
-  /** Writes the cell of `code`. */
-  learn(dictionary: ScanDictionary, code: number): void {
-    assert(code >= 0 && code < CODES_MAX, `${code} is no code of a dictionary`);
-    if (code >= this.known.length) this.#grow(code + 1);
-    const text = dictionary.text(code);
+  constructor(dictionary: ScanDictionary, scan: ScanCells) {
+    this.dictionary = dictionary;
+    this.#scan = scan;
+  }
+
+  /** Writes the cell of `code`. Returns false if its string is not to be retained. */
+  learn(code: number, text: string): boolean {
+    if (text.length > RETAINED_LENGTH_MAX) return false;
+    if (code >= this.known.length && !this.#grow(code + 1)) return false;
     if (!writeInline({ bytes: this.#bytes, cells32: this.cells32 }, code, text)) {
+      if (!this.#scan.reserve(TEXT_CELL_BYTES + Buffer.byteLength(text))) return false;
       this.cells32.set(this.#store(text), 4 * code);
     }
     this.known[code] = 1;
+    return true;
   }
 
   #store(text: string): Int32Array {
@@ -135,8 +205,9 @@ export class DictionaryCells {
     return new Int32Array(written.buffer, written.byteOffset + TEXT_CELL_BYTES * slot, 4);
   }
 
-  #grow(codes: number): void {
+  #grow(codes: number): boolean {
     const capacity = Math.max(64, codes, 2 * this.known.length);
+    if (!this.#scan.reserve((capacity - this.known.length) * (TEXT_CELL_BYTES + 1))) return false;
     const cells32 = new Int32Array(4 * capacity);
     cells32.set(this.cells32);
     const known = new Uint8Array(capacity);
@@ -144,15 +215,24 @@ export class DictionaryCells {
     this.cells32 = cells32;
     this.#bytes = new Uint8Array(cells32.buffer);
     this.known = known;
+    return true;
   }
 }
 
 /** The cells of the dictionaries that one scan uses, which are kept until the scan is dropped. */
 export class ScanCells {
   readonly #byDictionary = new Map<ScanDictionary, DictionaryCells>();
+  #bytes = 0;
+
+  /** Returns whether the scan may retain this many more bytes, and counts them if so. */
+  reserve(bytes: number): boolean {
+    if (this.#bytes + bytes > RETAINED_BYTES_MAX) return false;
+    this.#bytes += bytes;
+    return true;
+  }
 
   of(dictionary: ScanDictionary): DictionaryCells {
-    const cells = this.#byDictionary.get(dictionary) ?? new DictionaryCells();
+    const cells = this.#byDictionary.get(dictionary) ?? new DictionaryCells(dictionary, this);
     this.#byDictionary.set(dictionary, cells);
     return cells;
   }

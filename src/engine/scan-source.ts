@@ -89,7 +89,7 @@ export interface ScanColumn
   readonly lists?: ResultVector;
 }
 
-/** An append-only dictionary of strings. The engine converts each string once per scan. */
+/** An append-only dictionary of strings. The engine caches some of them for the whole scan. */
 export interface ScanDictionary {
   text(code: number): string;
 }

@@ -99,6 +99,7 @@ export {
   isWorthSharing,
   readersOf,
   readingOfObjects,
+  requestedRows,
   type Sharing,
   shareObjects,
 } from './object-reading.ts';
@@ -125,3 +126,4 @@ export {
   prunedTiles,
   type TileSources,
 } from './tile-sources.ts';
+export { seriesKeyValues } from './series-key-values.ts';

@@ -53,12 +53,14 @@ const RARE_SHARE_MAX = 1 / 16;
 
 /**
  * Returns whether the kernel stays within its limit of aggregate states. It holds the states of all
- * groups in memory until the last row is read, whereas SQL can spill to disk.
+ * groups in memory until the last row is read, whereas SQL can spill to disk. `seriesGroups`
+ * is an upper bound on the groups that the keys of the series make.
  */
 export function fitsKernel(
   kernel: ScanKernel,
   extents: readonly Extent[],
   values?: SampledValues,
+  seriesGroups = Number.POSITIVE_INFINITY,
 ): boolean {
   const { keys, aggregates } = kernel;
   const rows = rowsOf(extents);
@@ -66,7 +68,7 @@ export function fitsKernel(
   // Each row adds at most one group, and one state, value and point for each aggregate.
   if (rows * (1 + 3 * aggregates.length) <= KERNEL_STATES_MAX) return true;
   const counted =
-    sumOf(aggregates, (each) => countedOf(each, kernel, extents)) *
+    sumOf(aggregates, (each) => countedOf(each, kernel, extents, seriesGroups)) *
     Math.max(1, (values?.seen ?? 0) / VALUES_GUESSED);
   const { seen, unseen } = values ?? { seen: 1, unseen: valueKeyOf(kernel) ? rows : 0 };
   const groups = Math.min(rows, binsMax(keys, extents) * seen + unseen);
@@ -79,13 +81,15 @@ function countedOf(
   aggregate: KernelAggregate,
   { keys }: ScanKernel,
   extents: readonly Extent[],
+  seriesGroups: number,
 ): number {
   if (aggregate.kind !== 'percentile' && aggregate.kind !== 'distinct') return 0;
   const { column } = aggregate;
   if (column.kind !== 'measure' && column.kind !== 'computed') {
     return groupsMax({ keys: [{ kind: 'series', column }, ...keys] }, extents);
   }
-  return Math.min(rowsOf(extents), groupsMax({ keys }, extents) * VALUES_EXACT_MAX);
+  const bounded = extents.map((each) => ({ ...each, series: Math.min(each.series, seriesGroups) }));
+  return Math.min(rowsOf(extents), groupsMax({ keys }, bounded) * VALUES_EXACT_MAX);
 }
 
 /** Estimates the number of groups. */

@@ -35,6 +35,8 @@ import type { SizeThresholds } from './size-thresholds.ts';
  * Reading this fraction of an object's rows from memory takes as long as reading its whole file.
  */
 const FILE_SHARE_MIN = 0.5;
+/** The memory that SQL needs for each value that it keeps, including growth and merging. */
+const SQL_VALUE_BYTES = 32;
 /** Each fragment queues for a worker like a statement, and that queue is bounded. */
 const EXTRACTING_PARTS_MAX = 16;
 /**
@@ -58,12 +60,19 @@ export function isQuickerAsFile(
   return requestedRows(object, request) >= object.rows * FILE_SHARE_MIN;
 }
 
-/** `bytesMax` is the budget of the object cache. */
+interface ReadingLimits {
+  /** The budget of the object cache. */
+  readonly bytesMax: number;
+  readonly extractedRowsMax: number;
+  /** The memory limit of the engine, which cannot spill the values of percentiles. */
+  readonly engineBytesMax?: number | undefined;
+}
+
 export function readingOfObjects(
   kernel: ScanKernel,
   objects: readonly TileObject[],
   request: SnapshotRequest,
-  { bytesMax, extractedRowsMax }: { readonly bytesMax: number; readonly extractedRowsMax: number },
+  { bytesMax, extractedRowsMax, engineBytesMax = Number.POSITIVE_INFINITY }: ReadingLimits,
 ): 'extracted' | 'decoded' | 'by-sql' {
   const requested = sumOf(objects, (object) => requestedRows(object, request));
   if (requested <= extractedRowsMax) return 'extracted';
@@ -75,7 +84,8 @@ export function readingOfObjects(
   if (!keepsValues) return 'by-sql';
   const rows = sumOf(objects, (object) => object.rows);
   const columns = kernel.aggregates.map((_, id) => ({ id, type: 'double' as const }));
-  if (cachedCells({ rows, columns }) <= SQL_VALUES_MAX) return 'by-sql';
+  const valuesMax = Math.min(SQL_VALUES_MAX, engineBytesMax / SQL_VALUE_BYTES);
+  if (cachedCells({ rows, columns }) <= valuesMax) return 'by-sql';
   return cachedBytes({ rows, columns }) <= bytesMax ? 'decoded' : 'extracted';
 }
 
@@ -92,7 +102,7 @@ export function extractingShares(
 }
 
 /** Estimates how many rows of the object are requested. */
-function requestedRows(object: TileObject, request: SnapshotRequest): number {
+export function requestedRows(object: TileObject, request: SnapshotRequest): number {
   const { minTime, maxTime, rows, dimensionValues } = object;
   const from = larger(minTime, request.fromTime);
   const until = smaller(maxTime + 1n, request.untilTime);

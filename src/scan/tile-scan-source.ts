@@ -51,10 +51,15 @@ export class TileScanSource implements ScanSource {
     const { filters } = this.#fragment;
     let at = 0;
     let cursor: TileCursor | undefined;
+    let tileRowsMax = 0;
+    const texts = sources.filter((each) => each.kind === 'measure' && each.type === 'varchar');
     const next = (out: readonly ScanColumn[], rowsMax: number): number => {
       for (let tile = this.#tiles[at]; tile !== undefined; tile = this.#tiles[++at]) {
-        cursor ??= new TileCursor(tile.reader, filters && new RowSelection(tile, filters));
-        const rows = cursor.next(rowsMax, SCAN_RUNS_MAX);
+        if (cursor === undefined) {
+          cursor = new TileCursor(tile.reader, filters && new RowSelection(tile, filters));
+          tileRowsMax = textRowsMax(tile, texts.length);
+        }
+        const rows = cursor.next(Math.min(rowsMax, tileRowsMax), SCAN_RUNS_MAX);
         if (rows > 0) {
           if (filters === undefined) this.rowsRead += rows;
           for (const [k, source] of sources.entries()) {
@@ -69,6 +74,24 @@ export class TileScanSource implements ScanSource {
     };
     return { next };
   }
+}
+
+/** The target size of the strings in the rows of one call, which are all copied. */
+const CALL_TEXT_BYTES = 2 * 1024 * 1024;
+const CALL_ROWS_MIN = 64;
+const SAMPLED_TEXTS = 32;
+
+/** Returns how many rows with this many string measures to fill at once, judging by a sample. */
+function textRowsMax({ reader: { dictionary } }: OpenTile, columns: number): number {
+  if (columns === 0 || dictionary.size < CALL_ROWS_MIN) return Number.POSITIVE_INFINITY;
+  let bytes = 0;
+  for (let at = 0; at < SAMPLED_TEXTS; at++) {
+    // The golden ratio spreads the sample evenly, and never keeps step with a number of columns.
+    bytes += dictionary.bytes(Math.floor(((at * 0.618034) % 1) * dictionary.size)).length;
+  }
+  const average = bytes / SAMPLED_TEXTS;
+  if (average * dictionary.size <= CALL_TEXT_BYTES) return Number.POSITIVE_INFINITY;
+  return Math.max(CALL_ROWS_MIN, Math.floor(CALL_TEXT_BYTES / (average * columns)));
 }
 
 /**

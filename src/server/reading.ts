@@ -101,6 +101,7 @@ export function newQueries(
     objectCache,
     readFragments,
     groupsBytesMax: config.fragmentGroupsBytesMax,
+    engineBytesMax: config.queryMemoryBytesMax / config.queryWorkers,
     workerPool,
     clock,
     timers: platform.timers,

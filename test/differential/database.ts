@@ -231,6 +231,8 @@ export class Database {
       ...stores,
       objectCache,
       thresholds,
+      // With this limit, a window over a few hundred rows needs several passes.
+      engineBytesMax: thresholds === LOWERED ? 4096 : 64 * MB,
       readFragments,
       logger,
       overlapFinder: this.#overlaps,

@@ -6,11 +6,11 @@
  * physical form (analyse/types.ts).
  */
 import { type SqlTemplate, sqlTemplate } from '../../base/sql-template.ts';
-import type { PlanContext, QueryPlan } from '../plan/api.ts';
+import type { PlanContext, PlannedPasses, QueryPlan } from '../plan/api.ts';
 import { RelationLowering } from './relation.ts';
 import { checkText } from './text.ts';
 
 /** Throws ValidationException for a query that is too deep or too large (text.ts). */
-export function lowerQuery({ relation, outputs }: QueryPlan, context: PlanContext): SqlTemplate {
-  return sqlTemplate(checkText(new RelationLowering(context).result(relation, outputs)));
+export function lowerQuery({ relation, outputs }: QueryPlan, context: PlanContext, passes?: PlannedPasses): SqlTemplate {
+  return sqlTemplate(checkText(new RelationLowering(context, passes).result(relation, outputs)));
 }

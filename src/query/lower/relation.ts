@@ -26,11 +26,12 @@ import type {
   SetOperator,
 } from '../analyse/typed.ts';
 import { containsDouble } from '../analyse/types.ts';
-import { columnName, conjunctsOf, isComparison, type PlanContext } from '../plan/api.ts';
+import { columnName, conjunctsOf, isComparison, type PlanContext, type PlannedPasses, type WindowPasses } from '../plan/api.ts';
 import { aggregateText, directionText, windowText } from './calls.ts';
 import { Captures, hasLambda } from './captures.ts';
 import { type ExpressionContext, expressionText } from './expression.ts';
 import { asJoinCondition, holdsFailingConstant } from './guards.ts';
+import { passCondition, passesText } from './passes.ts';
 import {
   type Item,
   inSteps,
@@ -59,8 +60,12 @@ export class RelationLowering {
   #depth = 0;
   #subqueries = 0;
   readonly #correlated = new Map<CteId, Cte>();
+  readonly #passes: PlannedPasses | undefined;
+  /** The input of the pass that is being lowered, and the condition that selects its rows. */
+  #pass: { readonly input: Relation; readonly condition: string } | undefined;
 
-  constructor({ nowNanos, fastPaths }: PlanContext) {
+  constructor({ nowNanos, fastPaths }: PlanContext, passes?: PlannedPasses) {
+    this.#passes = passes;
     this.#context = {
       constants: { nowNanos },
       fastPaths,
@@ -93,6 +98,23 @@ export class RelationLowering {
   }
 
   #select(relation: Relation): Select {
+    const passes = this.#passes?.get(relation);
+    if (passes !== undefined) return this.#inPasses(passes);
+    const select = this.#operator(relation);
+    if (relation !== this.#pass?.input) return select;
+    return { ...this.#wrapped(select), where: [this.#pass.condition] };
+  }
+
+  #inPasses(passes: WindowPasses): Select {
+    const name = this.#name('t');
+    const input = this.#from(passes.input);
+    this.#pass = { input: passes.input, condition: passCondition(passes, name) };
+    const pass = this.#from(passes.relation);
+    this.#pass = undefined;
+    return selectFrom(`(${passesText(passes, { name, input, pass })}) AS ${this.#name('t')}`);
+  }
+
+  #operator(relation: Relation): Select {
     switch (relation.kind) {
       case 'scan':
         return selectFrom(`${scanSlot(relation.scan)} AS ${this.#name('t')}`);

@@ -14,3 +14,4 @@ export {
   type ScanColumnPlan,
   type ScanPlan,
 } from './scan-plan.ts';
+export { type PlannedPasses, type WindowPasses, windowPasses } from './window-passes.ts';

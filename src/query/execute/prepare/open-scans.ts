@@ -37,12 +37,14 @@ import {
   type RowsFragment,
   readersOf,
   readingOfObjects,
+  requestedRows,
   rowsOf,
   type ScanKernel,
   type Sharing,
   SIZE_THRESHOLDS,
   type SizeThresholds,
   sampledValues,
+  seriesKeyValues,
   shareObjects,
   type TableSnapshot,
   TileDictionaries,
@@ -69,6 +71,8 @@ export interface ScanDeps {
   readonly magnetic: MagneticStore;
   /** The default is SIZE_THRESHOLDS. */
   readonly thresholds?: SizeThresholds;
+  /** The memory limit of a query worker's engine. Without it, any amount is assumed to fit. */
+  readonly engineBytesMax?: number;
   /** Without an object cache, SQL reads all objects from their files. */
   readonly objectCache?: ObjectCache;
   /** How several processes share the reading of objects; absent if there is only one. */
@@ -111,6 +115,9 @@ interface OpenScan {
 export class OpenScans {
   /** Upper bound on the rows that SQL reads, excluding those read by kernels. */
   sqlRows = 0;
+  /** The estimated number of rows that each scan passes to SQL, by scan id. */
+  readonly requestedRows = new Map<number, number>();
+  readonly engineBytesMax: number | undefined;
   /** Bytes that the statement reads at most. */
   bytes = 0;
   /** Fragments of tiles that SQL reads. */
@@ -139,6 +146,7 @@ export class OpenScans {
     this.#fastPaths = fastPaths;
     this.#thresholds = deps.thresholds ?? SIZE_THRESHOLDS;
     this.#snapshot = snapshot;
+    this.engineBytesMax = deps.engineBytesMax;
   }
 
   /**
@@ -168,6 +176,8 @@ export class OpenScans {
     }
     const hot = nearest ? [] : hotOf(sources).map(({ statistics }) => statistics);
     this.sqlRows += rowsOf([...hot, ...objectsOf(sources)]);
+    const stored = sumOf(objectsOf(sources), (object) => requestedRows(object, scanned.request));
+    this.requestedRows.set(scanId, rowsOf(hot) + stored);
     if (sources.objects.length === 0 && sources.overlaps.length === 0) {
       this.tasks.push(this.#sqlFragment(scanned, sources));
     } else this.#addRelation(scanned, sources);
@@ -197,7 +207,8 @@ export class OpenScans {
     if (before === undefined || !(readsFragments || local.every(isInMemory))) return undefined;
     const all = [...local, ...before.flat()];
     const values = sampledValues(kernel, all, memory.slabs);
-    if (!fitsKernel(kernel, extentsOf(all), values)) return undefined;
+    const fits = (groups?: number) => fitsKernel(kernel, extentsOf(all), values, groups);
+    if (!(fits() || fits(seriesKeyValues(kernel, kindsOf(rest), memory.slabs)))) return undefined;
 
     if (answered) {
       if (answered.groups.length > 0) this.#fastPaths.recordUse('tile_index');
@@ -324,11 +335,13 @@ export class OpenScans {
     const reading = readingOfObjects(kernel, scan.sources.objects, request, {
       bytesMax: objectCache.bytesMax,
       extractedRowsMax: this.#thresholds.extractedRowsMax,
+      engineBytesMax: this.engineBytesMax,
     });
     if (reading === 'extracted') return extractingShares(objects);
     if (reading === 'by-sql' && !isRest && !this.#isWorthWaiting(scan)) return undefined;
     const bytes = sumOf(objects, ({ resident }) => cachedBytes(resident));
-    return bytes > objectCache.bytesMax ? undefined : objects.map((object) => [object]);
+    if (bytes <= objectCache.bytesMax) return objects.map((object) => [object]);
+    return reading === 'decoded' ? extractingShares(objects) : undefined;
   }
 
   /** Whether a thread may read the sources itself, which includes deduplicating their rows. */

@@ -25,7 +25,7 @@ import {
 } from '../../../scan/api.ts';
 import type { ResultColumn, Unload } from '../../analyse/api.ts';
 import { lowerQuery } from '../../lower/api.ts';
-import { type QueryPlan, sqlPlan } from '../../plan/api.ts';
+import { type PlannedPasses, type QueryPlan, sqlPlan, windowPasses } from '../../plan/api.ts';
 import { type LocalReaders, nearBins, takeLocalFragments } from '../run/scan-placement.ts';
 import type { Statement } from '../run/statement.ts';
 import { type FilesTask, UNLOAD_COLUMNS } from '../unload/files-task.ts';
@@ -196,10 +196,22 @@ function statementOf(
   for (const table of tablesOf(planned, left)) {
     if (table.plan.kernel === undefined && !scans.add(table)) return undefined;
   }
-  const sql = withRelations(lowerQuery(left, planned), scans.relations);
+  const sql = withRelations(lowerQuery(left, planned, passesOf(left, scans, planned)), scans.relations);
   const isLarge = scans.sqlRows >= LARGE_SQL_ROWS_MIN;
   const tasks = [...groups, ...scans.tasks];
   return { plan: left, statement: { kind: 'sql', types, sql, scans: tasks, isLarge } };
+}
+
+/** Returns the windows that are too large for the engine to compute at once. */
+function passesOf(
+  { relation }: QueryPlan,
+  { engineBytesMax, requestedRows: rows }: OpenScans,
+  { fastPaths }: PlannedQuery,
+): PlannedPasses | undefined {
+  if (engineBytesMax === undefined || !fastPaths.allows('window_passes')) return undefined;
+  const passes = windowPasses(relation, { engineBytesMax, rows });
+  if (passes.size > 0) fastPaths.recordUse('window_passes');
+  return passes;
 }
 
 /** Records the fast paths that the plan has chosen and that the statement does take. */

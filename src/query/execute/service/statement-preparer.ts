@@ -59,6 +59,8 @@ export interface PreparerOptions {
    * reads all local input of a kernel.
    */
   readonly groupsBytesMax?: number;
+  /** The memory limit of a query worker's engine. */
+  readonly engineBytesMax?: number;
   /** The default is SIZE_THRESHOLDS. */
   readonly thresholds?: SizeThresholds;
   /** The other processes of the cluster; absent if there is only one process. */

@@ -1,0 +1,221 @@
+/**
+ * Finds windows that are computed in several passes over their table, because their rows are too
+ * many to sort at once. Each pass computes whole partitions, so the result is the same.
+ *
+ *     aggregate                          runs once, over the rows of all passes
+ *       filter step < 0               ┐
+ *         window … PARTITION BY host  │  runs once per pass
+ *           filter ◄─ hash of host    │
+ *             scan                    ┘
+ *
+ * DuckDB spills the input of a window to disk, but in a few pieces whose number does not grow with
+ * the rows, and each piece must fit in memory. lower/passes.ts generates the SQL.
+ */
+import { sumOf } from '../../base/arithmetic.ts';
+import { noOtherFields } from '../../base/fast-paths.ts';
+import { anyWithin, expressionsOf, inputsOf, subqueryOf, walk } from '../analyse/tree.ts';
+import type {
+  Column,
+  ColumnId,
+  Cte,
+  CteId,
+  Expression,
+  Relation,
+  RelationOf,
+  Scan,
+  ScanId,
+} from '../analyse/typed.ts';
+import { addDefinitions, belongsToSeries, resolved } from './kernel-input.ts';
+import { conjunctsOf } from './predicate.ts';
+
+export interface WindowPasses {
+  readonly scan: ScanId;
+  /** What each pass computes, and its columns. */
+  readonly relation: Relation;
+  readonly columns: readonly Column[];
+  /** The input of the lowest window within `relation`. Each pass reads a share of its rows. */
+  readonly input: Relation;
+  /** Columns of `input` that every window partitions by. Their hash selects the pass of a row. */
+  readonly keys: readonly ColumnId[];
+  /** The average number of rows of `input` in a pass is at most this. */
+  readonly rowsMax: number;
+}
+
+/** The passes that replace relations of a plan. */
+export type PlannedPasses = ReadonlyMap<Relation, WindowPasses>;
+
+export interface PassSizes {
+  /** The memory limit of the engine that runs the statement. */
+  readonly engineBytesMax: number;
+  /** The estimated number of rows that SQL reads, by scan. Kernels have no entry. */
+  readonly rows: ReadonlyMap<ScanId, number>;
+}
+
+/** DuckDB sorts the input of a window if it is up to about twice this multiple of its memory. */
+const SPILL_FACTOR = 4;
+/** The assumed sizes of a row's sort key, and of its values. */
+const ROW_BYTES = 24;
+const NUMBER_BYTES = 8;
+const DIMENSION_BYTES = 24;
+const VARIABLE_BYTES = 128;
+
+/** A relation that computes the rows of each partition from those of the same partition. */
+type Step = RelationOf<'filter' | 'project' | 'extend' | 'window'>;
+
+/** Steps over a scan, from the top down. */
+interface Pipeline {
+  readonly steps: readonly Step[];
+  readonly scan: Scan;
+}
+
+export function windowPasses(root: Relation, sizes: PassSizes): PlannedPasses {
+  const planned = new Map<Relation, WindowPasses>();
+  const ctes = ctesUsedOnce(root);
+  // Sub-queries are not searched, because they may run once for each row of an outer query.
+  const search = (relation: Relation): void => {
+    const pipeline = pipelineOf(relation, ctes);
+    if (pipeline?.steps.every(({ kind }) => kind !== 'window')) return;
+    const passes = pipeline && passesOf(pipeline, sizes);
+    if (passes !== undefined) planned.set(relation, passes);
+    else for (const input of uncorrelatedInputs(relation)) search(input);
+  };
+  search(root);
+  return planned;
+}
+
+function uncorrelatedInputs(relation: Relation): readonly Relation[] {
+  if (relation.kind === 'join' && relation.lateral) return [relation.left];
+  if (relation.kind !== 'with') return inputsOf(relation);
+  const ctes = relation.ctes.filter(({ correlated }) => !correlated);
+  return [...ctes.map((cte) => cte.relation), relation.input];
+}
+
+function ctesUsedOnce(root: Relation): ReadonlyMap<CteId, Cte> {
+  const ctes: Cte[] = [];
+  const uses = new Map<CteId, number>();
+  walk(root, {
+    relation: (each) => {
+      if (each.kind === 'with') ctes.push(...each.ctes);
+      if (each.kind === 'cte-scan') uses.set(each.cte, (uses.get(each.cte) ?? 0) + 1);
+    },
+  });
+  const once = ctes.filter(({ cte, correlated }) => !correlated && uses.get(cte) === 1);
+  return new Map(once.map((each) => [each.cte, each]));
+}
+
+/** Returns undefined if the relation is no pipeline. The given CTEs are inlined. */
+function pipelineOf(top: Relation, ctes: ReadonlyMap<CteId, Cte>): Pipeline | undefined {
+  const steps: Step[] = [];
+  let at: Relation | undefined = top;
+  while (at !== undefined && at.kind !== 'scan') {
+    if (at.kind === 'cte-scan') at = inlined(at, ctes.get(at.cte));
+    else if (isStep(at)) {
+      steps.push(at);
+      at = at.input;
+    } else return undefined;
+  }
+  return at && { steps, scan: at };
+}
+
+function isStep(relation: Relation): relation is Step {
+  const { kind } = relation;
+  if (kind !== 'filter' && kind !== 'project' && kind !== 'extend' && kind !== 'window') {
+    return false;
+  }
+  const isSubquery = (each: Expression): boolean => subqueryOf(each) !== undefined;
+  return !expressionsOf(relation).some((expression) => anyWithin(expression, isSubquery));
+}
+
+function inlined({ columns }: RelationOf<'cte-scan'>, cte: Cte | undefined): Relation | undefined {
+  if (cte === undefined) return undefined;
+  const additions = columns.map(({ column, source }) => {
+    return { column, expression: { kind: 'column', column: source, type: column.type } as const };
+  });
+  return {
+    kind: 'project',
+    columns: columns.map(({ column }) => column),
+    input: { kind: 'extend', additions, input: cte.relation },
+  };
+}
+
+/** Returns undefined if the windows fit in memory, or have no dimension in common. */
+function passesOf({ steps, scan }: Pipeline, sizes: PassSizes): WindowPasses | undefined {
+  const definitions = new Map<ColumnId, Expression>();
+  for (const step of steps) {
+    if (step.kind === 'extend' || step.kind === 'project') addDefinitions(step, definitions);
+  }
+  const columnOf = (expression: Expression | undefined): ColumnId | undefined => {
+    const source = expression && resolved(expression, definitions);
+    return source?.kind === 'column' ? source.column : undefined;
+  };
+  const calls = steps.flatMap((step) => (step.kind === 'window' ? callsOf(step) : []));
+  // DuckDB computes these two kinds of window by grouping, without a sort.
+  if (calls.every(({ orderBy }) => orderBy.length === 0)) return undefined;
+  if (calls.length === 1 && keepsFirstRows(steps, columnOf)) return undefined;
+
+  const series = new Set(
+    scan.columns.flatMap(({ column, source }) => (belongsToSeries(source) ? column.id : [])),
+  );
+  const isCommon = (column: ColumnId | undefined): boolean =>
+    column !== undefined &&
+    series.has(column) &&
+    calls.every(({ partitionBy }) => partitionBy.some((key) => columnOf(key) === column));
+  // The last call belongs to the lowest window.
+  const keys = (calls.at(-1)?.partitionBy ?? []).flatMap((key) =>
+    key.kind === 'column' && isCommon(columnOf(key)) ? key.column : [],
+  );
+  const sorted = [...scan.columns, ...calls].map(({ column }) => column);
+  const rowBytes =
+    ROW_BYTES + sumOf(sorted, (each) => (series.has(each.id) ? DIMENSION_BYTES : bytesOf(each)));
+  const rowsMax = Math.ceil((SPILL_FACTOR * sizes.engineBytesMax) / rowBytes);
+  if (keys.length === 0 || (sizes.rows.get(scan.scan) ?? 0) <= rowsMax) return undefined;
+
+  let relation: Relation = scan;
+  let input: Relation | undefined;
+  for (const step of steps.toReversed()) {
+    if (step.kind === 'window') input ??= relation;
+    relation = { ...step, input: relation };
+  }
+  const columns = [...new Map(columnsOf({ steps, scan }).map((each) => [each.id, each])).values()];
+  return input && { scan: scan.scan, relation, columns, input, keys, rowsMax };
+}
+
+function callsOf({ kind: _kind, input: _input, calls, ...rest }: RelationOf<'window'>) {
+  noOtherFields(rest);
+  return calls;
+}
+
+/** Whether a filter keeps only the rows up to a constant row_number(). */
+function keepsFirstRows(
+  steps: readonly Step[],
+  columnOf: (expression: Expression | undefined) => ColumnId | undefined,
+): boolean {
+  const [call] = steps.flatMap((step) => (step.kind === 'window' ? step.calls : []));
+  if (call?.overload.name !== 'row_number') return false;
+  const conditions = steps.flatMap((step) =>
+    step.kind === 'filter' ? conjunctsOf(step.condition) : [],
+  );
+  return conditions.some((condition) => {
+    if (condition.kind !== 'operation') return false;
+    const [left, right] = condition.operands;
+    const limit = right?.kind === 'cast' ? right.value : right;
+    if (columnOf(left) !== call.column.id || limit?.kind !== 'literal') return false;
+    const { operator } = condition;
+    return operator === '<' || operator === '<=' || (operator === '=' && Number(limit.value) === 1);
+  });
+}
+
+function bytesOf({ type: { kind } }: Column): number {
+  const isVariable = ['varchar', 'varbinary', 'json', 'array', 'row', 'map', 'timeseries'].includes(kind);
+  return isVariable ? VARIABLE_BYTES : NUMBER_BYTES;
+}
+
+function columnsOf({ steps, scan }: Pipeline): readonly Column[] {
+  const columns: Column[] = [];
+  for (const step of steps) {
+    if (step.kind === 'project') return [...step.columns, ...columns];
+    const added = step.kind === 'extend' ? step.additions : step.kind === 'window' ? step.calls : [];
+    columns.push(...added.map(({ column }) => column));
+  }
+  return [...scan.columns.map(({ column }) => column), ...columns];
+}
