@@ -47,9 +47,11 @@ export function rowsTableOf(id: number): string {
   return `${ROWS.function}(${id})`;
 }
 
-/** Returns the SQL that reads a source in the layout that suits its size. */
+/** Returns the SQL that reads a source in the layout that suits its size and width. */
 export function tableText(id: number, { columns, rowsEstimated = 0 }: ScanSource): string {
-  if (rowsEstimated < SCAN_RUN_ROWS_MIN) return rowsTableOf(id);
+  // Runs of this many columns would have no more rows per call, and need several times the memory.
+  const isWide = columns.length * SCAN_ROWS_MAX >= SCAN_CELLS_MAX;
+  if (rowsEstimated < SCAN_RUN_ROWS_MIN || isWide) return rowsTableOf(id);
   const names = columns.map(({ name }) => quotedName(name));
   const taken = columns.map((column, at) =>
     column.isOfRun ? names[at] : `unnest(${names[at]}) AS ${names[at]}`,

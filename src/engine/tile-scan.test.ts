@@ -352,6 +352,36 @@ describe.each([
     engine.dropScan(id);
   });
 
+  test('keeps texts that are too long or too many to retain for the whole scan', async () => {
+    const codes = 60_000;
+    const text = (code: number) => `${code}`.padEnd([3, 250, 250, 300][code % 4]!, 'é');
+    // Codes repeat in adjacent rows and in others. One row in 11 is NULL.
+    const codeOf = (row: number) => (row % 11 === 0 ? -1 : (row % 6 === 5 ? row - 4 : row) >> 1);
+    const dictionaries = [{ text }, { text: (code: number) => text(code + 1) }];
+    const id = engine.addScan(
+      source({
+        columns: [{ name: 'v', type: 'varchar' }],
+        rows: 2 * codes,
+        step: 2000,
+        fill(column, _name, from, rows) {
+          const all = Array.from({ length: rows }, (_, row) => codeOf(from + row));
+          column.putCodes(dictionaries[0]!, all, { from: 0, until: 1000, row: 0 });
+          for (let row = 1000; row < rows; row += 4) {
+            column.fillText(dictionaries[1]!, all[row - 1000]!, row, row + 4);
+          }
+        },
+      }),
+    );
+    const found = await readRows(engine, `SELECT v FROM ${engine.tableOf(id)}`);
+    const wrong = found.findIndex(([value], row) => {
+      const isFilled = row % 2000 >= 1000;
+      const code = codeOf(isFilled ? row - 1000 - (row % 4) : row);
+      return value !== (code < 0 ? null : text(code + Number(isFilled)));
+    });
+    expect([found.length, wrong]).toEqual([2 * codes, -1]);
+    engine.dropScan(id);
+  });
+
   test('keeps texts readable in chunks held after the scan was dropped', async () => {
     const id = engine.addScan(allTypes(4096));
     const stream = await engine.run(`SELECT note, region FROM ${engine.tableOf(id)}`);

@@ -107,6 +107,7 @@ export { Overlaps, type OverlapsOptions } from './overlap/overlaps.ts';
 export { type RemoteReaders, sendFragments } from './remote/send-fragments.ts';
 export { RunFailure, type RunFailureKind } from './run-failure.ts';
 export { sampledValues } from './sampled-values.ts';
+export { seriesKeyValues } from './series-key-values.ts';
 export { SIZE_THRESHOLDS, type SizeThresholds } from './size-thresholds.ts';
 export {
   type ClusterSnapshotDeps,
@@ -126,4 +127,3 @@ export {
   prunedTiles,
   type TileSources,
 } from './tile-sources.ts';
-export { seriesKeyValues } from './series-key-values.ts';

@@ -79,6 +79,8 @@ interface Way {
   readonly threads?: number;
   /** Whether objects stay uncached, so that SQL must read their rows from disk. */
   readonly isCold?: boolean;
+  /** The memory that the planner assumes for the engine, so that windows take several passes. */
+  readonly engineBytesMax?: number;
 }
 
 const EVERYTHING = { fromTime: -(2n ** 63n) as Nanos, untilTime: (2n ** 63n - 1n) as Nanos };
@@ -177,13 +179,15 @@ export class BothWays {
 
   async answer(world: IngestWorld, sql: string, way: Way): Promise<Answer> {
     const { memory } = world;
-    const { kernels, isCold = false } = way;
+    const { kernels, isCold = false, engineBytesMax = Number.POSITIVE_INFINITY } = way;
     if (kernels && !isCold) await this.#decodeAll(world);
     const { objectCache, ...around } = this.#parts(world);
-    const options = { ...around, ...(!isCold && { objectCache }) };
+    const options = { ...around, engineBytesMax, ...(!isCold && { objectCache }) };
     const prepared = prepareStatement(kernels ? sql : `/*+ NO_FAST_PATHS */ ${sql}`, options);
     if (prepared.kind !== 'query') throw new Error(`${sql} is no query`);
     const { statement } = prepared;
+    if (way.engineBytesMax !== undefined)
+      expect(String(statement.kind === 'sql' && statement.sql)).toContain('RECURSIVE');
     const hasKernel = statement.kind !== 'sql' || statement.scans.some((scan) => 'kernel' in scan);
     if (!isCold) expect([sql, hasKernel]).toEqual([sql, kernels]);
     // Overlapping rows are not left to SQL where it reads the other rows.

@@ -11,6 +11,10 @@ import { RelationLowering } from './relation.ts';
 import { checkText } from './text.ts';
 
 /** Throws ValidationException for a query that is too deep or too large (text.ts). */
-export function lowerQuery({ relation, outputs }: QueryPlan, context: PlanContext, passes?: PlannedPasses): SqlTemplate {
+export function lowerQuery(
+  { relation, outputs }: QueryPlan,
+  context: PlanContext,
+  passes?: PlannedPasses,
+): SqlTemplate {
   return sqlTemplate(checkText(new RelationLowering(context, passes).result(relation, outputs)));
 }

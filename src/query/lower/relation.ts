@@ -26,7 +26,14 @@ import type {
   SetOperator,
 } from '../analyse/typed.ts';
 import { containsDouble } from '../analyse/types.ts';
-import { columnName, conjunctsOf, isComparison, type PlanContext, type PlannedPasses, type WindowPasses } from '../plan/api.ts';
+import {
+  columnName,
+  conjunctsOf,
+  isComparison,
+  type PlanContext,
+  type PlannedPasses,
+  type WindowPasses,
+} from '../plan/api.ts';
 import { aggregateText, directionText, windowText } from './calls.ts';
 import { Captures, hasLambda } from './captures.ts';
 import { type ExpressionContext, expressionText } from './expression.ts';

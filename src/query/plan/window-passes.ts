@@ -206,7 +206,9 @@ function keepsFirstRows(
 }
 
 function bytesOf({ type: { kind } }: Column): number {
-  const isVariable = ['varchar', 'varbinary', 'json', 'array', 'row', 'map', 'timeseries'].includes(kind);
+  const isVariable = ['varchar', 'varbinary', 'json', 'array', 'row', 'map', 'timeseries'].includes(
+    kind,
+  );
   return isVariable ? VARIABLE_BYTES : NUMBER_BYTES;
 }
 
@@ -214,7 +216,8 @@ function columnsOf({ steps, scan }: Pipeline): readonly Column[] {
   const columns: Column[] = [];
   for (const step of steps) {
     if (step.kind === 'project') return [...step.columns, ...columns];
-    const added = step.kind === 'extend' ? step.additions : step.kind === 'window' ? step.calls : [];
+    const added =
+      step.kind === 'extend' ? step.additions : step.kind === 'window' ? step.calls : [];
     columns.push(...added.map(({ column }) => column));
   }
   return [...scan.columns.map(({ column }) => column), ...columns];

@@ -58,8 +58,8 @@ const counting = aggregates({
       'different values. With more of them the standard error is 2.3 % at most. The result is ' +
       'always exact if the call asks for a smaller error.',
     errors: ['Max standard error must be in [0.0040625, 0.26]: x'],
-    lower: aggregateSql(([value = '', error]) => ({
-      parts: [{ name: 'count', args: [value], distinct: true }],
+    lower: aggregateSql(([value = '', error], types) => ({
+      parts: [{ name: 'count', args: [shortened(value, types)], distinct: true }],
       finish: ([count = '']) =>
         error === undefined
           ? count
@@ -393,3 +393,12 @@ export const aggregateFunctions: readonly FunctionOverload[] = [
   ...percentilesOf('bigint'),
   ...percentilesOf('double'),
 ];
+
+/**
+ * Replaces a long string by its digest, so that the memory for distinct values does not depend on
+ * their length. The suffix keeps the digest apart from one that a user has stored.
+ */
+function shortened(value: string, types: CallTypes): string {
+  if (types.arguments[0]?.kind !== 'varchar') return value;
+  return bound(value, (x) => `CASE WHEN strlen(${x}) > 128 THEN md5(${x}) || chr(1) ELSE ${x} END`);
+}

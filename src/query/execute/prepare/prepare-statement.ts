@@ -196,7 +196,10 @@ function statementOf(
   for (const table of tablesOf(planned, left)) {
     if (table.plan.kernel === undefined && !scans.add(table)) return undefined;
   }
-  const sql = withRelations(lowerQuery(left, planned, passesOf(left, scans, planned)), scans.relations);
+  const sql = withRelations(
+    lowerQuery(left, planned, passesOf(left, scans, planned)),
+    scans.relations,
+  );
   const isLarge = scans.sqlRows >= LARGE_SQL_ROWS_MIN;
   const tasks = [...groups, ...scans.tasks];
   return { plan: left, statement: { kind: 'sql', types, sql, scans: tasks, isLarge } };
