@@ -74,19 +74,24 @@ export function windowPasses(root: Relation, sizes: PassSizes): PlannedPasses {
   // Sub-queries are not searched, because they may run once for each row of an outer query.
   const search = (relation: Relation): void => {
     const pipeline = pipelineOf(relation, ctes);
-    if (pipeline?.steps.every(({ kind }) => kind !== 'window')) return;
+    if (pipeline !== undefined && !needsSort(pipeline)) return;
     const passes = pipeline && passesOf(pipeline, sizes);
     if (passes !== undefined) planned.set(relation, passes);
-    else for (const input of uncorrelatedInputs(relation)) search(input);
+    else for (const input of uncorrelatedInputs(relation, ctes)) search(input);
   };
   search(root);
   return planned;
 }
 
-function uncorrelatedInputs(relation: Relation): readonly Relation[] {
+/** A CTE with a single use counts as the input of that use. */
+function uncorrelatedInputs(
+  relation: Relation,
+  once: ReadonlyMap<CteId, Cte>,
+): readonly Relation[] {
   if (relation.kind === 'join' && relation.lateral) return [relation.left];
+  if (relation.kind === 'cte-scan') return [once.get(relation.cte)?.relation ?? []].flat();
   if (relation.kind !== 'with') return inputsOf(relation);
-  const ctes = relation.ctes.filter(({ correlated }) => !correlated);
+  const ctes = relation.ctes.filter(({ cte, correlated }) => !correlated && !once.has(cte));
   return [...ctes.map((cte) => cte.relation), relation.input];
 }
 
@@ -138,21 +143,29 @@ function inlined({ columns }: RelationOf<'cte-scan'>, cte: Cte | undefined): Rel
   };
 }
 
-/** Returns undefined if the windows fit in memory, or have no dimension in common. */
-function passesOf({ steps, scan }: Pipeline, sizes: PassSizes): WindowPasses | undefined {
+/** DuckDB computes windows without an order, and the first rows of partitions, by grouping. */
+function needsSort({ steps }: Pipeline): boolean {
+  const calls = callsOf(steps);
+  if (calls.every(({ orderBy }) => orderBy.length === 0)) return false;
+  return calls.length > 1 || !keepsFirstRows(steps);
+}
+
+/** Returns a function that finds the column for which an expression is another name. */
+function columnResolver(steps: readonly Step[]) {
   const definitions = new Map<ColumnId, Expression>();
   for (const step of steps) {
     if (step.kind === 'extend' || step.kind === 'project') addDefinitions(step, definitions);
   }
-  const columnOf = (expression: Expression | undefined): ColumnId | undefined => {
+  return (expression: Expression | undefined): ColumnId | undefined => {
     const source = expression && resolved(expression, definitions);
     return source?.kind === 'column' ? source.column : undefined;
   };
-  const calls = steps.flatMap((step) => (step.kind === 'window' ? callsOf(step) : []));
-  // DuckDB computes these two kinds of window by grouping, without a sort.
-  if (calls.every(({ orderBy }) => orderBy.length === 0)) return undefined;
-  if (calls.length === 1 && keepsFirstRows(steps, columnOf)) return undefined;
+}
 
+/** Returns undefined if the windows fit in memory, or have no dimension in common. */
+function passesOf({ steps, scan }: Pipeline, sizes: PassSizes): WindowPasses | undefined {
+  const columnOf = columnResolver(steps);
+  const calls = callsOf(steps);
   const series = new Set(
     scan.columns.flatMap(({ column, source }) => (belongsToSeries(source) ? column.id : [])),
   );
@@ -180,17 +193,19 @@ function passesOf({ steps, scan }: Pipeline, sizes: PassSizes): WindowPasses | u
   return input && { scan: scan.scan, relation, columns, input, keys, rowsMax };
 }
 
-function callsOf({ kind: _kind, input: _input, calls, ...rest }: RelationOf<'window'>) {
-  noOtherFields(rest);
-  return calls;
+function callsOf(steps: readonly Step[]) {
+  return steps.flatMap((step) => {
+    if (step.kind !== 'window') return [];
+    const { kind: _kind, input: _input, calls, ...rest } = step;
+    noOtherFields(rest);
+    return calls;
+  });
 }
 
 /** Whether a filter keeps only the rows up to a constant row_number(). */
-function keepsFirstRows(
-  steps: readonly Step[],
-  columnOf: (expression: Expression | undefined) => ColumnId | undefined,
-): boolean {
-  const [call] = steps.flatMap((step) => (step.kind === 'window' ? step.calls : []));
+function keepsFirstRows(steps: readonly Step[]): boolean {
+  const columnOf = columnResolver(steps);
+  const [call] = callsOf(steps);
   if (call?.overload.name !== 'row_number') return false;
   const conditions = steps.flatMap((step) =>
     step.kind === 'filter' ? conjunctsOf(step.condition) : [],

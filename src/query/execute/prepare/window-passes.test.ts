@@ -4,8 +4,11 @@
  */
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { BothWays } from '../../../../test/support/both-ways.ts';
+import { OWNER } from '../../../../test/support/new-catalog.ts';
 import { type IngestWorld, newIngest } from '../../../../test/support/new-ingest.ts';
+import { newMagnetic } from '../../../../test/support/new-magnetic.ts';
 import { FIRST, type Row, write } from '../../../../test/support/random-statements.ts';
+import { prepareStatement } from './prepare-statement.ts';
 
 function rowOf(at: number, value = (at * 37) % 101): Row {
   const cells = [
@@ -62,4 +65,24 @@ test.each([
   expect(await bag({ kernels: true, isCold: true, engineBytesMax: 3000 })).toEqual(
     await bag({ kernels: false }),
   );
+});
+
+const NUMBERED = `SELECT b, row_number() ${HOST} DESC) AS n FROM iot.sensors`;
+
+test.each([
+  [true, `SELECT * FROM (${NUMBERED}) WHERE n > 1`],
+  [false, `SELECT * FROM (${NUMBERED}) WHERE n = 1`],
+  [false, `WITH r AS (${NUMBERED}) SELECT max(b) FROM r WHERE n <= 3`],
+  [false, 'SELECT count(*) OVER (PARTITION BY host) FROM iot.sensors'],
+  [false, 'SELECT lag(b) OVER (PARTITION BY b ORDER BY time) FROM iot.sensors'],
+  [false, `/*+ NO_FAST_PATHS */ ${STEPS}`],
+])('whether passes are planned is %s for %s', async (expected, sql) => {
+  const hot = await newIngest();
+  await write(hot, [FIRST, rowOf(1), rowOf(2)], 1);
+  const { catalog, memory, clock } = hot;
+  const deps = { catalog: catalog.own, caller: OWNER, memory, clock, engineBytesMax: 1 };
+  const prepared = prepareStatement(sql, { ...deps, magnetic: await newMagnetic() });
+  if (prepared.kind !== 'query') return expect.fail('no query');
+  prepared.release();
+  expect(prepared.planned.fastPaths.used.has('window_passes')).toBe(expected);
 });
