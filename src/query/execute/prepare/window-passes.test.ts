@@ -54,7 +54,7 @@ test.each([
      s AS (SELECT time, lag(b) OVER (PARTITION BY h ORDER BY time) AS earlier FROM a)
      SELECT * FROM s WHERE earlier > 50`,
   `WITH s AS (${STEPS}) SELECT a.time, c.time FROM s a JOIN s c ON a.step = -c.step AND a.host = c.host`,
-  `WITH s AS (${STEPS}) SELECT time, (SELECT max(step) FROM s WHERE s.host = o.host) FROM iot.sensors o`,
+  `WITH s AS (${STEPS}) SELECT time, (SELECT max(step) FROM s WHERE s.host = o.host) FROM s o`,
   `${STEPS} UNION ALL ${STEPS} WHERE region IS NULL`,
 ])('passes give the rows of %s', async (sql) => {
   const bag = async (way: Parameters<BothWays['answer']>[2]) => {
