@@ -99,6 +99,7 @@ export {
   isWorthSharing,
   readersOf,
   readingOfObjects,
+  requestedRows,
   type Sharing,
   shareObjects,
 } from './object-reading.ts';
@@ -106,6 +107,7 @@ export { Overlaps, type OverlapsOptions } from './overlap/overlaps.ts';
 export { type RemoteReaders, sendFragments } from './remote/send-fragments.ts';
 export { RunFailure, type RunFailureKind } from './run-failure.ts';
 export { sampledValues } from './sampled-values.ts';
+export { seriesKeyValues } from './series-key-values.ts';
 export { SIZE_THRESHOLDS, type SizeThresholds } from './size-thresholds.ts';
 export {
   type ClusterSnapshotDeps,
