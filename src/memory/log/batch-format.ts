@@ -37,6 +37,7 @@
 import { Buffer } from 'node:buffer';
 import { assert } from '../../base/assert.ts';
 import type { GenerationId, TableId } from '../../base/brand.ts';
+import { LABELS_PER_TABLE_MAX } from '../../base/limits/write.ts';
 import { unpackColumn } from '../chunks/shape.ts';
 
 export const ENTRY_MAGIC = 0x42525354;
@@ -269,12 +270,12 @@ function checkSections(entry: EntrySections): void {
     const at = i * DEFINITION_INTS;
     check(entry.definitions[at]! >= 0, 'a negative series id');
     check(isBelow(entry.definitions[at + 3]!, counts.texts), 'a measure name without a text');
-    check(isBelow(entry.definitions[at + 4]!, 256), 'too many dimensions');
+    check(isBelow(entry.definitions[at + 4]!, LABELS_PER_TABLE_MAX + 1), 'too many dimensions');
     dimensions += entry.definitions[at + 4]!;
   }
   check(dimensions === counts.dimensions, 'dimensions');
   for (let i = 0; i < counts.dimensions; i++) {
-    check(isBelow(entry.dimensions[i * 2]!, 256), 'a dimension id out of range');
+    check(isBelow(entry.dimensions[i * 2]!, LABELS_PER_TABLE_MAX), 'a dimension id out of range');
     check(isBelow(entry.dimensions[i * 2 + 1]!, counts.texts), 'a dimension without a text');
   }
 }
