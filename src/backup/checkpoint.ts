@@ -10,6 +10,7 @@ import { encodeSnapshot, replayMetadata } from '../substrate/metadata/api.ts';
 import type { LogEntry } from '../substrate/wal/api.ts';
 import type { TileObject } from '../tiles/api.ts';
 import { pack, unpack } from './envelope.ts';
+import { aNumber, arrayOf, aString, objectWith, optional, recordOf } from './json-shape.ts';
 import type { CheckpointName } from './layout.ts';
 
 /** The entries of a log that a server needs at a restore point. */
@@ -64,6 +65,19 @@ interface StoredHeader {
   readonly retentionMs?: number | undefined;
 }
 
+const HEADER = objectWith({
+  chain: aString,
+  atMs: aNumber,
+  part: aNumber,
+  from: aNumber,
+  position: aNumber,
+  snapshot: aString,
+  reach: recordOf(objectWith({ durable: aNumber, first: aNumber })),
+  added: arrayOf(aString),
+  credentials: optional(aString),
+  retentionMs: optional(aNumber),
+});
+
 export async function encodeCheckpoint(checkpoint: Checkpoint): Promise<Uint8Array> {
   const { chain, atMs, snapshot, added, credentials, retentionMs } = checkpoint;
   const header: StoredHeader = {
@@ -83,7 +97,7 @@ export async function encodeCheckpoint(checkpoint: Checkpoint): Promise<Uint8Arr
 
 /** Throws BackupDamaged. */
 export async function decodeCheckpoint(name: string, packed: Uint8Array): Promise<Checkpoint> {
-  const { header, bytes } = await unpack('checkpoint', name, packed);
+  const { header, bytes } = await unpack('checkpoint', name, packed, HEADER);
   const stored = header as StoredHeader;
   return {
     chain: stored.chain,

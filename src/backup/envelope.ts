@@ -9,10 +9,15 @@
  */
 import { promisify } from 'node:util';
 import * as zlib from 'node:zlib';
-import { BACKUP_FILE_BYTES_MAX, BACKUP_SEGMENT_BYTES } from '../base/limits/backup.ts';
+import {
+  BACKUP_ENVELOPE_BYTES_MAX,
+  BACKUP_FILE_BYTES_MAX,
+  BACKUP_SEGMENT_BYTES,
+} from '../base/limits/backup.ts';
 import { zstdDecoder } from '../magnetic/api.ts';
 import { isEncrypted } from './cipher.ts';
 import { BackupDamaged } from './errors.ts';
+import { aCount, aString, objectWith, type Shape } from './json-shape.ts';
 
 /** The name under which each kind of file identifies itself. */
 const STORED_KINDS = {
@@ -40,6 +45,8 @@ interface Envelope {
   readonly crc32: number;
 }
 
+/** The properties that the envelopes of all format versions have. */
+const ENVELOPE = objectWith({ tessera: aString, v: aCount });
 const VERSION = 1;
 const LINE_FEED = 10;
 
@@ -88,12 +95,17 @@ export async function pack(
   return packed;
 }
 
-/** Throws BackupDamaged, with the file's `name` in the message. */
-export async function unpack(kind: FileKind, name: string, bytes: Uint8Array): Promise<Contents> {
+/** Throws BackupDamaged, with the file's `name` in the message, unless the header has the shape. */
+export async function unpack(
+  kind: FileKind,
+  name: string,
+  bytes: Uint8Array,
+  shape: Shape,
+): Promise<Contents> {
   if (isEncrypted(bytes)) {
     throw new BackupDamaged(`${name} is encrypted; set TESSERA_BACKUP_KEY to its passphrase`);
   }
-  const end = bytes.indexOf(LINE_FEED);
+  const end = bytes.subarray(0, BACKUP_ENVELOPE_BYTES_MAX).indexOf(LINE_FEED);
   const envelope = parseEnvelope(bytes.subarray(0, Math.max(0, end)));
   const stored = bytes.subarray(end + 1);
   if (envelope?.tessera !== STORED_KINDS[kind]) {
@@ -107,14 +119,23 @@ export async function unpack(kind: FileKind, name: string, bytes: Uint8Array): P
   if (zlib.crc32(stored) !== envelope.crc32) {
     throw new BackupDamaged(`${name} does not match its checksum`);
   }
+  if (aCount(envelope.length) && envelope.length > BACKUP_FILE_BYTES_MAX) {
+    throw new BackupDamaged(
+      `${name} is damaged: it claims to be larger than ${BACKUP_FILE_BYTES_MAX / 1024 ** 3} GB`,
+    );
+  }
   const contents = await contentsOf(envelope, stored).catch(() => undefined);
-  if (contents !== undefined) return contents;
-  throw new BackupDamaged(`${name} is damaged: its contents do not match its first line`);
+  if (contents === undefined) {
+    throw new BackupDamaged(`${name} is damaged: its contents do not match its first line`);
+  }
+  if (shape(contents.header)) return contents;
+  throw new BackupDamaged(`${name} is damaged: its header is not that of a ${kind}`);
 }
 
 function parseEnvelope(line: Uint8Array): Envelope | undefined {
   try {
-    return JSON.parse(Buffer.from(line).toString()) ?? undefined;
+    const envelope = JSON.parse(Buffer.from(line).toString());
+    return ENVELOPE(envelope) ? envelope : undefined;
   } catch {
     return undefined;
   }
@@ -125,7 +146,7 @@ async function contentsOf(
   { codec, length }: Envelope,
   stored: Uint8Array,
 ): Promise<Contents | undefined> {
-  if (!Number.isInteger(length) || length <= 0 || length > BACKUP_FILE_BYTES_MAX) return undefined;
+  if (!Number.isInteger(length) || length <= 0) return undefined;
   if (codec !== 'none' && codec !== 'zstd') return undefined;
   const whole = codec === 'none' ? stored : (await zstdDecoder())(stored, length);
   if (whole.length !== length) return undefined;

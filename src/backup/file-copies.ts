@@ -21,6 +21,7 @@ import type { Objects, StoredObjects } from '../substrate/objects/api.ts';
 import { listKeys } from './chains.ts';
 import { pack, unpack } from './envelope.ts';
 import { ifDamaged } from './errors.ts';
+import { aNumber, arrayOf, aString, objectWith } from './json-shape.ts';
 import { BUCKET_FILES, listingKey, listingsOf, objectKey } from './layout.ts';
 import type { Repository } from './repository.ts';
 
@@ -35,6 +36,10 @@ export interface CopiedFile {
   /** The key of the copy, below `objects/`. */
   readonly copy: string;
 }
+
+const LISTING = arrayOf(
+  objectWith({ path: aString, bytes: aNumber, crc32: aNumber, copy: aString }),
+);
 
 export interface FileCopiesOptions {
   /** The directory of the buckets, which need not exist. */
@@ -220,7 +225,8 @@ async function intactFiles({ objects }: Destination, timeline: string): Promise<
 
 async function readListing(objects: StoredObjects, key: string): Promise<readonly CopiedFile[]> {
   const packed = await objects.get(key);
-  return packed ? ((await unpack('listing', key, packed)).header as readonly CopiedFile[]) : [];
+  if (packed === undefined) return [];
+  return (await unpack('listing', key, packed, LISTING)).header as readonly CopiedFile[];
 }
 
 function timeOf(timeline: string, key: string): number {

@@ -13,16 +13,18 @@
  */
 import { scrypt } from 'node:crypto';
 import { crc32 } from 'node:zlib';
+import { BACKUP_KEY_COST_MAX, BACKUP_MANIFEST_BYTES_MAX } from '../base/limits/backup.ts';
 import type { Random } from '../host/random.ts';
 import type { StoredObjects } from '../substrate/objects/api.ts';
 import { listKeys } from './chains.ts';
 import { decrypt, encrypt, KEY_BYTES, type Keyring } from './cipher.ts';
 import { BackupDamaged, RepositoryMismatch } from './errors.ts';
+import { aCount, aString, objectWith, optional } from './json-shape.ts';
 import { MANIFEST, MANIFEST_COPY, MANIFEST_PREFIX } from './layout.ts';
 
 // @format backup-manifest
 export interface Manifest {
-  /** Differs whenever a repository is created, even for the same database in the same place. */
+  /** Differs whenever a repository is created, even for the same database at the same location. */
   readonly id: string;
   /** The database that the repository belongs to. Absent if that did not have an id yet. */
   readonly database?: string | undefined;
@@ -49,12 +51,18 @@ interface StoredKeyring {
   readonly isDerived: boolean;
 }
 
+const FIELDS = objectWith({
+  id: aString,
+  database: optional(aString),
+  keyId: aString,
+  encryption: optional(objectWith({ cost: aCount, salt: aString, keyring: aString })),
+});
+
 const KIND = 'backup-repository';
 const VERSION = 2;
 const SALT_BYTES = 16;
 /** Deriving a key at this cost takes 32 MB of memory and about a tenth of a second. */
 const COST = 2 ** 15;
-const COST_MAX = 2 ** 20;
 const SCRYPT_BYTES_PER_COST = 1024;
 const VERSION_1_SALT = 'tessera: files of a backup';
 const VERSION_1_COST = 2 ** 14;
@@ -68,6 +76,7 @@ export function encodeManifest(manifest: Manifest): Uint8Array {
 
 /** Returns undefined if the bytes are damaged. Throws BackupDamaged for a newer format. */
 export function decodeManifest(bytes: Uint8Array): Manifest | undefined {
+  if (bytes.length > BACKUP_MANIFEST_BYTES_MAX) return undefined;
   let fields: Manifest & { readonly tessera: string; readonly v: number };
   try {
     const { crc32: checksum, ...rest } = JSON.parse(Buffer.from(bytes).toString());
@@ -76,7 +85,8 @@ export function decodeManifest(bytes: Uint8Array): Manifest | undefined {
   } catch {
     return undefined;
   }
-  if (fields.v === VERSION) return fields;
+  if (!aCount(fields.v)) return undefined;
+  if (fields.v === VERSION) return FIELDS(fields) ? fields : undefined;
   throw new BackupDamaged(
     `the backup has format version ${fields.v}, but this release reads only up to ${VERSION}`,
   );
@@ -128,7 +138,7 @@ export async function unlock(
     throw notEncrypted();
   }
   if (passphrase === undefined) throw passphraseNeeded();
-  if (!(encryption.cost <= COST_MAX)) throw new BackupDamaged(`${MANIFEST} has an invalid cost`);
+  if (!isValidCost(encryption.cost)) throw new BackupDamaged(`${MANIFEST} has an invalid cost`);
   const key = await deriveKey(passphrase, Buffer.from(encryption.salt, 'base64'), encryption.cost);
   const json = decrypt(key, keyringName(manifest), Buffer.from(encryption.keyring, 'base64'));
   if (json === undefined) throw wrongPassphrase();
@@ -175,6 +185,11 @@ export function wrongPassphrase(): RepositoryMismatch {
 /** The keyring is bound to the fields that say whose it is. */
 function keyringName({ database = '', keyId }: Manifest): string {
   return `keyring/${database}/${keyId}`;
+}
+
+/** scrypt requires a power of two. */
+function isValidCost(cost: number): boolean {
+  return cost >= 4 && cost <= BACKUP_KEY_COST_MAX && (cost & (cost - 1)) === 0;
 }
 
 function deriveKey(passphrase: string, salt: Buffer | string, cost: number): Promise<Buffer> {

@@ -12,6 +12,17 @@ import type { LogIndex } from '../base/brand.ts';
 import { BACKUP_SEGMENT_ADVANCES_MAX, BACKUP_SEGMENT_BYTES } from '../base/limits/backup.ts';
 import type { LogEntry } from '../substrate/wal/api.ts';
 import { pack, unpack } from './envelope.ts';
+import { BackupDamaged } from './errors.ts';
+import {
+  aCount,
+  aNumber,
+  arrayOf,
+  aString,
+  objectWith,
+  optional,
+  recordOf,
+  tupleOf,
+} from './json-shape.ts';
 import type { Advance, IndexPosition } from './restore-point-index.ts';
 
 export interface Segment {
@@ -35,6 +46,12 @@ interface StoredHeader {
   readonly logs: Readonly<Record<string, { readonly first: number; readonly lengths: number[] }>>;
   readonly advances: readonly StoredAdvance[];
 }
+
+const HEADER = objectWith({
+  after: objectWith({ file: aString, offset: aNumber }),
+  logs: recordOf(objectWith({ first: optional(aNumber), lengths: arrayOf(aCount) })),
+  advances: arrayOf(tupleOf(aString, aNumber, aNumber, aNumber)),
+});
 
 export class SegmentBuilder implements Segment {
   readonly logs = new Map<string, LogEntry[]>();
@@ -89,7 +106,7 @@ export async function encodeSegment({ after, logs, advances }: Segment): Promise
 
 /** Throws BackupDamaged. */
 export async function decodeSegment(name: string, packed: Uint8Array): Promise<Segment> {
-  const { header, bytes } = await unpack('segment', name, packed);
+  const { header, bytes } = await unpack('segment', name, packed, HEADER);
   const stored = header as StoredHeader;
   let at = 0;
   const logs = new Map<string, readonly LogEntry[]>();
@@ -99,6 +116,9 @@ export async function decodeSegment(name: string, packed: Uint8Array): Promise<S
       return { index: (first + ordinal) as LogIndex, payload: bytes.subarray(at - length, at) };
     });
     logs.set(log, entries);
+  }
+  if (at !== bytes.length) {
+    throw new BackupDamaged(`${name} is damaged: its entries do not have the stated lengths`);
   }
   const advances = stored.advances.map(([log, atMs, durable, first, isPartial]) => {
     return { log, atMs, durable, first, isPartial: isPartial === 1 };

@@ -10,6 +10,7 @@ import { listChains, listKeys, newestMsOf, verifiedMsOf } from './chains.ts';
 import { pack, unpack } from './envelope.ts';
 import { ifDamaged } from './errors.ts';
 import type { TimelinePoint } from './identity.ts';
+import { arrayOf, aString, objectWith } from './json-shape.ts';
 import {
   type CheckpointName,
   divergedKey,
@@ -27,6 +28,8 @@ export interface TimelineOrigin {
   /** Whether this is a single restore point of the parent, made by `tessera backup create`. */
   readonly isSnapshot: boolean;
 }
+
+const ORIGIN = objectWith({ database: aString, ancestors: arrayOf(objectWith({})) });
 
 export interface Chain {
   readonly name: string;
@@ -125,7 +128,8 @@ async function readChain(
 async function readOrigin(objects: StoredObjects, id: string): Promise<TimelineOrigin> {
   const read = async () => {
     const packed = await objects.get(originKey(id));
-    return packed && ((await unpack('timeline', originKey(id), packed)).header as TimelineOrigin);
+    if (packed === undefined) return undefined;
+    return (await unpack('timeline', originKey(id), packed, ORIGIN)).header as TimelineOrigin;
   };
   return (await read().catch(ifDamaged)) ?? { database: id, ancestors: [], isSnapshot: false };
 }

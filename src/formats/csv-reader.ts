@@ -20,6 +20,7 @@
 
 import { assert } from '../base/assert.ts';
 import { CSV_COLUMNS_MAX, CSV_ROW_BYTES_MAX } from '../base/limits/formats.ts';
+import { RescanBudget } from './rescan-budget.ts';
 
 /** The CSV dialect. Separator, quote and escape are one character each. */
 export interface CsvFormat {
@@ -45,6 +46,7 @@ const BEYOND_ASCII = 0x80;
 const TOO_LONG = `The row is longer than ${CSV_ROW_BYTES_MAX / 1024 / 1024} MB.`;
 const TOO_WIDE = `The row has more than ${CSV_COLUMNS_MAX} columns.`;
 const NOT_CLOSED = 'A quoted value is not closed until the end of the file.';
+const OPEN_AT_LINE_END = 'A value is not complete at the end of its line.';
 const TEXT_AFTER_QUOTE = 'There is text between a closing quote and the next separator.';
 const NO_TEXT = 'The row is not UTF-8 text.';
 
@@ -86,6 +88,7 @@ export class CsvReader {
   #bytesBefore = 0;
   #hasEnded = false;
   #isSkipping = false;
+  readonly #rescans = new RescanBudget(CSV_ROW_BYTES_MAX);
   /** The number of line breaks inside the row. */
   #breaks = 0;
   #isAscii = true;
@@ -144,7 +147,7 @@ export class CsvReader {
         if (!this.#isSkipping) this.#waitOrSkip();
         if (this.fault !== TOO_LONG) continue;
       }
-      if (this.fault !== undefined && this.#breaks > 0) end = this.#endOfFirstLine();
+      if (this.fault !== undefined && this.#breaks > 0) end = this.#endOfFirstLine(end);
       this.#at = end;
       this.#bytesNeeded = 1;
       this.line = this.lastLine + 1;
@@ -203,7 +206,11 @@ export class CsvReader {
   }
 
   /** Discards all but the first line of the row, so that the other lines are parsed again. */
-  #endOfFirstLine(): number {
+  #endOfFirstLine(end: number): number {
+    this.#rescans.spend(
+      this.position,
+      this.#bytesBefore + (end === UNFINISHED ? this.#until : end),
+    );
     this.#breaks = 0;
     let at = this.#at;
     while (!isBreak(this.bytes[at]!)) at++;
@@ -296,7 +303,7 @@ export class CsvReader {
       if (this.#isAt(this.#escape, at)) {
         this.#escaped.push(field);
         at += this.#escape.length;
-        if (at === this.#until) break;
+        if (at === this.#until || this.#isForbiddenBreak(at)) break;
       }
       at = this.#pass(at);
     }
@@ -330,8 +337,16 @@ export class CsvReader {
         this.fault = NOT_CLOSED;
         return this.#until;
       }
+      if (this.#isForbiddenBreak(at)) return at;
       at = this.#pass(at);
     }
+  }
+
+  /** Fails the row at a line break inside a value, if the budget for rescans is spent. */
+  #isForbiddenBreak(at: number): boolean {
+    if (!isBreak(this.bytes[at]!) || this.#rescans.allowsLineBreaks(this.position)) return false;
+    this.fault = OPEN_AT_LINE_END;
+    return true;
   }
 
   /** Advances past a byte or line break that is part of a field's value. */

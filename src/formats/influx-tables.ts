@@ -11,6 +11,9 @@
  * Cells are aligned by name with the first table's columns, and new columns are appended. Values of
  * a different type than the first table's get their own column, such as `_value_string`.
  */
+import { CSV_COLUMNS_MAX } from '../base/limits/formats.ts';
+import { TooManyColumns } from './rows.ts';
+
 type Cells = readonly (string | null)[];
 
 const VALUE = '_value';
@@ -18,6 +21,7 @@ const NUMBERS = ['double', 'long', 'unsignedLong'];
 
 export class InfluxTables {
   readonly #columns: string[];
+  readonly #indexesByName: Map<string, number>;
   /** The InfluxDB column types from the last `#datatype` annotation. */
   #types: Cells = [];
   #firstKind: string | undefined;
@@ -27,6 +31,7 @@ export class InfluxTables {
   /** The columns of later tables are appended to `columns`. */
   constructor(columns: string[]) {
     this.#columns = columns;
+    this.#indexesByName = new Map(columns.map((name, at) => [name, at]));
   }
 
   /** Consumes a `#datatype` annotation or a header line, and returns whether the row was one. */
@@ -63,7 +68,10 @@ export class InfluxTables {
 
   #indexOf(name: string): number {
     if (name === '') return -1;
-    const index = this.#columns.indexOf(name);
-    return index < 0 ? this.#columns.push(name) - 1 : index;
+    const index = this.#indexesByName.get(name);
+    if (index !== undefined) return index;
+    if (this.#columns.length >= CSV_COLUMNS_MAX) throw new TooManyColumns(CSV_COLUMNS_MAX);
+    this.#indexesByName.set(name, this.#columns.length);
+    return this.#columns.push(name) - 1;
   }
 }

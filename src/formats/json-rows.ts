@@ -10,16 +10,28 @@
  * Commas, array brackets and comments between objects are ignored. Numbers keep all their digits.
  */
 import { type JsonBuilder, readJsonAs } from '../base/json-reader.ts';
-import { JSON_OBJECT_CHARS_MAX, JSON_ROW_DEPTH_MAX } from '../base/limits/formats.ts';
-import type { RowReader, SourceRow } from './rows.ts';
+import {
+  JSON_COLUMNS_MAX,
+  JSON_KEY_CHARS_MAX,
+  JSON_OBJECT_CHARS_MAX,
+  JSON_ROW_DEPTH_MAX,
+} from '../base/limits/formats.ts';
+import { endOfObject } from './json-object-end.ts';
+import { RescanBudget } from './rescan-budget.ts';
+import { type RowReader, type SourceRow, TooManyColumns } from './rows.ts';
 import { Utf8Chunks } from './utf8-chunks.ts';
 
 const NO_TEXT = 'The row is not UTF-8 text.';
+const TOO_DEEP = `The row is nested more than ${JSON_ROW_DEPTH_MAX} levels deep.`;
+const TOO_LONG = `The row is longer than ${JSON_OBJECT_CHARS_MAX / 1024 / 1024} MB.`;
+const KEY_TOO_LONG = `The row has a key of more than ${JSON_KEY_CHARS_MAX} characters.`;
+const SHORT_ROW_CHARS = 64 * 1024;
 
 /** Numbers that JSON.parse() would alter: long ones, and those with a zero fraction or exponent. */
 const CHANGED_NUMBER = /[0-9]{16}|\.0+[,}\]\s]|[0-9][eE][-+0-9]/;
 /** NaN and Infinity, which are invalid JSON but are written by Python. */
-const NO_NUMBER = /(?<=[:[,]\s*)-?(?:NaN|Infinity)(?=\s*[,}\]])/g;
+const NO_NUMBER = /([:[,]\s*)(-?(?:NaN|Infinity))(?=\s*[,}\]])/g;
+const SEPARATOR = /[,\]\s]/;
 const BETWEEN = /[[\],\s\uFEFF]*/y;
 /** A comment or a Markdown code fence. */
 const COMMENT = /^(?:\/\/|#|```)/;
@@ -42,7 +54,13 @@ export class JsonRows implements RowReader {
   #line = 1;
   /** The cached end of the line, stale if before #at. For an incomplete line, the buffer's end. */
   #lineEnd = -1;
+  /** The number of characters before the buffered text. */
+  #charsBefore = 0;
+  /** The number of characters from #at that must be buffered before parsing is retried. */
+  #charsNeeded = 0;
   #hasEnded = false;
+  #isSkipping = false;
+  readonly #rescans = new RescanBudget(JSON_OBJECT_CHARS_MAX);
   /** Whether a line holds several objects, so that rows end at closing braces, not line breaks. */
   #isPacked = false;
 
@@ -54,7 +72,9 @@ export class JsonRows implements RowReader {
 
   add(chunk: Uint8Array): void {
     const text = this.#chunks.add(chunk);
-    this.#text = this.#text.slice(this.#at) + (text.includes('\r') ? withNewlines(text) : text);
+    if (this.#at > 0) this.#text = this.#text.slice(this.#at);
+    this.#text += text.includes('\r') ? withNewlines(text) : text;
+    this.#charsBefore += this.#at;
     this.#at = 0;
     this.#lineEnd = -1;
   }
@@ -64,14 +84,28 @@ export class JsonRows implements RowReader {
   }
 
   next(): SourceRow | undefined {
+    if (!this.#hasEnded && this.#buffered < this.#charsNeeded) return undefined;
+    const row = this.#nextRow();
+    // A long incomplete row is scanned again only once its buffered length has doubled.
+    const isWaiting = row === undefined && this.#buffered > SHORT_ROW_CHARS;
+    this.#charsNeeded = isWaiting ? Math.min(2 * this.#buffered, JSON_OBJECT_CHARS_MAX) : 0;
+    return row;
+  }
+
+  get #buffered(): number {
+    return this.#text.length - this.#at;
+  }
+
+  #nextRow(): SourceRow | undefined {
     for (;;) {
+      if (this.#isSkipping) this.#skipLine();
       this.#passBetween();
       const end = this.#endOfLine();
-      if (this.#at === this.#text.length) return undefined;
+      if (this.#buffered === 0) return undefined;
       const isObject = this.#text[this.#at] === '{';
       if (end === this.#text.length && !this.#hasEnded && !(isObject && this.#isPacked)) {
-        if (!isObject || this.#text.length - this.#at < JSON_OBJECT_CHARS_MAX) return undefined;
-        this.#isPacked = true;
+        if (this.#buffered < JSON_OBJECT_CHARS_MAX) return undefined;
+        this.#isPacked = isObject;
       }
       const line = this.#line;
       if (isObject) {
@@ -81,10 +115,16 @@ export class JsonRows implements RowReader {
         return isDamaged ? { line, cells: [], fault: NO_TEXT } : { line, ...row };
       }
       const text = this.#text.slice(this.#at, end);
-      this.#pass(end);
+      this.#skipLine();
       if (COMMENT.test(text)) continue;
       return { line, cells: [], fault: `There is no JSON object but ${quoted(text)}.` };
     }
+  }
+
+  /** Discards the rest of the line, including what has not been added yet. */
+  #skipLine(): void {
+    this.#at = this.#endOfLine();
+    this.#isSkipping = this.#buffered === 0;
   }
 
   /** Skips the brackets, commas and whitespace between objects. */
@@ -114,44 +154,55 @@ export class JsonRows implements RowReader {
 
   /** Reads the object at the current position. Returns undefined if it is still incomplete. */
   #object(endOfLine: number): Omit<SourceRow, 'line'> | undefined {
-    if (!this.#isPacked) {
-      const text = this.#text.slice(this.#at, endOfLine);
-      const value = parsed(/[,\]\s]$/.test(text) ? text.replace(/[,\]\s]+$/, '') : text);
+    const start = this.#at;
+    // A short line cannot be nested too deeply, so it needs no scan.
+    if (!this.#isPacked && endOfLine - start <= 2 * JSON_ROW_DEPTH_MAX) {
+      const value = parsed(withoutSeparators(this.#text.slice(start, endOfLine)));
       if (value !== undefined) return this.#row(value, endOfLine);
     }
-    const end = endOfObject(this.#text, this.#at);
-    const isWaiting = end === undefined && !this.#hasEnded;
-    if (isWaiting && this.#text.length - this.#at < JSON_OBJECT_CHARS_MAX) return undefined;
-    const value = end === undefined ? undefined : parsed(this.#text.slice(this.#at, end));
+    const isMultiline = this.#rescans.allowsLineBreaks(this.#charsBefore + start);
+    const until = isMultiline ? this.#text.length : endOfLine;
+    const { kind, at: end } = endOfObject(this.#text, start, until);
+    const isTooLong = kind === 'incomplete' && end - start >= JSON_OBJECT_CHARS_MAX;
+    const canGrow = kind === 'incomplete' && end === this.#text.length && !this.#hasEnded;
+    if (canGrow && !isTooLong) return undefined;
+    const value = kind === 'closed' ? parsed(this.#text.slice(start, end)) : undefined;
     if (value !== undefined) {
-      this.#isPacked = end! < endOfLine;
-      return this.#row(value, end!);
+      // A single character after the object is the comma that ends a line of an array.
+      this.#isPacked = endOfLine - end > 1;
+      return this.#row(value, end);
     }
     // Skip only this line, because the object may merely lack a bracket.
-    const fault = `This is no valid JSON: ${quoted(this.#text.slice(this.#at, endOfLine))}.`;
-    this.#pass(endOfLine);
-    return { cells: [], fault };
+    if (end > endOfLine) this.#rescans.spend(this.#charsBefore + start, this.#charsBefore + end);
+    const invalid = `This is no valid JSON: ${quoted(this.#text.slice(start, endOfLine))}.`;
+    this.#skipLine();
+    if (kind === 'too-deep') return { cells: [], fault: TOO_DEEP };
+    return { cells: [], fault: isTooLong ? TOO_LONG : invalid };
   }
 
   #row(value: object, end: number): Omit<SourceRow, 'line'> {
     this.#pass(end);
     const cells = new Array<string | null>(this.columns.length).fill(null);
-    this.#fill(cells, '', value);
-    return { cells };
+    return this.#fill(cells, '', value) ? { cells } : { cells: [], fault: KEY_TOO_LONG };
   }
 
-  #fill(cells: (string | null)[], prefix: string, object: unknown): void {
+  /** Returns false if a key is too long. */
+  #fill(cells: (string | null)[], prefix: string, object: unknown): boolean {
     const members = object instanceof Map ? object : Object.entries(object as object);
     for (const [name, value] of members as Iterable<readonly [string, unknown]>) {
       const path = prefix + name;
-      if (isObject(value)) this.#fill(cells, `${path}.`, value);
-      else if (value !== null) cells[this.#indexOf(path, cells)] = textOf(value);
+      if (path.length > JSON_KEY_CHARS_MAX) return false;
+      if (isObject(value)) {
+        if (!this.#fill(cells, `${path}.`, value)) return false;
+      } else if (value !== null) cells[this.#indexOf(path, cells)] = textOf(value);
     }
+    return true;
   }
 
   #indexOf(name: string, cells: (string | null)[]): number {
     let index = this.#indexes.get(name);
     if (index === undefined) {
+      if (this.columns.length >= JSON_COLUMNS_MAX) throw new TooManyColumns(JSON_COLUMNS_MAX);
       index = this.columns.push(name) - 1;
       this.#indexes.set(name, index);
     }
@@ -176,7 +227,7 @@ function parsed(text: string): object | undefined {
     return CHANGED_NUMBER.test(text) ? (readJsonAs(text, FORM) as object) : JSON.parse(text);
   } catch (error) {
     if (!(error instanceof SyntaxError)) throw error;
-    const other = text.replace(NO_NUMBER, '"$&"');
+    const other = text.replace(NO_NUMBER, '$1"$2"');
     return other === text ? undefined : parsed(other);
   }
 }
@@ -205,23 +256,11 @@ function nestedText(value: unknown): string {
   return `{${members.map(([name, item]) => `${JSON.stringify(name)}:${nestedText(item)}`).join(',')}}`;
 }
 
-/** Returns the offset after the brace that closes the object at `start`. */
-function endOfObject(text: string, start: number): number | undefined {
-  const marks = /["{}]/g;
-  marks.lastIndex = start;
-  let depth = 0;
-  for (let mark = marks.exec(text); mark !== null; mark = marks.exec(text)) {
-    if (mark[0] === '{') depth++;
-    else if (mark[0] === '}') {
-      if (--depth === 0) return marks.lastIndex;
-    } else {
-      const closing = /(?:[^"\\]|\\.)*"/sy;
-      closing.lastIndex = marks.lastIndex;
-      if (!closing.test(text)) return undefined;
-      marks.lastIndex = closing.lastIndex;
-    }
-  }
-  return undefined;
+/** Drops the comma or the bracket that follows an element of an array. */
+function withoutSeparators(line: string): string {
+  let end = line.length;
+  while (SEPARATOR.test(line[end - 1] ?? '')) end--;
+  return line.slice(0, end);
 }
 
 function quoted(text: string): string {

@@ -10,11 +10,12 @@
  * A point is the union of its lines. The first pass detects whether points span several lines, and
  * the second pass merges their fields (joined-points.ts).
  */
-import { POINT_CHARS_MAX } from '../base/limits/formats.ts';
+import { LINE_CHARS_MAX, POINT_CHARS_MAX } from '../base/limits/formats.ts';
 import { JoinedPoints, type LinePoint } from './joined-points.ts';
 import { SINGLE_MEASURE, type TimeFormat } from './mapping.ts';
 import { toInteger } from './number-text.ts';
 import type { BuildResult, BuiltRecord } from './record-builder.ts';
+import { RescanBudget } from './rescan-budget.ts';
 import { Utf8Chunks } from './utf8-chunks.ts';
 
 type Value = NonNullable<BuiltRecord['MeasureValues']>[number];
@@ -26,8 +27,8 @@ type KnownSeries = Series & { fields?: readonly string[] };
 const MEASUREMENT = /(?:\\[, ]|[^, ])+/y;
 const TAG = /,((?:\\[,= ]|[^,= ])+)=((?:\\[,= ]|[^, ])+)/y;
 const FIELD = /((?:\\[,= ]|[^,= "])(?:\\[,= ]|[^,= ])*)=("(?:[^"\\]|\\[\s\S])*"|[^,\s"]+)/y;
-const TIME = /[ \t]*(-?\d+)?[ \t]*\r?$/;
-const FLOAT = /^[-+]?(?:\d+\.?\d*|\.\d+)(?:[eE][-+]?\d+)?$/;
+const TIME = /^[ \t]*(?:(-?\d+)[ \t]*)?\r?$/;
+const FLOAT = /^[-+]?(?:\d+(?:\.\d*)?|\.\d+)(?:[eE][-+]?\d+)?$/;
 const BOOLEAN = /^(?:t|true|f|false)$/i;
 
 /** Comments, and the CREATE DATABASE statements at the start of an InfluxDB 1 export. */
@@ -36,6 +37,9 @@ const NO_POINT = /^(?:#|CREATE DATABASE )/;
 const BREAK = /[\r\n]/g;
 
 const SERIES_KEPT_MAX = 100_000;
+const TOO_LONG = `The line is longer than ${LINE_CHARS_MAX / 1024 / 1024} MB.`;
+/** The start of a point that ends inside a string. */
+const OPEN_STRING = 'm f="';
 const NO_FIELDS = 'The line has no fields.';
 
 export class LinePoints {
@@ -47,7 +51,12 @@ export class LinePoints {
   #text = '';
   #at = 0;
   #line = 0;
+  /** The number of characters before the buffered text. */
+  #charsBefore = 0;
   #hasEnded = false;
+  /** Whether the rest of an oversized line is being discarded. */
+  #isSkipping = false;
+  readonly #rescans = new RescanBudget(POINT_CHARS_MAX);
   readonly #joined: JoinedPoints | undefined;
   #isScattered = false;
 
@@ -68,6 +77,7 @@ export class LinePoints {
 
   add(chunk: Uint8Array): void {
     this.#text = this.#text.slice(this.#at) + this.#chunks.add(chunk);
+    this.#charsBefore += this.#at;
     this.#at = 0;
   }
 
@@ -91,6 +101,8 @@ export class LinePoints {
   #nextLine(): LinePoint | undefined {
     while (this.#at < this.#text.length) {
       const first = this.#breakFrom(this.#at);
+      const length = (first ?? this.#text.length) - this.#at;
+      if (this.#isSkipping || length > LINE_CHARS_MAX) return this.#skipLine(first);
       const end = first === undefined ? undefined : this.#endOfPoint(first);
       if (first === undefined || end === undefined) return undefined;
       const text = this.#text.slice(this.#at, end);
@@ -100,11 +112,24 @@ export class LinePoints {
       const record = isPoint ? this.#record(point) : '';
       // If a point is malformed, skip only its first line, because it may be missing a quote.
       const passed = typeof record === 'string' ? first : end;
+      if (passed < end) this.#rescans.spend(this.#charsBefore + this.#at, this.#charsBefore + end);
       this.#line += 1 + (this.#text.slice(this.#at, passed).match(/\r\n?|\n/g)?.length ?? 0);
       this.#at = passed + (this.#text.startsWith('\r\n', passed) ? 2 : 1);
       if (isPoint) return { line, text: typeof record === 'string' ? point : text, record };
     }
     return undefined;
+  }
+
+  /** Discards an oversized line, and reports it once its end is known. */
+  #skipLine(end: number | undefined): LinePoint | undefined {
+    this.#isSkipping = end === undefined;
+    if (end === undefined) {
+      // The last character stays, because it may be a line break.
+      this.#at = this.#text.length - 1;
+      return undefined;
+    }
+    this.#at = end + (this.#text.startsWith('\r\n', end) ? 2 : 1);
+    return { line: ++this.#line, text: '', record: TOO_LONG };
   }
 
   /** Returns the offset of the next line break, or undefined if more input is needed. */
@@ -117,9 +142,13 @@ export class LinePoints {
 
   /** Returns the first line break at or after `first` that is outside a quoted string. */
   #endOfPoint(first: number): number | undefined {
+    if (!this.#rescans.allowsLineBreaks(this.#charsBefore + this.#at)) return first;
     let end: number | undefined = first;
+    let from = this.#at;
     while (end !== undefined && end < this.#text.length && end - this.#at < POINT_CHARS_MAX) {
-      if (!endsInText(this.#text.slice(this.#at, end))) return end;
+      const line = this.#text.slice(from, end);
+      if (!endsInText(from === this.#at ? line : OPEN_STRING + line)) return end;
+      from = end;
       end = this.#breakFrom(end + 1);
     }
     return end === undefined ? undefined : Math.min(end, this.#text.length);
@@ -146,7 +175,7 @@ export class LinePoints {
     }
     const rest = text.slice(FIELD.lastIndex);
     const time = TIME.exec(rest);
-    if (time?.index !== 0) return `There is no timestamp at ${quoted(rest)}.`;
+    if (time === null) return `There is no timestamp at ${quoted(rest)}.`;
     if (time[1] === undefined) return 'The line has no timestamp.';
     const nanos = toNanos(time[1], this.#unit);
     if (nanos === undefined) return 'The time is before 1970.';

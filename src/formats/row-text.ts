@@ -27,12 +27,18 @@ export function isNumberType(type: string): boolean {
 export function distinctNames(names: readonly string[]): readonly string[] {
   const lower = names.map((name) => name.toLowerCase());
   const taken = new Set(lower);
+  /** The next suffix to try for each name that has occurred. */
+  const suffixes = new Map<string, number>();
   return names.map((name, at) => {
     const own = lower[at] ?? '';
-    if (lower.indexOf(own) === at) return name;
-    let copy = 2;
+    let copy = suffixes.get(own);
+    if (copy === undefined) {
+      suffixes.set(own, 2);
+      return name;
+    }
     while (taken.has(`${own}_${copy}`)) copy++;
     taken.add(`${own}_${copy}`);
+    suffixes.set(own, copy + 1);
     return `${name}_${copy}`;
   });
 }

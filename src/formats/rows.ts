@@ -30,6 +30,17 @@ export interface RowReader {
   next(): SourceRow | undefined;
 }
 
+/** Thrown by a reader whose rows keep adding columns. */
+export class TooManyColumns extends Error {
+  override readonly name = 'TooManyColumns';
+  readonly columnsMax: number;
+
+  constructor(columnsMax: number) {
+    super(`The file has more than ${columnsMax} columns.`);
+    this.columnsMax = columnsMax;
+  }
+}
+
 /** A browser `File`, or an equivalent for a file on disk. */
 export interface StoredFile {
   readonly name: string;

@@ -74,6 +74,6 @@ test('workbook sheets are converted to CSV, with times as displayed', async () =
     ),
   });
   expect(await tablesOf('a.xlsx', bytes)).toEqual({
-    'May.csv': 'time,clock,site,n\n2026-12-18 08:00:00,14:30:00,007,1.1\n,,,\n2026-12-19,,,true\n',
+    'May.csv': 'time,clock,site,n\n2026-12-18 08:00:00,14:30:00,007,1.1\n\n2026-12-19,,,true\n',
   });
 });

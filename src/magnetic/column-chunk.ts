@@ -52,10 +52,23 @@ export function decodeChunk(
     assert(unpacked.length === length, 'a page of an object has its length');
     const page = new Uint8Array(length + BYTES_BEHIND);
     page.set(unpacked);
-    if (header.kind === 'dictionary') chunk.setDictionary(page, header.values);
-    else chunk.addPage(page, header);
+    // A dictionary value takes at least four bytes.
+    const valuesMax = header.kind === 'dictionary' ? length / 4 : rows - chunk.filled;
+    assert(header.values <= valuesMax, 'a page of an object has too many values');
+    decodePage(chunk, page, header);
   }
   return chunk.view();
+}
+
+/** The loops over values have no bounds checks of their own, and rely on those of the runtime. */
+function decodePage(chunk: Chunk, page: Uint8Array, header: PageHeader): void {
+  try {
+    if (header.kind === 'dictionary') chunk.setDictionary(page, header.values);
+    else chunk.addPage(page, header);
+  } catch (cause) {
+    if (!(cause instanceof RangeError || cause instanceof TypeError)) throw cause;
+    throw new Error('a page of an object is damaged', { cause });
+  }
 }
 
 function chunkOf(type: ColumnMetaData['type'], rows: number, memory: ArrayBuffer): Chunk {
@@ -228,6 +241,7 @@ class TextChunk extends Chunk<Int32Array<ArrayBuffer>> {
   }
 
   #add({ buffer, byteOffset }: Uint8Array, from: number, length: number): number {
+    assert(length >= 0, 'a string in a page of an object has a negative length');
     return this.#texts.push(Buffer.from(buffer, byteOffset + from, length).toString()) - 1;
   }
 }

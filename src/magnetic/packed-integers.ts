@@ -232,6 +232,7 @@ class VarintReader {
     let zigzag = 0n;
     for (let shift = 0n; ; shift += 7n) {
       const byte = this.#bytes[this.at++]!;
+      assert(shift < 70n, 'packed integers have a varint of more than 64 bits');
       zigzag |= BigInt(byte & 0x7f) << shift;
       if (!(byte & 0x80)) break;
     }

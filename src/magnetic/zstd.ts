@@ -14,11 +14,24 @@ const { zstdDecompressSync: native } = zlib as {
 /** The smallest chunk size that Node accepts. */
 const CHUNK_BYTES_MIN = 64;
 
+/** A block of 128 KB takes at least four bytes. */
+const RATIO_MAX = 32_768;
+
 let loaded: Promise<Decompress> | undefined;
 
 export function zstdDecoder(): Promise<Decompress> {
-  loaded ??= native === undefined ? loadPackage() : Promise.resolve(inOnePiece(native));
+  loaded ??= (native === undefined ? loadPackage() : Promise.resolve(inOnePiece(native))).then(
+    withLengthCheck,
+  );
   return loaded;
+}
+
+/** Both decoders allocate the stated length first, so an impossible one is rejected before that. */
+function withLengthCheck(decompress: Decompress): Decompress {
+  return (bytes, length) => {
+    if (length <= bytes.length * RATIO_MAX) return decompress(bytes, length);
+    throw new Error('a page of an object cannot be decompressed: its length is impossible');
+  };
 }
 
 /** One chunk for the whole output avoids a copy. Output beyond the stated length is an error. */

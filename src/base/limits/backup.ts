@@ -41,8 +41,20 @@ export const BACKUP_SEGMENTS_AHEAD = 8;
 export const BACKUP_BUNDLE_BYTES = 4 * 1024 * 1024;
 /** Interval between checkpoints. Replaying the metadata records of this time takes under a second. */
 export const BACKUP_CHECKPOINT_MS = 3_600_000;
-/** Uncompressed size of a checkpoint. A file that claims to be larger is damaged. */
+/**
+ * Uncompressed size of a checkpoint, a WAL segment or a listing in a backup. A file that claims to
+ * be larger is damaged. @public
+ */
 export const BACKUP_FILE_BYTES_MAX = 1024 ** 3;
+/** Size of the manifest of a backup, which is usually below one kilobyte. @public */
+export const BACKUP_MANIFEST_BYTES_MAX = 1024 * 1024;
+/** Size of the first line of a backup file, which is usually about 100 bytes. */
+export const BACKUP_ENVELOPE_BYTES_MAX = 1024;
+/**
+ * The scrypt cost that a manifest may ask for. Each unit takes a kilobyte of memory, and Tessera
+ * writes an eighth of this value.
+ */
+export const BACKUP_KEY_COST_MAX = 2 ** 18;
 
 // --- verification ---
 

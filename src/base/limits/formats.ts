@@ -1,5 +1,10 @@
 /** Limits of imported files. */
 
+// --- all files ---
+
+/** Cells in one batch of parsed rows, so that a batch of wide rows takes only a few megabytes. */
+export const ROW_BATCH_CELLS = 1_000_000;
+
 // --- CSV files ---
 
 /** A row of a CSV file, with its line breaks. @public */
@@ -14,11 +19,17 @@ export const CSV_COLUMNS_MAX = 16_384;
 
 /** An object of a JSON file, in characters. @public */
 export const JSON_OBJECT_CHARS_MAX = 16 * 1024 * 1024;
-/** Levels of arrays and objects in one row of a JSON file. */
-export const JSON_ROW_DEPTH_MAX = 32;
+/** Levels of arrays and objects in one row of a JSON file. Rows are read recursively. @public */
+export const JSON_ROW_DEPTH_MAX = 1000;
+/** Columns of a JSON file. Each distinct key is a column. @public */
+export const JSON_COLUMNS_MAX = 16_384;
+/** Characters of a key in a JSON file, including the keys of the enclosing objects. @public */
+export const JSON_KEY_CHARS_MAX = 4096;
 
 // --- line protocol files ---
 
+/** A line of a line protocol file, in characters. @public */
+export const LINE_CHARS_MAX = 1024 * 1024;
 /**
  * Characters of a point in a line protocol file. This fits 2048 bytes of strings and 256 long
  * names.
@@ -32,14 +43,58 @@ export const SERIES_POINTS_MAX = 1_000_000;
 /** Buffered points that are kept after other series have followed: more than one request writes. */
 export const NEAR_POINTS_MAX = 100_000;
 
-// --- workbooks ---
+// --- compressed files and archives ---
 
 /**
- * Size of an Excel workbook. It is loaded whole, and a few million cells take a gigabyte. @public
+ * Unpacked size that is allowed for any compressed file or archive. Beyond it, the limit on the
+ * compression ratio applies. @public
  */
-export const WORKBOOK_BYTES_MAX = 64 * 1024 * 1024;
+export const UNPACKED_BYTES_ALLOWED = 1024 ** 3;
+/**
+ * Compression ratio of a larger file. Tables rarely exceed 100, and gzip cannot exceed 1,032.
+ * @public
+ */
+export const COMPRESSION_RATIO_MAX = 2000;
+/**
+ * Window of a Zstandard file. The `zstd` program has the same limit, and no compression level
+ * exceeds it. @public
+ */
+export const ZSTANDARD_WINDOW_BYTES_MAX = 128 * 1024 * 1024;
+/** Entries of a ZIP archive, including directories. Their list is held in memory. @public */
+export const ARCHIVE_ENTRIES_MAX = 100_000;
 /**
  * Size of a Parquet file inside an archive. Its footer is read first, so it must fit in memory.
  * @public
  */
 export const PACKED_PARQUET_BYTES_MAX = 512 * 1024 * 1024;
+
+// --- workbooks ---
+
+/** Cells of a sheet. Empty rows and empty columns do not count. @public */
+export const SHEET_CELLS_MAX = 100_000_000;
+/** Rows of a sheet. Excel allows 1,048,576, and some other programs write more. @public */
+export const SHEET_ROWS_MAX = 16 * 1024 * 1024;
+/** Shared strings of a workbook. They are held in memory, whereas sheets are streamed. @public */
+export const WORKBOOK_STRINGS_MAX = 10_000_000;
+/** Unpacked size of the shared strings of a workbook. @public */
+export const WORKBOOK_STRINGS_BYTES_MAX = 512 * 1024 * 1024;
+/** Unpacked size of the styles of a workbook, and of its list of sheets. @public */
+export const WORKBOOK_METADATA_BYTES_MAX = 128 * 1024 * 1024;
+/** Characters of one XML tag or text in a workbook. Excel allows 32,767 in a cell. */
+export const XML_TOKEN_CHARS_MAX = 16 * 1024 * 1024;
+
+// --- Parquet files ---
+
+/** Size of the footer of a Parquet file, which describes its columns and row groups. @public */
+export const PARQUET_FOOTER_BYTES_MAX = 128 * 1024 * 1024;
+/** Uncompressed size of a page of a Parquet file. Most programs write pages of 1 MiB. @public */
+export const PARQUET_PAGE_BYTES_MAX = 1024 ** 3;
+/** Values of one column in a row group of a Parquet file. @public */
+export const PARQUET_CHUNK_VALUES_MAX = 100_000_000;
+/** Values of all columns in a row group of a Parquet file, which are decoded together. @public */
+export const PARQUET_GROUP_VALUES_MAX = 500_000_000;
+/**
+ * Nesting depth of Thrift structures. Parquet uses fewer than ten levels; the limit keeps a damaged
+ * file from overflowing the stack.
+ */
+export const THRIFT_DEPTH_MAX = 16;

@@ -113,11 +113,3 @@ export const DISK_WRITES_SHARE_MIN = 0.5;
 export const DISK_POLL_MS = 100;
 /** Granularity of the spill limit, because each change has to be applied to DuckDB. */
 export const SPILL_STEP_BYTES = 4 * 1024 * 1024;
-
-// --- Parquet pages ---
-
-/**
- * Nesting depth of the skipped fields of a Parquet page header. The format uses two levels; the
- * limit keeps a damaged header from overflowing the stack.
- */
-export const PAGE_HEADER_DEPTH_MAX = 16;

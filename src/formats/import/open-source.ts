@@ -7,13 +7,15 @@
  * Archives and workbooks hold several tables, each treated as a file. `archive.zip/may.csv` selects
  * one of them.
  */
+
+import { joined } from '../bytes.ts';
 import { type CsvHints, findCsvLayout } from '../csv-layout.ts';
 import { type FileKind, isParquet, otherFile, textKind } from '../file-kind.ts';
 import type { TimeFormat } from '../mapping.ts';
 import { isPacked } from '../packed-file.ts';
 import { TextDecoding } from '../text-encoding.ts';
 import { FileError, type FileStore } from './file-store.ts';
-import { bytesOf, joined, tablesIn } from './read-file.ts';
+import { bytesOf, tablesIn } from './read-file.ts';
 import { locationOf, type SourceFile } from './source-file.ts';
 
 export interface SourceHints extends CsvHints {
@@ -34,7 +36,7 @@ export async function openSources(
 ): Promise<readonly SourceFile[]> {
   const head = await firstBytes(store, { path, isCompressed: false }, 1);
   if (!isPacked(head)) return [await openTable(store, { path }, hints)];
-  const all = await tablesIn(store, path);
+  const all = [...(await tablesIn(store, path)).values()];
   const selected = all.filter(({ name }) => inner === undefined || name === inner);
   const names = all.map(({ name }) => name).join(', ');
   if (selected.length === 0)

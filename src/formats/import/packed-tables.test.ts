@@ -1,9 +1,9 @@
 /** Tables are read alike in files of their own and in archives, whatever compresses them. */
-import { gunzipSync, gzipSync } from 'node:zlib';
+import { gzipSync } from 'node:zlib';
 import { Uint8ArrayReader, Uint8ArrayWriter, ZipWriter } from '@zip.js/zip.js';
 import { parquetWriteBuffer } from 'hyparquet-writer';
 import { expect, test } from 'vitest';
-import { type FileStore, openSources, surveyFiles } from './api.ts';
+import { surveyOf } from '../../../test/support/packed-files.ts';
 
 const CSV = Buffer.from('time,site,value\n2026-12-18 08:00,a,1.5\n2026-12-18 08:01,a,2.5\n');
 const PARQUET = new Uint8Array(
@@ -15,23 +15,6 @@ const PARQUET = new Uint8Array(
     ],
   }),
 );
-
-function storeOf(bytes: Uint8Array): FileStore {
-  const file = new File([Buffer.from(bytes)], 'any');
-  return {
-    open: async (name) => ({
-      name,
-      size: file.size,
-      modifiedMs: 0,
-      slice: (from, until) => file.slice(from, until),
-    }),
-    async *gunzip(packed) {
-      const chunks: Uint8Array[] = [];
-      for await (const chunk of packed) chunks.push(chunk);
-      yield gunzipSync(Buffer.concat(chunks));
-    },
-  };
-}
 
 async function zipped(name: string, content: Uint8Array): Promise<Uint8Array> {
   const writer = new ZipWriter(new Uint8ArrayWriter());
@@ -48,8 +31,7 @@ test.each([
     [name, content],
     ['all.zip', await zipped(name, content)],
   ] as const) {
-    const store = storeOf(bytes);
-    const { rows, first } = await surveyFiles(store, await openSources(store, { path }, {}));
+    const { rows, first } = await surveyOf(path, bytes);
     expect(rows).toBe(2);
     expect(first.map(({ cells }) => cells)).toEqual([
       ['2026-12-18 08:00', 'a', '1.5'],

@@ -1,23 +1,44 @@
 /** Reads an import file as bytes, text or rows, decompressing it if necessary. */
-import { PACKED_PARQUET_BYTES_MAX } from '../../base/limits/formats.ts';
+import { PACKED_PARQUET_BYTES_MAX, ROW_BATCH_CELLS } from '../../base/limits/formats.ts';
+import { joined } from '../bytes.ts';
 import { CsvRows } from '../csv-rows.ts';
 import { JsonRows } from '../json-rows.ts';
 import { unpackFile } from '../packed-file.ts';
-import type { InnerFile, RowReader, SourceRow, StoredFile } from '../rows.ts';
+import {
+  type InnerFile,
+  type RowReader,
+  type SourceRow,
+  type StoredFile,
+  TooManyColumns,
+} from '../rows.ts';
 import type { TextDecoding } from '../text-encoding.ts';
+import { withinUnpackedSize } from '../unpacked-size.ts';
 import { FileError, type FileStore, storedBytes } from './file-store.ts';
-import type { SourceFile } from './source-file.ts';
+import { locationOf, type SourceFile } from './source-file.ts';
 
 type OnBytes = (bytes: number) => void;
 
-/** Lists the tables of an archive, a workbook or a Zstandard file. */
-export async function tablesIn(store: FileStore, path: string): Promise<readonly InnerFile[]> {
+type Tables = ReadonlyMap<string, InnerFile>;
+
+/** The container that each store has opened last, because an import reads each table many times. */
+const lastOpened = new WeakMap<FileStore, { readonly version: string; readonly tables: Tables }>();
+
+/** Returns the tables of an archive, a workbook or a Zstandard file, by their names. */
+export async function tablesIn(store: FileStore, path: string): Promise<Tables> {
   const file = await store.open(path);
+  const version = `${file.size} ${file.modifiedMs} ${path}`;
+  const last = lastOpened.get(store);
+  if (last?.version === version) return last.tables;
+  const tables = new Map<string, InnerFile>();
   try {
-    return await unpackFile(file);
+    for (const table of await unpackFile(file)) {
+      if (!tables.has(table.name)) tables.set(table.name, table);
+    }
   } catch (error) {
     throw new FileError((error as Error).message);
   }
+  lastOpened.set(store, { version, tables });
+  return tables;
 }
 
 /** The decompressed bytes. `onBytes` receives the number of stored bytes read. */
@@ -29,7 +50,8 @@ export async function* bytesOf(
   const stored =
     inner === undefined ? storedBytes(store, path, onBytes) : innerBytes(store, { path, inner });
   try {
-    yield* isCompressed ? store.gunzip(stored) : stored;
+    if (!isCompressed) return yield* stored;
+    yield* withinUnpackedSize(store.gunzip(stored), (await store.open(path)).size);
   } catch (error) {
     if (error instanceof FileError) throw error;
     throw new FileError(`${path} cannot be read: ${(error as Error).message}.`);
@@ -40,9 +62,13 @@ async function* innerBytes(
   store: FileStore,
   { path, inner }: { readonly path: string; readonly inner: string },
 ): AsyncGenerator<Uint8Array> {
-  const table = (await tablesIn(store, path)).find(({ name }) => name === inner);
+  const table = (await tablesIn(store, path)).get(inner);
   if (table === undefined) throw new FileError(`${path} has no table ${inner} any more.`);
-  yield* table.chunks();
+  try {
+    yield* table.chunks();
+  } catch (error) {
+    throw new FileError(`${(error as Error).message}.`);
+  }
 }
 
 /** Yields the text of a file as UTF-8. */
@@ -99,7 +125,8 @@ async function ownRows(
   if (file.kind === 'parquet') return await parquetRows(store, file, options.onBytes);
   const { layout } = file;
   const reader = layout === undefined ? new JsonRows(options.columns) : new CsvRows(layout);
-  return { columns: reader.columns, rows: chunkRows(reader, textOf(store, file, options)) };
+  const rows = chunkRows(reader, textOf(store, file, options), locationOf(file));
+  return { columns: reader.columns, rows };
 }
 
 async function parquetRows(
@@ -148,26 +175,37 @@ async function inMemory(
   return { name: `${path}/${inner}`, size: bytes, slice };
 }
 
-export function joined(chunks: readonly Uint8Array[]): Uint8Array<ArrayBuffer> {
-  const all = new Uint8Array(chunks.reduce((sum, { length }) => sum + length, 0));
-  let at = 0;
-  for (const chunk of chunks) {
-    all.set(chunk, at);
-    at += chunk.length;
-  }
-  return all;
-}
-
 async function* chunkRows(
   reader: RowReader,
   chunks: AsyncIterable<Uint8Array>,
+  location: string,
 ): AsyncGenerator<readonly SourceRow[]> {
-  for await (const chunk of chunks) {
-    reader.add(chunk);
-    yield allOf(() => reader.next());
+  try {
+    for await (const chunk of chunks) {
+      reader.add(chunk);
+      yield* batchesOf(reader);
+    }
+    reader.end();
+    yield* batchesOf(reader);
+  } catch (error) {
+    if (!(error instanceof TooManyColumns)) throw error;
+    throw new FileError(`${location} has more than ${error.columnsMax} columns.`);
   }
-  reader.end();
-  yield allOf(() => reader.next());
+}
+
+/** Yields the rows that are complete. Short lines can be wide rows, so their cells are counted. */
+function* batchesOf(reader: RowReader): Generator<readonly SourceRow[]> {
+  let rows: SourceRow[] = [];
+  let cells = 0;
+  for (let row = reader.next(); row !== undefined; row = reader.next()) {
+    rows.push(row);
+    cells += row.cells.length + 1;
+    if (cells < ROW_BATCH_CELLS) continue;
+    yield rows;
+    rows = [];
+    cells = 0;
+  }
+  yield rows;
 }
 
 export function allOf<T>(next: () => T | undefined): readonly T[] {

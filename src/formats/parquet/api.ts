@@ -4,39 +4,15 @@
  *
  * All columns of a row group are decoded at once. Files with millions of rows have several groups.
  */
-import { parquetMetadataAsync, parquetScan, parquetSchema } from 'hyparquet';
-import {
-  decompressBrotli,
-  decompressGzip,
-  decompressLz4,
-  decompressLz4Raw,
-  decompressZstd,
-} from 'hyparquet-compressors';
+import { parquetSchema, type RowGroup, type SchemaTree } from 'hyparquet';
+import { ROW_BATCH_CELLS } from '../../base/limits/formats.ts';
 import type { SourceRow, StoredFile } from '../rows.ts';
+import { readFooter } from './footer.ts';
+import { readRowGroup, reasonOf } from './row-group.ts';
 
-type Column = ReturnType<typeof parquetSchema>;
 type TextOf = (value: unknown) => string;
-type ScanOptions = Parameters<typeof parquetScan>[0];
 
 const ROWS_AT_ONCE = 10_000;
-const DAY_NANOS = 86_400_000_000_000n;
-
-/** Snappy is omitted: hyparquet has it built in, and this package's version needs WebAssembly. */
-const compressors = {
-  GZIP: decompressGzip,
-  BROTLI: decompressBrotli,
-  ZSTD: (input: Uint8Array) => decompressZstd(input),
-  LZ4: decompressLz4,
-  LZ4_RAW: decompressLz4Raw,
-};
-
-/** Timestamps become nanoseconds, because JavaScript dates have only millisecond precision. */
-const parsers = {
-  timestampFromMilliseconds: (ms: bigint) => BigInt(ms) * 1_000_000n,
-  timestampFromMicroseconds: (micros: bigint) => BigInt(micros) * 1000n,
-  timestampFromNanoseconds: (nanos: bigint) => BigInt(nanos),
-  dateFromDays: (days: number) => BigInt(days) * DAY_NANOS,
-};
 
 export interface ParquetRows {
   readonly columns: readonly string[];
@@ -47,16 +23,13 @@ export interface ParquetRows {
 
 /** Throws an Error with a user-facing message if the file is corrupt. */
 export async function openParquet(file: StoredFile): Promise<ParquetRows> {
-  const source = {
-    byteLength: file.size,
-    slice: (start: number, end?: number) => file.slice(start, end).arrayBuffer(),
-  };
   try {
-    const metadata = await parquetMetadataAsync(source, { parsers, geoparquet: false });
-    const { children } = parquetSchema(metadata);
-    const columns = children.map(({ element }) => element.name);
-    const count = Number(metadata.num_rows);
-    return { columns, count, rows: rowsOf(file, { file: source, metadata }, children) };
+    const metadata = await readFooter(file);
+    const schema = parquetSchema(metadata);
+    const columns = schema.children.map(({ element }) => element.name);
+    if (columns.some((name) => name === undefined)) throw new Error('a column has no name');
+    const groups = columns.length === 0 ? [] : metadata.row_groups;
+    return { columns, count: Number(metadata.num_rows), rows: rowsOf(file, schema, groups) };
   } catch (error) {
     throw unreadable(file, error);
   }
@@ -64,40 +37,38 @@ export async function openParquet(file: StoredFile): Promise<ParquetRows> {
 
 async function* rowsOf(
   file: StoredFile,
-  options: ScanOptions,
-  columns: readonly Column[],
+  schema: SchemaTree,
+  groups: readonly RowGroup[],
 ): AsyncGenerator<readonly SourceRow[]> {
-  const texts = columns.map(textOf);
-  const scan = await parquetScan({ ...options, compressors, parsers });
-  for (const range of scan.ranges) {
-    const cells: ArrayLike<unknown>[] = [];
-    for (const { element } of columns) {
-      const column = scan.readColumn({ column: element.name, ...range });
-      cells.push(
-        await column.catch((error) => {
-          throw unreadable(file, error);
-        }),
-      );
+  const texts = schema.children.map(textOf);
+  const batchRows = Math.min(ROWS_AT_ONCE, Math.ceil(ROW_BATCH_CELLS / texts.length));
+  let line = 0;
+  try {
+    for (const group of groups) {
+      const count = Number(group.num_rows);
+      if (count === 0) continue;
+      const columns = await readRowGroup(file, schema, group);
+      for (let from = 0; from < count; from += batchRows) {
+        yield Array.from({ length: Math.min(batchRows, count - from) }, (_, at) => ({
+          line: ++line,
+          cells: columns.map((values, column) => {
+            const value = values[from + at] ?? null;
+            return value === null ? null : (texts[column]?.(value) ?? null);
+          }),
+        }));
+      }
     }
-    const count = range.rowEnd - range.rowStart;
-    for (let from = 0; from < count; from += ROWS_AT_ONCE) {
-      yield Array.from({ length: Math.min(ROWS_AT_ONCE, count - from) }, (_, at) => ({
-        line: range.rowStart + from + at + 1,
-        cells: cells.map((values, column) => {
-          const value = values[from + at] ?? null;
-          return value === null ? null : (texts[column]?.(value) ?? null);
-        }),
-      }));
-    }
+  } catch (error) {
+    throw unreadable(file, error);
   }
 }
 
-function unreadable({ name }: StoredFile, error: unknown): Error {
-  return new Error(`${name} cannot be read: ${(error as Error).message}.`);
+function unreadable({ name }: StoredFile, cause: unknown): Error {
+  return new Error(`${name} cannot be read: ${reasonOf(cause)}.`, { cause });
 }
 
 /** Returns the function that formats a column's values as strings. */
-function textOf({ element, children }: Column): TextOf {
+function textOf({ element, children }: SchemaTree): TextOf {
   const { type, converted_type: converted = '', logical_type: logical } = element;
   if (children.length > 0 || element.repetition_type === 'REPEATED') return nestedText;
   if (converted === 'DATE') return (value) => timeText(value as bigint).slice(0, 10);

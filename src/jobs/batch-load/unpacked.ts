@@ -1,4 +1,7 @@
-/** Streaming gzip decompression. */
+/**
+ * Streaming gzip decompression. It needs no limit of its own: gzip cannot exceed the compression
+ * ratio that imports allow (COMPRESSION_RATIO_MAX), and the CSV reader discards oversized rows.
+ */
 import { Readable } from 'node:stream';
 import { createGunzip } from 'node:zlib';
 

@@ -1,0 +1,20 @@
+/** Helpers for byte arrays that also work in a browser. */
+import type { StoredFile } from './rows.ts';
+
+export async function readRange(
+  file: StoredFile,
+  from: number,
+  until: number,
+): Promise<Uint8Array> {
+  return new Uint8Array(await file.slice(from, until).arrayBuffer());
+}
+
+export function joined(chunks: readonly Uint8Array[]): Uint8Array<ArrayBuffer> {
+  const all = new Uint8Array(chunks.reduce((sum, { length }) => sum + length, 0));
+  let at = 0;
+  for (const chunk of chunks) {
+    all.set(chunk, at);
+    at += chunk.length;
+  }
+  return all;
+}

@@ -1,0 +1,174 @@
+/**
+ * Decodes a column chunk of a user's Parquet file. hyparquet trusts the sizes and counts in a file,
+ * so all pages are checked and decompressed here before it decodes their values.
+ */
+import type {
+  ColumnMetaData,
+  DecodedArray,
+  PageHeader,
+  ParquetParsers,
+  SchemaTree,
+} from 'hyparquet';
+import { parquetHeader, readColumn } from 'hyparquet/src/column.js';
+import {
+  getMaxDefinitionLevel,
+  getMaxRepetitionLevel,
+  isFlatColumn,
+} from 'hyparquet/src/schema.js';
+import { flatten } from 'hyparquet/src/utils.js';
+import { PARQUET_PAGE_BYTES_MAX } from '../../base/limits/formats.ts';
+import { STRUCTURE, ThriftReader } from '../../base/thrift-reader.ts';
+import { readRange } from '../bytes.ts';
+import type { StoredFile } from '../rows.ts';
+import { decompressPage } from './codecs.ts';
+import {
+  bitWidth,
+  checkLevels,
+  checkRuns,
+  checkValues,
+  countDefined,
+  pageTooLarge,
+  readerOf,
+} from './page-values.ts';
+
+export interface ColumnChunk {
+  readonly metadata: ColumnMetaData;
+  /** The nodes of the schema from its root to the column. */
+  readonly schemaPath: SchemaTree[];
+  /** The number of rows in the row group. */
+  readonly rows: number;
+}
+
+/** Returns one value for each row. */
+export async function readChunk(
+  file: StoredFile,
+  chunk: ColumnChunk,
+  parsers: ParquetParsers,
+): Promise<DecodedArray> {
+  const { metadata, schemaPath, rows } = chunk;
+  const from = Number(metadata.dictionary_page_offset || metadata.data_page_offset);
+  const length = Number(metadata.total_compressed_size);
+  if (!(from >= 0 && from < file.size && length >= 0)) throw new Error('it is outside the file');
+  const bytes = await readRange(file, from, Math.min(from + length, file.size));
+  const { decompressed, end } = new CheckedPages(bytes, chunk);
+  const { data } = readColumn(
+    readerOf(bytes.subarray(0, end)),
+    { groupStart: 0, groupRows: rows, selectStart: 0, selectEnd: rows },
+    {
+      pathInSchema: metadata.path_in_schema,
+      type: metadata.type,
+      codec: metadata.codec,
+      element: schemaPath.at(-1)!.element,
+      schemaPath,
+      parsers,
+      compressors: { [metadata.codec]: (page: Uint8Array) => decompressed.get(page.byteOffset) },
+    },
+  );
+  const values = flatten(data);
+  if (values.length < rows) throw new Error('it has fewer values than rows');
+  return values;
+}
+
+/** Visits the same pages as hyparquet does. The constructor throws if one of them is damaged. */
+class CheckedPages {
+  /** The contents of the pages, by the offsets of their compressed bytes. */
+  readonly decompressed = new Map<number, Uint8Array>();
+  /** The offset after the last page. */
+  readonly end: number;
+  readonly #metadata: ColumnMetaData;
+  readonly #repetitionMax: number;
+  readonly #definitionMax: number;
+  #valuesLeft: number;
+
+  constructor(bytes: Uint8Array, { metadata, schemaPath, rows }: ColumnChunk) {
+    this.#metadata = metadata;
+    this.#repetitionMax = getMaxRepetitionLevel(schemaPath);
+    this.#definitionMax = getMaxDefinitionLevel(schemaPath);
+    const isFlat = isFlatColumn(schemaPath);
+    const values = Math.max(rows, Number(metadata.num_values));
+    this.#valuesLeft = values;
+    let end = 0;
+    while (end < bytes.length - 1 && !(isFlat && values - this.#valuesLeft >= rows)) {
+      new ThriftReader(bytes, end, damagedHeader).skip(STRUCTURE);
+      const reader = readerOf(bytes, end);
+      const header = parquetHeader(reader);
+      end = reader.offset + count(header.compressed_page_size, bytes.length - reader.offset);
+      this.#check(header, bytes.subarray(reader.offset, end));
+    }
+    this.end = end;
+  }
+
+  #check(header: PageHeader, body: Uint8Array): void {
+    const length = count(header.uncompressed_page_size, Number.POSITIVE_INFINITY);
+    if (length > PARQUET_PAGE_BYTES_MAX) throw pageTooLarge();
+    const { type, dictionary_page_header: dictionary } = header;
+    const { data_page_header: version1, data_page_header_v2: version2 } = header;
+    if (type === 'DICTIONARY_PAGE' && dictionary) {
+      const bitsPerValue = this.#metadata.type === 'BOOLEAN' ? 1 : 8;
+      count(dictionary.num_values, (this.#decompress(body, length).length * 8) / bitsPerValue);
+    } else if (type === 'DATA_PAGE' && version1) this.#checkVersion1(version1, body, length);
+    else if (type === 'DATA_PAGE_V2' && version2) this.#checkVersion2(version2, body, length);
+    else throw damagedHeader('has an unsupported type');
+  }
+
+  #checkVersion1(
+    header: NonNullable<PageHeader['data_page_header']>,
+    body: Uint8Array,
+    length: number,
+  ): void {
+    const values = this.#take(header.num_values);
+    const page = this.#decompress(body, length);
+    const definitions = readerOf(page, checkLevels(readerOf(page), this.#repetitionMax, values));
+    checkValues(readerOf(page, checkLevels(definitions, this.#definitionMax, values)), {
+      encoding: header.encoding,
+      isBoolean: this.#metadata.type === 'BOOLEAN',
+      count: values,
+      defined: () => countDefined(definitions, this.#definitionMax, values),
+    });
+  }
+
+  /** In version 2, the levels are not compressed, and the header has their lengths. */
+  #checkVersion2(
+    header: NonNullable<PageHeader['data_page_header_v2']>,
+    body: Uint8Array,
+    length: number,
+  ): void {
+    const values = this.#take(header.num_values);
+    const defined = values - count(header.num_nulls, values);
+    const definitionsAt = count(header.repetition_levels_byte_length, body.length);
+    const levelsEnd =
+      definitionsAt + count(header.definition_levels_byte_length, body.length - definitionsAt);
+    if (this.#repetitionMax > 0) checkRuns(readerOf(body), bitWidth(this.#repetitionMax), values);
+    if (this.#definitionMax > 0) {
+      checkRuns(readerOf(body, definitionsAt), bitWidth(this.#definitionMax), values);
+    }
+    const rest = body.subarray(this.#definitionMax > 0 ? levelsEnd : definitionsAt);
+    const isCompressed = header.is_compressed !== false && length !== levelsEnd;
+    checkValues(readerOf(isCompressed ? this.#decompress(rest, length - levelsEnd) : rest), {
+      encoding: header.encoding,
+      isBoolean: header.encoding === 'RLE',
+      count: defined,
+      defined: () => defined,
+    });
+  }
+
+  #take(values: number): number {
+    this.#valuesLeft -= count(values, this.#valuesLeft);
+    return values;
+  }
+
+  #decompress(body: Uint8Array, length: number): Uint8Array {
+    const page = decompressPage(this.#metadata.codec, body, length);
+    this.decompressed.set(body.byteOffset, page);
+    return page;
+  }
+}
+
+function count(value: number, max: number): number {
+  if (Number.isInteger(value) && value >= 0 && value <= max) return value;
+  throw damagedHeader('has an impossible size or count');
+}
+
+function damagedHeader(problem: string): Error {
+  return new Error(`a page header ${problem}`);
+}

@@ -1,0 +1,62 @@
+/** Decodes the columns of a row group of a user's Parquet file, and assembles the nested ones. */
+import type { ColumnMetaData, DecodedArray, ParquetParsers, RowGroup, SchemaTree } from 'hyparquet';
+import { assembleNested } from 'hyparquet/src/assemble.js';
+import { DEFAULT_PARSERS } from 'hyparquet/src/convert.js';
+import type { StoredFile } from '../rows.ts';
+import { readChunk } from './column-chunk.ts';
+
+const DAY_NANOS = 86_400_000_000_000n;
+
+/** Timestamps become nanoseconds, because JavaScript dates have only millisecond precision. */
+const parsers: ParquetParsers = {
+  ...DEFAULT_PARSERS,
+  timestampFromMilliseconds: (ms: bigint) => BigInt(ms) * 1_000_000n,
+  timestampFromMicroseconds: (micros: bigint) => BigInt(micros) * 1000n,
+  timestampFromNanoseconds: (nanos: bigint) => BigInt(nanos),
+  dateFromDays: (days: number) => BigInt(days) * DAY_NANOS,
+};
+
+/** Returns the values of each top-level column of the schema. */
+export async function readRowGroup(
+  file: StoredFile,
+  schema: SchemaTree,
+  group: RowGroup,
+): Promise<readonly DecodedArray[]> {
+  const rows = Number(group.num_rows);
+  const chunks = new Map<string, ColumnMetaData>();
+  for (const { file_path: otherFile, meta_data: metadata } of group.columns) {
+    if (otherFile) throw new Error('its columns are stored in other files');
+    if (metadata) chunks.set(JSON.stringify(metadata.path_in_schema), metadata);
+  }
+  const columns: DecodedArray[] = [];
+  for (const column of schema.children) {
+    const { name } = column.element;
+    try {
+      const leaves = new Map<string, DecodedArray>();
+      for (const schemaPath of leafPaths([schema, column])) {
+        const { path } = schemaPath.at(-1)!;
+        const metadata = chunks.get(JSON.stringify(path));
+        if (metadata === undefined) throw new Error('it is missing from a row group');
+        leaves.set(path.join('.'), await readChunk(file, { metadata, schemaPath, rows }, parsers));
+      }
+      if (column.children.length > 0) assembleNested(leaves, column, parsers);
+      const values = leaves.get(name);
+      if (values === undefined) throw new Error('its nested values are damaged');
+      columns.push(values);
+    } catch (cause) {
+      throw new Error(`column ${name}: ${reasonOf(cause)}`, { cause });
+    }
+  }
+  return columns;
+}
+
+function leafPaths(path: SchemaTree[]): readonly SchemaTree[][] {
+  const { children } = path.at(-1)!;
+  return children.length === 0 ? [path] : children.flatMap((child) => leafPaths([...path, child]));
+}
+
+/** hyparquet runs into these errors on damaged input, and their messages would not help a user. */
+export function reasonOf(error: unknown): string {
+  const isInternal = error instanceof TypeError || error instanceof RangeError;
+  return isInternal ? 'the data is damaged' : (error as Error).message;
+}
