@@ -14,8 +14,14 @@ export interface ArchiveEntry extends InnerFile {
 export async function entriesOf(file: StoredFile): Promise<readonly ArchiveEntry[]> {
   const entries: ArchiveEntry[] = [];
   let bytes = 0;
-  for await (const entry of new ZipReader(new ArchiveReader(file)).getEntriesGenerator()) {
-    if (entries.length === ARCHIVE_ENTRIES_MAX) {
+  let declaredCount = 0;
+  const listing = new ZipReader(new ArchiveReader(file)).getEntriesGenerator({
+    onprogress(_, total) {
+      declaredCount = total;
+    },
+  });
+  for await (const entry of listing) {
+    if (Math.max(declaredCount, entries.length + 1) > ARCHIVE_ENTRIES_MAX) {
       throw new Error(`it has more than ${ARCHIVE_ENTRIES_MAX} entries; unpack it`);
     }
     const { filename: name, uncompressedSize: size } = entry;

@@ -29,7 +29,7 @@ export const BACKUP_INDEX_FILE_BYTES = 1024 * 1024;
 /** Number of objects that are copied concurrently, which is enough to saturate a fast network. */
 export const BACKUP_COPIES_AT_ONCE_MAX = 4;
 
-// --- segments and checkpoints ---
+// --- backup segments and checkpoints ---
 
 /** Size of the log entries in one WAL segment, which a restore holds in memory. */
 export const BACKUP_SEGMENT_BYTES = 8 * 1024 * 1024;
@@ -46,7 +46,7 @@ export const BACKUP_CHECKPOINT_MS = 3_600_000;
  * be larger is damaged. @public
  */
 export const BACKUP_FILE_BYTES_MAX = 1024 ** 3;
-/** Size of the manifest of a backup, which is usually below one kilobyte. @public */
+/** Size of the manifest of a backup. It is usually below one kilobyte. @public */
 export const BACKUP_MANIFEST_BYTES_MAX = 1024 * 1024;
 /** Size of the first line of a backup file, which is usually about 100 bytes. */
 export const BACKUP_ENVELOPE_BYTES_MAX = 1024;

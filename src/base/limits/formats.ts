@@ -46,13 +46,13 @@ export const NEAR_POINTS_MAX = 100_000;
 // --- compressed files and archives ---
 
 /**
- * Unpacked size that is allowed for any compressed file or archive. Beyond it, the limit on the
- * compression ratio applies. @public
+ * Unpacked size of a compressed file or an archive, whatever its compression ratio. Beyond it, the
+ * limit on the ratio applies. @public
  */
 export const UNPACKED_BYTES_ALLOWED = 1024 ** 3;
 /**
- * Compression ratio of a larger file. Tables rarely exceed 100, and gzip cannot exceed 1,032.
- * @public
+ * Compression ratio of a file that unpacks to more than that. Tables rarely exceed 100, and gzip
+ * cannot exceed 1,032. @public
  */
 export const COMPRESSION_RATIO_MAX = 2000;
 /**
@@ -60,8 +60,8 @@ export const COMPRESSION_RATIO_MAX = 2000;
  * exceeds it. @public
  */
 export const ZSTANDARD_WINDOW_BYTES_MAX = 128 * 1024 * 1024;
-/** Entries of a ZIP archive, including directories. Their list is held in memory. @public */
-export const ARCHIVE_ENTRIES_MAX = 100_000;
+/** Entries of a ZIP archive, including directories. Each takes about 8 KB of memory. @public */
+export const ARCHIVE_ENTRIES_MAX = 50_000;
 /**
  * Size of a Parquet file inside an archive. Its footer is read first, so it must fit in memory.
  * @public
@@ -70,7 +70,7 @@ export const PACKED_PARQUET_BYTES_MAX = 512 * 1024 * 1024;
 
 // --- workbooks ---
 
-/** Cells of a sheet. Empty rows and empty columns do not count. @public */
+/** Cells of a sheet, not counting empty rows and empty columns. @public */
 export const SHEET_CELLS_MAX = 100_000_000;
 /** Rows of a sheet. Excel allows 1,048,576, and some other programs write more. @public */
 export const SHEET_ROWS_MAX = 16 * 1024 * 1024;

@@ -1,5 +1,6 @@
 /** A damaged file of any format is either read or rejected with a FileError, in little memory. */
 import { gzipSync } from 'node:zlib';
+import { TextReader, Uint8ArrayWriter, ZipWriter } from '@zip.js/zip.js';
 import { describe, expect, test } from 'vitest';
 import { damagedCopies, errorOf } from '../../../test/support/damaged-files.ts';
 import {
@@ -64,6 +65,18 @@ describe('a packed file', () => {
     [/cannot be read/, zipOf({ 'a.csv': CSV }, 10)],
   ])('is rejected with %s', async (message, bytes) => {
     await expect(surveyOf('a', bytes)).rejects.toThrow(message);
+  });
+
+  test('is rejected at once if it declares too many entries', async () => {
+    const bytes = zipOf({ 'a.csv': CSV, 'b.csv': CSV });
+    for (const at of [-14, -12]) bytes.writeUInt16LE(60_000, bytes.length + at);
+    await expect(surveyOf('a.zip', bytes)).rejects.toThrow(/more than 50000 entries/);
+  });
+
+  test('is rejected if an entry is encrypted', async () => {
+    const writer = new ZipWriter(new Uint8ArrayWriter(), { password: 'x', zipCrypto: true });
+    await writer.add('a.csv', new TextReader(CSV));
+    await expect(surveyOf('a.zip', await writer.close())).rejects.toThrow(/encrypted/);
   });
 
   test('is unpacked in small chunks, and only up to the limit', async () => {

@@ -33,6 +33,8 @@ export function decompressPage(
 ): Uint8Array {
   const codec = CODECS[name];
   if (codec === undefined) throw new Error(`the compression ${name} is not supported`);
+  // The LZ4 decoder rejects an empty block, such as the dictionary of a column that is all NULL.
+  if (length === 0) return new Uint8Array(0);
   const isPossible = length >= 0 && length <= input.length * codec.ratioMax;
   const page = isPossible ? codec.decompress(input, length) : undefined;
   if (page?.length !== length) throw new Error('a page cannot be decompressed');

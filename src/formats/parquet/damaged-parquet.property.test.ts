@@ -85,6 +85,10 @@ test.each([
   expect(() => decompressPage(codec, Buffer.from(hex, 'hex'), length)).toThrow();
 });
 
+test('an empty LZ4 page, as PyArrow writes it, is read', () => {
+  expect(decompressPage('LZ4_RAW', Uint8Array.of(0), 0)).toHaveLength(0);
+});
+
 test.each(['feffffff0701', 'ffffffff07'])('the run %s is too long for its page', (hex) => {
   expect(() => checkRuns(readerOf(Buffer.from(hex, 'hex')), 0, 100)).toThrow(/longer than/);
 });
