@@ -1,6 +1,6 @@
 /**
- * Checks the shape of the JSON in a backup file. Checksums detect accidental damage, but a file that
- * another program has written or edited can have a valid checksum and any contents.
+ * Checks the shape of the JSON in a backup file. Checksums detect accidental damage, but a file
+ * that another program has written or edited can have a valid checksum and any contents.
  */
 
 export type Shape = (value: unknown) => boolean;

@@ -5,8 +5,8 @@
  *              0 │ type │ field id │ value            for larger deltas
  *     end      0
  *
- * Integers are zigzag varints. Corrupt input throws, after time linear in its length, and nothing is
- * allocated for a declared length.
+ * Integers are zigzag varints. Corrupt input throws, after time linear in its length, and nothing
+ * is allocated for a declared length.
  */
 import { THRIFT_DEPTH_MAX } from './limits/formats.ts';
 

@@ -1,4 +1,4 @@
-/** A damaged Parquet file is either read or rejected with its name, quickly and in little memory. */
+/** A damaged Parquet file is read or rejected with its name, quickly and in little memory. */
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

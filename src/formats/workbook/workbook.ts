@@ -76,7 +76,7 @@ async function readPaths(chunks: AsyncIterable<Uint8Array>) {
   return paths;
 }
 
-/** Returns the names of the worksheets by their paths. Sheets that are only a chart are left out. */
+/** Returns the names of the worksheets by their paths. Chart sheets are left out. */
 async function readSheetNames(
   chunks: AsyncIterable<Uint8Array>,
   pathsById: ReadonlyMap<string | undefined, string>,
