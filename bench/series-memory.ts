@@ -1,8 +1,8 @@
 /**
  * `npm run bench -- series-memory [--series-max N]`
  *
- * Measures the memory per series in the memory store alone: shared memory in use, JavaScript heap,
- * off-heap arrays and RSS growth. Each size runs in a separate process. many-series.ts measures a
+ * Measures the memory per series in the memory store alone: the bytes that it counts, JavaScript
+ * heap, off-heap arrays and RSS growth. Each size runs in a separate process. many-series.ts measures a
  * whole server.
  *
  * Each row has ten doubles. Each series has three dimensions, one of which is unique to it.
@@ -14,6 +14,7 @@ import { join } from 'node:path';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import type { GenerationId, ShardId, TableId } from '../src/base/brand.ts';
+import { MEMORY_SLAB_BYTES } from '../src/base/limits/store.ts';
 import { systemClock } from '../src/host/clock.ts';
 import { nodeDisk } from '../src/host/node-disk.ts';
 import { systemRandom } from '../src/host/random.ts';
@@ -68,17 +69,19 @@ async function measureStore(): Promise<void> {
   const store = createMemoryStore({ memoryLimitBytes: MEMORY_LIMIT_BYTES });
   store.openGeneration(GENERATION, TABLE, SHARD);
   await store.own(SHARD, log);
+  const slabBytes = (): number => store.slabs.buffers.length * MEMORY_SLAB_BYTES;
+  const slabBytesBefore = slabBytes();
   collectGarbage();
   const before = { ...process.memoryUsage(), ...store.usage() };
   for (let at = 0; at < series; at++) defineSeries(store, at);
   await writeRows(store, series, rows);
   collectGarbage();
   const after = { ...process.memoryUsage(), ...store.usage() };
-  const sharedBytes = after.reservedBytes - before.reservedBytes;
+  const sharedBytes = slabBytes() - slabBytesBefore;
   const perSeries = (bytes: number): string => `${Math.round(bytes / series)} B`;
   console.log(
-    `store     ${series} series × ${rows} rows, a series: ${perSeries(after.usedBytes)} of shared memory ` +
-      `used, ${perSeries(after.heapUsed - before.heapUsed)} of heap, ` +
+    `store     ${series} series × ${rows} rows, a series: ${perSeries(after.usedBytes)} ` +
+      `counted, ${perSeries(after.heapUsed - before.heapUsed)} of heap, ` +
       `${perSeries(after.arrayBuffers - before.arrayBuffers - sharedBytes)} of arrays, ` +
       `process ${perSeries(after.rss - before.rss)}`,
   );

@@ -6,14 +6,15 @@
  *              one is compared first, and nothing is scanned or hashed when it is the one
  *   lookUp     else by the hash of the bytes
  *
- * The cache has two generations. When the young one is full, it becomes the old one, and the
- * previous old one is dropped; an item that is found in the old generation moves to the young one.
- * Entries refer only to entries that were young at the same time, so a dropped generation can be
- * freed.
+ * Its size is limited by a budget (cache-budget.ts), which empties it when necessary.
  */
+import type { CacheAccount, CacheBudget } from './cache-budget.ts';
 import { isSame, type KeptBytes } from './same-bytes.ts';
 
-const CHUNK_BYTES = 1 << 20;
+const CHUNK_BYTES = 64 * 1024;
+/** Heap memory of an entry, its slot in the Map, and the object around a typical item. */
+const ENTRY_OVERHEAD_BYTES = 190;
+const NO_CHUNK = new Uint8Array(0);
 /** The dimensions of one series have at most 2 KB, so longer entries are not worth keeping. */
 const ENTRY_BYTES_MAX = 16 * 1024;
 /** More entries than this with one hash are no coincidence; they are decoded every time. */
@@ -26,31 +27,25 @@ interface Entry<Item> extends KeptBytes {
   follower: Entry<Item> | undefined;
 }
 
-interface Generation<Item> {
-  readonly byHash: Map<number, Entry<Item>>;
-  chunk: Uint8Array;
-  view: DataView;
-  used: number;
-  entries: number;
-  bytes: number;
-}
-
-export interface BytesCacheLimits {
-  /** Number of entries in each generation. */
-  readonly entriesMax: number;
-  readonly bytesMax: number;
-}
-
 export class BytesCache<Item> {
   /** End of the bytes that `follower` found. */
   end = 0;
-  #young = newGeneration<Item>();
-  #old = newGeneration<Item>();
+  #byHash = new Map<number, Entry<Item>>();
   #last: Entry<Item> | undefined;
-  readonly #limits: BytesCacheLimits;
+  /** The memory into which the bytes of new entries are copied. */
+  #chunk = NO_CHUNK;
+  #view = new DataView(NO_CHUNK.buffer);
+  #used = 0;
+  readonly #account: CacheAccount;
+  readonly #chargeItem: (item: Item, account: CacheAccount) => void;
 
-  constructor(limits: BytesCacheLimits) {
-    this.#limits = limits;
+  /** `chargeItem` charges the memory of an item that has been added. */
+  constructor(budget: CacheBudget, chargeItem: (item: Item, account: CacheAccount) => void) {
+    this.#chargeItem = chargeItem;
+    this.#account = budget.open(() => {
+      this.#byHash = new Map();
+      this.#last = undefined;
+    });
   }
 
   /** The item that last followed the previous one, if the bytes at `at` are the same. */
@@ -66,86 +61,46 @@ export class BytesCache<Item> {
   lookUp(view: DataView, at: number, end: number): Item | undefined {
     const length = end - at;
     if (length > ENTRY_BYTES_MAX) return undefined;
-    const hash = hashBytes(view, at, length);
-    const entry = findIn(this.#young, hash, view, { at, length });
-    if (entry !== undefined) return this.#follow(entry);
-    const past = findIn(this.#old, hash, view, { at, length });
-    return past && this.#remember(past.item, hash, bytesOf(view, at, length));
+    let entry = this.#byHash.get(hashBytes(view, at, length));
+    while (entry !== undefined && !(entry.length === length && isSame(entry, view, at))) {
+      entry = entry.sameHash;
+    }
+    if (entry !== undefined) this.#follow(entry);
+    return entry?.item;
   }
 
   /** Keeps the item, unless its bytes are too long. */
   remember(item: Item, view: DataView, at: number, end: number): void {
     const length = end - at;
     if (length > ENTRY_BYTES_MAX) return;
-    this.#remember(item, hashBytes(view, at, length), bytesOf(view, at, length));
+    const hash = hashBytes(view, at, length);
+    const sameHash = this.#byHash.get(hash);
+    const depth = sameHash === undefined ? 1 : sameHash.depth + 1;
+    if (depth > SAME_HASH_MAX) return;
+    const offset = this.#copy(new Uint8Array(view.buffer, view.byteOffset + at, length));
+    const entry = { item, view: this.#view, offset, length, sameHash, depth, follower: undefined };
+    this.#byHash.set(hash, entry);
+    this.#follow(entry);
+    this.#account.charge(ENTRY_OVERHEAD_BYTES + length);
+    this.#chargeItem(item, this.#account);
   }
 
-  #remember(item: Item, hash: number, bytes: Uint8Array): Item {
-    const entry = this.#keep(item, hash, bytes);
-    return entry === undefined ? item : this.#follow(entry);
-  }
-
-  #follow(entry: Entry<Item>): Item {
+  #follow(entry: Entry<Item>): void {
     if (this.#last !== undefined) this.#last.follower = entry;
     this.#last = entry;
-    return entry.item;
   }
 
-  #keep(item: Item, hash: number, bytes: Uint8Array): Entry<Item> | undefined {
-    const young = this.#youngWithCapacity(bytes.length);
-    const sameHash = young.byHash.get(hash);
-    const depth = sameHash === undefined ? 1 : sameHash.depth + 1;
-    if (depth > SAME_HASH_MAX) return undefined;
-    const { chunk, view, used: offset } = young;
-    chunk.set(bytes, offset);
-    young.used += bytes.length;
-    young.bytes += bytes.length;
-    young.entries++;
-    const location = { view, offset, length: bytes.length };
-    const entry: Entry<Item> = { item, ...location, sameHash, depth, follower: undefined };
-    young.byHash.set(hash, entry);
-    return entry;
-  }
-
-  #youngWithCapacity(length: number): Generation<Item> {
-    const { entries, bytes } = this.#young;
-    const { entriesMax, bytesMax } = this.#limits;
-    if (entries >= entriesMax || bytes >= bytesMax) {
-      this.#old = this.#young;
-      this.#young = newGeneration();
-      this.#last = undefined;
+  /** Copies the bytes into the current chunk, and returns their offset in it. */
+  #copy(bytes: Uint8Array): number {
+    if (this.#used + bytes.length > this.#chunk.length) {
+      this.#chunk = new Uint8Array(CHUNK_BYTES);
+      this.#view = new DataView(this.#chunk.buffer);
+      this.#used = 0;
     }
-    const young = this.#young;
-    if (young.used + length > young.chunk.length) {
-      young.chunk = new Uint8Array(CHUNK_BYTES);
-      young.view = new DataView(young.chunk.buffer);
-      young.used = 0;
-    }
-    return young;
+    this.#chunk.set(bytes, this.#used);
+    this.#used += bytes.length;
+    return this.#used - bytes.length;
   }
-}
-
-function newGeneration<Item>(): Generation<Item> {
-  const chunk = new Uint8Array(0);
-  const view = new DataView(chunk.buffer);
-  return { byHash: new Map(), chunk, view, used: 0, entries: 0, bytes: 0 };
-}
-
-function bytesOf(view: DataView, at: number, length: number): Uint8Array {
-  return new Uint8Array(view.buffer, view.byteOffset + at, length);
-}
-
-function findIn<Item>(
-  generation: Generation<Item>,
-  hash: number,
-  view: DataView,
-  range: { readonly at: number; readonly length: number },
-): Entry<Item> | undefined {
-  let entry = generation.byHash.get(hash);
-  while (entry !== undefined && !(entry.length === range.length && isSame(entry, view, range.at))) {
-    entry = entry.sameHash;
-  }
-  return entry;
 }
 
 function hashBytes(view: DataView, at: number, length: number): number {

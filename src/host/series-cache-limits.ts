@@ -1,22 +1,27 @@
-/** Sizes of the caches of decoded series, which depend on the limits of the heap and the process. */
+/**
+ * The budget of the decoders' caches: series, names and field lists of all write protocols and of
+ * batch loads, with the state that ingest attaches to them. Each thread has its own budget, and
+ * that of the main thread includes the caches of the write threads.
+ */
 import { getHeapStatistics } from 'node:v8';
-import type { BytesCacheLimits } from '../base/bytes-cache.ts';
+import { CacheBudget } from '../base/cache-budget.ts';
 import {
-  SERIES_CACHE_ENTRIES_MAX,
-  SERIES_CACHE_HEAP_BYTES,
-  SERIES_CACHE_TEXT_BYTES,
+  SERIES_CACHE_BYTES_DEFAULT,
+  SERIES_CACHE_HEAP_SHARE_MAX,
+  SERIES_CACHE_MEMORY_SHARE,
 } from '../base/limits/write.ts';
-import { processMemoryLimit } from './thread-memory.ts';
 
-/** Share of the memory limit that a heap is expected to stay within. */
-const HEAP_SHARE = 1 / 4;
+export const seriesCaches = new CacheBudget(SERIES_CACHE_BYTES_DEFAULT);
 
-export function seriesCacheLimits(): BytesCacheLimits {
-  const heapBytes = Math.min(
-    getHeapStatistics().heap_size_limit,
-    processMemoryLimit() * HEAP_SHARE,
+/** Sizes the caches for a process with this memory limit. */
+export function limitSeriesCaches(processBytesMax: number): void {
+  seriesCaches.limitBytes = Math.min(
+    processBytesMax * SERIES_CACHE_MEMORY_SHARE,
+    getHeapStatistics().heap_size_limit * SERIES_CACHE_HEAP_SHARE_MAX,
   );
-  const fitting = Math.floor(heapBytes / SERIES_CACHE_HEAP_BYTES);
-  const entriesMax = Math.min(SERIES_CACHE_ENTRIES_MAX, fitting);
-  return { entriesMax, bytesMax: entriesMax * SERIES_CACHE_TEXT_BYTES };
+}
+
+/** The estimated memory of all these caches. */
+export function seriesCacheBytes(): number {
+  return seriesCaches.usedBytes;
 }

@@ -15,7 +15,7 @@ export {
   TIME_INVALID,
   TIME_READ,
 } from './decoded-write.ts';
-export { DimensionSet } from './dimensions.ts';
+export { chargeSeries, DimensionSet } from './dimensions.ts';
 export type { OtherOwners, RecordsLeft, ShardRows } from './ingest.ts';
 export { Ingest, type IngestOptions } from './ingest.ts';
 export { MeasureShape, NO_MEASURES } from './measures.ts';

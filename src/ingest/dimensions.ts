@@ -4,13 +4,27 @@
  *
  *   (table, common set, record's set) ──► names, values, fault, bytes, series by measure name
  *
- * Groups are kept in a short list at the record's DimensionSet, and are freed with it.
+ * Groups are kept in a short list at the record's DimensionSet, and are freed with it. Their
+ * memory is charged to the cache that holds the set.
  */
 import type { GenerationId } from '../base/brand.ts';
+import type { CacheAccount } from '../base/cache-budget.ts';
 import type { MeasureType } from '../base/types.ts';
 import { dimensionNameError, utf8Length } from '../catalog/api.ts';
 import type { SpaceCoordinate } from '../memory/api.ts';
 import type { TableWrites } from './table-writes.ts';
+
+/** Heap memory of the objects in this file. An array has some spare capacity. */
+const SET_BYTES = 56;
+const ARRAY_BYTES = 180;
+const STRING_BYTES = 32;
+const GROUP_BYTES = 112;
+const SERIES_BYTES = 130;
+const MAP_BYTES = 200;
+const MAP_ENTRY_BYTES = 60;
+
+/** The names of the newest set. Series that follow each other usually have the same names. */
+let lastNames: readonly string[] = [];
 
 /**
  * The dimensions of a record as its request gave them: names and values, in the order received.
@@ -24,11 +38,45 @@ export class DimensionSet {
   readonly values: readonly string[];
   /** Only ingest uses this member, not the decoder. */
   memo: DimensionGroup | undefined = undefined;
+  readonly #ownsNames: boolean;
+  #account: CacheAccount | undefined;
 
   constructor(names: readonly string[], values: readonly string[]) {
-    this.names = names;
+    this.#ownsNames = !areEqual(names, lastNames);
+    if (this.#ownsNames) lastNames = names;
+    this.names = lastNames;
     this.values = values;
   }
+
+  /** Charges the set, and whatever ingest attaches to it later, to the cache that holds it. */
+  chargeTo(account: CacheAccount): void {
+    this.#account = account;
+    const namesBytes = this.#ownsNames ? ARRAY_BYTES + heapBytesOf(this.names) : 0;
+    account.charge(SET_BYTES + heapBytesOf(this.values) + namesBytes);
+  }
+
+  chargeMemo(bytes: number): void {
+    this.#account?.charge(bytes);
+  }
+}
+
+/** The DimensionSet of a cached series is nearly all of its memory. */
+export function chargeSeries(
+  { dimensions }: { readonly dimensions: DimensionSet },
+  account: CacheAccount,
+): void {
+  dimensions.chargeTo(account);
+}
+
+function areEqual(names: readonly string[], others: readonly string[]): boolean {
+  if (names === others) return true;
+  return names.length === others.length && names.every((name, at) => name === others[at]);
+}
+
+function heapBytesOf(strings: readonly string[]): number {
+  let bytes = ARRAY_BYTES;
+  for (const { length } of strings) bytes += STRING_BYTES + length;
+  return bytes;
 }
 
 /**
@@ -55,7 +103,9 @@ export class DimensionGroup {
   readonly fault: string | undefined;
   /** Size of names and values in UTF-8. */
   readonly bytes: number;
-  readonly #series = new Map<string, KnownSeries>();
+  readonly #set: DimensionSet;
+  /** All series, once there is more than one. */
+  #series: Map<string, KnownSeries> | undefined;
   /** The most recently looked-up measure name, which is nearly always the only one. */
   #lastName: string | undefined;
   #last: KnownSeries | undefined;
@@ -65,6 +115,7 @@ export class DimensionGroup {
   constructor(writes: TableWrites, set: DimensionSet, common: DimensionSet | undefined) {
     this.writes = writes;
     this.common = common;
+    this.#set = set;
     this.names = common === undefined ? set.names : [...common.names, ...set.names];
     this.values = common === undefined ? set.values : [...common.values, ...set.values];
     const { fault, bytes } = checked(this.names);
@@ -72,11 +123,14 @@ export class DimensionGroup {
     this.bytes = this.values.reduce((sum, value) => sum + utf8Length(value), bytes);
     this.next = (set.memo?.depth ?? 0) < GROUPS_PER_SET_MAX ? set.memo : undefined;
     this.depth = 1 + (this.next?.depth ?? 0);
+    const merged = common === undefined ? 0 : heapBytesOf(this.names) + heapBytesOf(this.values);
+    set.chargeMemo(GROUP_BYTES + merged);
   }
 
   /** The series with these dimensions and this measure name, if there have been records of it. */
   seriesOf(measureName: string): KnownSeries | undefined {
     if (measureName !== this.#lastName) {
+      if (this.#series === undefined) return undefined;
       this.#last = this.#series.get(measureName);
       this.#lastName = measureName;
     }
@@ -84,7 +138,14 @@ export class DimensionGroup {
   }
 
   remember(measureName: string, series: KnownSeries): void {
-    this.#series.set(measureName, series);
+    let bytes = SERIES_BYTES + STRING_BYTES + measureName.length;
+    if (this.#series === undefined && this.#last !== undefined) {
+      this.#series = new Map([[this.#lastName!, this.#last]]);
+      bytes += MAP_BYTES;
+    }
+    if (this.#series !== undefined) bytes += MAP_ENTRY_BYTES;
+    this.#series?.set(measureName, series);
+    this.#set.chargeMemo(bytes);
     this.#lastName = measureName;
     this.#last = series;
   }

@@ -25,12 +25,14 @@ import {
   LABELS_PER_TABLE_MAX,
   ROUTING_ATTEMPTS_MAX,
   SCHEMA_ATTEMPTS_MAX,
+  WRITE_DELAY_MEMORY_SHARE,
   WRITES_IN_FLIGHT_MAX,
 } from '../base/limits/write.ts';
 import { Shares } from '../base/shares.ts';
 import { type Catalog, missingTable, type TableEntry } from '../catalog/api.ts';
 import type { Clock } from '../host/clock.ts';
 import type { Registry } from '../host/metrics.ts';
+import type { Timers } from '../host/timers.ts';
 import type { MemoryStore, RejectedRow } from '../memory/api.ts';
 import { admitRecords } from './admit.ts';
 import type { EarlierRows } from './conflict-checker.ts';
@@ -52,12 +54,15 @@ import { presentTable, storeRows } from './store-rows.ts';
 import { NO_REJECTIONS, type Rejections, TableWrites } from './table-writes.ts';
 import { TileHolds } from './tile-holds.ts';
 import { TimeWindow } from './time-window.ts';
+import { writeDelayMs } from './write-delay.ts';
 
 export interface IngestOptions {
   readonly catalog: Catalog;
   readonly memory: MemoryStore;
   readonly clock: Clock;
   readonly registry?: Registry;
+  /** Without timers, responses are not delayed when memory is short. */
+  readonly timers?: Pick<Timers, 'sleep'>;
   /**
    * Receives late records that lose by the version rule at once. Without it they are only counted.
    */
@@ -93,6 +98,7 @@ export class Ingest {
   readonly #catalog: Catalog;
   readonly #memory: MemoryStore;
   readonly #clock: Clock;
+  readonly #timers: Pick<Timers, 'sleep'> | undefined;
   readonly #metrics: IngestMetrics | undefined;
   readonly #losses: LateLosses | undefined;
   readonly #earlier: EarlierRows | undefined;
@@ -109,6 +115,7 @@ export class Ingest {
     this.#catalog = options.catalog;
     this.#memory = options.memory;
     this.#clock = options.clock;
+    this.#timers = options.timers;
     this.#metrics = options.registry && ingestMetrics(options.registry, () => this.#inFlight.total);
     this.#losses = options.losses;
     this.#earlier = options.earlier;
@@ -164,6 +171,19 @@ export class Ingest {
       decoded.dimensionsMax = LABELS_PER_TABLE_MAX;
       return await this.#take(decoded, entry, shards);
     });
+  }
+
+  /**
+   * The delay of the response to a write request with a body of this size (write-delay.ts), or
+   * undefined if there is none. Call it once per request, after all its rows have been written.
+   */
+  delayResponse(requestBytes: number): Promise<void> | undefined {
+    if (this.#timers === undefined || !this.#memory.isFull(WRITE_DELAY_MEMORY_SHARE))
+      return undefined;
+    const delayMs = writeDelayMs(this.#memory.usage(), requestBytes);
+    if (delayMs === 0) return undefined;
+    this.#metrics?.delayed.inc(delayMs / 1000);
+    return this.#timers.sleep(delayMs);
   }
 
   async #withBackpressure<T>(accountId: string, write: () => Promise<T>): Promise<T> {
@@ -247,9 +267,9 @@ export class Ingest {
       readonly rows: MergedRows;
       readonly only: ReadonlySet<ShardId> | undefined;
     },
-    named: TableEntry,
+    requested: TableEntry,
   ): Promise<readonly RecordOutcome[]> {
-    let table = named;
+    let table = requested;
     if (decoded.load !== '' && this.#hasOlderMembers()) decoded.load = '';
     const nowMs = decoded.takenMs ?? this.#clock.nowMs();
     const window = new TimeWindow(table, nowMs, decoded.isLoad);

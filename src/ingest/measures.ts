@@ -9,6 +9,9 @@ import type { TableWrites } from './table-writes.ts';
 import { TIMESTAMP, typeName, VARCHAR } from './value-type.ts';
 
 const GROUPS_PER_SHAPE_MAX = 8;
+/** Heap memory of a shape with one group, and of each of its measures. */
+const SHAPE_BYTES = 1400;
+const MEASURE_BYTES = 70;
 
 /**
  * The names and types of a record's MeasureValues, without the values. The decoder reuses one
@@ -32,6 +35,11 @@ export class MeasureShape {
 
   get length(): number {
     return this.names.length;
+  }
+
+  /** The estimated memory of the shape and of what ingest attaches to it, without the names. */
+  heapBytes(): number {
+    return SHAPE_BYTES + MEASURE_BYTES * this.names.length;
   }
 }
 

@@ -1,6 +1,7 @@
 /** Every metric of ingest. */
 import { Counter, Gauge, Histogram } from 'prom-client';
 import type { Registry } from '../host/metrics.ts';
+import { seriesCacheBytes } from '../host/series-cache-limits.ts';
 
 export interface IngestMetrics {
   /**
@@ -9,6 +10,7 @@ export interface IngestMetrics {
   readonly records: Counter<'outcome'>;
   readonly duration: Histogram;
   readonly throttled: Counter<'reason'>;
+  readonly delayed: Counter;
 }
 
 export function ingestMetrics(registry: Registry, inFlight: () => number): IngestMetrics {
@@ -19,6 +21,14 @@ export function ingestMetrics(registry: Registry, inFlight: () => number): Inges
     registers,
     collect() {
       this.set(inFlight());
+    },
+  });
+  new Gauge({
+    name: 'tessera_ingest_series_cache_bytes',
+    help: 'Estimated memory of the caches of decoded series and fields.',
+    registers,
+    collect() {
+      this.set(seriesCacheBytes());
     },
   });
   return {
@@ -32,6 +42,11 @@ export function ingestMetrics(registry: Registry, inFlight: () => number): Inges
       name: 'tessera_ingest_request_duration_seconds',
       help: 'Time from a decoded write request to its durable outcome.',
       buckets: [0.0005, 0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.25, 1, 5],
+      registers,
+    }),
+    delayed: new Counter({
+      name: 'tessera_ingest_delay_seconds_total',
+      help: 'Time by which responses to writes were delayed because the memory store was nearly full.',
       registers,
     }),
     throttled: new Counter({

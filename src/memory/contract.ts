@@ -3,7 +3,8 @@
 import type { GenerationId, LogIndex, Nanos, ShardId, TableId } from '../base/brand.ts';
 import type { Log, LogFollower } from '../substrate/wal/api.ts';
 import type { Rectangle } from '../tiles/api.ts';
-import type { LentMemory, SlabFeed, Slabs } from './chunks/arena.ts';
+import type { LentMemory } from './chunks/arena.ts';
+import type { SlabFeed, Slabs } from './chunks/slabs.ts';
 import type { ColumnTypes, WriteBatch } from './log/write-batch.ts';
 
 /**
@@ -111,7 +112,7 @@ export interface SnapshotDescriptor {
   readonly slices: Int32Array;
   /** For each layout the number of its columns, then each column packed (shape.ts). */
   readonly layouts: Int32Array;
-  /** Directories of the code columns of the series: measure name, then dimension 0, 1 … */
+  /** The address of the directory of series keys, then one more than their highest dimension id. */
   readonly directories: Int32Array;
   readonly dictionary: { readonly directory: number; readonly size: number };
   readonly statistics: SnapshotStatistics;
@@ -157,7 +158,7 @@ export interface TileImage {
 
 /** Rows fetched from another process or decoded from an object, readable locally until dropped. */
 export interface RemoteTile {
-  /** Shared memory of the rows. */
+  /** All memory of the tile: rows, strings, series and indexes. */
   readonly bytes: number;
   snapshot(request: SnapshotRequest): TileSnapshot;
   /** Runs the conflict check for a row against this tile. The row must not be an amendment. */
@@ -194,7 +195,7 @@ export interface GenerationUsage {
   readonly state: string;
   readonly rows: number;
   readonly series: number;
-  /** Shared memory of the rows. */
+  /** All memory of the generation: rows, strings, series, indexes, layouts and shapes. */
   readonly bytes: number;
   /** The oldest WAL entry that the generation needs; undefined if it needs none. */
   readonly firstEntry: LogIndex | undefined;
@@ -208,12 +209,13 @@ export interface TimeExtent {
 }
 
 export interface MemoryUsage {
-  /** Bytes in blocks of generations, or in blocks that snapshots may still read. */
+  /** All memory of the generations, in the slabs or outside, and blocks that snapshots still see. */
   readonly usedBytes: number;
   /** Used bytes of replaced or dropped blocks, which are kept only for snapshots. */
   readonly limboBytes: number;
   /** Bytes of remote rows and cached objects. */
   readonly remoteBytes: number;
+  /** Bytes of all slabs, used or not, plus the memory that tiles hold outside the slabs. */
   readonly reservedBytes: number;
   readonly limitBytes: number;
   readonly generations: number;
@@ -351,7 +353,7 @@ export interface MemoryStore {
   spaceCuts(generation: GenerationId, parts: number): readonly bigint[];
   /** Whether writes are being throttled for lack of memory. */
   isFull(share?: number): boolean;
-  /** Bytes still available for rows before writes are throttled. */
+  /** Bytes still available before writes are throttled. */
   readonly freeBytes: number;
   /** Sets the limit to a share of the configured one, so that the store gives way to other needs. */
   scaleLimit(share: number): void;

@@ -17,7 +17,8 @@ import { ServiceError } from '../base/errors.ts';
 import { ALL_TIMES } from '../base/types.ts';
 import type { Log, LogFollower } from '../substrate/wal/api.ts';
 import type { Rectangle } from '../tiles/api.ts';
-import { type LentMemory, SharedArena, SlabFeed, type Slabs } from './chunks/arena.ts';
+import { type LentMemory, SharedArena } from './chunks/arena.ts';
+import { SlabFeed, type Slabs } from './chunks/slabs.ts';
 import type {
   GenerationUsage,
   MemoryStore,
@@ -215,7 +216,7 @@ class HotTiles implements MemoryStore {
   async bring(image: TileImage): Promise<RemoteTile> {
     const tile = await tileOf(image, this.#remoteArena);
     return {
-      bytes: tile.chunks.bytes,
+      bytes: tile.memory.bytes,
       snapshot: snapshotsOf(this.#remoteArena, tile, image.statistics.rows),
       outcomeOf: (row) => {
         const { series, chunks, dictionary } = tile;
@@ -293,7 +294,8 @@ class HotTiles implements MemoryStore {
       usedBytes: this.#arena.usedBytes,
       limboBytes: this.#arena.limboBytes,
       remoteBytes: this.#remoteArena.usedBytes,
-      reservedBytes: this.#arena.reservedBytes,
+      reservedBytes:
+        this.#arena.reservedBytes + this.#arena.chargedBytes + this.#remoteArena.chargedBytes,
       limitBytes: this.#limitBytes,
       generations: this.#generations.size,
       series,
@@ -304,12 +306,12 @@ class HotTiles implements MemoryStore {
   usageOf(generation: GenerationId): GenerationUsage | undefined {
     const writer = this.#generations.get(generation)?.writer;
     if (writer === undefined) return undefined;
-    const { series, chunks, number, entries } = writer.tile;
+    const { series, chunks, memory, number, entries } = writer.tile;
     return {
       state: `${number}.${entries}`,
       rows: chunks.rows,
       series: series.count,
-      bytes: chunks.bytes,
+      bytes: memory.bytes,
       firstEntry: writer.firstEntry,
       logBytes: writer.logBytes,
     };

@@ -18,10 +18,14 @@ export function createMemoryMetrics(
     ['rows', 'Rows in the memory store.', 'rows'],
     ['series', 'Time series known to the memory store.', 'series'],
     ['generations', 'Generations of hot rows in the memory store.', 'generations'],
-    ['used_bytes', 'Shared memory in blocks that hold rows or may still be read.', 'usedBytes'],
+    ['used_bytes', 'Memory of hot rows with their strings, series and indexes.', 'usedBytes'],
     ['pinned_bytes', 'Used bytes of replaced or sealed rows that queries still pin.', 'limboBytes'],
     ['cache_bytes', 'Cached objects and remote rows; not part of used bytes.', 'remoteBytes'],
-    ['reserved_bytes', 'Shared memory allocated from the operating system.', 'reservedBytes'],
+    [
+      'reserved_bytes',
+      'Memory of the store and the cache, including free blocks.',
+      'reservedBytes',
+    ],
     ['limit_bytes', 'Used memory at which writes are throttled.', 'limitBytes'],
   ];
   for (const [name, help, value] of gauges) {

@@ -30,6 +30,7 @@ import { descriptorsMax } from '../host/descriptors.ts';
 import type { Logger } from '../host/logger.ts';
 import type { Registry } from '../host/metrics.ts';
 import { nodeDisk } from '../host/node-disk.ts';
+import { limitSeriesCaches } from '../host/series-cache-limits.ts';
 import { isFor } from '../host/tls/certificate.ts';
 import { ApiServer } from '../http/api-server.ts';
 import { wireMetrics, writeThreadCounter } from '../http/metrics.ts';
@@ -63,11 +64,12 @@ export function callersOf(
   return new Callers({ keys, accountId, areVerified: auth !== 'none', storeRule, logger });
 }
 
-/** Threads that check and decode writes. */
+/** Threads that check and decode writes. Also sizes the caches of all decoders. */
 export function newWriteThreads(
   { config, logger, registry }: Pick<EndpointOptions, 'config' | 'logger' | 'registry'>,
   { secretOf }: Callers,
 ): WriteThreads {
+  limitSeriesCaches(config.processBytesMax);
   const requests = writeThreadCounter(registry);
   return new WriteThreads({ threads: config.writeThreads, secretOf, logger, requests });
 }

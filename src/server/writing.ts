@@ -156,7 +156,7 @@ async function stopWriting(all: WritingComponents): Promise<void> {
 }
 
 function newIngest(
-  { clock, registry, config, logger }: ServerDeps,
+  { clock, platform, registry, config, logger }: ServerDeps,
   { cluster }: Storage,
   stores: Stores & {
     readonly disk: DiskUsage;
@@ -179,6 +179,7 @@ function newIngest(
     catalog,
     memory,
     clock,
+    timers: platform.timers,
     registry,
     losses,
     shards,

@@ -43,13 +43,16 @@ export const CONTEXT = {
 } as RequestContext;
 
 export async function newIngest(
-  options: Pick<IngestOptions, 'losses' | 'disk'> &
-    Pick<UpdateTable, 'partitionKey'> & { readonly log?: Log } = {},
+  options: Pick<IngestOptions, 'losses' | 'disk' | 'timers'> &
+    Pick<UpdateTable, 'partitionKey'> & {
+      readonly log?: Log;
+      readonly memoryLimitBytes?: number;
+    } = {},
 ): Promise<IngestWorld> {
   const world = await newCatalog();
   const { catalog, clock } = world;
   const log = options.log ?? (await new InMemoryLogs().open('shard-0', { writer: 'test' }));
-  const memory = createMemoryStore({ memoryLimitBytes: 2 ** 28 });
+  const memory = createMemoryStore({ memoryLimitBytes: options.memoryLimitBytes ?? 2 ** 28 });
   await memory.own(0 as ShardId, log);
   followCatalog(memory, catalog, 1);
   await catalog.own.createDatabase({ name: 'iot', region: 'us-east-1' });
@@ -64,6 +67,7 @@ export async function newIngest(
     memory,
     clock,
     ...(losses !== undefined && { losses }),
+    ...(options.timers !== undefined && { timers: options.timers }),
     ...(options.disk !== undefined && { disk: options.disk }),
   });
   const write = writeRecords({ ingest });

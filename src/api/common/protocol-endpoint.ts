@@ -135,6 +135,8 @@ export function endpointRoute(endpoint: ProtocolEndpoint, deps: EndpointContext)
       });
       if (!(report instanceof WriteReport)) return counted(report);
       count(metrics, protocol, report);
+      const delay = account.ingest.delayResponse(body.length);
+      if (delay !== undefined) await delay;
       if (report.failed === 0) return counted(endpoint.success?.(report) ?? NO_CONTENT);
       return refused({ status: 400, message: report.text(endpoint.noun) }, report);
     },

@@ -8,7 +8,8 @@ import { requestOf } from '../../../test/support/messages.ts';
 import { expectClientError, FUZZ_RUNS, mutated } from '../../../test/support/mutations.ts';
 import { BytesCache } from '../../base/bytes-cache.ts';
 import { BODY_BYTES_PER_TURN } from '../../base/limits/requests.ts';
-import { seriesCacheLimits } from '../../host/series-cache-limits.ts';
+import { seriesCaches } from '../../host/series-cache-limits.ts';
+import { chargeSeries } from '../../ingest/api.ts';
 import { LineMemory, LineReader } from '../influx/line-reader.ts';
 import { precisionOf } from '../influx/precision.ts';
 import type { MetricSeries } from '../prometheus/metric-series.ts';
@@ -22,7 +23,7 @@ type Open = (body: Buffer, batches: BatchSet, report: WriteReport) => BatchReade
 
 const pool = new BatchPool();
 const memory = new LineMemory();
-const seriesCache = new BytesCache<MetricSeries>(seriesCacheLimits());
+const seriesCache = new BytesCache<MetricSeries>(seriesCaches, chargeSeries);
 const precision = precisionOf(new URLSearchParams());
 const now = { lo: 0, hi: 0 };
 

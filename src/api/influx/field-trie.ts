@@ -8,6 +8,7 @@
  * comparison and parsing its value.
  */
 
+import type { CacheAccount, CacheBudget } from '../../base/cache-budget.ts';
 import {
   ELEMENT_TEMPLATES_MAX,
   MEASURE_TRIE_NODES_MAX,
@@ -16,6 +17,10 @@ import {
 import { isSame } from '../../base/same-bytes.ts';
 import { attributeNameError } from '../../catalog/api.ts';
 import { ABSENT, MeasureShape, NO_MEASURES, VARCHAR, valueBytes } from '../../ingest/api.ts';
+
+/** Heap memory of a FieldName apart from its bytes, and of a FieldNode with its lists of names. */
+const NAME_BYTES = 450;
+const NODE_BYTES = 450;
 
 /** A trie node: the raw bytes of a field name, including its equals sign. */
 export class FieldName {
@@ -48,7 +53,8 @@ export class FieldNode {
   /** Names seen after this node, most recently matched first. */
   readonly recent: FieldName[] = [];
   #next: Map<string, FieldName> | undefined;
-  #shape: MeasureShape | undefined;
+  /** The shape of lines that end at this node, once there has been one. */
+  shape: MeasureShape | undefined = undefined;
 
   constructor(parent?: FieldNode, name = '', type = ABSENT) {
     this.parent = parent;
@@ -91,12 +97,7 @@ export class FieldNode {
     this.recent.unshift(next);
   }
 
-  get shape(): MeasureShape {
-    this.#shape ??= this.#makeShape();
-    return this.#shape;
-  }
-
-  #makeShape(): MeasureShape {
+  makeShape(): MeasureShape {
     const names: string[] = [];
     const types: number[] = [];
     for (let node: FieldNode = this; node.parent !== undefined; node = node.parent) {
@@ -132,14 +133,28 @@ function repeatedBy(node: FieldNode): number | undefined {
 export class FieldTrie {
   #root = new FieldNode();
   #nodes = 0;
+  readonly #account: CacheAccount;
+
+  constructor(budget: CacheBudget) {
+    this.#account = budget.open(() => {
+      this.#root = new FieldNode();
+      this.#nodes = 0;
+    });
+  }
 
   /** Returns the root, after resetting the trie if it has grown too large. */
   root(): FieldNode {
-    if (this.#nodes > MEASURE_TRIE_NODES_MAX) {
-      this.#root = new FieldNode();
-      this.#nodes = 0;
-    }
+    if (this.#nodes > MEASURE_TRIE_NODES_MAX) this.#account.clear();
     return this.#root;
+  }
+
+  /** The shape of a line whose last field is the node. */
+  shapeOf(node: FieldNode): MeasureShape {
+    if (node.shape === undefined) {
+      node.shape = node.makeShape();
+      this.#account.charge(node.shape.heapBytes());
+    }
+    return node.shape;
   }
 
   /** Finds or creates the name with this spelling after the node. */
@@ -149,6 +164,7 @@ export class FieldTrie {
       next = new FieldName(spelling, name);
       node.learn(next);
       this.#nodes++;
+      this.#account.charge(NAME_BYTES + 2 * spelling.length);
     }
     node.recall(next);
     return next;
@@ -160,6 +176,7 @@ export class FieldTrie {
     const node = new FieldNode(parent, name.name, type);
     name.children[type] = node;
     this.#nodes++;
+    this.#account.charge(NODE_BYTES);
     return node;
   }
 }

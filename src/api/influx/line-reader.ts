@@ -17,8 +17,8 @@ import {
   LINE_QUOTED_BYTES_MAX,
 } from '../../base/limits/requests.ts';
 import { MEASURE_NAME_BYTES_MAX, RECORDS_PER_WRITE_MAX } from '../../base/limits/write.ts';
-import { seriesCacheLimits } from '../../host/series-cache-limits.ts';
-import { ABSENT, MULTI, NANOSECONDS, TIME_READ } from '../../ingest/api.ts';
+import { seriesCaches } from '../../host/series-cache-limits.ts';
+import { ABSENT, chargeSeries, MULTI, NANOSECONDS, TIME_READ } from '../../ingest/api.ts';
 import type { Batch, BatchSet } from '../common/batch.ts';
 import type { WriteReport } from '../common/write-report.ts';
 import { BYTE_ORDER_MARK, isByteOrderMark } from './encoding.ts';
@@ -46,8 +46,8 @@ const NAME_SPELLING_BYTES_MAX = 2 * MEASURE_NAME_BYTES_MAX;
  * Caches the repeated parts of lines. It is shared by all requests, so a series is decoded once.
  */
 export class LineMemory {
-  readonly series = new BytesCache<Series>(seriesCacheLimits());
-  readonly fields = new FieldTrie();
+  readonly series = new BytesCache<Series>(seriesCaches, chargeSeries);
+  readonly fields = new FieldTrie(seriesCaches);
 }
 
 export interface LineRequest {
@@ -195,7 +195,7 @@ export class LineReader extends ValueReader {
     decoded.dimensions[row] = series.dimensions;
     decoded.measureName[row] = series.measurement;
     decoded.measureType[row] = MULTI;
-    decoded.measures[row] = fields.shape;
+    decoded.measures[row] = this.#fields.shapeOf(fields);
     decoded.valueBytes[row] = fields.fixedBytes + this.textBytes;
     decoded.timeState[row] = TIME_READ;
     decoded.timeUnit[row] = NANOSECONDS;

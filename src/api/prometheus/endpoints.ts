@@ -11,8 +11,9 @@
 import { BytesCache } from '../../base/bytes-cache.ts';
 import { validation } from '../../base/errors.ts';
 import { REMOTE_WRITE_BODY_BYTES_MAX } from '../../base/limits/requests.ts';
-import { seriesCacheLimits } from '../../host/series-cache-limits.ts';
+import { seriesCaches } from '../../host/series-cache-limits.ts';
 import type { HttpPage, RequestHead } from '../../http/buffered-route.ts';
+import { chargeSeries } from '../../ingest/api.ts';
 import { BatchSet } from '../common/batch.ts';
 import { destinationOf } from '../common/destination.ts';
 import type { ProtocolEndpoint, Refusal, RequestDeps } from '../common/protocol-endpoint.ts';
@@ -29,7 +30,7 @@ const VERSION_2 = 'io.prometheus.write.v2.Request';
 const MESSAGES = ['prometheus.WriteRequest', VERSION_2];
 
 export function prometheusEndpoints(): readonly ProtocolEndpoint[] {
-  const known = new BytesCache<MetricSeries>(seriesCacheLimits());
+  const known = new BytesCache<MetricSeries>(seriesCaches, chargeSeries);
   const common = {
     noun: 'sample',
     bodyBytesMax: REMOTE_WRITE_BODY_BYTES_MAX,

@@ -3,13 +3,14 @@ import { describe, expect, test } from 'vitest';
 import { field, requestOf, type SentSeries, seriesOf } from '../../../test/support/messages.ts';
 import { BytesCache } from '../../base/bytes-cache.ts';
 import { ServiceError } from '../../base/errors.ts';
-import { seriesCacheLimits } from '../../host/series-cache-limits.ts';
+import { seriesCaches } from '../../host/series-cache-limits.ts';
+import { chargeSeries } from '../../ingest/api.ts';
 import { type Batch, BatchPool, BatchSet } from '../common/batch.ts';
 import { WriteReport } from '../common/write-report.ts';
 import type { MetricSeries } from './metric-series.ts';
 import { RemoteWriteReader } from './remote-write-reader.ts';
 
-const known = new BytesCache<MetricSeries>(seriesCacheLimits());
+const known = new BytesCache<MetricSeries>(seriesCaches, chargeSeries);
 
 function readAll(body: Buffer) {
   const report = new WriteReport();

@@ -26,6 +26,15 @@ export const LATE_ROWS_MOVED_MAX = 128;
  * faster to read, but are copied more often.
  */
 export const LATE_CHUNK_ROWS = 256;
+/**
+ * Layouts of a tile that have exactly the columns of their rows. Each costs a microsecond in every
+ * snapshot, so further combinations of columns share a layout.
+ */
+export const TILE_EXACT_LAYOUTS_MAX = 256;
+/** NULL columns that a row may get by sharing a layout. They take as much memory as a new layout. */
+export const LAYOUT_SPARE_COLUMNS_MAX = 64;
+/** Cached shapes of one tile: enough for about two thousand measures with different columns. */
+export const TILE_SHAPES_BYTES_MAX = 2 * 1024 * 1024;
 /** Writes to one tile that may wait for in-flight rows. Further ones get ThrottlingException. */
 export const TILE_WAITING_WRITES_MAX = 1024;
 

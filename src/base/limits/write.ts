@@ -61,15 +61,18 @@ export const REPAIR_POLL_MS = 500;
 
 // --- decoding: caches between requests ---
 
-/** Entries in each of the two generations of the series cache. */
-export const SERIES_CACHE_ENTRIES_MAX = 400_000;
-/** Heap reserved per cached series. A series with ten dimensions uses a sixth of it. */
-export const SERIES_CACHE_HEAP_BYTES = 10_000;
-/** Bytes of a request's text that are kept for each series, on average. */
-export const SERIES_CACHE_TEXT_BYTES = 1000;
+/**
+ * Share of the memory limit for the caches of all decoders. A series with ten dimensions takes
+ * about 1.5 KB in them.
+ */
+export const SERIES_CACHE_MEMORY_SHARE = 0.04;
+/** Largest share of the heap for these caches, which matters on machines with much memory. */
+export const SERIES_CACHE_HEAP_SHARE_MAX = 0.3;
+/** Their size in a process that has no memory limit. */
+export const SERIES_CACHE_BYTES_DEFAULT = 256 * 1024 * 1024;
 /** Cached measure and attribute names, of at most 256 bytes each. A table can have 8192 + 1024. */
 export const NAMES_CACHED_MAX = 65_536;
-/** Nodes in the trie of MeasureValues prefixes: 64 shapes of full records, or 50 MB at worst. */
+/** Nodes in the trie of MeasureValues prefixes: 64 shapes of full records. */
 export const MEASURE_TRIE_NODES_MAX = 16_384;
 /**
  * Byte templates that the next measure is compared with before it is parsed, at a few bytes each.
@@ -100,6 +103,15 @@ export const WRITE_THREAD_SLOTS_MAX = 64;
 
 // --- writes under way ---
 
+/** Share of the memory store's limit above which responses to writes are delayed. @public */
+export const WRITE_DELAY_MEMORY_SHARE = 0.85;
+/**
+ * Delay for each KiB of a request when the memory store is full, which slows a connection down to
+ * about 1 MB a second.
+ */
+export const WRITE_DELAY_MS_PER_KIB = 1;
+/** Longest delay of a response to a write. Clients time out after five seconds or more. @public */
+export const WRITE_DELAY_MS_MAX = 1000;
 /**
  * Writes that are decoded but not yet durable; further ones get ThrottlingException. A write takes
  * a few milliseconds, so this is enough for more than 100,000 requests a second. @public

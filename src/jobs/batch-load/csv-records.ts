@@ -17,9 +17,10 @@ import { BATCH_LOAD_QUOTED_CHARS_MAX } from '../../base/limits/batch-load.ts';
 import { MEASURE_VALUE_BYTES_MAX, SERIES_BYTES_MAX } from '../../base/limits/write.ts';
 import { measureNameError } from '../../catalog/api.ts';
 import { type CsvReader, readTime, UTC } from '../../formats/api.ts';
-import { seriesCacheLimits } from '../../host/series-cache-limits.ts';
+import { seriesCaches } from '../../host/series-cache-limits.ts';
 import {
   BIGINT,
+  chargeSeries,
   type DecodedWrite,
   DimensionSet,
   DOUBLE,
@@ -67,10 +68,6 @@ export interface CsvRecordsOptions {
   readonly onFault: (reason: string, lines: readonly [number, number]) => void;
 }
 
-/**
- * The fraction of the series cache limits that one load gets, since loads run alongside requests.
- */
-const CACHE_SHARE = 1 / 8;
 const ABSENT_LENGTH = 0xffff;
 const QUOTE = 0x22;
 export const NOTHING_MEASURED = 'All measures of the row are missing.';
@@ -95,7 +92,7 @@ export class CsvRecords {
   /** The mappings by the measure name that selects them; undefined is the key for all rows. */
   readonly #measures = new Map<string | undefined, BoundMeasure[]>();
   readonly #version: { readonly lo: number; readonly hi: number };
-  readonly #series: BytesCache<Series>;
+  readonly #series = new BytesCache<Series>(seriesCaches, chargeSeries);
   readonly #hasEmptyTexts: boolean;
   readonly #key = new Uint8Array(4 * SERIES_BYTES_MAX);
   readonly #keyView = new DataView(this.#key.buffer);
@@ -109,7 +106,6 @@ export class CsvRecords {
     // If a name occurs twice, its first column is used.
     const indexes = new Map(header.map((name, at) => [name, at] as const).reverse());
     const indexOf = (source: string): number => indexes.get(source) ?? -1;
-    const { entriesMax, bytesMax } = seriesCacheLimits();
     this.#options = options;
     this.#hasEmptyTexts = options.hasEmptyTexts ?? false;
     this.#version = fromBigInt(version);
@@ -123,10 +119,6 @@ export class CsvRecords {
     this.#seriesColumns = Int32Array.from(
       this.#seriesSources.filter((source) => typeof source === 'number'),
     );
-    this.#series = new BytesCache({
-      entriesMax: entriesMax * CACHE_SHARE,
-      bytesMax: bytesMax * CACHE_SHARE,
-    });
     for (const { selects, name, type, values } of plan.measures) {
       const selected = this.#measures.get(selects) ?? [];
       this.#measures.set(selects, selected);

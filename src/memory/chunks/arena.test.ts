@@ -1,8 +1,9 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { MEMORY_SLAB_BYTES } from '../../base/limits/store.ts';
-import { byteOf, SharedArena, SlabFeed, Slabs, slabOf, UNIT_BYTES } from './arena.ts';
+import { SharedArena } from './arena.ts';
 import { LentChunks } from './lent-chunks.ts';
+import { byteOf, SlabFeed, Slabs, slabOf, UNIT_BYTES } from './slabs.ts';
 
 describe('the arena', () => {
   it('reuses a retired block at once when no snapshot is alive', () => {

@@ -1,18 +1,7 @@
 /**
- * The slab allocator for the shared memory of all tiles in a process.
- *
- *   slab 0 (16 MiB SharedArrayBuffer)     slab 1                      …
- *   ┌────┬──────┬──────────┬─────────┐    ┌──────┬─ ─ ─ ─ ─ ─ ─ ─┐
- *   │null│ block│ block    │ block   │    │ block│ not yet used  │
- *   └────┴──────┴──────────┴─────────┘    └──────┴─ ─ ─ ─ ─ ─ ─ ─┘
- *
- * An address is the offset of a block in 64-byte units across all slabs: `slab = address >>> 18`,
- * `unit = address & (2^18 − 1)`. It is below 2^31, so it fits an Int32Array. Address 0 is never
- * allocated and serves as the null address.
- *
- * Blocks have size classes (four steps per power of two, so at most a quarter is lost to rounding),
- * each with a free list. Blocks are never coalesced. A slab with no live blocks is reused from its
- * start before another slab is allocated.
+ * The allocator for the shared memory of all tiles in a process. It accounts for the memory in use,
+ * and decides when a block can be reused. slabs.ts defines addresses, and free-space.ts finds free
+ * blocks.
  *
  * Readers take no locks, so a replaced block may still be read. As in epoch-based reclamation,
  * `retire()` keeps it in limbo while a snapshot can see it. Each snapshot sets a numbered pin,
@@ -28,77 +17,22 @@
  * Unused memory can be lent to another thread, which fills it with the chunks of a tile
  * (lent-chunks.ts).
  *
- * Apart from that, only the writer allocates. Each reader has its own `Slabs`, a set of views over
- * the same buffers, which a `SlabFeed` keeps up to date. New blocks are not zeroed; call `clear()`
- * if they must be.
+ * Apart from that, only the writer allocates. New blocks are not zeroed; call `clear()` if they
+ * must be.
  */
 import { assert } from '../../base/assert.ts';
-import { MEMORY_SLAB_BYTES, MEMORY_SLABS_MAX } from '../../base/limits/store.ts';
-
-export const UNIT_BYTES = 64;
-export const SLAB_UNITS = MEMORY_SLAB_BYTES / UNIT_BYTES;
-const SLAB_SHIFT = 18;
-const UNIT_MASK = SLAB_UNITS - 1;
-/** There are four size classes per doubling, from one unit to a whole slab. */
-const CLASSES = 4 * (SLAB_SHIFT + 1);
-/** Less than 64 KiB at the end of a slab is not lent. */
-const LENT_UNITS_MIN = 1024;
-
-export type Address = number;
-
-/** The address of the block that begins at this unit of the slab. */
-export function addressOf(slab: number, unit: number): Address {
-  return slab * SLAB_UNITS + unit;
-}
-
-export interface SlabHandle {
-  readonly slab: number;
-  readonly buffer: SharedArrayBuffer;
-}
-
-export function slabOf(address: Address): number {
-  return address >>> SLAB_SHIFT;
-}
-
-/** Byte offset of a block within its slab. */
-export function byteOf(address: Address): number {
-  return (address & UNIT_MASK) * UNIT_BYTES;
-}
-
-/** Slabs by number, under the typed-array views that readers and the writer use. */
-export class Slabs {
-  readonly i32: Int32Array[] = [];
-  readonly f64: Float64Array[] = [];
-  readonly u8: Uint8Array[] = [];
-  readonly buffers: SharedArrayBuffer[] = [];
-
-  add(handle: SlabHandle): void {
-    if (this.buffers[handle.slab] !== undefined) return;
-    assert(handle.slab === this.buffers.length, `slab ${handle.slab} came out of order`);
-    this.buffers.push(handle.buffer);
-    this.i32.push(new Int32Array(handle.buffer));
-    this.f64.push(new Float64Array(handle.buffer));
-    this.u8.push(new Uint8Array(handle.buffer));
-  }
-}
-
-/** Tracks which slabs a receiver has been sent. Send `take()` with every snapshot posted to it. */
-export class SlabFeed {
-  readonly #slabs: Slabs;
-  #sent = 0;
-
-  constructor(slabs: Slabs) {
-    this.#slabs = slabs;
-  }
-
-  take(): SlabHandle[] {
-    const handles: SlabHandle[] = [];
-    for (; this.#sent < this.#slabs.buffers.length; this.#sent++) {
-      handles.push({ slab: this.#sent, buffer: this.#slabs.buffers[this.#sent]! });
-    }
-    return handles;
-  }
-}
+import { MEMORY_SLAB_BYTES } from '../../base/limits/store.ts';
+import { FreeSpace } from './free-space.ts';
+import {
+  type Address,
+  byteOf,
+  CLASS_UNITS,
+  classOf,
+  type Slabs,
+  slabOf,
+  UNIT_BYTES,
+  unitsFor,
+} from './slabs.ts';
 
 interface RetiredBlock {
   readonly address: Address;
@@ -114,20 +48,9 @@ interface Limbo {
   afterPin: number;
 }
 
-/** The slabs and their free lists. */
-class FreeBlocks {
-  readonly slabs = new Slabs();
-  /** For each slab, the number of units in blocks that are in use or in limbo. */
-  readonly #usedUnits: number[] = [];
-  /** The slab in which new blocks are allocated, and its first unit that was never used. */
-  #slab = 0;
-  #nextUnit = 0;
-  /**
-   * For slabs that have been lent, the first unit that was never used. The rest is reserved for
-   * later loans: other blocks there would outlive the chunks and prevent lending the slab again.
-   */
-  readonly #lentEnds = new Map<number, number>();
-  readonly #free: Address[][] = Array.from({ length: CLASSES }, () => []);
+/** Frees retired blocks once no pin sees them. */
+class Reclaimer {
+  readonly space = new FreeSpace();
   #lastPin = 0;
   /** Numbers of the pins that are set, ascending. */
   readonly #pins: number[] = [];
@@ -139,17 +62,6 @@ class FreeBlocks {
    */
   readonly #unseenBy = new Map<Address, number>();
 
-  constructor() {
-    this.#startIn(this.#newSlab());
-    this.#nextUnit = 1;
-  }
-
-  take(sizeClass: number): Address {
-    const address = this.#free[sizeClass]!.pop() ?? this.#bumpAllocate(CLASS_UNITS[sizeClass]!);
-    this.#usedUnits[slabOf(address)]! += CLASS_UNITS[sizeClass]!;
-    return address;
-  }
-
   /** Marks the block as a chunk: only snapshots that have copied its address can find it. */
   markAsChunk(address: Address): void {
     if (this.#pins.length === 0) return;
@@ -159,10 +71,10 @@ class FreeBlocks {
     this.#unseenBy.set(address, this.#lastPin);
   }
 
-  retire(block: Omit<RetiredBlock, 'afterPin'>): void {
-    const unseenBy = Math.max(0, this.#unseenBy.get(block.address) ?? 0);
-    if (unseenBy > 0) this.#unseenBy.set(block.address, -unseenBy);
-    this.#keep({ ...block, afterPin: this.#lastPin }, unseenBy);
+  retire(address: Address, sizeClass: number, onRelease: RetiredBlock['onRelease']): void {
+    const unseenBy = Math.max(0, this.#unseenBy.get(address) ?? 0);
+    if (unseenBy > 0) this.#unseenBy.set(address, -unseenBy);
+    this.#keep({ address, sizeClass, onRelease, afterPin: this.#lastPin }, unseenBy);
   }
 
   get isPinned(): boolean {
@@ -228,87 +140,7 @@ class FreeBlocks {
       return;
     }
     onRelease(sizeClass);
-    this.#usedUnits[slabOf(address)]! -= CLASS_UNITS[sizeClass]!;
-    this.#free[sizeClass]!.push(address);
-  }
-
-  /** Returns the start addresses of free slab tails that total at least `units` units. */
-  lend(units: number): readonly Address[] {
-    const lent: Address[] = [];
-    let left = units;
-    const add = (slab: number, unit: number): void => {
-      lent.push(addressOf(slab, unit));
-      this.#usedUnits[slab]! += SLAB_UNITS - unit;
-      left -= SLAB_UNITS - unit;
-    };
-    for (const [slab, unit] of this.#lentEnds) {
-      if (left <= 0) break;
-      this.#lentEnds.delete(slab);
-      add(slab, unit);
-    }
-    const unused = new Set<number>();
-    for (let slab = 1; slab < this.#usedUnits.length && left > 0; slab++) {
-      if (this.#usedUnits[slab] !== 0 || slab === this.#slab) continue;
-      unused.add(slab);
-      add(slab, 0);
-    }
-    this.#forget(unused);
-    while (left > 0) add(this.#newSlab(), 0);
-    return lent;
-  }
-
-  /** Returns a lent region, of which the first `filledUnits` units now hold chunks. */
-  takeBack(address: Address, filledUnits: number): void {
-    const slab = slabOf(address);
-    const end = (address & UNIT_MASK) + filledUnits;
-    this.#usedUnits[slab]! -= SLAB_UNITS - end;
-    if (this.#usedUnits[slab]! > 0 && SLAB_UNITS - end >= LENT_UNITS_MIN) {
-      this.#lentEnds.set(slab, end);
-    }
-  }
-
-  #bumpAllocate(units: number): Address {
-    if (units > SLAB_UNITS - this.#nextUnit) {
-      this.#recycleTail();
-      // The largest blocks do not fit in the first slab, because address 0 is reserved in it.
-      const unused = this.#usedUnits.indexOf(0, 1);
-      if (unused >= 0) this.#forget(new Set([unused]));
-      this.#startIn(unused < 0 ? this.#newSlab() : unused);
-    }
-    const address = addressOf(this.#slab, this.#nextUnit);
-    this.#nextUnit += units;
-    return address;
-  }
-
-  /** Puts the end of a slab, too short for the next block, on the free lists of smaller classes. */
-  #recycleTail(): void {
-    let sizeClass = CLASSES - 1;
-    for (let unit = this.#nextUnit; unit < SLAB_UNITS; unit += CLASS_UNITS[sizeClass]!) {
-      while (CLASS_UNITS[sizeClass]! > SLAB_UNITS - unit) sizeClass -= 1;
-      this.#free[sizeClass]!.push(addressOf(this.#slab, unit));
-    }
-  }
-
-  /** Removes the blocks of these entirely unused slabs from the free lists. */
-  #forget(slabs: ReadonlySet<number>): void {
-    if (slabs.size === 0) return;
-    for (const slab of slabs) this.#lentEnds.delete(slab);
-    for (const [sizeClass, free] of this.#free.entries()) {
-      this.#free[sizeClass] = free.filter((address) => !slabs.has(slabOf(address)));
-    }
-  }
-
-  #newSlab(): number {
-    const slab = this.slabs.buffers.length;
-    assert(slab < MEMORY_SLABS_MAX, `the memory store needs more than ${MEMORY_SLABS_MAX} slabs`);
-    this.slabs.add({ slab, buffer: new SharedArrayBuffer(MEMORY_SLAB_BYTES) });
-    this.#usedUnits.push(0);
-    return slab;
-  }
-
-  #startIn(slab: number): void {
-    this.#slab = slab;
-    this.#nextUnit = 0;
+    this.space.free(address, sizeClass);
   }
 }
 
@@ -330,10 +162,14 @@ export type LentMemory = readonly Address[];
 /** The allocator for the chunks of a tile. */
 export type ChunkMemory = Pick<SharedArena, 'slabs' | 'allocateChunk' | 'retire' | 'isSeen'>;
 
+/** The allocator for everything else in a tile: strings, series keys and indexes. */
+export type IndexMemory = Pick<SharedArena, 'slabs' | 'allocate' | 'retire' | 'charge'>;
+
 export class SharedArena {
-  readonly #blocks: FreeBlocks;
+  readonly #blocks: Reclaimer;
   #usedUnits = 0;
   #limboUnits = 0;
+  #chargedBytes = 0;
   readonly #onRelease = (sizeClass: number): void => {
     this.#usedUnits -= CLASS_UNITS[sizeClass]!;
     this.#limboUnits -= CLASS_UNITS[sizeClass]!;
@@ -341,16 +177,26 @@ export class SharedArena {
 
   /** With a neighbour, both arenas share their slabs, but each accounts for its own memory. */
   constructor(neighbour?: SharedArena) {
-    this.#blocks = neighbour === undefined ? new FreeBlocks() : neighbour.#blocks;
+    this.#blocks = neighbour === undefined ? new Reclaimer() : neighbour.#blocks;
   }
 
   get slabs(): Slabs {
-    return this.#blocks.slabs;
+    return this.#blocks.space.slabs;
   }
 
-  /** Bytes in blocks of this arena that are in use or in limbo. */
+  /** Bytes in blocks of this arena that are in use or in limbo, plus the charged bytes. */
   get usedBytes(): number {
-    return this.#usedUnits * UNIT_BYTES;
+    return this.#usedUnits * UNIT_BYTES + this.#chargedBytes;
+  }
+
+  /** Used bytes that are outside the slabs. */
+  get chargedBytes(): number {
+    return this.#chargedBytes;
+  }
+
+  /** Accounts for memory that a tile holds outside the slabs. A negative number releases it. */
+  charge(bytes: number): void {
+    this.#chargedBytes += bytes;
   }
 
   /** Bytes of replaced blocks that are only kept because snapshots can see them. */
@@ -366,7 +212,7 @@ export class SharedArena {
   allocate(bytes: number): Address {
     const sizeClass = classOf(bytes);
     this.#usedUnits += CLASS_UNITS[sizeClass]!;
-    return this.#blocks.take(sizeClass);
+    return this.#blocks.space.take(sizeClass);
   }
 
   /** Allocates a block that snapshots reach only through their own copy of its address. */
@@ -378,7 +224,7 @@ export class SharedArena {
 
   /** Lends memory that only the borrower uses until it is taken back. */
   lend(bytes: number): LentMemory {
-    return this.#blocks.lend(Math.ceil(bytes / UNIT_BYTES));
+    return this.#blocks.space.lend(Math.ceil(bytes / UNIT_BYTES));
   }
 
   /**
@@ -387,7 +233,7 @@ export class SharedArena {
    */
   takeBack(lent: LentMemory, filledUnits: readonly number[] = []): void {
     for (const [at, address] of lent.entries()) {
-      this.#blocks.takeBack(address, filledUnits[at] ?? 0);
+      this.#blocks.space.takeBack(address, filledUnits[at] ?? 0);
     }
   }
 
@@ -401,7 +247,7 @@ export class SharedArena {
   retire(address: Address, bytes: number): void {
     const sizeClass = classOf(bytes);
     this.#limboUnits += CLASS_UNITS[sizeClass]!;
-    this.#blocks.retire({ address, sizeClass, onRelease: this.#onRelease });
+    this.#blocks.retire(address, sizeClass, this.#onRelease);
   }
 
   /**
@@ -431,28 +277,5 @@ export class SharedArena {
   clear(address: Address, bytes: number): void {
     const from = byteOf(address);
     this.slabs.u8[slabOf(address)]!.fill(0, from, from + bytes);
-  }
-}
-
-/**
- * Units of each class: … 4, 5, 6, 7, 8, 10, 12, 14, 16 … The first classes repeat sizes, which does
- * no harm.
- */
-const CLASS_UNITS = Int32Array.from({ length: CLASSES }, (_, sizeClass) => {
-  const power = sizeClass >>> 2;
-  return Math.ceil(2 ** power * (1 + (sizeClass & 3) / 4));
-});
-
-/** The number of units that a block of this size occupies. */
-export function unitsFor(bytes: number): number {
-  return CLASS_UNITS[classOf(bytes)]!;
-}
-
-function classOf(bytes: number): number {
-  const units = Math.max(1, Math.ceil(bytes / UNIT_BYTES));
-  assert(units <= SLAB_UNITS, `a block of ${bytes} bytes is larger than a slab`);
-  const power = 31 - Math.clz32(units);
-  for (let sizeClass = power * 4; ; sizeClass++) {
-    if (CLASS_UNITS[sizeClass]! >= units) return sizeClass;
   }
 }

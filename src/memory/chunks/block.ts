@@ -1,8 +1,9 @@
 /**
  * Reads and writes the cells and NULL bits of a block, laid out by layout.ts. Chunks are blocks.
  */
-import { type Address, byteOf, type Slabs, slabOf } from './arena.ts';
+
 import type { ChunkLayout } from './layout.ts';
+import { type Address, byteOf, type Slabs, slabOf } from './slabs.ts';
 
 export interface Block {
   readonly address: Address;

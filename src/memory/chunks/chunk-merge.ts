@@ -137,8 +137,9 @@ function mergeIntoChunk(chunks: Chunks, merge: ChunkMerge): void {
   const runs = runsOf(chunks, merge, isApart ? 0 : stored);
   const last = runs.at(-1)!;
   const total = last.at + last.rows;
-  let layout = chunks.layoutOf(chunk);
-  for (const row of rows) layout = chunks.layouts.including(layout, row.shape.columns);
+  const shapes = [...new Set(rows.map(({ shape }) => shape))];
+  const added = shapes.flatMap(({ columns }) => columns);
+  const layout = chunks.layouts.including(chunks.layoutOf(chunk), added);
 
   const old = chunks.block(chunk);
   const count = Math.ceil(total / layout.rowsMax);

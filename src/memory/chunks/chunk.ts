@@ -7,7 +7,7 @@
  *
  * A row that is newer than the rest of its series is written in place, beyond the published length
  * of the last chunk, where no snapshot reads. Every other change that a snapshot could see is
- * copy-on-write: a full block is copied to one of twice the capacity, or followed by a new chunk,
+ * copy-on-write: a full block is copied to a larger one, or followed by a new chunk,
  * and late rows and upserts are merged (chunk-merge.ts). The arena keeps replaced blocks for the
  * snapshots that can see them.
  *
@@ -16,11 +16,14 @@
  */
 
 import type { SeriesTable } from '../series/series-table.ts';
-import { byteOf, type ChunkMemory, slabOf } from './arena.ts';
+import type { ChunkMemory } from './arena.ts';
 import { type Block, copyRows, type RowCopy, setNull } from './block.ts';
 import { compareHalves, isLess } from './halves.ts';
-import type { ChunkLayout, Layouts } from './layout.ts';
+import type { ChunkLayout } from './layout.ts';
+import type { Layouts } from './layouts.ts';
 import type { ShapeMapping } from './shape.ts';
+import { byteOf, slabOf } from './slabs.ts';
+import { grownLength, resized, type TileMemory } from './tile-memory.ts';
 
 export const STRIDE = 10;
 export const ADDRESS = 0;
@@ -35,10 +38,12 @@ export const NEXT = 8;
 export const PREVIOUS = 9;
 
 /**
- * The first chunk of a series starts with this capacity, because most series of a wide table stay
- * short.
+ * A chunk starts with this capacity, because many series never get a second row, for example when
+ * a dimension holds a request id.
  */
-const CAPACITY_FIRST = 8;
+const CAPACITY_FIRST = 1;
+/** Chunks grow fourfold up to this capacity, and then double. */
+const CAPACITY_SMALL = 16;
 /**
  * Capacity of later chunks. A series that filled a chunk is likely to fill more: half of
  * CHUNK_ROWS_MAX leaves a quarter of a chunk unused on average, and copies each row every other
@@ -59,18 +64,26 @@ export interface RowSource {
   cell: number;
 }
 
+interface ChunksDeps {
+  readonly memory: TileMemory;
+  readonly layouts: Layouts;
+  readonly series: SeriesTable;
+}
+
 export class Chunks {
-  records = new Int32Array(STRIDE * 64);
+  records = new Int32Array(0);
   count = 0;
   rows = 0;
-  bytes = 0;
   replaced = 0;
   readonly arena: ChunkMemory;
   readonly layouts: Layouts;
   readonly #series: SeriesTable;
+  readonly #memory: TileMemory;
 
-  constructor(arena: ChunkMemory, layouts: Layouts, series: SeriesTable) {
+  /** Blocks are allocated in `arena`, and the chunk records are charged to `memory`. */
+  constructor(arena: ChunkMemory, { memory, layouts, series }: ChunksDeps) {
     this.arena = arena;
+    this.#memory = memory;
     this.layouts = layouts;
     this.#series = series;
   }
@@ -102,7 +115,7 @@ export class Chunks {
       const next = Math.min(CAPACITY_LATER, layout.rowsMax);
       return this.append(series, this.allocate(layout, next));
     }
-    this.#grow(last, Math.min(layout.rowsMax, capacity * 2));
+    this.#grow(last, Math.min(layout.rowsMax, capacity * (capacity * 4 <= CAPACITY_SMALL ? 4 : 2)));
     return last;
   }
 
@@ -161,7 +174,6 @@ export class Chunks {
   allocate(layout: ChunkLayout, capacity: number): Block {
     const bytes = layout.bytesFor(capacity);
     const address = this.arena.allocateChunk(bytes);
-    this.bytes += bytes;
     if (layout.columns.length > 0) {
       const u8 = this.arena.slabs.u8[slabOf(address)]!;
       const base = byteOf(address);
@@ -171,16 +183,8 @@ export class Chunks {
     return { address, capacity, layout };
   }
 
-  /** Accounts for a block that another thread has filled. Returns its size. */
-  adopt({ layout, capacity }: Block): number {
-    const bytes = layout.bytesFor(capacity);
-    this.bytes += bytes;
-    return bytes;
-  }
-
   retire(block: Block): void {
     const bytes = block.layout.bytesFor(block.capacity);
-    this.bytes -= bytes;
     this.arena.retire(block.address, bytes);
   }
 
@@ -341,9 +345,7 @@ export class Chunks {
     const chunk = this.count;
     this.count = chunk + 1;
     if (this.count * STRIDE > this.records.length) {
-      const records = new Int32Array(this.records.length * 2);
-      records.set(this.records);
-      this.records = records;
+      this.records = resized(this.#memory, this.records, grownLength(chunk) * STRIDE);
     }
     this.#setBlock(chunk, block);
     this.records[chunk * STRIDE + ROWS] = 0;

@@ -10,15 +10,15 @@
  *   │ 4-byte columns             │      varchar: codes of the tile's dictionary
  *   │ 1-byte columns             │      boolean
  *   ├────────────────────────────┤
- *   │ NULL bits, capacity / 8    │      one run per column; 1 = NULL
+ *   │ NULL bits, ⌈capacity / 8⌉  │      one run per column; 1 = NULL
  *   └────────────────────────────┘
  *
- * Capacities are multiples of 8, so everything is aligned. NULL counts and bits only ever grow
+ * Columns are ordered by cell size, so they are aligned at any capacity. NULL counts and bits only ever grow
  * while a chunk lives, and the bits of rows that a snapshot holds never change, so readers need no
  * lock.
  *
  * A slot is a column's position in its layout; slots are ordered by cell size, then by column id.
- * Layouts belong to a tile, and are never changed or removed.
+ * Layouts belong to a tile (layouts.ts), and are never changed or removed.
  */
 import { assert, assertNever } from '../../base/assert.ts';
 import { CHUNK_BYTES_MAX, CHUNK_ROWS_MAX } from '../../base/limits/store.ts';
@@ -47,47 +47,65 @@ export function cellBytesOf(type: StoredType): 8 | 4 | 1 {
 export class ChunkLayout {
   readonly id: number;
   readonly columns: readonly ColumnDefinition[];
-  readonly cellBytes: Int32Array;
+  readonly cellBytes: readonly number[];
   readonly headBytes: number;
   /** Bytes of one row without its NULL bits. */
   readonly rowBytes: number;
   /** Number of rows in the largest chunk, a multiple of 8. */
   readonly rowsMax: number;
-  /** For each slot, the bytes per row of all columns before it. */
-  readonly #before: Int32Array;
-  readonly #slots = new Map<number, number>();
+  /** The slots after the last 8-byte column and after the last 4-byte column. */
+  readonly #wideEnd: number;
+  readonly #textEnd: number;
+  readonly #firstId: number;
 
   constructor(id: number, columns: Iterable<ColumnDefinition>) {
     this.id = id;
-    this.columns = [...columns].sort(bySizeThenId);
+    this.columns = Array.from(columns).toSorted(bySizeThenId);
     const count = this.columns.length;
-    this.cellBytes = new Int32Array(count);
-    this.#before = new Int32Array(count);
+    this.cellBytes = this.columns.map(({ type }) => cellBytesOf(type));
+    this.#wideEnd = this.cellBytes.lastIndexOf(8) + 1;
+    this.#textEnd = Math.max(this.#wideEnd, this.cellBytes.lastIndexOf(4) + 1);
+    this.#firstId = this.columns[0]?.id ?? 0;
+    const areDistinct = this.columns.every((column, slot) => this.slotOf(column.id) === slot);
+    assert(areDistinct, 'a layout names a column twice');
     this.headBytes = Math.ceil(count / 2) * 8;
-    let rowBytes = 16;
-    this.columns.forEach((column, slot) => {
-      this.#slots.set(column.id, slot);
-      this.#before[slot] = rowBytes;
-      this.cellBytes[slot] = cellBytesOf(column.type);
-      rowBytes += this.cellBytes[slot]!;
-    });
-    assert(this.#slots.size === count, 'a layout names a column twice');
-    this.rowBytes = rowBytes;
-    const fitting = Math.floor(CHUNK_BYTES_MAX / (rowBytes + count / 8)) & ~7;
+    this.rowBytes = this.rowBytesBefore(count);
+    const fitting = Math.floor(CHUNK_BYTES_MAX / (this.rowBytes + count / 8)) & ~7;
     this.rowsMax = Math.max(8, Math.min(CHUNK_ROWS_MAX, fitting));
   }
 
   /** The column's slot, or -1 when the layout lacks the column. */
   slotOf(columnId: number): number {
-    return this.#slots.get(columnId) ?? -1;
+    // The columns of most layouts have consecutive ids.
+    const guess = columnId - this.#firstId;
+    const { columns } = this;
+    if (guess >= 0 && guess < columns.length && columns[guess]!.id === columnId) return guess;
+    let slot = this.#search(columnId, 0, this.#wideEnd);
+    if (slot < 0) slot = this.#search(columnId, this.#wideEnd, this.#textEnd);
+    return slot < 0 ? this.#search(columnId, this.#textEnd, columns.length) : slot;
+  }
+
+  #search(columnId: number, from: number, until: number): number {
+    for (let low = from, high = until; low < high; ) {
+      const middle = (low + high) >>> 1;
+      const { id } = this.columns[middle]!;
+      if (id === columnId) return middle;
+      if (id < columnId) low = middle + 1;
+      else high = middle;
+    }
+    return -1;
   }
 
   bytesFor(capacity: number): number {
     return this.nullsByte(capacity, this.columns.length);
   }
 
+  /** The bytes per row of all columns before the slot. */
   rowBytesBefore(slot: number): number {
-    return this.#before[slot]!;
+    const wide = this.#wideEnd;
+    if (slot <= wide) return 16 + 8 * slot;
+    const text = Math.min(slot, this.#textEnd);
+    return 16 + 8 * wide + 4 * (text - wide) + (slot - text);
   }
 
   versionByte(capacity: number): number {
@@ -95,40 +113,14 @@ export class ChunkLayout {
   }
 
   columnByte(capacity: number, slot: number): number {
-    return this.headBytes + capacity * this.#before[slot]!;
+    return this.headBytes + capacity * this.rowBytesBefore(slot);
   }
 
   nullsByte(capacity: number, slot: number): number {
-    return this.headBytes + capacity * this.rowBytes + slot * (capacity >>> 3);
+    return this.headBytes + capacity * this.rowBytes + slot * ((capacity + 7) >>> 3);
   }
 }
 
 function bySizeThenId(a: ColumnDefinition, b: ColumnDefinition): number {
   return cellBytesOf(b.type) - cellBytesOf(a.type) || a.id - b.id;
-}
-
-/** The layouts of one tile. Equal sets of columns share a layout. */
-export class Layouts {
-  readonly #layouts: ChunkLayout[] = [];
-  readonly #byKey = new Map<string, ChunkLayout>();
-
-  get(id: number): ChunkLayout {
-    return this.#layouts[id]!;
-  }
-
-  of(columns: Iterable<ColumnDefinition>): ChunkLayout {
-    const layout = new ChunkLayout(this.#layouts.length, columns);
-    const key = layout.columns.map((column) => column.id).join(' ');
-    const existing = this.#byKey.get(key);
-    if (existing !== undefined) return existing;
-    this.#byKey.set(key, layout);
-    this.#layouts.push(layout);
-    return layout;
-  }
-
-  /** The layout that also has the given columns; it is the same one if no column is missing. */
-  including(layout: ChunkLayout, columns: readonly ColumnDefinition[]): ChunkLayout {
-    const missing = columns.filter((column) => layout.slotOf(column.id) < 0);
-    return missing.length === 0 ? layout : this.of([...layout.columns, ...missing]);
-  }
 }

@@ -6,14 +6,8 @@
  *            ◄── takeBack() ── the number of filled units in each tail ─────────────┘
  */
 import { assert } from '../../base/assert.ts';
-import {
-  type Address,
-  type ChunkMemory,
-  type LentMemory,
-  SLAB_UNITS,
-  type Slabs,
-  unitsFor,
-} from './arena.ts';
+import type { ChunkMemory, LentMemory } from './arena.ts';
+import { type Address, SLAB_UNITS, type Slabs, unitsFor } from './slabs.ts';
 
 export class LentChunks implements ChunkMemory {
   readonly slabs: Slabs;

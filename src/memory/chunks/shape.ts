@@ -3,10 +3,22 @@
  * layouts.
  *
  * A client sends all rows of a measure in one shape, so two things are computed once per shape: the
- * slot of a layout for each cell, and the slots that stay NULL. Shapes belong to a tile.
+ * slot of a layout for each cell, and the slots that stay NULL. Shapes belong to a tile. They
+ * are only a cache, which is emptied when it is full, because rows with changing fields can have
+ * any number of shapes.
  */
+
+import { TILE_SHAPES_BYTES_MAX } from '../../base/limits/store.ts';
 import { STORED_TYPES } from '../../base/types.ts';
-import type { ChunkLayout, ColumnDefinition, Layouts } from './layout.ts';
+import type { IndexMemory } from './arena.ts';
+import type { ChunkLayout, ColumnDefinition } from './layout.ts';
+
+/** Heap memory of a shape or a mapping, and of each number in their arrays. */
+const OBJECT_BYTES = 400;
+const NUMBER_BYTES = 8;
+
+/** One object per packed column, which all shapes and layouts share. There are a few thousand. */
+const COLUMNS = new Map<number, ColumnDefinition>();
 
 /** Packs a column id and its type into one number, as stored in WAL entries. */
 export function packColumn(column: ColumnDefinition): number {
@@ -15,69 +27,96 @@ export function packColumn(column: ColumnDefinition): number {
 
 /** Reverses packColumn(); undefined when the number is not a packed column. */
 export function unpackColumn(packed: number): ColumnDefinition | undefined {
+  let column = COLUMNS.get(packed);
+  if (column !== undefined) return column;
   const type = STORED_TYPES[packed & 7];
-  return type === undefined || packed < 0 ? undefined : { id: packed >>> 3, type };
+  if (type === undefined || packed < 0) return undefined;
+  column = { id: packed >>> 3, type };
+  COLUMNS.set(packed, column);
+  return column;
 }
 
 /** Says where the cells of a shape go in a chunk of a layout. */
 export interface ShapeMapping {
-  /** For each cell: its slot, the bytes per row before this slot, and the size of the cell. */
-  readonly slots: Int32Array;
-  readonly before: Int32Array;
-  readonly cellBytes: Int32Array;
+  /** For each cell: the bytes per row before its slot, and its size. */
+  readonly before: readonly number[];
+  readonly cellBytes: readonly number[];
   /** Whether all cells have 8 bytes. */
   readonly wide: boolean;
   /** Slots of the layout for which the shape has no cell. */
-  readonly absent: Int32Array;
+  readonly absent: readonly number[];
 }
 
 export class Shape {
   readonly columns: readonly ColumnDefinition[];
-  readonly packed: Int32Array;
-  /** The layout that has exactly these columns. */
-  readonly layout: ChunkLayout;
+  readonly packed: readonly number[];
   /** Indexes of the cells that hold strings. */
-  readonly textCells: Int32Array;
-  /** Mappings by layout id; null when the layout lacks a column. */
-  readonly #mappings: (ShapeMapping | null | undefined)[] = [];
+  readonly textCells: readonly number[];
+  /** The layout of new series with this shape, once there has been one. */
+  firstLayout: ChunkLayout | undefined = undefined;
+  readonly #charge: (bytes: number) => void;
+  /** The mapping that was used last. It is null when the layout lacks a column. */
+  #lastLayout: ChunkLayout | undefined;
+  #last: ShapeMapping | null = null;
+  /** All mappings, once there is more than one. */
+  #mappings: Map<ChunkLayout, ShapeMapping | null> | undefined;
 
-  constructor(packed: Int32Array, columns: readonly ColumnDefinition[], layouts: Layouts) {
+  constructor(packed: readonly number[], charge: (bytes: number) => void) {
     this.packed = packed;
-    this.columns = columns;
-    this.layout = layouts.of(columns);
-    this.textCells = Int32Array.from(columns.keys()).filter((i) => columns[i]!.type === 'varchar');
+    this.#charge = charge;
+    this.columns = packed.map((column) => unpackColumn(column)!);
+    this.textCells = this.columns.flatMap(({ type }, cell) => (type === 'varchar' ? cell : []));
+    charge(OBJECT_BYTES + NUMBER_BYTES * 4 * packed.length);
   }
 
   mapping(layout: ChunkLayout): ShapeMapping | null {
-    const cached = this.#mappings[layout.id];
-    if (cached !== undefined) return cached;
-    while (this.#mappings.length < layout.id) this.#mappings.push(undefined);
-    const mapping = this.#map(layout);
-    this.#mappings[layout.id] = mapping;
-    return mapping;
+    if (layout !== this.#lastLayout) this.#switchTo(layout);
+    return this.#last;
+  }
+
+  #switchTo(layout: ChunkLayout): void {
+    if (this.#lastLayout !== undefined)
+      this.#mappings ??= new Map([[this.#lastLayout, this.#last]]);
+    let mapping = this.#mappings?.get(layout);
+    if (mapping === undefined) {
+      mapping = this.#map(layout);
+      this.#mappings?.set(layout, mapping);
+      const numbers = mapping === null ? 0 : 2 * layout.columns.length;
+      this.#charge(OBJECT_BYTES + NUMBER_BYTES * numbers);
+    }
+    this.#lastLayout = layout;
+    this.#last = mapping;
   }
 
   #map(layout: ChunkLayout): ShapeMapping | null {
-    const slots = Int32Array.from(this.columns, (column) => layout.slotOf(column.id));
+    const slots = this.columns.map((column) => layout.slotOf(column.id));
     if (slots.includes(-1)) return null;
     const cellBytes = slots.map((slot) => layout.cellBytes[slot]!);
+    const isAbsent = layout.columns.map(() => true);
+    for (const slot of slots) isAbsent[slot] = false;
+    const absent: number[] = [];
+    for (let slot = 0; slot < isAbsent.length; slot++) if (isAbsent[slot]) absent.push(slot);
     return {
-      slots,
       before: slots.map((slot) => layout.rowBytesBefore(slot)),
       cellBytes,
       wide: cellBytes.every((bytes) => bytes === 8),
-      absent: Int32Array.from(layout.columns.keys()).filter((slot) => !slots.includes(slot)),
+      absent,
     };
   }
 }
 
 export class Shapes {
-  readonly #layouts: Layouts;
+  readonly #memory: Pick<IndexMemory, 'charge'>;
   readonly #byKey = new Map<string, Shape>();
   #last: Shape | undefined;
+  #bytes = 0;
+  readonly #charge = (bytes: number): void => {
+    this.#bytes += bytes;
+    this.#memory.charge(bytes);
+  };
 
-  constructor(layouts: Layouts) {
-    this.#layouts = layouts;
+  constructor(memory: Pick<IndexMemory, 'charge'>) {
+    this.#memory = memory;
   }
 
   /** The shape of `packed[from … until)`. The columns have been checked when the entry was read. */
@@ -85,23 +124,28 @@ export class Shapes {
     if (this.#last !== undefined && isSame(this.#last.packed, packed, from, until)) {
       return this.#last;
     }
-    const own = packed.slice(from, until);
+    const own = new Array<number>(until - from);
+    for (let at = from; at < until; at++) own[at - from] = packed[at]!;
     const key = own.join(' ');
     let shape = this.#byKey.get(key);
     if (shape === undefined) {
-      shape = new Shape(
-        own,
-        Array.from(own, (column) => unpackColumn(column)!),
-        this.#layouts,
-      );
+      shape = new Shape(own, this.#charge);
       this.#byKey.set(key, shape);
     }
     this.#last = shape;
     return shape;
   }
+
+  /** Empties the cache if it is full. Call it while none of its shapes is in use. */
+  trim(): void {
+    if (this.#bytes <= TILE_SHAPES_BYTES_MAX) return;
+    this.#byKey.clear();
+    this.#last = undefined;
+    this.#charge(-this.#bytes);
+  }
 }
 
-function isSame(own: Int32Array, packed: Int32Array, from: number, until: number): boolean {
+function isSame(own: readonly number[], packed: Int32Array, from: number, until: number): boolean {
   if (own.length !== until - from) return false;
   for (let i = 0; i < own.length; i++) {
     if (own[i] !== packed[from + i]) return false;

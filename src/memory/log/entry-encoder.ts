@@ -205,14 +205,16 @@ function definitionsOf(defined: readonly number[], request: EncodeRequest): Defi
   };
   const ints: number[] = [];
   const dimensions: number[] = [];
+  const addDimension = (dimension: number, code: number): void => {
+    dimensions.push(dimension, textOf(code));
+  };
   for (const id of defined) {
-    const count = series.dimensionCount(id);
-    const measure = textOf(series.measureCode(id));
+    const key = series.keyOf(id);
+    const measure = textOf(key.measureCode());
+    const before = dimensions.length;
+    key.forEachDimension(addDimension);
+    const count = (dimensions.length - before) / 2;
     ints.push(id, series.spaceHigh[id]! | 0, series.spaceLow[id]! | 0, measure, count);
-    for (let dimension = 0; dimension < series.dimensionIds; dimension++) {
-      const code = series.dimensionCode(id, dimension);
-      if (code >= 0) dimensions.push(dimension, textOf(code));
-    }
   }
   return { ints, dimensions, texts };
 }

@@ -7,9 +7,9 @@
  * sign of their zeros, so there the two are equal.
  */
 import { LOAD_COLUMN_ID } from '../../base/load-column.ts';
-import { byteOf, slabOf } from '../chunks/arena.ts';
 import { isNull } from '../chunks/block.ts';
 import type { Chunks } from '../chunks/chunk.ts';
+import { byteOf, slabOf } from '../chunks/slabs.ts';
 import type { Dictionary } from '../series/dictionary.ts';
 import type { ColumnTypes, WriteBatch } from './write-batch.ts';
 

@@ -2,108 +2,80 @@
  * The string dictionary of one tile: dimension values, measure names and varchar measures.
  *
  * Codes are 0, 1, 2 … in order of appearance. A string keeps its code and its address for the
- * lifetime of the tile. The UTF-8 bytes are stored in blocks of shared memory, and an entry holds
- * their position:
- *
- *   code ──► entry (2 ints): [address of the 64-byte unit it starts in, length << 6 | byte therein]
+ * lifetime of the tile. It is stored once, as UTF-8 in shared memory (intern-table.ts), and no
+ * JavaScript string is retained.
  *
  * Only the writer can look up the code of a string. Strings are never removed, so a tile with a
  * high-cardinality varchar measure grows until it is dropped.
  */
 import { assert } from '../../base/assert.ts';
 import { hash32Range } from '../../base/hash.ts';
-import {
-  type Address,
-  byteOf,
-  type SharedArena,
-  type Slabs,
-  slabOf,
-  UNIT_BYTES,
-} from '../chunks/arena.ts';
-import { PagedInts, readPagedInt } from '../chunks/paged-ints.ts';
+import type { IndexMemory } from '../chunks/arena.ts';
+import type { Address, Slabs } from '../chunks/slabs.ts';
+import { InternCursor, InternTable } from './intern-table.ts';
 
-const BLOCK_BYTES_MIN = 4096;
-const BLOCK_BYTES_MAX = 256 * 1024;
-const OFFSET_BITS = 6;
-const OFFSET_MASK = UNIT_BYTES - 1;
+/** Shorter ASCII strings are encoded faster by a loop than by a call into Node.js. */
+const LOOP_CHARS_MAX = 40;
+
+/** The UTF-8 of the string that is being looked up. */
+let scratch = Buffer.alloc(8192);
+
+/** Writes the string to `scratch`, and returns its length in bytes. */
+function encode(text: string): number {
+  const { length } = text;
+  if (length <= LOOP_CHARS_MAX) {
+    const bytes = scratch;
+    let allBits = 0;
+    for (let i = 0; i < length; i++) {
+      const char = text.charCodeAt(i);
+      bytes[i] = char;
+      allBits |= char;
+    }
+    if (allBits < 0x80) return length;
+  }
+  if (length * 3 > scratch.length) scratch = Buffer.alloc(length * 3);
+  return scratch.write(text);
+}
 
 export class Dictionary {
-  readonly #arena: SharedArena;
-  readonly #codes = new Map<string, number>();
-  readonly #texts: string[] = [];
-  readonly #entries: PagedInts;
-  readonly #blocks: { readonly address: Address; readonly bytes: number }[] = [];
-  #at = 0;
-  #left = 0;
-  /** A Buffer over the slab of the current block, because utf8Write works on shared memory. */
-  #slab: Buffer = Buffer.alloc(0);
-  #slabNumber = 0;
+  readonly #slabs: Slabs;
+  readonly #strings: InternTable;
+  readonly #cursor: InternCursor;
 
-  constructor(arena: SharedArena) {
-    this.#arena = arena;
-    this.#entries = new PagedInts(arena, 2);
+  constructor(memory: IndexMemory) {
+    this.#slabs = memory.slabs;
+    this.#strings = new InternTable(memory);
+    this.#cursor = new InternCursor(memory.slabs);
   }
 
   get size(): number {
-    return this.#codes.size;
+    return this.#strings.size;
   }
 
   get directory(): Address {
-    return this.#entries.directory;
+    return this.#strings.directory;
   }
 
   codeOf(text: string): number | undefined {
-    return this.#codes.get(text);
+    const length = encode(text);
+    const code = this.#strings.find(scratch, length, hash32Range(scratch, 0, length) | 0);
+    return code < 0 ? undefined : code;
   }
 
   text(code: number): string {
-    return this.#texts[code]!;
+    this.#cursor.seek(this.directory, code);
+    return textAt(this.#slabs, this.#cursor);
   }
 
   intern(text: string): number {
-    const existing = this.#codes.get(text);
-    if (existing !== undefined) return existing;
-
-    const code = this.#codes.size;
-    this.#store(code, text);
-    this.#codes.set(text, code);
-    this.#texts.push(text);
-    return code;
+    const length = encode(text);
+    const hash = hash32Range(scratch, 0, length) | 0;
+    const code = this.#strings.find(scratch, length, hash);
+    return code >= 0 ? code : this.#strings.add(scratch, length, hash);
   }
 
   retireAll(): void {
-    for (const block of this.#blocks) this.#arena.retire(block.address, block.bytes);
-    this.#blocks.length = 0;
-    this.#entries.retireAll();
-    this.#codes.clear();
-    this.#texts.length = 0;
-    this.#left = 0;
-  }
-
-  #store(code: number, text: string): void {
-    const bytesMax = text.length * 3;
-    if (bytesMax > this.#left) this.#addBlock(bytesMax);
-    const length = this.#slab.write(text, this.#at, bytesMax, 'utf8');
-    const unit = this.#slabNumber * this.#unitsPerSlab() + Math.floor(this.#at / UNIT_BYTES);
-    this.#entries.set(code, unit, 0);
-    this.#entries.set(code, (length << OFFSET_BITS) | (this.#at & OFFSET_MASK), 1);
-    this.#at += length;
-    this.#left -= length;
-  }
-
-  #unitsPerSlab(): number {
-    return this.#slab.length / UNIT_BYTES;
-  }
-
-  #addBlock(bytesMin: number): void {
-    const next = Math.min(BLOCK_BYTES_MAX, BLOCK_BYTES_MIN << Math.min(this.#blocks.length, 6));
-    const bytes = Math.max(next, bytesMin);
-    const address = this.#arena.allocate(bytes);
-    this.#blocks.push({ address, bytes });
-    this.#slabNumber = slabOf(address);
-    this.#slab = Buffer.from(this.#arena.slabs.buffers[this.#slabNumber]!);
-    this.#at = byteOf(address);
-    this.#left = bytes;
+    this.#strings.retireAll();
   }
 }
 
@@ -113,37 +85,34 @@ export class DictionaryReader {
   readonly size: number;
   readonly #slabs: Slabs;
   readonly #directory: Address;
+  readonly #cursor: InternCursor;
 
   constructor(slabs: Slabs, root: { readonly directory: Address; readonly size: number }) {
     this.#slabs = slabs;
     this.#directory = root.directory;
+    this.#cursor = new InternCursor(slabs);
     this.size = root.size;
   }
 
   /** The UTF-8 bytes of a string, as a view of shared memory. */
   bytes(code: number): Uint8Array {
-    assert(code >= 0 && code < this.size, `no text has the code ${code}`);
-    const [unit, rest] = [this.#unit(code), this.#rest(code)];
-    const from = startOf(unit, rest);
-    return this.#slabs.u8[slabOf(unit)]!.subarray(from, from + lengthOf(rest));
+    const { slab, from, length } = this.#seek(code);
+    return this.#slabs.u8[slab]!.subarray(from, from + length);
   }
 
   /** A hash of the string's bytes, which is the same in all tiles. */
   hash(code: number): number {
-    const [unit, rest] = [this.#unit(code), this.#rest(code)];
-    const from = startOf(unit, rest);
-    return hash32Range(this.#slabs.u8[slabOf(unit)]!, from, from + lengthOf(rest)) | 0;
+    const { slab, from, length } = this.#seek(code);
+    return hash32Range(this.#slabs.u8[slab]!, from, from + length) | 0;
   }
 
   /** Whether the string equals the one with `otherCode` in another tile's dictionary. */
   isSame(code: number, other: DictionaryReader, otherCode: number): boolean {
-    const [rest, otherRest] = [this.#rest(code), other.#rest(otherCode)];
-    const length = lengthOf(rest);
-    if (length !== lengthOf(otherRest)) return false;
-    const [unit, otherUnit] = [this.#unit(code), other.#unit(otherCode)];
-    const [from, otherFrom] = [startOf(unit, rest), startOf(otherUnit, otherRest)];
-    const bytes = this.#slabs.u8[slabOf(unit)]!;
-    const otherBytes = other.#slabs.u8[slabOf(otherUnit)]!;
+    const { slab, from, length } = this.#seek(code);
+    const { slab: otherSlab, from: otherFrom, length: otherLength } = other.#seek(otherCode);
+    if (length !== otherLength) return false;
+    const bytes = this.#slabs.u8[slab]!;
+    const otherBytes = other.#slabs.u8[otherSlab]!;
     for (let i = 0; i < length; i++) {
       if (bytes[from + i] !== otherBytes[otherFrom + i]) return false;
     }
@@ -151,24 +120,17 @@ export class DictionaryReader {
   }
 
   text(code: number): string {
-    const bytes = this.bytes(code);
-    return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('utf8');
+    return textAt(this.#slabs, this.#seek(code));
   }
 
-  #unit(code: number): number {
-    return readPagedInt(this.#slabs, this.#directory, { index: code, width: 2, part: 0 });
-  }
-
-  #rest(code: number): number {
-    return readPagedInt(this.#slabs, this.#directory, { index: code, width: 2, part: 1 });
+  #seek(code: number): InternCursor {
+    // The message is built only on failure.
+    if (!(code >= 0 && code < this.size)) assert(false, `no text has the code ${code}`);
+    this.#cursor.seek(this.#directory, code);
+    return this.#cursor;
   }
 }
 
-/** Byte offset in its slab of an entry's string. */
-function startOf(unit: Address, rest: number): number {
-  return byteOf(unit) + (rest & OFFSET_MASK);
-}
-
-function lengthOf(rest: number): number {
-  return rest >>> OFFSET_BITS;
+function textAt(slabs: Slabs, { slab, from, length }: InternCursor): string {
+  return slabs.utf8[slab]!.toString('utf8', from, from + length);
 }

@@ -1,73 +1,116 @@
 /**
- * Finds the series that have a value: (column, code) → ascending series ids.
+ * Finds the series that have a value: dictionary code → ascending series ids.
  *
- * Column 0 is the measure name, column 1 + i the dimension with id i. Series are added in the order
- * of their ids, so every list is ascending by itself. Most values of a wide dimension belong to one
- * series: such a list is a plain number, and becomes an array with the second.
+ *   list of a code   [count, the only series or the newest block, column]
+ *   block            [previous block, up to seven series]
  *
- * Only the writer uses this index; readers get the series that it has selected.
+ * Codes are dense, so the lists are an array, and the index holds no objects. Most values of a
+ * high-cardinality dimension belong to one series, and need no block. Series are added in the order
+ * of their ids, so every list is ascending.
+ *
+ * A value that occurs in several columns has one list for all of them, which the caller must
+ * filter. Only the writer uses this index; readers get the series that it has selected.
  */
-class Postings {
-  ids: Int32Array;
-  length = 2;
+import type { IndexMemory } from '../chunks/arena.ts';
+import { grownLength, resized } from '../chunks/tile-memory.ts';
 
-  constructor(first: number, second: number) {
-    this.ids = new Int32Array(4);
-    this.ids[0] = first;
-    this.ids[1] = second;
-  }
-
-  add(series: number): void {
-    if (this.length === this.ids.length) {
-      const ids = new Int32Array(this.length * 2);
-      ids.set(this.ids);
-      this.ids = ids;
-    }
-    this.ids[this.length++] = series;
-  }
-}
+const LIST_INTS = 3;
+const COUNT = 0;
+const HEAD = 1;
+const COLUMN = 2;
+const SEVERAL_COLUMNS = -1;
+const BLOCK_SERIES = 7;
+const BLOCK_INTS = 1 + BLOCK_SERIES;
+const NO_INTS = new Int32Array(0);
 
 export class InvertedIndex {
-  readonly #columns: Map<number, number | Postings>[] = [];
+  readonly #memory: Pick<IndexMemory, 'charge'>;
+  #lists = NO_INTS;
+  #blocks = NO_INTS;
+  #blocksEnd = 0;
 
-  add(column: number, code: number, series: number): void {
-    while (this.#columns.length <= column) this.#columns.push(new Map());
-    const lists = this.#columns[column]!;
-    const list = lists.get(code);
-    if (list === undefined) lists.set(code, series);
-    else if (typeof list === 'number') lists.set(code, new Postings(list, series));
-    else list.add(series);
+  constructor(memory: Pick<IndexMemory, 'charge'>) {
+    this.#memory = memory;
   }
 
+  add(column: number, code: number, series: number): void {
+    const list = code * LIST_INTS;
+    if (list >= this.#lists.length) {
+      this.#lists = resized(this.#memory, this.#lists, grownLength(code + 1) * LIST_INTS);
+    }
+    const lists = this.#lists;
+    const count = lists[list + COUNT]!;
+    if (count === 0) {
+      lists[list + COUNT] = 1;
+      lists[list + HEAD] = series;
+      lists[list + COLUMN] = column;
+      return;
+    }
+    if (lists[list + COLUMN] !== column) lists[list + COLUMN] = SEVERAL_COLUMNS;
+    let head = lists[list + HEAD]!;
+    const last = count === 1 ? head : this.#blocks[head + 1 + ((count - 1) % BLOCK_SERIES)];
+    if (last === series) return;
+    if (count === 1 || count % BLOCK_SERIES === 0) {
+      const block = this.#addBlock();
+      this.#blocks[count === 1 ? block + 1 : block] = head;
+      head = block;
+    }
+    this.#blocks[head + 1 + (count % BLOCK_SERIES)] = series;
+    lists[list + HEAD] = head;
+    lists[list + COUNT] = count + 1;
+  }
+
+  /** An upper bound for the number of series that have the code in the column. */
   count(column: number, code: number): number {
-    const list = this.#columns[column]?.get(code);
-    if (list === undefined) return 0;
-    return typeof list === 'number' ? 1 : list.length;
+    const list = code * LIST_INTS;
+    if (list >= this.#lists.length) return 0;
+    const own = this.#lists[list + COLUMN];
+    return own === column || own === SEVERAL_COLUMNS ? this.#lists[list + COUNT]! : 0;
   }
 
   /**
-   * Series with any of the codes, ascending. There are no duplicates, because a series has one code
-   * per column.
+   * The series with any of the distinct codes in the column, ascending. `codeOf` returns the code
+   * that a series has in that column.
    */
-  union(column: number, codes: Iterable<number>): Int32Array {
-    const lists = this.#columns[column];
-    const found: (number | Postings)[] = [];
-    let total = 0;
-    for (const code of codes) {
-      const list = lists?.get(code);
-      if (list === undefined) continue;
-      found.push(list);
-      total += typeof list === 'number' ? 1 : list.length;
+  union(column: number, codes: Iterable<number>, codeOf: (series: number) => number): Int32Array {
+    const found = [...codes].filter((code) => this.count(column, code) > 0);
+    const ids = new Int32Array(found.reduce((sum, code) => sum + this.count(column, code), 0));
+    let end = 0;
+    for (const code of found) {
+      const from = end;
+      end = this.#copyList(code, ids, from);
+      if (this.#lists[code * LIST_INTS + COLUMN] === column) continue;
+      const until = end;
+      end = from;
+      for (let at = from; at < until; at++) if (codeOf(ids[at]!) === code) ids[end++] = ids[at]!;
     }
-    const ids = new Int32Array(total);
-    let at = 0;
-    for (const list of found) {
-      if (typeof list === 'number') ids[at++] = list;
-      else {
-        ids.set(list.ids.subarray(0, list.length), at);
-        at += list.length;
-      }
+    const matching = end === ids.length ? ids : ids.subarray(0, end);
+    return found.length > 1 ? matching.sort() : matching;
+  }
+
+  /** Copies a list that is not empty to `ids` from index `from` on. Returns the index after it. */
+  #copyList(code: number, ids: Int32Array, from: number): number {
+    const count = this.#lists[code * LIST_INTS + COUNT]!;
+    let head = this.#lists[code * LIST_INTS + HEAD]!;
+    if (count === 1) {
+      ids[from] = head;
+      return from + 1;
     }
-    return found.length > 1 ? ids.sort() : ids;
+    const blocks = this.#blocks;
+    let filled = ((count - 1) % BLOCK_SERIES) + 1;
+    for (let at = from + count; at > from; filled = BLOCK_SERIES) {
+      for (let i = filled; i > 0; i--) ids[--at] = blocks[head + i]!;
+      head = blocks[head]!;
+    }
+    return from + count;
+  }
+
+  #addBlock(): number {
+    const block = this.#blocksEnd;
+    this.#blocksEnd += BLOCK_INTS;
+    if (this.#blocksEnd > this.#blocks.length) {
+      this.#blocks = resized(this.#memory, this.#blocks, grownLength(this.#blocksEnd));
+    }
+    return block;
   }
 }

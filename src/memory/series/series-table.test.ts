@@ -73,6 +73,42 @@ describe('the series table', () => {
     );
   });
 
+  it('stores and indexes sparse dimensions as a list would, with values that columns share', () => {
+    const id = fc.oneof(fc.nat(3), fc.constantFrom(70, 900, 2047));
+    const value = fc.oneof(fc.constantFrom('m', 'a'), fc.nat(40).map(String));
+    const series = fc.uniqueArray(fc.record({ id, name: fc.constant(''), value }), {
+      selector: (dimension) => dimension.id,
+    });
+    fc.assert(
+      fc.property(
+        fc.array(series, { maxLength: 150, size: 'max' }),
+        id,
+        value,
+        (all, by, sought) => {
+          const arena = new SharedArena();
+          const dictionary = new Dictionary(arena);
+          const table = new SeriesTable(arena, dictionary);
+          const matching = new Set<number>();
+          for (const dimensions of all) {
+            const own = table.resolve({ dimensions, measureName: 'm', partitionKey: '' });
+            const found = dimensions.find((dimension) => dimension.id === by)?.value;
+            if (found === sought || found === 'a') matching.add(own);
+            const key = table.keyOf(own);
+            expect(key.dimensionCode(by)).toBe(found === undefined ? -1 : dictionary.codeOf(found));
+            const stored: unknown[] = [];
+            key.forEachDimension((at, code) => stored.push([at, dictionary.text(code)]));
+            const sorted = dimensions.toSorted((a, b) => a.id - b.id);
+            expect(stored).toEqual(sorted.map((each) => [each.id, each.value]));
+          }
+          const selected = table.select({ dimensions: new Map([[by, [sought, 'a']]]) });
+          expect([...selected!]).toEqual([...matching]);
+          expect(table.select({ measureNames: ['m'] })).toHaveLength(table.count);
+        },
+      ),
+      { numRuns: 30 },
+    );
+  });
+
   it('selects all series without a filter, and none when no value is allowed', () => {
     const table = newTable();
     table.resolve(definition(['a']));

@@ -1,11 +1,11 @@
 /**
  * The series of one tile: dense ids, their keys, and the write path's state for each series.
  *
- *   definition ──hash of codes──► id ──► in shared memory: code of its measure name, codes of its
- *                                        dimensions (a PagedInts per dimension, code + 1, 0 = NULL)
- *                                   └──► on the writer's side: coordinate, last time seen, rows in
- *                                        flight, first and last chunk, whether the WAL
- *                                        has its definition
+ *   definition ──► codes ──► id ──► in shared memory: its key (coded-key.ts)
+ *                              └──► on the writer's side: coordinate, last time seen, first and
+ *                                   last chunk, whether the WAL has its definition
+ *
+ * A series has no object on the heap, and all memory of the table is charged to its tile.
  *
  * Two definitions are the same series if they have equal measure names and equal sets of (dimension
  * id, value); the order of the dimensions does not matter. Ids are never reused.
@@ -14,68 +14,73 @@
  * so a row with a later time cannot conflict. It may be too high, if the WAL rejected the row, but
  * is never too low.
  */
-import type { SharedArena } from '../chunks/arena.ts';
+import type { IndexMemory } from '../chunks/arena.ts';
 import { isLess, LOWEST_HI } from '../chunks/halves.ts';
-import { PagedInts } from '../chunks/paged-ints.ts';
+import { grownLength, resized } from '../chunks/tile-memory.ts';
 import type { SeriesDefinition, SpaceCoordinate } from '../contract.ts';
+import { type CodedSeries, KeyEncoder, KeyReader } from './coded-key.ts';
 import type { Dictionary } from './dictionary.ts';
+import { InternTable } from './intern-table.ts';
 import { InvertedIndex } from './inverted-index.ts';
 import { spaceOf } from './series-key.ts';
 
+/** The index column of the measure name. Dimension i has column 1 + i. */
 const MEASURE = 0;
+
+/** The key that is being looked up. */
+const KEY = new KeyEncoder();
 
 export interface SeriesSelection {
   readonly dimensions?: ReadonlyMap<number, readonly string[]> | undefined;
   readonly measureNames?: readonly string[] | undefined;
 }
 
-/** A series as dictionary codes; definitions and log entries are both converted to this form. */
-export interface CodedSeries {
-  readonly measureCode: number;
-  readonly dimensionIds: readonly number[];
-  readonly dimensionCodes: readonly number[];
-}
-
 export class SeriesTable {
   count = 0;
-  lastSeen = new Int32Array(2 * 64);
-  firstChunk = new Int32Array(64);
-  lastChunk = new Int32Array(64);
+  lastSeen = new Int32Array(0);
+  firstChunk = new Int32Array(0);
+  lastChunk = new Int32Array(0);
   /**
    * 1 once an entry with the series' definition has been submitted to the WAL; 2 if the next entry
    * must carry it again.
    */
-  isLogged = new Uint8Array(64);
-  spaceHigh = new Uint32Array(64);
-  spaceLow = new Uint32Array(64);
+  isLogged = new Uint8Array(0);
+  spaceHigh = new Uint32Array(0);
+  spaceLow = new Uint32Array(0);
 
-  readonly #arena: SharedArena;
+  readonly #memory: IndexMemory;
   readonly #dictionary: Dictionary;
-  /** Column 0 has the measure names; column 1 + i has dimension i. */
-  readonly #codes: PagedInts[];
-  #directories = new Int32Array(0);
-  readonly #index = new InvertedIndex();
-  #hashes = new Int32Array(64);
-  #dimensionCounts = new Uint8Array(64);
-  /**
-   * A hash table with open addressing, at most half full. It holds id + 1, and its length is a
-   * power of two.
-   */
-  #slots = new Int32Array(256);
+  readonly #keys: InternTable;
+  readonly #reader: KeyReader;
+  readonly #index: InvertedIndex;
+  /** One more than the highest dimension id in use. */
+  #dimensionIds = 0;
+  #directories = new Int32Array(2);
 
-  constructor(arena: SharedArena, dictionary: Dictionary) {
-    this.#arena = arena;
+  constructor(memory: IndexMemory, dictionary: Dictionary) {
+    this.#memory = memory;
     this.#dictionary = dictionary;
-    this.#codes = [new PagedInts(arena)];
+    this.#keys = new InternTable(memory);
+    this.#reader = new KeyReader(memory.slabs);
+    this.#index = new InvertedIndex(memory);
+  }
+
+  /**
+   * The value of `SnapshotDescriptor.directories`. It rarely changes, so callers share one array and
+   * must not change it.
+   */
+  directories(): Int32Array {
+    const { directory } = this.#keys;
+    if (this.#directories[0] !== directory || this.#directories[1] !== this.#dimensionIds) {
+      this.#directories = Int32Array.of(directory, this.#dimensionIds);
+    }
+    return this.#directories;
   }
 
   resolve(definition: SeriesDefinition): number {
     const coded = this.#coded(definition);
-    const hash = hashOf(coded);
-    const existing = this.#find(coded, hash);
-    return existing >= 0
-      ? existing
-      : this.#add(coded, hash, definition.space ?? spaceOf(definition));
+    const existing = this.#find(coded);
+    return existing >= 0 ? existing : this.#add(coded, definition.space ?? spaceOf(definition));
   }
 
   /** The series with this measure name and these dimensions, or -1. */
@@ -83,44 +88,21 @@ export class SeriesTable {
     const measureCode = this.#dictionary.codeOf(measureName) ?? -1;
     const dimensionCodes = dimensions.map(({ value }) => this.#dictionary.codeOf(value) ?? -1);
     if (measureCode < 0 || dimensionCodes.includes(-1)) return -1;
-    const coded = { measureCode, dimensionIds: dimensions.map(({ id }) => id), dimensionCodes };
-    return this.#find(coded, hashOf(coded));
+    return this.#find({
+      measureCode,
+      dimensionIds: dimensions.map(({ id }) => id),
+      dimensionCodes,
+    });
   }
 
   resolveCoded(coded: CodedSeries, space: SpaceCoordinate): number {
-    const hash = hashOf(coded);
-    const existing = this.#find(coded, hash);
-    return existing >= 0 ? existing : this.#add(coded, hash, space);
+    const existing = this.#find(coded);
+    return existing >= 0 ? existing : this.#add(coded, space);
   }
 
-  measureCode(series: number): number {
-    return this.#codes[MEASURE]!.get(series) - 1;
-  }
-
-  /** The code of the dimension's value, or -1 when the series lacks the dimension. */
-  dimensionCode(series: number, dimensionId: number): number {
-    return (this.#codes[1 + dimensionId]?.get(series) ?? 0) - 1;
-  }
-
-  dimensionCount(series: number): number {
-    return this.#dimensionCounts[series]!;
-  }
-
-  /** One more than the highest dimension id in use. */
-  get dimensionIds(): number {
-    return this.#codes.length - 1;
-  }
-
-  /**
-   * Directories of the shared code columns: measure name first, then by dimension id. They change
-   * only once in some thousand new series, so callers share one array and must not change it.
-   */
-  directories(): Int32Array {
-    const isCurrent =
-      this.#directories.length === this.#codes.length &&
-      this.#codes.every((codes, column) => codes.directory === this.#directories[column]);
-    if (!isCurrent) this.#directories = Int32Array.from(this.#codes, (codes) => codes.directory);
-    return this.#directories;
+  /** The key of the series. The result is valid until the next call. */
+  keyOf(series: number): KeyReader {
+    return this.#reader.seek(this.#keys.directory, series);
   }
 
   raiseLastSeen(series: number, lo: number, hi: number): void {
@@ -151,15 +133,22 @@ export class SeriesTable {
 
     conditions.sort((a, b) => a.count - b.count);
     const [fewest, ...others] = conditions;
-    const candidates = this.#index.union(fewest!.column, fewest!.codes);
+    const candidates = this.#index.union(fewest!.column, fewest!.codes, (series) =>
+      this.#codeOf(series, fewest!.column),
+    );
     if (others.length === 0) return candidates;
     return candidates.filter((series) =>
-      others.every(({ column, codes }) => codes.has(this.#codes[column]!.get(series) - 1)),
+      others.every(({ column, codes }) => codes.has(this.#codeOf(series, column))),
     );
   }
 
   retireAll(): void {
-    for (const codes of this.#codes) codes.retireAll();
+    this.#keys.retireAll();
+  }
+
+  #codeOf(series: number, column: number): number {
+    const key = this.keyOf(series);
+    return column === MEASURE ? key.measureCode() : key.dimensionCode(column - 1);
   }
 
   #coded(definition: SeriesDefinition): CodedSeries {
@@ -171,94 +160,37 @@ export class SeriesTable {
     };
   }
 
-  #find(coded: CodedSeries, hash: number): number {
-    const mask = this.#slots.length - 1;
-    for (let at = hash & mask; ; at = (at + 1) & mask) {
-      const series = this.#slots[at]! - 1;
-      if (series < 0) return -1;
-      if (this.#hashes[series] === hash && this.#isSame(series, coded)) return series;
-    }
+  #find(coded: CodedSeries): number {
+    KEY.encode(coded);
+    return this.#keys.find(KEY.bytes, KEY.length, KEY.hash);
   }
 
-  #isSame(series: number, coded: CodedSeries): boolean {
-    const { dimensionIds, dimensionCodes } = coded;
-    if (this.#dimensionCounts[series] !== dimensionIds.length) return false;
-    if (this.measureCode(series) !== coded.measureCode) return false;
-    for (let i = 0; i < dimensionIds.length; i++) {
-      if (this.dimensionCode(series, dimensionIds[i]!) !== dimensionCodes[i]) return false;
-    }
-    return true;
-  }
-
-  #add(coded: CodedSeries, hash: number, space: SpaceCoordinate): number {
-    const series = this.count;
-    if (series === this.#hashes.length) this.#grow();
+  /** Adds the series that `#find()` has just encoded and not found. */
+  #add(coded: CodedSeries, space: SpaceCoordinate): number {
+    const series = this.#keys.add(KEY.bytes, KEY.length, KEY.hash);
+    if (series === this.isLogged.length) this.#grow(grownLength(series));
     this.count = series + 1;
-    this.#hashes[series] = hash;
-    this.#dimensionCounts[series] = coded.dimensionIds.length;
     this.spaceHigh[series] = space.high;
     this.spaceLow[series] = space.low;
     this.lastSeen[series * 2 + 1] = LOWEST_HI;
     this.firstChunk[series] = -1;
     this.lastChunk[series] = -1;
-    this.#setCode(series, MEASURE, coded.measureCode);
-    coded.dimensionIds.forEach((id, i) => {
-      this.#setCode(series, 1 + id, coded.dimensionCodes[i]!);
-    });
-    this.#occupy(series);
+    this.#index.add(MEASURE, coded.measureCode, series);
+    for (let i = 0; i < coded.dimensionIds.length; i++) {
+      const id = coded.dimensionIds[i]!;
+      this.#index.add(1 + id, coded.dimensionCodes[i]!, series);
+      if (id >= this.#dimensionIds) this.#dimensionIds = id + 1;
+    }
     return series;
   }
 
-  #setCode(series: number, column: number, code: number): void {
-    while (this.#codes.length <= column) this.#codes.push(new PagedInts(this.#arena));
-    this.#codes[column]!.set(series, code + 1);
-    this.#index.add(column, code, series);
+  #grow(capacity: number): void {
+    const memory = this.#memory;
+    this.lastSeen = resized(memory, this.lastSeen, capacity * 2);
+    this.firstChunk = resized(memory, this.firstChunk, capacity);
+    this.lastChunk = resized(memory, this.lastChunk, capacity);
+    this.isLogged = resized(memory, this.isLogged, capacity);
+    this.spaceHigh = resized(memory, this.spaceHigh, capacity);
+    this.spaceLow = resized(memory, this.spaceLow, capacity);
   }
-
-  #occupy(series: number): void {
-    if (this.count * 2 > this.#slots.length) {
-      this.#slots = new Int32Array(this.#slots.length * 4);
-      for (let other = 0; other < series; other++) this.#take(other);
-    }
-    this.#take(series);
-  }
-
-  #take(series: number): void {
-    const mask = this.#slots.length - 1;
-    let at = this.#hashes[series]! & mask;
-    while (this.#slots[at] !== 0) at = (at + 1) & mask;
-    this.#slots[at] = series + 1;
-  }
-
-  #grow(): void {
-    this.lastSeen = doubled(this.lastSeen);
-    this.firstChunk = doubled(this.firstChunk);
-    this.lastChunk = doubled(this.lastChunk);
-    this.isLogged = doubled(this.isLogged);
-    this.spaceHigh = doubled(this.spaceHigh);
-    this.spaceLow = doubled(this.spaceLow);
-    this.#hashes = doubled(this.#hashes);
-    this.#dimensionCounts = doubled(this.#dimensionCounts);
-  }
-}
-
-/** The hash sums over the dimensions, so that their order does not matter. */
-function hashOf(coded: CodedSeries): number {
-  let sum = mixed(coded.measureCode, 0x9e3779b1);
-  for (let i = 0; i < coded.dimensionIds.length; i++) {
-    sum = (sum + mixed(coded.dimensionCodes[i]!, coded.dimensionIds[i]! + 1)) | 0;
-  }
-  return mixed(sum, 0x85ebca6b);
-}
-
-function mixed(value: number, salt: number): number {
-  let hash = Math.imul(value ^ Math.imul(salt, 0x9e3779b1), 0x85ebca6b);
-  hash = Math.imul(hash ^ (hash >>> 15), 0xc2b2ae35);
-  return hash ^ (hash >>> 13);
-}
-
-function doubled<T extends Int32Array | Uint32Array | Uint8Array>(old: T): T {
-  const next = new (old.constructor as new (length: number) => T)(old.length * 2);
-  next.set(old);
-  return next;
 }

@@ -17,7 +17,7 @@ export interface SeriesSlices {
 /** For each shared series its slices in each tile that has it, in the order of the tiles. */
 export function sharedSeries(tiles: readonly TileReader[]): readonly (readonly SeriesSlices[])[] {
   // Measure name and dimensions. A tile may know fewer dimensions than others.
-  const columns = Math.max(...tiles.map(({ descriptor }) => descriptor.directories.length));
+  const columns = 1 + Math.max(...tiles.map(({ dimensionIds }) => dimensionIds));
   const texts = new TextNumbers(tiles.map(({ dictionary }) => dictionary));
   const keys = new GroupTable(columns);
   const key = new Int32Array(columns);

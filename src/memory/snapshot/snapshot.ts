@@ -10,7 +10,7 @@
  */
 
 import type { Nanos } from '../../base/brand.ts';
-import { byteOf, type SharedArena, slabOf } from '../chunks/arena.ts';
+import type { SharedArena } from '../chunks/arena.ts';
 import {
   ADDRESS,
   CAPACITY,
@@ -26,6 +26,7 @@ import {
   STRIDE,
 } from '../chunks/chunk.ts';
 import { bigintOf, clampInt64, hiOf, isLess, loOf } from '../chunks/halves.ts';
+import { byteOf, slabOf } from '../chunks/slabs.ts';
 import type {
   SnapshotDescriptor,
   SnapshotRequest,
@@ -134,9 +135,9 @@ function describe(
 }
 
 function columnsOf(tile: HotTile, layouts: readonly number[]): readonly number[] {
-  return [
-    ...new Set(layouts.flatMap((id) => tile.layouts.get(id).columns.map(({ id: of }) => of))),
-  ];
+  const ids = new Set<number>();
+  for (const layout of layouts) for (const { id } of tile.layouts.get(layout).columns) ids.add(id);
+  return [...ids];
 }
 
 /**
@@ -149,6 +150,9 @@ class SliceCollector {
   #count = 0;
   /** For each layout of the snapshot, its id in the tile. */
   readonly layoutIds: number[] = [];
+  readonly #layoutNumbers = new Map<number, number>();
+  #lastLayoutId = -1;
+  #lastLayoutNumber = -1;
   readonly #chunks: Chunks;
   readonly #fromLo: number;
   readonly #fromHi: number;
@@ -265,8 +269,15 @@ class SliceCollector {
   }
 
   #layoutNumber(id: number): number {
-    const index = this.layoutIds.indexOf(id);
-    return index >= 0 ? index : this.layoutIds.push(id) - 1;
+    if (id === this.#lastLayoutId) return this.#lastLayoutNumber;
+    let number = this.#layoutNumbers.get(id);
+    if (number === undefined) {
+      number = this.layoutIds.push(id) - 1;
+      this.#layoutNumbers.set(id, number);
+    }
+    this.#lastLayoutId = id;
+    this.#lastLayoutNumber = number;
+    return number;
   }
 
   #widen(chunk: number, firstRow: number, lastRow: number): void {

@@ -9,7 +9,6 @@
  * ordinary or shared arrays of the caller; 8-byte columns of all types are copied as halves of 32
  * bits.
  */
-import { SLICE, SLICE_INTS } from './snapshot.ts';
 import type { TileReader } from './tile-reader.ts';
 
 /** For fewer rows than this a loop is faster than creating views and copying between them. */
@@ -132,10 +131,9 @@ export class TileCursor {
    * values.
    */
   readCells(columnId: number, out: Int32Array, nulls: NullSink): void {
-    const slots = this.#slots(columnId);
     for (let run = 0; run < this.runs; run++) {
       const slice = this.#runSlice[run]!;
-      const slot = slots[this.#layoutNumber(slice)]!;
+      const slot = this.#reader.layoutOf(slice).slotOf(columnId);
       if (slot >= 0) this.#copyHalves(run, this.#reader.columnByte(slice, slot), out);
       this.#putNulls(run, slot, nulls);
     }
@@ -153,10 +151,9 @@ export class TileCursor {
         nulls.setNulls(from, until);
       },
     };
-    const slots = this.#slots(columnId);
     for (let run = 0; run < this.runs; run++) {
       const slice = this.#runSlice[run]!;
-      const slot = slots[this.#layoutNumber(slice)]!;
+      const slot = this.#reader.layoutOf(slice).slotOf(columnId);
       if (slot >= 0) {
         const ints = this.#reader.slabs.i32[this.#reader.slabOf(slice)]!;
         const from = (this.#reader.columnByte(slice, slot) >>> 2) + this.#runRow[run]!;
@@ -171,10 +168,9 @@ export class TileCursor {
 
   /** Copies a boolean column as 0 or 1. */
   readBooleans(columnId: number, out: Uint8Array, nulls: NullSink): void {
-    const slots = this.#slots(columnId);
     for (let run = 0; run < this.runs; run++) {
       const slice = this.#runSlice[run]!;
-      const slot = slots[this.#layoutNumber(slice)]!;
+      const slot = this.#reader.layoutOf(slice).slotOf(columnId);
       if (slot >= 0) {
         const bytes = this.#reader.slabs.u8[this.#reader.slabOf(slice)]!;
         const from = this.#reader.columnByte(slice, slot) + this.#runRow[run]!;
@@ -207,14 +203,6 @@ export class TileCursor {
     this.#runSlice = grown(this.#runSlice, length);
     this.#runRow = grown(this.#runRow, length);
     this.#runAt = grown(this.#runAt, length + 1);
-  }
-
-  #layoutNumber(slice: number): number {
-    return this.#reader.descriptor.slices[slice * SLICE_INTS + SLICE.layout]!;
-  }
-
-  #slots(columnId: number): number[] {
-    return this.#reader.layouts.map((layout) => layout.slotOf(columnId));
   }
 
   #copyHalves(run: number, byte: number, out: Int32Array): void {

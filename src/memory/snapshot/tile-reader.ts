@@ -5,13 +5,14 @@
  *   kernels   slice by slice: `columnByte()` and friends give the offset of a column in its slab
  *   cursors   TileCursor gathers rows of many slices into vectors of up to 2048 (tile-cursor.ts)
  *
- * The reader copies nothing and keeps no state between calls.
+ * The reader copies nothing.
  */
-import { byteOf, type Slabs, slabOf } from '../chunks/arena.ts';
+
 import type { Block } from '../chunks/block.ts';
 import type { ChunkLayout } from '../chunks/layout.ts';
-import { readPagedInt } from '../chunks/paged-ints.ts';
+import { byteOf, type Slabs, slabOf } from '../chunks/slabs.ts';
 import type { SnapshotDescriptor } from '../contract.ts';
+import { KeyReader } from '../series/coded-key.ts';
 import { DictionaryReader } from '../series/dictionary.ts';
 import { unpackLayouts } from './packed-layouts.ts';
 import { SLICE, SLICE_INTS } from './snapshot.ts';
@@ -22,28 +23,35 @@ export class TileReader {
   readonly dictionary: DictionaryReader;
   readonly sliceCount: number;
   readonly layouts: readonly ChunkLayout[];
+  readonly #keys: KeyReader;
 
   constructor(slabs: Slabs, descriptor: SnapshotDescriptor) {
     this.slabs = slabs;
     this.descriptor = descriptor;
     this.dictionary = new DictionaryReader(slabs, descriptor.dictionary);
+    this.#keys = new KeyReader(slabs);
     this.sliceCount = descriptor.slices.length / SLICE_INTS;
     this.layouts = unpackLayouts(descriptor.layouts);
   }
 
   /** One more than the highest dimension id that a series may have. */
   get dimensionIds(): number {
-    return this.descriptor.directories.length - 1;
+    return this.descriptor.directories[1] ?? 0;
   }
 
   /** Dictionary code of the series' measure name. */
   measureCode(series: number): number {
-    return this.#code(0, series);
+    return this.#keyOf(series).measureCode();
   }
 
   /** Dictionary code of the dimension's value, or -1 when the series lacks the dimension. */
   dimensionCode(series: number, dimensionId: number): number {
-    return this.#code(1 + dimensionId, series);
+    return this.#keyOf(series).dimensionCode(dimensionId);
+  }
+
+  /** Calls back for each dimension that the series has, in the order of their ids. */
+  forEachDimension(series: number, visit: (dimensionId: number, code: number) => void): void {
+    this.#keyOf(series).forEachDimension(visit);
   }
 
   seriesOf(slice: number): number {
@@ -110,8 +118,7 @@ export class TileReader {
     return this.descriptor.slices[slice * SLICE_INTS + SLICE.capacity]!;
   }
 
-  #code(column: number, series: number): number {
-    const directory = this.descriptor.directories[column] ?? 0;
-    return readPagedInt(this.slabs, directory, { index: series, width: 1, part: 0 }) - 1;
+  #keyOf(series: number): KeyReader {
+    return this.#keys.seek(this.descriptor.directories[0]!, series);
   }
 }

@@ -13,9 +13,9 @@
  * Readers of the WAL and of the tile therefore never need to know which row another one amended.
  */
 import { LOAD_COLUMN_ID } from '../../base/load-column.ts';
-import { byteOf, type Slabs, slabOf } from '../chunks/arena.ts';
 import { type Block, isNull } from '../chunks/block.ts';
 import type { Chunks } from '../chunks/chunk.ts';
+import { byteOf, type Slabs, slabOf } from '../chunks/slabs.ts';
 import type { StoredRow } from '../log/stored-value.ts';
 import { WriteBatch } from '../log/write-batch.ts';
 import type { Dictionary } from '../series/dictionary.ts';

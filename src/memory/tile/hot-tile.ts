@@ -15,8 +15,10 @@ import type { RowSource } from '../chunks/chunk.ts';
 import { CAPACITY, Chunks, LAST_HI, LAST_LO, LAYOUT, ROWS, STRIDE } from '../chunks/chunk.ts';
 import { type LateRow, mergeLateRows, writeInPlace } from '../chunks/chunk-merge.ts';
 import { isLess } from '../chunks/halves.ts';
-import { Layouts } from '../chunks/layout.ts';
+import type { ChunkLayout } from '../chunks/layout.ts';
+import { Layouts } from '../chunks/layouts.ts';
 import { type Shape, type ShapeMapping, Shapes } from '../chunks/shape.ts';
+import { TileMemory } from '../chunks/tile-memory.ts';
 import type { Entry } from '../log/batch-format.ts';
 import { Dictionary } from '../series/dictionary.ts';
 import { SeriesTable } from '../series/series-table.ts';
@@ -33,25 +35,29 @@ export class HotTile {
   readonly number = ++lastNumber;
   readonly id: GenerationId;
   readonly table: TableId;
+  readonly memory: TileMemory;
   readonly dictionary: Dictionary;
   readonly series: SeriesTable;
-  readonly layouts = new Layouts();
+  readonly layouts: Layouts;
   readonly chunks: Chunks;
   /** The number of applied entries. The rows are unchanged as long as it is. */
   entries = 0;
   #isDropped = false;
-  readonly #shapes = new Shapes(this.layouts);
+  readonly #shapes: Shapes;
 
   constructor(
     arena: SharedArena,
     ids: { readonly generation: GenerationId; readonly table: TableId },
-    rows: ChunkMemory = arena,
+    rows?: ChunkMemory,
   ) {
     this.id = ids.generation;
     this.table = ids.table;
-    this.dictionary = new Dictionary(arena);
-    this.series = new SeriesTable(arena, this.dictionary);
-    this.chunks = new Chunks(rows, this.layouts, this.series);
+    this.memory = new TileMemory(arena);
+    this.dictionary = new Dictionary(this.memory);
+    this.series = new SeriesTable(this.memory, this.dictionary);
+    this.layouts = new Layouts(this.memory);
+    this.#shapes = new Shapes(this.memory);
+    this.chunks = new Chunks(rows ?? this.memory, this);
   }
 
   /**
@@ -61,6 +67,7 @@ export class HotTile {
   apply(entry: Entry, series: Int32Array): void {
     const { time, version, cells, shapeStart, shape } = entry;
     this.entries++;
+    this.#shapes.trim();
     const shapes: Shape[] = [];
     for (let i = 0; i < entry.counts.shapes; i++) {
       shapes.push(this.#shapes.intern(entry.columns, shapeStart[i]!, shapeStart[i + 1]!));
@@ -99,6 +106,7 @@ export class HotTile {
     this.chunks.retireAll();
     this.series.retireAll();
     this.dictionary.retireAll();
+    this.memory.close();
   }
 
   /** Appends the row if it is newer than the last one of its series; returns false if it is not. */
@@ -108,7 +116,7 @@ export class HotTile {
     const last = this.series.lastChunk[series]!;
     const lo = source.time[source.row * 2]!;
     const hi = source.time[source.row * 2 + 1]!;
-    let layout = shape.layout;
+    let layout: ChunkLayout;
     if (last >= 0) {
       const at = last * STRIDE;
       if (!isLess(records[at + LAST_LO]!, records[at + LAST_HI]!, lo, hi)) return false;
@@ -119,7 +127,10 @@ export class HotTile {
         this.series.raiseLastSeen(series, lo, hi);
         return true;
       }
-      if (mapping === null) layout = this.layouts.including(layout, shape.columns);
+      if (mapping === null) layout = this.layouts.following(layout, shape.columns);
+    } else {
+      shape.firstLayout ??= this.layouts.covering(shape.columns);
+      layout = shape.firstLayout;
     }
     const chunk = chunks.chunkForAppend(series, layout);
     this.#append(chunk, shape.mapping(layout)!, source);

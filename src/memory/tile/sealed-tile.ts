@@ -12,10 +12,11 @@ import { assert, assertDefined } from '../../base/assert.ts';
 import type { GenerationId, TableId } from '../../base/brand.ts';
 import { ALL_TIMES } from '../../base/types.ts';
 import type { VectorView } from '../../engine/api.ts';
-import { byteOf, SharedArena, type Slabs, slabOf } from '../chunks/arena.ts';
+import { SharedArena } from '../chunks/arena.ts';
 import { type Block, setNull } from '../chunks/block.ts';
 import { ChunkLayout, type ColumnDefinition } from '../chunks/layout.ts';
 import type { LentChunks } from '../chunks/lent-chunks.ts';
+import { byteOf, type Slabs, slabOf } from '../chunks/slabs.ts';
 import type {
   SeriesDefinition,
   SnapshotDescriptor,

@@ -12,15 +12,10 @@ import { assert } from '../../base/assert.ts';
 import { TILE_COPY_BYTES_PER_TURN } from '../../base/limits/query.ts';
 import { movable } from '../../host/thread-messages.ts';
 import { nextTurn } from '../../host/timers.ts';
-import {
-  type Address,
-  addressOf,
-  type SharedArena,
-  SLAB_UNITS,
-  UNIT_BYTES,
-} from '../chunks/arena.ts';
+import type { SharedArena } from '../chunks/arena.ts';
 import { type Block, type BlockMemory, codesOf, copyRows, isNull } from '../chunks/block.ts';
 import { ChunkLayout } from '../chunks/layout.ts';
+import { type Address, addressOf, SLAB_UNITS, UNIT_BYTES } from '../chunks/slabs.ts';
 import type { TileImage } from '../contract.ts';
 import type { DictionaryReader } from '../series/dictionary.ts';
 import { packLayouts, unpackLayouts } from '../snapshot/packed-layouts.ts';
@@ -108,7 +103,7 @@ export async function tileOf(image: TileImage, arena: SharedArena): Promise<HotT
     const { series, block: from, rows } = chunkAt(image.chunks, chunk, layouts);
     if (image.filledUnits !== undefined) {
       const block = { ...from, layout: own[from.layout.id]! };
-      arena.adoptChunk(block.address, tile.chunks.adopt(block));
+      tile.memory.adoptChunk(block.address, block.layout.bytesFor(block.capacity));
       tile.chunks.publish(tile.chunks.append(series, block), rows);
       continue;
     }
@@ -156,7 +151,7 @@ function allocate(slabUnits: number[], bytes: number): Address {
   return address;
 }
 
-/** Rounds up to a multiple of eight, as all capacities are. */
+/** Rounds up to a multiple of eight, as all capacities in an image are. */
 export function chunkCapacityFor(rows: number): number {
   return (rows + 7) & ~7;
 }
@@ -198,10 +193,7 @@ function renumber(
 
 function seriesInts(reader: TileReader, series: number, texts: Texts): readonly number[] {
   const dimensions: number[] = [];
-  for (let id = 0; id < reader.dimensionIds; id++) {
-    const code = reader.dimensionCode(series, id);
-    if (code >= 0) dimensions.push(id, texts.numberOf(code));
-  }
+  reader.forEachDimension(series, (id, code) => dimensions.push(id, texts.numberOf(code)));
   return [texts.numberOf(reader.measureCode(series)), dimensions.length / 2, ...dimensions];
 }
 

@@ -23,12 +23,12 @@ export function writeRecords({ ingest }: Needs<'ingest'>): Handler {
     const { caller } = context;
     if (context.decoded !== undefined) {
       requireWrite(caller, context.decoded);
-      return await write(ingest, context.decoded, context);
+      return await write(ingest, context.decoded, body.length, context);
     }
     const decoded = decoder.decode(body);
     try {
       requireWrite(caller, decoded);
-      return await write(ingest, decoded, context);
+      return await write(ingest, decoded, body.length, context);
     } finally {
       decoder.recycle(decoded);
     }
@@ -38,13 +38,16 @@ export function writeRecords({ ingest }: Needs<'ingest'>): Handler {
 async function write(
   ingest: Ingest,
   decoded: DecodedWrite,
+  bodyBytes: number,
   { accountId, tellRepeated, isSentAgain = false }: RequestContext,
 ): Promise<string> {
   decoded.isTold = tellRepeated !== undefined;
   decoded.isSentAgain = isSentAgain;
   const outcome = await ingest.write(decoded, accountId);
+  const delay = ingest.delayResponse(bodyBytes);
+  if (delay !== undefined) await delay;
   tellRepeated?.(outcome.repeated);
-  return answer(outcome);
+  return responseOf(outcome);
 }
 
 function requireWrite(caller: Caller, { databaseName, tableName }: DecodedWrite): void {
@@ -52,7 +55,7 @@ function requireWrite(caller: Caller, { databaseName, tableName }: DecodedWrite)
   caller.require('timestream:WriteRecords', resource);
 }
 
-function answer(outcome: IngestOutcome): string {
+function responseOf(outcome: IngestOutcome): string {
   switch (outcome.kind) {
     case 'ingested': {
       const { memoryStore, magneticStore } = outcome;

@@ -7,7 +7,7 @@
  */
 import { BytesCache } from '../../../base/bytes-cache.ts';
 import { DIMENSIONS_PER_RECORD_MAX } from '../../../base/limits/write.ts';
-import { seriesCacheLimits } from '../../../host/series-cache-limits.ts';
+import { seriesCaches } from '../../../host/series-cache-limits.ts';
 import { DimensionSet } from '../../../ingest/api.ts';
 
 const QUOTE = 0x22;
@@ -18,9 +18,9 @@ const RIGHT_BRACKET = 0x5d;
 export class DimensionCache {
   /** The end of the array that was found last. */
   end = 0;
-  readonly #known = new BytesCache<DimensionSet>(seriesCacheLimits());
-  /** Names of the set decoded last. Sets of the same names share one array of them. */
-  #names: readonly string[] = [];
+  readonly #known = new BytesCache<DimensionSet>(seriesCaches, (set, account) =>
+    set.chargeTo(account),
+  );
 
   /**
    * The set whose array starts at `at`, or undefined if the general reader must see it. `view` has
@@ -45,9 +45,8 @@ export class DimensionCache {
     if (this.end < 0) return undefined;
     const known = this.end === near ? undefined : this.#known.lookUp(view, at, this.end);
     if (known !== undefined) return known;
-    const set = decode(bytes.toString('utf8', at, this.end), this.#names);
+    const set = decode(bytes.toString('utf8', at, this.end));
     if (set === undefined) return undefined;
-    this.#names = set.names;
     this.#known.remember(set, view, at, this.end);
     return set;
   }
@@ -70,9 +69,9 @@ function endOfArray(bytes: Uint8Array, start: number): number {
 
 /**
  * Decodes an array; undefined when it is not plainly a list of dimensions within the framework's
- * constraints. `likely` are the names that it probably has.
+ * constraints.
  */
-function decode(json: string, likely: readonly string[]): DimensionSet | undefined {
+function decode(json: string): DimensionSet | undefined {
   const elements = parseArray(json);
   if (elements === undefined || elements.length > DIMENSIONS_PER_RECORD_MAX) return undefined;
   const isEscaped = json.includes('\\');
@@ -90,8 +89,7 @@ function decode(json: string, likely: readonly string[]): DimensionSet | undefin
     names.push(Name);
     values.push(Value);
   }
-  const areAlike = names.length === likely.length && names.every((name, at) => name === likely[at]);
-  return new DimensionSet(areAlike ? likely : names, values);
+  return new DimensionSet(names, values);
 }
 
 function parseArray(json: string): readonly unknown[] | undefined {

@@ -8,9 +8,16 @@
  * (`, {"Name": "usage_user", "Value": "` and `", "Type": "DOUBLE"}`). Clients repeat them byte for
  * byte, so a record costs only comparisons and value parsing.
  */
+
+import type { CacheAccount } from '../../../base/cache-budget.ts';
 import { ELEMENT_TEMPLATES_MAX, MEASURE_TRIE_NODES_MAX } from '../../../base/limits/write.ts';
+import { seriesCaches } from '../../../host/series-cache-limits.ts';
 import { MeasureShape, NO_MEASURES } from '../../../ingest/api.ts';
 import type { ByteTemplate } from './byte-template.ts';
+
+/** Heap memory of a node with its Map of children, and of a template apart from its bytes. */
+const NODE_BYTES = 600;
+const TEMPLATE_BYTES = 700;
 
 export interface ElementTemplate {
   /** The bytes from the end of the last element (or the opening bracket) to the value. */
@@ -28,8 +35,10 @@ export class MeasureNode {
   readonly templates: ElementTemplate[] = [];
   children: Map<string, MeasureNode>[] | undefined = undefined;
   #shape: MeasureShape | undefined;
+  readonly #account: CacheAccount;
 
-  constructor(parent: MeasureNode | undefined, name: string, type: number) {
+  constructor(account: CacheAccount, parent?: MeasureNode, name = '', type = 0) {
+    this.#account = account;
     this.parent = parent;
     this.name = name;
     this.type = type;
@@ -43,6 +52,7 @@ export class MeasureNode {
 
   learn(template: ElementTemplate): void {
     if (this.templates.length === ELEMENT_TEMPLATES_MAX) this.templates.pop();
+    else this.#account.charge(TEMPLATE_BYTES + template.before.length + template.after.length);
     this.templates.unshift(template);
   }
 
@@ -53,20 +63,23 @@ export class MeasureNode {
       names.unshift(node.name);
       types.unshift(node.type);
     }
-    return new MeasureShape(names, types);
+    const shape = new MeasureShape(names, types);
+    this.#account.charge(shape.heapBytes());
+    return shape;
   }
 }
 
 export class MeasureTrie {
-  #root = new MeasureNode(undefined, '', 0);
+  readonly #account: CacheAccount = seriesCaches.open(() => {
+    this.#root = new MeasureNode(this.#account);
+    this.#nodes = 0;
+  });
+  #root = new MeasureNode(this.#account);
   #nodes = 0;
 
   /** Returns the root, after resetting the trie if it has grown too large. */
   root(): MeasureNode {
-    if (this.#nodes > MEASURE_TRIE_NODES_MAX) {
-      this.#root = new MeasureNode(undefined, '', 0);
-      this.#nodes = 0;
-    }
+    if (this.#nodes > MEASURE_TRIE_NODES_MAX) this.#account.clear();
     return this.#root;
   }
 
@@ -76,9 +89,10 @@ export class MeasureTrie {
     const siblings = parent.children[type];
     let node = siblings.get(name);
     if (node === undefined) {
-      node = new MeasureNode(parent, name, type);
+      node = new MeasureNode(this.#account, parent, name, type);
       siblings.set(name, node);
       this.#nodes++;
+      this.#account.charge(NODE_BYTES + name.length);
     }
     return node;
   }

@@ -3,6 +3,10 @@
  * returns the same string object each time, so its hash is already computed for later lookups.
  */
 import { NAMES_CACHED_MAX } from '../../../base/limits/write.ts';
+import { seriesCaches } from '../../../host/series-cache-limits.ts';
+
+/** Heap memory of a cached name, apart from its characters. */
+const NAME_BYTES = 350;
 
 interface CachedName {
   readonly bytes: Uint8Array;
@@ -15,6 +19,10 @@ export class NameCache {
   #byHash = new Map<number, CachedName>();
   #size = 0;
   #last: CachedName | undefined;
+  readonly #account = seriesCaches.open(() => {
+    this.#byHash = new Map();
+    this.#size = 0;
+  });
 
   /** The string whose valid UTF-8 is `bytes[start, end)`. */
   find(bytes: Buffer, start: number, end: number): string {
@@ -30,14 +38,12 @@ export class NameCache {
   }
 
   #add(hash: number, bytes: Buffer): CachedName {
-    if (this.#size === NAMES_CACHED_MAX) {
-      this.#byHash = new Map();
-      this.#size = 0;
-    }
+    if (this.#size === NAMES_CACHED_MAX) this.#account.clear();
     const next = this.#byHash.get(hash);
     const name = { bytes: Uint8Array.from(bytes), text: bytes.toString('utf8'), next };
     this.#byHash.set(hash, name);
     this.#size++;
+    this.#account.charge(NAME_BYTES + 2 * bytes.length);
     return name;
   }
 }

@@ -3,6 +3,7 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { plainRequest, print, told } from '../../../../test/support/requests.ts';
 import { signedHeaders } from '../../../../test/support/sign.ts';
+import { seriesCaches } from '../../../host/series-cache-limits.ts';
 import { DecodedWrite } from '../../../ingest/api.ts';
 import { readGeneral } from '../write-records/general-reader.ts';
 import { OrderDecoder } from './order-decoder.ts';
@@ -14,16 +15,21 @@ const HEAD = { method: 'POST', url: '/', headers: {} };
 
 class OneThread {
   readonly #decoder: OrderDecoder;
-  readonly #words = new WordReader();
+  #words = new WordReader();
   readonly #places = [new RequestSlot(0), new RequestSlot(1)];
   #next = 0;
 
   readonly #key: ClaimedKey | undefined;
 
   /** With a key, requests need its signature. */
-  constructor(key?: ClaimedKey, seriesMax = 1000) {
+  constructor(key?: ClaimedKey) {
     this.#key = key;
-    this.#decoder = new OrderDecoder({ verifies: key !== undefined, seriesMax });
+    this.#decoder = new OrderDecoder({ verifies: key !== undefined });
+  }
+
+  clearCaches(): void {
+    this.#decoder.clearCaches();
+    this.#words = new WordReader();
   }
 
   decode(body: Uint8Array, head = HEAD): DecodeResult | DecodedWrite {
@@ -32,7 +38,11 @@ class OneThread {
     const order = { place: at.number, memory: at.fill(body), bodyBytes: body.length, head, key };
     const result = structuredClone(this.#decoder.decode(structuredClone(order), Date.now()));
     if (result.kind !== 'decoded') return result;
-    if (result.words !== undefined) this.#words.learn(result.words);
+    if (result.words !== undefined)
+      this.#words.learn(
+        result.words,
+        seriesCaches.open(() => {}),
+      );
     at.clear();
     return at.decoded(result, this.#words, body.length);
   }
@@ -85,8 +95,9 @@ describe('a decoding thread', () => {
   });
 
   test('begins to number series anew when there are too many', () => {
-    const thread = new OneThread(undefined, 150);
+    const thread = new OneThread();
     for (const host of ['a', 'b', 'a', 'c', 'd', 'a']) {
+      if (host === 'c') thread.clearCaches();
       const text = requestOf(30, 2, host);
       expect(read(thread, text)).toEqual(expected(text));
     }

@@ -1,6 +1,7 @@
 /** Runs one job on a write thread: verifies the signature, then decodes the body. */
 import { assertDefined } from '../../../base/assert.ts';
 import { ServiceError } from '../../../base/errors.ts';
+import { seriesCaches } from '../../../host/series-cache-limits.ts';
 import { type Principal, SignatureVerifier } from '../../../http/sigv4/sigv4.ts';
 import { DecodedWrite } from '../../../ingest/api.ts';
 import { FastReader } from '../write-records/fast-reader.ts';
@@ -13,7 +14,7 @@ import type {
 } from './protocol.ts';
 import { WordWriter } from './words.ts';
 
-interface Place {
+interface Slot {
   readonly body: Uint8Array;
   readonly numbers: Int32Array;
   readonly decoded: DecodedWrite;
@@ -24,16 +25,23 @@ interface Place {
 export class OrderDecoder {
   readonly #verifier: SignatureVerifier | undefined;
   readonly #reader = new FastReader();
-  readonly #words: WordWriter;
-  readonly #slots: Place[] = [];
+  #words = new WordWriter();
+  /** The size of the caches when the last result was reported. */
+  #reportedBytes = 0;
+  readonly #slots: Slot[] = [];
 
   /** The access key of the order that is being decoded. */
   #key: ClaimedKey | undefined;
 
-  constructor({ verifies, seriesMax }: WriteThreadSettings) {
+  constructor({ verifies }: Pick<WriteThreadSettings, 'verifies'>) {
     const secretOf = (id: string) => (id === this.#key?.id ? this.#key.secret : undefined);
     this.#verifier = verifies ? new SignatureVerifier(secretOf) : undefined;
-    this.#words = new WordWriter(seriesMax);
+  }
+
+  clearCaches(): void {
+    seriesCaches.clear();
+    this.#words = new WordWriter();
+    this.#reportedBytes = 0;
   }
 
   decode(order: DecodeOrder, nowMs: number): DecodeResult {
@@ -45,11 +53,19 @@ export class OrderDecoder {
     try {
       const principal = this.#verifier?.verify({ ...head, body }, nowMs);
       const isRead = this.#reader.read(body, at.decoded);
-      return isRead ? this.#decoded(slot, principal) : { kind: 'unread', place: slot, principal };
+      if (isRead) return this.#decoded(slot, principal);
+      return { kind: 'unread', place: slot, cachedBytes: this.#cachedBytes(), principal };
     } catch (error) {
       if (!(error instanceof ServiceError)) throw error;
-      return { kind: 'refused', place: slot, name: error.name, message: error.message };
+      const { name, message } = error;
+      return { kind: 'refused', place: slot, cachedBytes: this.#cachedBytes(), name, message };
     }
+  }
+
+  #cachedBytes(): number {
+    const grown = seriesCaches.usedBytes - this.#reportedBytes;
+    this.#reportedBytes = seriesCaches.usedBytes;
+    return Math.max(0, grown);
   }
 
   #decoded(slot: number, principal: Principal | undefined): DecodeResult {
@@ -61,6 +77,7 @@ export class OrderDecoder {
     return {
       kind: 'decoded',
       place: slot,
+      cachedBytes: this.#cachedBytes(),
       principal,
       databaseName,
       tableName,
@@ -73,7 +90,7 @@ export class OrderDecoder {
   }
 }
 
-function slotIn({ body, numbers, decoded }: PlaceMemory): Place {
+function slotIn({ body, numbers, decoded }: PlaceMemory): Slot {
   return {
     body: new Uint8Array(body),
     numbers: new Int32Array(numbers),

@@ -7,9 +7,12 @@ import type { NewWords } from './words.ts';
 export interface WriteThreadSettings {
   /** Whether requests need a signature. */
   readonly verifies: boolean;
-  /** Maximum size of the thread's series dictionary, which the main thread mirrors. */
-  readonly seriesMax: number;
+  /** The limit of the caches in the main thread, which the thread's own must not exceed. */
+  readonly cacheBytesMax: number;
 }
+
+/** The message that makes a thread empty its caches and number its words from the start. */
+export const CLEAR_CACHES = 'clear-caches';
 
 /** Shared memory for one request at a time. */
 export interface PlaceMemory {
@@ -35,7 +38,11 @@ export interface DecodeOrder {
   readonly head: Omit<SignedRequest, 'body'>;
 }
 
-export type DecodeResult = { readonly place: number } & (
+export type DecodeResult = {
+  readonly place: number;
+  /** Bytes by which the request has grown the thread's caches. */
+  readonly cachedBytes: number;
+} & (
   | DecodedHead
   /** The request has an unusual form, and needs the general reader. */
   | { readonly kind: 'unread'; readonly principal: Principal | undefined }

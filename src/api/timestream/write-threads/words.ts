@@ -5,10 +5,11 @@
  *   decoding thread   WordWriter   rows ──► numbers, and the words that are new
  *   main thread       WordReader   numbers, and the words that are new ──► rows
  *
- * Both sides number words identically: the nth word of a kind has number n, until `isAnew` resets
- * the dictionary.
+ * Both sides number words identically: the nth word of a kind has number n. The main thread
+ * charges the words to the budget of the caches, and replaces both sides when that is full.
  */
 import { assertDefined } from '../../../base/assert.ts';
+import type { CacheAccount } from '../../../base/cache-budget.ts';
 import { RECORDS_PER_WRITE_MAX } from '../../../base/limits/write.ts';
 import {
   COMMON_ROW,
@@ -24,11 +25,11 @@ const SHAPES = 2 * ROWS;
 /** Numbers of a request: those of all rows' dimensions, then of measure names, then of shapes. */
 export const WORD_NUMBERS = 3 * ROWS;
 const NO_WORD = -1;
+/** Heap memory for the numbering of a word on both sides. */
+const WORD_BYTES = 100;
 
 /** New words as they arrive in the other thread, where they have lost their classes. */
 export interface NewWords {
-  /** Whether the dictionary is reset. */
-  readonly isReset: boolean;
   readonly dimensions: readonly Pick<DimensionSet, 'names' | 'values'>[];
   readonly measureNames: readonly string[];
   readonly shapes: readonly Pick<MeasureShape, 'names' | 'types'>[];
@@ -38,37 +39,21 @@ export class WordWriter {
   readonly #dimensions = new Numbering<DimensionSet>();
   readonly #measureNames = new Numbering<string>();
   readonly #shapes = new Numbering<MeasureShape>();
-  readonly #wordsMax: number;
-  #isReset = false;
-
-  /** Takes the dictionary size per kind, which must be at least the number of rows in a request. */
-  constructor(wordsMax: number) {
-    this.#wordsMax = wordsMax;
-  }
 
   /** Writes the rows' numbers. Returns the new words; undefined when there are none. */
   write(decoded: DecodedWrite, numbers: Int32Array): NewWords | undefined {
-    if (this.#kinds.some((kind) => kind.size + ROWS > this.#wordsMax)) this.#resetWords();
     for (let row = 0; row < decoded.records; row++) this.#writeRow(decoded, numbers, row);
     this.#writeRow(decoded, numbers, COMMON_ROW);
-    if (!this.#isReset && this.#kinds.every((kind) => kind.news.length === 0)) return undefined;
-    const news = {
-      isReset: this.#isReset,
+    if (this.#kinds.every((kind) => kind.news.length === 0)) return undefined;
+    return {
       dimensions: this.#dimensions.takeNews(),
       measureNames: this.#measureNames.takeNews(),
       shapes: this.#shapes.takeNews(),
     };
-    this.#isReset = false;
-    return news;
   }
 
   get #kinds(): readonly Numbering<unknown>[] {
     return [this.#dimensions, this.#measureNames, this.#shapes];
-  }
-
-  #resetWords(): void {
-    for (const kind of this.#kinds) kind.clear();
-    this.#isReset = true;
   }
 
   #writeRow(decoded: DecodedWrite, numbers: Int32Array, row: number): void {
@@ -86,10 +71,6 @@ class Numbering<Word> {
   #last: Word | undefined;
   #lastNumber = NO_WORD;
 
-  get size(): number {
-    return this.#numbers.size;
-  }
-
   of(word: Word | undefined): number {
     if (word === undefined) return NO_WORD;
     if (word !== this.#last) {
@@ -105,11 +86,6 @@ class Numbering<Word> {
     return news;
   }
 
-  clear(): void {
-    this.#numbers.clear();
-    this.#last = undefined;
-  }
-
   #add(word: Word): number {
     const number = this.#numbers.size;
     this.#numbers.set(word, number);
@@ -119,22 +95,29 @@ class Numbering<Word> {
 }
 
 export class WordReader {
-  #dimensions: DimensionSet[] = [];
-  #measureNames: string[] = [];
-  #shapes: MeasureShape[] = [];
+  readonly #dimensions: DimensionSet[] = [];
+  readonly #measureNames: string[] = [];
+  readonly #shapes: MeasureShape[] = [];
 
-  /** Adds new words, in the order in which they were written. */
-  learn({ isReset, dimensions, measureNames, shapes }: NewWords): void {
-    if (isReset) {
-      this.#dimensions = [];
-      this.#measureNames = [];
-      this.#shapes = [];
-    }
+  /** Adds new words, in the order in which they were written, and charges them to the account. */
+  learn({ dimensions, measureNames, shapes }: NewWords, account: CacheAccount): void {
+    let bytes = WORD_BYTES * (dimensions.length + measureNames.length + shapes.length);
     for (const { names, values } of dimensions) {
-      this.#dimensions.push(new DimensionSet(this.#shared(names), values));
+      const set = new DimensionSet(names, values);
+      this.#dimensions.push(set);
+      set.chargeTo(account);
     }
-    this.#measureNames.push(...measureNames);
-    for (const { names, types } of shapes) this.#shapes.push(new MeasureShape(names, [...types]));
+    for (const name of measureNames) {
+      this.#measureNames.push(name);
+      bytes += name.length;
+    }
+    for (const { names, types } of shapes) {
+      const shape = new MeasureShape(names, [...types]);
+      this.#shapes.push(shape);
+      // The writer holds on to its own shape, even after its trie has been reset.
+      bytes += 2 * shape.heapBytes() + names.reduce((sum, name) => sum + name.length, 0);
+    }
+    account.charge(bytes);
   }
 
   /** Fills in the words of all rows. */
@@ -149,12 +132,5 @@ export class WordReader {
     decoded.measureName[row] = this.#measureNames[numbers[NAMES + row]!];
     decoded.measures[row] =
       shape === NO_WORD ? NO_MEASURES : assertDefined(this.#shapes[shape], 'a shape');
-  }
-
-  /** Sets with the same names share one array, so they can be compared by identity. */
-  #shared(names: readonly string[]): readonly string[] {
-    const likely = this.#dimensions.at(-1)?.names;
-    if (likely?.length !== names.length) return names;
-    return names.every((name, at) => name === likely[at]) ? likely : names;
   }
 }

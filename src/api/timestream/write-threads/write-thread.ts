@@ -2,15 +2,24 @@
 import { parentPort, workerData } from 'node:worker_threads';
 import { assertDefined } from '../../../base/assert.ts';
 import { systemClock } from '../../../host/clock.ts';
+import { seriesCaches } from '../../../host/series-cache-limits.ts';
 import { joinMemoryBudget } from '../../../host/thread-memory.ts';
 import { post } from '../../../host/thread-messages.ts';
 import { OrderDecoder } from './order-decoder.ts';
-import type { DecodeOrder, DecodeResult, WriteThreadSettings } from './protocol.ts';
+import {
+  CLEAR_CACHES,
+  type DecodeOrder,
+  type DecodeResult,
+  type WriteThreadSettings,
+} from './protocol.ts';
 
 const port = assertDefined(parentPort, 'the port of a decoding thread');
-const decoder = new OrderDecoder(workerData as WriteThreadSettings);
+const settings = workerData as WriteThreadSettings;
+seriesCaches.limitBytes = settings.cacheBytesMax;
+const decoder = new OrderDecoder(settings);
 joinMemoryBudget('write');
 
-port.on('message', (order: DecodeOrder) => {
-  post<DecodeResult>(port, decoder.decode(order, systemClock.nowMs()));
+port.on('message', (order: DecodeOrder | typeof CLEAR_CACHES) => {
+  if (order === CLEAR_CACHES) decoder.clearCaches();
+  else post<DecodeResult>(port, decoder.decode(order, systemClock.nowMs()));
 });

@@ -20,12 +20,18 @@ import {
 import { KeyedQueue } from '../../../base/serial-queue.ts';
 import { Shares } from '../../../base/shares.ts';
 import type { Logger } from '../../../host/logger.ts';
-import { seriesCacheLimits } from '../../../host/series-cache-limits.ts';
+import { seriesCaches } from '../../../host/series-cache-limits.ts';
 import { post } from '../../../host/thread-messages.ts';
 import type { WriteThreadCounter } from '../../../http/metrics.ts';
 import type { Principal, SecretLookup, SignedRequest } from '../../../http/sigv4/sigv4.ts';
 import type { DecodedWrite } from '../../../ingest/api.ts';
-import type { ClaimedKey, DecodeOrder, DecodeResult, WriteThreadSettings } from './protocol.ts';
+import {
+  CLEAR_CACHES,
+  type ClaimedKey,
+  type DecodeOrder,
+  type DecodeResult,
+  type WriteThreadSettings,
+} from './protocol.ts';
 import { RequestSlot } from './request-slot.ts';
 import { WordReader } from './words.ts';
 
@@ -58,8 +64,7 @@ export class WriteThreads {
 
   constructor(options: WriteThreadsOptions) {
     const { threads, secretOf } = options;
-    const seriesMax = Math.floor(seriesCacheLimits().entriesMax / Math.max(1, threads));
-    const settings = { verifies: secretOf !== undefined, seriesMax };
+    const settings = { verifies: secretOf !== undefined, cacheBytesMax: seriesCaches.limitBytes };
     this.#threads = Array.from({ length: threads }, () => new WriteThread(settings, options));
     this.#requests = options.requests;
   }
@@ -114,7 +119,9 @@ function claimedKey(header = '', secretOf: SecretLookup): ClaimedKey | undefined
 }
 
 interface Waiting {
-  readonly place: RequestSlot;
+  readonly slot: RequestSlot;
+  /** The words that were current when the request was sent, to which its result refers. */
+  readonly words: WordReader;
   readonly bodyBytes: number;
   readonly resolve: (checked: CheckedWrite | undefined) => void;
   readonly reject: (error: ServiceError) => void;
@@ -126,6 +133,11 @@ class WriteThread {
   #worker: Worker | undefined;
   #isReady = false;
   #words = new WordReader();
+  /** Covers the thread's caches and their mirror in `#words`. */
+  readonly #account = seriesCaches.open(() => {
+    this.#words = new WordReader();
+    if (this.#worker !== undefined) post<typeof CLEAR_CACHES>(this.#worker, CLEAR_CACHES);
+  });
   #slots = 0;
   #spare: RequestSlot[] = [];
   readonly #waiting = new Map<number, Waiting>();
@@ -151,7 +163,7 @@ class WriteThread {
     const bodyBytes = body.length;
     const memory = slot.fill(body);
     return new Promise((resolve, reject) => {
-      this.#waiting.set(slot.number, { place: slot, bodyBytes, resolve, reject });
+      this.#waiting.set(slot.number, { slot, words: this.#words, bodyBytes, resolve, reject });
       post<DecodeOrder>(worker, { place: slot.number, memory, bodyBytes, head, key });
     });
   }
@@ -189,7 +201,7 @@ class WriteThread {
     const waiting = [...this.#waiting.values()];
     this.#worker = undefined;
     this.#isReady = false;
-    this.#words = new WordReader();
+    this.#account.clear();
     this.#slots = 0;
     this.#spare = [];
     this.#waiting.clear();
@@ -197,13 +209,12 @@ class WriteThread {
   }
 
   #take(result: DecodeResult): void {
-    const {
-      place: slot,
-      bodyBytes,
-      resolve,
-      reject,
-    } = assertDefined(this.#waiting.get(result.place), 'a write');
+    const { slot, words, bodyBytes, resolve, reject } = assertDefined(
+      this.#waiting.get(result.place),
+      'a write',
+    );
     this.#waiting.delete(result.place);
+    if (result.cachedBytes > 0) this.#account.charge(result.cachedBytes);
     const spare = this.#spare;
     const release = (): void => {
       slot.clear();
@@ -219,7 +230,7 @@ class WriteThread {
       resolve({ principal, decoded: undefined, release });
       return;
     }
-    if (result.words !== undefined) this.#words.learn(result.words);
-    resolve({ principal, decoded: slot.decoded(result, this.#words, bodyBytes), release });
+    if (result.words !== undefined) words.learn(result.words, this.#account);
+    resolve({ principal, decoded: slot.decoded(result, words, bodyBytes), release });
   }
 }

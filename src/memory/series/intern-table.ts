@@ -1,0 +1,200 @@
+/**
+ * Gives each distinct byte string a dense id, and stores it once, in shared memory. The dictionary
+ * and the series table of a tile are both built on it.
+ *
+ *   directory ──► page of 256 entries ──► block of strings
+ *
+ *   entry (2 ints)   [address of the 64-byte unit that the string starts in,
+ *                     length << 6 | byte within that unit]
+ *
+ * Strings and pages never move. A full directory is replaced by a larger one and retired, so a
+ * reader keeps the directory's address as of its snapshot, and reads only the ids that existed
+ * then. Strings are packed without gaps, so they are aligned if all their lengths are.
+ *
+ * Only the writer can look up the id of a string. Its hash table holds no objects, and takes 10 to
+ * 16 bytes per string.
+ */
+import type { IndexMemory } from '../chunks/arena.ts';
+import { type Address, byteOf, type Slabs, slabOf, UNIT_BYTES } from '../chunks/slabs.ts';
+import { grownLength, resized } from '../chunks/tile-memory.ts';
+
+const BLOCK_BYTES_MIN = 1024;
+const BLOCK_DOUBLINGS_MAX = 6;
+const OFFSET_BITS = 6;
+const OFFSET_MASK = UNIT_BYTES - 1;
+const PAGE_SHIFT = 8;
+const PAGE_MASK = (1 << PAGE_SHIFT) - 1;
+const PAGE_BYTES = 8 << PAGE_SHIFT;
+const DIRECTORY_PAGES_MIN = 16;
+const SLOTS_MIN = 32;
+/** Heap memory for the address and the size of a block. */
+const BLOCK_RECORD_BYTES = 24;
+const NO_INTS = new Int32Array(0);
+
+/** The position of one string. `seek()` moves it, so that reading allocates nothing. */
+export class InternCursor {
+  slab = 0;
+  /** Offset of the string in its slab, and its length, both in bytes. */
+  from = 0;
+  length = 0;
+  readonly #slabs: Slabs;
+
+  constructor(slabs: Slabs) {
+    this.#slabs = slabs;
+  }
+
+  seek(directory: Address, id: number): void {
+    const { i32 } = this.#slabs;
+    const page = i32[slabOf(directory)]![(byteOf(directory) >>> 2) + (id >>> PAGE_SHIFT)]!;
+    const entries = i32[slabOf(page)]!;
+    const at = (byteOf(page) >>> 2) + (id & PAGE_MASK) * 2;
+    const unit = entries[at]!;
+    const rest = entries[at + 1]!;
+    this.slab = slabOf(unit);
+    this.from = byteOf(unit) + (rest & OFFSET_MASK);
+    this.length = rest >>> OFFSET_BITS;
+  }
+}
+
+/** Copying or comparing fewer bytes than this is faster in a loop than through a view. */
+const LOOP_BYTES_MAX = 96;
+
+export class InternTable {
+  /** Number of strings; all ids are below it. */
+  size = 0;
+  /** The address from which readers start; 0 while the table is empty. */
+  directory: Address = 0;
+  readonly #memory: IndexMemory;
+  readonly #cursor: InternCursor;
+  #directoryPages = 0;
+  /** The address and the size of each page and each block of strings. */
+  #blocks: number[] = [];
+  #page: Address = 0;
+  #stringBlocks = 0;
+  /** The current block of strings, its size, and the bytes of it that are in use. */
+  #block: Address = 0;
+  #blockBytes = 0;
+  #filledBytes = 0;
+  #hashes = NO_INTS;
+  /** Open addressing, at most three quarters full. A slot holds id + 1. */
+  #slots = NO_INTS;
+
+  constructor(memory: IndexMemory) {
+    this.#memory = memory;
+    this.#cursor = new InternCursor(memory.slabs);
+  }
+
+  /** The id of the first `length` bytes of `bytes`, or -1. `hash` is a signed 32-bit integer. */
+  find(bytes: Uint8Array, length: number, hash: number): number {
+    if (this.size === 0) return -1;
+    const slots = this.#slots;
+    const mask = slots.length - 1;
+    for (let at = hash & mask; ; at = (at + 1) & mask) {
+      const id = slots[at]! - 1;
+      if (id < 0 || (this.#hashes[id] === hash && this.#isSame(id, bytes, length))) return id;
+    }
+  }
+
+  /** Adds a string that `find()` has not found, and returns its id. */
+  add(bytes: Uint8Array, length: number, hash: number): number {
+    const id = this.size;
+    if ((id & PAGE_MASK) === 0) this.#addPage(id >>> PAGE_SHIFT);
+    if (this.#filledBytes + length >= this.#blockBytes) this.#addStringBlock(length + 1);
+    const { i32, u8 } = this.#memory.slabs;
+    const slab = u8[slabOf(this.#block)]!;
+    const from = byteOf(this.#block) + this.#filledBytes;
+    if (length > LOOP_BYTES_MAX) slab.set(bytes.subarray(0, length), from);
+    else for (let i = 0; i < length; i++) slab[from + i] = bytes[i]!;
+    const entries = i32[slabOf(this.#page)]!;
+    const at = (byteOf(this.#page) >>> 2) + (id & PAGE_MASK) * 2;
+    entries[at] = this.#block + (this.#filledBytes >>> OFFSET_BITS);
+    entries[at + 1] = (length << OFFSET_BITS) | (from & OFFSET_MASK);
+    this.#filledBytes += length;
+
+    if (id === this.#hashes.length) {
+      this.#hashes = resized(this.#memory, this.#hashes, grownLength(id));
+    }
+    if (id * 4 >= this.#slots.length * 3) this.#growSlots();
+    this.#hashes[id] = hash;
+    this.#occupy(id);
+    this.size = id + 1;
+    return id;
+  }
+
+  /** Retires all blocks. The table then finds nothing, and must not be added to. */
+  retireAll(): void {
+    const blocks = this.#blocks;
+    for (let at = 0; at < blocks.length; at += 2) this.#memory.retire(blocks[at]!, blocks[at + 1]!);
+    if (this.directory !== 0) this.#memory.retire(this.directory, this.#directoryPages * 4);
+    const recordBytes = (blocks.length / 2) * BLOCK_RECORD_BYTES;
+    this.#memory.charge(-recordBytes - this.#hashes.byteLength - this.#slots.byteLength);
+    this.#blocks = [];
+    this.#hashes = NO_INTS;
+    this.#slots = NO_INTS;
+    this.directory = 0;
+    this.size = 0;
+  }
+
+  #isSame(id: number, bytes: Uint8Array, length: number): boolean {
+    const cursor = this.#cursor;
+    cursor.seek(this.directory, id);
+    if (cursor.length !== length) return false;
+    const { from } = cursor;
+    const slab = this.#memory.slabs.u8[cursor.slab]!;
+    if (length > LOOP_BYTES_MAX) {
+      return Buffer.compare(slab.subarray(from, from + length), bytes.subarray(0, length)) === 0;
+    }
+    for (let i = 0; i < length; i++) if (slab[from + i] !== bytes[i]) return false;
+    return true;
+  }
+
+  #occupy(id: number): void {
+    const slots = this.#slots;
+    const mask = slots.length - 1;
+    let at = this.#hashes[id]! & mask;
+    while (slots[at] !== 0) at = (at + 1) & mask;
+    slots[at] = id + 1;
+  }
+
+  #growSlots(): void {
+    const slots = new Int32Array(Math.max(SLOTS_MIN, this.#slots.length * 2));
+    this.#memory.charge(slots.byteLength - this.#slots.byteLength);
+    this.#slots = slots;
+    for (let id = 0; id < this.size; id++) this.#occupy(id);
+  }
+
+  #addStringBlock(bytesMin: number): void {
+    const doublings = Math.min(this.#stringBlocks++, BLOCK_DOUBLINGS_MAX);
+    this.#blockBytes = Math.max(BLOCK_BYTES_MIN << doublings, bytesMin);
+    this.#block = this.#allocate(this.#blockBytes);
+    this.#filledBytes = 0;
+  }
+
+  #addPage(page: number): void {
+    if (page === this.#directoryPages) this.#growDirectory();
+    this.#page = this.#allocate(PAGE_BYTES);
+    const ints = this.#memory.slabs.i32[slabOf(this.directory)]!;
+    ints[(byteOf(this.directory) >>> 2) + page] = this.#page;
+  }
+
+  #growDirectory(): void {
+    const pages = Math.max(DIRECTORY_PAGES_MIN, this.#directoryPages * 2);
+    const address = this.#memory.allocate(pages * 4);
+    if (this.directory !== 0) {
+      const { i32 } = this.#memory.slabs;
+      const from = byteOf(this.directory) >>> 2;
+      const old = i32[slabOf(this.directory)]!.subarray(from, from + this.#directoryPages);
+      i32[slabOf(address)]!.set(old, byteOf(address) >>> 2);
+      this.#memory.retire(this.directory, this.#directoryPages * 4);
+    }
+    this.directory = address;
+    this.#directoryPages = pages;
+  }
+
+  #allocate(bytes: number): Address {
+    const address = this.#memory.allocate(bytes);
+    this.#blocks.push(address, bytes);
+    this.#memory.charge(BLOCK_RECORD_BYTES);
+    return address;
+  }
+}
