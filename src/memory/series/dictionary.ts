@@ -17,25 +17,43 @@ import { InternCursor, InternTable } from './intern-table.ts';
 /** Shorter ASCII strings are encoded faster by a loop than by a call into Node.js. */
 const LOOP_CHARS_MAX = 40;
 
-/** The UTF-8 of the string that is being looked up. */
-let scratch = Buffer.alloc(8192);
+/** Holds the UTF-8 and the hash of one string at a time. */
+class StringEncoder {
+  bytes = new Uint8Array(8192);
+  length = 0;
+  hash = 0;
+  #buffer = Buffer.from(this.bytes.buffer);
 
-/** Writes the string to `scratch`, and returns its length in bytes. */
-function encode(text: string): number {
-  const { length } = text;
-  if (length <= LOOP_CHARS_MAX) {
-    const bytes = scratch;
-    let allBits = 0;
-    for (let i = 0; i < length; i++) {
-      const char = text.charCodeAt(i);
-      bytes[i] = char;
-      allBits |= char;
+  /** Equal strings take the same path, so the two paths may use different hash functions. */
+  encode(text: string): void {
+    if (text.length <= LOOP_CHARS_MAX && this.#encodeAscii(text)) return;
+    if (text.length * 3 > this.bytes.length) {
+      this.bytes = new Uint8Array(text.length * 3);
+      this.#buffer = Buffer.from(this.bytes.buffer);
     }
-    if (allBits < 0x80) return length;
+    this.length = this.#buffer.write(text);
+    this.hash = hash32Range(this.bytes, 0, this.length) | 0;
   }
-  if (length * 3 > scratch.length) scratch = Buffer.alloc(length * 3);
-  return scratch.write(text);
+
+  /** Returns false if the string is not ASCII. The hash is FNV-1a with a final mix. */
+  #encodeAscii(text: string): boolean {
+    const { bytes } = this;
+    let hash = 0x811c_9dc5 | 0;
+    for (let i = 0; i < text.length; i++) {
+      const char = text.charCodeAt(i);
+      if (char >= 0x80) return false;
+      bytes[i] = char;
+      hash = Math.imul(hash ^ char, 0x0100_0193);
+    }
+    hash = Math.imul(hash ^ (hash >>> 16), 0x85eb_ca6b);
+    this.hash = hash ^ (hash >>> 15);
+    this.length = text.length;
+    return true;
+  }
 }
+
+/** The string that is being looked up. */
+const STRING = new StringEncoder();
 
 export class Dictionary {
   readonly #slabs: Slabs;
@@ -57,8 +75,8 @@ export class Dictionary {
   }
 
   codeOf(text: string): number | undefined {
-    const length = encode(text);
-    const code = this.#strings.find(scratch, length, hash32Range(scratch, 0, length) | 0);
+    STRING.encode(text);
+    const code = this.#strings.find(STRING.bytes, STRING.length, STRING.hash);
     return code < 0 ? undefined : code;
   }
 
@@ -68,10 +86,10 @@ export class Dictionary {
   }
 
   intern(text: string): number {
-    const length = encode(text);
-    const hash = hash32Range(scratch, 0, length) | 0;
-    const code = this.#strings.find(scratch, length, hash);
-    return code >= 0 ? code : this.#strings.add(scratch, length, hash);
+    STRING.encode(text);
+    const { bytes, length, hash } = STRING;
+    const code = this.#strings.find(bytes, length, hash);
+    return code >= 0 ? code : this.#strings.add(bytes, length, hash);
   }
 
   retireAll(): void {
