@@ -2,7 +2,7 @@
  * Finds the series that have a value: dictionary code → ascending series ids.
  *
  *   list of a code   [count, the only series or the newest block, column]
- *   block            [previous block, up to seven series]
+ *   block            [previous block, up to 7 series; up to 63 once the list is that long]
  *
  * Codes are dense, so the lists are an array, and the index holds no objects. Most values of a
  * high-cardinality dimension belong to one series, and need no block. Series are added in the order
@@ -19,8 +19,9 @@ const COUNT = 0;
 const HEAD = 1;
 const COLUMN = 2;
 const SEVERAL_COLUMNS = -1;
-const BLOCK_SERIES = 7;
-const BLOCK_INTS = 1 + BLOCK_SERIES;
+const SMALL_BLOCK_SERIES = 7;
+/** A multiple of the small size, so that a position in the list gives the position in its block. */
+const LARGE_BLOCK_SERIES = 9 * SMALL_BLOCK_SERIES;
 const NO_INTS = new Int32Array(0);
 
 export class InvertedIndex {
@@ -48,14 +49,15 @@ export class InvertedIndex {
     }
     if (lists[list + COLUMN] !== column) lists[list + COLUMN] = SEVERAL_COLUMNS;
     let head = lists[list + HEAD]!;
-    const last = count === 1 ? head : this.#blocks[head + 1 + ((count - 1) % BLOCK_SERIES)];
+    const last = count === 1 ? head : this.#blocks[head + 1 + ((count - 1) % blockSeriesAt(count - 1))];
     if (last === series) return;
-    if (count === 1 || count % BLOCK_SERIES === 0) {
-      const block = this.#addBlock();
+    const blockSeries = blockSeriesAt(count);
+    if (count === 1 || count % blockSeries === 0) {
+      const block = this.#addBlock(blockSeries);
       this.#blocks[count === 1 ? block + 1 : block] = head;
       head = block;
     }
-    this.#blocks[head + 1 + (count % BLOCK_SERIES)] = series;
+    this.#blocks[head + 1 + (count % blockSeries)] = series;
     lists[list + HEAD] = head;
     lists[list + COUNT] = count + 1;
   }
@@ -97,20 +99,26 @@ export class InvertedIndex {
       return from + 1;
     }
     const blocks = this.#blocks;
-    let filled = ((count - 1) % BLOCK_SERIES) + 1;
-    for (let at = from + count; at > from; filled = BLOCK_SERIES) {
+    for (let at = from + count; at > from; ) {
+      const last = at - from - 1;
+      const filled = (last % blockSeriesAt(last)) + 1;
       for (let i = filled; i > 0; i--) ids[--at] = blocks[head + i]!;
       head = blocks[head]!;
     }
     return from + count;
   }
 
-  #addBlock(): number {
+  #addBlock(series: number): number {
     const block = this.#blocksEnd;
-    this.#blocksEnd += BLOCK_INTS;
+    this.#blocksEnd += 1 + series;
     if (this.#blocksEnd > this.#blocks.length) {
       this.#blocks = resized(this.#memory, this.#blocks, grownLength(this.#blocksEnd));
     }
     return block;
   }
+}
+
+/** The capacity of the block that holds this position of a list. */
+function blockSeriesAt(position: number): number {
+  return position < LARGE_BLOCK_SERIES ? SMALL_BLOCK_SERIES : LARGE_BLOCK_SERIES;
 }

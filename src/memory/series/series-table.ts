@@ -27,12 +27,22 @@ import { spaceOf } from './series-key.ts';
 /** The index column of the measure name. Dimension i has column 1 + i. */
 const MEASURE = 0;
 
+/** Reading the key of a series takes about as long as reading this many entries of the index. */
+const INTERSECTED_RATIO_MAX = 16;
+
 /** The key that is being looked up. */
 const KEY = new KeyEncoder();
 
 export interface SeriesSelection {
   readonly dimensions?: ReadonlyMap<number, readonly string[]> | undefined;
   readonly measureNames?: readonly string[] | undefined;
+}
+
+/** The codes that a column may have, and an upper bound for the number of series that match. */
+interface Condition {
+  readonly column: number;
+  readonly codes: ReadonlySet<number>;
+  readonly count: number;
 }
 
 export class SeriesTable {
@@ -115,7 +125,7 @@ export class SeriesTable {
 
   /** Ascending ids of the series that match; undefined when all series match. */
   select(selection: SeriesSelection): Int32Array | undefined {
-    const conditions: { column: number; codes: Set<number>; count: number }[] = [];
+    const conditions: Condition[] = [];
     const addCondition = (column: number, values: readonly string[]): void => {
       const codes = new Set<number>();
       let count = 0;
@@ -132,14 +142,19 @@ export class SeriesTable {
     if (conditions.length === 0) return undefined;
 
     conditions.sort((a, b) => a.count - b.count);
-    const [fewest, ...others] = conditions;
-    const candidates = this.#index.union(fewest!.column, fewest!.codes, (series) =>
-      this.#codeOf(series, fewest!.column),
-    );
-    if (others.length === 0) return candidates;
-    return candidates.filter((series) =>
-      others.every(({ column, codes }) => codes.has(this.#codeOf(series, column))),
-    );
+    let selected = this.#matching(conditions[0]!);
+    for (const condition of conditions.slice(1)) {
+      const { column, codes, count } = condition;
+      selected =
+        codes.size === 1 && count <= selected.length * INTERSECTED_RATIO_MAX
+          ? intersection(selected, this.#matching(condition))
+          : selected.filter((series) => codes.has(this.#codeOf(series, column)));
+    }
+    return selected;
+  }
+
+  #matching({ column, codes }: Condition): Int32Array {
+    return this.#index.union(column, codes, (series) => this.#codeOf(series, column));
   }
 
   retireAll(): void {
@@ -193,4 +208,15 @@ export class SeriesTable {
     this.spaceHigh = resized(memory, this.spaceHigh, capacity);
     this.spaceLow = resized(memory, this.spaceLow, capacity);
   }
+}
+
+/** Intersects two ascending lists, overwriting the first. */
+function intersection(ids: Int32Array, others: Int32Array): Int32Array {
+  let end = 0;
+  for (let at = 0, other = 0; at < ids.length && other < others.length; ) {
+    if (ids[at]! > others[other]!) other++;
+    else if (ids[at]! < others[other]!) at++;
+    else ids[end++] = ids[at++]!;
+  }
+  return ids.subarray(0, end);
 }

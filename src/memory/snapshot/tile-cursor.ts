@@ -9,6 +9,7 @@
  * ordinary or shared arrays of the caller; 8-byte columns of all types are copied as halves of 32
  * bits.
  */
+import { SLICE, SLICE_INTS } from './snapshot.ts';
 import type { TileReader } from './tile-reader.ts';
 
 /** For fewer rows than this a loop is faster than creating views and copying between them. */
@@ -48,6 +49,10 @@ export class TileCursor {
   #runRow = new Int32Array(64);
   /** The output index at which each run starts, with one more entry for the end. */
   #runAt = new Int32Array(65);
+  /** The slot that was looked up last, with its layout and column. */
+  #slot = -1;
+  #slotLayout = -1;
+  #slotColumn = -1;
 
   constructor(reader: TileReader, filter?: SliceFilter) {
     this.#filter = filter;
@@ -133,7 +138,7 @@ export class TileCursor {
   readCells(columnId: number, out: Int32Array, nulls: NullSink): void {
     for (let run = 0; run < this.runs; run++) {
       const slice = this.#runSlice[run]!;
-      const slot = this.#reader.layoutOf(slice).slotOf(columnId);
+      const slot = this.#slotOf(slice, columnId);
       if (slot >= 0) this.#copyHalves(run, this.#reader.columnByte(slice, slot), out);
       this.#putNulls(run, slot, nulls);
     }
@@ -153,7 +158,7 @@ export class TileCursor {
     };
     for (let run = 0; run < this.runs; run++) {
       const slice = this.#runSlice[run]!;
-      const slot = this.#reader.layoutOf(slice).slotOf(columnId);
+      const slot = this.#slotOf(slice, columnId);
       if (slot >= 0) {
         const ints = this.#reader.slabs.i32[this.#reader.slabOf(slice)]!;
         const from = (this.#reader.columnByte(slice, slot) >>> 2) + this.#runRow[run]!;
@@ -170,7 +175,7 @@ export class TileCursor {
   readBooleans(columnId: number, out: Uint8Array, nulls: NullSink): void {
     for (let run = 0; run < this.runs; run++) {
       const slice = this.#runSlice[run]!;
-      const slot = this.#reader.layoutOf(slice).slotOf(columnId);
+      const slot = this.#slotOf(slice, columnId);
       if (slot >= 0) {
         const bytes = this.#reader.slabs.u8[this.#reader.slabOf(slice)]!;
         const from = this.#reader.columnByte(slice, slot) + this.#runRow[run]!;
@@ -203,6 +208,17 @@ export class TileCursor {
     this.#runSlice = grown(this.#runSlice, length);
     this.#runRow = grown(this.#runRow, length);
     this.#runAt = grown(this.#runAt, length + 1);
+  }
+
+  /** The column's slot in the slice. Neighbouring slices nearly always have the same layout. */
+  #slotOf(slice: number, columnId: number): number {
+    const layout = this.#reader.descriptor.slices[slice * SLICE_INTS + SLICE.layout]!;
+    if (layout !== this.#slotLayout || columnId !== this.#slotColumn) {
+      this.#slotLayout = layout;
+      this.#slotColumn = columnId;
+      this.#slot = this.#reader.layouts[layout]!.slotOf(columnId);
+    }
+    return this.#slot;
   }
 
   #copyHalves(run: number, byte: number, out: Int32Array): void {
