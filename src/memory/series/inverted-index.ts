@@ -49,7 +49,8 @@ export class InvertedIndex {
     }
     if (lists[list + COLUMN] !== column) lists[list + COLUMN] = SEVERAL_COLUMNS;
     let head = lists[list + HEAD]!;
-    const last = count === 1 ? head : this.#blocks[head + 1 + ((count - 1) % blockSeriesAt(count - 1))];
+    const last =
+      count === 1 ? head : this.#blocks[head + 1 + ((count - 1) % blockSeriesAt(count - 1))];
     if (last === series) return;
     const blockSeries = blockSeriesAt(count);
     if (count === 1 || count % blockSeries === 0) {
