@@ -10,13 +10,14 @@ import {
   SERIES_CACHE_HEAP_SHARE_MAX,
   SERIES_CACHE_MEMORY_SHARE,
 } from '../base/limits/write.ts';
+import { processMemoryLimit } from './thread-memory.ts';
 
 export const seriesCaches = new CacheBudget(SERIES_CACHE_BYTES_DEFAULT);
 
-/** Sizes the caches for a process with this memory limit. */
-export function limitSeriesCaches(processBytesMax: number): void {
+/** Sizes the caches by the memory limit of the process. */
+export function limitSeriesCaches(): void {
   seriesCaches.limitBytes = Math.min(
-    processBytesMax * SERIES_CACHE_MEMORY_SHARE,
+    processMemoryLimit() * SERIES_CACHE_MEMORY_SHARE,
     getHeapStatistics().heap_size_limit * SERIES_CACHE_HEAP_SHARE_MAX,
   );
 }

@@ -215,8 +215,10 @@ export interface MemoryUsage {
   readonly limboBytes: number;
   /** Bytes of remote rows and cached objects. */
   readonly remoteBytes: number;
-  /** Bytes of all slabs, used or not, plus the memory that tiles hold outside the slabs. */
+  /** Bytes of all slabs, used or not. */
   readonly reservedBytes: number;
+  /** The used and remote bytes that are not in slabs, but in the main thread's heap or buffers. */
+  readonly heapBytes: number;
   readonly limitBytes: number;
   readonly generations: number;
   readonly series: number;

@@ -294,8 +294,8 @@ class HotTiles implements MemoryStore {
       usedBytes: this.#arena.usedBytes,
       limboBytes: this.#arena.limboBytes,
       remoteBytes: this.#remoteArena.usedBytes,
-      reservedBytes:
-        this.#arena.reservedBytes + this.#arena.chargedBytes + this.#remoteArena.chargedBytes,
+      reservedBytes: this.#arena.reservedBytes,
+      heapBytes: this.#arena.chargedBytes + this.#remoteArena.chargedBytes,
       limitBytes: this.#limitBytes,
       generations: this.#generations.size,
       series,

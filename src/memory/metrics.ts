@@ -21,11 +21,7 @@ export function createMemoryMetrics(
     ['used_bytes', 'Memory of hot rows with their strings, series and indexes.', 'usedBytes'],
     ['pinned_bytes', 'Used bytes of replaced or sealed rows that queries still pin.', 'limboBytes'],
     ['cache_bytes', 'Cached objects and remote rows; not part of used bytes.', 'remoteBytes'],
-    [
-      'reserved_bytes',
-      'Memory of the store and the cache, including free blocks.',
-      'reservedBytes',
-    ],
+    ['reserved_bytes', 'Shared memory allocated from the operating system.', 'reservedBytes'],
     ['limit_bytes', 'Used memory at which writes are throttled.', 'limitBytes'],
   ];
   for (const [name, help, value] of gauges) {

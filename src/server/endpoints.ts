@@ -69,7 +69,7 @@ export function newWriteThreads(
   { config, logger, registry }: Pick<EndpointOptions, 'config' | 'logger' | 'registry'>,
   { secretOf }: Callers,
 ): WriteThreads {
-  limitSeriesCaches(config.processBytesMax);
+  limitSeriesCaches();
   const requests = writeThreadCounter(registry);
   return new WriteThreads({ threads: config.writeThreads, secretOf, logger, requests });
 }

@@ -33,9 +33,14 @@ export function addSlabConsumers(
   memory: MemoryStore,
   cache: ObjectCache,
 ): void {
+  // The indexes of tiles are outside the slabs, and must not be counted as heap again.
+  budget.add({ name: 'memory_store', bytes: () => memory.usage().heapBytes, isInHeap: true });
   budget.add({
     name: 'memory_store',
-    bytes: () => memory.usage().usedBytes,
+    bytes() {
+      const { usedBytes, heapBytes } = memory.usage();
+      return usedBytes - heapBytes;
+    },
     onPressure: (pressure) =>
       memory.scaleLimit(pressure === 'sustained' ? MEMORY_STORE_PRESSURE_SHARE : 1),
   });
@@ -52,8 +57,8 @@ export function addSlabConsumers(
   budget.add({
     name: 'free_slabs',
     bytes() {
-      const { reservedBytes, usedBytes, remoteBytes } = memory.usage();
-      return Math.max(0, reservedBytes - usedBytes - remoteBytes);
+      const { reservedBytes, usedBytes, remoteBytes, heapBytes } = memory.usage();
+      return Math.max(0, reservedBytes + heapBytes - usedBytes - remoteBytes);
     },
   });
 }

@@ -37,6 +37,7 @@ const NO_ROWS = {
   limitBytes: 100,
   remoteBytes: 0,
   reservedBytes: 0,
+  heapBytes: 0,
   generations: 0,
   series: 0,
   rows: 0,
