@@ -55,7 +55,7 @@ try {
 }
 
 async function measure(path: string, name: string, condition: string): Promise<void> {
-  const named = { path: join(directory, `${name}.positions`), wanted: 'others' } as const;
+  const named = { path: join(directory, `${name}.positions`), selection: 'others' } as const;
   const select = `SELECT i FROM range(${ROWS}) AS t(i) WHERE ${condition}`;
   await readRows(engine, positionsStatement(select, named));
   const fromMs = cpuMs();

@@ -15,6 +15,7 @@ const LABELS: Readonly<Record<string, string>> = {
   free_slabs: 'Free space for rows',
   summary_cache: 'Summary caches',
   plan_cache: 'Plan cache',
+  series_cache: 'Series cache',
   open_results: 'Open results',
   request_bodies: 'Request bodies',
   query_engine: 'DuckDB of query workers',

@@ -23,7 +23,7 @@ export interface UserCallerDeps {
 interface AccessCheck {
   readonly action: Action;
   readonly resource: string;
-  readonly asked: ConditionContext;
+  readonly requested: ConditionContext;
 }
 
 export class UserCaller implements Caller {
@@ -52,12 +52,12 @@ export class UserCaller implements Caller {
     return this.#deps.user.id;
   }
 
-  require(action: Action, resource: string, asked: ConditionContext = {}): void {
+  require(action: Action, resource: string, requested: ConditionContext = {}): void {
     const { accountId } = this;
     const { permissions, storeRule, account } = this.#deps;
-    const facts: Facts = (key) => this.#fact(key, { action, resource, asked });
+    const facts: Facts = (key) => this.#fact(key, { action, resource, requested });
     const { state } = account;
-    const verdict = permissions.judge({ accountId, action, resource, facts, state });
+    const verdict = permissions.evaluate({ accountId, action, resource, facts, state });
     if (verdict === 'allowed') {
       storeRule?.require(this, action, resource);
       return;
@@ -85,7 +85,7 @@ export class UserCaller implements Caller {
 
   #fact(key: FactKey, check: AccessCheck): readonly string[] | undefined {
     const { user, origin, clock } = this.#deps;
-    const { tags = [], tagKeys = tags.map((tag) => tag.key), prefix } = check.asked;
+    const { tags = [], tagKeys = tags.map((tag) => tag.key), prefix } = check.requested;
     switch (key as string) {
       case 'aws:username':
         return [user.name];

@@ -37,23 +37,26 @@ interface TargetDeps {
 }
 
 export async function openTarget(
-  place: BackupLocation,
+  location: BackupLocation,
   deps: TargetDeps,
 ): Promise<Target<ReplaceableObjects>> {
-  if (place.kind === 'folder') {
-    const objects = await DirectoryObjects.open({ ...deps, directory: place.directory });
+  if (location.kind === 'folder') {
+    const objects = await DirectoryObjects.open({ ...deps, directory: location.directory });
     return { objects, stagingDir: objects.stagingDir, close: () => {} };
   }
-  const objects = await openS3Objects({ ...deps, ...place });
+  const objects = await openS3Objects({ ...deps, ...location });
   return { objects, stagingDir: undefined, close: () => objects.close() };
 }
 
 /** Opens a target without changing it, so that it needs no permission to write. */
-export async function readTarget(place: BackupLocation, deps: TargetDeps): Promise<ReadOnlyTarget> {
-  if (place.kind === 'folder') {
-    return { objects: directoryFiles(deps.disk, place.directory), close: () => {} };
+export async function readTarget(
+  location: BackupLocation,
+  deps: TargetDeps,
+): Promise<ReadOnlyTarget> {
+  if (location.kind === 'folder') {
+    return { objects: directoryFiles(deps.disk, location.directory), close: () => {} };
   }
-  const store = await openS3Objects({ ...deps, ...place, isReadOnly: true });
+  const store = await openS3Objects({ ...deps, ...location, isReadOnly: true });
   const objects: BackupFiles = {
     get: (key) => store.get(key).catch((error) => explain(key, error)),
     getFile: (key, path) => store.getFile(key, path).catch((error) => explain(key, error)),

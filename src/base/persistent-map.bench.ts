@@ -43,14 +43,17 @@ const DIMENSIONS = [
 function compare<K extends string | number>(what: string, keys: readonly K[]): void {
   const entries = keys.map((key, i) => [key, i] as const);
   // The order is pseudo-random, so that a processor cannot predict it.
-  const asked = Array.from({ length: 1000 }, (_, i) => keys[(i * 7919 * 104_729) % keys.length]!);
+  const requested = Array.from(
+    { length: 1000 },
+    (_, i) => keys[(i * 7919 * 104_729) % keys.length]!,
+  );
   describe(`look-ups among ${what}`, () => {
     for (const [name, make] of Object.entries(MAPS)) {
       const map = make(entries);
       bench(name, () => {
         let found = 0;
-        for (const key of asked) if (map.get(key) !== undefined) found++;
-        assert(found === asked.length, 'a key is missing');
+        for (const key of requested) if (map.get(key) !== undefined) found++;
+        assert(found === requested.length, 'a key is missing');
       });
     }
   });
@@ -58,7 +61,7 @@ function compare<K extends string | number>(what: string, keys: readonly K[]): v
     for (const [name, make] of Object.entries(MAPS)) {
       let map = make(entries);
       bench(name, () => {
-        for (const key of asked.slice(0, 10)) map = map.with(key, 1);
+        for (const key of requested.slice(0, 10)) map = map.with(key, 1);
       });
     }
   });

@@ -152,8 +152,8 @@ function monthDayTest(field: string): DayTest | undefined {
  * The nearest workday in the same month: usually the Friday before a Saturday, and the Monday after
  * a Sunday.
  */
-function nearestWorkday(wanted: number, { day, weekday, daysInMonth }: Day): number {
-  const target = Math.min(wanted, daysInMonth);
+function nearestWorkday(requested: number, { day, weekday, daysInMonth }: Day): number {
+  const target = Math.min(requested, daysInMonth);
   const its = ((((weekday - 1 + target - day) % 7) + 7) % 7) + 1;
   if (its === SATURDAY) return target === 1 ? target + 2 : target - 1;
   if (its === 1) return target === daysInMonth ? target - 2 : target + 1;

@@ -18,13 +18,13 @@ export type SchemaError =
       readonly kind: 'measure-type-conflict';
       readonly name: string;
       readonly existing: MeasureType;
-      readonly wanted: MeasureType;
+      readonly requested: MeasureType;
     }
   | {
       readonly kind: 'attribute-type-conflict';
       readonly name: string;
       readonly existing: StoredType;
-      readonly wanted: StoredType;
+      readonly requested: StoredType;
     }
   /** The name is used for both a dimension and an attribute. */
   | { readonly kind: 'name-conflict'; readonly name: string }
@@ -38,7 +38,7 @@ export type SchemaError =
 
 export type ExtendOutcome =
   | { readonly kind: 'extended'; readonly schema: TableSchema }
-  | { readonly kind: 'refused'; readonly fault: SchemaError }
+  | { readonly kind: 'refused'; readonly error: SchemaError }
   /** The table was deleted in the meantime. */
   | { readonly kind: 'table-gone' };
 
@@ -78,7 +78,7 @@ export function checkAdditions(
   for (const { name, type, dimensions: seen } of additions.measures) {
     const existing = schema.measures.get(name)?.type ?? measures.get(name);
     if (existing !== undefined && existing !== type) {
-      return { kind: 'measure-type-conflict', name, existing, wanted: type };
+      return { kind: 'measure-type-conflict', name, existing, requested: type };
     }
     measures.set(name, type);
     for (const dimension of seen) dimensions.add(dimension);
@@ -88,7 +88,7 @@ export function checkAdditions(
     const index = schema.attributeIndex(name);
     const existing = index === undefined ? attributes.get(name) : schema.attributes[index]!.type;
     if (existing !== undefined && existing !== type) {
-      return { kind: 'attribute-type-conflict', name, existing, wanted: type };
+      return { kind: 'attribute-type-conflict', name, existing, requested: type };
     }
     attributes.set(name, type);
     if (dimensions.has(name) || schema.dimensionId(name) !== undefined) {

@@ -103,8 +103,8 @@ function outcomeWithoutChange(
 ): ExtendOutcome | undefined {
   const schema = state.tables.get(table)?.schema;
   if (schema === undefined) return { kind: 'table-gone' };
-  const fault = checkAdditions(schema, additions);
-  if (fault !== undefined) return { kind: 'refused', fault };
+  const error = checkAdditions(schema, additions);
+  if (error !== undefined) return { kind: 'refused', error };
   return missingFrom(schema, additions) === undefined ? { kind: 'extended', schema } : undefined;
 }
 
@@ -122,9 +122,9 @@ function decideBatch(
   let chars = 0;
   for (const { additions } of requests) {
     if (chars > SCHEMA_PIECE_CHARS_MAX) break;
-    const fault = checkAdditions(schema, additions);
-    rejections.push(fault && { kind: 'refused', fault });
-    const missing = fault === undefined ? missingFrom(schema, additions) : undefined;
+    const error = checkAdditions(schema, additions);
+    rejections.push(error && { kind: 'refused', error });
+    const missing = error === undefined ? missingFrom(schema, additions) : undefined;
     if (missing === undefined) continue;
     accepted.push(missing);
     chars += JSON.stringify(missing).length;
@@ -136,7 +136,7 @@ function decideBatch(
       accepted.length === 0
         ? undefined
         : { v: 1, kind: 'schema-extended', table, additions: merged(accepted) },
-    outcomes: rejections.map((fault) => fault ?? extended),
+    outcomes: rejections.map((error) => error ?? extended),
   };
 }
 

@@ -90,11 +90,11 @@ describe('extendSchema()', () => {
       { kind: 'extended' },
       {
         kind: 'refused',
-        fault: {
+        error: {
           kind: 'measure-type-conflict',
           name: 'cpu',
           existing: 'double',
-          wanted: 'varchar',
+          requested: 'varchar',
         },
       },
     ]);
@@ -114,7 +114,7 @@ describe('extendSchema()', () => {
     const before = await catalog.extendSchema(table.id, first);
     expect(await catalog.extendSchema(table.id, wrong)).toMatchObject({
       kind: 'refused',
-      fault: { kind },
+      error: { kind },
     });
     expect(before).toMatchObject({ schema: catalog.tableById(table.id)!.schema });
   });
@@ -131,13 +131,13 @@ describe('extendSchema()', () => {
       (await ask(additions(numbered('m', 8191).map((name) => measure(name, 'double', []))))).kind,
     ).toBe('extended');
     expect(await ask(additions([measure('m', 'multi', ['one-more'])]))).toMatchObject({
-      fault: { kind: 'too-many', what: 'dimensions', max: 128 },
+      error: { kind: 'too-many', what: 'dimensions', max: 128 },
     });
     expect(await ask(additions([], { more: 'double' }))).toMatchObject({
-      fault: { kind: 'too-many', what: 'attributes', max: 1024 },
+      error: { kind: 'too-many', what: 'attributes', max: 1024 },
     });
     expect(await ask(additions([measure('one-more')]))).toMatchObject({
-      fault: { kind: 'too-many' },
+      error: { kind: 'too-many' },
     });
     expect((await ask(full)).kind).toBe('extended');
   });

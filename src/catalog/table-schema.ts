@@ -345,9 +345,11 @@ function formerNamesOf(fields: SchemaFields): ReadonlyMap<string, string> {
 /** Returns the aliases: names that resolve to a column whose current name is different. */
 function formerIn(
   ids: PersistentMap<string, number>,
-  shown: readonly string[],
+  displayed: readonly string[],
 ): readonly (readonly [string, number])[] {
-  return ids.size === shown.length ? [] : [...ids].filter(([name, id]) => shown[id] !== name);
+  return ids.size === displayed.length
+    ? []
+    : [...ids].filter(([name, id]) => displayed[id] !== name);
 }
 
 /** Removes a former name from the column that it resolves to. */

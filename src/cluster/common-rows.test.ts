@@ -61,7 +61,7 @@ test('rows of the first release are read, and sent as it would send them', async
   const read = fromCommonResponse(answer, await understood());
   const { tiles } = assertDefined(read.kind === 'read' ? read.parts[0] : undefined, 'a part');
   const memory = createMemoryStore({ memoryLimitBytes: 2 ** 26 });
-  const tile = await memory.bring(assertDefined(tiles[0]?.image, 'an image'));
+  const tile = await memory.adoptImage(assertDefined(tiles[0]?.image, 'an image'));
   const { descriptor } = tile.snapshot(ALL_TIME);
   expect(readRows(memory.slabs, descriptor).map(rowText)).toEqual(ROWS);
 

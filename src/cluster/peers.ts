@@ -86,7 +86,7 @@ export class Peers implements OtherOwners {
     const answers = await Promise.all(
       [...byOwner].map(([owner, batch]) => this.#send(owner, decoded, batch)),
     );
-    const outcomes = answers.filter((answer) => answer !== undefined);
+    const outcomes = answers.filter((response) => response !== undefined);
     // A failover is in progress, so an immediate retry would fail too.
     const isMoving = outcomes.length < answers.length || outcomes.some(hasAcceptedNothing);
     if (isMoving) await timers.sleep(SHARD_WATCH_MS);
@@ -127,14 +127,14 @@ export class Peers implements OtherOwners {
       if (silentMs > QUERY_SILENCE_MS_MAX) gone.abort();
     });
     const signal = AbortSignal.any([gone.signal, call.signal]);
-    const answer = await post(`${url}${MEMBER_CALL_PATH}?${parameters}`, call.body, signal)
+    const response = await post(`${url}${MEMBER_CALL_PATH}?${parameters}`, call.body, signal)
       .catch(() => {
         const text = `The query was at ${name}, which does not answer. Run it again.`;
         throw new ServiceError('ServiceUnavailableException', text);
       })
       .finally(stopWatching);
-    if (answer.status === OK) return answer.body;
-    throw errorOf(answer);
+    if (response.status === OK) return response.body;
+    throw errorOf(response);
   }
 
   /** Returns undefined if the owner is unavailable or does not respond. */
@@ -152,23 +152,23 @@ export class Peers implements OtherOwners {
     if (member === undefined) return undefined;
     const { body, records } = forwardedWrite(decoded, wanted);
     const load = (decoded.isLoad ? '&load=1' : '') + (decoded.load && `&id=${decoded.load}`);
-    const told = decoded.isTold ? '&told=1' : '';
+    const reportFlag = decoded.isReported ? '&told=1' : '';
     const taken = decoded.takenMs === undefined ? '' : `&taken=${decoded.takenMs}`;
     const again = decoded.isSentAgain ? '&again=1' : '';
-    const target = `?table=${table}&shards=${shards.join(',')}${load}${told}${taken}${again}`;
+    const target = `?table=${table}&shards=${shards.join(',')}${load}${reportFlag}${taken}${again}`;
     const url = `${member.url}${MEMBER_WRITE_PATH}${target}`;
     const signal = abortAfter(timers, FORWARDED_WRITE_MS_MAX);
     // A hung member never responds. Abort once a shard has a new owner, and retry there.
     const isOwner = (): boolean =>
       shards.every((shard) => catalog.state.owners.get(shard) === member.name);
-    const answer = await postWhileAlive(
+    const response = await postWhileAlive(
       this.#options,
       { url, body, signal },
       () => members.find(member.name) !== undefined && isOwner(),
     ).catch(() => undefined);
-    if (answer === undefined || answer.status === STARTING) return undefined;
-    if (answer.status !== OK) throw errorOf(answer);
-    const outcomes = JSON.parse(answer.body.toString()) as OutcomeJson[];
+    if (response === undefined || response.status === STARTING) return undefined;
+    if (response.status !== OK) throw errorOf(response);
+    const outcomes = JSON.parse(response.body.toString()) as OutcomeJson[];
     return { records, outcomes: outcomes.map(fromJson) };
   }
 }

@@ -151,10 +151,10 @@ export class ShardController {
     const { members, shards, memory, catalog, clock } = this.#options;
     // Until the first heartbeats arrive, every shard would appear to have no owner.
     if (clock.elapsedMs() - this.#startMs < MEMBER_SILENCE_MS) return;
-    const wanted = this.#shardsToTakeOver();
+    const requested = this.#shardsToTakeOver();
     for (let shard = 0 as ShardId; shard < shards; shard = (shard + 1) as ShardId) {
       const isOurs = catalog.state.owners.get(shard) === members.self.name;
-      if (wanted.has(shard)) this.#change(shard, () => this.#takeOver(shard));
+      if (requested.has(shard)) this.#change(shard, () => this.#takeOver(shard));
       else if (memory.isOwned(shard) && !isOurs) this.#change(shard, () => this.#release(shard));
     }
   }
@@ -170,13 +170,13 @@ export class ShardController {
     const isSettled = clock.elapsedMs() - this.#present.sinceMs > SHARD_MOVE_AFTER_MS;
     const { owners } = catalog.state;
     const loadOf = (shard: ShardId) => loadAmong(staying, shard);
-    const places = { shards, members: candidates, owners, loadOf, fits: this.#fits(staying) };
-    const wanted = new Set<ShardId>();
-    for (const [shard, should] of placeOwners(places)) {
+    const placement = { shards, members: candidates, owners, loadOf, fits: this.#fits(staying) };
+    const requested = new Set<ShardId>();
+    for (const [shard, should] of placeOwners(placement)) {
       if (should !== members.self.name || memory.isOwned(shard)) continue;
-      if (isSettled || this.#isOrphan(shard, staying)) wanted.add(shard);
+      if (isSettled || this.#isOrphan(shard, staying)) requested.add(shard);
     }
-    return wanted;
+    return requested;
   }
 
   /** Whether none of the other members that are staying accepts rows of the shard. */

@@ -34,6 +34,7 @@ const CONSUMERS = [
   'free_slabs',
   'summary_cache',
   'plan_cache',
+  'series_cache',
   'open_results',
   'request_bodies',
   'query_engine',

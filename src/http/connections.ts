@@ -27,7 +27,7 @@ interface ConnectionState {
   /** The number of in-flight requests. */
   requests: number;
   /** The socket on which requests arrive. */
-  asked: Socket;
+  requestSocket: Socket;
 }
 
 export class Connections {
@@ -64,7 +64,7 @@ export class Connections {
 
   /** Closes connections that have never received any part of a request. */
   closeUnused(): void {
-    for (const [socket, { asked, requests }] of this.#open) {
+    for (const [socket, { requestSocket: asked, requests }] of this.#open) {
       if (requests === 0 && asked.bytesRead === 0) socket.destroy();
     }
   }
@@ -82,13 +82,13 @@ export class Connections {
       const state = socket && this.#open.get(socket);
       if (socket === undefined || state === undefined) return;
       this.#underTls.set(secure, socket);
-      state.asked = secure;
+      state.requestSocket = secure;
     });
   }
 
   #add(socket: Socket): void {
     const { connectionsMax, metrics } = this.#options;
-    this.#open.set(socket, { requests: 0, asked: socket });
+    this.#open.set(socket, { requests: 0, requestSocket: socket });
     metrics.connections.set(this.#open.size);
     socket.once('close', () => this.#remove(socket));
     if (this.#open.size > connectionsMax) this.#closeOne();

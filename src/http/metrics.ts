@@ -12,12 +12,12 @@ export interface WireMetrics {
 }
 
 export interface GatewayMetrics {
-  readonly asked: Counter<'outcome'>;
+  readonly requested: Counter<'outcome'>;
 }
 
 export function gatewayMetrics(registry: Registry): GatewayMetrics {
   return {
-    asked: new Counter({
+    requested: new Counter({
       name: 'tessera_gateway_upstream_requests_total',
       help:
         'Requests that a gateway has forwarded to members, by outcome: answered, ' +

@@ -62,7 +62,7 @@ function checkRecord(rows: MergedRows, row: number, deps: AdmissionContext): Rej
     }
   }
   const { i32 } = rows.time;
-  const placement = window.place(i32[row * 2]!, i32[row * 2 + 1]!);
+  const placement = window.classify(i32[row * 2]!, i32[row * 2 + 1]!);
   rows.isLate[row] = placement === 'magnetic' ? 1 : 0;
   if (!isKnown(rows, row, table)) {
     // A record that is rejected for its time must not change the schema.

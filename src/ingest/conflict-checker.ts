@@ -53,24 +53,24 @@ interface OpenBatch {
 }
 
 /** Whether the caller wants exact outcomes, and whether the request is a retry. */
-type CheckMode = Pick<DecodedWrite, 'isTold' | 'isSentAgain'>;
+type CheckMode = Pick<DecodedWrite, 'isReported' | 'isSentAgain'>;
 
 export class ConflictChecker {
   readonly #earlier: EarlierRows;
   readonly #mode: CheckMode;
   readonly #checked = new Set<string | GenerationId>();
 
-  constructor(earlier: EarlierRows, { isTold, isSentAgain }: CheckMode) {
+  constructor(earlier: EarlierRows, { isReported, isSentAgain }: CheckMode) {
     this.#earlier = earlier;
-    this.#mode = { isTold, isSentAgain };
+    this.#mode = { isReported, isSentAgain };
   }
 
   /**
    * Checks the batched rows; the batches must be refilled afterwards. Returns undefined if there
    * are no unchecked sources.
    */
-  judge(rows: MergedRows, table: TableEntry): Promise<void> | undefined {
-    const { isTold, isSentAgain } = this.#mode;
+  check(rows: MergedRows, table: TableEntry): Promise<void> | undefined {
+    const { isReported, isSentAgain } = this.#mode;
     const open = rows.batches.used.flatMap(({ tile, generation: active, batch }): OpenBatch[] => {
       const opened = (objects: Tile['objects'], frozen: Tile['frozen'], areDeleted: boolean) => {
         const left = objects.filter(({ key }) => !this.#checked.has(key));
@@ -81,7 +81,7 @@ export class ConflictChecker {
       };
       const deleted = (isSentAgain && tile.deleted) || [];
       return [
-        ...(isTold ? opened(tile.objects, tile.frozen, false) : []),
+        ...(isReported ? opened(tile.objects, tile.frozen, false) : []),
         // A row may have been deleted in several versions, and one that is equal is enough.
         ...deleted.flatMap(({ object }) => opened([object], [], true)),
       ];

@@ -75,7 +75,7 @@ export class DecodedWrite {
    * The caller wants exact per-record outcomes: late records that lose by the version rule are
    * rejected, also against sealed rows, and duplicates of stored rows are counted.
    */
-  isTold = false;
+  isReported = false;
   /** The request is a client retry, so it must not resurrect deleted rows. */
   isSentAgain = false;
   /**
@@ -115,7 +115,7 @@ export class DecodedWrite {
   readonly cells: Cells;
   cellCount = 0;
   readonly texts: string[] = [];
-  readonly faults: ValueError[] = [];
+  readonly errors: ValueError[] = [];
 
   constructor({ columns, cells }: DecodedMemory = decodedMemory(ArrayBuffer)) {
     let end = 0;
@@ -146,7 +146,7 @@ export class DecodedWrite {
     this.dimensionsMax = DIMENSIONS_PER_TABLE_MAX;
     this.isLoad = false;
     this.load = '';
-    this.isTold = false;
+    this.isReported = false;
     this.isSentAgain = false;
     this.takenMs = undefined;
     this.source = source;
@@ -209,6 +209,6 @@ export class DecodedWrite {
    */
   #forgetLists(): void {
     if (this.texts.length > 0) this.texts.length = 0;
-    if (this.faults.length > 0) this.faults.length = 0;
+    if (this.errors.length > 0) this.errors.length = 0;
   }
 }

@@ -100,7 +100,7 @@ export class DimensionGroup {
   readonly names: readonly string[];
   readonly values: readonly string[];
   /** The validation error of these dimensions; undefined if they are valid. */
-  readonly fault: string | undefined;
+  readonly error: string | undefined;
   /** Size of names and values in UTF-8. */
   readonly bytes: number;
   readonly #set: DimensionSet;
@@ -118,8 +118,8 @@ export class DimensionGroup {
     this.#set = set;
     this.names = common === undefined ? set.names : [...common.names, ...set.names];
     this.values = common === undefined ? set.values : [...common.values, ...set.values];
-    const { fault, bytes } = checked(this.names);
-    this.fault = fault;
+    const { error, bytes } = checked(this.names);
+    this.error = error;
     this.bytes = this.values.reduce((sum, value) => sum + utf8Length(value), bytes);
     this.next = (set.memo?.depth ?? 0) < GROUPS_PER_SET_MAX ? set.memo : undefined;
     this.depth = 1 + (this.next?.depth ?? 0);
@@ -166,7 +166,7 @@ export function dimensionGroup(
 }
 
 interface CheckedNames {
-  readonly fault: string | undefined;
+  readonly error: string | undefined;
   readonly bytes: number;
 }
 
@@ -177,7 +177,7 @@ function checked(names: readonly string[]): CheckedNames {
   let found = CHECKED.get(names);
   if (found === undefined) {
     const bytes = names.reduce((sum, name) => sum + utf8Length(name), 0);
-    found = { fault: dimensionsError(names), bytes };
+    found = { error: dimensionsError(names), bytes };
     CHECKED.set(names, found);
   }
   return found;
@@ -187,8 +187,8 @@ function dimensionsError(names: readonly string[]): string | undefined {
   if (names.length === 0) return 'At least one dimension is required for a record.';
   const seen = new Set<string>();
   for (const name of names) {
-    const fault = dimensionNameError(name);
-    if (fault !== undefined) return fault;
+    const error = dimensionNameError(name);
+    if (error !== undefined) return error;
     if (seen.has(name)) return `The dimension name '${name}' occurs more than once in a record.`;
     seen.add(name);
   }

@@ -12,7 +12,7 @@
  * written to the tile that covers their time in the same way. They are counted for the magnetic
  * store, which they reach with that tile. As in Timestream, the response omits late records that
  * lose by the version rule: they are dropped and listed in the table's rejected-records reports
- * (late-losses.ts). Callers can request exact per-record outcomes instead (`DecodedWrite.isTold`),
+ * (late-losses.ts). Callers can request exact per-record outcomes instead (`DecodedWrite.isReported`),
  * which is slower where rows overlap sealed ones (conflict-checker.ts).
  *
  * In a cluster, each process stores the rows of its own tiles, and forwards the request to the
@@ -299,10 +299,10 @@ export class Ingest {
         earlier: this.#earlier,
       },
     );
-    if (decoded.isTold) for (const { recordIndex } of losers) rows.isLate[recordIndex] = 0;
+    if (decoded.isReported) for (const { recordIndex } of losers) rows.isLate[recordIndex] = 0;
     const lost = losers.filter(({ recordIndex }) => rows.isLate[recordIndex] === 1);
     if (lost.length > 0) this.#losses?.add(lateLossesOf({ decoded, rows, table, lost }));
-    const reporting = { lateDropped: lost.length, isTold: decoded.isTold };
+    const reporting = { lateDropped: lost.length, isReported: decoded.isReported };
     return this.#outcomes({ rows, writes }, losers, reporting);
   }
 
@@ -331,7 +331,7 @@ export class Ingest {
   #outcomes(
     { rows, writes }: { readonly rows: MergedRows; readonly writes: TableWrites },
     losers: readonly RejectedRow[],
-    { lateDropped, isTold }: { readonly lateDropped: number; readonly isTold: boolean },
+    { lateDropped, isReported }: { readonly lateDropped: number; readonly isReported: boolean },
   ): readonly RecordOutcome[] {
     for (const rejected of losers) {
       const row = rejected.recordIndex;
@@ -346,10 +346,10 @@ export class Ingest {
       if (rejection !== undefined) outcomes.push(this.#rejected(rejection, writes));
       else if (shard !== undefined) outcomes.push({ kind: 'elsewhere', shard });
       else if (rows.isLate[row] === 1) {
-        outcomes.push(isTold && rows.isRepeat[row] === 1 ? REPEATED : IN_MAGNETIC);
+        outcomes.push(isReported && rows.isRepeat[row] === 1 ? REPEATED : IN_MAGNETIC);
         magneticStore++;
       } else {
-        outcomes.push(isTold && rows.isRepeat[row] === 1 ? REPEATED : IN_MEMORY);
+        outcomes.push(isReported && rows.isRepeat[row] === 1 ? REPEATED : IN_MEMORY);
         memoryStore++;
       }
     }

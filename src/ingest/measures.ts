@@ -58,7 +58,7 @@ export class MeasureGroup {
    * timestamps.
    */
   readonly isCopied: boolean;
-  readonly fault: string | undefined;
+  readonly error: string | undefined;
   /** The column of each value, once the table's schema contains all of them. */
   columns: Int32Array | undefined = undefined;
   readonly next: MeasureGroup | undefined;
@@ -75,7 +75,7 @@ export class MeasureGroup {
     }));
     this.hasTimestamps = common.timestamps.length + shape.timestamps.length > 0;
     this.isCopied = !this.types.some((type) => type === VARCHAR || type === TIMESTAMP);
-    this.fault = measuresError(names);
+    this.error = measuresError(names);
     this.next = (shape.memo?.depth ?? 0) < GROUPS_PER_SHAPE_MAX ? shape.memo : undefined;
     this.depth = 1 + (this.next?.depth ?? 0);
   }
@@ -114,8 +114,8 @@ export function measureGroup(
 function measuresError(names: readonly string[]): string | undefined {
   const seen = new Set<string>();
   for (const name of names) {
-    const fault = attributeNameError(name);
-    if (fault !== undefined) return fault;
+    const error = attributeNameError(name);
+    if (error !== undefined) return error;
     if (seen.has(name)) {
       return `The multi-measure attribute name '${name}' occurs more than once in a record.`;
     }

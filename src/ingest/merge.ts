@@ -39,7 +39,7 @@ const INVALID_TIME = 'Invalid time for record.';
 
 /** Throws the ValidationException of the first invalid record. */
 export function mergeRecords(decoded: DecodedWrite, writes: TableWrites, rows: MergedRows): void {
-  const valueError = decoded.faults[0];
+  const valueError = decoded.errors[0];
   if (valueError !== undefined) throw validation(valueError.message);
   rows.begin(decoded.records);
   const merge = { decoded, writes, rows };
@@ -64,7 +64,7 @@ function mergeDimensions({ decoded, writes, rows }: Merge, row: number): void {
     common = undefined;
   }
   const group = dimensionGroup(writes, set ?? NO_DIMENSIONS, common);
-  if (group.fault !== undefined) throw validation(group.fault);
+  if (group.error !== undefined) throw validation(group.error);
   rows.dimensions[row] = group;
 
   const name = decoded.measureName[row] ?? decoded.measureName[COMMON_ROW];
@@ -114,7 +114,7 @@ function mergeMeasures({ decoded, writes, rows }: Merge, row: number): void {
   const shape = decoded.measures[row]!;
   const common = decoded.measures[COMMON_ROW]!;
   const group = measureGroup(writes, shape, common);
-  if (group.fault !== undefined) throw validation(group.fault);
+  if (group.error !== undefined) throw validation(group.error);
   rows.measures[row] = group;
   rows.valueBytes[row] = decoded.valueBytes[row]!;
   if (common.length > 0) rows.valueBytes[row]! += decoded.valueBytes[COMMON_ROW]!;

@@ -92,12 +92,12 @@ export function schemaRejection(error: SchemaError): Rejection {
 
 function typeConflict(
   what: string,
-  error: { readonly name: string; readonly existing: string; readonly wanted: string },
+  error: { readonly name: string; readonly existing: string; readonly requested: string },
 ): Rejection {
   return {
     kind: 'type-conflict',
     reason:
       `${what} ${error.name} already exists with type ${error.existing.toUpperCase()}; ` +
-      `cannot write type ${error.wanted.toUpperCase()}.`,
+      `cannot write type ${error.requested.toUpperCase()}.`,
   };
 }

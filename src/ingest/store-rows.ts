@@ -73,7 +73,7 @@ export async function storeRows(
   const { catalog, memory, holds, earlier } = store;
   const types = writes.columnTypes(table.schema);
   let rejected: readonly RejectedRow[] = [];
-  const needsCheck = decoded.isTold || decoded.isSentAgain;
+  const needsCheck = decoded.isReported || decoded.isSentAgain;
   const checker =
     needsCheck && earlier !== undefined ? new ConflictChecker(earlier, decoded) : undefined;
   for (let attempt = 1; attempt <= ROUTING_ATTEMPTS_MAX; attempt++) {
@@ -91,7 +91,7 @@ export async function storeRows(
       await (holds.released(unready.id) ?? openGeneration(catalog, unready.id));
       continue;
     }
-    const checking = checker?.judge(rows, table);
+    const checking = checker?.check(rows, table);
     if (checking !== undefined) {
       await checking;
       continue;

@@ -53,7 +53,7 @@ export class TimeWindow {
   }
 
   /** The store for a time in nanoseconds, which is given as halves. */
-  place(lo: number, hi: number): Placement {
+  classify(lo: number, hi: number): Placement {
     if (compareInt64(lo, hi, this.#end.lo, this.#end.hi) >= 0) return 'outside';
     if (compareInt64(lo, hi, this.#memoryStart.lo, this.#memoryStart.hi) >= 0) return 'memory';
     return compareInt64(lo, hi, this.#start.lo, this.#start.hi) >= 0 ? 'magnetic' : 'outside';

@@ -50,11 +50,11 @@ export {
 export { type ObjectSeries, readKeyAt, readSeries, seriesStarts } from './object-series.ts';
 export {
   listedRows,
-  type NamedRows,
   type ObjectsRead,
   objectsRelation,
   positionsStatement,
   type ReadableObject,
+  type RowSelector,
   updatedValues,
 } from './read-objects.ts';
 export {

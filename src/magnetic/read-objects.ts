@@ -40,17 +40,17 @@ export interface ObjectsRead {
   /** A further column, `position`, says where each row is in its object. */
   readonly hasPositions?: true;
   /** A position file to apply; only for a single object. */
-  readonly named?: NamedRows;
+  readonly named?: RowSelector;
 }
 
 /** Selects rows by a position file that positionsStatement() has written. */
-export interface NamedRows {
+export interface RowSelector {
   readonly path: string;
   /**
    * Only the named rows, only the others, all rows with new values in those that are named, or only
    * the named rows with their new values.
    */
-  readonly wanted: 'these' | 'others' | 'all' | 'updated';
+  readonly selection: 'these' | 'others' | 'all' | 'updated';
   /** Ids of the measure columns for which the file has new values. */
   readonly changed?: readonly number[];
 }
@@ -89,7 +89,7 @@ function selectOf(read: ObjectsRead, list?: string): string {
   const expected = objects.map(({ path, rows }) => ({ path, rows: rows * factor }));
   return (
     `SELECT ${items.join(', ')} FROM ${objectSource(expected, [...stored.values()], options)} AS o` +
-    (list === undefined ? '' : joinText({ path: list, wanted: 'others' }, 'd')) +
+    (list === undefined ? '' : joinText({ path: list, selection: 'others' }, 'd')) +
     (named === undefined ? '' : joinText(named, 'n')) +
     (condition === '' ? '' : ` WHERE ${condition}`)
   );
@@ -97,12 +97,12 @@ function selectOf(read: ObjectsRead, list?: string): string {
 
 const JOINS = { these: 'SEMI', others: 'ANTI', all: 'LEFT', updated: 'INNER' } as const;
 
-function joinText({ path, wanted }: NamedRows, alias: string): string {
+function joinText({ path, selection }: RowSelector, alias: string): string {
   const file = `read_parquet(${plainLiteral(path)})`;
-  return ` ${JOINS[wanted]} JOIN ${file} AS ${alias} ON o.file_row_number = ${alias}.position`;
+  return ` ${JOINS[selection]} JOIN ${file} AS ${alias} ON o.file_row_number = ${alias}.position`;
 }
 
-function valueText(column: ObjectColumn, named: NamedRows | undefined): string {
+function valueText(column: ObjectColumn, named: RowSelector | undefined): string {
   const { holds } = column;
   const isChanged = holds.kind === 'measure' && named?.changed?.includes(holds.columnId);
   if (!isChanged) return readText(column);
@@ -116,7 +116,7 @@ function valueText(column: ObjectColumn, named: NamedRows | undefined): string {
  */
 export function positionsStatement(
   select: string,
-  { path, changed = [] }: Pick<NamedRows, 'path' | 'changed'>,
+  { path, changed = [] }: Pick<RowSelector, 'path' | 'changed'>,
   list?: string,
 ): string {
   const names = ['position', ...changed.map((id) => `new_c${id}`)];

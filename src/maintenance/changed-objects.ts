@@ -21,7 +21,7 @@
 import { assertDefined } from '../base/assert.ts';
 import { LOAD_COLUMN_ID, REPLACED_COLUMN_ID } from '../base/load-column.ts';
 import type { CatalogState } from '../catalog/api.ts';
-import type { MagneticStore, NamedRows } from '../magnetic/api.ts';
+import type { MagneticStore, RowSelector } from '../magnetic/api.ts';
 import type { FileOfRows, Precondition, RowsChange, SelectedRows } from '../query/execute/api.ts';
 import { type TileObject, thinned } from '../tiles/api.ts';
 import { hasReplacedRows, type StepInput, type StepOutcome } from './mutation-steps.ts';
@@ -90,10 +90,10 @@ export class ChangedObjects {
       const rows = (await this.#find(step, object, positionsPath)) - listed;
       // Rows on a deletion list are still in the base file, and may be among those to erase.
       if (rows === 0 && !(isPermanent && listed > 0)) return UNCHANGED;
-      const write = async (wanted: NamedRows['wanted'], path = positionsPath) => {
+      const write = async (requested: RowSelector['selection'], path = positionsPath) => {
         const objects = await this.#write(input, {
           path,
-          wanted,
+          selection: requested,
           changed: changedIn(object, step),
         });
         if (objects === undefined) throw new ObjectReplaced();
@@ -169,12 +169,15 @@ export class ChangedObjects {
   }
 
   /** Resolves with undefined if the object has been replaced. */
-  async #write(input: StepInput, selection: NamedRows): Promise<readonly TileObject[] | undefined> {
+  async #write(
+    input: StepInput,
+    selection: RowSelector,
+  ): Promise<readonly TileObject[] | undefined> {
     const { step, object } = input;
-    const isReturning = step.kind === 'undelete' && selection.wanted === 'these';
+    const isReturning = step.kind === 'undelete' && selection.selection === 'these';
     const columns = object.columns.filter((id) => !isReturning || id !== REPLACED_COLUMN_ID);
     // A DELETE's positions include the existing deletion list, so they refer to the base.
-    const source = selection.wanted === 'others' ? (object.base ?? object) : object;
+    const source = selection.selection === 'others' ? (object.base ?? object) : object;
     return await this.#options.scheduler.between(async (work) => {
       if (!this.#isPending(input)) return undefined;
       return await work.rewrite(this.#table(), { ...source, columns }, selection);
@@ -207,6 +210,9 @@ interface ObjectChange extends StepInput {
   readonly step: SelectedRows;
   /** Number of matching rows in the object. */
   readonly rows: number;
-  readonly write: (wanted: NamedRows['wanted'], path?: string) => Promise<readonly TileObject[]>;
+  readonly write: (
+    requested: RowSelector['selection'],
+    path?: string,
+  ) => Promise<readonly TileObject[]>;
   readonly written: TileObject[];
 }

@@ -46,7 +46,7 @@ export interface ErasuresOptions {
   /** Returns the names of all members that are running. */
   readonly runningMembers: () => readonly string[];
   /** Resolves when all other members have caught up with the metadata log. */
-  readonly told: () => Promise<void>;
+  readonly catalogBarrier: () => Promise<void>;
   readonly clock: Clock;
   readonly timers: Pick<Timers, 'after' | 'every'>;
   /** How long deleted tables can be restored. */
@@ -185,10 +185,10 @@ export class Erasures {
 
   /** Resolves with false if the process stops first. */
   async #complete(table: TableId, request: number): Promise<boolean> {
-    const { catalog, magnetic, metadata, told } = this.#options;
+    const { catalog, magnetic, metadata, catalogBarrier } = this.#options;
     if (!(await this.#until(await magnetic.beginErasure(table)))) return false;
     const removeRecords = await metadata.renew();
-    await told();
+    await catalogBarrier();
     if (!(await this.#until(removeRecords))) return false;
     await catalog.recordErasure({ table, request });
     return true;

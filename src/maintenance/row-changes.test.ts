@@ -12,9 +12,9 @@ const olderMembers = () => ['member-b', 'member-c'];
 
 test('statements are refused while there are members that could not read of the change', async () => {
   const { catalog, clock } = await newCatalog();
-  const told = async () => {};
+  const catalogBarrier = async () => {};
   const change = {} as Parameters<ReturnType<typeof rowChanges>>[0];
-  const options = { catalog, clock, olderMembers, told };
+  const options = { catalog, clock, olderMembers, catalogBarrier };
   const { signal } = new AbortController();
   await expect(rowChanges(options as unknown as RowChangesOptions)(change, signal)).rejects.toThrow(
     message,
@@ -36,7 +36,7 @@ test('a statement that takes hours notices that it was carried out elsewhere mea
     catalog: { state: catalog.state, changeTiles },
     clock: { nowMs: () => nowMs },
     olderMembers: () => [],
-    told: async () => {},
+    catalogBarrier: async () => {},
     reached() {},
     scheduler: { retire() {} },
     isOwned: () => true,

@@ -59,7 +59,7 @@ export interface RowChangesOptions extends ChangedObjectsOptions {
   /** Returns the cluster members whose version is too old to read the record. */
   readonly olderMembers: (format?: number) => readonly string[];
   /** Resolves when all other members have caught up with the metadata log. */
-  readonly told: () => Promise<void>;
+  readonly catalogBarrier: () => Promise<void>;
 }
 
 const REMOTE_SEAL_POLL_MS = 100;
@@ -118,7 +118,7 @@ class Mutation {
         decision = await this.#commit();
       }
       this.#options.reached('change: recorded');
-      await this.#options.told();
+      await this.#options.catalogBarrier();
       if (decision.result.rows === 0) this.#checkErased();
       return decision.result;
     } finally {

@@ -8,10 +8,10 @@
 import type { TableId } from '../base/brand.ts';
 import type { VectorValue } from '../engine/api.ts';
 import type {
-  NamedRows,
   ObjectContents,
   ObjectLayout,
   ReadableObject,
+  RowSelector,
   SortKey,
 } from '../magnetic/api.ts';
 import type { SlabHandle, SnapshotDescriptor } from '../memory/api.ts';
@@ -32,7 +32,7 @@ export interface SealJob {
    */
   readonly objects: readonly SealedObject[];
   /** Selects the rows to write from the single input object. */
-  readonly named?: NamedRows;
+  readonly named?: RowSelector;
   /** Snapshots of the generations, the oldest first. */
   readonly generations: readonly SnapshotDescriptor[];
   readonly sortFirst: SortKey;

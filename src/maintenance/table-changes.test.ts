@@ -12,7 +12,7 @@ test('members of an older version are named before anything changes, and others 
   const change = tableChanges({
     catalog,
     olderMembers: () => older,
-    told: async () => void order.push(`told of ${catalog.own.table(table).comment}`),
+    catalogBarrier: async () => void order.push(`told of ${catalog.own.table(table).comment}`),
   });
   const request = { ...table, change: { kind: 'comment', comment: 'x' } } as const;
   const by = { caller: { accountId: catalog.own.accountId, accessKeyId: 'k' } };

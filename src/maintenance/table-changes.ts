@@ -19,11 +19,11 @@ export interface TableChangesOptions {
   /** Returns the cluster members whose version is too old to read the record. */
   readonly olderMembers: () => readonly string[];
   /** Resolves when all other members have caught up with the metadata log. */
-  readonly told: () => Promise<void>;
+  readonly catalogBarrier: () => Promise<void>;
 }
 
 export function tableChanges(options: TableChangesOptions): ChangeTable {
-  const { catalog, olderMembers, told } = options;
+  const { catalog, olderMembers, catalogBarrier } = options;
   return async (request, { caller: { accountId } }) => {
     const older = olderMembers();
     if (older.length > 0) {
@@ -31,7 +31,7 @@ export function tableChanges(options: TableChangesOptions): ChangeTable {
       throw validation(`Tables can be changed when all members run this version. Older: ${names}.`);
     }
     await catalog.forAccount(accountId).alterTable(request, rejectIfJobsBreak(request));
-    await told();
+    await catalogBarrier();
   };
 }
 

@@ -31,8 +31,8 @@ import type { Clock } from '../host/clock.ts';
 import type { Ingest } from '../ingest/api.ts';
 import {
   type MagneticStore,
-  type NamedRows,
   type RejectedReports,
+  type RowSelector,
   rejectedOf,
   rejectedRecords,
 } from '../magnetic/api.ts';
@@ -362,7 +362,7 @@ export class TileWork {
   async rewrite(
     table: TableEntry,
     object: TileObject,
-    named: NamedRows,
+    named: RowSelector,
   ): Promise<readonly TileObject[]> {
     const { magnetic, settings, metrics } = this.#options;
     const objects = [object];

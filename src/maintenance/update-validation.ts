@@ -45,7 +45,7 @@ export async function validateUpdate(
     objects: [file],
     columns: layout.map(({ holds }) => holds),
     where: request,
-    named: { path, wanted: 'updated', changed },
+    named: { path, selection: 'updated', changed },
   });
   const assigned = columns.filter(({ id, type }) => changed.includes(id) && type !== 'boolean');
   const sql = groupsQuery(assertDefined(relation, 'a relation'), columns, assigned);

@@ -29,7 +29,7 @@ export interface SpaceCoordinate {
  */
 export interface SeriesTimes {
   /** The series hashes (the low halves of their space coordinates), ascending. */
-  readonly places: Uint32Array;
+  readonly coordinates: Uint32Array;
   /**
    * For each hash, the index of its first range; the last element is the total number of ranges.
    */
@@ -314,7 +314,7 @@ export interface MemoryStore {
    * Loads rows of another process, or of an object, as a local tile outside the generations. Its
    * memory does not count against the store's limit; the caller must bound it.
    */
-  bring(image: TileImage): Promise<RemoteTile>;
+  adoptImage(image: TileImage): Promise<RemoteTile>;
   /**
    * Lends about `bytes` of memory to a thread that builds an image in it. Call takeBack() before
    * loading the image, or when the thread has failed.

@@ -170,7 +170,7 @@ describe('the memory store', () => {
           const { descriptor } = holder.snapshot(TILE, request);
           const image = imageOf(new TileReader(holder.slabs, descriptor), new Set(columns));
           const { usedBytes } = asker.usage();
-          const remoteRows = await asker.bring(deserialize(serialize(image)));
+          const remoteRows = await asker.adoptImage(deserialize(serialize(image)));
           expect(asker.usage()).toMatchObject({ usedBytes });
           const narrow = readRows(holder.slabs, descriptor).map((row) => {
             const cells = new Map([...row.cells].filter(([column]) => columns.includes(column)));

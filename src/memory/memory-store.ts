@@ -213,7 +213,7 @@ class HotTiles implements MemoryStore {
     this.#remoteArena.takeBack(lent, image?.filledUnits);
   }
 
-  async bring(image: TileImage): Promise<RemoteTile> {
+  async adoptImage(image: TileImage): Promise<RemoteTile> {
     const tile = await tileOf(image, this.#remoteArena);
     return {
       bytes: tile.memory.bytes,

@@ -72,13 +72,13 @@ export async function checkClusterBackup(
  * makes the same check before it writes anything.
  */
 async function checkBackup(
-  { place, target }: BackupConfig,
+  { location, target }: BackupConfig,
   writer: { readonly identity: Identity | undefined; readonly hasData: boolean },
   logger: Logger,
 ): Promise<void> {
   const check = async (): Promise<unknown> => {
-    const { objects, close } = await readTarget(place, MACHINE);
-    await checkRepository(objects, { ...MACHINE, ...place, writer }).finally(close);
+    const { objects, close } = await readTarget(location, MACHINE);
+    await checkRepository(objects, { ...MACHINE, ...location, writer }).finally(close);
     return undefined;
   };
   const limit = { limitMs: BACKUP_START_CHECK_MS_MAX, late: () => 'its store does not answer' };
@@ -94,8 +94,8 @@ async function checkBackup(
 }
 
 /** Does nothing if the target has no backup, as on the very first start. */
-async function restoreNewest({ place }: BackupConfig, dataDir: string, logger: Logger) {
-  await withBackup(place, async (backup) => {
+async function restoreNewest({ location }: BackupConfig, dataDir: string, logger: Logger) {
+  await withBackup(location, async (backup) => {
     if (backup.timelines.length === 0) return await adoptDatabase(backup, dataDir);
     const selected = await selectPoint(backup, {});
     const source = { timeline: selected.candidate.timeline.id, at: isoTime(selected.point.atMs) };

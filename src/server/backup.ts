@@ -89,7 +89,7 @@ export class ServerBackup {
   }
 
   async #commonOptions(
-    { place, retentionMs }: BackupConfig,
+    { location, retentionMs }: BackupConfig,
     { metadata, rows, metrics }: BackedUpStores,
   ): Promise<CommonArchiverOptions> {
     const { config, logger, platform } = this.#deps;
@@ -121,9 +121,9 @@ export class ServerBackup {
       stagingDir,
       identityStore,
       identity: await identityStore.readOrCreate(random),
-      passphrase: place.passphrase,
+      passphrase: location.passphrase,
       metadataLog: METADATA_LOG,
-      openTarget: () => platform.openBackupTarget(place),
+      openTarget: () => platform.openBackupTarget(location),
       hasData: () => metadata.state.tables.size > 0,
       trimLogs: () => rows.memory.trimLogs(),
       captureMetadata: () => captureMetadata(metadata),

@@ -20,9 +20,9 @@ export function watchClock(
     // Require two consecutive polls: after a pause, a member may receive heartbeats late once.
     const isFound = problem !== undefined && wasOff;
     wasOff = problem !== undefined;
-    if (isFound && readiness.fault === undefined) logger.warn({ aheadMs }, problem);
-    if (!wasOff && readiness.fault !== undefined) logger.info('the clock is in sync again');
-    readiness.fault = isFound ? problem : undefined;
+    if (isFound && readiness.problem === undefined) logger.warn({ aheadMs }, problem);
+    if (!wasOff && readiness.problem !== undefined) logger.info('the clock is in sync again');
+    readiness.problem = isFound ? problem : undefined;
   });
 }
 

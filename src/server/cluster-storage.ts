@@ -99,7 +99,7 @@ export async function clusterStorage(options: ClusterStorageOptions): Promise<St
   const metadataLog = { name: metadataName, keptFrom: () => keptFrom(METADATA_LOG) };
   const openMetadataLog = () =>
     openGuardedStream(connection, metadataLog).catch((error) => explain(error, state));
-  const askServers = () => guardedStreamServers(connection, metadataName);
+  const fetchServers = () => guardedStreamServers(connection, metadataName);
   return {
     openMetadataLog,
     lostMetadataLog: lostLog(openMetadataLog),
@@ -113,7 +113,7 @@ export async function clusterStorage(options: ClusterStorageOptions): Promise<St
       logs,
       natsState: () => state,
       ...(watermark && { backupWatermark: watermark }),
-      ...watchServers(askServers, () => state),
+      ...watchServers(fetchServers, () => state),
     },
     async release() {
       watermark?.stop();
@@ -155,13 +155,13 @@ function lostLog(open: Storage['openMetadataLog']): NonNullable<Storage['lostMet
  */
 function explain(error: unknown, { servers }: ServersState): never {
   if (!(error instanceof NatsSilent)) throw error;
-  const faults = [...servers].filter(([, { fault }]) => fault !== undefined);
-  const silent = faults.filter(([, { fault }]) => fault === SERVER_UNRESPONSIVE);
-  const named = silent.length > 0 ? silent : faults;
+  const errors = [...servers].filter(([, { problem }]) => problem !== undefined);
+  const silent = errors.filter(([, { problem }]) => problem === SERVER_UNRESPONSIVE);
+  const named = silent.length > 0 ? silent : errors;
   const advice =
     named.length > 0
       ? `start these of its servers again, one after the other, also if they run: ` +
-        named.map(([name, { fault }]) => `${name} ${fault}`).join(', ')
+        named.map(([name, { problem }]) => `${name} ${problem}`).join(', ')
       : 'see whether two of its three servers are there';
   throw new UnusableDependency(`${error.silence}; ${advice}`);
 }
@@ -188,7 +188,7 @@ function watchServers(
       const { servers } = state();
       const fit = leader === undefined ? ready : [leader, ...ready];
       const isFit = (name: string) =>
-        isKnown || (servers.has(name) && servers.get(name)?.fault === undefined);
+        isKnown || (servers.has(name) && servers.get(name)?.problem === undefined);
       return new Map([
         ...fit.map((name) => [name, isFit(name)] as const),
         ...behind.map((name) => [name, false] as const),

@@ -4,6 +4,7 @@ import type { Config } from '../host/config/config.ts';
 import { HeapTuner } from '../host/heap-tuning.ts';
 import { MemoryBudget, type MemoryConsumers } from '../host/memory-budget.ts';
 import { systemMemory } from '../host/process-memory.ts';
+import { seriesCacheBytes, seriesCaches } from '../host/series-cache-limits.ts';
 import { ThreadMemoryTable } from '../host/thread-memory.ts';
 import { systemTimers } from '../host/timers.ts';
 import { bodyBufferBytes } from '../http/body-buffers.ts';
@@ -23,6 +24,12 @@ export function openMemoryBudget(config: Config): MemoryBudget {
     timers: systemTimers,
   });
   budget.add({ name: 'request_bodies', bytes: bodyBufferBytes, isInHeap: true });
+  budget.add({
+    name: 'series_cache',
+    bytes: seriesCacheBytes,
+    isInHeap: true,
+    evict: () => seriesCaches.clear(),
+  });
   budget.watch();
   return budget;
 }

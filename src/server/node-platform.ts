@@ -50,7 +50,7 @@ export function nodePlatform(config: Config, certificates: Certificates, logger:
     memberClient: (headers) => httpPost(newOutgoing({ config, certificates, logger }), headers),
     openBuckets: (store) =>
       openS3Buckets({ ...machine, access: { ...store, region: config.region } }),
-    openBackupTarget: (place) => openTarget(place, machine),
+    openBackupTarget: (location) => openTarget(location, machine),
     openReceivers: () => openReceivers(config),
     exit: () => endProcess(1),
   };

@@ -41,12 +41,12 @@ export interface RestoreRequest {
 export const MACHINE = { disk: nodeDisk, random: systemRandom, timers: systemTimers };
 
 export async function withBackup<T>(
-  place: BackupLocation,
+  location: BackupLocation,
   use: (backup: OpenBackup) => Promise<T>,
 ): Promise<T> {
-  const target = await readTarget(place, MACHINE);
+  const target = await readTarget(location, MACHINE);
   try {
-    const repository = await readRepository(target.objects, { ...MACHINE, ...place });
+    const repository = await readRepository(target.objects, { ...MACHINE, ...location });
     return await use({ repository, timelines: await listTimelines(repository.objects) });
   } finally {
     target.close();

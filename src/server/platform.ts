@@ -48,7 +48,7 @@ export interface Platform {
   memberClient(headers: Readonly<Record<string, string>>): HttpPost;
   /** Connects to the S3-compatible store that holds the users' buckets. */
   openBuckets(store: StoreConfig): Promise<Buckets & { close(): void }>;
-  openBackupTarget(place: BackupLocation): Promise<Target>;
+  openBackupTarget(location: BackupLocation): Promise<Target>;
   /** Returns the configured receivers of notifications about scheduled queries. */
   openReceivers(): Promise<readonly Receiver[]>;
   /** Terminates the process after a fatal error, without any cleanup. */

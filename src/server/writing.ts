@@ -280,7 +280,7 @@ function newErasures(context: ServerDeps, stores: Stores, scheduler: TileSchedul
     timers: context.platform.timers,
     keptMs: context.config.keepDeletedMs,
     isOurs: () => isFirst(memory),
-    told: async () => await catalogBarrier?.pass(),
+    catalogBarrier: async () => await catalogBarrier?.pass(),
   });
 }
 
@@ -298,7 +298,7 @@ function newRowChanges(context: ServerDeps, stores: Stores, scheduler: TileSched
     keepDeletedMs: context.config.keepDeletedMs,
     isOwned: (tile) => memory.isOwned(shardOf(tile, shards)),
     olderMembers,
-    told: async () => await catalogBarrier?.pass(),
+    catalogBarrier: async () => await catalogBarrier?.pass(),
   });
   return async (change, signal) => {
     const result = await changeRows(change, signal);
@@ -315,8 +315,8 @@ function newRowChanges(context: ServerDeps, stores: Stores, scheduler: TileSched
 function newTableChanges(context: ServerDeps, { catalog, rows }: Stores): ChangeTable {
   const { catalogBarrier, olderMembers } = rows;
   const auditLog = new AuditLog({ ...context, clock: context.platform.clock });
-  const told = async () => await catalogBarrier?.pass();
-  const changeTable = tableChanges({ catalog, olderMembers, told });
+  const passCatalogBarrier = async () => await catalogBarrier?.pass();
+  const changeTable = tableChanges({ catalog, olderMembers, catalogBarrier: passCatalogBarrier });
   return async (request, { caller, sentBy }) => {
     await changeTable(request, { caller });
     const { accountId, accessKeyId } = caller;

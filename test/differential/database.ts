@@ -226,7 +226,7 @@ export class Database {
     });
     const readFragments: RemoteReaders['readHere'] = (request, signal) =>
       runner.run(request, signal);
-    const alone = { ...stores, olderMembers: () => [], told: async () => {} };
+    const alone = { ...stores, olderMembers: () => [], catalogBarrier: async () => {} };
     return createQueryService({
       ...stores,
       objectCache,

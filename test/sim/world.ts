@@ -243,7 +243,7 @@ export async function openWorld(ground: Ground): Promise<World> {
       keepsDeleted: true,
       isOwned: () => true,
       olderMembers: () => [],
-      told: async () => {},
+      catalogBarrier: async () => {},
     }),
     log,
     faults,

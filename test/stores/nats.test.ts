@@ -184,7 +184,7 @@ it('servers report their storage usage, and which streams have their own limit',
   expect([...told.keys()].sort()).toEqual([...ZONES]);
   for (const { used, ...server } of told.values()) {
     expect(used).toBeGreaterThan(0);
-    expect(server).toEqual({ fault: undefined, isOld });
+    expect(server).toEqual({ problem: undefined, isOld });
   }
   expect(streams).toEqual(new Map([['tessera-room', expect.closeTo(0.5, 1)]]));
 });
@@ -195,7 +195,7 @@ it('a hung server whose name was never seen is reported by its address', async (
   const { servers: told } = await firstState(connection).finally(() => servers.resume('b'));
   const hanging = new URL(servers.monitors[1]!).host;
   expect([...told.keys()].sort()).toEqual([hanging, 'a', 'c'].sort());
-  expect(told.get(hanging)).toMatchObject({ fault: 'is not responding' });
+  expect(told.get(hanging)).toMatchObject({ problem: 'is not responding' });
 });
 
 /** The state that a member sees on its first poll, which is also the last one here. */

@@ -14,7 +14,7 @@ export interface ReadRecord {
   readonly valueBytes: number;
 }
 
-export function recordsOf({ decoded, place }: Batch): readonly ReadRecord[] {
+export function recordsOf({ decoded, position: positions }: Batch): readonly ReadRecord[] {
   return Array.from({ length: decoded.records }, (_, row) => {
     const { names, values } = decoded.dimensions[row]!;
     const shape = decoded.measures[row]!;
@@ -23,7 +23,7 @@ export function recordsOf({ decoded, place }: Batch): readonly ReadRecord[] {
       return [name, [type, cellValue(type, decoded.cellStart[row]! + i)] as const] as const;
     });
     return {
-      line: place[row]!,
+      line: positions[row]!,
       table: decoded.tableName,
       measureName: decoded.measureName[row],
       dimensions: Object.fromEntries(names.map((name, i) => [name, values[i]!])),

@@ -14,7 +14,7 @@ import {
 /** The full contents of a request as one comparable value. */
 export function told(decoded: DecodedWrite): unknown {
   // The request is then rejected, and the cells of the invalid values are unspecified.
-  if (decoded.faults.length > 0) return decoded.faults;
+  if (decoded.errors.length > 0) return decoded.errors;
   const rows = [...Array.from({ length: decoded.records }, (_, row) => row), COMMON_ROW];
   return {
     databaseName: decoded.databaseName,

@@ -8,10 +8,10 @@ import type { TableEntry, TableSchema } from '../../src/catalog/api.ts';
 import { type Engine, openEngine, readRows, type VectorValue } from '../../src/engine/api.ts';
 import {
   type MagneticStore,
-  type NamedRows,
   type ObjectLayout,
   objectLayout,
   objectsRelation,
+  type RowSelector,
 } from '../../src/magnetic/api.ts';
 import { planSeal } from '../../src/maintenance/plan-seal.ts';
 import { writeSealJob } from '../../src/maintenance/seal/write-seal-job.ts';
@@ -30,7 +30,7 @@ export interface SealInputs {
   /** The rows of each generation, the oldest first. A generation has each key once. */
   readonly generations?: readonly (readonly PlainRow[])[];
   readonly objects?: readonly TileObject[];
-  readonly named?: NamedRows;
+  readonly named?: RowSelector;
   readonly objectRowsMax?: number;
   readonly partitionKey?: TableEntry['partitionKey'];
   readonly pieceBytes?: number;

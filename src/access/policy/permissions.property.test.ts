@@ -51,8 +51,8 @@ test('whatever else policies say, an explicit deny wins', () => {
       const policies = all.map((Statement) => readPolicy(JSON.stringify({ Statement })));
       const question = { accountId: '123456789012', action: asked, resource: wanted };
       const permissions = new Permissions(policies);
-      expect(permissions.judge({ ...question, ...NO_FACTS })).toBe('denied');
-      expect(permissions.judge({ ...question, ...NO_FACTS })).toBe('denied');
+      expect(permissions.evaluate({ ...question, ...NO_FACTS })).toBe('denied');
+      expect(permissions.evaluate({ ...question, ...NO_FACTS })).toBe('denied');
     }),
   );
 });
@@ -63,7 +63,7 @@ test('what no statement allows is not allowed', () => {
       const denying = statements.map((each) => ({ ...each, Effect: 'Deny' }));
       const policies = denying.map((Statement) => readPolicy(JSON.stringify({ Statement })));
       const question = { accountId: '123456789012', action: asked, resource: wanted };
-      const verdict = new Permissions(policies).judge({ ...question, ...NO_FACTS });
+      const verdict = new Permissions(policies).evaluate({ ...question, ...NO_FACTS });
       expect(verdict).not.toBe('allowed');
     }),
   );
@@ -98,7 +98,7 @@ test('what is remembered of one request is right for the next', () => {
         };
         const facts: Facts = (key) => values[key];
         const question = { accountId: '123456789012', ...asked, facts, state: states[team] };
-        expect(permissions.judge(question)).toBe(new Permissions(policies).judge(question));
+        expect(permissions.evaluate(question)).toBe(new Permissions(policies).evaluate(question));
       }
     }),
   );

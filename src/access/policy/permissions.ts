@@ -47,10 +47,10 @@ export class Permissions {
     );
   }
 
-  judge(request: AccessRequest): Verdict {
+  evaluate(request: AccessRequest): Verdict {
     const result = this.#evaluate(request);
     if (result !== 'allowed' || this.#boundary === undefined) return result;
-    const within = this.#boundary.judge(request);
+    const within = this.#boundary.evaluate(request);
     return within === 'not-allowed' ? 'out-of-bounds' : within;
   }
 

@@ -25,7 +25,7 @@ function judged(statements: readonly object[] | object, question: Question = {})
   const facts: Facts = (key) => given[key];
   const text = JSON.stringify({ Version: '2012-10-17', Statement: statements });
   const permissions = new Permissions([readPolicy(text)]);
-  return permissions.judge({ accountId: '123456789012', action, resource, facts, state: {} });
+  return permissions.evaluate({ accountId: '123456789012', action, resource, facts, state: {} });
 }
 
 function allowing(more: object = {}): object {
@@ -74,7 +74,7 @@ describe('what a policy allows', () => {
       const facts: Facts = (key) => (key === 'aws:username' ? ['ann'] : undefined);
       const action = 'timestream:Select';
       const asked = { accountId: '123456789012', action, resource, facts, state: {} };
-      return new Permissions([policy]).judge(asked);
+      return new Permissions([policy]).evaluate(asked);
     };
     expect(ask({ Version: '2012-10-17' })).toBe('allowed');
     expect(ask({})).toBe('not-allowed');
@@ -162,7 +162,7 @@ test('what only a request tells is asked for each request', () => {
   const text = JSON.stringify({ Version: '2012-10-17', Statement: statements });
   const permissions = new Permissions([readPolicy(text)]);
   const ask = (given: Readonly<Record<string, readonly string[]>>, name = 'Select'): Verdict =>
-    permissions.judge({
+    permissions.evaluate({
       accountId: '123456789012',
       action: `timestream:${name}`,
       state: {},

@@ -56,9 +56,9 @@ function readyPage(readiness: Readiness, found: readonly Finding[]): HttpPage {
   const findings = found.length > 0 ? { findings: found } : {};
   switch (phase.kind) {
     case 'ready':
-      return readiness.fault === undefined
+      return readiness.problem === undefined
         ? json(200, { status: 'ready', ...findings })
-        : json(503, { status: 'unfit', reason: readiness.fault, ...findings });
+        : json(503, { status: 'unfit', reason: readiness.problem, ...findings });
     case 'starting':
       return json(503, { status: 'starting', ...phase.step });
     case 'draining':
@@ -89,7 +89,7 @@ type Phase =
  */
 export class Readiness {
   /** Why traffic should be routed elsewhere although the process can still serve it. */
-  fault: string | undefined;
+  problem: string | undefined;
   #phase: Phase = { kind: 'starting', step: { step: 'starting' } };
   readonly #begin: (() => () => void)[] = [];
   #end: readonly (() => void)[] = [];

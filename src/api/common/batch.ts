@@ -11,7 +11,7 @@ import { DecodedWrite } from '../../ingest/api.ts';
 export class Batch {
   readonly decoded = new DecodedWrite();
   /** The number of each row's line or sample, from 1. */
-  readonly place = new Int32Array(RECORDS_PER_WRITE_MAX);
+  readonly position = new Int32Array(RECORDS_PER_WRITE_MAX);
 }
 
 /** Size of the batch pool: the typical number in flight. Each takes about 60 KB. */

@@ -3,8 +3,8 @@ import { describe, expect, test } from 'vitest';
 import { accessOf } from '../../../test/support/access-of.ts';
 import { compressed, request2Of, requestOf } from '../../../test/support/messages.ts';
 import { newIngest } from '../../../test/support/new-ingest.ts';
+import { NO_AUDIT_LOG } from '../../../test/support/no-audit-log.ts';
 import { NO_QUERIES } from '../../../test/support/no-queries.ts';
-import { NO_TRAIL } from '../../../test/support/no-trail.ts';
 import { createRegistry } from '../../host/metrics.ts';
 import { endpointMetrics } from './metrics.ts';
 import { ProtocolEndpoints } from './protocol-endpoints.ts';
@@ -23,7 +23,7 @@ async function newDoors() {
     metrics: endpointMetrics(registry),
   });
   const open = () =>
-    protocols.open({ ...world, queries: NO_QUERIES, auditLog: NO_TRAIL, region: 'us-east-1' });
+    protocols.open({ ...world, queries: NO_QUERIES, auditLog: NO_AUDIT_LOG, region: 'us-east-1' });
   const post = async (
     url: string,
     body: Uint8Array | string,

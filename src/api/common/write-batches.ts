@@ -130,10 +130,10 @@ async function writeBatch(
   { creates, report }: WrittenRequest,
   { ingest, catalog, tables, pool, caller, isSentAgain }: BatchTarget,
 ): Promise<void> {
-  const { decoded, place } = batch;
+  const { decoded, position } = batch;
   const { records, databaseName: database, tableName: table } = decoded;
   const reject = (row: number, reason: string): void =>
-    report.reject(place[row]!, () => `${recordText(decoded, row)}: ${reason}`);
+    report.reject(position[row]!, () => `${recordText(decoded, row)}: ${reason}`);
   try {
     caller.require('timestream:WriteRecords', tableResource({ database, table }));
     const made = tables.needTable({ database, table }, creates, caller);

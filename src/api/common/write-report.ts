@@ -6,7 +6,7 @@ import { WRITE_ERRORS_LISTED_MAX } from '../../base/limits/requests.ts';
 
 export interface WriteError {
   /** The number of the line or sample, from 1. */
-  readonly place: number;
+  readonly position: number;
   readonly reason: string;
 }
 
@@ -21,16 +21,16 @@ export class WriteReport {
   rejected = 0;
   /** Lines or samples that are silently skipped, because they have no use here. */
   skipped = 0;
-  readonly #faults: WriteError[] = [];
+  readonly #errors: WriteError[] = [];
 
-  malform(place: number, reason: Reason): void {
+  malform(position: number, reason: Reason): void {
     this.malformed++;
-    this.#list(place, reason);
+    this.#list(position, reason);
   }
 
-  reject(place: number, reason: Reason): void {
+  reject(position: number, reason: Reason): void {
     this.rejected++;
-    this.#list(place, reason);
+    this.#list(position, reason);
   }
 
   get failed(): number {
@@ -38,14 +38,14 @@ export class WriteReport {
   }
 
   /** The first errors found, sorted by position. */
-  get faults(): readonly WriteError[] {
-    return this.#faults.toSorted((a, b) => a.place - b.place);
+  get errors(): readonly WriteError[] {
+    return this.#errors.toSorted((a, b) => a.position - b.position);
   }
 
   /** The errors as a single line, for the response. */
   text(noun: 'line' | 'sample'): string {
-    const { faults, failed, stored } = this;
-    const listed = faults.map(({ place, reason }) => `${noun} ${place}: ${reason}`);
+    const { errors, failed, stored } = this;
+    const listed = errors.map(({ position, reason }) => `${noun} ${position}: ${reason}`);
     const more = failed - listed.length;
     return (
       `partial write: ${failed} of ${failed + stored} ${noun}s not stored: ${listed.join('; ')}` +
@@ -53,8 +53,8 @@ export class WriteReport {
     );
   }
 
-  #list(place: number, reason: Reason): void {
-    if (this.#faults.length === WRITE_ERRORS_LISTED_MAX) return;
-    this.#faults.push({ place, reason: typeof reason === 'string' ? reason : reason() });
+  #list(position: number, reason: Reason): void {
+    if (this.#errors.length === WRITE_ERRORS_LISTED_MAX) return;
+    this.#errors.push({ position, reason: typeof reason === 'string' ? reason : reason() });
   }
 }

@@ -105,7 +105,7 @@ export class IcebergCatalog {
       method: 'GET',
       path,
       admit,
-      handle: (_, head) => this.#answer(head),
+      handle: (_, head) => this.#respond(head),
       formatError: refusalPage,
     });
     this.routes = [
@@ -152,7 +152,7 @@ export class IcebergCatalog {
     }
   }
 
-  async #answer(head: RequestHead): Promise<HttpPage> {
+  async #respond(head: RequestHead): Promise<HttpPage> {
     const [, , first, database, what, name] = partsOf(head);
     const deps = this.#open;
     const caller = await this.#options.access.callerOf(head);

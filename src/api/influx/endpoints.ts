@@ -109,9 +109,9 @@ const CODES: Readonly<Record<number, string>> = {
 };
 
 function failureV2({ status, message }: Refusal, report?: WriteReport): HttpPage {
-  const [first] = report?.faults ?? [];
+  const [first] = report?.errors ?? [];
   const code = CODES[status];
-  const line = first && { err: first.reason, line: first.place };
+  const line = first && { err: first.reason, line: first.position };
   return json(status, { code, message, ...line });
 }
 
@@ -121,8 +121,8 @@ function failureV1({ status, message }: Refusal, report?: WriteReport): HttpPage
 }
 
 function failureV3({ status, message }: Refusal, report?: WriteReport): HttpPage {
-  const data = report?.faults.map(({ place, reason }) => ({
-    line_number: place,
+  const data = report?.errors.map(({ position, reason }) => ({
+    line_number: position,
     error_message: reason,
   }));
   return json(status, { error: message, ...(data && { data }) });

@@ -79,7 +79,7 @@ test('lines that are printed from points are read as these points', () => {
   fc.assert(
     fc.property(points, fc.constantFrom('\n', '\r\n', '\n\n'), (expected, separator) => {
       const { records, report } = readAll(Buffer.from(expected.map(printed).join(separator)));
-      expect(report.faults).toEqual([]);
+      expect(report.errors).toEqual([]);
       expect(records).toMatchObject(
         expected.map(({ measurement, tags, fields, time }) => ({
           measureName: measurement,

@@ -178,11 +178,11 @@ describe('a line', () => {
   ])('that is %j is reported, and the lines around it are read', (line, fault) => {
     const { records, report } = readAll(`ok v=1 1\n${line}\nok v=2 2`);
     expect(records.map((record) => record.line)).toEqual([1, 3]);
-    expect(report.faults).toMatchObject([{ place: 2, reason: expect.stringContaining(fault) }]);
+    expect(report.errors).toMatchObject([{ position: 2, reason: expect.stringContaining(fault) }]);
   });
 
   test('of a time that no 64 bits hold in nanoseconds is reported', () => {
-    expect(readAll('m v=1 9999999999999', { precision: 's' }).report.faults).toMatchObject([
+    expect(readAll('m v=1 9999999999999', { precision: 's' }).report.errors).toMatchObject([
       { reason: expect.stringContaining('time outside range') },
     ]);
   });
@@ -197,7 +197,7 @@ describe('a line', () => {
     ]);
     const { records, report } = readAll(body);
     expect(records.map((record) => record.line)).toEqual([1, 4]);
-    expect(report.faults.map(({ place }) => place)).toEqual([2, 3]);
+    expect(report.errors.map(({ position }) => position)).toEqual([2, 3]);
   });
 });
 
@@ -210,7 +210,7 @@ describe('many lines', () => {
   test('behind a backslash and a line break are a part of the line before', () => {
     const { records, report } = readAll('m,p=a\\\nother v=1 1\nm v=2 2');
     expect(records.map((record) => [record.line, record.measureName])).toEqual([[3, 'm']]);
-    expect(report.faults.map(({ place }) => place)).toEqual([1]);
+    expect(report.errors.map(({ position }) => position)).toEqual([1]);
   });
 
   test('may have byte-order marks, as files do that were put together', () => {
@@ -259,7 +259,7 @@ describe('the report', () => {
   test('tells of the first faults and counts the others', () => {
     const { report } = readAll('bad\n'.repeat(50));
     expect(report.malformed).toBe(50);
-    expect(report.faults).toHaveLength(20);
+    expect(report.errors).toHaveLength(20);
     expect(report.text('line')).toMatch(
       /^partial write: 50 of 50 lines not stored: line 1: .*; and 30 more$/,
     );

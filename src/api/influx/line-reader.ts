@@ -205,7 +205,7 @@ export class LineReader extends ValueReader {
     decoded.version.i32[row * 2] = 0;
     decoded.version.i32[row * 2 + 1] = 0;
     const batch = this.#batch!;
-    batch.place[row] = this.#line;
+    batch.position[row] = this.#line;
     this.#line += this.breaks;
     this.breaks = 0;
     decoded.records = row + 1;

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { accessOf } from '../../../test/support/access-of.ts';
 import { newIngest } from '../../../test/support/new-ingest.ts';
+import { NO_AUDIT_LOG } from '../../../test/support/no-audit-log.ts';
 import { NO_QUERIES } from '../../../test/support/no-queries.ts';
-import { NO_TRAIL } from '../../../test/support/no-trail.ts';
 import type { AccessKey } from '../../host/credentials.ts';
 import { createRegistry } from '../../host/metrics.ts';
 import { endpointMetrics } from '../common/metrics.ts';
@@ -12,7 +12,7 @@ async function newQuestions(keys?: readonly AccessKey[]) {
   const world = await newIngest();
   const metrics = endpointMetrics(createRegistry());
   const protocols = new ProtocolEndpoints({ access: accessOf(keys), metrics });
-  protocols.open({ ...world, queries: NO_QUERIES, auditLog: NO_TRAIL, region: 'us-east-1' });
+  protocols.open({ ...world, queries: NO_QUERIES, auditLog: NO_AUDIT_LOG, region: 'us-east-1' });
   const ask = async (url: string, form = '') => {
     const [path, query] = url.split('?');
     const method = form === '' ? 'GET' : 'POST';

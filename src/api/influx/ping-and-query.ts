@@ -56,7 +56,7 @@ export function pingAndQueryRoutes(deps: EndpointContext): readonly BufferedRout
       if (tables === undefined) throw new ServiceError('ServiceUnavailableException', 'not ready');
       const results = [];
       for (const [at, statement] of statements.entries()) {
-        results.push({ statement_id: at, ...(await answerOf(statement, tables, caller)) });
+        results.push({ statement_id: at, ...(await responseOf(statement, tables, caller)) });
       }
       return { ...json(200, { results }), headers: VERSION_HEADERS };
     },
@@ -96,7 +96,7 @@ function notServed(statement: string): ServiceError {
   );
 }
 
-async function answerOf(
+async function responseOf(
   { creates: database }: Statement,
   tables: TableMaker,
   caller: Caller,

@@ -8,8 +8,8 @@ import { accessOf } from '../../../test/support/access-of.ts';
 import { BothWays } from '../../../test/support/both-ways.ts';
 import { START_MS } from '../../../test/support/new-catalog.ts';
 import { type IngestWorld, newIngest } from '../../../test/support/new-ingest.ts';
+import { NO_AUDIT_LOG } from '../../../test/support/no-audit-log.ts';
 import { NO_QUERIES } from '../../../test/support/no-queries.ts';
-import { NO_TRAIL } from '../../../test/support/no-trail.ts';
 import { createRegistry } from '../../host/metrics.ts';
 import { endpointMetrics } from '../common/metrics.ts';
 import { ProtocolEndpoints } from '../common/protocol-endpoints.ts';
@@ -79,7 +79,7 @@ async function newWorld(): Promise<{
   const world = await newIngest();
   const metrics = endpointMetrics(createRegistry());
   const protocols = new ProtocolEndpoints({ access: accessOf(), metrics });
-  protocols.open({ ...world, queries: NO_QUERIES, auditLog: NO_TRAIL, region: 'us-east-1' });
+  protocols.open({ ...world, queries: NO_QUERIES, auditLog: NO_AUDIT_LOG, region: 'us-east-1' });
   const route = protocols.routes.find(({ path }) => path === '/write')!;
   const query = new URLSearchParams('db=iot&rp=sensors&precision=s');
   return {

@@ -55,9 +55,9 @@ async function write(
   head: RequestHead,
   { parts: deps, known }: { readonly parts: RequestDeps; readonly known: BytesCache<MetricSeries> },
 ): Promise<WriteReport> {
-  const place = head.query.get('db');
-  if (place === null) throw validation('The database is missing: db=database[/table].');
-  const destination = destinationOf(place, head.query);
+  const location = head.query.get('db');
+  if (location === null) throw validation('The database is missing: db=database[/table].');
+  const destination = destinationOf(location, head.query);
   const { database, table = TABLE_DEFAULT, creates } = destination;
   requireTable(deps.caller, { database, table });
   await deps.tables.needDatabase(destination, deps.caller);

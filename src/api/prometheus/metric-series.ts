@@ -10,7 +10,7 @@ export interface MetricSeries {
   readonly measureName: string;
   readonly dimensions: DimensionSet;
   /** The reason why no sample of this series can be stored, if there is one. */
-  readonly fault: string | undefined;
+  readonly error: string | undefined;
 }
 
 /**
@@ -37,8 +37,8 @@ export function decodeMetricSeries(bytes: Buffer): MetricSeries {
   const metric = labels.find(({ name }) => name === NAME_LABEL)?.value;
   if (metric === undefined) return unusable('', 'the series has no metric name');
   const measureName = measureNameOf(metric);
-  const fault = measureNameError(measureName);
-  if (fault !== undefined) return unusable(measureName, fault);
+  const error = measureNameError(measureName);
+  if (error !== undefined) return unusable(measureName, error);
   if (new Set(labels.map(({ name }) => name)).size < labels.length) {
     return unusable(measureName, 'duplicate labels');
   }
@@ -46,7 +46,7 @@ export function decodeMetricSeries(bytes: Buffer): MetricSeries {
   if (others.length === 0 || measureName !== metric) {
     others.push({ name: NAME_LABEL, value: metric });
   }
-  return { measureName, dimensions: dimensionsOf(others), fault: undefined };
+  return { measureName, dimensions: dimensionsOf(others), error: undefined };
 }
 
 /** The measure name of a metric, in which colons are replaced. */
@@ -54,8 +54,8 @@ export function measureNameOf(metric: string): string {
   return metric.replaceAll(':', '.');
 }
 
-function unusable(measureName: string, fault: string): MetricSeries {
-  return { measureName, dimensions: new DimensionSet([], []), fault };
+function unusable(measureName: string, error: string): MetricSeries {
+  return { measureName, dimensions: new DimensionSet([], []), error };
 }
 
 function dimensionsOf(labels: readonly Label[]): DimensionSet {

@@ -103,7 +103,7 @@ describe('a remote write request', () => {
   ])('reports a series %s, and takes the others', (_, series, fault) => {
     const { records, report } = readAll(requestOf([series, one({ __name__: 'ok' })]));
     expect(records).toMatchObject([{ name: 'ok' }]);
-    expect(report.faults).toMatchObject([{ place: 1, reason: expect.stringContaining(fault) }]);
+    expect(report.errors).toMatchObject([{ position: 1, reason: expect.stringContaining(fault) }]);
   });
 
   test('gathers the labels that cannot be dimensions', () => {
@@ -128,7 +128,7 @@ describe('a remote write request', () => {
 
   test('reports native histograms', () => {
     const series = [...seriesOf({ labels: { __name__: 'm' }, samples: [] }), ...field(4, [])];
-    expect(readAll(Buffer.from(field(1, series))).report.faults).toMatchObject([
+    expect(readAll(Buffer.from(field(1, series))).report.errors).toMatchObject([
       { reason: 'm: native histograms are not stored' },
     ]);
   });

@@ -123,7 +123,7 @@ export class RemoteWriteReader {
     const { decoded } = batch;
     const row = decoded.records;
     decoded.dimensionsMax = LABELS_PER_TABLE_MAX;
-    decoded.isTold = true;
+    decoded.isReported = true;
     const { i32 } = decoded.time;
     this.#sample++;
     let value = 0;
@@ -137,7 +137,7 @@ export class RemoteWriteReader {
       else cursor.skip(tag, end);
     }
     if (series === undefined) report.reject(this.#sample, LABELS_TOO_LONG);
-    else if (series.fault !== undefined) report.reject(this.#sample, this.#message(series.fault));
+    else if (series.error !== undefined) report.reject(this.#sample, this.#message(series.error));
     else if (!Number.isFinite(value)) report.skipped++;
     else if (!multiplyInt64(i32, row, NANOS_PER_MS)) {
       report.reject(this.#sample, this.#message('the timestamp is outside the range'));
@@ -146,7 +146,7 @@ export class RemoteWriteReader {
   }
 
   #addRow(batch: Batch, row: number, value: number): Batch | undefined {
-    const { decoded, place } = batch;
+    const { decoded, position } = batch;
     const series = this.#series!;
     decoded.beginRow(row);
     decoded.dimensions[row] = series.dimensions;
@@ -157,7 +157,7 @@ export class RemoteWriteReader {
     decoded.cells.f64[cell] = value;
     decoded.timeState[row] = TIME_READ;
     decoded.timeUnit[row] = NANOSECONDS;
-    place[row] = this.#sample;
+    position[row] = this.#sample;
     decoded.records = row + 1;
     if (row + 1 < RECORDS_PER_WRITE_MAX) return undefined;
     this.#request.batches.close(batch);

@@ -15,8 +15,8 @@ import { accessOf } from '../../../test/support/access-of.ts';
 import { CPU_TIME } from '../../../test/support/cpu-time.ts';
 import { readRequestOf, requestOf } from '../../../test/support/messages.ts';
 import { newIngest } from '../../../test/support/new-ingest.ts';
+import { NO_AUDIT_LOG } from '../../../test/support/no-audit-log.ts';
 import { NO_QUERIES } from '../../../test/support/no-queries.ts';
-import { NO_TRAIL } from '../../../test/support/no-trail.ts';
 import { assert, assertDefined } from '../../base/assert.ts';
 import { createRegistry } from '../../host/metrics.ts';
 import type { QueryService } from '../../query/execute/api.ts';
@@ -82,7 +82,7 @@ const endpoints = new ProtocolEndpoints({
   access: accessOf(),
   metrics: endpointMetrics(createRegistry()),
 });
-endpoints.open({ ...world, queries, auditLog: NO_TRAIL, region: 'us-east-1' });
+endpoints.open({ ...world, queries, auditLog: NO_AUDIT_LOG, region: 'us-east-1' });
 
 async function post(path: string, body: Uint8Array): Promise<Uint8Array> {
   const route = assertDefined(

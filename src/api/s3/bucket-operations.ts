@@ -2,7 +2,7 @@
 import type { Caller } from '../../base/caller.ts';
 import { BUCKETS_LISTED_MAX } from '../../base/limits/buckets.ts';
 import { REQUEST_BODY_BYTES_MAX } from '../../base/limits/requests.ts';
-import { countIn, isoTime, type S3Answer, type S3Call } from './call.ts';
+import { countIn, isoTime, type S3Call, type S3Response } from './call.ts';
 import { S3Error } from './s3-error.ts';
 import { readXml, xmlOf } from './xml.ts';
 
@@ -11,7 +11,7 @@ const NAME = /^(?!.*\.\.)[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$/;
 /** Its buckets have no location of their own. */
 const FIRST_REGION = 'us-east-1';
 
-export async function listBuckets({ buckets, caller, query, region }: S3Call): Promise<S3Answer> {
+export async function listBuckets({ buckets, caller, query, region }: S3Call): Promise<S3Response> {
   const most = countIn(query, 'max-buckets', BUCKETS_LISTED_MAX);
   const [after, prefix] = [query.get('continuation-token') ?? '', query.get('prefix') ?? ''];
   const isHere = (query.get('bucket-region') ?? region) === region;
@@ -31,7 +31,7 @@ export async function listBuckets({ buckets, caller, query, region }: S3Call): P
   return { body: xmlOf('ListAllMyBucketsResult', members) };
 }
 
-export async function createBucket(call: S3Call): Promise<S3Answer> {
+export async function createBucket(call: S3Call): Promise<S3Response> {
   const { buckets, bucket, region, body } = call;
   if (!NAME.test(bucket)) {
     throw new S3Error('InvalidBucketName', 'The specified bucket is not valid.');
@@ -58,24 +58,24 @@ export async function createBucket(call: S3Call): Promise<S3Answer> {
   return { headers: { location: `/${bucket}` } };
 }
 
-export async function headBucket({ buckets, bucket, region }: S3Call): Promise<S3Answer> {
+export async function headBucket({ buckets, bucket, region }: S3Call): Promise<S3Response> {
   await buckets.requireBucket(bucket);
   return { headers: { 'x-amz-bucket-region': region } };
 }
 
-export async function deleteBucket({ buckets, bucket }: S3Call): Promise<S3Answer> {
+export async function deleteBucket({ buckets, bucket }: S3Call): Promise<S3Response> {
   if (await buckets.remove(bucket)) return { status: 204 };
   throw new S3Error('BucketNotEmpty', 'The bucket you tried to delete is not empty');
 }
 
-export async function getBucketLocation({ buckets, bucket, region }: S3Call): Promise<S3Answer> {
+export async function getBucketLocation({ buckets, bucket, region }: S3Call): Promise<S3Response> {
   await buckets.requireBucket(bucket);
   const location = region === FIRST_REGION ? '' : region;
   return { body: xmlOf('LocationConstraint', location) };
 }
 
 /** The owner has full control, and there are no other grantees. */
-export async function getAcl({ buckets, bucket, key, caller }: S3Call): Promise<S3Answer> {
+export async function getAcl({ buckets, bucket, key, caller }: S3Call): Promise<S3Response> {
   if (key === '') await buckets.requireBucket(bucket);
   else if ((await buckets.find(bucket, key)) === undefined) {
     throw new S3Error('NoSuchKey', 'The specified key does not exist.');

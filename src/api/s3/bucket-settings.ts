@@ -3,7 +3,7 @@
  * copy, list or delete, so each returns S3's response for an unset value. Attempts to change them
  * are rejected by request-rule.ts.
  */
-import type { S3Answer, S3Call, S3Operation } from './call.ts';
+import type { S3Call, S3Operation, S3Response } from './call.ts';
 import { type S3Code, S3Error } from './s3-error.ts';
 import { type XmlMembers, xmlOf } from './xml.ts';
 
@@ -19,7 +19,7 @@ async function requireThere({ buckets, bucket, key }: S3Call): Promise<void> {
 }
 
 function always(root: string, members: XmlMembers): Run {
-  return async (call): Promise<S3Answer> => {
+  return async (call): Promise<S3Response> => {
     await requireThere(call);
     return { body: xmlOf(root, members) };
   };
@@ -32,7 +32,7 @@ function never(code: S3Code, message: string): Run {
   };
 }
 
-async function removeNothing(call: S3Call): Promise<S3Answer> {
+async function removeNothing(call: S3Call): Promise<S3Response> {
   await requireThere(call);
   return { status: 204 };
 }

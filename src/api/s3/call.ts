@@ -16,7 +16,7 @@ export interface S3Call extends Target {
   readonly region: string;
 }
 
-export interface S3Answer {
+export interface S3Response {
   /** 200 when absent. */
   readonly status?: number;
   readonly headers?: Readonly<Record<string, string>>;
@@ -37,7 +37,7 @@ export interface S3Operation {
     level: 'service' | 'bucket' | 'object',
     parameter?: string,
   ];
-  readonly run: (call: S3Call) => Promise<S3Answer>;
+  readonly run: (call: S3Call) => Promise<S3Response>;
   readonly query?: readonly string[];
   readonly headers?: readonly string[];
 }

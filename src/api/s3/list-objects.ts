@@ -4,11 +4,11 @@
  */
 import { BUCKET_FILES_AT_ONCE_MAX, BUCKET_KEYS_LISTED_MAX } from '../../base/limits/buckets.ts';
 import type { BucketFile, DirectoryBuckets } from '../../substrate/buckets/api.ts';
-import { countIn, isoTime, quoted, type S3Answer, type S3Call } from './call.ts';
+import { countIn, isoTime, quoted, type S3Call, type S3Response } from './call.ts';
 import { S3Error } from './s3-error.ts';
 import { xmlOf } from './xml.ts';
 
-interface Wanted {
+interface Requested {
   readonly bucket: string;
   readonly prefix: string;
   readonly delimiter: string;
@@ -27,11 +27,11 @@ interface Page {
 /** A prefix followed by this character sorts after every key with that prefix. */
 const LAST = '\u{10FFFF}';
 
-export async function listObjectsV2(call: S3Call): Promise<S3Answer> {
+export async function listObjectsV2(call: S3Call): Promise<S3Response> {
   const { query } = call;
   const token = query.get('continuation-token');
   const startAfter = query.get('start-after');
-  const requested = wantedOf(call, token === null ? (startAfter ?? '') : keyOf(token));
+  const requested = requestedOf(call, token === null ? (startAfter ?? '') : keyOf(token));
   const { members, page } = await listed(call, requested);
   return {
     body: xmlOf('ListBucketResult', {
@@ -44,10 +44,10 @@ export async function listObjectsV2(call: S3Call): Promise<S3Answer> {
   };
 }
 
-export async function listObjects(call: S3Call): Promise<S3Answer> {
+export async function listObjects(call: S3Call): Promise<S3Response> {
   const { query } = call;
   const marker = query.get('marker') ?? '';
-  const { members, page } = await listed(call, wantedOf(call, behindMarker(query, marker)));
+  const { members, page } = await listed(call, requestedOf(call, behindMarker(query, marker)));
   return {
     body: xmlOf('ListBucketResult', {
       ...members,
@@ -58,10 +58,10 @@ export async function listObjects(call: S3Call): Promise<S3Answer> {
 }
 
 /** Every file has one version, the latest, whose id is `null` in S3. */
-export async function listVersions(call: S3Call): Promise<S3Answer> {
+export async function listVersions(call: S3Call): Promise<S3Response> {
   const { query } = call;
   const marker = query.get('key-marker') ?? '';
-  const requested = wantedOf(call, behindMarker(query, marker));
+  const requested = requestedOf(call, behindMarker(query, marker));
   const { members, page } = await listed(call, requested);
   const { Contents, ...rest } = members;
   return {
@@ -88,7 +88,7 @@ function nextMarker(query: URLSearchParams, next: string | undefined): string | 
   return next && textOf(query, next.endsWith(LAST) ? next.slice(0, -LAST.length) : next);
 }
 
-function wantedOf({ bucket, query }: S3Call, after: string): Wanted {
+function requestedOf({ bucket, query }: S3Call, after: string): Requested {
   return {
     bucket,
     prefix: query.get('prefix') ?? '',
@@ -99,7 +99,7 @@ function wantedOf({ bucket, query }: S3Call, after: string): Wanted {
 }
 
 /** The response fields that both operations share. */
-async function listed(call: S3Call, requested: Wanted) {
+async function listed(call: S3Call, requested: Requested) {
   const { buckets, query, caller } = call;
   const page = await pageOf(buckets, requested);
   const isOwned = !query.has('list-type') || query.get('fetch-owner') === 'true';
@@ -125,7 +125,7 @@ async function listed(call: S3Call, requested: Wanted) {
   return { members, page };
 }
 
-async function pageOf(buckets: DirectoryBuckets, requested: Wanted): Promise<Page> {
+async function pageOf(buckets: DirectoryBuckets, requested: Requested): Promise<Page> {
   const { bucket, prefix, delimiter, keysMax } = requested;
   const keys: string[] = [];
   const commonPrefixes: string[] = [];

@@ -3,11 +3,11 @@
  * files (list-objects.ts).
  */
 import { BUCKET_KEYS_LISTED_MAX } from '../../base/limits/buckets.ts';
-import { countIn, isoTime, type S3Answer, type S3Call } from './call.ts';
+import { countIn, isoTime, type S3Call, type S3Response } from './call.ts';
 import { behindMarker, textOf } from './list-objects.ts';
 import { type XmlMembers, xmlOf } from './xml.ts';
 
-export async function listUploads(call: S3Call): Promise<S3Answer> {
+export async function listUploads(call: S3Call): Promise<S3Response> {
   const { buckets, bucket, query, uploads } = call;
   await buckets.requireBucket(bucket);
   const [prefix, delimiter] = [query.get('prefix') ?? '', query.get('delimiter') ?? ''];

@@ -1,6 +1,6 @@
 /** GetObject and HeadObject, with ranges and conditions, and GetObjectAttributes. */
 import type { ByteRange, DirectoryBuckets, OpenFile } from '../../substrate/buckets/api.ts';
-import { quoted, type S3Answer, type S3Call } from './call.ts';
+import { quoted, type S3Call, type S3Response } from './call.ts';
 import { checksumHeaders, checksumMembers, isChecksumHeader } from './checksums.ts';
 import { isSameFile, isWanted } from './conditions.ts';
 import { S3Error } from './s3-error.ts';
@@ -24,13 +24,13 @@ export interface ReadCall extends Pick<S3Call, 'bucket' | 'key' | 'query' | 'hea
   readonly buckets: Pick<DirectoryBuckets, 'openFile' | 'has'>;
 }
 
-export async function getObject(call: ReadCall): Promise<S3Answer> {
+export async function getObject(call: ReadCall): Promise<S3Response> {
   const file = await openFile(call);
   const release = () => file.close();
   try {
-    const answer = answerOf(call, file);
-    const { range, ...rest } = answer;
-    if (answer.status === 304) {
+    const response = responseOf(call, file);
+    const { range, ...rest } = response;
+    if (response.status === 304) {
       await release();
       return rest;
     }
@@ -41,10 +41,10 @@ export async function getObject(call: ReadCall): Promise<S3Answer> {
   }
 }
 
-export async function headObject(call: ReadCall): Promise<S3Answer> {
+export async function headObject(call: ReadCall): Promise<S3Response> {
   const file = await openFile(call);
   await file.close();
-  const { status, headers } = answerOf(call, file);
+  const { status, headers } = responseOf(call, file);
   return { status, headers };
 }
 
@@ -61,7 +61,7 @@ async function openFile({ buckets, bucket, key, query }: ReadCall): Promise<Open
   throw new S3Error('NoSuchKey', 'The specified key does not exist.');
 }
 
-function answerOf(
+function responseOf(
   { headers, query }: ReadCall,
   file: OpenFile,
 ): { readonly status: number; readonly headers: Record<string, string>; range?: ByteRange } {
@@ -95,7 +95,7 @@ function answerOf(
 }
 
 /** GetObjectAttributes: those that the request names. */
-export async function getAttributes(call: S3Call): Promise<S3Answer> {
+export async function getAttributes(call: S3Call): Promise<S3Response> {
   const file = await openFile(call);
   await file.close();
   const requested = call.headers['x-amz-object-attributes']?.split(',').map((name) => name.trim());

@@ -33,7 +33,7 @@ import {
   type Signing,
 } from '../../http/sigv4/sigv4.ts';
 import type { DirectoryBucketsOf, OpenFile } from '../../substrate/buckets/api.ts';
-import type { S3Answer } from './call.ts';
+import type { S3Response } from './call.ts';
 import { Uploads } from './open-uploads.ts';
 import { operationOf, requireOperation } from './operations.ts';
 import { presignedByVersion2, signedByVersion2 } from './presigned-v2.ts';
@@ -121,7 +121,7 @@ export class S3Endpoint implements RouteHandler {
     response.setHeader('x-amz-request-id', requestId);
     const claim = claimOf(request, requestId, 's3');
     const { accessKeyId: account = '' } = claim;
-    let result: S3Answer;
+    let result: S3Response;
     let begun: BegunRequest | undefined;
     try {
       begun = await this.#order.enter({ account, bytes: 0, isGone: () => response.destroyed });
@@ -134,7 +134,7 @@ export class S3Endpoint implements RouteHandler {
     await send(request, response, result).finally(begun?.leave);
   }
 
-  async #run(exchange: S3Exchange, claim: Claim): Promise<S3Answer> {
+  async #run(exchange: S3Exchange, claim: Claim): Promise<S3Response> {
     const { request } = exchange;
     const { guard } = this.#options;
     const { method = 'GET', url = '/' } = request;
@@ -188,7 +188,7 @@ export class S3Endpoint implements RouteHandler {
   #fromGiven(
     { method, url, headers }: SignedHead,
     accessKeyId: string | undefined,
-  ): Promise<S3Answer> | undefined {
+  ): Promise<S3Response> | undefined {
     const { given, hosts } = this.#options;
     const target = targetOf(url, headers['host'], hosts);
     if (given === undefined || target.bucket !== given.bucket) return undefined;
@@ -248,7 +248,7 @@ export class S3Endpoint implements RouteHandler {
       readonly operation: string | undefined;
       readonly request: IncomingMessage;
     },
-  ): S3Answer {
+  ): S3Response {
     const { requestId, operation, request } = about;
     const known = s3ErrorOf(thrown);
     if (known === undefined && !request.destroyed) {
@@ -264,7 +264,7 @@ export class S3Endpoint implements RouteHandler {
 async function send(
   request: IncomingMessage,
   response: ServerResponse,
-  { status = 200, headers, body = '', release }: S3Answer,
+  { status = 200, headers, body = '', release }: S3Response,
 ): Promise<void> {
   try {
     if (!request.complete && !request.destroyed) await discardBody(request);

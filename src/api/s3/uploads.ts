@@ -2,7 +2,7 @@
 import { BUCKET_KEYS_LISTED_MAX, BUCKET_PARTS_MAX } from '../../base/limits/buckets.ts';
 import { REQUEST_BODY_BYTES_MAX } from '../../base/limits/requests.ts';
 import type { ByteRange } from '../../substrate/buckets/api.ts';
-import { countIn, isoTime, quoted, type S3Answer, type S3Call, storedHeaders } from './call.ts';
+import { countIn, isoTime, quoted, type S3Call, type S3Response, storedHeaders } from './call.ts';
 import { CHECKSUM_PREFIX, checksumHeader, checksumMembers } from './checksums.ts';
 import { admitChange } from './conditions.ts';
 import { checksumOfUpload, checksumToCompare, joinedChecksum } from './joined-checksum.ts';
@@ -17,27 +17,27 @@ type Checksums = Readonly<Record<string, string>>;
 /** The prefix of checksum element names in XML. */
 const MEMBER = 'Checksum';
 
-export async function createUpload(call: S3Call): Promise<S3Answer> {
+export async function createUpload(call: S3Call): Promise<S3Response> {
   const { buckets, bucket: Bucket, key: Key, headers, uploads } = call;
   const checksum = checksumOfUpload(headers);
   await buckets.requireBucket(Bucket);
   const about = { buckets, bucket: Bucket, key: Key, headers: storedHeaders(headers) };
   const UploadId = await uploads.begin({ ...about, checksum });
-  const told = checksum && {
+  const reported = checksum && {
     'x-amz-checksum-algorithm': checksum.header.slice(CHECKSUM_PREFIX.length).toUpperCase(),
     'x-amz-checksum-type': checksum.type,
   };
   const body = xmlOf('InitiateMultipartUploadResult', { Bucket, Key, UploadId });
-  return { body, ...(told && { headers: told }) };
+  return { body, ...(reported && { headers: reported }) };
 }
 
-export async function uploadPart(call: S3Call): Promise<S3Answer> {
+export async function uploadPart(call: S3Call): Promise<S3Response> {
   const { body } = call;
   const part = await addPart(call, body.read());
   return { headers: { etag: quoted(part.etag), ...part.checksums } };
 }
 
-export async function copyPart(call: S3Call): Promise<S3Answer> {
+export async function copyPart(call: S3Call): Promise<S3Response> {
   const { headers, uploads, body } = call;
   uploads.of(call);
   const source = await openSource(call);
@@ -84,7 +84,7 @@ async function addPart(call: S3Call, bytes: AsyncIterable<Uint8Array>): Promise<
   return part;
 }
 
-export async function completeUpload(call: S3Call): Promise<S3Answer> {
+export async function completeUpload(call: S3Call): Promise<S3Response> {
   const { buckets, bucket: Bucket, key: Key, headers, body, uploads } = call;
   uploads.of(call);
   const written = await body.withoutChecksums().whole(REQUEST_BODY_BYTES_MAX);
@@ -109,8 +109,8 @@ export async function completeUpload(call: S3Call): Promise<S3Answer> {
   await removeAll(upload.parts, buckets.staging);
   const Location = `/${Bucket}/${Key}`;
   const members = { Location, Bucket, Key, ETag: quoted(etag) };
-  const told = Object.entries(checksum).map((each) => checksumMembers(...each));
-  return { body: xmlOf('CompleteMultipartUploadResult', Object.assign(members, ...told)) };
+  const reported = Object.entries(checksum).map((each) => checksumMembers(...each));
+  return { body: xmlOf('CompleteMultipartUploadResult', Object.assign(members, ...reported)) };
 }
 
 function requireSize(given: string | undefined, parts: readonly Part[]): void {
@@ -170,13 +170,13 @@ function chosenParts(
   });
 }
 
-export async function abortUpload(call: S3Call): Promise<S3Answer> {
+export async function abortUpload(call: S3Call): Promise<S3Response> {
   const { parts } = call.uploads.take(call);
   await removeAll(parts, call.buckets.staging);
   return { status: 204 };
 }
 
-export async function listParts(call: S3Call): Promise<S3Answer> {
+export async function listParts(call: S3Call): Promise<S3Response> {
   const { bucket: Bucket, key: Key, query, uploads } = call;
   const after = countIn(query, 'part-number-marker', BUCKET_PARTS_MAX, 0);
   const max = countIn(query, 'max-parts', BUCKET_KEYS_LISTED_MAX);

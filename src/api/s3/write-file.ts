@@ -2,7 +2,7 @@
 import { BUCKET_KEYS_LISTED_MAX } from '../../base/limits/buckets.ts';
 import { REQUEST_BODY_BYTES_MAX } from '../../base/limits/requests.ts';
 import type { FileHeaders, OpenFile } from '../../substrate/buckets/api.ts';
-import { isoTime, quoted, type S3Answer, type S3Call, storedHeaders } from './call.ts';
+import { isoTime, quoted, type S3Call, type S3Response, storedHeaders } from './call.ts';
 import { checksumMembers, isChecksumHeader, isComposite } from './checksums.ts';
 import { admitChange, isWanted } from './conditions.ts';
 import { requireVersion } from './request-rule.ts';
@@ -10,7 +10,7 @@ import { S3Error, s3ErrorOf } from './s3-error.ts';
 import { decoded } from './target.ts';
 import { listOf, readXml, type XmlMembers, xmlOf } from './xml.ts';
 
-export async function putObject(call: S3Call): Promise<S3Answer> {
+export async function putObject(call: S3Call): Promise<S3Response> {
   const { buckets, bucket, key, headers, body } = call;
   await buckets.requireBucket(bucket);
   const staged = await buckets.staging.of(body.read());
@@ -24,7 +24,7 @@ export async function putObject(call: S3Call): Promise<S3Answer> {
   return { headers: { etag: quoted(etag), ...checksums } };
 }
 
-export async function copyObject(call: S3Call): Promise<S3Answer> {
+export async function copyObject(call: S3Call): Promise<S3Response> {
   const { buckets, bucket, key, headers, body } = call;
   await buckets.requireBucket(bucket);
   const source = await openSource(call);
@@ -79,13 +79,13 @@ export async function openSource({ buckets, headers, caller }: S3Call): Promise<
   }
 }
 
-export async function deleteObject({ buckets, bucket, key, headers }: S3Call): Promise<S3Answer> {
+export async function deleteObject({ buckets, bucket, key, headers }: S3Call): Promise<S3Response> {
   await buckets.requireBucket(bucket);
   await buckets.delete(bucket, key, (present) => admitChange(headers, present));
   return { status: 204 };
 }
 
-export async function deleteObjects(call: S3Call): Promise<S3Answer> {
+export async function deleteObjects(call: S3Call): Promise<S3Response> {
   const { buckets, bucket, headers, body, caller } = call;
   // A page of another site can make a browser send a form, but not these headers.
   const isMeant = /^(content-md5|x-amz-content-sha256|x-amz-(sdk-)?checksum-.*)$/;

@@ -17,7 +17,7 @@ import { ServiceError } from '../../base/errors.ts';
 import { GATEWAY_BREAKS_MAX, SHARD_WATCH_MS } from '../../base/limits/cluster.ts';
 import { QUERY_RETURN_MS_MAX } from '../../base/limits/query.ts';
 import { REMOTE_WRITE_BODY_BYTES_MAX, REQUEST_BODY_BYTES_MAX } from '../../base/limits/requests.ts';
-import { WRITE_ANSWER_MS_MAX } from '../../base/limits/write.ts';
+import { WRITE_RESPONSE_MS_MAX } from '../../base/limits/write.ts';
 import type { Member, MemberChoice } from '../../cluster/api.ts';
 import type { Clock } from '../../host/clock.ts';
 import type { Outgoing } from '../../host/outgoing.ts';
@@ -87,7 +87,7 @@ export class Gateway implements RouteHandler {
   async forward(call: Call): Promise<MemberResponse> {
     const { members, clock, timers } = this.#options;
     if (call.request.url?.startsWith(MEMBER_PATHS)) throw unknownOperation();
-    const untilMs = clock.elapsedMs() + WRITE_ANSWER_MS_MAX;
+    const untilMs = clock.elapsedMs() + WRITE_RESPONSE_MS_MAX;
     const tried = new Set<string>();
     let lastRejection: MemberResponse | undefined;
     let breaks = 0;
@@ -149,14 +149,14 @@ export class Gateway implements RouteHandler {
     };
     // A silent member may just be busy, so keep waiting if the request cannot be retried.
     const end = members.begin(member, isRetryable ? giveUp : () => {});
-    const cancel = isRetryable ? () => {} : timers.after(WRITE_ANSWER_MS_MAX, giveUp);
+    const cancel = isRetryable ? () => {} : timers.after(WRITE_RESPONSE_MS_MAX, giveUp);
     signal.addEventListener('abort', hangUp, { once: true });
     const found = await outcome;
     signal.removeEventListener('abort', hangUp);
     cancel();
     end();
     const result = isSilent && found === 'broken' ? 'silent' : found;
-    if (!signal.aborted) metrics.asked.inc({ outcome: nameOf(result) });
+    if (!signal.aborted) metrics.requested.inc({ outcome: nameOf(result) });
     return result;
   }
 }

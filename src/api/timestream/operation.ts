@@ -63,7 +63,7 @@ export interface RequestContext extends Origin {
    * Present if the client requested per-record outcomes. Reports how many records duplicate stored
    * ones.
    */
-  readonly tellRepeated?: ((records: number) => void) | undefined;
+  readonly reportRepeated?: ((records: number) => void) | undefined;
   /** Whether this is a retry of a request that got no response. */
   readonly isSentAgain?: boolean;
   /** The body as decoded by a write thread, if any; valid until the response is sent. */
@@ -76,7 +76,7 @@ export interface Operation {
   readonly name: string;
   readonly run: Handler;
   /** After this timeout the client gets a retryable error. If absent, there is no timeout. */
-  readonly answerMsMax?: number | undefined;
+  readonly responseMsMax?: number | undefined;
   /** Threads that may check the signature and read the body. */
   readonly threads?: WriteThreads | undefined;
 }

@@ -86,7 +86,7 @@ export class TimestreamEndpoint implements RouteHandler {
     if (this.#arrivedThisTurn++ === 0) void nextTurn().then(this.#onTurn);
     try {
       const running = this.#run(operation, exchange);
-      const limitMs = operation?.answerMsMax;
+      const limitMs = operation?.responseMsMax;
       const body = await (limitMs === undefined ? running : withResponseTimeout(running, limitMs));
       return { status: 200, contentType: CONTENT_TYPE, body };
     } finally {
@@ -138,7 +138,7 @@ export class TimestreamEndpoint implements RouteHandler {
           cancellation ??= exchange.newCancellation();
           return cancellation.signal;
         },
-        tellRepeated: repeatedReporter(exchange),
+        reportRepeated: repeatedReporter(exchange),
         isSentAgain: isSentAgain(request.headers),
         decoded: checked?.decoded,
       } satisfies RequestContext);
@@ -208,7 +208,7 @@ function newOrder(underWayMax?: number): RequestOrder {
 }
 
 /** Undefined unless the client requested the number of records that were already stored. */
-function repeatedReporter({ request, response }: Exchange): RequestContext['tellRepeated'] {
+function repeatedReporter({ request, response }: Exchange): RequestContext['reportRepeated'] {
   if (request.headers[OUTCOMES_REQUESTED] === undefined) return undefined;
   return (records) => response.setHeader(REPEATED_RECORDS, records);
 }

@@ -14,13 +14,13 @@ const BODY_BYTES_MAX = 512 * 1024;
 
 export function withAuditLog(operation: string, handler: Handler, auditLog: AuditLog): Handler {
   const isChange = CHANGES.test(operation);
-  const deedOf = ({ accountId, caller, address, requestId }: RequestContext) => {
+  const auditEventOf = ({ accountId, caller, address, requestId }: RequestContext) => {
     return { operation, accountId, accessKeyId: caller.accessKeyId, address, requestId };
   };
   const refused = (error: unknown, body: Uint8Array, context: RequestContext): never => {
     const name = error instanceof ServiceError ? error.name : 'InternalServerException';
     if (!context.isForwarded && (isChange || name === 'AccessDeniedException')) {
-      auditLog.refused(deedOf(context), name, () => resourceIn(body));
+      auditLog.refused(auditEventOf(context), name, () => resourceIn(body));
     }
     throw error;
   };
@@ -31,9 +31,9 @@ export function withAuditLog(operation: string, handler: Handler, auditLog: Audi
   return async (body, context) => {
     // The body's buffer may be reused once the response is ready.
     const resource = resourceIn(body);
-    const answer = await handler(body, context).catch((error) => refused(error, body, context));
-    auditLog.changed({ ...deedOf(context), resource });
-    return answer;
+    const response = await handler(body, context).catch((error) => refused(error, body, context));
+    auditLog.changed({ ...auditEventOf(context), resource });
+    return response;
   };
 }
 

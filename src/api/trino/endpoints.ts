@@ -64,7 +64,7 @@ interface QueryResponse {
 export function trinoRoutes(deps: EndpointContext): readonly BufferedRoute[] {
   const route = (
     method: BufferedRoute['method'],
-    answer: (body: Uint8Array, call: Call) => Promise<HttpPage>,
+    response: (body: Uint8Array, call: Call) => Promise<HttpPage>,
   ): BufferedRoute => ({
     method,
     path: PATH,
@@ -73,13 +73,13 @@ export function trinoRoutes(deps: EndpointContext): readonly BufferedRoute[] {
       const refusal = await admissionError(withCredentials(head), deps);
       return refusal && counted(refused(refusal));
     },
-    async handle(body, asked, signal) {
-      const head = withCredentials(asked);
+    async handle(body, requested, signal) {
+      const head = withCredentials(requested);
       const caller = await deps.access.callerOf(head);
       const account = deps.forAccount(caller.accountId);
       if (account === undefined) throw new ServiceError('ServiceUnavailableException', 'not ready');
       const { queries, tables } = account;
-      const page = answer(body, { head, caller, queries, tables, signal }).catch((thrown) => {
+      const page = response(body, { head, caller, queries, tables, signal }).catch((thrown) => {
         // Clients retry after 503, and report any other error to the user.
         return refusalOf(thrown).status === UNAVAILABLE
           ? refused(refusalOf(thrown))

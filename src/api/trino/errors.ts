@@ -97,12 +97,12 @@ export function queryError(thrown: unknown): QueryError {
   const errorName = thrown instanceof TrinoError ? thrown.name : nameOf(thrown);
   const [errorCode, errorType] = CODES[errorName];
   const [, line, column] = /line (\d+):(\d+)/.exec(message) ?? [];
-  const place = line !== undefined && {
+  const location = line !== undefined && {
     errorLocation: { lineNumber: Number(line), columnNumber: Number(column) },
   };
   const type = 'io.trino.spi.TrinoException';
-  const failureInfo = { type, message, suppressed: [], stack: [], ...place };
-  return { message, errorCode, errorName, errorType, ...place, failureInfo };
+  const failureInfo = { type, message, suppressed: [], stack: [], ...location };
+  return { message, errorCode, errorName, errorType, ...location, failureInfo };
 }
 
 function nameOf({ name, message }: ServiceError): TrinoErrorName {

@@ -121,7 +121,7 @@ export const WRITES_IN_FLIGHT_MAX = 1024;
  * Timeout after which a write that could not be stored returns an error. A cluster needs at most
  * nine seconds to recover from a failure. @public
  */
-export const WRITE_ANSWER_MS_MAX = 12_000;
+export const WRITE_RESPONSE_MS_MAX = 12_000;
 /**
  * Memory for sorting the rows of a tile. With less, sorting uses the disk and takes several times
  * as long.

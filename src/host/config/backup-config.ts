@@ -27,7 +27,7 @@ export type BackupLocation = {
 export interface BackupConfig {
   /** The location as the user wrote it. */
   readonly target: string;
-  readonly place: BackupLocation;
+  readonly location: BackupLocation;
   /** How long restore points are kept. */
   readonly retentionMs: number;
   /** How long a stopping server waits for its last writes to be archived. */
@@ -49,8 +49,8 @@ export function backupConfig(
     if (parsed.restoresIfEmpty) throw new ConfigError('restore-if-empty is given without backup');
     return undefined;
   }
-  const place = backupLocation(target, value);
-  return { ...parsed, target, place, retentionMs: retentionMs(value('backup-keep')) };
+  const location = backupLocation(target, value);
+  return { ...parsed, target, location, retentionMs: retentionMs(value('backup-keep')) };
 }
 
 /** Returns undefined for an empty setting. Throws ConfigError. */
@@ -97,12 +97,12 @@ export function backupLocation(
 }
 
 /** Rejects a backup directory that would be lost with the data directory. Throws ConfigError. */
-export function checkLocation(place: BackupLocation, dataDir: string): void {
-  if (place.kind !== 'folder') return;
-  const [backup, data] = [`${place.directory}/`, `${resolve(dataDir)}/`];
+export function checkLocation(location: BackupLocation, dataDir: string): void {
+  if (location.kind !== 'folder') return;
+  const [backup, data] = [`${location.directory}/`, `${resolve(dataDir)}/`];
   if (!backup.startsWith(data) && !data.startsWith(backup)) return;
   throw new ConfigError(
-    `the backup ${place.directory} and the data directory ${resolve(dataDir)} overlap; ` +
+    `the backup ${location.directory} and the data directory ${resolve(dataDir)} overlap; ` +
       'choose a separate directory, preferably on another disk',
   );
 }

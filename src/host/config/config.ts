@@ -210,7 +210,7 @@ function checkPublicUrl({ tls, publicUrl }: Config): void {
 /** Rejects configurations in which the backup would be incomplete. */
 function checkBackup({ backup, cluster, inMemory, cells, dataDir }: Config): void {
   if (backup === undefined) return;
-  if (cluster !== undefined && backup.place.kind === 'folder') {
+  if (cluster !== undefined && backup.location.kind === 'folder') {
     throw new ConfigError(
       `backup is '${backup.target}', and nats is given; the members of a cluster share one target ` +
         'in a store: s3://bucket/prefix',
@@ -223,7 +223,7 @@ function checkBackup({ backup, cluster, inMemory, cells, dataDir }: Config): voi
   if (cells > 1) {
     throw new ConfigError(`backup is given and cells is '${cells}'; start each cell separately`);
   }
-  checkLocation(backup.place, dataDir);
+  checkLocation(backup.location, dataDir);
 }
 
 /** Rejects combinations in which a setting has no effect or is ambiguous. */

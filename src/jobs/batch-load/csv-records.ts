@@ -44,7 +44,7 @@ interface Series {
   readonly measureName: string | undefined;
   /** The mappings that apply to its rows. */
   readonly measures: readonly BoundMeasure[];
-  readonly fault: string | undefined;
+  readonly error: string | undefined;
 }
 
 interface BoundMeasure extends Pick<PlannedMeasure, 'name' | 'type'> {
@@ -65,7 +65,7 @@ export interface CsvRecordsOptions {
   readonly hasEmptyTexts?: boolean;
   readonly writer: RecordWriter;
   /** Called for each row that cannot be parsed. */
-  readonly onFault: (reason: string, lines: readonly [number, number]) => void;
+  readonly onError: (reason: string, lines: readonly [number, number]) => void;
 }
 
 const ABSENT_LENGTH = 0xffff;
@@ -143,10 +143,10 @@ export class CsvRecords {
 
   /** Adds the records of the reader's row to the writer. Returns how many there are. */
   read(reader: CsvReader): number {
-    const fault = reader.fault ?? this.#widthError(reader);
-    if (fault !== undefined) return this.#reject(reader, fault);
+    const error = reader.fault ?? this.#widthError(reader);
+    if (error !== undefined) return this.#reject(reader, error);
     const series = this.#seriesOf(reader);
-    if (series.fault !== undefined) return this.#reject(reader, series.fault);
+    if (series.error !== undefined) return this.#reject(reader, series.error);
     let records = 0;
     let rejected = 0;
     for (let i = 0; i < series.measures.length; i++) {
@@ -171,7 +171,7 @@ export class CsvRecords {
   #reject(reader: CsvReader, reason: string): number {
     this.#error = undefined;
     if (reader.fault === undefined && isEmpty(reader)) return 0;
-    this.#options.onFault(reason, [reader.line, reader.lastLine]);
+    this.#options.onError(reason, [reader.line, reader.lastLine]);
     return 1;
   }
 
@@ -237,12 +237,12 @@ export class CsvRecords {
     const values = texts.slice(0, all.length).filter(isPresent);
     const column = this.#options.plan.measureNameColumn;
     const measureName = column === undefined ? undefined : texts.at(-1);
-    let fault = names.length === 0 ? NO_DIMENSION : undefined;
-    if (measureName === '') fault ??= `The measure name column '${column}' is empty.`;
-    else if (measureName !== undefined) fault ??= measureNameError(measureName);
+    let error = names.length === 0 ? NO_DIMENSION : undefined;
+    if (measureName === '') error ??= `The measure name column '${column}' is empty.`;
+    else if (measureName !== undefined) error ??= measureNameError(measureName);
     // A valid model does not mix mappings for all rows with those for one measure name.
     const measures = this.#measures.get(measureName) ?? this.#measures.get(undefined) ?? [];
-    return { dimensions: new DimensionSet(names, values), measureName, measures, fault };
+    return { dimensions: new DimensionSet(names, values), measureName, measures, error };
   }
 
   /** Returns false if there is no such record, or its `#fault` says why it cannot be read. */

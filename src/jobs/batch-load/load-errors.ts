@@ -13,7 +13,7 @@ export class LoadErrors {
   #isFull = false;
   readonly #new = new Map<
     string,
-    { readonly fault: LoadError; readonly lines: [number, number][] }
+    { readonly error: LoadError; readonly lines: [number, number][] }
   >();
 
   constructor(earlier: readonly LoadError[]) {
@@ -34,12 +34,12 @@ export class LoadErrors {
       return;
     }
     if (this.#charsLeft <= 0) {
-      if (!this.#isFull) this.#new.set('', { fault: { reason: NOT_ALL, lines: [] }, lines: [] });
+      if (!this.#isFull) this.#new.set('', { error: { reason: NOT_ALL, lines: [] }, lines: [] });
       this.#isFull = true;
       return;
     }
     if (found === undefined) {
-      found = { fault: { reason, lines: [], ...(file !== undefined && { file }) }, lines: [] };
+      found = { error: { reason, lines: [], ...(file !== undefined && { file }) }, lines: [] };
       this.#new.set(key, found);
       this.#charsLeft -= reason.length;
     }
@@ -49,8 +49,8 @@ export class LoadErrors {
 
   /** Returns the errors added since the last call. */
   take(): readonly LoadError[] {
-    const taken = [...this.#new.values()].map(({ fault, lines }) => {
-      return { ...fault, lines: mergeLineRanges(lines) };
+    const taken = [...this.#new.values()].map(({ error, lines }) => {
+      return { ...error, lines: mergeLineRanges(lines) };
     });
     this.#new.clear();
     return taken;

@@ -9,25 +9,25 @@ const FILE_NAME = 'error-report.json';
 export async function putLoadReport(
   buckets: Pick<Buckets, 'put'>,
   { id, definition }: BatchLoadEntry,
-  faults: readonly LoadError[],
+  errors: readonly LoadError[],
 ): Promise<string | undefined> {
   const { reportS3Configuration: location } = definition.reportConfiguration;
   if (location === undefined) return undefined;
   const key = keyUnder(location.objectKeyPrefix, [id, FILE_NAME]);
-  const report = JSON.stringify(reportOf(id, faults), undefined, 2);
+  const report = JSON.stringify(reportOf(id, errors), undefined, 2);
   await buckets.put(location.bucketName, key, new TextEncoder().encode(report));
   return `s3://${location.bucketName}/${key}`;
 }
 
-function reportOf(taskId: string, faults: readonly LoadError[]): object {
+function reportOf(taskId: string, problems: readonly LoadError[]): object {
   const files = new Map<string, object[]>();
-  for (const { file, reason, lines: lineRanges } of faults) {
+  for (const { file, reason, lines: lineRanges } of problems) {
     if (file === undefined) continue;
     files.set(file, [...(files.get(file) ?? []), { reason, lineRanges }]);
   }
   return {
     taskId,
-    taskErrors: faults.filter(({ file }) => file === undefined).map(({ reason }) => ({ reason })),
+    taskErrors: problems.filter(({ file }) => file === undefined).map(({ reason }) => ({ reason })),
     fileErrors: [...files].map(([fileName, errors]) => ({ fileName, errors })),
   };
 }

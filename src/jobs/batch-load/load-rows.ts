@@ -138,7 +138,7 @@ class RowLoader {
       },
       onRefused: (reason, _, lines) => reject(reason, lines),
     });
-    const options = { plan, header: columns, writer: this.#writer, onFault: reject };
+    const options = { plan, header: columns, writer: this.#writer, onError: reject };
     this.#records = new CsvRecords({ ...own, ...options });
   }
 

@@ -143,8 +143,8 @@ export class LoadRun {
       }
       return found;
     });
-    const fault = filesError(files, `s3://${bucketName}/${objectKeyPrefix}`);
-    if (fault !== undefined) throw new BucketError('refused', fault);
+    const error = filesError(files, `s3://${bucketName}/${objectKeyPrefix}`);
+    if (error !== undefined) throw new BucketError('refused', error);
     const { key } = this.#position ?? { key: '' };
     return files.filter((file) => Buffer.compare(Buffer.from(file.key), Buffer.from(key)) >= 0);
   }
@@ -170,8 +170,8 @@ export class LoadRun {
       if (before === undefined) this.#counts.bytesMetered += head.bytes;
       const records = this.#recordsOf(key, plan, { head, unloaded });
       // After a bucket failure, reading resumes after the last row.
-      const fault = await this.#readUnchanged(file, () => this.#readFrom(file, head, records));
-      if (fault !== undefined) return this.#giveUp(file, fault);
+      const problem = await this.#readUnchanged(file, () => this.#readFrom(file, head, records));
+      if (problem !== undefined) return this.#giveUp(file, problem);
       this.#position = { ...this.#position, lines: ALL_LINES };
     } catch (error) {
       if (error instanceof DecompressionError) return this.#giveUp(file, error.message);
@@ -217,7 +217,7 @@ export class LoadRun {
       writer: this.#writer,
       fixed: file.unloaded?.fixed,
       version: BigInt(this.#task.definition.recordVersion),
-      onFault: (reason, lines) => {
+      onError: (reason, lines) => {
         this.#counts.parseFailures++;
         this.#errors.add(reason, key, lines);
       },
@@ -324,11 +324,11 @@ export class LoadRun {
   async #end(cause?: string): Promise<BatchLoadStep> {
     const { catalog, buckets } = this.#deps;
     const task = catalog.batchLoad(this.#task.id);
-    const faults = mergeLoadErrors(task.faults, this.#errors.take());
-    if (faults.length === 0) return await this.#move({ status: 'SUCCEEDED', faults });
+    const errors = mergeLoadErrors(task.faults, this.#errors.take());
+    if (errors.length === 0) return await this.#move({ status: 'SUCCEEDED', faults: errors });
     let message = cause ?? lossOf(this.#counts);
     try {
-      const report = await this.#withRetries(() => putLoadReport(buckets, task, faults));
+      const report = await this.#withRetries(() => putLoadReport(buckets, task, errors));
       if (report !== undefined) message += ` The error report is ${report}.`;
     } catch (error) {
       if (!(error instanceof BucketError) && !(error instanceof LoadStopped)) throw error;

@@ -141,7 +141,7 @@ export class RecordWriter {
     batch.decoded.databaseName = this.#options.database;
     batch.decoded.tableName = this.#options.table;
     batch.decoded.isLoad = this.#options.isTask;
-    batch.decoded.isTold = true;
+    batch.decoded.isReported = true;
     batch.decoded.load = this.#options.load;
     return batch;
   }

@@ -45,7 +45,7 @@ export class QueryNotifications {
    * `scope` is the query's account, and the region of the request which has changed the query, if
    * there was one.
    */
-  tell(
+  notify(
     { id, definition }: ScheduledQueryEntry,
     event: ScheduledQueryEvent,
     { accountId, region }: Pick<ArnScope, 'accountId'> & Partial<ArnScope>,

@@ -199,10 +199,10 @@ export class QueryScheduler {
     const { createdMs } = query;
     const hasNext = runStatus === 'AUTO_TRIGGER_SUCCESS';
     const nextMs = hasNext ? nextRun(scheduleOf(query), { afterMs, createdMs }) : undefined;
-    notifications.tell(query, eventOfRun(run, nextMs), { accountId });
+    notifications.notify(query, eventOfRun(run, nextMs), { accountId });
     if (!disables) return;
     const event = { type: 'SCHEDULED_QUERY_UPDATED', state: 'DISABLED' } as const;
-    notifications.tell(query, event, { accountId });
+    notifications.notify(query, event, { accountId });
   }
 }
 

@@ -7,11 +7,11 @@ import type { TableId } from '../../base/brand.ts';
 import { readRows } from '../../engine/api.ts';
 import { nodeDisk } from '../../host/node-disk.ts';
 import {
-  type NamedRows,
   OBJECT_ROW_GROUP_ROWS,
   ObjectColumns,
   objectsRelation,
   positionsStatement,
+  type RowSelector,
 } from '../../magnetic/api.ts';
 import { type TileObject, thinned } from '../../tiles/api.ts';
 
@@ -40,17 +40,20 @@ beforeAll(async () => {
 });
 afterAll(() => bench.engine.close());
 
-async function positionFile(condition: string, wanted: NamedRows['wanted']): Promise<NamedRows> {
-  const changed = wanted === 'all' ? [4, 5, 6] : [];
-  const values = wanted === 'all' ? ", CASE WHEN i % 3 > 0 THEN 0.25 END::DOUBLE, i, 'new'" : '';
-  const named = { path: bench.magnetic.newStagingPath(), wanted, changed };
+async function positionFile(
+  condition: string,
+  selection: RowSelector['selection'],
+): Promise<RowSelector> {
+  const changed = selection === 'all' ? [4, 5, 6] : [];
+  const values = selection === 'all' ? ", CASE WHEN i % 3 > 0 THEN 0.25 END::DOUBLE, i, 'new'" : '';
+  const named = { path: bench.magnetic.newStagingPath(), selection, changed };
   const select = `SELECT i${values} FROM range(${ROWS}) AS t(i) WHERE ${condition}`;
   await readRows(bench.engine, positionsStatement(select, named));
   return named;
 }
 
 /** Compares all rows and their order. Returns the number of rows in each row group. */
-async function rewritten(source: TileObject, named?: NamedRows): Promise<readonly number[]> {
+async function rewritten(source: TileObject, named?: RowSelector): Promise<readonly number[]> {
   const { added } = await bench.seal(SCHEMA, { objects: [source], ...(named && { named }) });
   const pin = bench.magnetic.pin([source, ...added]);
   await pin.fetch?.();

@@ -9,9 +9,9 @@ import {
   type ColumnContent,
   type KeyColumn,
   listedRows,
-  type NamedRows,
   ObjectColumns,
   type ReadableObject,
+  type RowSelector,
   readKeyAt,
   seriesStarts,
   updatedValues,
@@ -22,7 +22,7 @@ export interface ObjectInput {
   readonly object: ReadableObject;
   /** All key columns that the object may have. */
   readonly keys: readonly KeyColumn[];
-  readonly named?: NamedRows | undefined;
+  readonly named?: RowSelector | undefined;
 }
 
 export class ObjectSource implements RowSource {
@@ -34,7 +34,7 @@ export class ObjectSource implements RowSource {
   isUpdated: Uint8Array | undefined;
   readonly #engine: Engine;
   readonly #file: ObjectColumns;
-  readonly #named: NamedRows | undefined;
+  readonly #named: RowSelector | undefined;
 
   private constructor(engine: Engine, file: ObjectColumns, { object, named }: ObjectInput) {
     this.path = (object.base ?? object).path;
@@ -93,10 +93,10 @@ export class ObjectSource implements RowSource {
     return this.#file.close();
   }
 
-  #apply({ wanted, changed = [] }: NamedRows, isNamed: Uint8Array): void {
+  #apply({ selection, changed = [] }: RowSelector, isNamed: Uint8Array): void {
     if (changed.length > 0) this.isUpdated = isNamed;
-    if (wanted === 'others') this.#exclude(isNamed);
-    else if (wanted !== 'all') this.#exclude(isNamed.map((flag) => 1 - flag));
+    if (selection === 'others') this.#exclude(isNamed);
+    else if (selection !== 'all') this.#exclude(isNamed.map((flag) => 1 - flag));
   }
 
   #exclude(flags: Uint8Array): void {

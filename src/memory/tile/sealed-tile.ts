@@ -57,7 +57,7 @@ interface PendingChunk {
 
 /** How far a column has been filled. */
 interface Progress {
-  place: number;
+  chunk: number;
   row: number;
 }
 
@@ -115,16 +115,16 @@ export class SealedTile {
    * they will not be read.
    */
   fill(column: SealedColumn, vector: VectorView, { from, until }: RowRange): void {
-    const progress = this.#progress.get(column) ?? { place: 0, row: 0 };
+    const progress = this.#progress.get(column) ?? { chunk: 0, row: 0 };
     this.#progress.set(column, progress);
     for (let row = from; row < until; ) {
-      const pending = assertDefined(this.#pendingChunks[progress.place], 'a chunk for the row');
+      const pending = assertDefined(this.#pendingChunks[progress.chunk], 'a chunk for the row');
       const taken = Math.min(until - row, pending.rows - progress.row);
       this.#copy(column, vector, { block: pending.block, at: progress.row, row, taken });
       row += taken;
       progress.row += taken;
       if (progress.row < pending.rows) continue;
-      progress.place += 1;
+      progress.chunk += 1;
       progress.row = 0;
     }
   }
@@ -160,7 +160,7 @@ export class SealedTile {
   }
 
   #publish(): void {
-    const isFilled = this.#progress.get('time')?.place === this.#pendingChunks.length;
+    const isFilled = this.#progress.get('time')?.chunk === this.#pendingChunks.length;
     assert(
       isFilled || this.#pendingChunks.length === 0,
       'a sealed tile has all rows of its series',

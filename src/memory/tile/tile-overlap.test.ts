@@ -47,7 +47,7 @@ test('a tile overlaps exactly the time ranges in which it has a row', async () =
       const starts = [0];
       for (const { times } of all) starts.push(starts.at(-1)! + times.length / 2);
       const meets = store.meets(TILE, {
-        places: Uint32Array.from(all, ({ place }) => place),
+        coordinates: Uint32Array.from(all, ({ place }) => place),
         starts: Int32Array.from(starts),
         times: BigInt64Array.from(
           all.flatMap(({ times }) => times),

@@ -21,7 +21,7 @@ import { bigintOf, hiOf, INT64_MAX, loOf } from '../chunks/halves.ts';
 import type { SeriesTimes } from '../contract.ts';
 import type { HotTile } from './hot-tile.ts';
 
-export function meets(tile: HotTile, { places: hashes, starts, times }: SeriesTimes): boolean {
+export function meets(tile: HotTile, { coordinates: hashes, starts, times }: SeriesTimes): boolean {
   const { series } = tile;
   for (let id = 0; id < series.count; id++) {
     const at = positionOf(hashes, series.spaceLow[id]!);
@@ -33,7 +33,7 @@ export function meets(tile: HotTile, { places: hashes, starts, times }: SeriesTi
 
 /** Whether the series with this hash may have a row at the time. */
 export function mayHaveRow(
-  { places: hashes, starts, times }: SeriesTimes,
+  { coordinates: hashes, starts, times }: SeriesTimes,
   hash: number,
   time: bigint,
 ): boolean {

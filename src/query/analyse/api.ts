@@ -239,9 +239,9 @@ function tableNamed(name: ast.QualifiedName, lookup: SchemaLookup): TableSchema 
 
 function placeOf({ parts, at }: ast.QualifiedName, lookup: SchemaLookup) {
   const names = parts.map((part) => part.name);
-  const place = resolveTableName(names, lookup);
-  if (place === undefined) throw syntaxError(at);
-  return place;
+  const location = resolveTableName(names, lookup);
+  if (location === undefined) throw syntaxError(at);
+  return location;
 }
 
 /** The type of a parameter is the one that it is first coerced to. */

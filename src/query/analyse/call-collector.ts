@@ -25,13 +25,13 @@ export class CallCollector {
   readonly #columns = new Map<string, Column>();
 
   aggregate(call: Unplaced<AggregateCall>, newColumn: () => Column): Column {
-    return this.#place(`aggregate ${aggregateKey(call)}`, newColumn, (column) => {
+    return this.#register(`aggregate ${aggregateKey(call)}`, newColumn, (column) => {
       this.aggregates.push({ ...call, column });
     });
   }
 
   grouping(call: Unplaced<PendingGrouping>, newColumn: () => Column): Column {
-    return this.#place(
+    return this.#register(
       `grouping ${call.operands.map(structuralKey).join(';')}`,
       newColumn,
       (column) => {
@@ -41,7 +41,7 @@ export class CallCollector {
   }
 
   window(call: Unplaced<WindowCall>, newColumn: () => Column): Column {
-    return this.#place(`window ${windowKey(call)}`, newColumn, (column) => {
+    return this.#register(`window ${windowKey(call)}`, newColumn, (column) => {
       this.windows.push({ ...call, column });
     });
   }
@@ -55,7 +55,7 @@ export class CallCollector {
     return new Set(this.windows.map((call) => call.column.id));
   }
 
-  #place(key: string, newColumn: () => Column, add: (column: Column) => void): Column {
+  #register(key: string, newColumn: () => Column, add: (column: Column) => void): Column {
     const before = this.#columns.get(key);
     if (before) return before;
     const column = newColumn();

@@ -101,8 +101,8 @@ function typedLambda(
     type: types[at] ?? UNKNOWN,
   }));
   const lambda = { parameters, ...(env.lambda && { parent: env.lambda }) };
-  const place = { kind: 'barred', clause: 'Lambda expression' } as const;
-  const body = analyseBody({ ...env, lambda, place });
+  const callContext = { kind: 'barred', clause: 'Lambda expression' } as const;
+  const body = analyseBody({ ...env, lambda, callContext });
   const type = { kind: 'function', parameters: types, result: body.type } as const;
   return { kind: 'lambda', type, parameters, body };
 }
@@ -116,25 +116,25 @@ function aggregateCall(
   analyse: Analyse,
 ): Expression {
   rejectNullTreatment(node, name);
-  const { place, analysis } = env;
-  if (place.kind === 'in-aggregate') {
-    const shown = textOf(node);
+  const { callContext, analysis } = env;
+  if (callContext.kind === 'in-aggregate') {
+    const displayed = textOf(node);
     throw analysisError(
       node.at,
-      `Cannot nest aggregations inside aggregation '${place.name}': [${shown}]`,
+      `Cannot nest aggregations inside aggregation '${callContext.name}': [${displayed}]`,
     );
   }
-  if (place.kind === 'barred') {
-    throw misplacedCall(node.at, place.clause, textOf(node));
+  if (callContext.kind === 'barred') {
+    throw misplacedCall(node.at, callContext.clause, textOf(node));
   }
   // An aggregate cannot refer to the names of the select list.
   const { aliases: _, ...visible } = env;
-  const inner: Environment = { ...visible, place: { kind: 'in-aggregate', name } };
+  const inner: Environment = { ...visible, callContext: { kind: 'in-aggregate', name } };
   const { shared, result } = sharedParts(node, name, inner, analyse);
   const orderBy = sortKeys(node.orderBy, (each) => analyse(each, inner));
   if (node.distinct) checkDistinctOrder(node, shared.arguments, orderBy);
   const call = { ...shared, orderBy };
-  return columnExpression(place.calls.aggregate(call, () => analysis.column(result)));
+  return columnExpression(callContext.calls.aggregate(call, () => analysis.column(result)));
 }
 
 /**
@@ -215,20 +215,20 @@ function windowCall(
   env: Environment,
   analyse: Analyse,
 ): Expression {
-  const { place, analysis } = env;
-  if (place.kind === 'in-window') {
+  const { callContext, analysis } = env;
+  if (callContext.kind === 'in-window') {
     throw analysisError(node.at, 'Cannot nest window functions inside window function arguments');
   }
-  if (place.kind === 'in-aggregate') {
-    const shown = textOf(node);
-    const text = `Cannot nest window functions inside aggregation '${place.name}': [${shown}]`;
+  if (callContext.kind === 'in-aggregate') {
+    const displayed = textOf(node);
+    const text = `Cannot nest window functions inside aggregation '${callContext.name}': [${displayed}]`;
     throw analysisError(node.at, text);
   }
-  if (place.kind === 'barred') {
-    throw misplacedCall(node.at, place.clause, textOf(node));
+  if (callContext.kind === 'barred') {
+    throw misplacedCall(node.at, callContext.clause, textOf(node));
   }
-  if (place.barsWindows !== undefined) {
-    throw analysisError(node.at, `${place.barsWindows} cannot contain window functions`);
+  if (callContext.barsWindows !== undefined) {
+    throw analysisError(node.at, `${callContext.barsWindows} cannot contain window functions`);
   }
   if (kind === 'scalar') {
     if (overloadsOf(name).length === 0)
@@ -245,11 +245,14 @@ function windowCall(
   if (node.orderBy.length > 0) {
     throw analysisError(node.at, 'Window function with ORDER BY is not supported');
   }
-  const inner: Environment = { ...env, place: { kind: 'in-window', calls: place.calls } };
+  const inner: Environment = {
+    ...env,
+    callContext: { kind: 'in-window', calls: callContext.calls },
+  };
   const { shared, result } = sharedParts(node, name, inner, analyse);
   const specification = windowSpecification(node.over, env.windows, (each) => analyse(each, inner));
   const call = { ...shared, ignoreNulls: node.nulls === 'ignore', ...specification };
-  return columnExpression(place.calls.window(call, () => analysis.column(result)));
+  return columnExpression(callContext.calls.window(call, () => analysis.column(result)));
 }
 
 /** A lambda whose type is found once the types of its parameters are known. */
@@ -293,8 +296,8 @@ export function resolveCall({ name, args, at }: Call): ResolvedArguments {
     case 'unknown-function':
       throw syntaxError(at, `Function ${name} not registered`);
     case 'mismatch': {
-      const shown = args.map((arg) => ('type' in arg ? displayType(arg.type) : '<lambda>'));
-      throw syntaxError(at, mismatchText(name, shown, resolution.candidates));
+      const displayed = args.map((arg) => ('type' in arg ? displayType(arg.type) : '<lambda>'));
+      throw syntaxError(at, mismatchText(name, displayed, resolution.candidates));
     }
     case 'resolved':
       if (resolution.overload.lower.kind === 'not-yet') throw notYet(name);

@@ -43,7 +43,7 @@ export interface Environment {
   readonly scope: Scope;
   readonly queries?: NamedQueryScope;
   readonly lambda?: LambdaScope;
-  readonly place: CallContext;
+  readonly callContext: CallContext;
   /**
    * The names of the select list in lower case, for ORDER BY only. They take precedence over
    * columns.

@@ -183,9 +183,9 @@ function lazyForm(
   const others = (): readonly Expression[] => operands.slice(1).map(of);
   switch (form) {
     case 'if': {
-      const shown = (type: string) =>
+      const displayed = (type: string) =>
         `IF condition must evaluate to a boolean: actual type ${type}`;
-      const when = condition(first, node.at, shown);
+      const when = condition(first, node.at, displayed);
       const text = (type: string) => `Result types for IF must be the same: ${type}`;
       const { type, values } = unified([...others(), literal(null, UNKNOWN)].slice(0, 2), at, text);
       const [result = first, otherwise = first] = values;
@@ -395,12 +395,14 @@ function extractName({ field, at }: ast.Extract): string {
 
 /** Like an aggregate, grouping() cannot refer to the names of the select list. */
 function grouping(node: ast.Grouping, { aliases: _, ...env }: Environment): Expression {
-  const { place, analysis } = env;
-  if (place.kind !== 'free' && place.kind !== 'in-window') {
-    const clause = place.kind === 'barred' ? place.clause : 'Aggregation arguments';
+  const { callContext, analysis } = env;
+  if (callContext.kind !== 'free' && callContext.kind !== 'in-window') {
+    const clause = callContext.kind === 'barred' ? callContext.clause : 'Aggregation arguments';
     throw misplacedCall(node.at, clause, textOf(node));
   }
   const operands = node.columns.map((column) => analyseExpression(column, env));
   const type: SqlType = { kind: 'bigint' };
-  return columnExpression(place.calls.grouping({ operands, node }, () => analysis.column(type)));
+  return columnExpression(
+    callContext.calls.grouping({ operands, node }, () => analysis.column(type)),
+  );
 }

@@ -85,8 +85,8 @@ export function fromEnvironment(
   clause: string,
 ): Environment {
   const { analysis, queries } = query;
-  const place = { kind: 'barred', clause } as const;
-  return { analysis, scope, place, analyseQuery, ...(queries && { queries }) };
+  const location = { kind: 'barred', clause } as const;
+  return { analysis, scope, callContext: location, analyseQuery, ...(queries && { queries }) };
 }
 
 // --- names ---
@@ -100,16 +100,16 @@ export function tableReference(
   const [first = ''] = parts;
   const named = parts.length === 1 ? namedQuery(query.queries, first) : undefined;
   if (named) return namedQueryScan(named, query);
-  const place = resolveTableName(parts, analysis.lookup);
-  if (place === undefined) {
+  const location = resolveTableName(parts, analysis.lookup);
+  if (location === undefined) {
     throw parts.length === 1
       ? analysisError(name.at, 'Schema must be specified when session schema is not set')
       : analysisError(name.at, `Too many dots in table name: ${parts.join('.')}`);
   }
-  const { database, table } = place;
+  const { database, table } = location;
   const qualifier = parts.length === 1 ? [database, table] : parts;
   const view = analysis.lookup.view?.(database, table, where);
-  if (view === undefined) return tableScan(place, qualifier, name, query);
+  if (view === undefined) return tableScan(location, qualifier, name, query);
   const { relation, fields } = analyseQuery(view, { analysis });
   return { relation, fields: fields.map((field) => ({ ...field, qualifier })) };
 }
@@ -264,8 +264,8 @@ function joined(node: ast.Join, context: FromContext): AnalysedRelation {
   return join(options, (condition, leftSide, rightSide) => {
     const fields = [...leftSide.fields, ...rightSide.fields];
     const scope = { fields, ...(outer && { parent: outer }) };
-    const place = fromEnvironment(context, scope, 'JOIN clause');
-    return analyseCondition(condition, place, 'JOIN ON clause');
+    const location = fromEnvironment(context, scope, 'JOIN clause');
+    return analyseCondition(condition, location, 'JOIN ON clause');
   });
 }
 

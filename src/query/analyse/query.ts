@@ -152,10 +152,10 @@ function setOperation(node: ast.SetOperation, scope: QueryScope): AnalysedRelati
     const other = right.fields[at]?.column.type ?? column.type;
     const type = commonSuperType(column.type, other);
     if (type) return type;
-    const shown = `${displayType(column.type)}, ${displayType(other)}`;
+    const displayed = `${displayType(column.type)}, ${displayType(other)}`;
     throw analysisError(
       node.at,
-      `column ${at + 1} in ${name} query has incompatible types: ${shown}`,
+      `column ${at + 1} in ${name} query has incompatible types: ${displayed}`,
     );
   });
   const branch = ({ relation, fields }: AnalysedRelation) => {

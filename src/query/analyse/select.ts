@@ -62,7 +62,7 @@ export function analyseSelect(options: SelectOptions): AnalysedRelation {
     select.windows.map((each) => [each.name.name.toLowerCase(), each.window]),
   );
   const barred = fromEnvironment(context, source, 'GROUP BY clause');
-  const env: Environment = { ...barred, place: { kind: 'free', calls }, windows };
+  const env: Environment = { ...barred, callContext: { kind: 'free', calls }, windows };
   const items = selectItems(select, env);
   const sets = select.groupBy && groupingSets(select.groupBy, items, barred, calls);
   const parts: Parts = {
@@ -140,8 +140,8 @@ function havingPart(
   env: Environment,
   calls: CallCollector,
 ): SelectExpression {
-  const place = { kind: 'free', calls, barsWindows: 'HAVING clause' } as const;
-  return conditionPart(node, { ...env, place }, 'HAVING clause');
+  const callContext = { kind: 'free', calls, barsWindows: 'HAVING clause' } as const;
+  return conditionPart(node, { ...env, callContext }, 'HAVING clause');
 }
 
 /**

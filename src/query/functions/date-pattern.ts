@@ -154,7 +154,7 @@ interface NumberOptions {
   readonly signed?: boolean;
   /** Convert the field's value to the printed number and back, such as hour 0 to 12. */
   readonly shown?: (value: number) => number;
-  readonly meant?: (shown: number) => number;
+  readonly meant?: (displayed: number) => number;
 }
 
 export function numberElement(options: NumberOptions): DateElement {
@@ -162,13 +162,13 @@ export function numberElement(options: NumberOptions): DateElement {
   return {
     form: new RegExp(`${options.signed ? '[+-]?' : ''}\\d{1,${digitsMax}}`, 'y'),
     print(fields) {
-      const shown = options.shown ? options.shown(fields[field]) : fields[field];
-      return shown < 0 ? `-${pad(-shown, width)}` : pad(shown, width);
+      const displayed = options.shown ? options.shown(fields[field]) : fields[field];
+      return displayed < 0 ? `-${pad(-displayed, width)}` : pad(displayed, width);
     },
     read(digits, into) {
-      const shown = Number(digits);
-      into[field] = options.meant ? options.meant(shown) : shown;
-      return shown >= min && shown <= max;
+      const displayed = Number(digits);
+      into[field] = options.meant ? options.meant(displayed) : displayed;
+      return displayed >= min && displayed <= max;
     },
   };
 }

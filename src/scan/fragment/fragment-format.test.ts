@@ -55,7 +55,7 @@ async function groupsOf(aggregate: KernelAggregate): Promise<unknown> {
   const { parts } = deserialize(FIRST_RELEASE.answer) as { parts: { blocks: Uint8Array[] }[] };
   const image = deserialize(assertDefined(parts[0]?.blocks[0], 'an image')) as TileImage;
   const memory = createMemoryStore({ memoryLimitBytes: 2 ** 26 });
-  const { descriptor: tile } = (await memory.bring(image)).snapshot(ALL_TIME);
+  const { descriptor: tile } = (await memory.adoptImage(image)).snapshot(ALL_TIME);
   const kernel: ScanKernel = {
     keys: [{ kind: 'series', column: HOST }],
     aggregates: [aggregate],

@@ -98,7 +98,7 @@ interface OpenFragment {
 interface RequestContext {
   readonly account: string | undefined;
   readonly signal: AbortSignal;
-  readonly places: Semaphore;
+  readonly permits: Semaphore;
 }
 
 export class FragmentRunner {
@@ -136,7 +136,7 @@ export class FragmentRunner {
     const reading = {
       account: request.account,
       signal: AbortSignal.any([signal, controller.signal]),
-      places: new Semaphore(this.#options.threads),
+      permits: new Semaphore(this.#options.threads),
     };
     const reads = request.parts.map((part, at) => this.#read(part, hot[at] ?? [], reading));
     try {
@@ -217,7 +217,7 @@ export class FragmentRunner {
 
   #inThread(
     part: Fragment,
-    { signal, places: permits, account }: RequestContext,
+    { signal, permits, account }: RequestContext,
   ): Promise<FragmentResult | undefined> {
     return permits.run(() =>
       this.#threads.run(async () => {

@@ -54,8 +54,8 @@ export function decodableObject(
   }));
   const { minTime, maxTime } = object;
   const about = { table: table.id, minTime, maxTime, dimensions };
-  const resident = { ...magnetic.readable(object), ...about, columns: columnsIn(object, columns) };
-  return { file: fileOf(object), resident };
+  const cached = { ...magnetic.readable(object), ...about, columns: columnsIn(object, columns) };
+  return { file: fileOf(object), resident: cached };
 }
 
 /** Keeps only the fields that other processes need to locate the file. */

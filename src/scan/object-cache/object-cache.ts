@@ -136,9 +136,9 @@ export class ObjectCache {
 
   /** Returns undefined unless the object is cached with all requested columns. */
   find({ path, columns }: Pick<CachedObject, 'path' | 'columns'>): RemoteTile | undefined {
-    const resident = this.#byPath.get(path);
-    const isWhole = columns.every(({ id }) => resident?.columns.some((one) => one.id === id));
-    return isWhole ? resident?.tile : undefined;
+    const cached = this.#byPath.get(path);
+    const isWhole = columns.every(({ id }) => cached?.columns.some((one) => one.id === id));
+    return isWhole ? cached?.tile : undefined;
   }
 
   /**
@@ -165,9 +165,9 @@ export class ObjectCache {
       const whole = wholeOf(object);
       const isSmall =
         cachedCells(whole) <= WHOLE_CELLS_MAX && this.#bytesOf(whole) <= this.objectBytesMax;
-      const resident = allFit && isSmall ? whole : object.resident;
-      const columns = unionOf(resident.columns, this.#queued.get(path)?.resident.columns);
-      this.#queued.set(path, { ...object, resident: { ...resident, columns } });
+      const cached = allFit && isSmall ? whole : object.resident;
+      const columns = unionOf(cached.columns, this.#queued.get(path)?.resident.columns);
+      this.#queued.set(path, { ...object, resident: { ...cached, columns } });
     }
     this.#begin();
   }
@@ -216,7 +216,7 @@ export class ObjectCache {
   /** Caches an object that was decoded with all its columns when it was written. */
   async take(path: string, { image, columns }: DecodedObject): Promise<void> {
     if (this.#isStopped) return;
-    this.#insert(path, { tile: await this.#options.memory.bring(image), columns });
+    this.#insert(path, { tile: await this.#options.memory.adoptImage(image), columns });
   }
 
   /** Evicts objects that no longer belong to a tile. */
@@ -271,7 +271,7 @@ export class ObjectCache {
         continue;
       }
       this.#queued.delete(next.resident.path);
-      const decoding = this.#decodeWanted(next).finally(() => running.delete(decoding));
+      const decoding = this.#decodeRequested(next).finally(() => running.delete(decoding));
       running.add(decoding);
     }
   }
@@ -280,7 +280,7 @@ export class ObjectCache {
    * The object's file is not pinned, because that would take disk cache space from queries. An
    * object whose file is no longer local is skipped until it is requested again.
    */
-  async #decodeWanted(object: DecodableObject): Promise<void> {
+  async #decodeRequested(object: DecodableObject): Promise<void> {
     const { magnetic, onFailed } = this.#options;
     const { file, resident } = object;
     if (!magnetic.isAvailableLocally(file) || this.find(resident) !== undefined) return;
@@ -302,8 +302,8 @@ export class ObjectCache {
       await other.catch(() => {});
       other = this.#decoding.get(path);
     }
-    const resident = this.find(object.resident);
-    if (resident !== undefined) use(resident);
+    const cached = this.find(object.resident);
+    if (cached !== undefined) use(cached);
     else await this.#decode(object, use);
   }
 
@@ -331,7 +331,7 @@ export class ObjectCache {
     const { path } = resident;
     const columns = unionOf(resident.columns, this.#byPath.peek(path)?.columns);
     const requested = { ...resident, columns };
-    const tile = await memory.bring(await this.#decoded({ file, resident: requested }));
+    const tile = await memory.adoptImage(await this.#decoded({ file, resident: requested }));
     onTile(tile);
     this.#growth.set(path, tile.bytes / cachedBytes(requested));
     this.#insert(path, { tile, columns: requested.columns });

@@ -41,8 +41,8 @@ export class Overlaps {
   readonly #options: OverlapsOptions;
   readonly #times = new LRUCache<string, SeriesTimes>({
     maxSize: SERIES_TIMES_BYTES_MAX,
-    sizeCalculation: ({ places, starts, times }) =>
-      Math.max(1, places.byteLength + starts.byteLength + times.byteLength),
+    sizeCalculation: ({ coordinates, starts, times }) =>
+      Math.max(1, coordinates.byteLength + starts.byteLength + times.byteLength),
   });
   /** Keys of objects without a summary, which are small. */
   readonly #withoutSummary = new LRUCache<string, true>({ max: OBJECTS_COUNTED_MAX });
@@ -133,14 +133,14 @@ function seriesTimesOf(summary: ObjectSummary, schema: TableSchema): SeriesTimes
     const both = others && [...others, ...times];
     byHash.set(hash, both ? [both.reduce(smaller), both.reduce(larger)] : times);
   }
-  const places = Uint32Array.from(byHash.keys()).sort();
-  const starts = new Int32Array(places.length + 1);
+  const coordinates = Uint32Array.from(byHash.keys()).sort();
+  const starts = new Int32Array(coordinates.length + 1);
   const times: bigint[] = [];
-  places.forEach((hash, at) => {
+  coordinates.forEach((hash, at) => {
     times.push(...assertDefined(byHash.get(hash), 'the time ranges of a series'));
     starts[at + 1] = times.length / 2;
   });
-  return { places, starts, times: BigInt64Array.from(times) };
+  return { coordinates, starts, times: BigInt64Array.from(times) };
 }
 
 /** Returns, for each series, the first and last time of each range. */

@@ -99,7 +99,7 @@ export class RemoteRows {
     for (const source of sources) {
       if (source.kind !== 'generation') continue;
       const read = assertDefined(byGeneration.get(source.generation), 'the rows of a generation');
-      const tile = read.image && (await this.#memory.bring(read.image));
+      const tile = read.image && (await this.#memory.adoptImage(read.image));
       this.#rows.set(keyOf(scanId, source.generation), { ...read, scanId, ...(tile && { tile }) });
     }
   }

@@ -130,12 +130,12 @@ export class S3Buckets implements Buckets {
         await file.read(body, 0);
         return await this.put(bucket, key, body);
       }
-      const place = { bucket, name: key, mark: randomHex(random, MARK_BYTES) };
+      const target = { bucket, name: key, mark: randomHex(random, MARK_BYTES) };
       const isOurs = async () => {
         const found = await this.#head({ Bucket: bucket, Key: key });
-        return found?.Metadata?.['mark'] === place.mark;
+        return found?.Metadata?.['mark'] === target.mark;
       };
-      await uploadInParts({ requests: this.#requests, place, file, bytes, isOurs });
+      await uploadInParts({ requests: this.#requests, target, file, bytes, isOurs });
     } catch (error) {
       throw failure(bucket, error);
     } finally {
@@ -153,13 +153,13 @@ export class S3Buckets implements Buckets {
     this.#requests.close();
   }
 
-  async #head(place: S3Location) {
-    const command = new HeadObjectCommand(place);
+  async #head(target: S3Location) {
+    const command = new HeadObjectCommand(target);
     try {
       return await this.#requests.try(() => this.#requests.client.send(command));
     } catch (error) {
       if (errorStatusOf(error) === NOT_FOUND) return undefined;
-      throw failure(place.Bucket, error);
+      throw failure(target.Bucket, error);
     }
   }
 

@@ -148,10 +148,10 @@ async function connectPreferred(options: NatsOptions, trust: ServerTrust): Promi
 async function connectAny(options: NatsOptions, trust: ServerTrust): Promise<NatsConnection> {
   const until = systemClock.elapsedMs() + NATS_START_MS_MAX;
   const failed = new FailedServers();
-  for (let answerMs = GREETING_MS_MAX; ; answerMs = Math.min(2 * answerMs, FIRST_MS_MAX)) {
+  for (let responseMs = GREETING_MS_MAX; ; responseMs = Math.min(2 * responseMs, FIRST_MS_MAX)) {
     failed.begin();
     try {
-      return await connectOnce(options, trust, { failed, answerMs });
+      return await connectOnce(options, trust, { failed, responseMs });
     } catch (cause) {
       // An unreachable server may still start up and accept this process.
       const isFinal = failed.haveAllRejected(options.servers.length);
@@ -171,7 +171,7 @@ async function connectAny(options: NatsOptions, trust: ServerTrust): Promise<Nat
 async function connectOnce(
   { servers, name, near, security = NO_SECURITY }: NatsOptions,
   trust: ServerTrust,
-  { failed, answerMs }: { readonly failed: FailedServers; readonly answerMs: number },
+  { failed, responseMs: answerMs }: { readonly failed: FailedServers; readonly responseMs: number },
 ): Promise<NatsConnection> {
   const { needsTls, login, onRefusal } = security;
   let isConnected = false;

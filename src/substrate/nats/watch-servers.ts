@@ -25,7 +25,7 @@ export interface ServerState {
   /** Storage used as a fraction of the limit; undefined if not reported. */
   readonly used: number | undefined;
   /** The problem that the server reports, or SERVER_UNRESPONSIVE. */
-  readonly fault: string | undefined;
+  readonly problem: string | undefined;
   /** Whether its version is older than NATS_VERSION_SAFE. */
   readonly isOld: boolean;
 }
@@ -84,7 +84,7 @@ class WatchedServer {
   name: string;
   /** Whether the monitoring endpoint has ever responded. */
   isKnown = false;
-  state: ServerState = { used: undefined, fault: undefined, isOld: false };
+  state: ServerState = { used: undefined, problem: undefined, isOld: false };
 
   constructor(monitor: string, trust: ServerTrust | undefined) {
     this.#monitor = monitor;
@@ -100,7 +100,7 @@ class WatchedServer {
     const { stats, config } = varz?.jetstream ?? {};
     const used = stats && config?.max_storage ? stats.storage / config.max_storage : undefined;
     const isOld = varz ? isOlder(varz.version, NATS_VERSION_SAFE) : this.state.isOld;
-    this.state = { used, fault, isOld };
+    this.state = { used, problem: fault, isOld };
     if (varz === undefined) return;
     this.name = varz.server_name;
     this.isKnown = true;

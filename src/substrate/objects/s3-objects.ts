@@ -91,10 +91,10 @@ export class S3Objects implements ReplaceableObjects {
 
   async putIfAbsent(key: string, body: Uint8Array): Promise<PutOutcome> {
     checkObjectKey(key);
-    const place = this.#newTarget(key);
-    if (this.#hasConditionalPut) return await this.#putConditionally(place, body);
-    if ((await this.#markOf(place)) !== undefined) return 'present';
-    await this.#put(place, body);
+    const target = this.#newTarget(key);
+    if (this.#hasConditionalPut) return await this.#putConditionally(target, body);
+    if ((await this.#markOf(target)) !== undefined) return 'present';
+    await this.#put(target, body);
     return 'stored';
   }
 
@@ -115,12 +115,12 @@ export class S3Objects implements ReplaceableObjects {
   async replaceFile(key: string, path: string): Promise<void> {
     checkObjectKey(key);
     const { disk } = this.#options;
-    const place = this.#newTarget(key);
+    const target = this.#newTarget(key);
     const file = await disk.open(path, 'read');
     try {
       const bytes = await file.size();
-      if (bytes > OBJECT_PART_BYTES) await this.#putInParts(place, file, bytes);
-      else await this.#put(place, await readWhole(disk, path));
+      if (bytes > OBJECT_PART_BYTES) await this.#putInParts(target, file, bytes);
+      else await this.#put(target, await readWhole(disk, path));
     } finally {
       await file.close();
     }
@@ -228,24 +228,24 @@ export class S3Objects implements ReplaceableObjects {
       await file.read(body, 0);
       return await this.putIfAbsent(key, body);
     }
-    const place = this.#newTarget(key);
-    if ((await this.#markOf(place)) !== undefined) return 'present';
-    await this.#putInParts(place, file, bytes);
+    const target = this.#newTarget(key);
+    if ((await this.#markOf(target)) !== undefined) return 'present';
+    await this.#putInParts(target, file, bytes);
     return 'stored';
   }
 
-  async #putInParts(place: PutTarget, file: DiskFile, bytes: number): Promise<void> {
-    const isOurs = async () => (await this.#markOf(place)) === place.mark;
-    await uploadInParts({ requests: this.#requests, place, file, bytes, isOurs });
+  async #putInParts(target: PutTarget, file: DiskFile, bytes: number): Promise<void> {
+    const isOurs = async () => (await this.#markOf(target)) === target.mark;
+    await uploadInParts({ requests: this.#requests, target, file, bytes, isOurs });
   }
 
-  async #putConditionally(place: PutTarget, body: Uint8Array): Promise<PutOutcome> {
+  async #putConditionally(target: PutTarget, body: Uint8Array): Promise<PutOutcome> {
     try {
-      await this.#put(place, body, { IfNoneMatch: '*' });
+      await this.#put(target, body, { IfNoneMatch: '*' });
       return 'stored';
     } catch (error) {
       if (errorStatusOf(error) !== PRECONDITION_FAILED) throw error;
-      return (await this.#markOf(place)) === place.mark ? 'stored' : 'present';
+      return (await this.#markOf(target)) === target.mark ? 'stored' : 'present';
     }
   }
 
@@ -300,13 +300,13 @@ export class S3Objects implements ReplaceableObjects {
    * probe object behind.
    */
   async #probe(): Promise<void> {
-    const place = this.#newTarget(PROBE);
+    const target = this.#newTarget(PROBE);
     try {
-      await this.#put(place, new Uint8Array(0), { IfNoneMatch: '*' });
-      await this.#put(place, new Uint8Array(0), { IfNoneMatch: '*' });
+      await this.#put(target, new Uint8Array(0), { IfNoneMatch: '*' });
+      await this.#put(target, new Uint8Array(0), { IfNoneMatch: '*' });
     } catch (error) {
       if (errorStatusOf(error) === PRECONDITION_FAILED) this.#hasConditionalPut = true;
-      else if (errorStatusOf(error) === NOT_IMPLEMENTED) await this.#put(place, new Uint8Array(0));
+      else if (errorStatusOf(error) === NOT_IMPLEMENTED) await this.#put(target, new Uint8Array(0));
       else throw error;
     }
   }

@@ -26,7 +26,7 @@ export interface PutTarget {
 
 interface Upload {
   readonly requests: S3Requests;
-  readonly place: PutTarget;
+  readonly target: PutTarget;
   readonly file: DiskFile;
   readonly bytes: number;
   /** Whether the object at the target carries this put's token. */
@@ -34,10 +34,13 @@ interface Upload {
 }
 
 export async function uploadInParts(upload: Upload): Promise<void> {
-  const { requests, place, isOurs } = upload;
+  const { requests, target: destination, isOurs } = upload;
   const { client } = requests;
-  const target = { Bucket: place.bucket, Key: place.name };
-  const create = new CreateMultipartUploadCommand({ ...target, Metadata: { mark: place.mark } });
+  const target = { Bucket: destination.bucket, Key: destination.name };
+  const create = new CreateMultipartUploadCommand({
+    ...target,
+    Metadata: { mark: destination.mark },
+  });
   const { UploadId } = await requests.try(() => client.send(create));
   const uploaded = { ...target, UploadId };
   try {

@@ -85,11 +85,11 @@ export async function checkSegment(
   const until = following?.first ?? Number.POSITIVE_INFINITY;
   const end = await drain(scanSegment(file, header, until));
   const { index: next, offset, groupOffset } = end;
-  const fault =
+  const error =
     following === undefined
       ? await checkLastSegment(file, header, end)
       : checkClosedSegment(file, { header, end, size, following });
-  return { next, offset, size, groupOffset, fault };
+  return { next, offset, size, groupOffset, fault: error };
 }
 
 /** Checks a closed segment, which must contain every entry up to the start of the next one. */

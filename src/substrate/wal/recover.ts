@@ -93,8 +93,8 @@ async function listSegments(disk: Disk, dir: string): Promise<Segment[]> {
     const epoch = await withFile(disk, path, async (file) => {
       const header = await checkHeader(file, first);
       if ('kind' in header) throw corruption(header);
-      const fault = checkEpoch(file, header, previousEpoch);
-      if (fault !== undefined) throw corruption(fault);
+      const error = checkEpoch(file, header, previousEpoch);
+      if (error !== undefined) throw corruption(error);
       return header.epoch;
     });
     segments.push({ path, first, epoch });
@@ -151,6 +151,6 @@ async function withFile<T>(
   }
 }
 
-function corruption(fault: SegmentError): LogCorruption {
-  return new LogCorruption(fault, fault.why);
+function corruption(error: SegmentError): LogCorruption {
+  return new LogCorruption(error, error.why);
 }

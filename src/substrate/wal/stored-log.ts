@@ -54,14 +54,14 @@ export async function examineLog(disk: Disk, dir: string): Promise<StoredLog> {
     if (examined !== undefined) segments.push(examined);
     epoch = segment.header?.epoch ?? epoch;
   }
-  const faults = segments.flatMap(({ fault }) => fault ?? []);
+  const errors = segments.flatMap(({ fault }) => fault ?? []);
   const damaged = segments.find(({ fault }) => fault?.kind === 'damaged');
   return {
     segments,
     first: segments[0]?.first ?? (0 as LogIndex),
     soundUntil: (damaged ?? segments.at(-1))?.next ?? (0 as LogIndex),
     damage: damaged?.fault,
-    tornTail: faults.find(({ kind }) => kind === 'torn'),
+    tornTail: errors.find(({ kind }) => kind === 'torn'),
   };
 }
 
@@ -169,14 +169,14 @@ async function examineSegment(
       first,
       following && { first: following.first, epoch: following.header?.epoch },
     );
-    const fault = verdict.fault ?? (header && checkEpoch(prefix, header, previousEpoch));
+    const error = verdict.fault ?? (header && checkEpoch(prefix, header, previousEpoch));
     return {
       file: path,
       first: first as LogIndex,
       next: verdict.next as LogIndex,
       epoch: header?.epoch,
       bytes: size,
-      fault: fault && { ...fault, bytes: size - fault.offset },
+      fault: error && { ...error, bytes: size - error.offset },
     };
   } finally {
     await file.close();

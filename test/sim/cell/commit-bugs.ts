@@ -85,7 +85,7 @@ function rewriteWithPlannedSchema({ member }: StartedMember): void {
     const rewrite = work.rewrite.bind(work);
     work.rewrite = (table, object, named) => {
       const stale = [...planned].findLast((change) => change.table.id === table.id)?.table;
-      if (stale === undefined || named.wanted !== 'all') return rewrite(table, object, named);
+      if (stale === undefined || named.selection !== 'all') return rewrite(table, object, named);
       // The newer dimensions are hidden from the assertion that would catch this bug.
       const dimensions = object.dimensions.filter((id) => id < stale.schema.dimensions.length);
       return rewrite(stale, { ...object, dimensions }, named);

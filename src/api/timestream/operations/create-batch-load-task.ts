@@ -29,8 +29,8 @@ export function createBatchLoadTask({
     const own = catalog.forAccount(accountId);
     const buckets = bucketsOf(accountId);
     const target = own.table({ database, table });
-    const fault = definitionFault(definition);
-    if (fault !== undefined) throw validation(fault);
+    const error = definitionError(definition);
+    if (error !== undefined) throw validation(error);
     const model = await inBucket(async () => {
       await requireBucket(buckets, definition);
       return await modelOf(buckets, definition);
@@ -67,7 +67,7 @@ function requireLoad(caller: Caller, definition: BatchLoadDefinition): void {
   }
 }
 
-function definitionFault(definition: BatchLoadDefinition): string | undefined {
+function definitionError(definition: BatchLoadDefinition): string | undefined {
   const { dataModelConfiguration: model = {}, dataSourceConfiguration: source } = definition;
   const { reportS3Configuration: report } = definition.reportConfiguration;
   if ((model.dataModel === undefined) === (model.dataModelS3Configuration === undefined)) {
@@ -87,9 +87,9 @@ async function requireBucket(buckets: Buckets, definition: BatchLoadDefinition):
 }
 
 async function modelOf(buckets: Buckets, definition: BatchLoadDefinition): Promise<LoadModel> {
-  const { dataModel, dataModelS3Configuration: place = {} } = definition.dataModelConfiguration;
+  const { dataModel, dataModelS3Configuration = {} } = definition.dataModelConfiguration;
   if (dataModel !== undefined) return dataModel;
-  const { bucketName, objectKey } = place;
+  const { bucketName, objectKey } = dataModelS3Configuration;
   if (bucketName === undefined || objectKey === undefined) {
     throw validation('A DataModelS3Configuration needs a BucketName and an ObjectKey.');
   }

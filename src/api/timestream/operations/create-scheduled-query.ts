@@ -43,8 +43,8 @@ export function createScheduledQuery({
       name,
       type: 'ScalarType' in type ? type.ScalarType : undefined,
     }));
-    const fault = targetError(target, named, table);
-    if (fault !== undefined) throw validation(fault);
+    const error = targetError(target, named, table);
+    if (error !== undefined) throw validation(error);
     const { scheduledQueries: before } = own.state;
     const query = await own.createScheduledQuery({
       definition,
@@ -54,7 +54,7 @@ export function createScheduledQuery({
     });
     // A retry of the request does not create a second query.
     const isNew = !before.has(query.id);
-    if (isNew) notifications.tell(query, { type: 'SCHEDULED_QUERY_CREATING' }, context);
+    if (isNew) notifications.notify(query, { type: 'SCHEDULED_QUERY_CREATING' }, context);
     return stringifyExact({ Arn: scheduledQueryArn(context, query.id) });
   };
 }

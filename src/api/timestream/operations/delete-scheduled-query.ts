@@ -16,7 +16,7 @@ export function deleteScheduledQuery({
     const own = catalog.forAccount(context.accountId);
     const query = own.scheduledQuery(ScheduledQueryArn);
     await own.deleteScheduledQuery(query.id);
-    notifications.tell(query, { type: 'SCHEDULED_QUERY_DELETED' }, context);
+    notifications.notify(query, { type: 'SCHEDULED_QUERY_DELETED' }, context);
     return '{}';
   };
 }

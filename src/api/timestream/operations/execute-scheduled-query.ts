@@ -2,9 +2,9 @@
 import { arnResource } from '../../../base/caller.ts';
 import type { Handler, Needs } from '../operation.ts';
 import { SCHEDULED_QUERY_ARN } from '../shapes/scheduled-query.ts';
-import { moment, readRequest, required } from '../shapes/shape.ts';
+import { readRequest, required, timestamp } from '../shapes/shape.ts';
 
-const REQUEST = { ScheduledQueryArn: SCHEDULED_QUERY_ARN, InvocationTime: required(moment) };
+const REQUEST = { ScheduledQueryArn: SCHEDULED_QUERY_ARN, InvocationTime: required(timestamp) };
 
 export function executeScheduledQuery({
   catalog,

@@ -3,7 +3,7 @@
  * runs one. To add an operation, add a file to this directory and an entry here.
  */
 import { ServiceError } from '../../../base/errors.ts';
-import { WRITE_ANSWER_MS_MAX } from '../../../base/limits/write.ts';
+import { WRITE_RESPONSE_MS_MAX } from '../../../base/limits/write.ts';
 import type { CellDirectory } from '../../../cells/api.ts';
 import { fanOut } from '../fan-out.ts';
 import { forwardToQueryOwner } from '../forward-to-query-owner.ts';
@@ -72,7 +72,7 @@ interface OperationEntry {
   /** Write threads may verify the signature and decode the body. */
   readonly inWriteThreads?: true;
   /** After this timeout the client gets a retryable error. */
-  readonly answerMsMax?: number;
+  readonly responseMsMax?: number;
 }
 
 export const OPERATIONS: Readonly<Record<string, OperationEntry>> = {
@@ -111,12 +111,12 @@ export const OPERATIONS: Readonly<Record<string, OperationEntry>> = {
     make: writeRecords,
     isIdempotent: true,
     inWriteThreads: true,
-    answerMsMax: WRITE_ANSWER_MS_MAX,
+    responseMsMax: WRITE_RESPONSE_MS_MAX,
   },
   LoadRows: {
     make: loadRows,
     isIdempotent: true,
-    answerMsMax: WRITE_ANSWER_MS_MAX,
+    responseMsMax: WRITE_RESPONSE_MS_MAX,
   },
   ListRejections: { make: listRejections, isIdempotent: true, asksAllMembers: true },
   // A result page is kept until the next one is requested.
@@ -143,7 +143,7 @@ export function makeOperations(deps: OperationDeps): readonly Operation[] {
   return Object.entries(OPERATIONS).map(([name, entry]) => ({
     name,
     run: withAuditLog(name, handlerOf(name, entry, deps), deps.auditLog),
-    answerMsMax: answerMsMaxOf(entry, deps),
+    responseMsMax: responseMsMaxOf(entry, deps),
     threads: entry.inWriteThreads && deps.writeThreads,
   }));
 }
@@ -160,8 +160,8 @@ function handlerOf(name: string, entry: OperationEntry, deps: OperationDeps): Ha
 }
 
 /** No timeout applies while waiting for other members. */
-function answerMsMaxOf(entry: OperationEntry, { catalogBarrier }: OperationDeps) {
-  return entry.knownToMembers && catalogBarrier ? WRITE_ANSWER_MS_MAX : entry.answerMsMax;
+function responseMsMaxOf(entry: OperationEntry, { catalogBarrier }: OperationDeps) {
+  return entry.knownToMembers && catalogBarrier ? WRITE_RESPONSE_MS_MAX : entry.responseMsMax;
 }
 
 /**

@@ -9,8 +9,8 @@ const REQUEST = { ResourceARN: RESOURCE_ARN, TagKeys: required(TAG_KEYS) };
 export function untagResource({ catalog }: Needs<'catalog'>): Handler {
   return async (body, { accountId, caller }) => {
     const { ResourceARN, TagKeys } = readRequest(body, REQUEST);
-    const asked = { tagKeys: TagKeys };
-    caller.require('timestream:UntagResource', arnResource(ResourceARN), asked);
+    const requested = { tagKeys: TagKeys };
+    caller.require('timestream:UntagResource', arnResource(ResourceARN), requested);
     await catalog.forAccount(accountId).untagResource(ResourceARN, TagKeys);
     return '{}';
   };

@@ -21,7 +21,7 @@ export function updateScheduledQuery({
     const isEnabled = State === 'ENABLED';
     await own.switchScheduledQuery(query.id, isEnabled);
     if (query.isEnabled !== isEnabled) {
-      notifications.tell(query, { type: 'SCHEDULED_QUERY_UPDATED', state: State }, context);
+      notifications.notify(query, { type: 'SCHEDULED_QUERY_UPDATED', state: State }, context);
     }
     return '{}';
   };

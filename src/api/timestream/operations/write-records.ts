@@ -39,14 +39,14 @@ async function write(
   ingest: Ingest,
   decoded: DecodedWrite,
   bodyBytes: number,
-  { accountId, tellRepeated, isSentAgain = false }: RequestContext,
+  { accountId, reportRepeated, isSentAgain = false }: RequestContext,
 ): Promise<string> {
-  decoded.isTold = tellRepeated !== undefined;
+  decoded.isReported = reportRepeated !== undefined;
   decoded.isSentAgain = isSentAgain;
   const outcome = await ingest.write(decoded, accountId);
   const delay = ingest.delayResponse(bodyBytes);
   if (delay !== undefined) await delay;
-  tellRepeated?.(outcome.repeated);
+  reportRepeated?.(outcome.repeated);
   return responseOf(outcome);
 }
 

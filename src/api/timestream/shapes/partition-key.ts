@@ -30,7 +30,7 @@ export function partitionKeyFrom(
     );
   }
   if (name === undefined) throw validation('A partition key of type DIMENSION must have a Name.');
-  const fault = dimensionNameError(name);
-  if (fault !== undefined) throw validation(fault);
+  const error = dimensionNameError(name);
+  if (error !== undefined) throw validation(error);
   return { kind: 'dimension', name, ...(enforcement && { enforcement }) };
 }

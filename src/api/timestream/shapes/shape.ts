@@ -21,11 +21,11 @@ import { integerMember, listMember, objectMember, objectValue, textMember } from
  * is rejected before it is used.
  */
 export interface Shape<T> {
-  read(object: JsonObject, name: string, place: Place): T | undefined;
+  read(object: JsonObject, name: string, location: FieldLocation): T | undefined;
   readonly required?: boolean;
 }
 
-interface Place {
+interface FieldLocation {
   readonly path: string;
   readonly constraints: Constraints;
 }
@@ -109,7 +109,7 @@ export const flag: Shape<boolean> = {
 };
 
 /** A time in seconds since 1970 (UTC), with or without a fraction. */
-export const moment: Shape<number> = {
+export const timestamp: Shape<number> = {
   read(object, name) {
     const value = object[name] ?? undefined;
     if (value === undefined || typeof value === 'number') return value;
@@ -128,9 +128,9 @@ export function list<T>(
       if (values === undefined) return undefined;
       constraints.listLength(path, values.length, { min, max });
       return values.slice(0, max).map((value, i) => {
-        const place = { path: `${path}.${i + 1}.member`, constraints };
-        const read = element.read({ [name]: value }, name, place);
-        if (read === undefined) constraints.notNull(place.path);
+        const location = { path: `${path}.${i + 1}.member`, constraints };
+        const read = element.read({ [name]: value }, name, location);
+        if (read === undefined) constraints.notNull(location.path);
         return read as T;
       });
     },
@@ -139,9 +139,9 @@ export function list<T>(
 
 export function structure<M extends Members>(members: M): Shape<StructureOf<M>> {
   return {
-    read(object, name, place) {
+    read(object, name, location) {
       const value = objectMember(object, name);
-      return value && readMembers(members, value, place);
+      return value && readMembers(members, value, location);
     },
   };
 }
@@ -158,7 +158,7 @@ export function readRequest<M extends Members>(body: Uint8Array, members: M): St
 function readMembers<M extends Members>(
   members: M,
   object: JsonObject,
-  { path, constraints }: Place,
+  { path, constraints }: FieldLocation,
 ): StructureOf<M> {
   const result: Record<string, unknown> = {};
   for (const [name, shape] of Object.entries(members)) {

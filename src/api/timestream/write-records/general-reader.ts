@@ -45,7 +45,7 @@ const TIME: Bounds = { min: 1, max: 256 };
 const DIMENSIONS: Bounds = { min: 0, max: DIMENSIONS_PER_RECORD_MAX };
 
 /** An object of the request, and its path as messages spell it. */
-interface Place {
+interface FieldLocation {
   readonly object: JsonObject;
   readonly path: string;
 }
@@ -68,9 +68,9 @@ class GeneralReader {
   read(request: JsonObject): void {
     const decoded = this.#decoded;
     decoded.begin(new Uint8Array(0));
-    const place = { object: request, path: '' };
-    decoded.databaseName = this.#required(place, 'DatabaseName', NOT_EMPTY);
-    decoded.tableName = this.#required(place, 'TableName', NOT_EMPTY);
+    const location = { object: request, path: '' };
+    decoded.databaseName = this.#required(location, 'DatabaseName', NOT_EMPTY);
+    decoded.tableName = this.#required(location, 'TableName', NOT_EMPTY);
     const common = objectMember(request, 'CommonAttributes');
     if (common !== undefined) this.#record(common, COMMON_ROW, 'commonAttributes.');
     const records = listMember(request, 'Records');
@@ -93,16 +93,16 @@ class GeneralReader {
   #record(record: JsonObject, row: number, path: string): void {
     const decoded = this.#decoded;
     decoded.beginRow(row);
-    const place = { object: record, path };
+    const location = { object: record, path };
     decoded.dimensions[row] = this.#dimensions(record, path);
-    decoded.measureName[row] = this.#text(place, 'MeasureName', NOT_EMPTY);
-    const type = this.#choice(place, 'MeasureValueType', TYPE_NAMES);
+    decoded.measureName[row] = this.#text(location, 'MeasureName', NOT_EMPTY);
+    const type = this.#choice(location, 'MeasureValueType', TYPE_NAMES);
     decoded.measureType[row] = type === undefined ? ABSENT : typeCode(type);
-    const unit = this.#choice(place, 'TimeUnit', UNIT_NAMES);
+    const unit = this.#choice(location, 'TimeUnit', UNIT_NAMES);
     decoded.timeUnit[row] = unit === undefined ? ABSENT : unitCode(unit);
-    const value = this.#text(place, 'MeasureValue', VALUE);
+    const value = this.#text(location, 'MeasureValue', VALUE);
     if (value !== undefined) this.#scalar(value, row);
-    this.#time(this.#text(place, 'Time', TIME), row);
+    this.#time(this.#text(location, 'Time', TIME), row);
     const version = integerMember(record, 'Version');
     if (version !== undefined) {
       decoded.hasVersion[row] = 1;
@@ -119,10 +119,10 @@ class GeneralReader {
     this.#constraints.listLength(`${path}dimensions`, list.length, DIMENSIONS);
     list.forEach((element, i) => {
       const dimension = objectValue(element ?? {}, 'A dimension');
-      const place = { object: dimension, path: `${path}dimensions.${i + 1}.member.` };
-      names.push(this.#required(place, 'Name', NOT_EMPTY));
-      values.push(this.#required(place, 'Value', ANY));
-      this.#choice(place, 'DimensionValueType', ['VARCHAR']);
+      const location = { object: dimension, path: `${path}dimensions.${i + 1}.member.` };
+      names.push(this.#required(location, 'Name', NOT_EMPTY));
+      values.push(this.#required(location, 'Value', ANY));
+      this.#choice(location, 'DimensionValueType', ['VARCHAR']);
     });
     return new DimensionSet(names, values);
   }
@@ -134,12 +134,12 @@ class GeneralReader {
     this.#decoded.cellStart[row] = this.#decoded.cellCount;
     list.forEach((element, i) => {
       const measure = objectValue(element ?? {}, 'A measure value');
-      const place = { object: measure, path: `${path}.${i + 1}.member.` };
-      names.push(this.#required(place, 'Name', NOT_EMPTY));
-      const value = this.#required(place, 'Value', VALUE);
-      const type = typeCode(this.#choice(place, 'Type', TYPE_NAMES) ?? '');
+      const location = { object: measure, path: `${path}.${i + 1}.member.` };
+      names.push(this.#required(location, 'Name', NOT_EMPTY));
+      const value = this.#required(location, 'Value', VALUE);
+      const type = typeCode(this.#choice(location, 'Type', TYPE_NAMES) ?? '');
       if (type === ABSENT && (measure['Type'] ?? null) === null)
-        this.#constraints.notNull(`${place.path}type`);
+        this.#constraints.notNull(`${location.path}type`);
       types.push(type);
       if (type !== ABSENT) this.#value(value, type, row);
     });
@@ -150,7 +150,7 @@ class GeneralReader {
     const decoded = this.#decoded;
     const cell = decoded.addCell();
     if (type === MULTI) {
-      decoded.faults.push({ row, message: 'MULTI is an invalid measure value type.' });
+      decoded.errors.push({ row, message: 'MULTI is an invalid measure value type.' });
       return;
     }
     const bytes = Buffer.from(text);
@@ -164,7 +164,7 @@ class GeneralReader {
       const target = { cells: decoded.cells, cell, type };
       if (readValue(bytes, 0, bytes.length, target)) return;
     }
-    decoded.faults.push({ row, message: invalidValue(text, type) });
+    decoded.errors.push({ row, message: invalidValue(text, type) });
   }
 
   #scalar(text: string, row: number): void {
@@ -182,19 +182,23 @@ class GeneralReader {
     this.#decoded.timeState[row] = isRead ? TIME_READ : TIME_INVALID;
   }
 
-  #text({ object, path }: Place, member: string, bounds: Bounds): string | undefined {
+  #text({ object, path }: FieldLocation, member: string, bounds: Bounds): string | undefined {
     const text = textMember(object, member);
     if (text !== undefined) this.#constraints.length(path + lowerCamel(member), text, bounds);
     return text;
   }
 
-  #required(place: Place, member: string, bounds: Bounds): string {
-    const text = this.#text(place, member, bounds);
-    if (text === undefined) this.#constraints.notNull(place.path + lowerCamel(member));
+  #required(location: FieldLocation, member: string, bounds: Bounds): string {
+    const text = this.#text(location, member, bounds);
+    if (text === undefined) this.#constraints.notNull(location.path + lowerCamel(member));
     return text ?? '';
   }
 
-  #choice({ object, path }: Place, member: string, allowed: readonly string[]): string | undefined {
+  #choice(
+    { object, path }: FieldLocation,
+    member: string,
+    allowed: readonly string[],
+  ): string | undefined {
     const text = textMember(object, member);
     if (text !== undefined) this.#constraints.oneOf(path + lowerCamel(member), text, allowed);
     return text;

@@ -93,9 +93,9 @@ export class RecordTemplates {
     let length = record.end - record.start;
     for (let i = 0; i < count; i++) length -= this.#ends[i]! - this.#starts[i]!;
     // Most layouts occur only once, so a template is built on the second occurrence.
-    const place = length % this.#seen.length;
-    if (this.#seen[place] !== length) {
-      this.#seen[place] = length;
+    const slot = length % this.#seen.length;
+    if (this.#seen[slot] !== length) {
+      this.#seen[slot] = length;
       return;
     }
     const text = new Uint8Array(length);

@@ -35,7 +35,7 @@ class OneThread {
   decode(body: Uint8Array, head = HEAD): DecodeResult | DecodedWrite {
     const at = this.#places[this.#next++ % 2] as RequestSlot;
     const key = this.#key;
-    const order = { place: at.number, memory: at.fill(body), bodyBytes: body.length, head, key };
+    const order = { slotId: at.number, memory: at.fill(body), bodyBytes: body.length, head, key };
     const result = structuredClone(this.#decoder.decode(structuredClone(order), Date.now()));
     if (result.kind !== 'decoded') return result;
     if (result.words !== undefined)

@@ -9,7 +9,7 @@ import type {
   ClaimedKey,
   DecodeOrder,
   DecodeResult,
-  PlaceMemory,
+  SlotMemory,
   WriteThreadSettings,
 } from './protocol.ts';
 import { WordWriter } from './words.ts';
@@ -45,7 +45,7 @@ export class OrderDecoder {
   }
 
   decode(order: DecodeOrder, nowMs: number): DecodeResult {
-    const { place: slot, memory, head, bodyBytes, key } = order;
+    const { slotId: slot, memory, head, bodyBytes, key } = order;
     this.#key = key;
     if (memory !== undefined) this.#slots[slot] = slotIn(memory);
     const at = assertDefined(this.#slots[slot], 'a slot');
@@ -54,11 +54,11 @@ export class OrderDecoder {
       const principal = this.#verifier?.verify({ ...head, body }, nowMs);
       const isRead = this.#reader.read(body, at.decoded);
       if (isRead) return this.#decoded(slot, principal);
-      return { kind: 'unread', place: slot, cachedBytes: this.#cachedBytes(), principal };
+      return { kind: 'unread', slotId: slot, cachedBytes: this.#cachedBytes(), principal };
     } catch (error) {
       if (!(error instanceof ServiceError)) throw error;
       const { name, message } = error;
-      return { kind: 'refused', place: slot, cachedBytes: this.#cachedBytes(), name, message };
+      return { kind: 'refused', slotId: slot, cachedBytes: this.#cachedBytes(), name, message };
     }
   }
 
@@ -76,7 +76,7 @@ export class OrderDecoder {
     at.cells = buffer;
     return {
       kind: 'decoded',
-      place: slot,
+      slotId: slot,
       cachedBytes: this.#cachedBytes(),
       principal,
       databaseName,
@@ -90,7 +90,7 @@ export class OrderDecoder {
   }
 }
 
-function slotIn({ body, numbers, decoded }: PlaceMemory): Slot {
+function slotIn({ body, numbers, decoded }: SlotMemory): Slot {
   return {
     body: new Uint8Array(body),
     numbers: new Int32Array(numbers),

@@ -15,7 +15,7 @@ export interface WriteThreadSettings {
 export const CLEAR_CACHES = 'clear-caches';
 
 /** Shared memory for one request at a time. */
-export interface PlaceMemory {
+export interface SlotMemory {
   readonly body: SharedArrayBuffer;
   readonly decoded: DecodedMemory;
   /** Holds WORD_NUMBERS numbers of 32 bits. */
@@ -29,9 +29,9 @@ export interface ClaimedKey {
 }
 
 export interface DecodeOrder {
-  readonly place: number;
+  readonly slotId: number;
   /** The slot's memory, if it is new to the thread or has changed. */
-  readonly memory: PlaceMemory | undefined;
+  readonly memory: SlotMemory | undefined;
   readonly bodyBytes: number;
   /** The access key that the request names; undefined when it needs none. */
   readonly key: ClaimedKey | undefined;
@@ -39,7 +39,7 @@ export interface DecodeOrder {
 }
 
 export type DecodeResult = {
-  readonly place: number;
+  readonly slotId: number;
   /** Bytes by which the request has grown the thread's caches. */
   readonly cachedBytes: number;
 } & (

@@ -3,14 +3,14 @@
  * decoded columns. Slots are reused, and the body buffer grows as needed.
  */
 import { DecodedWrite, decodedMemory } from '../../../ingest/api.ts';
-import type { DecodedHead, PlaceMemory } from './protocol.ts';
+import type { DecodedHead, SlotMemory } from './protocol.ts';
 import { WORD_NUMBERS, type WordReader } from './words.ts';
 
 const BODY_BYTES_MIN = 128 * 1024;
 
 export class RequestSlot {
   readonly number: number;
-  #memory: PlaceMemory;
+  #memory: SlotMemory;
   #body: Uint8Array;
   #numbers: Int32Array;
   #decoded: DecodedWrite;
@@ -30,7 +30,7 @@ export class RequestSlot {
   }
 
   /** Copies the body in. Returns the memory if the thread does not have it yet. */
-  fill(body: Uint8Array): PlaceMemory | undefined {
+  fill(body: Uint8Array): SlotMemory | undefined {
     if (body.length > this.#body.length) {
       const bytes = 2 ** Math.ceil(Math.log2(body.length));
       this.#memory = { ...this.#memory, body: new SharedArrayBuffer(bytes) };

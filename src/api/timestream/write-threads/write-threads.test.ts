@@ -8,11 +8,11 @@ import { WriteThreads } from './write-threads.ts';
 /** Answers after as many milliseconds as the request's path says, or ends without a word. */
 const THREAD = `
   import { parentPort } from 'node:worker_threads';
-  parentPort.on('message', ({ place, head }) => {
+  parentPort.on('message', ({ slotId, head }) => {
     const waitMs = Number(head.url);
     if (Number.isNaN(waitMs)) process.exit(1);
     const principal = { accessKeyId: head.url, region: '' };
-    setTimeout(() => parentPort.postMessage({ kind: 'unread', place, principal }), waitMs);
+    setTimeout(() => parentPort.postMessage({ kind: 'unread', slotId, principal }), waitMs);
   });`;
 
 const request = (url: string, bytes = 20_000) => ({

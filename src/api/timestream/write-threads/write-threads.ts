@@ -164,7 +164,7 @@ class WriteThread {
     const memory = slot.fill(body);
     return new Promise((resolve, reject) => {
       this.#waiting.set(slot.number, { slot, words: this.#words, bodyBytes, resolve, reject });
-      post<DecodeOrder>(worker, { place: slot.number, memory, bodyBytes, head, key });
+      post<DecodeOrder>(worker, { slotId: slot.number, memory, bodyBytes, head, key });
     });
   }
 
@@ -210,10 +210,10 @@ class WriteThread {
 
   #take(result: DecodeResult): void {
     const { slot, words, bodyBytes, resolve, reject } = assertDefined(
-      this.#waiting.get(result.place),
+      this.#waiting.get(result.slotId),
       'a write',
     );
-    this.#waiting.delete(result.place);
+    this.#waiting.delete(result.slotId);
     if (result.cachedBytes > 0) this.#account.charge(result.cachedBytes);
     const spare = this.#spare;
     const release = (): void => {

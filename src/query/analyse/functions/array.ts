@@ -74,11 +74,11 @@ const join: SqlTextOf = ([list = '', separator = '', nullText], types) =>
     const type = types.arguments[0] ?? types.result;
     const item = freshName('item', a, missing);
     const cast = castText(item, elementOf(type), { kind: 'varchar' });
-    const shown = nullText === undefined ? cast : `coalesce(${cast}, ${missing})`;
+    const displayed = nullText === undefined ? cast : `coalesce(${cast}, ${missing})`;
     // DuckDB's own function accepts only a constant delimiter.
     const call = literalText(delimiter) === undefined ? 'fn_join' : 'array_to_string';
     // DuckDB gives NULL if all elements are left out.
-    const text = `${call}(list_transform(${a}, lambda ${item}: ${shown}), ${delimiter})`;
+    const text = `${call}(list_transform(${a}, lambda ${item}: ${displayed}), ${delimiter})`;
     const joined = `CASE WHEN ${a} IS NULL OR ${delimiter} IS NULL THEN NULL ELSE coalesce(${text}, '') END`;
     const between = `coalesce(strlen(${delimiter}) + strlen(${missing}), 0)`;
     return withMemoryCheck(

@@ -273,6 +273,6 @@ export function resolveOperator(name: Operator, args: readonly Argument[]): Reso
 
 /** The error text, such as `'+' cannot be applied to varchar, integer`. */
 export function operatorMismatchText(name: Operator, args: readonly SqlType[]): string {
-  const shown = name === 'negate' ? '-' : name === 'subscript' ? '[]' : name.toUpperCase();
-  return `'${shown}' cannot be applied to ${args.map(displayType).join(', ')}`;
+  const displayed = name === 'negate' ? '-' : name === 'subscript' ? '[]' : name.toUpperCase();
+  return `'${displayed}' cannot be applied to ${args.map(displayType).join(', ')}`;
 }

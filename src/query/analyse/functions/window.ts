@@ -23,9 +23,9 @@ const nthValue: SqlTextOf = ([value, offset = '']) => {
 
 const ranked = (name: string, doc: string) => ({ doc, lower: sameAs(name) });
 
-const shifted = (name: 'lead' | 'lag', place: string) => ({
+const shifted = (name: 'lead' | 'lag', direction: string) => ({
   signatures: ['<T>(T, bigint) -> T', '<T>(T, bigint, T) -> T'],
-  doc: `The value of the row that is n rows ${place} this one.`,
+  doc: `The value of the row that is n rows ${direction} this one.`,
   errors: ['Offset must be at least 0'],
   lower: sql(offsetChecked(name)),
 });

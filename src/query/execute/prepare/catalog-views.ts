@@ -296,8 +296,8 @@ function rowsOf(
   }
   return tables.flatMap(({ database, name: table, schema }) =>
     schema.columns.map(({ name, type, comment = '' }, at) => {
-      const shown = type === 'timestamp' ? 'timestamp(9)' : type;
-      return [database, table, name, shown, String(at + 1), comment];
+      const displayed = type === 'timestamp' ? 'timestamp(9)' : type;
+      return [database, table, name, displayed, String(at + 1), comment];
     }),
   );
 }

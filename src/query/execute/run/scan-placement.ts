@@ -233,10 +233,10 @@ export function* nearBins(part: GroupsFragment, direct: DirectResult): Generator
   if (!isDivisible(kernel)) return;
   const times = timesOf(extentsOf(sources));
   if (times === undefined) return;
-  const wanted = limit + offset;
+  const requested = limit + offset;
   const oldestBin = floorDiv(times.first, key.nanos);
   const newestBin = floorDiv(times.last, key.nanos);
-  for (let bins = wanted; bins > 0n && bins <= (newestBin - oldestBin) / 2n; bins *= WIDENING) {
+  for (let bins = requested; bins > 0n && bins <= (newestBin - oldestBin) / 2n; bins *= WIDENING) {
     const near = first?.descending
       ? { from: (newestBin - bins + 1n) * key.nanos }
       : { until: (oldestBin + bins) * key.nanos };
@@ -247,7 +247,7 @@ export function* nearBins(part: GroupsFragment, direct: DirectResult): Generator
     });
     yield {
       part: { ...part, sources: within, kernel: { ...kernel, time } },
-      groupsWanted: Number(wanted),
+      groupsWanted: Number(requested),
       share: Number(bins) / Number(newestBin - oldestBin + 1n),
     };
   }

@@ -113,8 +113,8 @@ export class ThreadRun {
     this.#stream = stream;
     const { types, files } = statement;
     if (files === undefined) return new PageWriter(stream, types, this.#thread.pages);
-    const place = assertDefined(this.#thread.files, 'a directory for files');
-    return new ResultFiles(stream, files, { types, place, turn: () => this.#reading.turn() });
+    const location = assertDefined(this.#thread.files, 'a directory for files');
+    return new ResultFiles(stream, files, { types, location, turn: () => this.#reading.turn() });
   }
 
   async #streamOf(statement: Statement): Promise<ResultStream> {

@@ -69,7 +69,7 @@ export class ResultFiles {
     { unload, names }: FilesTask,
     deps: {
       readonly types: readonly SqlType[];
-      readonly place: FilesLocation;
+      readonly location: FilesLocation;
       /** Lets the thread handle its messages. Rejects if the statement was cancelled. */
       readonly turn: () => Promise<void>;
     },
@@ -83,7 +83,7 @@ export class ResultFiles {
         : new ParquetFormat(stored, unload.isCompressed);
     this.#partitionColumns = columns.map((column, at) => ({ at, column })).slice(stored.length);
     this.#fileBytesMax = unload.fileBytesMax;
-    this.#location = deps.place;
+    this.#location = deps.location;
     this.#turn = deps.turn;
   }
 
