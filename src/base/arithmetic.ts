@@ -23,3 +23,14 @@ export function floorDiv(value: bigint, step: bigint): bigint {
 export function floorTo(value: bigint, step: bigint): bigint {
   return floorDiv(value, step) * step;
 }
+
+/** Returns the index of the first number that is not below `value`, in an ascending list. */
+export function lowerBound(numbers: ArrayLike<number>, value: number): number {
+  let from = 0;
+  for (let until = numbers.length; from < until; ) {
+    const middle = (from + until) >>> 1;
+    if (numbers[middle]! < value) from = middle + 1;
+    else until = middle;
+  }
+  return from;
+}

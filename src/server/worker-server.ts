@@ -12,6 +12,7 @@ import { fragmentsRoute, type MemberHandlers } from '../api/api.ts';
 import { assert, assertDefined } from '../base/assert.ts';
 import { STRAY_COPIES_MS_MAX } from '../base/limits/cluster.ts';
 import { announceWorker, memberToken } from '../cluster/api.ts';
+import { BackgroundTask } from '../host/background-task.ts';
 import { systemClock } from '../host/clock.ts';
 import type { ClusterConfig, Config } from '../host/config/config.ts';
 import type { Logger } from '../host/logger.ts';
@@ -147,13 +148,14 @@ async function startOn(storage: Storage, deps: WorkerDeps): Promise<WorkerServer
  * called.
  */
 function sweepCopies(magnetic: MagneticStore, logger: Logger): () => void {
-  const sweep = (): void => {
-    magnetic.dropStrayCopies().catch((err) => {
-      logger.warn({ err }, 'sweeping local copies of deleted objects failed');
-    });
-  };
-  sweep();
-  return systemTimers.every(STRAY_COPIES_MS_MAX, sweep);
+  const task = new BackgroundTask({
+    timers: systemTimers,
+    intervalMs: STRAY_COPIES_MS_MAX,
+    runsAtStart: true,
+    run: () => magnetic.dropStrayCopies(),
+    onError: (err) => logger.warn({ err }, 'sweeping local copies of deleted objects failed'),
+  }).start();
+  return () => void task.stop();
 }
 
 async function openObjects(

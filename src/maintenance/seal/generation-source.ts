@@ -1,4 +1,5 @@
 /** Reads the snapshot of a generation as an input of a seal job. */
+import { lowerBound } from '../../base/arithmetic.ts';
 import { assertNever } from '../../base/assert.ts';
 import { Validity, type VectorView } from '../../engine/api.ts';
 import type { ColumnContent, KeyColumn } from '../../magnetic/api.ts';
@@ -6,6 +7,8 @@ import { type Slabs, type SnapshotDescriptor, TileCursor, TileReader } from '../
 import type { RangeFilter, RowSource, VisitBlock } from './row-source.ts';
 
 const BLOCK_ROWS = 8192;
+/** A dimension is sparse if at most this share of the series have it. */
+const SPARSE_SHARE = 1 / 16;
 /** Size of the direct-mapped cache of decoded strings; a power of two. */
 const CACHED_STRINGS = 1024;
 
@@ -15,6 +18,8 @@ export class GenerationSource implements RowSource {
   readonly #reader: TileReader;
   /** The series of each run. */
   readonly #series: Int32Array;
+  /** For each dimension that few series have, their runs in ascending order. */
+  readonly #sparseRuns: readonly (Int32Array | undefined)[];
   readonly #measures: ReadonlySet<number>;
   readonly #memory = new ArrayBuffer(BLOCK_ROWS * 8);
   readonly #nulls = new NullBits();
@@ -39,6 +44,7 @@ export class GenerationSource implements RowSource {
     this.#reader = reader;
     this.runStarts = starts.subarray(0, runs + 1);
     this.#series = series.subarray(0, runs);
+    this.#sparseRuns = sparseRunsOf(reader, this.#series);
     const measures = new Set<number>();
     for (const { columns } of reader.layouts) for (const { id } of columns) measures.add(id);
     this.#measures = measures;
@@ -60,14 +66,23 @@ export class GenerationSource implements RowSource {
     visit: (at: number, text: string) => void,
   ): Promise<void> {
     const reader = this.#reader;
-    if (key.kind === 'dimension' && key.dimensionId >= reader.dimensionIds) return;
-    for (let at = 0; at < runs.length; at++) {
+    const read = (at: number): void => {
       const series = this.#series[runs[at]!]!;
       const code =
         key.kind === 'dimension'
           ? reader.dimensionCode(series, key.dimensionId)
           : reader.measureCode(series);
       if (code >= 0) visit(at, this.#text(code));
+    };
+    if (key.kind === 'dimension' && key.dimensionId >= reader.dimensionIds) return;
+    const sparse = key.kind === 'dimension' ? this.#sparseRuns[key.dimensionId] : undefined;
+    if (sparse === undefined) {
+      for (let at = 0; at < runs.length; at++) read(at);
+      return;
+    }
+    for (const run of sparse) {
+      const at = lowerBound(runs, run);
+      if (runs[at] === run) read(at);
     }
   }
 
@@ -114,6 +129,27 @@ export class GenerationSource implements RowSource {
     }
     return this.#cachedTexts[slot]!;
   }
+}
+
+/** With these lists, thousands of rare labels do not each cost a lookup in every series. */
+function sparseRunsOf(reader: TileReader, series: Int32Array): readonly (Int32Array | undefined)[] {
+  const counts = new Int32Array(reader.dimensionIds);
+  const count = (dimensionId: number): void => {
+    counts[dimensionId]!++;
+  };
+  for (const id of series) reader.forEachDimension(id, count);
+  const lists = Array.from(counts, (runs) =>
+    runs <= series.length * SPARSE_SHARE ? new Int32Array(runs) : undefined,
+  );
+  if (lists.every((list) => !list?.length)) return lists;
+  counts.fill(0);
+  for (const [run, id] of series.entries()) {
+    reader.forEachDimension(id, (dimensionId) => {
+      const list = lists[dimensionId];
+      if (list !== undefined) list[counts[dimensionId]!++] = run;
+    });
+  }
+  return lists;
 }
 
 /** Collects the NULLs that a cursor reports for one block. */

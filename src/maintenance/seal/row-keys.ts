@@ -2,7 +2,7 @@
  * Finds out whether an object has a row with the key of a row in the generations. Keys are compared
  * by a hash of 53 bits; two keys with the same hash only cause a needless merge.
  */
-import { sumOf } from '../../base/arithmetic.ts';
+import { lowerBound, sumOf } from '../../base/arithmetic.ts';
 import { viewOf } from '../../engine/api.ts';
 import { type KeyColumn, objectColumn } from '../../magnetic/api.ts';
 import type { RowSource } from './row-source.ts';
@@ -31,20 +31,9 @@ export class RowKeys {
   async sharesKeyWith(source: RowSource): Promise<boolean> {
     let isShared = false;
     await hashRows(source, this.#keys, (hash) => {
-      isShared ||= this.#has(hash);
+      isShared ||= this.#hashes[lowerBound(this.#hashes, hash)] === hash;
     });
     return isShared;
-  }
-
-  #has(hash: number): boolean {
-    const hashes = this.#hashes;
-    let from = 0;
-    for (let until = hashes.length; from < until; ) {
-      const middle = (from + until) >>> 1;
-      if (hashes[middle]! < hash) from = middle + 1;
-      else until = middle;
-    }
-    return hashes[from] === hash;
   }
 }
 

@@ -1,5 +1,5 @@
 /** Divides the rows of a seal job into time spans, one for each object that it writes. */
-import { sumOf } from '../../base/arithmetic.ts';
+import { lowerBound, sumOf } from '../../base/arithmetic.ts';
 import { ALL_TIMES } from '../../base/types.ts';
 import { viewOf } from '../../engine/api.ts';
 import type { RowSource } from './row-source.ts';
@@ -100,13 +100,7 @@ export async function rowsInSpan(
 
 /** Returns the number of the first row whose position is not below this one. */
 export function rowAt({ positions }: SpanRows, position: number): number {
-  let from = 0;
-  for (let until = positions.length; from < until; ) {
-    const middle = (from + until) >>> 1;
-    if (positions[middle]! < position) from = middle + 1;
-    else until = middle;
-  }
-  return from;
+  return lowerBound(positions, position);
 }
 
 /** Returns the time or the version of each row. */

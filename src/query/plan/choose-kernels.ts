@@ -21,7 +21,7 @@ import type { PlanContext } from './plan-context.ts';
 
 export interface ChosenKernel extends PlannedKernel {
   /** The relation that takes the place of the replaced one. */
-  readonly relation: Relation;
+  readonly replacement: Relation;
   /** The replaced relation, if it covers more than the kernel's own relation. */
   readonly whole?: Relation;
 }
@@ -46,11 +46,11 @@ export function chooseKernels(
     const { scan, table } = kernel.input.scan;
     // A repeated sub-query, such as the value of NULLIF, is planned only once.
     const known = kernels.get(scan);
-    if (known !== undefined) return known.relation;
+    if (known !== undefined) return known.replacement;
     const groups: Relation = { kind: 'scan', scan, table, columns: [] };
-    const relation = divided?.above(groups) ?? groups;
-    kernels.set(scan, { ...kernel, relation, ...(divided && { whole }) });
-    return relation;
+    const replacement = divided?.above(groups) ?? groups;
+    kernels.set(scan, { ...kernel, replacement, ...(divided && { whole }) });
+    return replacement;
   };
   return { relation: replaced(relation), kernels };
 }
@@ -69,7 +69,7 @@ export function withoutKernels(
   kernels: readonly ChosenKernel[],
   rewrite?: (expression: Expression) => Expression,
 ): Relation {
-  const wholes = new Map(kernels.map((each) => [each.relation, each.whole ?? each.relation]));
+  const wholes = new Map(kernels.map((each) => [each.replacement, each.whole ?? each.relation]));
   const rebuilt = (each: Relation): Relation =>
     mapInputs(wholes.get(each) ?? each, rebuilt, rewrite);
   return wholes.size > 0 || rewrite ? rebuilt(relation) : relation;
