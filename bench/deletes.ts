@@ -2,8 +2,8 @@
  * `npm run bench -- deletes [--rows 1000000]`
  *
  * Measures the CPU time to rewrite an object without its deleted rows, including its summary. One
- * case deletes one host in a thousand, so that one row group changes. The other deletes one row in a
- * hundred across all hosts, so that all do.
+ * case deletes one host in a thousand, so that one row group changes. The other deletes one row in
+ * a hundred across all hosts, so that all do.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

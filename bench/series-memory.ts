@@ -2,8 +2,8 @@
  * `npm run bench -- series-memory [--series-max N]`
  *
  * Measures the memory per series in the memory store alone: the bytes that it counts, JavaScript
- * heap, off-heap arrays and RSS growth. Each size runs in a separate process. many-series.ts measures a
- * whole server.
+ * heap, off-heap arrays and RSS growth. Each size runs in a separate process. many-series.ts
+ * measures a whole server.
  *
  * Each row has ten doubles. Each series has three dimensions, one of which is unique to it.
  */

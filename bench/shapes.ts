@@ -13,7 +13,8 @@
  *  - The peak resident size is within the memory limit.
  *  - The consumers of the memory budget add up to within 15 % of the resident size.
  *  - The event loop is never delayed by more than `--delay-ms`. This needs an idle machine.
- *  - CPU time per byte over the whole run (10 N) is at most three times that of its first tenth (N).
+ *  - CPU time per byte over the whole run (10 N) is at most three times that of its first
+ *    tenth (N).
  */
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

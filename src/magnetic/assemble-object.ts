@@ -1,5 +1,6 @@
 /**
- * Assembles an object from the column chunks of other Parquet files, which are copied byte for byte:
+ * Assembles an object from the column chunks of other Parquet files, which are copied byte for
+ * byte:
  *
  *                     columns a, b     columns c, d
  *     row group 1     ┌─ file 1 ─┐     ┌─ file 2 ─┐

@@ -20,8 +20,8 @@ import type { NamedColumn, ObjectLayout } from './object-layout.ts';
 import { identifier, plainLiteral } from './sql-text.ts';
 
 /**
- * The maximum number of rows in a row group. DuckDB reads a row group as one piece of work, and wants a
- * multiple of its vectors.
+ * The maximum number of rows in a row group. DuckDB reads a row group as one piece of work, and
+ * wants a multiple of its vectors.
  */
 export const OBJECT_ROW_GROUP_ROWS = 122_880;
 const COMPRESSION_LEVEL = 6;

@@ -1,9 +1,9 @@
 /**
  * The messages between the main thread and the sealing thread.
  *
- *   main ── seal ─► thread ── sealed | abandoned | failed ──► main      one at a time
- *   main ── run ──► thread ── done | failed ────────────────► main      one at a time
- *   main ── stop ─► thread                                              exits after the current seal
+ *   main ── seal ─► thread ── sealed | abandoned | failed ──► main  one at a time
+ *   main ── run ──► thread ── done | failed ────────────────► main  one at a time
+ *   main ── stop ─► thread                                          exits after the current job
  */
 import type { TableId } from '../base/brand.ts';
 import type { VectorValue } from '../engine/api.ts';

@@ -1,6 +1,6 @@
 /**
- * Submits jobs to the sealing thread one at a time, and restarts the thread if it dies. The priority
- * of sealing rises as the memory store fills:
+ * Submits jobs to the sealing thread one at a time, and restarts the thread if it dies. The
+ * priority of sealing rises as the memory store fills:
  *
  *     under half full    the thread has a lower priority than requests and queries
  *     half full          further jobs run at normal priority, until the store is a quarter full

@@ -4,9 +4,9 @@
  *   reader ──► in flight, at most BATCHES_IN_FLIGHT_MAX ──► report
  *
  * Parsing yields to the event loop after a few batches, or after a slice of the body even if that
- * has no valid record. It pauses at the limit, which provides backpressure within a request. If ingest is out of
- * capacity, parsing stops and the client must retry the whole request. On the retry, records that
- * were already stored count as stored.
+ * has no valid record. It pauses at the limit, which provides backpressure within a request. If
+ * ingest is out of capacity, parsing stops and the client must retry the whole request. On the
+ * retry, records that were already stored count as stored.
  */
 import { type Caller, tableResource } from '../../base/caller.ts';
 import { ServiceError, type ServiceErrorName } from '../../base/errors.ts';

@@ -144,8 +144,8 @@ export const GROUPING_KEYS_MAX = 65_536;
  */
 export const SET_PARTS_MAX = 500;
 /**
- * Conditions that a DELETE, UNDELETE or UPDATE joins by AND and OR. DuckDB plans them again for each
- * object, in quadratic time. An IN list counts as one. @public
+ * Conditions that a DELETE, UNDELETE or UPDATE joins by AND and OR. DuckDB plans them again for
+ * each object, in quadratic time. An IN list counts as one. @public
  */
 export const MUTATION_CONDITIONS_MAX = 5000;
 /** Named queries in one WITH. @public */

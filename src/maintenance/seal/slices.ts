@@ -13,7 +13,8 @@ export interface SealContext {
   readonly workspace: Workspace;
   /**
    * The size of a piece of work: of one column's strings in a slice, and of the columns that are
-   * encoded together. A job takes a few times as much, plus some tens of bytes per row of an object.
+   * encoded together. A job takes a few times as much, plus some tens of bytes per row of an
+   * object.
    */
   readonly pieceBytes: number;
   /** Called between pieces of work. It may throw to abandon the job. */

@@ -40,8 +40,8 @@ export class StringPool {
   }
 
   /**
-   * Returns the code of the string, or of its bytes in a window. The window must stay the same until
-   * forgetRecent() is called. Equal strings may get different codes.
+   * Returns the code of the string, or of its bytes in a window. The window must stay the same
+   * until forgetRecent() is called. Equal strings may get different codes.
    */
   add(text: string, window?: ByteWindow): number {
     const recent = this.#recent.get(text);

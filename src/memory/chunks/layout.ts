@@ -13,9 +13,9 @@
  *   │ NULL bits, ⌈capacity / 8⌉  │      one run per column; 1 = NULL
  *   └────────────────────────────┘
  *
- * Columns are ordered by cell size, so they are aligned at any capacity. NULL counts and bits only ever grow
- * while a chunk lives, and the bits of rows that a snapshot holds never change, so readers need no
- * lock.
+ * Columns are ordered by cell size, so they are aligned at any capacity. NULL counts and bits only
+ * ever grow while a chunk lives, and the bits of rows that a snapshot holds never change, so
+ * readers need no lock.
  *
  * A slot is a column's position in its layout; slots are ordered by cell size, then by column id.
  * Layouts belong to a tile (layouts.ts), and are never changed or removed.

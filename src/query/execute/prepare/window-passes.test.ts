@@ -1,6 +1,7 @@
 /**
  * Tests that windows give the same rows in passes as at once. The table has an object with a
- * deletion list, late rows, upserts, hot rows, two measure names and a dimension that some rows lack.
+ * deletion list, late rows, upserts, hot rows, two measure names and a dimension that some rows
+ * lack.
  */
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { BothWays } from '../../../../test/support/both-ways.ts';
