@@ -157,12 +157,12 @@ function explain(error: unknown, { servers }: ServersState): never {
   if (!(error instanceof NatsSilent)) throw error;
   const errors = [...servers].filter(([, { problem }]) => problem !== undefined);
   const silent = errors.filter(([, { problem }]) => problem === SERVER_UNRESPONSIVE);
-  const named = silent.length > 0 ? silent : errors;
+  const suspects = silent.length > 0 ? silent : errors;
   const advice =
-    named.length > 0
-      ? `start these of its servers again, one after the other, also if they run: ` +
-        named.map(([name, { problem }]) => `${name} ${problem}`).join(', ')
-      : 'see whether two of its three servers are there';
+    suspects.length > 0
+      ? 'restart these NATS servers one at a time, even if they are running: ' +
+        suspects.map(([name, { problem }]) => `${name} ${problem}`).join(', ')
+      : 'check that at least two of the three NATS servers are running';
   throw new UnusableDependency(`${error.silence}; ${advice}`);
 }
 

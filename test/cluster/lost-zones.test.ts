@@ -109,7 +109,7 @@ describe('acknowledged rows are stored exactly once when', () => {
         message: expect.stringMatching(/^NATS did not .* within 30 seconds\. Retry the request\.$/),
       }),
       expect(cluster.start('b')).rejects.toThrow(
-        /NATS did not tell about tessera-cell-metadata within 30 seconds; start these .* does not/,
+        /NATS did not describe the stream tessera-cell-metadata within 30 .* restart these .* is not/,
       ),
     ]);
     expect(traffic.acknowledged.size).toBe(before);
