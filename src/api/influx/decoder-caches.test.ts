@@ -1,5 +1,5 @@
 /** The caches of the line protocol and WriteRecords decoders, with what ingest attaches to them. */
-import { afterEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { type IngestWorld, newIngest } from '../../../test/support/new-ingest.ts';
 import { retainedBytes } from '../../../test/support/retained-bytes.ts';
 import { SERIES_CACHE_BYTES_DEFAULT } from '../../base/limits/write.ts';
@@ -75,10 +75,13 @@ const WRITERS: readonly (readonly [string, Writer])[] = [
   ],
 ];
 
-afterEach(() => {
+/** Test files share their modules, so the caches may hold series from other files. */
+function resetCaches(): void {
   seriesCaches.limitBytes = SERIES_CACHE_BYTES_DEFAULT;
   seriesCaches.clear();
-});
+}
+beforeEach(resetCaches);
+afterEach(resetCaches);
 
 describe.each(WRITERS)('the caches of %s', (_what, write) => {
   it('report about as much memory as emptying them frees', async () => {
