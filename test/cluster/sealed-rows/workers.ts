@@ -2,7 +2,7 @@
  * Queries over sealed rows are distributed across the processes of a cluster. Their results match
  * those of local execution on one member, even while workers are lost.
  */
-import { QueryCommand, type TimestreamQueryClient } from '@aws-sdk/client-timestream-query';
+import { QueryCommand, TimestreamQueryClient } from '@aws-sdk/client-timestream-query';
 import {
   CreateDatabaseCommand,
   CreateTableCommand,
@@ -140,7 +140,8 @@ describe('a query over sealed rows', () => {
   });
 
   it('cancels its fragments when the client disconnects', async () => {
-    const client = cluster.member('a').query;
+    const { url: endpoint, query } = cluster.member('a');
+    const { region, credentials } = query.config;
     const stopped = async () => {
       const name = 'tessera_fragments_run_total{outcome="cancelled"}';
       const counts = await Promise.all(cluster.workers.map(({ url }) => metric(url, name)));
@@ -150,11 +151,14 @@ describe('a query over sealed rows', () => {
     // Clients must disconnect while fragments run, so the delay differs in each round.
     let round = 0;
     const hangUp = async () => {
+      // Aborted requests can block an SDK client's later ones, so each round has its own client.
+      const client = new TimestreamQueryClient({ endpoint, region, credentials, maxAttempts: 1 });
       const abortSignal = AbortSignal.timeout(5 + ((round++ * 37) % 300));
       const asked = Array.from({ length: 30 }, () =>
         client.send(withoutToken(QUERIES[1]!), { abortSignal }),
       );
       await Promise.allSettled(asked);
+      client.destroy();
       return await stopped();
     };
     await expect.poll(hangUp, { timeout: 60_000 }).toBeGreaterThan(before);
