@@ -121,3 +121,17 @@ test('behind a line that is too long, bodies are dropped at once and refused lat
   await turn();
   expect(refused).toEqual(expect.arrayContaining(dropped));
 });
+
+test('a request that is abandoned after its admission lets the next one in at once', async () => {
+  const { order, send, finish } = ordered();
+  await Promise.all([send('first'), finish(1)]);
+  await turn();
+  expect(order.admit('a')).toBeUndefined();
+  const onAdmitted = vi.fn();
+  void order.admit('a')?.then(onAdmitted);
+  await turn();
+  expect(onAdmitted).not.toHaveBeenCalled();
+  order.abandon('a');
+  await turn();
+  expect(onAdmitted).toHaveBeenCalled();
+});

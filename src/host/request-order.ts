@@ -137,6 +137,12 @@ export class RequestOrder {
     if (sent >= 0) this.#forgetSending(sent);
   }
 
+  /** Passes the admission of a request whose client has disconnected on to the next one. */
+  abandon(account: string): void {
+    this.withdraw(account);
+    this.#admitWaiting();
+  }
+
   /** Resolves when the request begins. Throws ThrottlingException if that takes too long. */
   enter(request: OrderedRequest): Promise<BegunRequest> {
     const { account, bytes } = request;

@@ -28,6 +28,13 @@ const lengthOf = (pieces: readonly Uint8Array[]) =>
   String(pieces.reduce((sum, piece) => sum + piece.length, 0));
 
 describe('readBody()', () => {
+  test('rejects a request whose client disconnected before it was admitted', async () => {
+    const request = Object.assign(new PassThrough(), { headers: {} }).destroy();
+    await new Promise((resolve) => request.on('close', resolve));
+    const reading = readBody(request as unknown as IncomingMessage, new BodyBuffers());
+    await expect(reading).rejects.toMatchObject({ name: 'RequestAbortedException' });
+  }, 2000);
+
   test.each([
     ['nothing', []],
     ['one piece', [filled(10, 1)]],

@@ -145,6 +145,8 @@ class BodyReader implements RequestBody {
   /** Resolves with this reader, which then has the whole body. */
   read(): Promise<RequestBody> {
     if (this.#declared > this.#discardedMax) return Promise.reject(tooLarge(this.#bytesMax));
+    // The client may have disconnected while the request was queued. No event would follow.
+    if (this.#request.destroyed) return Promise.reject(aborted());
     return new Promise((resolve, reject) => {
       this.#request.on('data', (chunk: Buffer) => this.#add(chunk));
       this.#request.on('end', () => {

@@ -101,6 +101,7 @@ export class TimestreamEndpoint implements RouteHandler {
     const order = operation?.threads === undefined ? this.#others : this.#writes;
     const admission = this.#admit({ claim, account, order }, request);
     if (admission !== undefined) await admission;
+    if (request.destroyed) order.abandon(account);
     const body = await readRawBody(request, exchange.bodies);
     let cancellation: Cancellation | undefined;
     let checked: CheckedWrite | undefined;

@@ -151,7 +151,7 @@ describe('a query over sealed rows', () => {
     // Clients must disconnect while fragments run, so the delay differs in each round.
     let round = 0;
     const hangUp = async () => {
-      // Aborted requests can block an SDK client's later ones, so each round has its own client.
+      // Each round has its own client, so that no aborted connection is left for later tests.
       const client = new TimestreamQueryClient({ endpoint, region, credentials, maxAttempts: 1 });
       const abortSignal = AbortSignal.timeout(5 + ((round++ * 37) % 300));
       const asked = Array.from({ length: 30 }, () =>
