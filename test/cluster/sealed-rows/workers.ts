@@ -148,15 +148,16 @@ describe('a query over sealed rows', () => {
       return counts.reduce((sum, count) => sum + count, 0);
     };
     const before = await stopped();
-    // Clients must disconnect while fragments run, so the delay differs in each round.
+    // Clients must disconnect while fragments run, so they query without a pause, and the delay
+    // differs in each round.
     let round = 0;
     const hangUp = async () => {
       // Each round has its own client, so that no aborted connection is left for later tests.
       const client = new TimestreamQueryClient({ endpoint, region, credentials, maxAttempts: 1 });
-      const abortSignal = AbortSignal.timeout(5 + ((round++ * 37) % 300));
-      const asked = Array.from({ length: 30 }, () =>
-        client.send(withoutToken(QUERIES[1]!), { abortSignal }),
-      );
+      const abortSignal = AbortSignal.timeout(200 + ((round++ * 137) % 800));
+      const asked = Array.from({ length: 6 }, async () => {
+        while (!abortSignal.aborted) await client.send(withoutToken(QUERIES[1]!), { abortSignal });
+      });
       await Promise.allSettled(asked);
       client.destroy();
       return await stopped();
