@@ -44,9 +44,9 @@ async function newParts(): Promise<Parts> {
     directory,
     open: async (bytesMax = 1000) => {
       const metrics = magneticMetrics(new Registry(), () => ({ objects: 0, bytes: 0 }));
-      const around = { disk: nodeDisk, metrics, logger: { warn: () => {} } };
-      const checks = await ObjectChecks.open({ ...around, directory, clock: systemClock });
-      return await ObjectFiles.open({ ...around, objects, directory, bytesMax, checks });
+      const deps = { disk: nodeDisk, metrics, logger: { warn: () => {} } };
+      const checks = await ObjectChecks.open({ ...deps, directory, clock: systemClock });
+      return await ObjectFiles.open({ ...deps, objects, directory, bytesMax, checks });
     },
     async put(name, bytes) {
       const key = `tiles/1/${name}`;

@@ -25,7 +25,7 @@ export interface TrafficOptions {
   readonly table: string;
   readonly writers: number;
   /** The client timeout for a write. */
-  readonly patienceMs?: number;
+  readonly timeoutMs?: number;
   /** See PAUSE_MS. */
   readonly pauseMs?: number;
   /** See AGE_MS. */
@@ -134,7 +134,7 @@ export class Traffic {
   }
 
   async #send(values: readonly number[], writer: number, turn: number): Promise<boolean> {
-    const { database, table, members, patienceMs = 3000 } = this.#options;
+    const { database, table, members, timeoutMs = 3000 } = this.#options;
     const all = members();
     const member = all[turn % all.length];
     if (member === undefined) return false;
@@ -148,7 +148,7 @@ export class Traffic {
     const sentMs = performance.now();
     const command = new WriteRecordsCommand({ DatabaseName: database, TableName: table, Records });
     try {
-      await member.write.send(command, { abortSignal: AbortSignal.timeout(patienceMs) });
+      await member.write.send(command, { abortSignal: AbortSignal.timeout(timeoutMs) });
       this.#latenciesMs.push(performance.now() - sentMs);
       return true;
     } catch (error) {

@@ -105,9 +105,9 @@ describe('tessera import', () => {
     const again = await importInto('old', file('old.csv', day(2)));
     expect(again.code).toBe(0);
     expect(again.stderr).toContain('0 new rows in plant.old, 3 already stored');
-    const mended = file('old.csv', day(4));
-    expect((await importInto('old', mended)).stderr).toContain('use --replace to overwrite');
-    expect((await importInto('old', mended, '--replace')).code).toBe(0);
+    const corrected = file('old.csv', day(4));
+    expect((await importInto('old', corrected)).stderr).toContain('use --replace to overwrite');
+    expect((await importInto('old', corrected, '--replace')).code).toBe(0);
     expect(await rowsOf(server.query, 'SELECT n FROM plant.old ORDER BY time')).toEqual([
       ['1'],
       ['4'],
@@ -238,10 +238,10 @@ describe('tessera import', () => {
 
   test('never overwrites its input file with rejected rows', async () => {
     const time = new Date(startMs).toISOString();
-    const path = file('mended.rejected', `time,site,n\n${time},a,1\n`);
-    const { code, stderr } = await importInto('mended', path);
+    const path = file('corrected.rejected', `time,site,n\n${time},a,1\n`);
+    const { code, stderr } = await importInto('corrected', path);
     expect(code).toBe(2);
-    expect(stderr).toMatch(/mended\.rejected is an input file.* another --rejected file/);
+    expect(stderr).toMatch(/corrected\.rejected is an input file.* another --rejected file/);
     expect(existsSync(path)).toBe(true);
   });
 

@@ -181,8 +181,8 @@ export class BothWays {
     const { memory } = world;
     const { kernels, isCold = false, engineBytesMax = Number.POSITIVE_INFINITY } = way;
     if (kernels && !isCold) await this.#decodeAll(world);
-    const { objectCache, ...around } = this.#parts(world);
-    const options = { ...around, engineBytesMax, ...(!isCold && { objectCache }) };
+    const { objectCache, ...deps } = this.#parts(world);
+    const options = { ...deps, engineBytesMax, ...(!isCold && { objectCache }) };
     const prepared = prepareStatement(kernels ? sql : `/*+ NO_FAST_PATHS */ ${sql}`, options);
     if (prepared.kind !== 'query') throw new Error(`${sql} is no query`);
     const { statement } = prepared;
@@ -227,13 +227,13 @@ export class BothWays {
   async summedAnswer(world: IngestWorld, sql: string): Promise<Answer> {
     const objectCache = this.#newResidents(world);
     const overlapFinder = await this.#rivalsOf(world);
-    const around = {
+    const deps = {
       ...this.#parts(world),
       objectCache,
       overlapFinder,
       readsFragments: true,
     };
-    const prepared = prepareStatement(sql, around);
+    const prepared = prepareStatement(sql, deps);
     if (prepared.kind !== 'query') throw new Error(`${sql} is no query`);
     const thread = this.#thread(world);
     const signal = new AbortController().signal;
@@ -394,8 +394,8 @@ export class BothWays {
     for (const table of catalog.state.tables.values()) {
       const columns = measuresOf(table);
       const objects = catalog.state.tiles.within(table.id).flatMap((tile) => tile.objects);
-      const around = { table, columns, magnetic: this.#magnetic };
-      const own = objects.map((object) => decodableObject(object, around));
+      const deps = { table, columns, magnetic: this.#magnetic };
+      const own = objects.map((object) => decodableObject(object, deps));
       for (const snapshot of await this.#residentsOf(world).open(own, EVERYTHING)) {
         snapshot.release();
       }
@@ -523,8 +523,8 @@ async function searched(
 ): Promise<RowsFragment> {
   const parts = searchFragments(scan, threads, 1);
   if (parts.length === 0) return scan;
-  const around = { turn: async () => {}, signal: new AbortController().signal };
-  const read = await Promise.all(parts.map((part) => readFragment(part, thread, around)));
+  const deps = { turn: async () => {}, signal: new AbortController().signal };
+  const read = await Promise.all(parts.map((part) => readFragment(part, thread, deps)));
   const tiles = read.flatMap((part) =>
     assertDefined(part, 'rows').tiles.flatMap(({ found }) => (found ? { descriptor: found } : [])),
   );
@@ -540,8 +540,8 @@ async function dividedScan<P extends Fragment>(
   if (!('kernel' in scan)) return (await searched(thread, scan, threads)) as P;
   const parts = splitFragment<Fragment>(scan, threads, 1);
   const signal = new AbortController().signal;
-  const around = { turn: async () => {}, signal };
-  const read = await Promise.all(parts.map((part) => readFragment(part, thread, around)));
+  const deps = { turn: async () => {}, signal };
+  const read = await Promise.all(parts.map((part) => readFragment(part, thread, deps)));
   const groups = read.flatMap((rows) => assertDefined(rows, 'groups').groups);
   return { ...scan, sources: [], groups: [...(scan.groups ?? []), ...groups] };
 }
@@ -553,9 +553,9 @@ async function groupsOf(
   tiles: readonly FragmentSource[],
 ): Promise<readonly Uint8Array[]> {
   const signal = new AbortController().signal;
-  const around = { turn: async () => {}, signal };
+  const deps = { turn: async () => {}, signal };
   const read = await Promise.all(
-    tiles.map((tile) => readFragment({ ...part, sources: [tile] }, thread, around)),
+    tiles.map((tile) => readFragment({ ...part, sources: [tile] }, thread, deps)),
   );
   return read.flatMap((rows) => assertDefined(rows, 'groups').groups);
 }

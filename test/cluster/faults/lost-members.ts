@@ -60,7 +60,7 @@ describe('a member', () => {
 
   async function startTraffic(table: string, members: () => readonly Tessera[]): Promise<Traffic> {
     await gateway.write.send(new CreateTableCommand({ DatabaseName, TableName: table }));
-    const clients = { writers: 3, patienceMs: 10_000 };
+    const clients = { writers: 3, timeoutMs: 10_000 };
     return new Traffic({ members, database: DatabaseName, table, ...clients });
   }
 

@@ -23,13 +23,13 @@ export const CONTEXT = {
   userAgent: '',
 };
 
-export function apiRoute(doors: MemberHandlers): BufferedRoute {
+export function apiRoute(handlers: MemberHandlers): BufferedRoute {
   return {
     method: 'POST',
     path: '/',
     async handle(body, { headers }, signal) {
       const name = headers[TARGET]?.split('.')[1];
-      const operation = doors.operations?.find((one) => one.name === name);
+      const operation = handlers.operations?.find((one) => one.name === name);
       if (operation === undefined) {
         throw new ServiceError('ServiceUnavailableException', 'The server is starting.');
       }
