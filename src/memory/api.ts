@@ -10,7 +10,9 @@
  * worker adds the slabs to its `Slabs` and creates a TileReader. Once it has responded, call
  * `snapshot.release()` on the main thread.
  */
+
 export type { LentMemory } from './chunks/arena.ts';
+export { halvesOf } from './chunks/halves.ts';
 export { LentChunks } from './chunks/lent-chunks.ts';
 export { type SlabFeed, type SlabHandle, Slabs } from './chunks/slabs.ts';
 export type {

@@ -8,6 +8,7 @@ import type {
   VectorView,
 } from '../../engine/api.ts';
 import type { ColumnContent } from '../../magnetic/api.ts';
+import { halvesOf } from '../../memory/api.ts';
 import { StringPool } from './string-pool.ts';
 
 /** Thrown when the strings of a column need too much memory. The caller retries with fewer rows. */
@@ -208,14 +209,6 @@ export class ColumnBuffer {
       else out.setText(row - from, this.#dictionary.text(cells[row]!));
     }
   }
-}
-
-/** Views 8-byte cells as halves of 32 bits. */
-function halvesOf(values: VectorView): Int32Array {
-  if (values.kind === 'bigint') return values.cells32;
-  assert(values.kind === 'double', `cells of 8 bytes, not ${values.kind}`);
-  const { buffer, byteOffset, length } = values.doubles;
-  return new Int32Array(buffer, byteOffset, 2 * length);
 }
 
 /** The type that the column has in relations, where timestamps are nanoseconds. */

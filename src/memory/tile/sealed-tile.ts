@@ -14,6 +14,7 @@ import { ALL_TIMES } from '../../base/types.ts';
 import type { VectorView } from '../../engine/api.ts';
 import { SharedArena } from '../chunks/arena.ts';
 import { type Block, setNull } from '../chunks/block.ts';
+import { halvesOf } from '../chunks/halves.ts';
 import { ChunkLayout, type ColumnDefinition } from '../chunks/layout.ts';
 import type { LentChunks } from '../chunks/lent-chunks.ts';
 import { byteOf, type Slabs, slabOf } from '../chunks/slabs.ts';
@@ -230,12 +231,4 @@ export function* sealedBytes(
 /** Divides the rows of a series into chunks. */
 function* chunksOf(rows: number, { rowsMax }: ChunkLayout): Iterable<number> {
   for (let left = rows; left > 0; left -= rowsMax) yield Math.min(left, rowsMax);
-}
-
-/** Views 8-byte cells as halves of 32 bits. */
-function halvesOf(vector: VectorView): Int32Array {
-  if (vector.kind === 'bigint') return vector.cells32;
-  assert(vector.kind === 'double', `cells of 8 bytes, not ${vector.kind}`);
-  const { buffer, byteOffset, length } = vector.doubles;
-  return new Int32Array(buffer, byteOffset, length * 2);
 }
