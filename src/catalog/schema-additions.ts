@@ -59,12 +59,17 @@ export function missingFrom(
     : { dimensions, measures, attributes };
 }
 
-function lacksMeasure(schema: TableSchema, measure: SchemaAdditions['measures'][number]): boolean {
+/** Whether the schema lacks the measure name, or one of these dimensions under that name. */
+export function lacksMeasure(
+  schema: TableSchema,
+  measure: Pick<SchemaAdditions['measures'][number], 'name' | 'dimensions'>,
+): boolean {
   const seen = schema.measures.get(measure.name)?.dimensionIds;
   if (seen === undefined) return true;
+  const hasAll = seen.length === schema.dimensions.length;
   return measure.dimensions.some((name) => {
     const id = schema.dimensionId(name);
-    return id === undefined || !seen.includes(id);
+    return id === undefined || !(hasAll || seen.includes(id));
   });
 }
 
@@ -129,8 +134,8 @@ function checkCounts(schema: TableSchema, names: Names): SchemaError | undefined
     names.attributes.keys(),
     (name) => schema.attributeIndex(name) === undefined,
   );
-  const existing = schema.attributes.length - schema.droppedCount;
-  if (attributes > 0 && existing + attributes > ATTRIBUTES_PER_TABLE_MAX) {
+  if (attributes === 0) return undefined;
+  if (schema.attributes.length - schema.droppedCount + attributes > ATTRIBUTES_PER_TABLE_MAX) {
     return { kind: 'too-many', what: 'attributes', max: ATTRIBUTES_PER_TABLE_MAX };
   }
   return undefined;

@@ -10,7 +10,7 @@
  * If extendSchema() rejects the additions, another process changed the schema first: start over.
  */
 import type { MeasureType } from '../base/types.ts';
-import { checkAdditions, missingFrom, type SchemaError } from './schema-additions.ts';
+import { checkAdditions, lacksMeasure, missingFrom, type SchemaError } from './schema-additions.ts';
 import type { Attribute, SchemaAdditions, TableSchema } from './table-schema.ts';
 
 /** The names and types of one record that the schema must contain. */
@@ -42,6 +42,7 @@ export class SchemaBuilder {
 
   take(shape: RecordShape): SchemaError | undefined {
     if (this.#last !== undefined && isSame(shape, this.#last)) return undefined;
+    if (addsNothing(this.#schema, shape)) return repeatedColumn(this.#schema, shape);
     const requested: SchemaAdditions = {
       measures: [
         { name: shape.measureName, type: shape.measureType, dimensions: shape.dimensions },
@@ -73,6 +74,13 @@ export class SchemaBuilder {
   get #limit(): Pick<SchemaAdditions, 'dimensionsMax'> {
     return this.dimensionsMax === undefined ? {} : { dimensionsMax: this.dimensionsMax };
   }
+}
+
+/** The common case of a new series whose names are all known. It allocates next to nothing. */
+function addsNothing(schema: TableSchema, shape: RecordShape): boolean {
+  const { measureName: name, measureType, dimensions, attributes } = shape;
+  if (attributes.length > 0 || schema.measures.get(name)?.type !== measureType) return false;
+  return !lacksMeasure(schema, { name, dimensions });
 }
 
 /** Detects two names in one record that resolve to the same column because of a rename. */

@@ -82,13 +82,13 @@ export interface SchemaAdditions {
 interface SchemaFields {
   readonly dimensions: readonly string[];
   /** Ids by name, former names included. */
-  readonly dimensionIds: PersistentMap<string, number>;
+  readonly dimensionIds: ReadonlyMap<string, number>;
   /** Series keys of dimensions, by id, where they differ from the names. */
   readonly seriesKeys: ReadonlyMap<number, string>;
   readonly measures: PersistentMap<string, Measure>;
   readonly attributes: readonly Attribute[];
   /** Indexes by name, former names included. */
-  readonly attributeIndexes: PersistentMap<string, number>;
+  readonly attributeIndexes: ReadonlyMap<string, number>;
   readonly scalarTypes: ReadonlySet<ScalarType>;
   /** Column comments, keyed by column name. */
   readonly comments: ReadonlyMap<string, string>;
@@ -131,11 +131,11 @@ export class TableSchema {
 
   static readonly empty = new TableSchema({
     dimensions: [],
-    dimensionIds: PersistentMap.empty(),
+    dimensionIds: new Map(),
     seriesKeys: new Map(),
     measures: PersistentMap.empty(),
     attributes: [],
-    attributeIndexes: PersistentMap.empty(),
+    attributeIndexes: new Map(),
     scalarTypes: new Set(),
     comments: new Map(),
   });
@@ -225,7 +225,7 @@ export class TableSchema {
         ...fields,
         comments,
         dimensions: dimensions.with(id, to),
-        dimensionIds: fields.dimensionIds.with(to, id),
+        dimensionIds: new Map(fields.dimensionIds).set(to, id),
         seriesKeys: new Map(fields.seriesKeys).set(
           id,
           assertDefined(this.seriesKey(id), 'a dimension'),
@@ -238,7 +238,7 @@ export class TableSchema {
       ...fields,
       comments,
       attributes: attributes.with(index, attribute),
-      attributeIndexes: fields.attributeIndexes.with(to, index),
+      attributeIndexes: new Map(fields.attributeIndexes).set(to, index),
     });
   }
 
@@ -251,12 +251,12 @@ export class TableSchema {
     const comments = new Map(this.#fields.comments);
     comments.delete(name);
     const placeholder = `${DROPPED}${index}`;
-    const names = [...attributeIndexes].filter(([, at]) => at === index).map(([each]) => each);
+    const others = [...attributeIndexes].filter(([, at]) => at !== index);
     return new TableSchema({
       ...this.#fields,
       comments,
       attributes: attributes.with(index, { ...attribute, name: placeholder }),
-      attributeIndexes: attributeIndexes.withoutAll(names).with(placeholder, index),
+      attributeIndexes: new Map(others).set(placeholder, index),
     });
   }
 
@@ -319,8 +319,8 @@ export class TableSchema {
       scalarTypes: new Set([...schema.scalarTypes, ...(json.unusedScalarTypes ?? [])]),
       comments: new Map(json.comments),
       seriesKeys: new Map(json.seriesKeys),
-      dimensionIds: dimensionIds.withAll(json.formerDimensions ?? []),
-      attributeIndexes: attributeIndexes.withAll(json.formerAttributes ?? []),
+      dimensionIds: new Map([...dimensionIds, ...(json.formerDimensions ?? [])]),
+      attributeIndexes: new Map([...attributeIndexes, ...(json.formerAttributes ?? [])]),
     });
   }
 }
@@ -344,20 +344,22 @@ function formerNamesOf(fields: SchemaFields): ReadonlyMap<string, string> {
 
 /** Returns the aliases: names that resolve to a column whose current name is different. */
 function formerIn(
-  ids: PersistentMap<string, number>,
+  ids: ReadonlyMap<string, number>,
   displayed: readonly string[],
 ): readonly (readonly [string, number])[] {
   return ids.size === displayed.length
     ? []
-    : [...ids].filter(([name, id]) => displayed[id] !== name);
+    : [...ids].filter(([name, id]) => displayed[id] !== name).sort(([a], [b]) => (a < b ? -1 : 1));
 }
 
 /** Removes a former name from the column that it resolves to. */
 function withoutFormer(fields: SchemaFields, name: string): SchemaFields {
+  const without = (ids: ReadonlyMap<string, number>): ReadonlyMap<string, number> =>
+    new Map([...ids].filter(([each]) => each !== name));
   return {
     ...fields,
-    dimensionIds: fields.dimensionIds.without(name),
-    attributeIndexes: fields.attributeIndexes.without(name),
+    dimensionIds: without(fields.dimensionIds),
+    attributeIndexes: without(fields.attributeIndexes),
   };
 }
 
@@ -377,7 +379,7 @@ function extendDimensions(fields: SchemaFields, additions: SchemaAdditions) {
   );
   return {
     dimensions: [...fields.dimensions, ...fresh],
-    dimensionIds: fields.dimensionIds.withAll(ids),
+    dimensionIds: new Map([...fields.dimensionIds, ...ids]),
     seriesKeys:
       others.length === 0 ? fields.seriesKeys : new Map([...fields.seriesKeys, ...others]),
   };
@@ -390,9 +392,10 @@ function extendAttributes(fields: SchemaFields, additions: SchemaAdditions) {
   const first = fields.attributes.length;
   return {
     attributes: [...fields.attributes, ...fresh],
-    attributeIndexes: fields.attributeIndexes.withAll(
-      fresh.map(({ name }, i) => [name, first + i] as const),
-    ),
+    attributeIndexes: new Map([
+      ...fields.attributeIndexes,
+      ...fresh.map(({ name }, i) => [name, first + i] as const),
+    ]),
   };
 }
 

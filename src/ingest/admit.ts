@@ -68,7 +68,7 @@ function checkRecord(rows: MergedRows, row: number, deps: AdmissionContext): Rej
     // A record that is rejected for its time must not change the schema.
     const taker =
       placement === 'outside' ? new SchemaBuilder(builder.schema, builder.dimensionsMax) : builder;
-    const error = taker.take(shapeOf(rows, row));
+    const error = taker.take(shapeOf(rows, row, table));
     if (error !== undefined) return schemaRejection(error);
   }
   return placement === 'outside' ? window.rejection() : undefined;
@@ -84,11 +84,14 @@ function isKnown(rows: MergedRows, row: number, table: TableEntry): boolean {
 
 const NO_ATTRIBUTES: RecordShape['attributes'] = [];
 
-function shapeOf(rows: MergedRows, row: number): RecordShape {
+/** Attributes that the table's schema is known to contain need no check, and are left out. */
+function shapeOf(rows: MergedRows, row: number, { schema }: TableEntry): RecordShape {
+  const measures = rows.measures[row];
+  const isResolved = measures === undefined || measures.resolve(schema) !== undefined;
   return {
     measureName: rows.measureName[row]!,
     measureType: typeName(rows.type[row]!) as MeasureType,
     dimensions: rows.dimensions[row]!.names,
-    attributes: rows.measures[row]?.attributes ?? NO_ATTRIBUTES,
+    attributes: isResolved ? NO_ATTRIBUTES : measures.attributes(),
   };
 }

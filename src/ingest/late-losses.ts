@@ -59,7 +59,7 @@ function measureOf(
     const value = cellText({ cells: rows.scalar, cell: row, type, texts: rows.texts });
     return { kind: 'single', type: typeName(type) as StoredType, value };
   }
-  const values = measures.attributes.map(({ name, type }, i) => {
+  const values = measures.attributes().map(({ name, type }, i) => {
     const cell = measureCell(decoded, row, i);
     const code = measures.types[i]!;
     const text = cellText({ cells: decoded.cells, cell, type: code, texts: decoded.texts });

@@ -11,7 +11,8 @@ import { TIMESTAMP, typeName, VARCHAR } from './value-type.ts';
 const GROUPS_PER_SHAPE_MAX = 8;
 /** Heap memory of a shape with one group, and of each of its measures. */
 const SHAPE_BYTES = 1400;
-const MEASURE_BYTES = 70;
+const MEASURE_BYTES = 30;
+const NO_INDEXES = new Int32Array(0);
 
 /**
  * The names and types of a record's MeasureValues, without the values. The decoder reuses one
@@ -28,9 +29,10 @@ export class MeasureShape {
 
   constructor(names: readonly string[], types: readonly number[]) {
     this.names = names;
-    this.types = Uint8Array.from(types);
-    const timestamps = types.map((type, at) => (type === TIMESTAMP ? at : -1));
-    this.timestamps = Int32Array.from(timestamps.filter((at) => at >= 0));
+    this.types = new Uint8Array(types);
+    this.timestamps = types.includes(TIMESTAMP)
+      ? new Int32Array(types.flatMap((type, at) => (type === TIMESTAMP ? at : [])))
+      : NO_INDEXES;
   }
 
   get length(): number {
@@ -49,8 +51,8 @@ export const NO_MEASURES = new MeasureShape([], []);
 export class MeasureGroup {
   readonly writes: TableWrites;
   readonly common: MeasureShape;
-  /** The attributes, beginning with those in CommonAttributes. */
-  readonly attributes: readonly Attribute[];
+  /** Names and types of the attributes, beginning with those in CommonAttributes. */
+  readonly names: readonly string[];
   readonly types: Uint8Array;
   readonly hasTimestamps: boolean;
   /**
@@ -67,26 +69,27 @@ export class MeasureGroup {
   constructor(writes: TableWrites, shape: MeasureShape, common: MeasureShape) {
     this.writes = writes;
     this.common = common;
-    const names = [...common.names, ...shape.names];
-    this.types = Uint8Array.from([...common.types, ...shape.types]);
-    this.attributes = names.map((name, i) => ({
-      name,
-      type: typeName(this.types[i]!) as StoredType,
-    }));
+    const isMerged = common.length > 0;
+    this.names = isMerged ? [...common.names, ...shape.names] : shape.names;
+    this.types = isMerged ? new Uint8Array([...common.types, ...shape.types]) : shape.types;
     this.hasTimestamps = common.timestamps.length + shape.timestamps.length > 0;
-    this.isCopied = !this.types.some((type) => type === VARCHAR || type === TIMESTAMP);
-    this.error = measuresError(names);
+    this.isCopied = !this.hasTimestamps && !this.types.includes(VARCHAR);
+    this.error = measuresError(this.names);
     this.next = (shape.memo?.depth ?? 0) < GROUPS_PER_SHAPE_MAX ? shape.memo : undefined;
     this.depth = 1 + (this.next?.depth ?? 0);
+  }
+
+  attributes(): readonly Attribute[] {
+    return this.names.map((name, i) => ({ name, type: typeName(this.types[i]!) as StoredType }));
   }
 
   /** The columns, if the schema contains all of them with the right types, and none twice. */
   resolve(schema: TableSchema): Int32Array | undefined {
     if (this.columns !== undefined) return this.columns;
-    const columns = new Int32Array(this.attributes.length);
+    const columns = new Int32Array(this.names.length);
     for (let i = 0; i < columns.length; i++) {
-      const { name, type } = this.attributes[i]!;
-      const index = schema.attributeIndex(name);
+      const type = typeName(this.types[i]!);
+      const index = schema.attributeIndex(this.names[i]!);
       if (index === undefined || schema.attributes[index]!.type !== type) return undefined;
       columns[i] = ATTRIBUTE_COLUMN_FIRST + index;
     }

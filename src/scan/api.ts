@@ -70,6 +70,7 @@ export {
   isBySeriesAndTime,
   isInMemory,
   kernelCells,
+  layoutCells,
   overlapCells,
   rowsOf,
   summedCells,

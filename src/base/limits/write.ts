@@ -72,7 +72,7 @@ export const SERIES_CACHE_HEAP_SHARE_MAX = 0.3;
 export const SERIES_CACHE_BYTES_DEFAULT = 256 * 1024 * 1024;
 /** Cached measure and attribute names, of at most 256 bytes each. A table can have 8192 + 1024. */
 export const NAMES_CACHED_MAX = 65_536;
-/** Nodes in the trie of MeasureValues prefixes: 64 shapes of full records. */
+/** Nodes in a trie of the field lists of records: 64 shapes of full records. */
 export const MEASURE_TRIE_NODES_MAX = 16_384;
 /**
  * Byte templates that the next measure is compared with before it is parsed, at a few bytes each.

@@ -7,16 +7,16 @@
  * - A series that gets new columns continues with the union of the old and the new ones, unless
  *   its rows would then be almost all NULL.
  * - Once a tile has many layouts, further combinations share one layout with all of the tile's
- *   columns, unless the tile is very wide. The layouts of such a tile are charged to it, so that it
- *   is sealed before they fill the memory.
+ *   columns, again unless their rows would be almost all NULL. The layouts of such a tile are
+ *   charged to it, so that it is sealed before they fill the memory.
  */
 import { LAYOUT_SPARE_COLUMNS_MAX, TILE_EXACT_LAYOUTS_MAX } from '../../base/limits/store.ts';
 import type { IndexMemory } from './arena.ts';
 import { ChunkLayout, type ColumnDefinition } from './layout.ts';
 
-/** Heap memory of a layout with its key, and of each of its columns. */
-const LAYOUT_BYTES = 400;
-const COLUMN_BYTES = 22;
+/** Heap memory of a layout with its key and its packed form, and of each of its columns. */
+const LAYOUT_BYTES = 600;
+const COLUMN_BYTES = 26;
 /** A row is too sparse for a layout with this many times its columns, plus the spare ones. */
 const SPARSE_FACTOR = 4;
 
@@ -49,8 +49,7 @@ export class Layouts {
     const existing = this.#byKey.get(key);
     if (existing !== undefined) return existing;
     const isShared =
-      this.#layouts.length >= TILE_EXACT_LAYOUTS_MAX &&
-      this.#columns.size <= columns.length + LAYOUT_SPARE_COLUMNS_MAX;
+      this.#layouts.length >= TILE_EXACT_LAYOUTS_MAX && !isSparse(columns, this.#columns.size);
     if (!isShared) return this.#add(key, columns);
     for (const column of columns) this.#columns.set(column.id, column);
     if (this.#widest?.columns.length !== this.#columns.size) {
@@ -71,9 +70,8 @@ export class Layouts {
 
   /** The layout with which a series continues when `layout` lacks a column of its next row. */
   following(layout: ChunkLayout, columns: readonly ColumnDefinition[]): ChunkLayout {
-    const columnsMax = columns.length * SPARSE_FACTOR + LAYOUT_SPARE_COLUMNS_MAX;
-    const isSparse = layout.columns.length > columnsMax;
-    return isSparse ? this.covering(columns) : this.including(layout, columns);
+    if (isSparse(columns, layout.columns.length)) return this.covering(columns);
+    return this.including(layout, columns);
   }
 
   #add(key: string, columns: readonly ColumnDefinition[]): ChunkLayout {
@@ -86,9 +84,11 @@ export class Layouts {
   }
 }
 
+/** Whether a row with these columns would be almost all NULL in a layout of this width. */
+function isSparse(columns: readonly ColumnDefinition[], width: number): boolean {
+  return width > columns.length * SPARSE_FACTOR + LAYOUT_SPARE_COLUMNS_MAX;
+}
+
 function keyOf(columns: readonly ColumnDefinition[]): string {
-  return columns
-    .map(({ id }) => id)
-    .sort((a, b) => a - b)
-    .join(' ');
+  return new Int32Array(columns.map(({ id }) => id)).sort().join(' ');
 }

@@ -36,6 +36,19 @@ describe('an intern table', () => {
     );
   });
 
+  it('finds every string at every stage of its growth', () => {
+    const table = new InternTable(arena);
+    const bytesOf = (value: number) => new Uint8Array(Int32Array.of(value).buffer);
+    for (let value = 0; value < 5000; value++) {
+      table.add(bytesOf(value), 4, value * 31);
+      for (const earlier of [0, value >> 1, value]) {
+        expect(table.find(bytesOf(earlier), 4, earlier * 31)).toBe(earlier);
+      }
+    }
+    table.retireAll();
+    expect(arena.usedBytes).toBe(0);
+  });
+
   it('keeps an old directory valid for its readers while it grows', () => {
     const table = new InternTable(arena);
     const add = (value: number) => table.add(new Uint8Array(Int32Array.of(value).buffer), 4, value);

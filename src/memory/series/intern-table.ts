@@ -12,7 +12,7 @@
  * then. Strings are packed without gaps, so they are aligned if all their lengths are.
  *
  * Only the writer can look up the id of a string. Its hash table holds no objects, and takes 10 to
- * 16 bytes per string.
+ * 16 bytes per string. It grows incrementally, so that no write has to rehash millions of strings.
  */
 import type { IndexMemory } from '../chunks/arena.ts';
 import { type Address, byteOf, type Slabs, slabOf, UNIT_BYTES } from '../chunks/slabs.ts';
@@ -27,6 +27,8 @@ const PAGE_MASK = (1 << PAGE_SHIFT) - 1;
 const PAGE_BYTES = 8 << PAGE_SHIFT;
 const DIRECTORY_PAGES_MIN = 16;
 const SLOTS_MIN = 32;
+/** Ids that each lookup and each addition move to the larger hash table while it grows. */
+const REHASH_STEP = 4;
 /** Heap memory for the address and the size of a block. */
 const BLOCK_RECORD_BYTES = 24;
 const NO_INTS = new Int32Array(0);
@@ -78,6 +80,10 @@ export class InternTable {
   #hashes = NO_INTS;
   /** Open addressing, at most three quarters full. A slot holds id + 1. */
   #slots = NO_INTS;
+  /** The previous hash table. It is needed until no id is left to rehash. */
+  #oldSlots = NO_INTS;
+  /** Ids below this one are only in the previous table. */
+  #unmoved = 0;
 
   constructor(memory: IndexMemory) {
     this.#memory = memory;
@@ -87,7 +93,12 @@ export class InternTable {
   /** The id of the first `length` bytes of `bytes`, or -1. `hash` is a signed 32-bit integer. */
   find(bytes: Uint8Array, length: number, hash: number): number {
     if (this.size === 0) return -1;
-    const slots = this.#slots;
+    if (this.#unmoved > 0) this.#rehashSome();
+    const id = this.#probe(this.#slots, bytes, length, hash);
+    return id < 0 && this.#unmoved > 0 ? this.#probe(this.#oldSlots, bytes, length, hash) : id;
+  }
+
+  #probe(slots: Int32Array, bytes: Uint8Array, length: number, hash: number): number {
     const mask = slots.length - 1;
     for (let at = hash & mask; ; at = (at + 1) & mask) {
       const id = slots[at]! - 1;
@@ -114,6 +125,7 @@ export class InternTable {
     if (id === this.#hashes.length) {
       this.#hashes = resized(this.#memory, this.#hashes, grownLength(id));
     }
+    if (this.#unmoved > 0) this.#rehashSome();
     if (id * 4 >= this.#slots.length * 3) this.#growSlots();
     this.#hashes[id] = hash;
     this.#occupy(id);
@@ -127,10 +139,13 @@ export class InternTable {
     for (let at = 0; at < blocks.length; at += 2) this.#memory.retire(blocks[at]!, blocks[at + 1]!);
     if (this.directory !== 0) this.#memory.retire(this.directory, this.#directoryPages * 4);
     const recordBytes = (blocks.length / 2) * BLOCK_RECORD_BYTES;
-    this.#memory.charge(-recordBytes - this.#hashes.byteLength - this.#slots.byteLength);
+    const slotBytes = this.#slots.byteLength + this.#oldSlots.byteLength;
+    this.#memory.charge(-recordBytes - this.#hashes.byteLength - slotBytes);
     this.#blocks = [];
     this.#hashes = NO_INTS;
     this.#slots = NO_INTS;
+    this.#oldSlots = NO_INTS;
+    this.#unmoved = 0;
     this.directory = 0;
     this.size = 0;
   }
@@ -157,10 +172,18 @@ export class InternTable {
   }
 
   #growSlots(): void {
-    const slots = new Int32Array(Math.max(SLOTS_MIN, this.#slots.length * 2));
-    this.#memory.charge(slots.byteLength - this.#slots.byteLength);
-    this.#slots = slots;
-    for (let id = 0; id < this.size; id++) this.#occupy(id);
+    this.#oldSlots = this.#slots;
+    this.#unmoved = this.size;
+    this.#slots = new Int32Array(Math.max(SLOTS_MIN, this.#slots.length * 2));
+    this.#memory.charge(this.#slots.byteLength);
+  }
+
+  #rehashSome(): void {
+    const end = Math.max(0, this.#unmoved - REHASH_STEP);
+    while (this.#unmoved > end) this.#occupy(--this.#unmoved);
+    if (end > 0) return;
+    this.#memory.charge(-this.#oldSlots.byteLength);
+    this.#oldSlots = NO_INTS;
   }
 
   #addStringBlock(bytesMin: number): void {

@@ -2,8 +2,8 @@
  * The layouts of a snapshot as integers, which can be posted to a thread: for each layout the
  * number of its columns, then every column packed (shape.ts).
  *
- * Most snapshots have a single layout, and many small queries each take one. So such a layout is
- * packed only once, and an array that was not posted is unpacked only once.
+ * Many small queries each take a snapshot, usually with a single layout. So a layout is packed only
+ * once, and an array that was not posted is unpacked only once.
  */
 import { assertDefined } from '../../base/assert.ts';
 import { ChunkLayout, type ColumnDefinition } from '../chunks/layout.ts';
@@ -14,21 +14,21 @@ const UNPACKED = new WeakMap<Int32Array, readonly ChunkLayout[]>();
 
 /** The result is shared: do not change or transfer it. */
 export function packLayouts(layouts: readonly ChunkLayout[]): Int32Array {
-  if (layouts.length !== 1) return pack(layouts);
-  let packed = PACKED.get(layouts[0]!);
-  if (packed === undefined) {
-    packed = pack(layouts);
-    PACKED.set(layouts[0]!, packed);
+  if (layouts.length === 1) return packLayout(layouts[0]!);
+  const packed = new Int32Array(layouts.reduce((sum, { columns }) => sum + 1 + columns.length, 0));
+  let at = 0;
+  for (const layout of layouts) {
+    packed.set(packLayout(layout), at);
+    at += 1 + layout.columns.length;
   }
   return packed;
 }
 
-function pack(layouts: readonly ChunkLayout[]): Int32Array {
-  const packed = new Int32Array(layouts.reduce((sum, { columns }) => sum + 1 + columns.length, 0));
-  let at = 0;
-  for (const { columns } of layouts) {
-    packed[at++] = columns.length;
-    for (const column of columns) packed[at++] = packColumn(column);
+function packLayout(layout: ChunkLayout): Int32Array {
+  let packed = PACKED.get(layout);
+  if (packed === undefined) {
+    packed = new Int32Array([layout.columns.length, ...layout.columns.map(packColumn)]);
+    PACKED.set(layout, packed);
   }
   return packed;
 }

@@ -1,9 +1,9 @@
 /**
  * The part of the fast reader that parses MeasureValues, which make up most of a request.
  *
- * Each element is first compared with the spellings previously seen at its position
- * (measure-trie.ts). On a match, only the value needs parsing. Otherwise the element is scanned and
- * its spelling cached.
+ * Each element is first compared with the spellings that have followed its predecessor before
+ * (measure-graph.ts). On a match, only the value needs parsing. Otherwise the element is scanned
+ * and its spelling cached.
  */
 import { readShortDouble } from '../../../base/double-text.ts';
 import { MEASURE_NAME_BYTES_MAX, MEASURE_VALUE_BYTES_MAX } from '../../../base/limits/write.ts';
@@ -27,7 +27,7 @@ import {
   RIGHT_BRACKET,
 } from './byte-cursor.ts';
 import { ByteTemplate } from './byte-template.ts';
-import { type MeasureNode, MeasureTrie } from './measure-trie.ts';
+import { type ElementTemplate, MeasureGraph, type MeasureNode } from './measure-graph.ts';
 import { NameCache } from './name-cache.ts';
 import { RecordTemplates } from './record-template.ts';
 
@@ -55,7 +55,9 @@ export class MeasureReader extends ByteCursor {
   protected readonly names = new NameCache();
   protected decoded = NO_REQUEST;
   protected readonly templates = new RecordTemplates();
-  readonly #trie = new MeasureTrie();
+  readonly #graph = new MeasureGraph();
+  /** The elements of the current list, followed by those of longer, earlier lists. */
+  readonly #path: MeasureNode[] = [];
   /** The element just scanned. `start` and `end` are those of its value, and 0 until it is seen. */
   readonly #element: ScannedElement = { name: '', type: 0, start: 0, end: 0, escaped: false };
   readonly #target = { cells: NO_REQUEST.cells, cell: 0, type: 0 };
@@ -65,8 +67,9 @@ export class MeasureReader extends ByteCursor {
     if (this.bytes[this.at] !== LEFT_BRACKET) return false;
     this.at++;
     this.decoded.cellStart[row] = this.decoded.cellCount;
-    let node = this.#trie.root();
-    for (;;) {
+    const path = this.#path;
+    let length = 0;
+    for (let node = this.#graph.start; ; path[length++] = node) {
       let next = this.#matched(node, row);
       if (next === undefined) {
         const from = this.at;
@@ -78,45 +81,59 @@ export class MeasureReader extends ByteCursor {
       node = next;
     }
     this.at++;
-    this.decoded.measures[row] = node.shape;
+    this.decoded.measures[row] = this.#graph.shapeOf(path, length);
     return true;
   }
 
-  /** The node after this element, if its spelling has been seen at this position before. */
+  /** The node after this element, if its spelling has followed `node` before. */
   #matched(node: MeasureNode, row: number): MeasureNode | undefined {
-    const { templates } = node;
+    const { successors: templates } = node;
     for (let i = 0; i < templates.length; i++) {
       const template = templates[i]!;
       if (!template.before.matches(this.view, this.bytes.length, this.at)) continue;
       const start = this.at + template.before.length;
       const end = this.plainStringEnd(start);
       if (end < 0 || !template.after.matches(this.view, this.bytes.length, end)) continue;
-      const { type } = template.child;
+      const { type } = template.node;
       if (!this.#value(row, type, start, end)) return undefined;
       this.at = end + template.after.length;
       if (i > 0) {
         templates[i] = templates[0]!;
         templates[0] = template;
       }
-      return template.child;
+      return template.node;
     }
     return undefined;
   }
 
   /** The slow path, which scans. `from` is the position after the last element or the bracket. */
   #scanned(node: MeasureNode, from: number, row: number): MeasureNode | undefined {
-    if (node.parent !== undefined && !this.take(COMMA)) return undefined;
+    if (node.id !== 0 && !this.take(COMMA)) return undefined;
     const element = this.#element;
     if (!this.#scanElement()) return undefined;
-    const child = this.#trie.child(node, element.name, element.type);
-    if (element.escaped) return this.#escapedText(row, element.type) ? child : undefined;
+    const next = this.#graph.nodeOf(element.name, element.type);
+    if (element.escaped) return this.#escapedText(row, element.type) ? next : undefined;
     const { start, end } = element;
     if (!this.#value(row, element.type, start, end)) return undefined;
     if (this.at - from - (end - start) <= TEMPLATE_BYTES_MAX) {
-      const before = new ByteTemplate(this.bytes.subarray(from, start));
-      node.learn({ before, after: new ByteTemplate(this.bytes.subarray(end, this.at)), child });
+      this.#graph.addSuccessor(node, this.#spelling(next, from));
     }
-    return child;
+    return next;
+  }
+
+  /** The template of the element that has just been scanned, which began at `from`. */
+  #spelling(node: MeasureNode, from: number): ElementTemplate {
+    const { bytes, view, at } = this;
+    const { start, end } = this.#element;
+    for (const known of node.spellings) {
+      const { before, after } = known;
+      if (before.length !== start - from || after.length !== at - end) continue;
+      if (before.matches(view, at, from) && after.matches(view, at, end)) return known;
+    }
+    const before = new ByteTemplate(bytes.subarray(from, start));
+    const template = { before, after: new ByteTemplate(bytes.subarray(end, at)), node };
+    this.#graph.addSpelling(template);
+    return template;
   }
 
   /** Reads `{ "Name": …, "Value": …, "Type": … }`, in any order, into #element. */

@@ -114,7 +114,7 @@ export class WordReader {
     for (const { names, types } of shapes) {
       const shape = new MeasureShape(names, [...types]);
       this.#shapes.push(shape);
-      // The writer holds on to its own shape, even after its trie has been reset.
+      // The writer holds on to its own shape, even after its cache has been reset.
       bytes += 2 * shape.heapBytes() + names.reduce((sum, name) => sum + name.length, 0);
     }
     account.charge(bytes);

@@ -88,9 +88,10 @@ export class DirectStream implements ResultStream {
   async #read(): Promise<Batch | undefined> {
     const { computed, order } = this.#direct;
     // A result of few rows does not need memory for a whole vector.
+    const needed = order.length > 0 ? SCAN_ROWS_MAX : this.#skipped + this.#remaining;
     const vectorRows = Math.max(
       1,
-      Math.min(SCAN_ROWS_MAX, this.#source.rowsKnown ?? SCAN_ROWS_MAX),
+      Math.min(SCAN_ROWS_MAX, needed, this.#source.rowsKnown ?? needed),
     );
     const columns = this.#source.columns.map(({ type }) => {
       assert(typeof type === 'string', 'a result with lists is made by SQL');
