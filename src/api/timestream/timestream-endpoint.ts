@@ -9,7 +9,11 @@
 import type { IncomingMessage } from 'node:http';
 import type { CallerOf, Claim, KeyGuard } from '../../access/api.ts';
 import { ServiceError } from '../../base/errors.ts';
-import { REQUESTS_WITHOUT_TURNS, WRITES_BEGUN_MAX } from '../../base/limits/requests.ts';
+import {
+  BYTES_WITHOUT_TURNS,
+  REQUESTS_WITHOUT_TURNS,
+  WRITES_BEGUN_MAX,
+} from '../../base/limits/requests.ts';
 import { systemClock } from '../../host/clock.ts';
 import { type BegunRequest, RequestOrder } from '../../host/request-order.ts';
 import { isSentAgain } from '../../host/sent-again.ts';
@@ -108,7 +112,7 @@ export class TimestreamEndpoint implements RouteHandler {
     let begun: BegunRequest | undefined;
     try {
       if (!this.#operations) throw notReady();
-      if (this.#isBusy) {
+      if (this.#isBusy || (this.#running > 1 && body.raw.length > BYTES_WITHOUT_TURNS)) {
         const isGone = () => response.destroyed || response.writableEnded;
         begun = await order.enter({ account, bytes: body.raw.length, isGone });
         // Start one request per event-loop turn, so that responses are sent in between.

@@ -38,6 +38,8 @@ export const SIGNATURE_SKEW_MS = 15 * 60_000;
  * In-flight requests up to which fair queueing is skipped. It adds 10% to the smallest requests.
  */
 export const REQUESTS_WITHOUT_TURNS = 4;
+/** A larger body takes milliseconds, so it is queued whenever another request is running. */
+export const BYTES_WITHOUT_TURNS = 128 * 1024;
 
 /**
  * Time that a request may queue before its body is read, and again before it starts. It is then
