@@ -110,7 +110,7 @@ test('behind a line that is too long, bodies are dropped at once and refused lat
   const dropped: number[] = [];
   const refused: number[] = [];
   for (let at = 0; at < 1000; at++) {
-    order.admit('a', () => dropped.push(at))?.catch(() => refused.push(at));
+    order.admit('a', { drop: () => dropped.push(at) })?.catch(() => refused.push(at));
   }
   await turn();
   expect(dropped[0]).toBeGreaterThanOrEqual(500);
@@ -122,16 +122,17 @@ test('behind a line that is too long, bodies are dropped at once and refused lat
   expect(refused).toEqual(expect.arrayContaining(dropped));
 });
 
-test('a request that is abandoned after its admission lets the next one in at once', async () => {
+test('a queued request whose client has disconnected lets the next one in at once', async () => {
   const { order, send, finish } = ordered();
   await Promise.all([send('first'), finish(1)]);
   await turn();
   expect(order.admit('a')).toBeUndefined();
+  void order.admit('a', { isGone: () => true });
   const onAdmitted = vi.fn();
   void order.admit('a')?.then(onAdmitted);
   await turn();
   expect(onAdmitted).not.toHaveBeenCalled();
-  order.abandon('a');
+  (await order.enter({ account: 'a', bytes: 0, isGone: () => false })).leave();
   await turn();
   expect(onAdmitted).toHaveBeenCalled();
 });

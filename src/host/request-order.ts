@@ -25,6 +25,14 @@ export interface RequestOrderOptions {
   readonly underWayMax?: number;
 }
 
+/** A request whose body has not been read yet. */
+export interface WaitingRequest {
+  /** Whether the client has disconnected. */
+  readonly isGone?: (() => boolean) | undefined;
+  /** Frees the buffered start of the body. Called at once if the request will be throttled. */
+  readonly drop?: () => unknown;
+}
+
 export interface OrderedRequest {
   readonly account: string;
   readonly bytes: number;
@@ -86,14 +94,14 @@ export class RequestOrder {
 
   /**
    * Resolves when the request's body may be read, or returns undefined if it may be read now.
-   * Throws ThrottlingException if the wait would be too long. If that is certain in advance, `drop`
-   * is called immediately to free the buffered start of the body.
+   * Throws ThrottlingException if the wait would be too long. A request whose client has
+   * disconnected passes its admission on to the next one.
    */
-  admit(account: string, drop?: () => unknown): Promise<void> | undefined {
+  admit(account: string, { isGone, drop }: WaitingRequest = {}): Promise<void> | undefined {
     if (this.#isHopeless(account)) return this.#throttleLater(drop);
     if (this.#admissionQueues.has(account) || !this.#isOpenFor(account))
-      return this.#waitForAdmission(account);
-    this.#letSend(account);
+      return this.#waitForAdmission(account, isGone);
+    if (!isGone?.()) this.#letSend(account);
     return undefined;
   }
 
@@ -114,7 +122,7 @@ export class RequestOrder {
     });
   }
 
-  async #waitForAdmission(account: string): Promise<void> {
+  async #waitForAdmission(account: string, isGone: WaitingRequest['isGone']): Promise<void> {
     const isLate = await new Promise<boolean>((resolve) => {
       const queue = this.#admissionQueues.get(account) ?? new Set();
       const enter = (late = false): void => {
@@ -129,18 +137,15 @@ export class RequestOrder {
       this.#poll();
     });
     if (isLate && !this.#isOpenFor(account)) throw OVERLOADED;
+    if (isLate || !isGone?.()) return;
+    this.withdraw(account);
+    this.#admitWaiting();
   }
 
   /** Stops counting an admitted request as on its way. `enter` does this itself. */
   withdraw(account: string): void {
     const sent = this.#sending.findIndex((admitted) => admitted.account === account);
     if (sent >= 0) this.#forgetSending(sent);
-  }
-
-  /** Passes the admission of a request whose client has disconnected on to the next one. */
-  abandon(account: string): void {
-    this.withdraw(account);
-    this.#admitWaiting();
   }
 
   /** Resolves when the request begins. Throws ThrottlingException if that takes too long. */

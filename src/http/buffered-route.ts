@@ -40,9 +40,12 @@ export interface BufferedRoute {
   readonly ownEncoding?: string;
   /**
    * Authenticates the caller before the body is read. If it returns a page, the request is rejected
-   * with that page.
+   * with that page. `isGone` returns whether the client has disconnected.
    */
-  admit?(head: RequestHead): HttpPage | undefined | Promise<HttpPage | undefined>;
+  admit?(
+    head: RequestHead,
+    isGone?: () => boolean,
+  ): HttpPage | undefined | Promise<HttpPage | undefined>;
   /**
    * The body's memory is reused as soon as the promise has settled. `signal` returns a signal that
    * is aborted when the client has closed the connection.
@@ -70,7 +73,7 @@ export function buffered(routes: readonly BufferedRoute[]): readonly Route[] {
 async function serve(route: BufferedRoute, exchange: Exchange): Promise<HttpPage> {
   const { request } = exchange;
   const head = headOf(exchange);
-  const rejection = await route.admit?.(head);
+  const rejection = await route.admit?.(head, () => request.destroyed);
   if (rejection !== undefined) {
     await discardBody(request);
     return rejection;

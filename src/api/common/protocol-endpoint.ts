@@ -110,13 +110,13 @@ export function endpointRoute(endpoint: ProtocolEndpoint, deps: EndpointContext)
     path: endpoint.path,
     bodyBytesMax: endpoint.bodyBytesMax,
     ...(endpoint.ownEncoding !== undefined && { ownEncoding: endpoint.ownEncoding }),
-    async admit(head) {
+    async admit(head, isGone) {
       const rejection = (await admissionError(head, deps)) ?? endpoint.refusesHead?.(head);
       if (rejection !== undefined) return refused(rejection);
       if (protocol === 'remote_read') return undefined;
       const { accountId } = await deps.access.callerOf(head);
       try {
-        await deps.forAccount(accountId)?.queues.forRequest(head).admit(accountId);
+        await deps.forAccount(accountId)?.queues.forRequest(head).admit(accountId, { isGone });
         return undefined;
       } catch (error) {
         return refused(refusalOf(error));

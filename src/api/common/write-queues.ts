@@ -24,7 +24,7 @@ export class WriteQueues {
   forRequest({ headers }: Pick<RequestHead, 'headers'>): WriteQueue {
     const admitting = this.#forSize(Number(headers['content-length'] ?? Number.POSITIVE_INFINITY));
     return {
-      admit: (account) => admitting.admit(account),
+      admit: (account, request) => admitting.admit(account, request),
       enter: (request) => {
         const queue = this.#forSize(request.bytes);
         if (queue !== admitting) admitting.withdraw(request.account);

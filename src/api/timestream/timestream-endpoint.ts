@@ -105,7 +105,6 @@ export class TimestreamEndpoint implements RouteHandler {
     const order = operation?.threads === undefined ? this.#others : this.#writes;
     const admission = this.#admit({ claim, account, order }, request);
     if (admission !== undefined) await admission;
-    if (request.destroyed) order.abandon(account);
     const body = await readRawBody(request, exchange.bodies);
     let cancellation: Cancellation | undefined;
     let checked: CheckedWrite | undefined;
@@ -185,7 +184,10 @@ export class TimestreamEndpoint implements RouteHandler {
     };
     try {
       this.#checkKey(request, claim);
-      return this.#isBusy ? order.admit(account, discard)?.catch(reject) : undefined;
+      if (!this.#isBusy) return undefined;
+      return order
+        .admit(account, { drop: discard, isGone: () => request.destroyed })
+        ?.catch(reject);
     } catch (error) {
       return reject(error);
     }
