@@ -18,6 +18,7 @@ import { MEASURE_VALUE_BYTES_MAX, SERIES_BYTES_MAX } from '../../base/limits/wri
 import { measureNameError } from '../../catalog/api.ts';
 import { type CsvReader, readTime, UTC } from '../../formats/api.ts';
 import { seriesCaches } from '../../host/series-cache-limits.ts';
+import { nextTurn } from '../../host/timers.ts';
 import {
   BIGINT,
   chargeSeries,
@@ -77,6 +78,8 @@ const NO_DIMENSION = 'At least one dimension is required for a record.';
 const ROWS_PER_TURN_MAX = 250;
 /** Values to process before yielding. It limits the work for wide rows. */
 const VALUES_PER_TURN = 10_000;
+/** Mappings of one row to apply before yielding. Each record may add a measure to the schema. */
+const MAPPINGS_PER_TURN = 300;
 /** The fixed cost of a record, in values. */
 const RECORD_VALUES = 10;
 
@@ -126,8 +129,8 @@ export class CsvRecords {
         name,
         type,
         sources: values.map(({ source }) => source),
-        columns: Int32Array.from(values, ({ source }) => indexOf(source)),
-        types: Uint8Array.from(values, ({ type }) => type),
+        columns: new Int32Array(values.map(({ source }) => indexOf(source))),
+        types: new Uint8Array(values.map(({ type }) => type)),
         shapes: new MeasureShapes(values),
       });
     }
@@ -141,21 +144,38 @@ export class CsvRecords {
     this.rowsPerTurn = Math.min(ROWS_PER_TURN_MAX, Math.ceil(VALUES_PER_TURN / rowValues));
   }
 
-  /** Adds the records of the reader's row to the writer. Returns how many there are. */
-  read(reader: CsvReader): number {
+  /**
+   * Adds the records of the reader's row to the writer, and returns how many there are. The result
+   * is a promise if there are too many for one turn of the event loop.
+   */
+  read(reader: CsvReader): number | Promise<number> {
     const error = reader.fault ?? this.#widthError(reader);
     if (error !== undefined) return this.#reject(reader, error);
     const series = this.#seriesOf(reader);
     if (series.error !== undefined) return this.#reject(reader, series.error);
+    if (series.measures.length > MAPPINGS_PER_TURN) return this.#readInTurns(reader, series);
+    return this.#readRecords(reader, series, 0) || this.#reject(reader, this.#missing(series));
+  }
+
+  async #readInTurns(reader: CsvReader, series: Series): Promise<number> {
     let records = 0;
-    let rejected = 0;
-    for (let i = 0; i < series.measures.length; i++) {
-      const measure = series.measures[i]!;
-      if (this.#readRecord(reader, series, measure)) records++;
-      else if (this.#error !== undefined) rejected += this.#reject(reader, this.#error);
+    for (let from = 0; from < series.measures.length; from += MAPPINGS_PER_TURN) {
+      await this.#options.writer.waitForCapacity();
+      await nextTurn();
+      records += this.#readRecords(reader, series, from);
     }
-    if (records + rejected > 0) return records + rejected;
-    return this.#reject(reader, this.#missing(series));
+    return records || this.#reject(reader, this.#missing(series));
+  }
+
+  /** Applies one turn's mappings. Returns the number of records, including rejected ones. */
+  #readRecords(reader: CsvReader, series: Series, from: number): number {
+    const until = Math.min(series.measures.length, from + MAPPINGS_PER_TURN);
+    let records = 0;
+    for (let i = from; i < until; i++) {
+      if (this.#readRecord(reader, series, series.measures[i]!)) records++;
+      else if (this.#error !== undefined) records += this.#reject(reader, this.#error);
+    }
+    return records;
   }
 
   /** Says why a row has no record at all. */
@@ -245,7 +265,7 @@ export class CsvRecords {
     return { dimensions: new DimensionSet(names, values), measureName, measures, error };
   }
 
-  /** Returns false if there is no such record, or its `#fault` says why it cannot be read. */
+  /** Returns false if there is no such record, or its `#error` says why it cannot be read. */
   #readRecord(reader: CsvReader, series: Series, measure: BoundMeasure): boolean {
     const { writer } = this.#options;
     const { decoded } = writer.batch;

@@ -112,9 +112,11 @@ export function planOf(model: LoadModel, { schema }: Pick<Target, 'schema'>): Lo
 /** All columns that a file needs. */
 export function sourcesOf(plan: LoadPlan): readonly string[] {
   const { timeColumn, measureNameColumn, dimensions, measures } = plan;
-  const columns = [...dimensions, ...measures.flatMap(({ values }) => values)];
-  const names = [timeColumn, ...columns.map(({ source }) => source)];
-  return [...new Set(measureNameColumn === undefined ? names : [...names, measureNameColumn])];
+  const names = new Set([timeColumn]);
+  for (const { source } of dimensions) names.add(source);
+  for (const { values } of measures) for (const { source } of values) names.add(source);
+  if (measureNameColumn !== undefined) names.add(measureNameColumn);
+  return [...names];
 }
 
 function mappingError(mapping: LoadMapping, model: LoadModel): string | undefined {

@@ -151,7 +151,8 @@ class RowLoader {
       reader.add(rows);
       reader.end();
       for (let row = 1; reader.next(); row++) {
-        this.#records.read(reader);
+        const read = this.#records.read(reader);
+        if (typeof read !== 'number') await read;
         if (writer.isBusy) await writer.waitForCapacity();
         if (loaded.rejected.length > rejectedMax) throw tooManyRejected();
         if (row % this.#records.rowsPerTurn === 0) await nextTurn();

@@ -254,7 +254,9 @@ export class LoadRun {
     let rows = 0;
     while (reader.next()) {
       if (reader.lastLine <= linesBefore) continue;
-      this.#counts.recordsProcessed += records.read(reader);
+      const read = records.read(reader);
+      const count = typeof read === 'number' ? read : await read;
+      this.#counts.recordsProcessed += count;
       if (writer.isBusy) await writer.waitForCapacity();
       if (++rows % records.rowsPerTurn > 0) continue;
       await nextTurn();

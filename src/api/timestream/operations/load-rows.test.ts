@@ -1,6 +1,7 @@
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { CONTEXT, newIngest } from '../../../../test/support/new-ingest.ts';
 import { LOAD_ROWS_REJECTED_MAX } from '../../../base/limits/batch-load.ts';
+import { nextTurn } from '../../../host/timers.ts';
 import { loadRows } from './load-rows.ts';
 
 async function load(moreColumns: readonly string[], rows: string) {
@@ -31,4 +32,33 @@ test('thousands of rejected rows are all listed', async () => {
 test('a request fails once too many of its rows are rejected', async () => {
   const loading = load([], 'x\n'.repeat(LOAD_ROWS_REJECTED_MAX + 1));
   await expect(loading).rejects.toThrow('More than 200000 rows of the request were rejected');
+});
+
+test('the records of a row with thousands of mappings are written over many turns', async () => {
+  const { catalog, ingest, clock } = await newIngest();
+  const row = `${clock.nowMs()},a,1\n`;
+  const mapping = { SourceColumn: 'cpu', MeasureValueType: 'DOUBLE' };
+  const head = JSON.stringify({
+    TargetDatabaseName: 'iot',
+    TargetTableName: 'sensors',
+    Columns: ['time', 'host', 'cpu'],
+    DataModel: {
+      TimeColumn: 'time',
+      DimensionMappings: [{ SourceColumn: 'host' }],
+      MixedMeasureMappings: Array.from({ length: 3050 }, () => mapping),
+    },
+    Bytes: row.length,
+  });
+  const write = vi.spyOn(ingest, 'write');
+  let response: unknown;
+  const loading = loadRows({ catalog, ingest })(Buffer.from(`${head}\n${row}`), CONTEXT);
+  void loading.catch(String).then((settled) => {
+    response = settled;
+  });
+  while (response === undefined) {
+    await nextTurn();
+    expect(write.mock.calls.length).toBeLessThanOrEqual(5);
+    write.mockClear();
+  }
+  expect(JSON.parse(String(response)).Outcomes).toMatchObject([{ Stored: 1, Repeated: 3049 }]);
 });

@@ -161,7 +161,8 @@ function readMembers<M extends Members>(
   { path, constraints }: FieldLocation,
 ): StructureOf<M> {
   const result: Record<string, unknown> = {};
-  for (const [name, shape] of Object.entries(members)) {
+  for (const name in members) {
+    const shape = members[name]!;
     // Most members are optional and absent, and have no use for a path.
     if (!shape.required && (object[name] ?? undefined) === undefined) {
       result[name] = undefined;
